@@ -14,7 +14,7 @@ use clap::Parser;
 /// Fault injection tools.
 #[derive(Parser)]
 #[command(name = "stoa-chaos", version)]
-enum Command {
+enum CliCommand {
     /// Searches for seeds that break something, or repeats one. `cargo xtask sweep` runs this.
     Sweep(sweep::Sweep),
     /// Damages each kind of file of real nodes and backups. `cargo xtask sweep --disks N` runs
@@ -31,12 +31,12 @@ enum Command {
 }
 
 fn main() -> Result<()> {
-    match Command::parse() {
-        Command::Sweep(args) => sweep::sweep(args),
-        Command::Disks(args) => disk_sweep::sweep(&args),
-        Command::Media(args) => matrix::media(&args),
-        Command::Relay(args) => node_links::print(&args),
-        Command::Shape(args) => relay::shape(args),
+    match CliCommand::parse() {
+        CliCommand::Sweep(args) => sweep::sweep(args),
+        CliCommand::Disks(args) => disk_sweep::sweep(&args),
+        CliCommand::Media(args) => matrix::media(&args),
+        CliCommand::Relay(args) => node_links::print(&args),
+        CliCommand::Shape(args) => relay::shape(args),
     }
 }
 

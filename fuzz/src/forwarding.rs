@@ -10,8 +10,8 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_core::{
-    BURST_MAX, Config, Core, FrameInfo, Input, Layer, LinkId, Output, Packet, PictureId, SlotId,
-    SubscriberId, Track, Vp8, Vp9,
+    BURST_MAX, Core, CoreConfig, CoreInput, CoreOutput, FrameInfo, Layer, LinkId, Packet,
+    PictureId, SlotId, SubscriberId, Track, Vp8, Vp9,
 };
 
 /// Steps taken of one input.
@@ -54,7 +54,7 @@ struct World {
 pub fn rewriting(data: &[u8]) {
     let mut choices = Choices(data);
     let mut world = World {
-        core: Core::new(Config::default()),
+        core: Core::new(CoreConfig::default()),
         now: Instant(1_000_000),
         burst: 0,
         sent: BTreeMap::new(),
@@ -80,46 +80,50 @@ impl World {
         let subscriber = SubscriberId(u32::from(choices.below(4)));
         let slot = SlotId(subscriber.0 * 4 + u32::try_from(track.0).unwrap_or(0));
         let input = match kind {
-            12 | 13 => Input::AddTrack { track, spec: spec(track, choices) },
-            14 => Input::RemoveTrack { track },
-            15 => Input::Mute { track, muted: choices.below(2) == 1 },
-            16 => Input::AddSubscriber { subscriber },
-            17 => Input::RemoveSubscriber { subscriber },
-            18 => Input::Subscribe { subscriber, slot, track },
-            19 => Input::Unsubscribe { slot },
-            20 => Input::View { slot, settings: view(choices) },
-            21 => Input::Estimate { subscriber, estimate: estimate(choices) },
+            12 | 13 => CoreInput::AddTrack { track, spec: spec(track, choices) },
+            14 => CoreInput::RemoveTrack { track },
+            15 => CoreInput::Mute { track, muted: choices.below(2) == 1 },
+            16 => CoreInput::AddSubscriber { subscriber },
+            17 => CoreInput::RemoveSubscriber { subscriber },
+            18 => CoreInput::Subscribe { subscriber, slot, track },
+            19 => CoreInput::Unsubscribe { slot },
+            20 => CoreInput::View { slot, settings: view(choices) },
+            21 => CoreInput::Estimate { subscriber, estimate: estimate(choices) },
             22 => match choices.below(4) {
-                3 => Input::ExpectViewer { track },
-                0 => Input::KeyframeRequest { slot },
-                1 => Input::LinkKeyframeRequest { track, quality: choices.quality() },
+                3 => CoreInput::ExpectViewer { track },
+                0 => CoreInput::KeyframeRequest { slot },
+                1 => CoreInput::LinkKeyframeRequest { track, quality: choices.quality() },
                 _ => {
                     let quality_max = (choices.below(2) == 1).then(|| choices.quality());
-                    Input::Link { link: LinkId(u32::from(choices.below(2))), track, quality_max }
+                    CoreInput::Link {
+                        link: LinkId(u32::from(choices.below(2))),
+                        track,
+                        quality_max,
+                    }
                 }
             },
             _ => {
                 self.now = Instant(self.now.0 + u64::from(choices.byte()) * 10_000);
-                Input::Timeout
+                CoreInput::Timeout
             }
         };
         self.forget(&input);
-        let woken = matches!(input, Input::Timeout);
+        let woken = matches!(input, CoreInput::Timeout);
         self.core.handle_input(self.now, input);
         let next = self.drain();
         assert!(!woken || next > self.now, "woken, and woken again at once");
     }
 
     /// A restarted slot restarts its numbering.
-    fn forget(&mut self, input: &Input<'_>) {
+    fn forget(&mut self, input: &CoreInput<'_>) {
         match input {
-            Input::Subscribe { subscriber, slot, .. } => {
+            CoreInput::Subscribe { subscriber, slot, .. } => {
                 self.slots.insert(*slot, (*subscriber, BTreeSet::new()));
             }
-            Input::Unsubscribe { slot } => {
+            CoreInput::Unsubscribe { slot } => {
                 self.slots.remove(slot);
             }
-            Input::RemoveSubscriber { subscriber } => {
+            CoreInput::RemoveSubscriber { subscriber } => {
                 self.slots.retain(|_, (owner, _)| owner != subscriber)
             }
             _ => {}
@@ -153,7 +157,7 @@ impl World {
         };
         self.core.handle_input(
             self.now,
-            Input::Rtp { track: TrackKey(track), quality, packet: &packet },
+            CoreInput::Rtp { track: TrackKey(track), quality, packet: &packet },
         );
         self.burst += 1;
         if self.burst == BURST_MAX || choices.below(4) == 0 {
@@ -168,7 +172,7 @@ impl World {
         let mut others = false;
         for _ in 0..OUTPUTS_MAX {
             match self.core.poll_output() {
-                Output::Forward(forward) => {
+                CoreOutput::Forward(forward) => {
                     assert!(!others, "a forward came after something else");
                     assert!(
                         usize::from(forward.packet) < burst,
@@ -191,14 +195,14 @@ impl World {
                     );
                     assert!(numbers.insert(forward.seq.0), "a number was given twice");
                 }
-                Output::Relay { packet, .. } => {
+                CoreOutput::Relay { packet, .. } => {
                     others = true;
                     assert!(
                         usize::from(packet) < burst,
                         "a relayed packet that is not in the burst"
                     );
                 }
-                Output::Timeout(at, _) => return at,
+                CoreOutput::Timeout(at, _) => return at,
                 _ => others = true,
             }
         }

@@ -10,7 +10,7 @@ use proto::{
 };
 use sfu_core::{Availability, Encodings, LinkDemand};
 use sfu_relay::{
-    Alias, Endpoint, Link, Priority, Received, Refusal, Request, Secret, Transmit, VERSION,
+    Alias, Endpoint, Link, Priority, Received, Refusal, Secret, TrackRequest, Transmit, VERSION,
 };
 use sfu_rtp::srtp::{self, Profile};
 
@@ -46,8 +46,8 @@ pub fn link(mut data: &[u8]) {
         (body, data) = rest.split_at(usize::from(len).min(rest.len()));
         now = now + Duration::from_millis(ms.into());
         number = number.saturating_add_signed(i64::from(step.cast_signed()).pow(3));
-        if let Some(request) = Request::decode(body) {
-            assert_eq!(Request::decode(&request.encode()), Some(request));
+        if let Some(request) = TrackRequest::decode(body) {
+            assert_eq!(TrackRequest::decode(&request.encode()), Some(request));
         }
         assert!(link.receive(now, address, &mut body.to_vec()).is_err());
         let [_, _, a, b, c, d, high, low] = number.to_be_bytes();

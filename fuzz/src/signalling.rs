@@ -12,9 +12,9 @@ use proto::{
 use rooms_signal::{
     livekit::{
         data,
-        signal::{Moment, Output, Profile, Signal, decode_frame},
+        signal::{Moment, Profile, Signal, SignalOutput, decode_frame},
     },
-    node_api::Joined,
+    node_api::JoinedSession,
 };
 
 /// Requests looked at of one input.
@@ -68,7 +68,7 @@ fn drain(signal: &mut Signal) -> bool {
     for _ in 0..OUTPUTS_MAX {
         match signal.poll_output() {
             None => return goes_on,
-            Some(output) => goes_on &= !matches!(output, Output::End),
+            Some(output) => goes_on &= !matches!(output, SignalOutput::End),
         }
     }
     panic!("one request caused more than {OUTPUTS_MAX} outputs");
@@ -104,7 +104,7 @@ fn profile() -> Profile {
     }
 }
 
-fn joined() -> Joined {
+fn joined() -> JoinedSession {
     let participant = Participant {
         version: 1,
         ..Participant::new(ParticipantSid::from("PA_fuzzfuzzfuzz"), Identity::from("fuzz"))
@@ -118,5 +118,5 @@ fn joined() -> Joined {
         publishers: 0,
         recording: false,
     };
-    Joined { participant, room, others: Vec::new() }
+    JoinedSession { participant, room, others: Vec::new() }
 }

@@ -10,7 +10,7 @@ use sfu_rtp::{
     inbound::MediaPacket,
     packet::{Extensions, FixedHeader, write_header},
     rtcp::Writer,
-    session::{Config, RtpSession},
+    session::{RtpSession, RtpSessionConfig},
     srtp::{Opener, Profile, Sealer, derive},
 };
 
@@ -67,7 +67,7 @@ impl Server {
 
 /// For each step: new keys for the server, or a datagram sealed with some, new or from before.
 pub fn changes(mut data: &[u8]) {
-    let config = Config { ssrc: Ssrc(1), ntp_at_zero: 0, start: None };
+    let config = RtpSessionConfig { ssrc: Ssrc(1), ntp_at_zero: 0, start: None };
     let session = RtpSession::new(config, Instant(0));
     let mut house = Server { session, now: Instant(0), key: None, taken: HashSet::new() };
     house.session.inbound.set_negotiated(payload_types(), IDS);

@@ -4,7 +4,7 @@ use std::fs;
 
 use cluster_raft::log::{Log, LogError, Options};
 use proto::{
-    im::Command,
+    im::ChatCommand,
     store::{Batch, Memory},
     time::LogTime,
 };
@@ -21,7 +21,7 @@ pub fn chat_commands(data: &[u8]) {
     let mut at = LogTime(1_000_000);
     for command in commands(data) {
         at = LogTime(at.0 + u64::from(command.0) * 1_000);
-        let Ok(command) = postcard::from_bytes::<Command>(command.1) else { continue };
+        let Ok(command) = postcard::from_bytes::<ChatCommand>(command.1) else { continue };
         let apply = |rows: &mut Memory| {
             let mut batch = Batch::new();
             let result = state_chat::apply(&*rows, at, &command, &mut batch);

@@ -67,7 +67,7 @@ impl Gateway {
         Self { services: self.services.merge(endpoints), ..self }
     }
 
-    /// Admits operators by their roles, records the trail, and adds the endpoints of both.
+    /// Admits operators by their roles, records the audit log, and adds the endpoints of both.
     #[must_use]
     pub fn with_operators(self, operators: OperatorService) -> Self {
         let endpoints = operators.endpoints();

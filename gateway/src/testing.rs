@@ -10,15 +10,15 @@ use platform_http::Clock;
 use platform_log::LogClient;
 use proto::{
     egress::{
-        Command, PushState,
-        command::{Action, EgressHealth},
+        EgressCommand, PushState,
+        command::{EgressAction, EgressHealth},
     },
     id::NodeId,
     room,
     time::LogTime,
 };
 pub(crate) use rooms_signal::fixtures::{participant, publication, room};
-use rooms_signal::node_api::{Answer, Call, NodeError, Request};
+use rooms_signal::node_api::{AdminAnswer, AdminCall, ControlLoopRequest, NodeError};
 use state_machine::{egress::Egresses, rooms::Rooms};
 use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::mpsc};
@@ -38,7 +38,7 @@ pub(crate) struct Served {
     pub(crate) url: String,
     pub(crate) gateway: Gateway,
     pub(crate) log: LogClient,
-    pub(crate) requests: mpsc::Receiver<Request>,
+    pub(crate) requests: mpsc::Receiver<ControlLoopRequest>,
 }
 
 /// Serves all endpoints on a loopback port for as long as the test's runtime lives.
@@ -74,14 +74,14 @@ impl Calls {
 
 /// Answers calls as `answer` says and keeps their text.
 pub(crate) fn answer_calls(
-    mut requests: mpsc::Receiver<Request>,
-    answer: impl Fn(&Call) -> Result<Answer, NodeError> + Send + 'static,
+    mut requests: mpsc::Receiver<ControlLoopRequest>,
+    answer: impl Fn(&AdminCall) -> Result<AdminAnswer, NodeError> + Send + 'static,
 ) -> Calls {
     let calls = Calls::default();
     let seen = calls.clone();
     tokio::spawn(async move {
         while let Some(request) = requests.recv().await {
-            let Request::Api { call, reply } = request else { panic!("{request:?}") };
+            let ControlLoopRequest::Api { call, reply } = request else { panic!("{request:?}") };
             seen.0.lock().push(format!("{call:?}"));
             let _ = reply.send(answer(&call));
         }
@@ -125,8 +125,8 @@ async fn log() -> LogClient {
     let log = LogClient::in_memory(DOMAINS, NodeId(1), || LogTime(NOW_S * 1000));
     for name in ["hall", "loft", "yard"] {
         let (sid, settings) = (format!("RM_{name}").into(), room::RoomSettings::default());
-        let action = room::command::Action::Create { sid, settings };
-        log.submit::<Rooms>(&room::Command { room: name.into(), action }).await.unwrap();
+        let action = room::command::RoomAction::Create { sid, settings };
+        log.submit::<Rooms>(&room::RoomCommand { room: name.into(), action }).await.unwrap();
     }
     log
 }
@@ -134,12 +134,14 @@ async fn log() -> LogClient {
 /// Reports as the worker of the only egress that it is live, and that its pushes timed out.
 pub(crate) async fn report_live(log: &LogClient) {
     let egress = log.state().egresses.egresses().next().unwrap().id.clone();
-    let submit = |action| log.submit::<Egresses>(&Command { egress: egress.clone(), action });
-    let claim = Action::Claim { node: log.node(), instead_of: None };
+    let submit = |action| log.submit::<Egresses>(&EgressCommand { egress: egress.clone(), action });
+    let claim = EgressAction::Claim { node: log.node(), instead_of: None };
     let held = submit(claim).await.unwrap().unwrap();
     let (epoch, version) = (held.holder.unwrap().epoch, held.version);
     let pushes = vec![PushState::TimedOut; held.pushes.len()];
-    submit(Action::Report { epoch, health: EgressHealth::Live, version, pushes }).await.unwrap();
+    submit(EgressAction::Report { epoch, health: EgressHealth::Live, version, pushes })
+        .await
+        .unwrap();
 }
 
 /// A token that allows egresses: of one room, or a back end's for all.

@@ -6,8 +6,8 @@ use platform_http::{Authenticator, Caller};
 use proto::{
     error::ErrorCode,
     room::{
-        Command,
-        command::{Action, RevokedTokens},
+        RoomCommand,
+        command::{RevokedTokens, RoomAction},
     },
 };
 use serde_json::{Value, json};
@@ -181,8 +181,8 @@ fn a_join_token_gives_access_to_its_room() {
 async fn a_revocation_ends_every_token_of_the_identity_for_the_room_but_a_viewers_pass() {
     let log = testing::serve(testing::config()).await.log;
     let tokens = RevokedTokens { issued_before_s: NOW_S, undated_until_s: u64::MAX };
-    let action = Action::Revoke { identity: "ada".into(), tokens };
-    log.submit::<Rooms>(&Command { room: "hall".into(), action }).await.unwrap();
+    let action = RoomAction::Revoke { identity: "ada".into(), tokens };
+    log.submit::<Rooms>(&RoomCommand { room: "hall".into(), action }).await.unwrap();
 
     let authenticator = Authenticator::new(testing::keys(), log);
     for (video, watches, is_accepted) in [

@@ -16,7 +16,7 @@ const CHAT_TOKEN_S: u64 = 6 * 60 * 60;
 const INVITATION_S: u64 = 5 * 60;
 /// Lifetime of the room token, which is refreshed during the call.
 const ADMISSION_S: u64 = 10 * 60;
-/// Lifetime of a reminder token. Pages get a new one whenever they read the card.
+/// Lifetime of a reminder token. Pages get a new one whenever they read the stream's details.
 const REMINDER_TOKEN_S: u64 = 60 * 60;
 
 fn token(identity: &str, room: &RoomName, claim: &str, expires_at_s: u64) -> Token {

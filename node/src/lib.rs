@@ -69,11 +69,11 @@ struct InvalidConfig;
 #[command(name = "stoa", version = &*telemetry::build().to_string().leak())]
 struct Cli {
     #[command(subcommand)]
-    command: Command,
+    command: CliCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Command {
+enum CliCommand {
     /// Run a node.
     Serve {
         /// Configuration file (TOML).
@@ -156,9 +156,9 @@ pub fn run_program() -> ExitCode {
     }
 }
 
-fn run(command: Command) -> anyhow::Result<()> {
+fn run(command: CliCommand) -> anyhow::Result<()> {
     match command {
-        Command::Serve { config, flags, skip_entry, skip_command, accept_lost_log } => {
+        CliCommand::Serve { config, flags, skip_entry, skip_command, accept_lost_log } => {
             let config = Config::load(config.as_deref(), flags).and_then(reload::checked);
             // Scripts rely on status 1; systemd needs another one to stop restarting.
             let is_service = std::env::var_os("NOTIFY_SOCKET").is_some();
@@ -176,7 +176,7 @@ fn run(command: Command) -> anyhow::Result<()> {
             raise_file_limit();
             run_server(async { wiring::serve(config, host::Host::machine()?).await })
         }
-        Command::Check { config, flags } => {
+        CliCommand::Check { config, flags } => {
             let config = Config::with_flags(config.as_deref(), flags).and_then(reload::checked);
             let config = config.context(InvalidConfig)?;
             preflight::check(&config, &addresses::for_media(&config)).context(InvalidConfig)?;
@@ -186,15 +186,15 @@ fn run(command: Command) -> anyhow::Result<()> {
             models::print_status(&config)?;
             report_valid(&config)
         }
-        Command::Models(models) => models.run(),
-        Command::Edge(flags) => run_edge(flags),
-        Command::Invite(args) => invite::print(&args),
-        Command::Token(args) => token::print(&args),
-        Command::Operator(operator) => runtime()?.block_on(operator.run()),
-        Command::Sign(args) => live::sign::print(&args),
-        Command::Backup(backup) => runtime()?.block_on(backup.run()),
-        Command::Restore(restore) => runtime()?.block_on(restore.run()),
-        Command::Cluster(cluster) => runtime()?.block_on(cluster.run()),
+        CliCommand::Models(models) => models.run(),
+        CliCommand::Edge(flags) => run_edge(flags),
+        CliCommand::Invite(args) => invite::print(&args),
+        CliCommand::Token(args) => token::print(&args),
+        CliCommand::Operator(operator) => runtime()?.block_on(operator.run()),
+        CliCommand::Sign(args) => live::sign::print(&args),
+        CliCommand::Backup(backup) => runtime()?.block_on(backup.run()),
+        CliCommand::Restore(restore) => runtime()?.block_on(restore.run()),
+        CliCommand::Cluster(cluster) => runtime()?.block_on(cluster.run()),
     }
 }
 

@@ -11,7 +11,7 @@ use platform_log::LogClient;
 use proto::{id::ShardId, unit::Bitrate};
 use rooms_control::{NodeGauges, RelayChannels};
 use rooms_webhooks::Webhooks;
-use sfu_shard::api::{Command, ShardConfig};
+use sfu_shard::api::{ShardCommand, ShardConfig};
 use storage_store::Store;
 use tokio::{
     sync::{mpsc, watch},
@@ -81,7 +81,7 @@ impl Media {
             &config.rtc.relay_addresses,
         );
         let routes = relay.media_addresses();
-        let control = rooms_control::start(rooms_control::Parts {
+        let control = rooms_control::start(rooms_control::ControlParts {
             log: log.clone(),
             shards: shards.clone(),
             shard_events,
@@ -152,7 +152,7 @@ pub(crate) async fn stop_shards(
     threads: sfu_shard::Threads,
 ) -> anyhow::Result<()> {
     for shard in shards {
-        if shard.send(Command::Stop).is_err() {
+        if shard.send(ShardCommand::Stop).is_err() {
             tracing::warn!(shard = shard.shard.0, "media thread did not accept the stop command");
         }
     }

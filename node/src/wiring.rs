@@ -15,7 +15,7 @@ use platform_log::LogClient;
 use platform_tls::Tls;
 use proto::{egress::command::Quota, media::Codec};
 use rooms_control::NodeGauges;
-use rooms_signal::node_api::{Call, Request, Requests};
+use rooms_signal::node_api::{AdminCall, ControlLoopRequest, Requests};
 use rooms_webhooks::Webhooks;
 use storage_store::Store;
 use tokio::{
@@ -231,7 +231,7 @@ fn readiness(requests: &Requests) -> ReadinessProbe {
         let requests = requests.clone();
         Box::pin(async move {
             let (reply, answer) = oneshot::channel();
-            requests.send(Request::Api { call: Call::Ready, reply }).await.ok()?;
+            requests.send(ControlLoopRequest::Api { call: AdminCall::Ready, reply }).await.ok()?;
             Some(answer.await.ok()?.map(drop))
         })
     })

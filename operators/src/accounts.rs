@@ -12,9 +12,11 @@ use platform_http::{
 use platform_protojson::{message::parse, pb};
 use proto::{error::ErrorCode, time::LogTime};
 use serde::de::DeserializeOwned;
-use state_operators::operators::{self, Change, Command, Credential, Operator, Operators, Role};
+use state_operators::operators::{
+    self, Change, Credential, Operator, OperatorCommand, Operators, Role,
+};
 
-use crate::{Shared, TrailNote};
+use crate::{AuditNote, Shared};
 
 const ALL: &str = "/v1/operators";
 const ONE: &str = "/v1/operators/{name}";
@@ -110,15 +112,19 @@ async fn add(
     let (parts, spec) = authorized_body::<pb::OperatorSpec>(&shared, request).await?;
     let name = stored_name(&spec.name);
     let role = role_named(&spec.role)?;
-    TrailNote::add_targets(&parts.extensions, &[("name", name.as_str()), ("role", role.name())]);
+    AuditNote::add_targets(&parts.extensions, &[("name", name.as_str()), ("role", role.name())]);
 
     let password_hash = hash(&shared, spec.password).await?;
-    let added = submit_addition(&shared, &Command::Add { name, role, password_hash }).await?;
+    let added =
+        submit_addition(&shared, &OperatorCommand::Add { name, role, password_hash }).await?;
     Ok((StatusCode::CREATED, Json(to_wire(&added, shared.api.log.log_time()))))
 }
 
 /// Submits a command that may add an operator, and counts it if there is no room for one.
-pub(crate) async fn submit_addition(shared: &Shared, command: &Command) -> Result<Operator, Error> {
+pub(crate) async fn submit_addition(
+    shared: &Shared,
+    command: &OperatorCommand,
+) -> Result<Operator, Error> {
     let added = shared.api.submit::<Operators>(command).await;
     if added.as_ref().is_err_and(|error| error.code() == ErrorCode::TooMany) {
         metrics::counter!("stoa_operators_refused_total").increment(1);
@@ -143,10 +149,10 @@ async fn change(
         ("disabled", wanted.disabled.map_or("", |is_so| if is_so { "true" } else { "false" })),
         ("password", if password_hash.is_some() { "changed" } else { "" }),
     ];
-    TrailNote::add_targets(&parts.extensions, &changes);
+    AuditNote::add_targets(&parts.extensions, &changes);
 
     let change = Change { role, is_disabled: wanted.disabled, password_hash };
-    let command = Command::Change(stored_name(&name), change);
+    let command = OperatorCommand::Change(stored_name(&name), change);
     let operator = shared.api.submit::<Operators>(&command).await?;
     Ok(Json(to_wire(&operator, shared.api.log.log_time())))
 }
@@ -157,7 +163,7 @@ async fn remove(
     parts: Parts,
 ) -> Result<Json<pb::Done>, Error> {
     authorize(&shared, &parts)?;
-    shared.api.submit::<Operators>(&Command::Remove(stored_name(&name))).await?;
+    shared.api.submit::<Operators>(&OperatorCommand::Remove(stored_name(&name))).await?;
     Ok(Json(pb::Done {}))
 }
 

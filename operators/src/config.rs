@@ -9,24 +9,24 @@ use url::{Host, Url};
 /// The longest session: 30 days.
 const SESSION_H_MAX: u32 = 720;
 /// The longest retention: ten years.
-const TRAIL_DAYS_MAX: u32 = 3_650;
+const AUDIT_LOG_DAYS_MAX: u32 = 3_650;
 
-/// Sessions of operators, and the trail.
+/// Sessions of operators, and the audit log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OperatorsConfig {
     /// The hours after which an operator must sign in again, from 1 to 720.
     pub session_h: u32,
-    /// The days for which the trail keeps an action, at most 3650. With 0 the node records
+    /// The days for which the audit log keeps an action, at most 3650. With 0 the node records
     /// nothing.
-    pub trail_days: u32,
+    pub audit_log_days: u32,
     /// Sign-in at an OpenID Connect provider is on if its issuer is given.
     pub oidc: OidcConfig,
 }
 
 impl Default for OperatorsConfig {
     fn default() -> Self {
-        Self { session_h: 12, trail_days: 90, oidc: OidcConfig::default() }
+        Self { session_h: 12, audit_log_days: 90, oidc: OidcConfig::default() }
     }
 }
 
@@ -122,7 +122,7 @@ pub enum ConfigError {
     #[error("operators.session_h is {0}, allowed are 1 to {SESSION_H_MAX}")]
     SessionLength(u32),
     /// The retention is out of range.
-    #[error("operators.trail_days is {0}, allowed are 0 to {TRAIL_DAYS_MAX}")]
+    #[error("operators.trail_days is {0}, allowed are 0 to {AUDIT_LOG_DAYS_MAX}")]
     Retention(u32),
     /// The issuer is missing, or no URL that secrets may be sent to.
     #[error("operators.oidc.issuer must be an https URL, or an http URL of this machine")]
@@ -144,8 +144,8 @@ impl OperatorsConfig {
         if !(1..=SESSION_H_MAX).contains(&self.session_h) {
             return Err(ConfigError::SessionLength(self.session_h));
         }
-        if self.trail_days > TRAIL_DAYS_MAX {
-            return Err(ConfigError::Retention(self.trail_days));
+        if self.audit_log_days > AUDIT_LOG_DAYS_MAX {
+            return Err(ConfigError::Retention(self.audit_log_days));
         }
 
         let oidc = &self.oidc;
@@ -160,8 +160,8 @@ impl OperatorsConfig {
         any_role.map(drop).ok_or(ConfigError::NoRoles)
     }
 
-    pub(crate) fn trail_retention(&self) -> Duration {
-        Duration::from_hours(u64::from(self.trail_days) * 24)
+    pub(crate) fn audit_log_retention(&self) -> Duration {
+        Duration::from_hours(u64::from(self.audit_log_days) * 24)
     }
 }
 

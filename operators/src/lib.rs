@@ -1,22 +1,23 @@
-//! Operators' sign-in by password or OpenID Connect, their roles, and the trail of who did what.
+//! Operators' sign-in by password or OpenID Connect, their roles, and the audit log of who did
+//! what.
 //!
 //! No other service knows of operators. A session's token is no JWT, so every handler refuses it.
 //! The middleware in front of all routes looks the session up, holds its role against the route,
 //! and only then passes the request on, with a token that never leaves the cluster. For the lower
-//! roles it has only the grants of that route. The same middleware writes the trail.
+//! roles it has only the grants of that route. The same middleware writes the audit log.
 //!
 //! Codemap: `middleware`; `access` which role a route needs; `session` tokens and their look-up;
-//! `sign_in` and `accounts` the endpoints; [`oidc`] the identity provider; `trail` what is
+//! `sign_in` and `accounts` the endpoints; [`oidc`] the identity provider; `audit_log` what is
 //! recorded, its batches and its endpoint; `config`.
 
 mod access;
 mod accounts;
+mod audit_log;
 mod config;
 mod middleware;
 pub mod oidc;
 mod session;
 mod sign_in;
-mod trail;
 
 use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
@@ -28,12 +29,12 @@ use platform_password::Hasher;
 use tokio::task::AbortHandle;
 
 pub use self::{
+    audit_log::AuditNote,
     config::{ConfigError, OperatorsConfig},
-    trail::TrailNote,
 };
 use self::{
+    audit_log::AuditRecorder,
     oidc::{Provider, RoleRules},
-    trail::Recorder,
 };
 
 /// The service on one node. Cheap to clone.
@@ -55,7 +56,7 @@ struct Parts {
     role_rules: Reloadable<RoleRules>,
     /// The task that brings stored roles down to `role_rules`.
     demoting: Mutex<Option<AbortHandle>>,
-    recorder: Arc<Recorder>,
+    recorder: Arc<AuditRecorder>,
 }
 
 impl Deref for Shared {
@@ -67,7 +68,7 @@ impl Deref for Shared {
 }
 
 impl OperatorService {
-    /// Starts the task that writes the trail. The identity provider is not contacted.
+    /// Starts the task that writes the audit log. The identity provider is not contacted.
     ///
     /// # Errors
     /// The system's certificates cannot be read.
@@ -84,7 +85,7 @@ impl OperatorService {
             provider,
             role_rules: Reloadable::new(role_rules),
             demoting: Mutex::default(),
-            recorder: Recorder::start(api.log.clone(), config.trail_retention()),
+            recorder: AuditRecorder::start(api.log.clone(), config.audit_log_retention()),
         })));
         service.demote_outdated();
         Ok(service)
@@ -110,10 +111,10 @@ impl OperatorService {
         }
     }
 
-    /// The REST API of operators, their sessions and the trail.
+    /// The REST API of operators, their sessions and the audit log.
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
-        let all = sign_in::endpoints().merge(accounts::endpoints()).merge(trail::endpoints());
+        let all = sign_in::endpoints().merge(accounts::endpoints()).merge(audit_log::endpoints());
         all.with_state(self.0.clone())
     }
 
@@ -122,7 +123,7 @@ impl OperatorService {
         routes.layer(axum::middleware::from_fn_with_state(self.0.clone(), middleware::handle))
     }
 
-    /// Writes the entries of the trail that wait for their batch.
+    /// Writes the entries of the audit log that wait for their batch.
     pub async fn stop(&self) {
         self.replace_demoting(None);
         self.0.recorder.flush().await;

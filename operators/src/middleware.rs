@@ -1,4 +1,4 @@
-//! The layer in front of all routes: it admits operators by their roles, and writes the trail.
+//! The layer in front of all routes: it admits operators by their roles, and writes the audit log.
 
 use axum::{
     extract::{Request, State},
@@ -12,13 +12,13 @@ use platform_auth::{
 };
 use platform_http::{Error, LowerRole, client_address, handoff::Origin, rate_limit::network_of};
 use proto::error::{ErrorCode, NodeError};
-use state_operators::{operators::Role, trail::ActorKind};
+use state_operators::{audit_log::ActorKind, operators::Role};
 
 use crate::{
     Shared,
     access::{self, Grants},
+    audit_log::{self, Author, PendingEntry},
     session::{self, SignedIn},
-    trail::{self, Author, PendingEntry},
 };
 
 /// How long the token that stands in for a session is valid. Handlers verify it when they begin,
@@ -73,34 +73,34 @@ fn session_token(parts: &Parts) -> Option<&str> {
     is_session.then_some(token)
 }
 
-/// Who makes a request that belongs in the trail.
+/// Who makes a request that belongs in the audit log.
 fn recorded_author(
     shared: &Shared,
     parts: &Parts,
     action: &str,
     signed_in: Option<&SignedIn>,
 ) -> Option<Author> {
-    if trail::is_sign_in(action) {
+    if audit_log::is_sign_in(action) {
         let owner = network_of(client_address::address(&parts.extensions)).to_string();
-        return Some(Author { actor: trail::anonymous_actor(String::new()), owner });
+        return Some(Author { actor: audit_log::anonymous_actor(String::new()), owner });
     }
-    let is_change = trail::is_change(action);
-    if !is_change && !trail::is_private_read(action) {
+    let is_change = audit_log::is_change(action);
+    if !is_change && !audit_log::is_private_read(action) {
         return None;
     }
     if let Some(SignedIn { operator, .. }) = signed_in {
         return Some(Author {
-            actor: trail::operator_actor(operator),
+            actor: audit_log::operator_actor(operator),
             owner: operator.name.clone(),
         });
     }
-    if trail::is_traffic(action) {
+    if audit_log::is_traffic(action) {
         return None;
     }
 
     // Back ends read for their users all day.
     let credentials = shared.api.authenticator.credentials(&parts.headers, parts.uri.query());
-    let author = trail::token_author(&credentials.verify().ok()?)?;
+    let author = audit_log::token_author(&credentials.verify().ok()?)?;
     (is_change || author.actor.kind == ActorKind::AdminToken).then_some(author)
 }
 

@@ -7,10 +7,10 @@ use platform_http::Error;
 use platform_protojson::pb;
 use proto::{error::ErrorCode, level::Level, time::LogTime};
 use state_operators::operators::{
-    self, Command, Credential, Operator, ProviderClaims, Role, SessionDigest, SignIn,
+    self, Credential, Operator, OperatorCommand, ProviderClaims, Role, SessionDigest, SignIn,
 };
 
-use crate::{Shared, TrailNote, accounts, trail};
+use crate::{AuditNote, Shared, accounts, audit_log};
 
 /// What the tokens of sessions begin with. The operator's name, a dot and the secret follow.
 pub(crate) const TOKEN_PREFIX: &str = "stoa_op_";
@@ -47,11 +47,11 @@ pub(crate) async fn begin(
     let (role, claims) = vouched.unzip();
     let sign_in = SignIn { name, credential, role, digest, lifetime: shared.session_lifetime };
     let command = match claims.filter(|_| shared.api.log.level() >= Level::RELEASE_0_4) {
-        Some(claims) => Command::SignInAtProvider(sign_in, claims),
-        None => Command::SignIn(sign_in),
+        Some(claims) => OperatorCommand::SignInAtProvider(sign_in, claims),
+        None => OperatorCommand::SignIn(sign_in),
     };
     let operator = accounts::submit_addition(shared, &command).await?;
-    TrailNote::set_actor(&request.extensions, trail::operator_actor(&operator));
+    AuditNote::set_actor(&request.extensions, audit_log::operator_actor(&operator));
 
     let token = format!("{TOKEN_PREFIX}{}.{secret}", URL_SAFE_NO_PAD.encode(&operator.name));
     let session = SignedIn { operator, digest }.to_wire(shared.api.log.log_time());

@@ -14,15 +14,17 @@ use platform_http::{
 };
 use platform_protojson::{message::message, pb};
 use proto::error::{ErrorCode, NodeError};
-use state_operators::operators::{self, Command, Credential, NAME_BYTES_MAX, Operator, Operators};
+use state_operators::operators::{
+    self, Credential, NAME_BYTES_MAX, Operator, OperatorCommand, Operators,
+};
 use tokio::time::Instant;
 
 use crate::{
-    Shared, TrailNote,
+    AuditNote, Shared,
     accounts::{authorize, authorized_body, hash, stored_name},
+    audit_log,
     oidc::{self, Person, Provider, Ticket},
     session::{self, SignedIn},
-    trail,
 };
 
 /// Wrong passwords a minute for one name from one network.
@@ -115,9 +117,9 @@ async fn sign_in(
     shared.api.log.try_catch_up().await;
     let wanted = name.clone();
     let known = shared.api.log.read(move |rows| operators::find(rows, &wanted)).await?;
-    // An unknown name stays out of the trail: it may be a password in the wrong field.
+    // An unknown name stays out of the audit log: it may be a password in the wrong field.
     if known.is_some() {
-        TrailNote::set_actor(&parts.extensions, trail::anonymous_actor(name.clone()));
+        AuditNote::set_actor(&parts.extensions, audit_log::anonymous_actor(name.clone()));
     }
 
     let hash = check_password(&shared, network, &name, known, typed.password).await?;
@@ -155,7 +157,7 @@ async fn finish_oidc(
     let rules = shared.role_rules.get();
     let person = provider(&shared)?.redeem(&ticket, &finish.code, &rules.config, now_s).await?;
     let name = stored_name(&person.name);
-    TrailNote::set_actor(&parts.extensions, trail::anonymous_actor(name.clone()));
+    AuditNote::set_actor(&parts.extensions, audit_log::anonymous_actor(name.clone()));
 
     if person.has_withheld_groups && rules.config.groups.highest(|_| true) > person.role {
         check_needs_no_groups(&shared, &person).await?;
@@ -198,7 +200,7 @@ async fn show(
 async fn sign_out(State(shared): State<Shared>, parts: Parts) -> Result<Json<pb::Done>, Error> {
     authorize(&shared, &parts)?;
     let SignedIn { operator, digest } = own_session(&parts)?;
-    shared.api.submit::<Operators>(&Command::SignOut(operator.name, digest)).await?;
+    shared.api.submit::<Operators>(&OperatorCommand::SignOut(operator.name, digest)).await?;
     Ok(Json(pb::Done {}))
 }
 
@@ -213,7 +215,7 @@ async fn set_password(
     check_password(&shared, network, &name, Some(operator), typed.old_password).await?;
 
     let password_hash = hash(&shared, typed.password).await?;
-    let command = Command::SetOwnPassword { name, digest, password_hash };
+    let command = OperatorCommand::SetOwnPassword { name, digest, password_hash };
     shared.api.submit::<Operators>(&command).await?;
     Ok(Json(pb::Done {}))
 }

@@ -214,16 +214,16 @@ pub enum IngressFault {
 
 /// A request to the replicated state of one ingress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct IngressCommand {
     /// The ingress it is about.
     pub ingress: IngressId,
     /// The request.
-    pub action: Action,
+    pub action: IngressAction,
 }
 
 /// An action on an ingress. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum IngressAction {
     /// Makes it. One of this id that is there already is left as it is.
     Create {
         /// What comes in.
@@ -252,7 +252,7 @@ pub enum Action {
 
 /// Something that happened to an ingress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Event {
+pub struct IngressEvent {
     /// The kind of event.
     pub kind: EventKind,
     /// The ingress as it is then; of one that is forgotten, as it was last.

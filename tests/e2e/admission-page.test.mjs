@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { assertAccessible } from "../harness/accessibility.mjs";
-import { Attendee, inviteLink, manage } from "../harness/door.mjs";
+import { Attendee, inviteLink, manage } from "../harness/admission.mjs";
 import { KEY, ROOT, SECRET, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
@@ -26,7 +26,7 @@ async function inspect({ page }, view) {
   for (const size of [PHONE, DESKTOP]) {
     await page.setViewport(size);
     await assertAccessible(page);
-    await page.screenshot({ path: join(ROOT, `tests/out/door-${view}-${size.width}.png`) });
+    await page.screenshot({ path: join(ROOT, `tests/out/admission-${view}-${size.width}.png`) });
     assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= size.width, `${view} is too wide`);
   }
 }

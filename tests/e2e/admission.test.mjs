@@ -6,7 +6,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 
 import { rest } from "../harness/chat.mjs";
 import { stoa } from "../harness/cluster.mjs";
-import { inviteLink, linkBearer, manage } from "../harness/door.mjs";
+import { inviteLink, linkBearer, manage } from "../harness/admission.mjs";
 import { KEY, SECRET } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
@@ -111,20 +111,20 @@ scenario("one link gives each guest an own identity, until it is revoked", share
 
 scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, async ({ room, later }) => {
   const { node } = shared;
-  const door = (change) => manage(node, room, change ? "PATCH" : "GET", "door", change);
+  const admission = (change) => manage(node, room, change ? "PATCH" : "GET", "door", change);
   const decide = (identity, admitted) => manage(node, room, "PATCH", `visitors/${identity}`, { admitted });
   const [pupil, encoder, viewer, late] = await Promise.all(
     ["pupil-1", "encoder", "viewer", "late"].map((name) => joinToken(room, name)),
   );
 
-  await door({ waitingRoom: true });
+  await admission({ waitingRoom: true });
   const refusals = [
     await refusal(node, pupil),
     await offer(node, "whip", room, encoder),
     await offer(node, "whep", room, viewer),
   ];
   assert.deepEqual(refusals, Array(3).fill("AwaitingAdmission"));
-  assert.deepEqual((await door()).waiting.map(({ name }) => name).sort(), ["encoder", "pupil-1", "viewer"]);
+  assert.deepEqual((await admission()).waiting.map(({ name }) => name).sort(), ["encoder", "pupil-1", "viewer"]);
   const own = await rest(node, "PATCH", `/rooms/${room}/visitors/pupil-1`, { token: pupil, body: { admitted: true } });
   assert.equal(own.body.name, "GrantMissing");
   assert.equal(
@@ -145,10 +145,10 @@ scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, a
     [201, "AdmissionDenied"],
   );
 
-  await door({ locked: true, waitingRoom: false });
+  await admission({ locked: true, waitingRoom: false });
   assert.deepEqual([await refusal(node, late), await offer(node, "whip", room, late)], ["RoomLocked", "RoomLocked"]);
   await enter(node, pupil, later);
-  await door({ locked: false });
+  await admission({ locked: false });
   await enter(node, late, later);
 
   const events = () =>

@@ -1,4 +1,4 @@
-// Invite links and a room's door over REST, and a person at the call page who is driven by the words on it.
+// Invite links and a room's admission over REST, and a person at the call page who is driven by the words on it.
 
 import { randomUUID } from "node:crypto";
 

@@ -3,12 +3,12 @@
 
 import { join } from "node:path";
 
-import { hostToken, putCard, rtmp } from "../e2e/live/kit/card.mjs";
+import { hostToken, putDetails, rtmp } from "../e2e/live/kit/details.mjs";
 import { push } from "../e2e/live/kit/stream.mjs";
 import { plays, visitor } from "../e2e/live/kit/visitor.mjs";
 import { addSlides, drag, openBoard, press } from "../harness/board.mjs";
 import { backendToken, ok, privately, signUp, text } from "../harness/chat.mjs";
-import { Attendee, inviteLink } from "../harness/door.mjs";
+import { Attendee, inviteLink } from "../harness/admission.mjs";
 import { Person } from "../harness/messages-page.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
@@ -111,7 +111,7 @@ scenario("messages", shared, async ({ later }) => {
 
 scenario("a stream", shared, async ({ later }) => {
   const stream = "coast";
-  await putCard(shared.node, stream, {
+  await putDetails(shared.node, stream, {
     title: "The spring tide, live from the lighthouse",
     description: "High water is at sunset.",
     chat: true,

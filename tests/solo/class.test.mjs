@@ -22,7 +22,7 @@ import { Browser } from "../harness/browser.mjs";
 import { finding, latestCall, operatorToken, textOf } from "../harness/call-history.mjs";
 import { ok, rest } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
-import { Attendee, inviteLink, manage } from "../harness/door.mjs";
+import { Attendee, inviteLink, manage } from "../harness/admission.mjs";
 import { detour, relayed } from "../harness/links/shaper.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { scenario } from "../harness/scenario.mjs";

@@ -127,11 +127,11 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "admission",
         sources: &[
-            "state/machine/src/standing", "state/calls/src/doors/",
-            "state/machine/src/door", "gateway/src/api/door.", "gateway/src/rest/doors/",
+            "state/machine/src/standing", "state/calls/src/admissions/",
+            "state/machine/src/admission", "gateway/src/api/admission.", "gateway/src/rest/admissions/",
             "platform/auth/src/invite_link", "node/src/invite.", "web/src/admission/",
         ],
-        scenarios: &["e2e/door", "e2e/guides/calls-pages.", "e2e/rights.", "solo/class."],
+        scenarios: &["e2e/admission", "e2e/guides/calls-pages.", "e2e/rights.", "solo/class."],
     },
     Part {
         name: "whiteboard",
@@ -145,14 +145,14 @@ pub(crate) const PARTS: &[Part] = &[
             "web/src/chat/", "web/src/stats/",
         ],
         scenarios: &[
-            "e2e/brand.", "e2e/connection-check.", "e2e/door-page.", "e2e/guides/calls-pages.",
+            "e2e/brand.", "e2e/connection-check.", "e2e/admission-page.", "e2e/guides/calls-pages.",
             "e2e/meeting.", "e2e/page.", "e2e/prefix.", "e2e/reference.", "solo/effects.",
         ],
     },
     Part {
         name: "console",
         sources: &[
-            "operators/", "state/operators/src/operators/", "state/operators/src/trail/",
+            "operators/", "state/operators/src/operators/", "state/operators/src/audit_log/",
             "state/machine/src/operator_table.",
             "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
             "web/src/words/", "platform/outbound/", "platform/password/",
@@ -204,7 +204,7 @@ pub(crate) const PARTS: &[Part] = &[
             "notify/push/", "notify/providers/", "state/chat-services/src/push/", "platform/outbound/",
             "state/machine/src/web_push.",
         ],
-        scenarios: &["e2e/push/", "e2e/live/card."],
+        scenarios: &["e2e/push/", "e2e/live/details."],
     },
     Part {
         name: "callbacks",
@@ -239,13 +239,13 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "audience",
         sources: &[
-            "live/service/src/viewers/", "state/streams/src/stream_cards/",
-            "state/streams/src/stream_viewers/", "gateway/src/rest/stream_cards.",
+            "live/service/src/viewers/", "state/streams/src/stream_details/",
+            "state/streams/src/stream_viewers/", "gateway/src/rest/stream_details.",
             "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
             "gateway/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
         ],
-        scenarios: &["e2e/live/card.", "e2e/live/watch", "e2e/livechat."],
+        scenarios: &["e2e/live/details.", "e2e/live/watch", "e2e/livechat."],
     },
     Part {
         name: "edges",

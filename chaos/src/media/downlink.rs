@@ -8,7 +8,7 @@ use proto::{
     time::Instant,
     unit::Bitrate,
 };
-use sfu_rtp::{outbound::StreamId, session::Event};
+use sfu_rtp::{outbound::StreamId, session::RtpSessionEvent};
 
 use super::{
     CALL, KEY_EVERY, Outcome, Path,
@@ -81,9 +81,9 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
     while now < Instant(0) + CALL {
         house.record(now);
         let mut is_asked = false;
-        house
-            .watch
-            .tick(now, None, &mut |event| is_asked |= event == Event::Keyframe(VIDEO_STREAM));
+        house.watch.tick(now, None, &mut |event| {
+            is_asked |= event == RtpSessionEvent::Keyframe(VIDEO_STREAM)
+        });
         if is_asked && now >= house.key_at {
             (house.wants_key, house.key_at) = (true, now + KEY_EVERY);
         }

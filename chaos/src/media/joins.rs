@@ -10,7 +10,9 @@ use proto::{
     time::Instant,
     unit::Bitrate,
 };
-use sfu_core::{Config, Core, FrameInfo, Input, Output, Packet, SlotId, SubscriberId, Track};
+use sfu_core::{
+    Core, CoreConfig, CoreInput, CoreOutput, FrameInfo, Packet, SlotId, SubscriberId, Track,
+};
 
 use super::playout::FRAME_US;
 use crate::rng::Rng;
@@ -74,10 +76,10 @@ pub fn run(terms: &JoinParams, seed: u64) -> JoinStats {
     let end = come_at + terms.every * terms.viewers * 2 + Duration::from_secs(5);
     while scene.now < end && !(next == terms.viewers && scene.waiting.is_empty()) {
         scene.now = scene.now + TICK;
-        scene.film();
+        scene.capture();
         scene.deliver();
         if scene.due <= scene.now {
-            scene.put(Input::Timeout);
+            scene.put(CoreInput::Timeout);
         }
         if next < terms.viewers && come_at <= scene.now {
             scene.join(next);
@@ -92,7 +94,7 @@ pub fn run(terms: &JoinParams, seed: u64) -> JoinStats {
 impl Scene {
     fn new(terms: &JoinParams) -> Self {
         let mut scene = Self {
-            core: Core::new(Config::default()),
+            core: Core::new(CoreConfig::default()),
             now: Instant(0),
             due: Instant(0),
             half_way: terms.round_trip / 2,
@@ -116,12 +118,12 @@ impl Scene {
             muted: false,
             home: true,
         };
-        scene.put(Input::AddTrack { track: CAMERA, spec });
+        scene.put(CoreInput::AddTrack { track: CAMERA, spec });
         scene
     }
 
     /// The camera sends what is due.
-    fn film(&mut self) {
+    fn capture(&mut self) {
         if !self.now.0.is_multiple_of(FRAME_US / 1_000 * 1_000) {
             return;
         }
@@ -164,7 +166,7 @@ impl Scene {
                 }
                 kept.push(packet);
             }
-            let input = Input::Rtp { track: CAMERA, quality, packet: &packet };
+            let input = CoreInput::Rtp { track: CAMERA, quality, packet: &packet };
             self.core.handle_input(self.now, input);
             came = true;
         }
@@ -176,12 +178,12 @@ impl Scene {
     fn join(&mut self, number: u32) {
         let (subscriber, slot) = (SubscriberId(number), SlotId(number));
         self.waiting.push((slot, self.now));
-        self.put(Input::AddSubscriber { subscriber });
-        self.put(Input::Estimate { subscriber, estimate: Some(ESTIMATE) });
-        self.put(Input::Subscribe { subscriber, slot, track: CAMERA });
+        self.put(CoreInput::AddSubscriber { subscriber });
+        self.put(CoreInput::Estimate { subscriber, estimate: Some(ESTIMATE) });
+        self.put(CoreInput::Subscribe { subscriber, slot, track: CAMERA });
     }
 
-    fn put(&mut self, input: Input<'_>) {
+    fn put(&mut self, input: CoreInput<'_>) {
         self.core.handle_input(self.now, input);
         self.obey();
     }
@@ -190,28 +192,28 @@ impl Scene {
         let mut recalls = Vec::new();
         loop {
             match self.core.poll_output() {
-                Output::Timeout(at, _) => {
+                CoreOutput::Timeout(at, _) => {
                     self.due = at;
                     break;
                 }
-                Output::Forward(forward) => {
+                CoreOutput::Forward(forward) => {
                     let (now, waits) = (self.now, &mut self.seen.waits);
                     let first = self.waiting.extract_if(.., |(slot, _)| *slot == forward.slot);
                     waits.extend(first.map(|(_, since)| now.since(since)));
                 }
-                Output::RequestKeyframe { quality, .. } => {
+                CoreOutput::RequestKeyframe { quality, .. } => {
                     if let Some(asked) = self.asked.get_mut(quality.index()) {
                         asked.get_or_insert(self.now + self.half_way);
                     }
                 }
-                Output::ReplayGop { slot, quality, .. } => recalls.push((slot, quality)),
+                CoreOutput::ReplayGop { slot, quality, .. } => recalls.push((slot, quality)),
                 _ => {}
             }
         }
         for (slot, quality) in recalls {
             let kept = self.kept.get(quality.index()).filter(|_| self.keeps);
             let packets = kept.cloned().unwrap_or_default();
-            self.put(Input::CachedGop { slot, quality, packets: &packets });
+            self.put(CoreInput::CachedGop { slot, quality, packets: &packets });
         }
     }
 }

@@ -9,8 +9,10 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_rtp::{
-    outbound::{Content, Datagrams, ForwardedExtensions, Packet, Patch, Spec, StreamId},
-    session::{Config, Event, RtpSession, is_rtcp},
+    outbound::{
+        Datagrams, ForwardedExtensions, OutboundPacket, Patch, SendSpec, SharedContent, StreamId,
+    },
+    session::{RtpSession, RtpSessionConfig, RtpSessionEvent, is_rtcp},
 };
 
 use super::{
@@ -95,14 +97,14 @@ impl SimSubscriber {
     #[must_use]
     pub fn new(now: Instant, path: &Path) -> Option<Self> {
         let [client, (opener, sealer)] = keys();
-        let config = Config { ssrc: Ssrc(1), ntp_at_zero: 5 << 32, start: Some(START) };
+        let config = RtpSessionConfig { ssrc: Ssrc(1), ntp_at_zero: 5 << 32, start: Some(START) };
         let mut session = RtpSession::new(config, now);
         session.set_keys(opener, sealer);
         let [audio, video, repair] = SOURCES;
         let (kind, mid) = (MediaKind::Audio, Mid::new("0")?);
-        let audio = Spec { ssrc: audio, rtx: None, fec: None, kind, mid, ids: IDS };
+        let audio = SendSpec { ssrc: audio, rtx: None, fec: None, kind, mid, ids: IDS };
         let kind = MediaKind::Video;
-        let video = Spec { ssrc: video, rtx: Some(repair), kind, ..audio.clone() };
+        let video = SendSpec { ssrc: video, rtx: Some(repair), kind, ..audio.clone() };
         session.outbound.open(AUDIO_STREAM, audio);
         session.outbound.open(VIDEO_STREAM, video);
         Some(Self {
@@ -123,7 +125,7 @@ impl SimSubscriber {
     pub fn send(&mut self, now: Instant, stream: StreamId, place: Stamp, payload: &Arc<[u8]>) {
         self.media_bytes += payload.len() as u64;
         let is_video = stream == VIDEO_STREAM;
-        let packet = Packet {
+        let packet = OutboundPacket {
             payload_type: if is_video { VIDEO } else { OPUS },
             rtx_type: is_video.then_some(RTX),
             red_type: (!is_video).then_some(RED),
@@ -133,7 +135,7 @@ impl SimSubscriber {
             is_base: is_video && PayloadHeader::read(payload).is_some_and(PayloadHeader::is_base),
             clock_hz: if is_video { 90_000 } else { 48_000 },
             live_at: now,
-            content: &Arc::new(Content {
+            content: &Arc::new(SharedContent {
                 payload: Arc::clone(payload),
                 extensions: ForwardedExtensions::default(),
             }),
@@ -149,7 +151,7 @@ impl SimSubscriber {
         &mut self,
         now: Instant,
         mut narrow: Option<&mut Link>,
-        hear: &mut impl FnMut(Event),
+        hear: &mut impl FnMut(RtpSessionEvent),
     ) {
         while let Some(mut report) = self.rising.receive(now) {
             let _refused = self.session.handle_rtcp(now, &mut report);

@@ -14,7 +14,7 @@ use sfu_rtp::{
         SsrcRoute,
     },
     packet::Extensions,
-    session::Event,
+    session::RtpSessionEvent,
     srtp::{Opener, Profile, Sealer, derive},
 };
 
@@ -150,7 +150,9 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
                 inbound.handle_rtp(now, &opener, &mut datagram, &mut Sections, &mut take);
         }
         let mut wants_key = false;
-        watch.tick(now, None, &mut |event| wants_key |= event == Event::Keyframe(VIDEO_STREAM));
+        watch.tick(now, None, &mut |event| {
+            wants_key |= event == RtpSessionEvent::Keyframe(VIDEO_STREAM)
+        });
         if wants_key && now >= key_at {
             key_at = now + KEY_EVERY;
             inbound.request_keyframe(EncodingId(1));

@@ -10,8 +10,8 @@ use proto::{
     id::{Identity, RoomName, TrackSid},
     media::{Codec, MediaKind, Source},
     room::{
-        Command, Event, LeaveReason, Participant, Publication, Reject, Room, RoomSettings,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, Publication, Reject, Room, RoomCommand, RoomEvent, RoomSettings,
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
         model::{Audience, TrackAccess},
     },
@@ -42,8 +42,8 @@ pub struct Calls {
 }
 
 impl StateMachine for Calls {
-    type Command = (LogTime, Command);
-    type Outcome = Result<Vec<Event>, Reject>;
+    type Command = (LogTime, RoomCommand);
+    type Outcome = Result<Vec<RoomEvent>, Reject>;
     type Script = CallScript;
 
     fn empty() -> Self {
@@ -102,7 +102,7 @@ impl Script<Calls> for CallScript {
         }
     }
 
-    fn next(&mut self) -> (LogTime, Command) {
+    fn next(&mut self) -> (LogTime, RoomCommand) {
         self.now += self.dice.below(STEP_MS);
         let at = LogTime(self.now.saturating_sub(self.dice.below(BACK_MS)));
         let room = RoomName::from(format!("room{}", self.dice.below(ROOMS)));
@@ -111,13 +111,13 @@ impl Script<Calls> for CallScript {
         }
         self.quiet = self.quiet.saturating_sub(1);
         let action = if self.quiet > 0 { self.going_home() } else { self.action() };
-        (at, Command { room, action })
+        (at, RoomCommand { room, action })
     }
 
     fn observe(
         &mut self,
-        _: &(LogTime, Command),
-        outcome: &Result<Vec<Event>, Reject>,
+        _: &(LogTime, RoomCommand),
+        outcome: &Result<Vec<RoomEvent>, Reject>,
     ) -> Result<(), Fault> {
         let events = outcome.as_ref().map(Vec::as_slice).unwrap_or_default();
         if outcome.is_err() {
@@ -152,7 +152,7 @@ impl Script<Calls> for CallScript {
 }
 
 impl CallScript {
-    fn see(&mut self, Event { room: name, kind: what }: &Event) -> Result<(), Fault> {
+    fn see(&mut self, RoomEvent { room: name, kind: what }: &RoomEvent) -> Result<(), Fault> {
         let wrong = || Fault(format!("{name}: {what:?} was not due"));
         *self.seen.entry(name_of(what)).or_default() += 1;
         if let EventKind::RoomOpened(room) = what {
@@ -198,18 +198,18 @@ impl CallScript {
         if is_due { Ok(()) } else { Err(wrong()) }
     }
 
-    fn action(&mut self) -> Action {
+    fn action(&mut self) -> RoomAction {
         match self.dice.weighted(&[3, 1, 12, 2, 30, 100]) {
-            0 => Action::Create { sid: "RM_1".into(), settings: self.settings() },
-            1 => Action::Close,
-            2 => Action::Expire,
-            3 => Action::SetMetadata { metadata: format!("news{}", self.dice.below(9)) },
-            4 => Action::Join {
+            0 => RoomAction::Create { sid: "RM_1".into(), settings: self.settings() },
+            1 => RoomAction::Close,
+            2 => RoomAction::Expire,
+            3 => RoomAction::SetMetadata { metadata: format!("news{}", self.dice.below(9)) },
+            4 => RoomAction::Join {
                 room_sid: "RM_2".into(),
                 create: self.dice.chance(80).then(|| self.settings()),
                 participant: Box::new(self.participant()),
             },
-            _ => Action::Participant {
+            _ => RoomAction::Participant {
                 identity: self.identity(),
                 sid: self.dice.chance(10).then(|| format!("PA_{}", self.dice.below(9)).into()),
                 action: self.participant_action(),
@@ -217,12 +217,12 @@ impl CallScript {
         }
     }
 
-    fn going_home(&mut self) -> Action {
+    fn going_home(&mut self) -> RoomAction {
         if self.dice.chance(30) {
-            return Action::Expire;
+            return RoomAction::Expire;
         }
         let action = ParticipantAction::Leave { reason: LeaveReason::ClientInitiated };
-        Action::Participant { identity: self.identity(), sid: None, action }
+        RoomAction::Participant { identity: self.identity(), sid: None, action }
     }
 
     fn identity(&mut self) -> Identity {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use proto::{
-    im::{Command, CommandOutput, Reject},
+    im::{ChatCommand, CommandOutput, Reject},
     store::{Batch, Memory},
     time::LogTime,
 };
@@ -22,7 +22,7 @@ pub struct Chat {
 }
 
 impl StateMachine for Chat {
-    type Command = (LogTime, Command);
+    type Command = (LogTime, ChatCommand);
     type Outcome = Result<CommandOutput, Reject>;
     type Script = ChatScript;
 
@@ -73,13 +73,13 @@ impl Script<Chat> for ChatScript {
         Self { town: ModelClients::new(dice), transcript: Transcript::default() }
     }
 
-    fn next(&mut self) -> (LogTime, Command) {
+    fn next(&mut self) -> (LogTime, ChatCommand) {
         self.town.next(&self.transcript)
     }
 
     fn observe(
         &mut self,
-        (at, command): &(LogTime, Command),
+        (at, command): &(LogTime, ChatCommand),
         outcome: &Result<CommandOutput, Reject>,
     ) -> Result<(), Fault> {
         match outcome {

@@ -8,8 +8,8 @@ use std::{
 
 use proto::{
     im::{
-        Action, Actor, ClientKey, Command, Content, ConversationId, Credential, GroupId, GroupKind,
-        MessageOptions, Platform, Role, Sequence, SessionId, Settings, UserId,
+        Actor, ChatAction, ChatCommand, ClientKey, Content, ConversationId, Credential, GroupId,
+        GroupKind, MessageOptions, Platform, Role, Sequence, SessionId, Settings, UserId,
         account::{AccountState, ContactRules, DevicePolicy, FriendRule, RefreshHash},
         command::{
             AccountAction, ConversationAction, FriendGroupAction, GroupAction, GroupChange, Login,
@@ -43,7 +43,7 @@ pub(super) struct ModelClients {
     made: u64,
     keys: u64,
     /// What was sent last; some of it is sent again.
-    sends: VecDeque<Command>,
+    sends: VecDeque<ChatCommand>,
     /// The groups there are; one that is dismissed makes room for another.
     groups: Vec<u64>,
 }
@@ -55,7 +55,7 @@ impl ModelClients {
     }
 
     /// The next command and when it is stamped.
-    pub(super) fn next(&mut self, transcript: &Transcript) -> (LogTime, Command) {
+    pub(super) fn next(&mut self, transcript: &Transcript) -> (LogTime, ChatCommand) {
         self.now.0 += self.dice.below(STEP_MS);
         if self.dice.chance(REST_PERCENT) {
             self.now.0 += self.dice.below(REST_MS);
@@ -72,8 +72,8 @@ impl ModelClients {
         (self.now, command)
     }
 
-    fn remember(&mut self, command: &Command, transcript: &Transcript) {
-        if matches!(command.action, Action::Send(_)) {
+    fn remember(&mut self, command: &ChatCommand, transcript: &Transcript) {
+        if matches!(command.action, ChatAction::Send(_)) {
             self.sends.push_back(command.clone());
             if self.sends.len() > SENDS_MAX {
                 self.sends.pop_front();
@@ -86,54 +86,57 @@ impl ModelClients {
         }
     }
 
-    fn account(&self) -> Command {
+    fn account(&self) -> ChatCommand {
         let action = AccountAction::Create {
             key: ClientKey([0; 16]),
             credential: Credential::External,
             profile: Box::default(),
             rules: ContactRules { friends: FriendRule::Approval, ..ContactRules::default() },
         };
-        Command { actor: BACKEND, action: Action::Account { user: user(self.made), action } }
+        ChatCommand {
+            actor: BACKEND,
+            action: ChatAction::Account { user: user(self.made), action },
+        }
     }
 
-    fn any(&mut self, transcript: &Transcript) -> Command {
+    fn any(&mut self, transcript: &Transcript) -> ChatCommand {
         let action = match self.dice.weighted(&[400, 120, 150, 120, 90, 40, 8, 12, 2]) {
             0 => self.send(transcript),
-            1 => Action::Relation { peer: self.user(), action: self.relation() },
-            2 => Action::Group { group: self.group(), action: self.on_group() },
+            1 => ChatAction::Relation { peer: self.user(), action: self.relation() },
+            2 => ChatAction::Group { group: self.group(), action: self.on_group() },
             3 => {
                 let (conversation, seq) = self.place(transcript);
-                Action::Conversation { conversation, action: self.on_conversation(seq) }
+                ChatAction::Conversation { conversation, action: self.on_conversation(seq) }
             }
             4 => {
                 let (conversation, seq) = self.place(transcript);
-                Action::Message { conversation, seq, action: self.on_message() }
+                ChatAction::Message { conversation, seq, action: self.on_message() }
             }
-            5 => Action::Account { user: self.user(), action: self.on_account() },
-            6 => Action::FriendGroup(self.friend_group()),
-            7 => Action::Expire { rows: u32::try_from(self.dice.between(1, 400)).unwrap_or(1) },
-            _ => Action::Configure(self.settings()),
+            5 => ChatAction::Account { user: self.user(), action: self.on_account() },
+            6 => ChatAction::FriendGroup(self.friend_group()),
+            7 => ChatAction::Expire { rows: u32::try_from(self.dice.between(1, 400)).unwrap_or(1) },
+            _ => ChatAction::Configure(self.settings()),
         };
-        let by_backend =
-            matches!(action, Action::Account { .. } | Action::Expire { .. } | Action::Configure(_))
-                || self.dice.chance(5);
+        let by_backend = matches!(
+            action,
+            ChatAction::Account { .. } | ChatAction::Expire { .. } | ChatAction::Configure(_)
+        ) || self.dice.chance(5);
         let user = self.asker(&action, transcript);
         let actor = if by_backend {
             Actor::Backend { user: Some(user) }
         } else {
             Actor::User { user, session: None, epoch: None }
         };
-        Command { actor, action }
+        ChatCommand { actor, action }
     }
 
     /// Picks the actor, usually a user who is involved.
-    fn asker(&mut self, action: &Action, transcript: &Transcript) -> UserId {
+    fn asker(&mut self, action: &ChatAction, transcript: &Transcript) -> UserId {
         let conversation = match action {
-            Action::Send(send) => Some(send.conversation.clone()),
-            Action::Message { conversation, .. } | Action::Conversation { conversation, .. } => {
-                Some(conversation.clone())
-            }
-            Action::Group { group, .. } => Some(ConversationId::Group(group.clone())),
+            ChatAction::Send(send) => Some(send.conversation.clone()),
+            ChatAction::Message { conversation, .. }
+            | ChatAction::Conversation { conversation, .. } => Some(conversation.clone()),
+            ChatAction::Group { group, .. } => Some(ConversationId::Group(group.clone())),
             _ => None,
         };
         let part: Vec<&UserId> = match &conversation {
@@ -187,7 +190,7 @@ impl ModelClients {
         format!("w{}", self.dice.below(3))
     }
 
-    fn send(&mut self, transcript: &Transcript) -> Action {
+    fn send(&mut self, transcript: &Transcript) -> ChatAction {
         let key = self.key();
         let (conversation, seq) = self.place(transcript);
         let options = MessageOptions {
@@ -198,7 +201,7 @@ impl ModelClients {
             ..MessageOptions::default()
         };
         let content = Content::Text { text: format!("message {}", self.made) };
-        Action::Send(Box::new(Send { conversation, key, content, options }))
+        ChatAction::Send(Box::new(Send { conversation, key, content, options }))
     }
 
     fn relation(&mut self) -> RelationAction {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
     im::{
-        Action, Actor, Answer, Body, ClientKey, Command, CommandOutput, ConversationId, Event,
-        GroupId, Message, Query, QueryKind, Reply, Sequence, UserId, command::ConversationAction,
-        query::PageOf,
+        Actor, Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey,
+        CommandOutput, ConversationId, GroupId, Message, Query, QueryKind, Sequence, UserId,
+        command::ConversationAction, query::PageOf,
     },
     store::{Direction, View},
     time::LogTime,
@@ -56,15 +56,15 @@ impl Transcript {
     pub fn observe(
         &mut self,
         at: LogTime,
-        command: &Command,
+        command: &ChatCommand,
         outcome: &CommandOutput,
     ) -> Result<(), Fault> {
         require(at >= self.last, || format!("log time went back to {at:?}"))?;
         self.last = at;
-        if let Action::Account { user, .. } = &command.action {
+        if let ChatAction::Account { user, .. } = &command.action {
             self.users.insert(user.clone());
         }
-        if let Action::Conversation { conversation, action } = &command.action
+        if let ChatAction::Conversation { conversation, action } = &command.action
             && let ConversationAction::HideMessages { seqs } = action
             && let Some(user) = actor(command)
         {
@@ -78,9 +78,9 @@ impl Transcript {
         self.answered(command, &outcome.reply)
     }
 
-    fn see(&mut self, at: LogTime, event: &Event) -> Result<(), Fault> {
+    fn see(&mut self, at: LogTime, event: &ChatEvent) -> Result<(), Fault> {
         match event {
-            Event::Message { conversation, message } => {
+            ChatEvent::Message { conversation, message } => {
                 let talk = self.conversations.entry(conversation.clone()).or_default();
                 let seq = message.seq.0;
                 let next = talk.head + 1;
@@ -93,7 +93,7 @@ impl Transcript {
                 talk.head = seq;
                 talk.messages.insert(seq, (**message).clone());
             }
-            Event::MessageChanged { conversation, message } => {
+            ChatEvent::MessageChanged { conversation, message } => {
                 let talk = self.conversations.entry(conversation.clone()).or_default();
                 let seq = message.seq.0;
                 let old = talk.messages.insert(seq, (**message).clone());
@@ -102,20 +102,20 @@ impl Transcript {
                     format!("{conversation}/{seq} changed from {old:?} to {message:?}")
                 })?;
             }
-            Event::Trimmed { conversation, first } => {
+            ChatEvent::Trimmed { conversation, first } => {
                 let talk = self.conversations.entry(conversation.clone()).or_default();
                 talk.first = first.0;
                 talk.messages = talk.messages.split_off(&first.0);
             }
-            Event::Dismissed { group } => {
+            ChatEvent::Dismissed { group } => {
                 self.conversations.remove(&ConversationId::Group(group.clone()));
                 self.members.remove(group);
                 self.dismissed.insert(group.clone());
             }
-            Event::Joined { group, users } => {
+            ChatEvent::Joined { group, users } => {
                 self.members.entry(group.clone()).or_default().extend(users.iter().cloned());
             }
-            Event::Left { group, users, .. } => {
+            ChatEvent::Left { group, users, .. } => {
                 let members = self.members.entry(group.clone()).or_default();
                 users.iter().for_each(|user| {
                     members.remove(user);
@@ -126,8 +126,9 @@ impl Transcript {
         Ok(())
     }
 
-    fn answered(&mut self, command: &Command, reply: &Reply) -> Result<(), Fault> {
-        let (Action::Send(send), Reply::Sent { seq, duplicate, .. }) = (&command.action, reply)
+    fn answered(&mut self, command: &ChatCommand, reply: &ChatReply) -> Result<(), Fault> {
+        let (ChatAction::Send(send), ChatReply::Sent { seq, duplicate, .. }) =
+            (&command.action, reply)
         else {
             return Ok(());
         };
@@ -232,7 +233,7 @@ impl Transcript {
 }
 
 /// In whose name a command is given.
-const fn actor(command: &Command) -> Option<&UserId> {
+const fn actor(command: &ChatCommand) -> Option<&UserId> {
     match &command.actor {
         Actor::User { user, .. } | Actor::Backend { user: Some(user) } => Some(user),
         _ => None,
@@ -280,15 +281,15 @@ fn history(
     Ok(all)
 }
 
-const fn name_of(event: &Event) -> &'static str {
+const fn name_of(event: &ChatEvent) -> &'static str {
     match event {
-        Event::Message { .. } => "message",
-        Event::MessageChanged { .. } => "message changed",
-        Event::Trimmed { .. } => "trimmed",
-        Event::Dismissed { .. } => "dismissed",
-        Event::SessionEnded { .. } => "session ended",
-        Event::Joined { .. } => "joined",
-        Event::Left { .. } => "left",
+        ChatEvent::Message { .. } => "message",
+        ChatEvent::MessageChanged { .. } => "message changed",
+        ChatEvent::Trimmed { .. } => "trimmed",
+        ChatEvent::Dismissed { .. } => "dismissed",
+        ChatEvent::SessionEnded { .. } => "session ended",
+        ChatEvent::Joined { .. } => "joined",
+        ChatEvent::Left { .. } => "left",
         _ => "other",
     }
 }

@@ -5,7 +5,7 @@ use chaos::{
     pure::{Calls, Chat, EventCounts, StateMachine, simulate},
 };
 use proto::{
-    im::{CommandOutput, Event, Reject, Sequence},
+    im::{ChatEvent, CommandOutput, Reject, Sequence},
     store::{Batch, Memory},
 };
 
@@ -144,7 +144,7 @@ struct SkipsANumber;
 impl Spoil for SkipsANumber {
     fn outcome(outcome: &mut Result<CommandOutput, Reject>) {
         for event in outcome.iter_mut().flat_map(|outcome| &mut outcome.events) {
-            if let Event::Message { message, .. } = event {
+            if let ChatEvent::Message { message, .. } = event {
                 message.seq = Sequence(message.seq.0 + u64::from(message.seq.0 > 20));
             }
         }
@@ -156,7 +156,7 @@ impl Spoil for HidesAMessage {
     fn outcome(outcome: &mut Result<CommandOutput, Reject>) {
         for outcome in outcome.iter_mut() {
             outcome.events.retain(|event| match event {
-                Event::Message { message, .. } => message.seq.0 != 9,
+                ChatEvent::Message { message, .. } => message.seq.0 != 9,
                 _ => true,
             });
         }
@@ -167,7 +167,7 @@ struct HidesAChange;
 impl Spoil for HidesAChange {
     fn outcome(outcome: &mut Result<CommandOutput, Reject>) {
         for outcome in outcome.iter_mut() {
-            outcome.events.retain(|event| !matches!(event, Event::MessageChanged { .. }));
+            outcome.events.retain(|event| !matches!(event, ChatEvent::MessageChanged { .. }));
         }
     }
 }

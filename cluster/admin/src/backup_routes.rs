@@ -15,7 +15,7 @@ use axum::{
 use platform_http::Error;
 use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
-use state_cluster::backups::{Backups, Command, StoredBackup};
+use state_cluster::backups::{BackupCommand, Backups, StoredBackup};
 use storage_io::disk::WithinReserve;
 use storage_store::Collection;
 use tokio::io::AsyncReadExt as _;
@@ -139,7 +139,10 @@ pub(crate) async fn record(
     }
 
     let backup = StoredBackup { at: admin.cluster.now(), index };
-    admin.log.submit::<Backups>(&Command::Record { backup, sum, is_whole: !incomplete }).await?;
+    admin
+        .log
+        .submit::<Backups>(&BackupCommand::Record { backup, sum, is_whole: !incomplete })
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

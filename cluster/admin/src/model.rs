@@ -263,10 +263,10 @@ pub(crate) struct Job {
 impl From<&jobs::Job> for Job {
     fn from(job: &jobs::Job) -> Self {
         let (status, error) = match &job.status {
-            jobs::Status::Queued { .. } => ("queued", None),
-            jobs::Status::Running(_) => ("running", None),
-            jobs::Status::Finished { result: Ok(_), .. } => ("succeeded", None),
-            jobs::Status::Finished { result: Err(error), .. } => ("failed", Some(error)),
+            jobs::JobStatus::Queued { .. } => ("queued", None),
+            jobs::JobStatus::Running(_) => ("running", None),
+            jobs::JobStatus::Finished { result: Ok(_), .. } => ("succeeded", None),
+            jobs::JobStatus::Finished { result: Err(error), .. } => ("failed", Some(error)),
         };
         Self {
             kind: job.id.kind.clone(),

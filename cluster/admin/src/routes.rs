@@ -224,7 +224,7 @@ impl Admin {
             return Err(unchanged(ChangeError::Refused(reason)));
         }
         if role == Role::Learner && self.log.level() >= Level::STORE {
-            self.log.submit::<Joins>(&joins::Command::StandDown(node)).await?;
+            self.log.submit::<Joins>(&joins::JoinCommand::StandDown(node)).await?;
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use mesh::{
 };
 use platform_log::{LogClient, SubmitError};
 use proto::{error::NodeError, id::NodeId};
-use state_cluster::joins::{self, Claim, Command, Joins, Reject, TokenDigest};
+use state_cluster::joins::{self, Claim, JoinCommand, Joins, Reject, TokenDigest};
 use tokio::{sync::mpsc, task::JoinSet, time::interval};
 
 use crate::{
@@ -161,8 +161,8 @@ impl Registrar {
             )));
         }
         let command = match role {
-            Role::Voter => Command::Admit { claim, above },
-            Role::Learner => Command::AdmitLearner { claim, above },
+            Role::Voter => JoinCommand::Admit { claim, above },
+            Role::Learner => JoinCommand::AdmitLearner { claim, above },
         };
         match self.log.submit::<Joins>(&command).await {
             Ok(Some(node)) => self.credentials(node, role),

@@ -14,7 +14,7 @@ use std::{
 use anyhow::ensure;
 use cluster_raft::{ChangeError, Member, Nodes, Role};
 use proto::id::NodeId;
-use state_cluster::joins::{self, Admission, Command, Joins};
+use state_cluster::joins::{self, Admission, JoinCommand, Joins};
 use tokio::{
     task::JoinHandle,
     time::{Instant, sleep},
@@ -131,7 +131,7 @@ async fn advance(
         unpromoted: BTreeSet::new(),
     };
     join.complete(voters).await?;
-    log.submit::<Joins>(&Command::Finish(*node)).await?;
+    log.submit::<Joins>(&JoinCommand::Finish(*node)).await?;
     Ok(())
 }
 

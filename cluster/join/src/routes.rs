@@ -16,7 +16,7 @@ use proto::{
     level::Level,
 };
 use serde::{Deserialize, Serialize};
-use state_cluster::joins::{self, Command, Joins, TokenDigest};
+use state_cluster::joins::{self, JoinCommand, Joins, TokenDigest};
 
 use crate::{
     credential::{Token, random, sha256, unhex},
@@ -98,7 +98,7 @@ async fn create(
             .then(|| log.log_time() + Duration::from_secs(ttl_seconds.into())),
         uses_left: (uses > 0).then_some(uses),
     };
-    log.submit::<Joins>(&Command::Create(row)).await?;
+    log.submit::<Joins>(&JoinCommand::Create(row)).await?;
     let id = hex::encode(token.id);
     tracing::info!(id, uses, ttl_seconds, by = caller.name(), "join token created");
     Ok(Json(Created { id, token: token.reveal(), address: service.address() }))
@@ -127,7 +127,7 @@ async fn revoke(
     Path(id): Path<String>,
 ) -> Result<StatusCode, Error> {
     caller.require_node_admin()?;
-    service.log.submit::<Joins>(&Command::Revoke(unhex(&id).ok_or(Error::NotFound)?)).await?;
+    service.log.submit::<Joins>(&JoinCommand::Revoke(unhex(&id).ok_or(Error::NotFound)?)).await?;
     tracing::info!(id, by = caller.name(), "join token revoked");
     Ok(StatusCode::NO_CONTENT)
 }

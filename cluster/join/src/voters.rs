@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Nodes, Role};
 use platform_log::LogClient;
 use proto::{id::NodeId, level::Level};
-use state_cluster::joins::{self, Command, Joins};
+use state_cluster::joins::{self, JoinCommand, Joins};
 use tokio::{
     sync::{Mutex, MutexGuard},
     task::JoinSet,
@@ -56,7 +56,7 @@ impl Voters {
         let is_near = self.is_newcomer_near(node).await;
         // Below that level nothing would remember the node when a vote becomes free.
         if (is_full || !is_near) && self.log.level() >= Level::STORE {
-            self.log.submit::<Joins>(&Command::StandBy(node)).await?;
+            self.log.submit::<Joins>(&JoinCommand::StandBy(node)).await?;
             tracing::info!(
                 node = node.0,
                 is_full,
@@ -85,7 +85,7 @@ impl Voters {
         self.log.linearizable().await?;
         match self.next_refill(|node| candidates.get(&node).copied()).await? {
             Some(Refill::Forget(node)) => {
-                self.log.submit::<Joins>(&Command::StandDown(node)).await?;
+                self.log.submit::<Joins>(&JoinCommand::StandDown(node)).await?;
             }
             Some(Refill::Promote(node)) => {
                 self.promote(node).await?;
@@ -112,7 +112,7 @@ impl Voters {
 
         // First, since a learner that is no standby would never vote again. If nothing follows,
         // `refill` forgets it.
-        self.log.submit::<Joins>(&Command::StandBy(dead)).await?;
+        self.log.submit::<Joins>(&JoinCommand::StandBy(dead)).await?;
         self.cluster.demote(dead).await?;
         self.promote(standby).await
     }

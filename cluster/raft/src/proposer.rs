@@ -46,7 +46,7 @@ enum RouteEvent {
     Ended { route: u64 },
 }
 
-struct Route {
+struct ProposalRoute {
     number: u64,
     leadership: Leadership,
     /// `None` when the leader has refused something: the rest of its answers are awaited.
@@ -54,7 +54,7 @@ struct Route {
     reader: JoinHandle<()>,
 }
 
-impl Drop for Route {
+impl Drop for ProposalRoute {
     fn drop(&mut self) {
         self.reader.abort();
     }
@@ -68,10 +68,10 @@ pub(crate) struct Proposer<O> {
     pub(crate) events: mpsc::Sender<Vec<Event<O>>>,
 }
 
-struct State {
+struct ProposerState {
     next_batch: u64,
     routes: u64,
-    route: Option<Route>,
+    route: Option<ProposalRoute>,
     route_after: Instant,
     notices: mpsc::Sender<RouteEvent>,
     pace: BatchPacing,
@@ -83,8 +83,14 @@ impl<O: Send + 'static> Proposer<O> {
         let (notices, mut noticed) = mpsc::channel(64);
         let now = clock::instant();
         let pace = BatchPacing::new(now);
-        let mut state =
-            State { next_batch: 0, routes: 0, route: None, route_after: now, notices, pace };
+        let mut state = ProposerState {
+            next_batch: 0,
+            routes: 0,
+            route: None,
+            route_after: now,
+            notices,
+            pace,
+        };
         // Without other nodes a batch costs little more than a sync, which gathers by itself.
         let peers = self.links.transport.peers();
         loop {
@@ -114,7 +120,7 @@ impl<O: Send + 'static> Proposer<O> {
     }
 
     /// Makes a batch of what is waiting.
-    fn gather(&mut self, state: &mut State, first: QueuedCommand) {
+    fn gather(&mut self, state: &mut ProposerState, first: QueuedCommand) {
         let mut gathered = 0_usize;
         let mut waiting = Some(first);
         while let Some(first) = waiting.take() {
@@ -144,7 +150,7 @@ impl<O: Send + 'static> Proposer<O> {
     }
 
     /// Opens the route to the leader, if there is a leader and no route yet.
-    async fn route(&mut self, state: &mut State) {
+    async fn route(&mut self, state: &mut ProposerState) {
         let leadership = *self.leader.borrow_and_update();
         let Some(leadership) = leadership else { return };
         if state.route.as_ref().is_some_and(|route| route.leadership == leadership)
@@ -161,7 +167,8 @@ impl<O: Send + 'static> Proposer<O> {
                 let notices = state.notices.clone();
                 let reader =
                     tokio::spawn(read_refusals(receiver, pending, leadership, number, notices));
-                state.route = Some(Route { number, leadership, sender: Some(sender), reader });
+                state.route =
+                    Some(ProposalRoute { number, leadership, sender: Some(sender), reader });
             }
             Ok(Err(error)) => {
                 tracing::debug!(%error, "the leader cannot be reached");
@@ -171,7 +178,7 @@ impl<O: Send + 'static> Proposer<O> {
         }
     }
 
-    async fn send(&self, state: &mut State) {
+    async fn send(&self, state: &mut ProposerState) {
         let Some(route) = &mut state.route else { return };
         while let Some(sender) = &mut route.sender
             && let Some((_, batch)) = self.pending.next_for(route.leadership, BATCHES_SENT_MAX)
@@ -185,7 +192,7 @@ impl<O: Send + 'static> Proposer<O> {
         }
     }
 
-    fn notice(&self, state: &mut State, notice: &RouteEvent) {
+    fn notice(&self, state: &mut ProposerState, notice: &RouteEvent) {
         let current = state.route.as_ref().map(|route| route.number);
         match notice {
             RouteEvent::Refused { number, route } => {

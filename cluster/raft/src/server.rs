@@ -91,8 +91,8 @@ impl Server {
                 answer(sender, Ok::<_, LinkError>(self.addresses.report(&peers))).await
             }
             Service::Level => {
-                let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, Ok::<_, LinkError>(self.upgrader.request(asked).await)).await
+                let Some(request) = receiver.receive_value().await? else { return Ok(()) };
+                answer(sender, Ok::<_, LinkError>(self.upgrader.request(request).await)).await
             }
             Service::Checkup => {
                 let Some(()) = receiver.receive_value().await? else { return Ok(()) };
@@ -111,10 +111,10 @@ impl Server {
                 answer(sender, Ok::<_, LinkError>(self.clock.own_time())).await
             }
             Service::Admin => {
-                let Some(asked) = receiver.receive_value::<membership::Change>().await? else {
+                let Some(request) = receiver.receive_value::<membership::Change>().await? else {
                     return Ok(());
                 };
-                answer(sender, Ok::<_, LinkError>(self.administrator.change(asked).await)).await
+                answer(sender, Ok::<_, LinkError>(self.administrator.change(request).await)).await
             }
         }
     }

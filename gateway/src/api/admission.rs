@@ -1,4 +1,4 @@
-//! The check of a room's door, which every join with a token passes: of an SDK, WHIP or WHEP.
+//! The check of admission to a room, which every join with a token passes: of an SDK, WHIP or WHEP.
 
 use std::{net::IpAddr, time::Duration};
 
@@ -9,7 +9,10 @@ use proto::{
     id::{Identity, RoomName},
     room::model::NAME_BYTES_MAX,
 };
-use state_calls::doors::{self, Action, Admission, Command, Doors, KNOCK_LASTS, Verdict};
+use state_calls::admissions::{
+    self, AdmissionAction, AdmissionCommand, AdmissionVerdict, Admissions, KNOCK_LASTS,
+    VisitorStatus,
+};
 use tokio::time::Instant;
 
 use super::GatewayState;
@@ -22,11 +25,11 @@ const RENEW_AFTER: Duration = Duration::from_secs(25);
 /// router, and too little to fill a waiting room.
 const KNOCKS_PER_MINUTE_MAX: u32 = 180;
 
-/// What a room's door says to one person.
+/// The decision about one person who wants to join.
 #[derive(Clone, Debug)]
-pub(crate) struct DoorDecision {
-    pub(crate) verdict: Verdict,
-    /// A host has let them in, as opposed to a door that is open to all.
+pub(crate) struct AdmissionDecision {
+    pub(crate) verdict: AdmissionVerdict,
+    /// A host has let them in, as opposed to a room that is open to all.
     pub(crate) is_admitted: bool,
     /// They may send no sound.
     pub(crate) is_muted: bool,
@@ -37,50 +40,51 @@ pub(crate) struct DoorDecision {
 impl GatewayState {
     /// Lets a join pass, and takes from its grant what a host has taken. Whoever must wait is put
     /// on the waiting list.
-    pub(crate) async fn pass_door(
+    pub(crate) async fn require_admission(
         &self,
         room: &RoomName,
         identity: &Identity,
         grant: &mut Grant,
         address: IpAddr,
     ) -> Result<(), Error> {
-        let decision = self.ask_door(room, identity, passes_as_host(grant)).await?;
+        let decision = self.check_admission(room, identity, passes_as_host(grant)).await?;
         self.keep_waiting(room, identity, &grant.name, decision.verdict, address).await?;
         // An earlier token has the name that a host has changed.
         if let Some(name) = decision.fixed_name {
             grant.name = name;
         }
         if decision.is_muted {
-            grant.permission = doors::without_sound(&grant.permission);
+            grant.permission = admissions::without_sound(&grant.permission);
         }
 
         let code = match decision.verdict {
-            Verdict::Enter => return Ok(()),
-            Verdict::Wait { .. } => {
+            AdmissionVerdict::Enter => return Ok(()),
+            AdmissionVerdict::Wait { .. } => {
                 let retry = Retry::After(ASK_AGAIN_AFTER);
                 return Err(NodeError { retry, ..ErrorCode::AwaitingAdmission.into() }.into());
             }
-            Verdict::Locked => ErrorCode::RoomLocked,
-            Verdict::Denied | Verdict::Removed => ErrorCode::AdmissionDenied,
+            AdmissionVerdict::Locked => ErrorCode::RoomLocked,
+            AdmissionVerdict::Denied | AdmissionVerdict::Removed => ErrorCode::AdmissionDenied,
         };
         Err(NodeError::from(code).into())
     }
 
-    /// Asks a room's door. A room without one costs no read, and no round trip to the leader.
-    pub(crate) async fn ask_door(
+    /// Decides about one person. A room without an admission record costs no read, and no round
+    /// trip to the leader.
+    pub(crate) async fn check_admission(
         &self,
         room: &RoomName,
         identity: &Identity,
         is_host: bool,
-    ) -> Result<DoorDecision, Error> {
-        if self.log.state().doors.of(room).is_some() {
+    ) -> Result<AdmissionDecision, Error> {
+        if self.log.state().admissions.of(room).is_some() {
             // The host may have decided at another node.
             self.log.try_catch_up().await;
         }
         let state = self.log.state();
-        let Some(door) = state.doors.of(room).cloned() else {
-            return Ok(DoorDecision {
-                verdict: Verdict::Enter,
+        let Some(admission) = state.admissions.of(room).cloned() else {
+            return Ok(AdmissionDecision {
+                verdict: AdmissionVerdict::Enter,
                 is_admitted: false,
                 is_muted: false,
                 fixed_name: None,
@@ -90,13 +94,13 @@ impl GatewayState {
         let identity = identity.clone();
         let now = self.log.log_time();
         let decision = self.log.read(move |rows| {
-            let visitor = doors::visitor(rows, &door, &identity);
+            let visitor = admissions::visitor(rows, &admission, &identity);
             let changed =
-                state.standing(&door.room, &identity).and_then(|own| own.permission.as_ref());
+                state.standing(&admission.room, &identity).and_then(|own| own.permission.as_ref());
             let may_rename = changed.is_none_or(|permission| permission.can_update_metadata);
-            DoorDecision {
-                verdict: doors::verdict(&state, rows, now, &door, &identity, is_host),
-                is_admitted: visitor.admission == Admission::Admitted,
+            AdmissionDecision {
+                verdict: admissions::verdict(&state, rows, now, &admission, &identity, is_host),
+                is_admitted: visitor.status == VisitorStatus::Admitted,
                 is_muted: visitor.muted,
                 fixed_name: (!may_rename).then_some(visitor.name),
             }
@@ -110,30 +114,35 @@ impl GatewayState {
         room: &RoomName,
         identity: &Identity,
         name: &str,
-        verdict: Verdict,
+        verdict: AdmissionVerdict,
         address: IpAddr,
     ) -> Result<(), Error> {
-        let Verdict::Wait { until } = verdict else { return Ok(()) };
+        let AdmissionVerdict::Wait { until } = verdict else { return Ok(()) };
         let left = until.map_or(Duration::ZERO, |until| until.since(self.log.log_time()));
         if left + RENEW_AFTER > KNOCK_LASTS {
             return Ok(());
         }
 
         let name = name.get(..name.floor_char_boundary(NAME_BYTES_MAX)).unwrap_or_default();
-        let action = Action::Knock { identity: identity.clone(), name: name.to_owned() };
+        let action = AdmissionAction::Knock { identity: identity.clone(), name: name.to_owned() };
         let bucket = format!("knocks {}", network_of(address));
         let knocked = match self.rest_limiter.minute(Instant::now(), bucket, KNOCKS_PER_MINUTE_MAX)
         {
-            Ok(()) => self.change_door(room, action).await,
+            Ok(()) => self.change_admission(room, action).await,
             Err(limited) => Err(limited),
         };
         // A place that was not renewed is good for a while yet.
         if until.is_some() { Ok(()) } else { knocked }
     }
 
-    /// Submits a command of a room's door.
-    pub(crate) async fn change_door(&self, room: &RoomName, action: Action) -> Result<(), Error> {
-        let changed = self.submit::<Doors>(&Command { room: room.clone(), action }).await;
+    /// Submits a command about admission to a room.
+    pub(crate) async fn change_admission(
+        &self,
+        room: &RoomName,
+        action: AdmissionAction,
+    ) -> Result<(), Error> {
+        let changed =
+            self.submit::<Admissions>(&AdmissionCommand { room: room.clone(), action }).await;
         changed.inspect_err(|error| {
             if matches!(error.code(), ErrorCode::TooMany | ErrorCode::RoomFull) {
                 metrics::counter!("stoa_doors_refused_total").increment(1);
@@ -141,18 +150,22 @@ impl GatewayState {
         })
     }
 
-    /// Opens the door, if the room has one, for a viewer whom a host invites into the call.
+    /// Admits a viewer whom a host invites into the call, if the room has an admission record.
     pub(crate) async fn admit_invited(&self, room: &RoomName, identity: &str) -> Result<(), Error> {
-        if self.log.state().doors.of(room).is_none() {
+        if self.log.state().admissions.of(room).is_none() {
             return Ok(());
         }
-        let action =
-            Action::Decide { identity: identity.into(), admitted: Some(true), muted: None };
-        self.change_door(room, action).await
+        let action = AdmissionAction::Decide {
+            identity: identity.into(),
+            admitted: Some(true),
+            muted: None,
+        };
+        self.change_admission(room, action).await
     }
 
-    /// As [`Self::pass_door`] for WHIP and WHEP. The key of an ingress passes: a host made it.
-    pub(crate) async fn pass_door_with_offer(
+    /// As [`Self::require_admission`] for WHIP and WHEP. The key of an ingress passes: a host made
+    /// it.
+    pub(crate) async fn require_admission_with_offer(
         &self,
         caller: &mut Caller,
         room: &RoomName,
@@ -164,7 +177,7 @@ impl GatewayState {
         }
         // The token was verified before the offer, which may have been slow to come.
         caller.0.grant.permission = self.authenticator.current_permission(caller)?;
-        self.pass_door(room, identity, &mut caller.0.grant, address).await
+        self.require_admission(room, identity, &mut caller.0.grant, address).await
     }
 }
 

@@ -12,7 +12,7 @@ use proto::{
     egress::Selection,
     id::{RoomName, TrackSid},
 };
-use rooms_signal::node_api::Call;
+use rooms_signal::node_api::AdminCall;
 use state_machine::State;
 use tokio::time::{sleep, timeout};
 
@@ -37,8 +37,8 @@ struct WaitingCall<'a> {
 
 impl GatewayState {
     /// Waits for the track that a call needs, if it needs one.
-    pub(crate) async fn await_subject(&self, call: &Call) {
-        let Call::MuteTrack { room, identity, track, .. } = call else { return };
+    pub(crate) async fn await_subject(&self, call: &AdminCall) {
+        let AdminCall::MuteTrack { room, identity, track, .. } = call else { return };
         let is_settled = |state: &State| {
             state.rooms.track(room, track).is_some()
                 || state.rooms.participant(room, identity).is_none()

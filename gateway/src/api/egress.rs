@@ -4,8 +4,8 @@ use axum::http::{HeaderMap, header};
 use platform_http::{Caller, Error};
 use proto::{
     egress::{
-        Command, Egress, EgressSpec, Reject,
-        command::{Action, Quota, Start, StreamNaming},
+        Egress, EgressCommand, EgressSpec, Reject,
+        command::{EgressAction, Quota, Start, StreamNaming},
         model::{OFF_AIR_PREFIX, is_off_air},
         spec::is_plain_name,
     },
@@ -161,7 +161,7 @@ impl GatewayState {
 
         let start = Box::new(Start { room, stream, account, spec, quota: self.config.live.quota });
         if caller.grant.room.is_none() {
-            return self.change_egress(id, Action::Start(start)).await;
+            return self.change_egress(id, EgressAction::Start(start)).await;
         }
         self.start_within_share(caller, id, start).await.inspect_err(|error| {
             if error.code() == ErrorCode::TooManyMixes {
@@ -179,10 +179,10 @@ impl GatewayState {
     ) -> Result<Egress, Error> {
         let Some(user) = user_of(caller).filter(|_| self.log.level() >= Level::RELEASE_0_4) else {
             start.quota = self.share_of_room(caller, &id, &start)?;
-            return self.change_egress(id, Action::Start(start)).await;
+            return self.change_egress(id, EgressAction::Start(start)).await;
         };
 
-        let command = Command { egress: id, action: Action::Start(start) };
+        let command = EgressCommand { egress: id, action: EgressAction::Start(start) };
         let started = self.submit::<ParticipantEgresses>(&by_user(caller, user, command)).await?;
         Ok(*started.ok_or(Error::NotFound)?)
     }
@@ -220,12 +220,12 @@ impl GatewayState {
 
     /// Stops an egress and returns it.
     pub(crate) async fn stop_egress(&self, id: EgressId) -> Result<Egress, Error> {
-        self.change_egress(id, Action::Stop).await
+        self.change_egress(id, EgressAction::Stop).await
     }
 
     /// Applies an egress command and returns the new state.
-    async fn change_egress(&self, egress: EgressId, action: Action) -> Result<Egress, Error> {
-        let command = Command { egress, action };
+    async fn change_egress(&self, egress: EgressId, action: EgressAction) -> Result<Egress, Error> {
+        let command = EgressCommand { egress, action };
         let changed = self.submit::<Egresses>(&command).await?;
         let missing = || NodeError::from(Reject::EgressNotFound { egress: command.egress });
         Ok(*changed.ok_or_else(missing)?)
@@ -261,7 +261,7 @@ impl GatewayState {
             spec.targets = self.store_targets(&caller.key, &spec.targets, &before).await?;
 
             let of = version.unwrap_or(egress.version);
-            let update = Action::Update { version: Some(of), spec: Box::new(spec) };
+            let update = EgressAction::Update { version: Some(of), spec: Box::new(spec) };
             changes += 1;
             match self.change_egress(egress.id.clone(), update).await {
                 Err(error)

@@ -8,7 +8,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, RoomName},
-    ingress::{Action, Command, Ingress, IngressParticipant, Input, StreamKey},
+    ingress::{Ingress, IngressAction, IngressCommand, IngressParticipant, Input, StreamKey},
     level::Level,
 };
 use reqwest::Url;
@@ -45,9 +45,9 @@ impl GatewayState {
         &self,
         caller: &Caller,
         ingress: IngressId,
-        action: Action,
+        action: IngressAction,
     ) -> Result<Option<Ingress>, Error> {
-        let changed = self.submit_within_share(caller, Command { ingress, action }).await;
+        let changed = self.submit_within_share(caller, IngressCommand { ingress, action }).await;
         if changed.as_ref().is_err_and(|error| error.code() == ErrorCode::TooManyIngresses) {
             metrics::counter!("stoa_ingresses_refused_total").increment(1);
         }
@@ -57,7 +57,7 @@ impl GatewayState {
     async fn submit_within_share(
         &self,
         caller: &Caller,
-        command: Command,
+        command: IngressCommand,
     ) -> Result<Option<Box<Ingress>>, Error> {
         let Some(user) = user_of(caller) else { return self.submit::<Ingresses>(&command).await };
         if self.log.level() >= Level::RELEASE_0_4 {
@@ -84,7 +84,7 @@ impl GatewayState {
             let sealed = stream_keys::seal_key(&self.config.keys, &caller.key, key);
             *key = sealed.ok_or(Error::Internal)?;
         }
-        let create = Action::Create { input, guest: Box::new(guest) };
+        let create = IngressAction::Create { input, guest: Box::new(guest) };
         self.change_ingress(caller, id, create).await?.ok_or(Error::NotFound)
     }
 

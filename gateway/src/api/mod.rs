@@ -1,7 +1,7 @@
 //! The state of the gateway's own handlers, and what its REST and server APIs both do with it.
 
+pub(crate) mod admission;
 mod arrivals;
-pub(crate) mod door;
 pub(crate) mod egress;
 mod egress_targets;
 pub(crate) mod ingress;

@@ -9,7 +9,7 @@ use proto::{
     ingress::ViewerAccess,
 };
 use rooms_signal::streams::{AdmittedViewer, StreamClient};
-use state_streams::stream_cards;
+use state_streams::stream_details;
 
 use super::GatewayState;
 
@@ -43,13 +43,13 @@ impl GatewayState {
         let broadcast = self.log.state().egresses.egresses().find(is_meant).cloned();
         let chat = match &broadcast {
             Some(egress) => egress.room.clone(),
-            None => stream_cards::room_of(&stream),
+            None => stream_details::room_of(&stream),
         };
 
         // A stream's own chat is named after it, and a call may be too.
         let reveals_stream = stream != *asked_for && chat.as_str().contains(stream.as_str());
         let shown_chat =
-            if reveals_stream { stream_cards::room_of(asked_for) } else { chat.clone() };
+            if reveals_stream { stream_details::room_of(asked_for) } else { chat.clone() };
         Ok(Viewer { viewing: Viewing { stream, chat, access }, shown_chat, broadcast })
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rooms_signal::node_api::Request;
+use rooms_signal::node_api::ControlLoopRequest;
 use tokio::sync::oneshot;
 
 use crate::GatewayState;
@@ -15,7 +15,7 @@ const HEALTH_CHECKS: Duration = Duration::from_secs(5);
 pub async fn until_empty(shared: &GatewayState, budget: Duration) {
     let (reply, empty) = oneshot::channel();
     let start_after = HEALTH_CHECKS.min(budget / 4);
-    if shared.requests.send(Request::Drain { start_after, reply }).await.is_ok() {
+    if shared.requests.send(ControlLoopRequest::Drain { start_after, reply }).await.is_ok() {
         // A node that dropped the reply has no participants either.
         let _ = empty.await;
     }

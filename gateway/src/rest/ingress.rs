@@ -14,7 +14,7 @@ use platform_http::{
 use proto::{
     error::ErrorCode,
     id::RoomName,
-    ingress::{Action, Ingress, IngressParticipant, Input, State as Doing},
+    ingress::{Ingress, IngressAction, IngressParticipant, Input, State as Doing},
     level::Level,
 };
 use rooms_signal::streams::StreamClient;
@@ -173,7 +173,7 @@ async fn change(
     }
     let before = asked.ingress(&api, &id)?;
     let guest = Box::new(changed(before.guest, &asked.given));
-    let update = Action::Update { guest };
+    let update = IngressAction::Update { guest };
     let ingress = api.change_ingress(&asked.caller, before.id, update).await?;
     Ok(Json(asked.response(&api, &ingress.ok_or(Error::NotFound)?)))
 }
@@ -185,7 +185,7 @@ async fn remove(
 ) -> Result<Json<pb::Done>, Error> {
     let asked = AuthorizedRequest::read(&api, room, request).await?;
     let ingress = asked.ingress(&api, &id)?;
-    api.change_ingress(&asked.caller, ingress.id, Action::Delete).await?;
+    api.change_ingress(&asked.caller, ingress.id, IngressAction::Delete).await?;
     Ok(Json(pb::Done {}))
 }
 

@@ -7,7 +7,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::RoomName};
-use state_streams::links::{self, Command, Host, Link, Links};
+use state_streams::links::{self, Host, Link, LinkCommand, Links};
 
 use super::request::RestRequest;
 use crate::{GatewayState, api::egress::minted};
@@ -62,7 +62,7 @@ async fn create(
 
     let id = minted("LK_", &rand::random::<[u8; 12]>());
     let hosts = [Host { room: room.clone(), identity: identity.into() }, peer];
-    let linked = api.submit::<Links>(&Command::Create { id, hosts }).await;
+    let linked = api.submit::<Links>(&LinkCommand::Create { id, hosts }).await;
     if linked.as_ref().is_err_and(|error| error.code() == ErrorCode::TooMany) {
         metrics::counter!("stoa_room_links_refused_total").increment(1);
     }
@@ -91,7 +91,7 @@ async fn end(
     request: RestRequest,
 ) -> Result<Json<pb::Done>, Error> {
     require_rights(&request.caller, &room)?;
-    api.submit::<Links>(&Command::End { room, id }).await?;
+    api.submit::<Links>(&LinkCommand::End { room, id }).await?;
     Ok(Json(pb::Done {}))
 }
 

@@ -3,18 +3,18 @@
 //! A capability is a module with an entry in `CAPABILITIES`. Its [`Endpoints`] give both the routes
 //! and the OpenAPI document; [`platform_http::endpoint`] says how a route is declared.
 
+mod admissions;
 mod agents;
 mod board;
 mod call_history;
 mod config;
-mod doors;
 mod egress;
 mod ingress;
 mod links;
 mod notes;
 mod openapi;
 mod request;
-mod stream_cards;
+mod stream_details;
 mod targets;
 mod viewers;
 
@@ -33,12 +33,12 @@ const CAPABILITIES: &[Capability] = &[
     board::endpoints,
     call_history::endpoints,
     config::endpoints,
-    doors::endpoints,
+    admissions::endpoints,
     egress::endpoints,
     ingress::endpoints,
     links::endpoints,
     notes::endpoints,
-    stream_cards::endpoints,
+    stream_details::endpoints,
     targets::endpoints,
     viewers::endpoints,
 ];

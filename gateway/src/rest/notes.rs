@@ -7,7 +7,7 @@ use platform_http::{
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
-use state_calls::notes::{self, Action, Command, Note, Notes};
+use state_calls::notes::{self, Note, NoteAction, NoteCommand, Notes};
 
 use crate::GatewayState;
 
@@ -46,7 +46,7 @@ async fn pin(
 ) -> Result<ProtoJson<pb::Note>, Error> {
     let pb::NoteSpec { text } = request.body()?;
     let author = request.caller.identity.as_ref().map(ToString::to_string).unwrap_or_default();
-    let command = Command { room, id, action: Action::Pin { text, author } };
+    let command = NoteCommand { room, id, action: NoteAction::Pin { text, author } };
     Ok(ProtoJson(to_wire(api.submit::<Notes>(&command).await?)))
 }
 
@@ -55,7 +55,7 @@ async fn unpin(
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
     _: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::Note>, Error> {
-    let command = Command { room, id, action: Action::Unpin };
+    let command = NoteCommand { room, id, action: NoteAction::Unpin };
     Ok(ProtoJson(to_wire(api.submit::<Notes>(&command).await?)))
 }
 

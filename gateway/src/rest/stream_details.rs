@@ -1,4 +1,4 @@
-//! Endpoints of the cards of live streams: `/v1/streams/{stream}/card`.
+//! Endpoints of the details of live streams: `/v1/streams/{stream}/details`.
 
 use axum::{
     Extension, Json,
@@ -17,7 +17,7 @@ use platform_http::{
 use proto::{id::StreamName, time::LogTime};
 use rooms_signal::streams::StreamClient;
 use state_streams::{
-    stream_cards::{self, Card, Command, StreamCards},
+    stream_details::{self, StreamDetails, StreamDetailsCommand, StreamDetailsDomain},
     stream_sessions::{self, Session},
 };
 use tokio::time::Instant;
@@ -25,28 +25,28 @@ use tokio::time::Instant;
 use super::request::RestRequest;
 use crate::{GatewayState, api::viewing::Viewer, viewer_tokens as tokens};
 
-const CARD: &str = "/v1/streams/{stream}/card";
-/// Cards in a page of the list.
-const PAGE_CARDS: usize = 200;
+const DETAILS: &str = "/v1/streams/{stream}/card";
+/// Streams in a page of the list.
+const PAGE_STREAMS: usize = 200;
 
 const SHOW: Operation = Operation {
     secured: false,
     query: &["txSecret", "txTime"],
     ..Operation::new(
-        ("GET", CARD),
+        ("GET", DETAILS),
         None,
         "StreamCard",
         "Returns a stream's title, times and number of viewers to a client that may play it.",
     )
 };
 const PUT: Operation = Operation::new(
-    ("PUT", CARD),
+    ("PUT", DETAILS),
     Some("StreamCardSpec"),
     "StreamCardSpec",
     "Writes a stream's card; absent fields are unchanged. Needs roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME.",
 );
 const REMOVE: Operation = Operation::new(
-    ("DELETE", CARD),
+    ("DELETE", DETAILS),
     None,
     "Done",
     "Removes a stream's card with its chat and its reminders. Needs the same as writing it.",
@@ -81,14 +81,17 @@ async fn show(
 
     let name = viewer.viewing.stream.clone();
     let rows = api.log.read(move |rows| {
-        (stream_cards::card(rows, name.as_str()), stream_sessions::session(rows, name.as_str()))
+        (
+            stream_details::details(rows, name.as_str()),
+            stream_sessions::session(rows, name.as_str()),
+        )
     });
-    let (card, session) = rows.await?;
+    let (details, session) = rows.await?;
 
-    let mut shown = describe(&api, &viewer, card.as_ref(), session.as_ref());
+    let mut shown = describe(&api, &viewer, details.as_ref(), session.as_ref());
     shown.chat &= announcer.rooms_have_chat();
-    if card.is_some() && !shown.live {
-        let room = stream_cards::room_of(&stream);
+    if details.is_some() && !shown.live {
+        let room = stream_details::room_of(&stream);
         let token = tokens::reminder_token(&room, api.clock.now().as_secs());
         let token = api.bind_to_viewer(token, &viewer).ok();
         // Where no key may sign for viewers, the page offers no reminder.
@@ -101,10 +104,10 @@ async fn show(
 fn describe(
     api: &GatewayState,
     viewer: &Viewer,
-    card: Option<&Card>,
+    details: Option<&StreamDetails>,
     session: Option<&Session>,
 ) -> pb::StreamCard {
-    let spec = card.cloned().map(to_wire).unwrap_or_default();
+    let spec = details.cloned().map(to_wire).unwrap_or_default();
     let stream = &viewer.viewing.stream;
     let is_call = viewer.broadcast.is_some();
     let ended = session.filter(|session| session.end_reason().is_some());
@@ -135,19 +138,19 @@ async fn put(
     require_host(&request.caller, &stream)?;
     api.log.linearizable().await?;
     let name = stream.clone();
-    let present = api.log.read(move |rows| stream_cards::card(rows, name.as_str())).await?;
+    let present = api.log.read(move |rows| stream_details::details(rows, name.as_str())).await?;
     let present = present.map(to_wire).unwrap_or_default();
     let pb::StreamCardSpec { title, description, starts_at, chat } = request.body_over(&present)?;
 
-    let room = stream_cards::room_of(&stream);
+    let room = stream_details::room_of(&stream);
     let starts_at = (starts_at > 0).then_some(LogTime(starts_at));
-    let card = Card { stream, title, description, starts_at, has_chat: chat };
-    api.submit::<StreamCards>(&Command::Put(card.clone())).await?;
+    let details = StreamDetails { stream, title, description, starts_at, has_chat: chat };
+    api.submit::<StreamDetailsDomain>(&StreamDetailsCommand::Put(details.clone())).await?;
 
     if !chat {
         announcer.end(&room).await?;
     }
-    Ok(Json(to_wire(card)))
+    Ok(Json(to_wire(details)))
 }
 
 async fn remove(
@@ -158,8 +161,8 @@ async fn remove(
 ) -> Result<Json<pb::Done>, Error> {
     require_host(&request.caller, &stream)?;
 
-    let room = stream_cards::room_of(&stream);
-    api.submit::<StreamCards>(&Command::Remove(stream)).await?;
+    let room = stream_details::room_of(&stream);
+    api.submit::<StreamDetailsDomain>(&StreamDetailsCommand::Remove(stream)).await?;
     announcer.end(&room).await?;
     Ok(Json(pb::Done {}))
 }
@@ -173,24 +176,27 @@ async fn list(
     let from = cursor.map(|(_, from)| from).unwrap_or_default();
 
     api.log.linearizable().await?;
-    let page = api.log.read(move |rows| stream_cards::page(rows, &from, PAGE_CARDS + 1)).await?;
+    let page =
+        api.log.read(move |rows| stream_details::page(rows, &from, PAGE_STREAMS + 1)).await?;
 
-    let next = page.get(PAGE_CARDS).map(|card| card.stream.to_string()).unwrap_or_default();
-    let entry = |card: Card| (card.stream.to_string(), to_wire(card));
-    let cards = page.into_iter().take(PAGE_CARDS).map(entry).collect();
+    let next = page.get(PAGE_STREAMS).map(|details| details.stream.to_string()).unwrap_or_default();
+    let entry = |details: StreamDetails| (details.stream.to_string(), to_wire(details));
+    let cards = page.into_iter().take(PAGE_STREAMS).map(entry).collect();
     Ok(Json(pb::StreamCards { cards, next }))
 }
 
 /// Admits a back end and the hosts of this stream, if a stream can have the name.
 fn require_host(caller: &Caller, stream: &StreamName) -> Result<(), Error> {
-    let as_host = |_| caller.require_room_admin(&stream_cards::room_of(stream));
+    let as_host = |_| caller.require_room_admin(&stream_details::room_of(stream));
     caller.require_record_all().or_else(as_host)?;
 
     let wrong = Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and .");
     is_name(stream.as_str()).then_some(()).ok_or(wrong)
 }
 
-fn to_wire(Card { title, description, starts_at, has_chat, .. }: Card) -> pb::StreamCardSpec {
+fn to_wire(
+    StreamDetails { title, description, starts_at, has_chat, .. }: StreamDetails,
+) -> pb::StreamCardSpec {
     let starts_at = starts_at.map_or(0, |at| at.0);
     pb::StreamCardSpec { title, description, starts_at, chat: has_chat }
 }

@@ -16,7 +16,7 @@ use proto::{
     id::StreamName,
     level::Level,
 };
-use state_machine::jobs::{self, Job, JobId, Jobs, Policy};
+use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
 use state_streams::forwarding::{self, ForwardingJob, StreamTarget, TargetState, TargetStatus};
 use tokio::time::timeout;
 
@@ -87,7 +87,7 @@ async fn set(
     let command = if targets.is_empty() {
         jobs::remove::<ForwardingJob>(stream.as_str())
     } else {
-        jobs::put::<ForwardingJob>(stream.as_str(), &targets, Policy::default())
+        jobs::put::<ForwardingJob>(stream.as_str(), &targets, JobPolicy::default())
     };
 
     let before = api.submit::<Jobs>(&command).await?;

@@ -23,7 +23,7 @@ use axum::{
     routing::{any, get, post},
 };
 use platform_http::Error;
-use rooms_signal::node_api::Call;
+use rooms_signal::node_api::AdminCall;
 
 pub(crate) use self::token::own_url;
 pub use self::{
@@ -178,7 +178,7 @@ async fn ready(shared: &GatewayState) -> Result<(), Error> {
     if shared.draining() {
         return Err(Error::Draining);
     }
-    let asked = tokio::time::timeout(READY_AFTER_MAX, shared.rooms.call(Call::Ready));
+    let asked = tokio::time::timeout(READY_AFTER_MAX, shared.rooms.call(AdminCall::Ready));
     match asked.await {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(refusal)) => Err(refusal.into()),

@@ -3,7 +3,7 @@
 use axum::http::{HeaderMap, HeaderValue};
 use platform_auth::Claims;
 use reqwest::{Client, Method};
-use rooms_signal::node_api::Answer;
+use rooms_signal::node_api::AdminAnswer;
 use serde_json::{Value, json};
 
 use super::{
@@ -14,8 +14,9 @@ use super::{
 use crate::testing::{self, NOW_S, Served};
 
 fn answering()
--> impl Fn(&rooms_signal::node_api::Call) -> Result<Answer, rooms_signal::node_api::NodeError> {
-    |_| Ok(Answer::Rooms(Vec::new()))
+-> impl Fn(&rooms_signal::node_api::AdminCall) -> Result<AdminAnswer, rooms_signal::node_api::NodeError>
+{
+    |_| Ok(AdminAnswer::Rooms(Vec::new()))
 }
 
 async fn token(served: &Served, body: &Value) -> reqwest::Response {

@@ -10,7 +10,7 @@ use platform_auth::{Token, VideoGrant};
 use platform_http::Error;
 use proto::{id::RoomName, room::model::NAME_BYTES_MAX};
 use serde::{Deserialize, Serialize};
-use state_calls::doors::Door;
+use state_calls::admissions::RoomAdmission;
 
 use crate::GatewayState;
 
@@ -83,8 +83,8 @@ fn operator(expires_at: u64) -> Token {
 fn is_first(shared: &GatewayState, request: &DemoTokenRequest) -> bool {
     let state = shared.log.state();
     let room = RoomName::from(request.room.as_str());
-    let door = state.doors.of(&room).cloned().unwrap_or_else(|| Door::new(room));
-    let mut present = door.rooms().flat_map(|room| state.rooms.participants(room));
+    let admission = state.admissions.of(&room).cloned().unwrap_or_else(|| RoomAdmission::new(room));
+    let mut present = admission.rooms().flat_map(|room| state.rooms.participants(room));
     !present.any(|other| other.counts() && other.identity.as_str() != request.identity)
 }
 

@@ -51,7 +51,7 @@ use serde::Deserialize;
 use tokio::{sync::oneshot, time::Instant};
 
 use self::{
-    session::{Command, CreatedResource, Patch, PatchOutcome, SessionRequest, WhipResource},
+    session::{CreatedResource, Patch, PatchOutcome, SessionRequest, WhipCommand, WhipResource},
     sessions::{Handle, SessionTable},
 };
 use crate::GatewayState;
@@ -195,7 +195,7 @@ async fn patch_session(
     let TrickleRequest { fragment, if_match } = TrickleRequest::read(request).await?;
     let (reply, patched) = oneshot::channel();
     let patch = Box::new(Patch { fragment, if_match, reply });
-    let sent = handle.commands.send(Command::Patch(patch)).await;
+    let sent = handle.commands.send(WhipCommand::Patch(patch)).await;
     sent.map_err(|_| Error::NotFound)?;
     patched.await.map_err(|_| Error::NotFound)??.respond()
 }
@@ -203,7 +203,7 @@ async fn patch_session(
 async fn end_session(State(state): State<WhipState>, request: Request) -> Result<Response, Error> {
     let handle = state.find(request.headers(), request.uri())?;
     let (reply, ended) = oneshot::channel();
-    let sent = handle.commands.send(Command::End { reply }).await;
+    let sent = handle.commands.send(WhipCommand::End { reply }).await;
     sent.map_err(|_| Error::NotFound)?;
     // Without an answer the session ended by itself in the meantime, which is as good.
     let _ = ended.await;
@@ -235,7 +235,7 @@ impl WhipState {
         let parsed = usable(direction, parsed, &self.shared.config.codecs)?;
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
-        self.shared.pass_door_with_offer(&mut caller, &room, &identity, address).await?;
+        self.shared.require_admission_with_offer(&mut caller, &room, &identity, address).await?;
         let mut grant = caller.grant.clone();
         match direction {
             MediaDirection::Whip => grant.kind = ParticipantKind::Ingress,

@@ -10,7 +10,8 @@ use proto::{
     room::{Device, LeaveReason, Participant, RoomSettings, command::TokenDates},
 };
 use rooms_signal::node_api::{
-    Call, Join, Joined, Message, Pc, PublishIntent, Request, RosterEntry, SessionEvent,
+    AdminCall, ControlLoopRequest, Join, JoinedSession, Pc, PublishIntent, RosterEntry,
+    SessionEvent, SessionMessage,
 };
 use rooms_whip::{
     offer::{Offer, ice_of, restarted},
@@ -58,7 +59,7 @@ pub(super) struct CreatedResource {
 
 /// What a request wants of a session.
 #[derive(Debug)]
-pub(super) enum Command {
+pub(super) enum WhipCommand {
     Patch(Box<Patch>),
     End { reply: oneshot::Sender<()> },
 }
@@ -105,7 +106,7 @@ impl WhipResource {
         shared: GatewayState,
         request: SessionRequest,
         seat: SessionGuard,
-        mut commands: mpsc::Receiver<Command>,
+        mut commands: mpsc::Receiver<WhipCommand>,
         reply: oneshot::Sender<Result<CreatedResource, Error>>,
     ) {
         let mut session = match Self::join(shared, &request).await {
@@ -158,8 +159,8 @@ impl WhipResource {
             create: request.create.clone(),
             events: sender,
         });
-        let joined = shared.rooms.ask(|reply| Request::Join { join, reply }).await?;
-        let Joined { participant, others, .. } = joined;
+        let joined = shared.rooms.ask(|reply| ControlLoopRequest::Join { join, reply }).await?;
+        let JoinedSession { participant, others, .. } = joined;
         let negotiation = Negotiation {
             offer: request.offer.clone(),
             ufrag: request.parsed.ufrag.clone(),
@@ -210,7 +211,7 @@ impl WhipResource {
         let refused: Vec<String> = refused.map(|(_, cid, _)| cid.clone()).collect();
         for cid in &refused {
             if let Some(track) = self.published.remove(cid) {
-                self.send_to_node(Message::Unpublish { track }).await?;
+                self.send_to_node(SessionMessage::Unpublish { track }).await?;
             }
         }
         let is_left = self.viewer.is_some() || !self.published.is_empty();
@@ -227,7 +228,7 @@ impl WhipResource {
             self.unaccepted.insert(cid.clone());
             let publication = publication(section, sources.next(section.kind));
             let intent = PublishIntent { cid, publication, backup_of: None };
-            self.send_to_node(Message::Publish(Box::new(intent))).await?;
+            self.send_to_node(SessionMessage::Publish(Box::new(intent))).await?;
         }
         Ok(())
     }
@@ -237,7 +238,7 @@ impl WhipResource {
         self.negotiation.again_at = None;
         self.negotiation.request += 1;
         let request = self.negotiation.request;
-        let message = Message::Offer {
+        let message = SessionMessage::Offer {
             request,
             sdp: self.negotiation.offer.clone(),
             sending: self.negotiation.sending.clone(),
@@ -279,7 +280,7 @@ impl WhipResource {
     }
 
     /// Follows events and requests until either ends the session.
-    async fn serve(&mut self, commands: &mut mpsc::Receiver<Command>) {
+    async fn serve(&mut self, commands: &mut mpsc::Receiver<WhipCommand>) {
         while !self.over && !self.done {
             let again_at = self.negotiation.again_at;
             tokio::select! {
@@ -295,12 +296,12 @@ impl WhipResource {
                 },
                 command = commands.recv() => match command {
                     None => return,
-                    Some(Command::Patch(patch)) => {
+                    Some(WhipCommand::Patch(patch)) => {
                         let Patch { fragment, if_match, reply } = *patch;
                         let patched = self.patch(fragment, if_match.as_deref()).await;
                         let _ = reply.send(patched);
                     }
-                    Some(Command::End { reply }) => {
+                    Some(WhipCommand::End { reply }) => {
                         self.leave().await;
                         let _ = reply.send(());
                     }
@@ -408,7 +409,7 @@ impl WhipResource {
             tracing::debug!(participant = %self.sid, ?tracks, subscribed, "viewer's track selection changed");
             // As a call, because it is answered when it is done: the offer must come after it.
             let (room, identity) = (self.room.clone(), identity.clone());
-            let call = Call::UpdateSubscriptions { room, identity, tracks, subscribed };
+            let call = AdminCall::UpdateSubscriptions { room, identity, tracks, subscribed };
             self.shared.rooms.call(call).await?;
         }
         if let Some(viewer) = &mut self.viewer
@@ -459,7 +460,7 @@ impl WhipResource {
 
     async fn trickle(&self, candidates: Vec<String>) -> Result<(), Error> {
         for candidate in candidates {
-            self.send_to_node(Message::Candidate { pc: Pc::Publisher, candidate }).await?;
+            self.send_to_node(SessionMessage::Candidate { pc: Pc::Publisher, candidate }).await?;
         }
         Ok(())
     }
@@ -469,13 +470,13 @@ impl WhipResource {
             return;
         }
         let reason = LeaveReason::ClientInitiated;
-        if let Err(error) = self.send_to_node(Message::Leave { reason }).await {
+        if let Err(error) = self.send_to_node(SessionMessage::Leave { reason }).await {
             tracing::debug!(participant = %self.sid, %error, "could not send the leave message to the node");
         }
     }
 
-    async fn send_to_node(&self, message: Message) -> Result<(), Error> {
-        let request = Request::Session { session: self.sid.clone(), message };
+    async fn send_to_node(&self, message: SessionMessage) -> Result<(), Error> {
+        let request = ControlLoopRequest::Session { session: self.sid.clone(), message };
         let patience = self.shared.config.limits.answer_after_max;
         let sent = self.shared.requests.send_timeout(request, patience).await;
         sent.map_err(|error| match error {

@@ -10,7 +10,7 @@ use proto::{
 };
 use tokio::sync::mpsc;
 
-use super::session::Command;
+use super::session::WhipCommand;
 
 /// Most WHIP and WHEP sessions at once.
 pub(super) const SESSIONS_MAX: usize = 4096;
@@ -24,7 +24,7 @@ pub(super) struct Handle {
     pub(super) identity: Identity,
     /// When it began.
     pub(super) since: LogTime,
-    pub(super) commands: mpsc::Sender<Command>,
+    pub(super) commands: mpsc::Sender<WhipCommand>,
 }
 
 /// Every session of this gateway.
@@ -60,7 +60,7 @@ impl SessionTable {
         (room, identity): (RoomName, Identity),
         since: LogTime,
         node: NodeId,
-    ) -> Result<(SessionGuard, mpsc::Receiver<Command>), Error> {
+    ) -> Result<(SessionGuard, mpsc::Receiver<WhipCommand>), Error> {
         let mut sessions = self.lock();
         if sessions.len() >= SESSIONS_MAX {
             metrics::counter!("stoa_gateway_whip_refused_total").increment(1);

@@ -9,7 +9,7 @@ use proto::{
     media::{Codec, MediaKind, Source},
     room::{Participant, Publication},
 };
-use rooms_signal::node_api::{Answer, Call};
+use rooms_signal::node_api::{AdminAnswer, AdminCall};
 use rooms_whip::offer::Offer;
 
 use super::refusal::{nothing_fits, nothing_published};
@@ -118,9 +118,9 @@ pub(super) async fn something_to_watch(
     room: &RoomName,
     viewer: &Viewer,
 ) -> Result<(), Error> {
-    let listed = shared.rooms.call(Call::ListParticipants { room: room.clone() }).await;
+    let listed = shared.rooms.call(AdminCall::ListParticipants { room: room.clone() }).await;
     let roster = match listed {
-        Ok(Answer::Participants(all)) => all,
+        Ok(AdminAnswer::Participants(all)) => all,
         Err(refusal) if refusal.code == ErrorCode::RoomNotFound => Vec::new(),
         Err(refusal) => return Err(refusal.into()),
         Ok(_) => return Err(Error::Internal),

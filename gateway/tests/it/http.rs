@@ -6,7 +6,7 @@ use gateway::Config;
 use platform_auth::{Keys, Token, VideoGrant};
 use platform_http::rate_limit::{Limits, Rate};
 use proto::error::{ErrorCode, Retry};
-use rooms_signal::node_api::{NodeError, Request};
+use rooms_signal::node_api::{ControlLoopRequest, NodeError};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
@@ -99,7 +99,9 @@ async fn validation_asks_the_node_and_says_success() {
     let path = format!("/rtc/validate?access_token={}", token("ada"));
     let address = node.address.clone();
     let (response, ()) = tokio::join!(get(&address, &path), async {
-        let Request::Validate { room, identity, reply, .. } = node.next().await else { panic!() };
+        let ControlLoopRequest::Validate { room, identity, reply, .. } = node.next().await else {
+            panic!()
+        };
         assert_eq!((room.as_str(), identity.as_str()), ("standup", "ada"));
         reply.send(Ok(())).unwrap();
     });

@@ -11,7 +11,9 @@ use proto::{
     room::{Participant, Room, RoomSettings},
     time::LogTime,
 };
-use rooms_signal::node_api::{Join, Joined, Message, NodeError, Request, SessionEvent};
+use rooms_signal::node_api::{
+    ControlLoopRequest, Join, JoinedSession, NodeError, SessionEvent, SessionMessage,
+};
 use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
@@ -22,7 +24,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 pub(crate) struct Node {
     pub(crate) address: String,
     pub(crate) gateway: Gateway,
-    requests: mpsc::Receiver<Request>,
+    requests: mpsc::Receiver<ControlLoopRequest>,
     joined: u32,
 }
 
@@ -64,30 +66,34 @@ impl Node {
         Self { address, gateway, requests, joined: 0 }
     }
 
-    pub(crate) async fn next(&mut self) -> Request {
+    pub(crate) async fn next(&mut self) -> ControlLoopRequest {
         timeout(PATIENCE, self.requests.recv()).await.expect("no request came").unwrap()
     }
 
     /// Admits the next join request.
     pub(crate) async fn admit(&mut self) -> Peer {
-        let Request::Join { join, reply } = self.next().await else { panic!("not a join") };
+        let ControlLoopRequest::Join { join, reply } = self.next().await else {
+            panic!("not a join")
+        };
         self.joined += 1;
         let sid = ParticipantSid::from(format!("PA_{}", self.joined));
         let participant = participant(&sid, &join);
         let room = room(&join);
-        reply.send(Ok(Joined { participant, room, others: Vec::new() })).unwrap();
+        reply.send(Ok(JoinedSession { participant, room, others: Vec::new() })).unwrap();
         Peer { sid, join }
     }
 
     pub(crate) async fn refuse(&mut self, refusal: NodeError) {
-        let Request::Join { reply, .. } = self.next().await else { panic!("not a join") };
+        let ControlLoopRequest::Join { reply, .. } = self.next().await else {
+            panic!("not a join")
+        };
         let _ = reply.send(Err(refusal));
     }
 
     /// The next message of a session.
-    pub(crate) async fn message(&mut self) -> (ParticipantSid, Message) {
+    pub(crate) async fn message(&mut self) -> (ParticipantSid, SessionMessage) {
         match self.next().await {
-            Request::Session { session, message } => (session, message),
+            ControlLoopRequest::Session { session, message } => (session, message),
             other => panic!("not a session message: {other:?}"),
         }
     }
@@ -99,9 +105,11 @@ impl Node {
 
     /// Answers the query of a resuming session.
     pub(crate) async fn resync(&mut self, peer: &Peer) {
-        let Request::Resync { reply, .. } = self.next().await else { panic!("not a resync") };
+        let ControlLoopRequest::Resync { reply, .. } = self.next().await else {
+            panic!("not a resync")
+        };
         let (room, participant) = self.describe(peer);
-        reply.send(Ok(Some(Joined { participant, room, others: Vec::new() }))).unwrap();
+        reply.send(Ok(Some(JoinedSession { participant, room, others: Vec::new() }))).unwrap();
     }
 }
 

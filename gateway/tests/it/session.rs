@@ -10,7 +10,7 @@ use pb::{signal_request::Message as Signal, signal_response::Message as Response
 use platform_http::rate_limit::Limits;
 use prost::Message as _;
 use proto::room::LeaveReason;
-use rooms_signal::node_api::{Leave, Message, Moved, SessionEvent};
+use rooms_signal::node_api::{Leave, Moved, SessionEvent, SessionMessage};
 use tokio_tungstenite::tungstenite;
 
 use crate::{
@@ -87,8 +87,10 @@ async fn a_join_request_brings_tracks_and_offer_and_join_is_still_first() {
     let mut client = client.unwrap();
     assert!(peer.join.single_pc && peer.join.auto_subscribe);
     assert!(matches!(client.next().await, Some(Response::Join(join)) if !join.subscriber_primary));
-    assert!(matches!(node.message().await.1, Message::Publish(intent) if intent.cid == "mic"));
-    assert!(matches!(node.message().await.1, Message::Offer { request: 1, .. }));
+    assert!(
+        matches!(node.message().await.1, SessionMessage::Publish(intent) if intent.cid == "mic")
+    );
+    assert!(matches!(node.message().await.1, SessionMessage::Offer { request: 1, .. }));
     let answer = SessionEvent::Answer { request: 1, sdp: "v=0\r\n".into(), sections: Vec::new() };
     peer.tell(answer).await;
     assert!(matches!(client.news().await, Some(Response::Answer(answer)) if answer.id == 1));
@@ -101,7 +103,7 @@ async fn a_good_bye_ends_the_session_at_once() {
     client.send(Signal::Leave(pb::LeaveRequest::default())).await;
     let (sid, message) = node.message().await;
     assert_eq!(sid, peer.sid);
-    assert!(matches!(message, Message::Leave { reason: LeaveReason::ClientInitiated }));
+    assert!(matches!(message, SessionMessage::Leave { reason: LeaveReason::ClientInitiated }));
     assert!(client.news().await.is_none(), "the socket is closed");
 }
 
@@ -115,7 +117,7 @@ async fn a_client_that_lost_its_socket_finds_its_session_again() {
     assert!(matches!(client.next().await, Some(Response::Reconnect(_))), "reconnect comes first");
     assert!(matches!(client.news().await, Some(Response::Update(u)) if u.participants.len() == 1));
     assert!(matches!(client.news().await, Some(Response::RoomUpdate(_))));
-    assert!(matches!(node.message().await.1, Message::Resumed));
+    assert!(matches!(node.message().await.1, SessionMessage::Resumed));
 }
 
 #[tokio::test]
@@ -153,7 +155,10 @@ async fn a_client_that_does_not_come_back_in_time_is_signed_off() {
     let (client, _peer) = joined(&mut node, "ada").await;
     drop(client);
     let (_, message) = node.message().await;
-    assert!(matches!(message, Message::Leave { reason: LeaveReason::SignalLost }), "{message:?}");
+    assert!(
+        matches!(message, SessionMessage::Leave { reason: LeaveReason::SignalLost }),
+        "{message:?}"
+    );
 }
 
 #[tokio::test]
@@ -162,7 +167,10 @@ async fn a_client_that_never_says_anything_is_signed_off() {
     let config = Config { resume_after_max: Duration::from_millis(50), limits, ..config() };
     let mut node = Node::start(config).await;
     let (_client, _peer) = joined(&mut node, "ada").await;
-    assert!(matches!(node.message().await.1, Message::Leave { reason: LeaveReason::SignalLost }));
+    assert!(matches!(
+        node.message().await.1,
+        SessionMessage::Leave { reason: LeaveReason::SignalLost }
+    ));
 }
 
 #[tokio::test]
@@ -256,7 +264,7 @@ async fn who_was_moved_comes_back_under_its_new_name() {
     assert!(matches!(client.next().await, Some(Response::Reconnect(_))));
     let (sid, message) = node.message().await;
     assert_eq!(sid.as_str(), "PA_moved");
-    assert!(matches!(message, Message::Resumed));
+    assert!(matches!(message, SessionMessage::Resumed));
     let mut stale = back(&node, "ada", peer.sid.as_str()).await;
     assert_eq!(leave(stale.next().await).0, i32::from(pb::DisconnectReason::StateMismatch));
 }

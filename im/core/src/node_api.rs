@@ -7,7 +7,7 @@ use bytes::Bytes;
 use platform_http::Error;
 use proto::{
     id::NodeId,
-    im::{Answer, Command, Event, Query, Reply, reject::Reject},
+    im::{Answer, ChatCommand, ChatEvent, ChatReply, Query, reject::Reject},
 };
 use rooms_signal::node_api::NodeError;
 use tokio::sync::{mpsc, oneshot};
@@ -51,7 +51,7 @@ pub type ReplySender<T> = oneshot::Sender<Result<T, RequestError>>;
 #[derive(Debug)]
 pub enum CommandReply {
     /// A waiting caller. Dropped without a reply if the node is stopping.
-    Caller(ReplySender<Reply>),
+    Caller(ReplySender<ChatReply>),
     /// A session's resume buffer, as a frame: most commands are messages, whose replies need no
     /// intermediate task.
     Session(InFlight),
@@ -59,10 +59,10 @@ pub enum CommandReply {
 
 impl CommandReply {
     /// Sends the command's result. The caller may be gone.
-    pub fn send(self, reply: Result<Reply, RequestError>) {
+    pub fn send(self, reply: Result<ChatReply, RequestError>) {
         match self {
             Self::Caller(back) => drop(back.send(reply)),
-            Self::Session(asked) => asked.answer(reply),
+            Self::Session(in_flight) => in_flight.answer(reply),
         }
     }
 }
@@ -73,7 +73,7 @@ pub enum Request {
     /// A command. The reply comes with its events, once it is applied on this node.
     Propose {
         /// The command and its actor.
-        command: Box<Command>,
+        command: Box<ChatCommand>,
         /// The reply's destination.
         back: CommandReply,
         /// The span of the HTTP request that it came from.
@@ -105,14 +105,14 @@ pub struct CompletedCommand {
     /// The reply's destination.
     pub back: CommandReply,
     /// The command's result.
-    pub reply: Result<Reply, RequestError>,
+    pub reply: Result<ChatReply, RequestError>,
 }
 
 /// An event from the node.
 #[derive(Debug)]
 pub enum NodeEvent {
     /// Events of a stretch of the log, in its order, and answers to what was proposed here.
-    Applied(Vec<Event>, Vec<CompletedCommand>),
+    Applied(Vec<ChatEvent>, Vec<CompletedCommand>),
     /// Part of the log was skipped, because a snapshot was installed: the missed events are
     /// unknown.
     Skipped,

@@ -7,7 +7,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::error::NodeError;
-use state_chat_services::exports::{self, Command, ExportId, Exports, Stage, WriteExport};
+use state_chat_services::exports::{self, ExportCommand, ExportId, Exports, Stage, WriteExport};
 use state_machine::files::{FileId, Media, Part, Stored, Variant};
 use state_storage::objects::Record;
 use storage_io::disk;
@@ -85,7 +85,7 @@ impl ExportWorker {
 
         let (id, epoch) = (attempt.spec.clone(), attempt.epoch);
         let uses_bucket = self.volume.bucket().is_some();
-        let begin = Command::Begin { id: id.clone(), epoch, file, uses_bucket };
+        let begin = ExportCommand::Begin { id: id.clone(), epoch, file, uses_bucket };
         log.submit_until_applied::<Exports>(&begin).await?;
 
         let part = self.write(attempt, path).await?;
@@ -105,7 +105,7 @@ impl ExportWorker {
             media: Media::default(),
             nodes: placement.as_ref().map_or_else(Vec::new, |placement| placement.nodes.clone()),
         });
-        Ok(log.submit_until_applied::<Exports>(&Command::Finish { id, file, stored }).await?)
+        Ok(log.submit_until_applied::<Exports>(&ExportCommand::Finish { id, file, stored }).await?)
     }
 
     /// Writes the ZIP file, and describes it.

@@ -11,10 +11,12 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::exports::{self, Command, Export, ExportId, Exports, Requester, Stage};
+use state_chat_services::exports::{
+    self, Export, ExportCommand, ExportId, Exports, Requester, Stage,
+};
 use state_machine::{
     files::{Address, File},
-    jobs::Status,
+    jobs::JobStatus,
 };
 
 const EXPORT: &str = "/v1/accounts/{user}/export";
@@ -59,7 +61,7 @@ async fn start(
     request: ChatRestRequest,
 ) -> Result<Json<pb::AccountExport>, Error> {
     let id = callers_export(&request, &user)?;
-    context.submit::<Exports>(&Command::Request(id.clone())).await?;
+    context.submit::<Exports>(&ExportCommand::Request(id.clone())).await?;
     describe(&context, id).await.map(Json)
 }
 
@@ -123,9 +125,9 @@ fn failure(context: &ServiceContext, id: &ExportId, export: &Export) -> Option<S
     }
 
     match id.job(&context.log.state()).map(|job| &job.status) {
-        Some(Status::Finished { result: Err(error), .. }) => Some(error.clone()),
+        Some(JobStatus::Finished { result: Err(error), .. }) => Some(error.clone()),
         // If the job has succeeded, the row was read a moment before.
-        Some(Status::Queued { .. } | Status::Running(_) | Status::Finished { .. }) => None,
+        Some(JobStatus::Queued { .. } | JobStatus::Running(_) | JobStatus::Finished { .. }) => None,
         None => Some("it could not be written".into()),
     }
 }

@@ -8,7 +8,7 @@ use std::{io, path::Path};
 use im_server::review;
 use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::files::{Address, Command, File, FileId, Media, Part, Stored, Variant};
+use state_machine::files::{Address, File, FileCommand, FileId, Media, Part, Stored, Variant};
 use storage_io::{disk, tus::Writer};
 use storage_store::{ObjectId, Placement, Redundancy};
 use tokio::fs;
@@ -35,7 +35,7 @@ impl Service {
             Err((ErrorCode::FileDamaged | ErrorCode::CallbackRefused, error)) => {
                 Outcome::Refused.count(1);
                 self.failures.record(upload.id, Step::Upload, error);
-                self.submit(&Command::Delete { file: upload.id }).await?;
+                self.submit(&FileCommand::Delete { file: upload.id }).await?;
             }
             // It was deleted meanwhile, perhaps before its bytes reached S3.
             Err((ErrorCode::FileNotFound, _)) => {
@@ -61,7 +61,7 @@ impl Service {
         let placement = self.place(upload, &parts).await?;
         let nodes = placement.as_ref().map_or_else(Vec::new, |placement| placement.nodes.clone());
         let stored = Box::new(Stored { uploaded_bytes: upload.charged_bytes, parts, media, nodes });
-        self.submit(&Command::Store { file: id, by: self.node, name, stored }).await
+        self.submit(&FileCommand::Store { file: id, by: self.node, name, stored }).await
     }
 
     /// Makes this node's copy: the original without its metadata, then the thumbnails.

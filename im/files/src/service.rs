@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
-use state_machine::files::{self, Command, File, FileId, Part, Tombstone};
+use state_machine::files::{self, File, FileCommand, FileId, Part, Tombstone};
 use state_storage::objects;
 use storage_io::tus::Uploads;
 use storage_peers::Peers;
@@ -94,7 +94,7 @@ impl Service {
     }
 
     /// Submits a command about one file, and returns its row.
-    pub(crate) async fn submit(&self, command: &Command) -> Result<File, Error> {
+    pub(crate) async fn submit(&self, command: &FileCommand) -> Result<File, Error> {
         let file = self.context.submit::<files::Files>(command).await?;
         file.ok_or_else(|| ErrorCode::FileNotFound.into())
     }

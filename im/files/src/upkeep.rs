@@ -4,7 +4,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use platform_log::{Subscription, Update};
-use state_machine::files::{self, Event, FileId, Files, Tombstone};
+use state_machine::files::{self, FileEvent, FileId, Files, Tombstone};
 use storage_store::stems_in;
 use tokio::{sync::Notify, time::timeout};
 
@@ -40,9 +40,9 @@ async fn follow(service: Arc<Service>, mut updates: Subscription<Files>, gap: Ar
 
         for event in events {
             match event {
-                Event::Stored(file) => remove_upload(&service, file).await,
-                Event::Copied => {}
-                Event::Gone(file, tombstone) => {
+                FileEvent::Stored(file) => remove_upload(&service, file).await,
+                FileEvent::Copied => {}
+                FileEvent::Gone(file, tombstone) => {
                     let has_expired = is_local && tombstone == Tombstone::UploadExpired;
                     Outcome::Expired.count(has_expired.into());
 

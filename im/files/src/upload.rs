@@ -6,7 +6,7 @@ use proto::{
     im::UserId,
 };
 use state_machine::files::{
-    Command, File, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload,
+    File, FileCommand, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload,
 };
 use storage_io::{
     disk,
@@ -45,7 +45,7 @@ impl Service {
             file_bytes_max: limits.file_bytes_max,
             quota_bytes: limits.quota_bytes,
         };
-        self.submit(&Command::Create(Box::new(new))).await
+        self.submit(&FileCommand::Create(Box::new(new))).await
     }
 
     /// The row of an upload, complete or not.
@@ -75,7 +75,7 @@ impl Service {
     ) -> Result<Progress, Error> {
         match file.upload().map(|upload| upload.node).filter(|node| *node != self.node) {
             Some(from) if self.volume.has_lost_uploads(from) => {
-                self.submit(&Command::Move { file: file.id, from, to: self.node }).await?;
+                self.submit(&FileCommand::Move { file: file.id, from, to: self.node }).await?;
             }
             Some(node) => {
                 let request = FilesRequest::Advance { file: file.id, chunk };
@@ -115,7 +115,7 @@ impl Service {
     async fn accept_length(&self, file: File, offset: u64, chunk: &Chunk) -> Result<File, Error> {
         let known = file.upload().and_then(|upload| upload.length);
         match chunk.new_length(offset, known).map_err(from_tus)? {
-            Some(length) => self.submit(&Command::SetLength { file: file.id, length }).await,
+            Some(length) => self.submit(&FileCommand::SetLength { file: file.id, length }).await,
             None => Ok(file),
         }
     }

@@ -7,7 +7,7 @@ use im_core::{
 use platform_http::Error;
 use proto::{
     id::RoomName,
-    im::{Action, Command, LiveChatAction, LiveChatId},
+    im::{ChatAction, ChatCommand, LiveChatAction, LiveChatId},
 };
 use serde_json::Value;
 use tokio::time::Instant;
@@ -51,8 +51,8 @@ impl Announcer {
         let Some(chat) = &self.0 else { return Ok(()) };
         let room = LiveChatId::try_from(room.as_str());
         let room = room.map_err(|_| Error::Malformed("room is not a name"))?;
-        let action = Action::Live { room, action: LiveChatAction::End { epoch: None } };
-        chat.change(Command { actor: Chat::by_backend(None), action }).await.map(drop)
+        let action = ChatAction::Live { room, action: LiveChatAction::End { epoch: None } };
+        chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await.map(drop)
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use im_core::hub::Hub;
 use platform_http::Error;
-use proto::im::{Answer, ConversationId, Entity, Event, Query, QueryKind, UserId};
+use proto::im::{Answer, ChatEvent, ConversationId, Entity, Query, QueryKind, UserId};
 use state_chat::ChatRows;
 
 use super::chat::Chat;
@@ -53,8 +53,8 @@ impl Chat {
     }
 
     /// Brings a subscription to presence up to date if `event` begins or ends a block of its user.
-    pub(super) fn follow_block(&self, hub: &Hub, event: &Event) {
-        let Event::Changed { user: watched, entity: Entity::Block(watcher), .. } = event else {
+    pub(super) fn follow_block(&self, hub: &Hub, event: &ChatEvent) {
+        let ChatEvent::Changed { user: watched, entity: Entity::Block(watcher), .. } = event else {
             return;
         };
         if hub.is_watching(watcher, watched) {

@@ -26,10 +26,10 @@ use platform_password::Hasher;
 use proto::{
     id::NodeId,
     im::{
-        Action, Answer, Command, LiveChatId, LiveChatLease, Query, Reply,
+        Answer, ChatAction, ChatCommand, ChatReply, LiveChatId, LiveChatLease, Query,
         account::AccountState,
         command::Actor,
-        event::Event,
+        event::ChatEvent,
         id::UserId,
         query::{Access, QueryKind},
         reject::Reject,
@@ -47,7 +47,7 @@ use tokio::{
 
 use crate::{
     mint::Mint,
-    review::{Reviewer, order::Order},
+    review::{Reviewer, order::ReviewOrder},
 };
 
 /// Node events handled per acquisition of the hub's lock.
@@ -82,7 +82,7 @@ pub struct Inner {
     hub: Mutex<Hub>,
     live: Mutex<LiveChats>,
     /// Requests that wait for a review.
-    pub(super) order: Order,
+    pub(super) order: ReviewOrder,
     /// A timer may have become earlier.
     earlier: Notify,
 }
@@ -96,8 +96,8 @@ impl Deref for Chat {
 }
 
 /// A request that was put into the node's queue.
-pub(crate) enum Pending {
-    Change(oneshot::Receiver<Result<Reply, RequestError>>),
+pub(crate) enum PendingReply {
+    Change(oneshot::Receiver<Result<ChatReply, RequestError>>),
     Question(oneshot::Receiver<Result<Box<Answer>, RequestError>>),
 }
 
@@ -129,7 +129,7 @@ impl Chat {
             hub: Mutex::new(Hub::new(config.offline_after).with_links(links.clone())),
             links,
             live: Mutex::new(live),
-            order: Order::default(),
+            order: ReviewOrder::default(),
             earlier: Notify::new(),
             config,
         }))
@@ -239,7 +239,7 @@ impl Chat {
         let state = self.shared.log.state();
         let bearer = token.grant.room.as_ref().zip(token.identity.as_ref());
         let participant = bearer.and_then(|(room, bearer)| {
-            let in_meeting = || Some(state.doors.of(room)?.participant(&state, bearer)?.1);
+            let in_meeting = || Some(state.admissions.of(room)?.participant(&state, bearer)?.1);
             state.rooms.participant(room, bearer).or_else(in_meeting)
         });
         let permission = participant.map_or(&of_token, |participant| &participant.permission);
@@ -346,10 +346,10 @@ impl Chat {
     }
 
     async fn ask_lease(self, ask: LeaseRequest) {
-        let action = Action::Live { room: ask.room.clone(), action: ask.action.clone() };
-        let reply = self.change(Command { actor: Self::by_backend(None), action }).await;
+        let action = ChatAction::Live { room: ask.room.clone(), action: ask.action.clone() };
+        let reply = self.change(ChatCommand { actor: Self::by_backend(None), action }).await;
         let answer = match reply {
-            Ok(Reply::Live(lease)) => Some(lease),
+            Ok(ChatReply::Live(lease)) => Some(lease),
             Ok(_) | Err(_) => None,
         };
         self.live(|live| live.handle_answer(Instant::now(), &ask, answer));
@@ -362,12 +362,12 @@ impl Chat {
     }
 
     /// Puts a change into the node's queue, in order.
-    pub(crate) async fn start_command(&self, command: Command) -> Result<Pending, Error> {
+    pub(crate) async fn start_command(&self, command: ChatCommand) -> Result<PendingReply, Error> {
         let (back, reply) = oneshot::channel();
         let back = CommandReply::Caller(back);
         let parent = platform_traces::Parent::current();
         self.put(Request::Propose { command: Box::new(command), back, parent }).await?;
-        Ok(Pending::Change(reply))
+        Ok(PendingReply::Change(reply))
     }
 
     /// Whether the node's queue has room.
@@ -379,8 +379,8 @@ impl Chat {
     /// into the resume buffer.
     pub(crate) fn change_now(
         &self,
-        command: Command,
-        asked: impl FnOnce() -> InFlight,
+        command: ChatCommand,
+        make_in_flight: impl FnOnce() -> InFlight,
     ) -> Result<(), Error> {
         use tokio::sync::mpsc::error::TrySendError;
         let place = self.requests.try_reserve().map_err(|error| match error {
@@ -390,17 +390,18 @@ impl Chat {
             }
             TrySendError::Closed(()) => Error::Draining,
         })?;
-        let back = CommandReply::Session(asked());
+        // Made only now: if it were dropped, it would tell the client that the outcome is unknown.
+        let back = CommandReply::Session(make_in_flight());
         let parent = platform_traces::Parent::default();
         place.send(Request::Propose { command: Box::new(command), back, parent });
         Ok(())
     }
 
     /// Puts a query into the node's queue, in order.
-    pub(crate) async fn start_query(&self, query: Query) -> Result<Pending, Error> {
+    pub(crate) async fn start_query(&self, query: Query) -> Result<PendingReply, Error> {
         let (back, answer) = oneshot::channel();
         self.put(Request::Query { query: Box::new(query), back }).await?;
-        Ok(Pending::Question(answer))
+        Ok(PendingReply::Question(answer))
     }
 
     async fn put(&self, request: Request) -> Result<(), Error> {
@@ -420,19 +421,19 @@ impl Chat {
     }
 
     /// Proposes a command and waits for its reply.
-    pub(crate) async fn change(&self, command: Command) -> Result<Reply, Error> {
+    pub(crate) async fn change(&self, command: ChatCommand) -> Result<ChatReply, Error> {
         self.wait_for_reply(self.start_command(command).await?).await
     }
 
     /// Waits for the reply to a command that was started.
-    pub(super) async fn wait_for_reply(&self, pending: Pending) -> Result<Reply, Error> {
-        let Pending::Change(reply) = pending else { return Err(Error::Internal) };
+    pub(super) async fn wait_for_reply(&self, pending: PendingReply) -> Result<ChatReply, Error> {
+        let PendingReply::Change(reply) = pending else { return Err(Error::Internal) };
         self.reply(reply).await
     }
 
     /// Runs a query and waits for its result.
     pub(crate) async fn query(&self, query: Query) -> Result<Box<Answer>, Error> {
-        let Pending::Question(answer) = self.start_query(query).await? else {
+        let PendingReply::Question(answer) = self.start_query(query).await? else {
             return Err(Error::Internal);
         };
         self.answer(answer).await
@@ -441,8 +442,8 @@ impl Chat {
     /// A change may have been made even if its answer does not come.
     pub(crate) async fn reply(
         &self,
-        reply: oneshot::Receiver<Result<Reply, RequestError>>,
-    ) -> Result<Reply, Error> {
+        reply: oneshot::Receiver<Result<ChatReply, RequestError>>,
+    ) -> Result<ChatReply, Error> {
         let patience = self.shared.limits.answer_after_max;
         match tokio::time::timeout(patience, reply).await {
             Ok(Ok(reply)) => Ok(reply?),
@@ -531,11 +532,11 @@ impl Chat {
 }
 
 fn wake(asleep: &[Arc<ResumeBuffer>]) {
-    asleep.iter().for_each(|mailbox| mailbox.wake_for_items());
+    asleep.iter().for_each(|resume_buffer| resume_buffer.wake_for_items());
 }
 
-fn count_messages(events: &[Event]) {
-    let messages = events.iter().filter(|event| matches!(event, Event::Message { .. })).count();
+fn count_messages(events: &[ChatEvent]) {
+    let messages = events.iter().filter(|event| matches!(event, ChatEvent::Message { .. })).count();
     if messages > 0 {
         let messages = u64::try_from(messages).unwrap_or(u64::MAX);
         metrics::counter!("stoa_im_messages_total").increment(messages);
@@ -553,10 +554,12 @@ enum LiveChatEvent {
     Skipped,
 }
 
-fn live_chat_events(event: Event) -> Option<LiveChatEvent> {
+fn live_chat_events(event: ChatEvent) -> Option<LiveChatEvent> {
     match event {
-        Event::LiveHeld { room, lease } => Some(LiveChatEvent::Held(room, lease)),
-        Event::LiveEnded { room, epoch, closed } => Some(LiveChatEvent::Ended(room, epoch, closed)),
+        ChatEvent::LiveHeld { room, lease } => Some(LiveChatEvent::Held(room, lease)),
+        ChatEvent::LiveEnded { room, epoch, closed } => {
+            Some(LiveChatEvent::Ended(room, epoch, closed))
+        }
         _ => None,
     }
 }

@@ -15,7 +15,7 @@ use platform_log::Update;
 use proto::{im::LiveChatId, store::View};
 use state_chat_services::{
     audience::Person,
-    envelopes::{self, Command, EnvelopeId, Envelopes, Output},
+    envelopes::{self, EnvelopeCommand, EnvelopeId, Envelopes, Output},
     gifts::Gifts,
 };
 use state_machine::Domain;
@@ -108,7 +108,8 @@ impl Chat {
         }
 
         let luck = u64::from_be_bytes(self.mint.bytes());
-        match self.shared.submit::<Envelopes>(&Command::Claim { id, claimer, luck }).await? {
+        match self.shared.submit::<Envelopes>(&EnvelopeCommand::Claim { id, claimer, luck }).await?
+        {
             Output::Share(share) => Ok(gifts::write_share(share)),
             Output::Envelope(_) | Output::Done => Err(Error::Internal),
         }

@@ -11,7 +11,8 @@ use platform_http::Error;
 use proto::{
     error::NodeError,
     im::{
-        Action, Actor, Command, ConversationId, DeviceId, Profile, Reject, Reply, Sequence, UserId,
+        Actor, ChatAction, ChatCommand, ChatReply, ConversationId, DeviceId, Profile, Reject,
+        Sequence, UserId,
         command::{ConversationAction, Guard, RequestKey},
     },
 };
@@ -20,10 +21,10 @@ use state_machine::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
 use crate::{
-    chat::{Chat, Pending},
+    chat::{Chat, PendingReply},
     review::{
-        Kind, LiveMessage, ReviewOptions, Reviewer, SignUp, Subject, Upload,
-        order::{Lane, Turn},
+        LiveMessage, ReviewKind, ReviewOptions, ReviewSubject, Reviewer, SignUp, Upload,
+        order::{ReviewLane, ReviewTurn},
     },
 };
 
@@ -33,7 +34,7 @@ const HELD_MAX: usize = 16_384;
 impl Chat {
     /// The reviewer, if it reviews a kind.
     #[must_use]
-    pub fn reviewer_of(&self, kind: Kind) -> Option<&Arc<dyn Reviewer>> {
+    pub fn reviewer_of(&self, kind: ReviewKind) -> Option<&Arc<dyn Reviewer>> {
         self.reviewer.get().filter(|reviewer| reviewer.reviews(kind))
     }
 
@@ -48,7 +49,7 @@ impl Chat {
     /// # Errors
     /// `CallbackRefused` is final. Other errors have a time to retry after.
     pub async fn review_upload(&self, mut upload: Upload) -> Result<String, Error> {
-        self.review(Subject::Upload(&mut upload), "").await?;
+        self.review(ReviewSubject::Upload(&mut upload), "").await?;
         Ok(upload.name)
     }
 
@@ -58,13 +59,13 @@ impl Chat {
     /// # Errors
     /// `CallbackRefused` is final. Other errors have a time to retry after.
     pub async fn review_sign_up(&self, mut sign_up: SignUp) -> Result<Profile, Error> {
-        self.review(Subject::SignUp(&mut sign_up), "").await?;
+        self.review(ReviewSubject::SignUp(&mut sign_up), "").await?;
         Ok(sign_up.profile)
     }
 
     pub(crate) async fn review(
         &self,
-        subject: Subject<'_>,
+        subject: ReviewSubject<'_>,
         context: &str,
     ) -> Result<(), NodeError> {
         match subject.kind().and_then(|kind| self.reviewer_of(kind)) {
@@ -81,31 +82,31 @@ impl Chat {
 
     /// Whether a message may have to wait, for its own review or behind another request's.
     pub(crate) fn may_hold_messages(&self) -> bool {
-        self.order.held() > 0 || self.reviewer_of(Kind::Message).is_some()
+        self.order.held() > 0 || self.reviewer_of(ReviewKind::Message).is_some()
     }
 
     /// As [`Self::start_command`], for a client's request. It returns without waiting for a review.
     pub(crate) async fn start_reviewed(
         &self,
-        mut command: Command,
+        mut command: ChatCommand,
         options: ReviewOptions,
-    ) -> Result<Pending, Error> {
+    ) -> Result<PendingReply, Error> {
         let (guard, action) = command.action.split_guard();
         let guard = if self.has_guards() { guard } else { Guard::default() };
         command.action = self.for_present_level(action).await?;
-        if let Action::DeliveredMany(cursors) = &command.action
+        if let ChatAction::DeliveredMany(cursors) = &command.action
             && self.shared.log.level() < command.action.level()
         {
             return self.start_each_delivered(&command.actor, cursors).await;
         }
 
-        let kind = Kind::of(&command.action).filter(|_| !options.is_skipped);
+        let kind = ReviewKind::of(&command.action).filter(|_| !options.is_skipped);
         let is_reviewed = kind.is_some_and(|kind| self.reviewer_of(kind).is_some());
         if !is_reviewed && options.context.is_empty() && !self.order.is_busy_for(&command) {
             command.action = command.action.with_guard(guard);
             return self.start_command(command).await;
         }
-        let (chat, turn) = (self.clone(), self.hold(Lane::of(&command))?);
+        let (chat, turn) = (self.clone(), self.hold(ReviewLane::of(&command))?);
         let (back, reply) = oneshot::channel();
         let parent = platform_traces::Parent::current();
         tokio::spawn(parent.scope(async move {
@@ -113,7 +114,7 @@ impl Chat {
             // The caller may be gone.
             let _ = back.send(reply.map_err(request_error));
         }));
-        Ok(Pending::Change(reply))
+        Ok(PendingReply::Change(reply))
     }
 
     /// `DeliveredMany` for a cluster whose level lacks it: one command for each conversation.
@@ -121,12 +122,12 @@ impl Chat {
         &self,
         actor: &Actor,
         cursors: &BTreeMap<ConversationId, Sequence>,
-    ) -> Result<Pending, Error> {
+    ) -> Result<PendingReply, Error> {
         let mut started = Vec::with_capacity(cursors.len());
         for (conversation, seq) in cursors {
             let action = ConversationAction::Delivered { seq: *seq };
-            let action = Action::Conversation { conversation: conversation.clone(), action };
-            started.push(self.start_command(Command { actor: actor.clone(), action }).await?);
+            let action = ChatAction::Conversation { conversation: conversation.clone(), action };
+            started.push(self.start_command(ChatCommand { actor: actor.clone(), action }).await?);
         }
 
         let chat = self.clone();
@@ -140,20 +141,20 @@ impl Chat {
                     Err(error) => return Err(request_error(error)),
                 }
             }
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         };
         let (back, reply) = oneshot::channel();
         // The caller may be gone.
         tokio::spawn(async move { drop(back.send(all_done.await)) });
-        Ok(Pending::Change(reply))
+        Ok(PendingReply::Change(reply))
     }
 
     /// As [`Self::change`], for a client's request.
     pub(crate) async fn change_reviewed(
         &self,
-        command: Command,
+        command: ChatCommand,
         options: ReviewOptions,
-    ) -> Result<Reply, Error> {
+    ) -> Result<ChatReply, Error> {
         self.wait_for_reply(self.start_reviewed(command, options).await?).await
     }
 
@@ -167,9 +168,9 @@ impl Chat {
     ) -> Result<(), Error> {
         self.live(|chats| chats.prepare(session.id, &live.room, &mut live.message))?;
         let (chat, session, socket) = (self.clone(), Arc::clone(session), session.socket());
-        let mut turn = self.hold(Lane::Live(session.id))?;
+        let mut turn = self.hold(ReviewLane::Live(session.id))?;
         tokio::spawn(async move {
-            let verdict = chat.review(Subject::LiveMessage(&mut live), "").await;
+            let verdict = chat.review(ReviewSubject::LiveMessage(&mut live), "").await;
             turn.wait().await;
             // A later socket restarts its request ids, and has left the live chats.
             if session.socket() != socket {
@@ -185,7 +186,7 @@ impl Chat {
         Ok(())
     }
 
-    fn hold(&self, lane: Lane) -> Result<Turn, Error> {
+    fn hold(&self, lane: ReviewLane) -> Result<ReviewTurn, Error> {
         if self.order.held() >= HELD_MAX {
             metrics::counter!("stoa_im_requests_refused_total").increment(1);
             return Err(Error::Overloaded);
@@ -195,11 +196,11 @@ impl Chat {
 
     async fn review_and_submit(
         &self,
-        mut command: Command,
+        mut command: ChatCommand,
         guard: Guard,
         options: ReviewOptions,
-        mut turn: Turn,
-    ) -> Result<Reply, Error> {
+        mut turn: ReviewTurn,
+    ) -> Result<ChatReply, Error> {
         // The back end could refuse the repetition of what it has allowed, such as one more group.
         let first_reply = self.first_reply(&command.actor, guard.key).await;
         if let Some(reply) = first_reply.transpose() {
@@ -211,7 +212,7 @@ impl Chat {
         let verdict = if is_skipped {
             Ok(())
         } else {
-            self.review(Subject::Command(&mut command), &context).await
+            self.review(ReviewSubject::Command(&mut command), &context).await
         };
         turn.wait().await;
         verdict?;
@@ -229,7 +230,7 @@ impl Chat {
         &self,
         actor: &Actor,
         key: Option<RequestKey>,
-    ) -> Result<Option<Reply>, Error> {
+    ) -> Result<Option<ChatReply>, Error> {
         let (Actor::User { user, .. } | Actor::Backend { user: Some(user) }, Some(key)) =
             (actor, key)
         else {
@@ -244,13 +245,14 @@ impl Chat {
     /// As [`Self::change`], with a text for the after-callbacks that the command causes.
     pub(crate) async fn change_with_context(
         &self,
-        command: Command,
+        command: ChatCommand,
         context: String,
-    ) -> Result<Reply, Error> {
+    ) -> Result<ChatReply, Error> {
         if !self.is_reported(&context) {
             return self.change(command).await;
         }
-        let command = callbacks::Command::WithContext { command: Box::new(command), context };
+        let command =
+            callbacks::CallbackCommand::WithContext { command: Box::new(command), context };
         let patience = self.shared.limits.answer_after_max;
         let submitted = self.shared.log.submit_screened_if_large::<Callbacks>(&command);
         Ok(tokio::time::timeout(patience, submitted).await.map_err(|_| Error::OutcomeUnknown)??)

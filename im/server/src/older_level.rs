@@ -6,7 +6,7 @@
 use platform_http::Error;
 use proto::{
     im::{
-        Action,
+        ChatAction,
         command::{AccountAction, GroupAction},
     },
     level::Level,
@@ -22,7 +22,7 @@ impl Chat {
     }
 
     /// The action, or an older one with the same effect if the cluster's level lacks it.
-    pub(crate) async fn for_present_level(&self, action: Action) -> Result<Action, Error> {
+    pub(crate) async fn for_present_level(&self, action: ChatAction) -> Result<ChatAction, Error> {
         if action.level() < Level::RELEASE_0_4 || self.shared.log.level() >= Level::RELEASE_0_4 {
             return Ok(action);
         }
@@ -33,26 +33,29 @@ impl Chat {
 }
 
 /// Where the group or the account does not exist, the state machine refuses any rules.
-fn older_form(rows: ChatRows<'_>, action: Action) -> Action {
+fn older_form(rows: ChatRows<'_>, action: ChatAction) -> ChatAction {
     match action {
-        Action::Group { group, action: GroupAction::ChangeRules(change) } => {
+        ChatAction::Group { group, action: GroupAction::ChangeRules(change) } => {
             let present = rows.group(&group).unwrap_or_default().rules;
             let action = GroupAction::SetRules(Box::new(change.applied_to(present)));
-            Action::Group { group, action }
+            ChatAction::Group { group, action }
         }
         // At those levels, a back end's join needs no approval.
-        Action::Group { group, action: GroupAction::JoinByLink { .. } } => {
-            Action::Group { group, action: GroupAction::Join { message: String::new() } }
+        ChatAction::Group { group, action: GroupAction::JoinByLink { .. } } => {
+            ChatAction::Group { group, action: GroupAction::Join { message: String::new() } }
         }
-        Action::Account { user, action: AccountAction::ChangeRules(change) } => {
+        ChatAction::Account { user, action: AccountAction::ChangeRules(change) } => {
             let present = rows.account(&user).unwrap_or_default().rules;
             let action = AccountAction::SetRules { rules: change.applied_to(present) };
-            Action::Account { user, action }
+            ChatAction::Account { user, action }
         }
-        Action::Account { user, action: AccountAction::UpdateProfileKeeping { change, kept } } => {
+        ChatAction::Account {
+            user,
+            action: AccountAction::UpdateProfileKeeping { change, kept },
+        } => {
             let present = rows.profile(&user).unwrap_or_default();
             let action = AccountAction::UpdateProfile(Box::new(change.completed(&kept, &present)));
-            Action::Account { user, action }
+            ChatAction::Account { user, action }
         }
         other => other,
     }

@@ -12,7 +12,7 @@ use proto::{egress::Egress, error::ErrorCode, id::RoomName, im::LiveChatId};
 use state_machine::egress::Egresses;
 use state_streams::{
     stream_bans::{self, StreamBans},
-    stream_cards,
+    stream_details,
 };
 use tokio::time::Instant;
 
@@ -52,7 +52,7 @@ impl Chat {
             }
         }
 
-        let is_of_call = stream_cards::stream_of(room.as_str()).is_none();
+        let is_of_call = stream_details::stream_of(room.as_str()).is_none();
         if is_of_call || pass.broadcast.is_some() {
             // A pass of an earlier release names no broadcast, and is good for the present one.
             let is_meant = |egress: &&Egress| {
@@ -100,7 +100,7 @@ impl Chat {
         match update {
             Update::Events { events, .. } => {
                 for event in events {
-                    if let stream_bans::Event::Banned(ban) = event {
+                    if let stream_bans::StreamBanEvent::Banned(ban) = event {
                         self.end_banned_passes(&ban);
                     }
                 }
@@ -119,7 +119,7 @@ impl Chat {
         let is_banned = |pass: &ViewerPass| {
             pass.viewing.as_ref().is_some_and(|viewing| ban.names(&viewing.stream, &viewing.access))
         };
-        for room in call.into_iter().chain([stream_cards::room_of(&ban.stream)]) {
+        for room in call.into_iter().chain([stream_details::room_of(&ban.stream)]) {
             self.end_passes(&room, is_banned);
         }
     }

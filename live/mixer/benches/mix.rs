@@ -100,23 +100,23 @@ fn mix(folder: &Path, seconds: u64) -> Result<(u64, u64, u32)> {
     mixer.tell([ToMixer::Spec(Box::new(spec))]);
     let mut participants = Vec::new();
     for at in 0..SCENES.len() {
-        let film = fs::read(folder.join(format!("{at}.ivf")))?;
+        let ivf = fs::read(folder.join(format!("{at}.ivf")))?;
         let person = Person::new(&at.to_string(), at as u64 + 1, [0; 3], 200.0 + at as f32 * 100.0);
         mixer.tell(person.arrival());
-        participants.push((person, film, 32));
+        participants.push((person, ivf, 32));
     }
     let (mut late, mut frames, mut spoken_us) = (0, 0, 0);
     while frames < seconds * 30 {
         match mixer.next().context("the mixer ended")? {
             FromMixer::Unit(Unit::Frame(frame)) if frame.kind == MediaKind::Video => {
                 frames += 1;
-                for (person, film, at) in &mut participants {
+                for (person, ivf, at) in &mut participants {
                     // IVF: 12 bytes before each frame, its length first.
-                    let length = film[*at..*at + 4]
+                    let length = ivf[*at..*at + 4]
                         .iter()
                         .rev()
                         .fold(0, |sum, byte| sum << 8 | usize::from(*byte));
-                    let coded = &film[*at + 12..*at + 12 + length];
+                    let coded = &ivf[*at + 12..*at + 12 + length];
                     mixer.tell(person.send(frame.pts.0, coded));
                     *at += 12 + length;
                 }

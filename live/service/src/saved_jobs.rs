@@ -17,7 +17,7 @@ use platform_http::Error;
 use platform_log::jobs::JobQueue;
 use proto::error::NodeError;
 use serde::{Serialize, de::DeserializeOwned};
-use state_machine::jobs::{Command, Job};
+use state_machine::jobs::{Job, JobCommand};
 
 type ToEntry<T> = Box<dyn Fn(&Job) -> Option<T> + Send + Sync>;
 
@@ -62,7 +62,7 @@ impl<T: Serialize + 'static> SavedJobs<T> {
     /// Applies a command durably, and returns the job as it was before.
     pub(crate) async fn submit(
         self: &Arc<Self>,
-        command: &Command,
+        command: &JobCommand,
     ) -> Result<Option<Box<Job>>, Error> {
         let before = self.queue.submit(command).await?;
         Arc::clone(self).save().await?;

@@ -90,7 +90,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
     std::fs::create_dir_all(&args.data)
         .with_context(|| format!("cannot make {}", args.data.display()))?;
     let folder = tempfile::tempdir_in(&args.data)?;
-    let film = servers::make_test_video(folder.path())?;
+    let video = servers::make_test_video(folder.path())?;
     report::say(&format!("\n## viewers (load before: {:.2})\n", report::load()));
     let columns =
         ["way", "server", "players", "kbit/s each", "cores", "players a core", "memory each"];
@@ -105,7 +105,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
                 Kind::Mediamtx => *way == Protocol::Rtmp && servers::is_there("mediamtx"),
             };
             if has {
-                let server = Server::start(*kind, &args.stoa, &args.data, &film).await?;
+                let server = Server::start(*kind, &args.stoa, &args.data, &video).await?;
                 rows.push(measure(&args, *way, *kind, &server).await?);
             }
         }

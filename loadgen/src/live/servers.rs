@@ -25,7 +25,7 @@ const RTMP_MODULE: &str = "/usr/lib/nginx/modules/ngx_rtmp_module.so";
 /// The test video's name at every server.
 pub(super) const STREAM: &str = "film";
 /// Length of the test video, which is sent over and over.
-const FILM_S: &str = "20";
+const VIDEO_S: &str = "20";
 
 /// Which server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -79,7 +79,7 @@ pub(super) fn make_test_video(folder: &Path) -> Result<PathBuf> {
     let x264 = "-c:v libx264 -preset veryfast -bf 0 -g 50 -sc_threshold 0 -b:v 890k -minrate 890k -maxrate 890k -bufsize 890k -x264-params nal-hrd=cbr";
     let status = Command::new("ffmpeg")
         .args(["-v", "error", "-y", "-f", "lavfi", "-i", "testsrc2=size=640x360:rate=25"])
-        .args(["-f", "lavfi", "-i", "sine=frequency=440:sample_rate=48000", "-t", FILM_S])
+        .args(["-f", "lavfi", "-i", "sine=frequency=440:sample_rate=48000", "-t", VIDEO_S])
         .args(x264.split(' '))
         .args(["-pix_fmt", "yuv420p", "-c:a", "aac", "-b:a", "96k"])
         .arg(&path)
@@ -91,12 +91,12 @@ pub(super) fn make_test_video(folder: &Path) -> Result<PathBuf> {
 
 impl Server {
     /// Starts a server and sends it the test video.
-    pub(super) async fn start(kind: Kind, stoa: &Path, data: &Path, film: &Path) -> Result<Self> {
+    pub(super) async fn start(kind: Kind, stoa: &Path, data: &Path, video: &Path) -> Result<Self> {
         match kind {
-            Kind::Stoa => Self::stoa(stoa, data, film).await,
-            Kind::Nginx => Self::nginx(data, film).await,
-            Kind::Mediamtx => Self::mediamtx(data, film).await,
-            Kind::Cached => Self::stoa(stoa, data, film).await?.cached(data).await,
+            Kind::Stoa => Self::stoa(stoa, data, video).await,
+            Kind::Nginx => Self::nginx(data, video).await,
+            Kind::Mediamtx => Self::mediamtx(data, video).await,
+            Kind::Cached => Self::stoa(stoa, data, video).await?.cached(data).await,
         }
     }
 
@@ -115,20 +115,20 @@ impl Server {
         Ok(self)
     }
 
-    async fn stoa(stoa: &Path, data: &Path, film: &Path) -> Result<Self> {
+    async fn stoa(stoa: &Path, data: &Path, video: &Path) -> Result<Self> {
         let nodes = Nodes::start(stoa, data, 1).await?;
         let node = nodes.nodes.first().context("no node")?;
         let port = node.api.url.rsplit(':').next().unwrap_or_default().parse::<u16>()?;
         let (rtmp, http) = (local(port + 11), local(port));
         let playlist = format!("/live/{STREAM}.m3u8");
-        let encoder = send(film, rtmp)?;
+        let encoder = send(video, rtmp)?;
         until("the node to have the stream", || node.api.is_ok(&playlist)).await?;
         let processes = vec![node.pid().context("the node has ended")?.to_string()];
         let (_server, _encoder) = (Resources::Stoa { _nodes: nodes }, encoder);
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
     }
 
-    async fn nginx(data: &Path, film: &Path) -> Result<Self> {
+    async fn nginx(data: &Path, video: &Path) -> Result<Self> {
         ensure!(Path::new(RTMP_MODULE).exists(), "libnginx-mod-rtmp is not installed");
         let folder = tempfile::tempdir_in(data)?;
         let root = fs::canonicalize(folder.path())?;
@@ -138,13 +138,13 @@ impl Server {
         let playlist = format!("/{STREAM}.m3u8");
         let api = api(http)?;
         until("nginx to answer", || api.is_ok("/nginx.conf")).await?;
-        let _encoder = send(film, rtmp)?;
+        let _encoder = send(video, rtmp)?;
         until("nginx to have the stream", || api.is_ok(&playlist)).await?;
         let _server = Resources::Other { _server: nginx, _folder: folder };
         Ok(Self { rtmp, http, playlist, processes, _encoder, _server, _cache: None })
     }
 
-    async fn mediamtx(data: &Path, film: &Path) -> Result<Self> {
+    async fn mediamtx(data: &Path, video: &Path) -> Result<Self> {
         let folder = tempfile::tempdir_in(data)?;
         let (rtmp, http) = (free()?, free()?);
         let config = folder.path().join("mediamtx.yml");
@@ -154,7 +154,7 @@ impl Server {
         let processes = vec![server.0.id().to_string()];
         let api = api(http)?;
         until("MediaMTX to answer", || api.is_ok("/v3/paths/list")).await?;
-        let _encoder = send(film, rtmp)?;
+        let _encoder = send(video, rtmp)?;
         let path = format!("/v3/paths/get/live/{STREAM}");
         until("MediaMTX to have the stream", || api.is_ok(&path)).await?;
         let (playlist, _server) =
@@ -204,10 +204,10 @@ fn nginx(root: &Path, config: &str) -> Result<Running> {
 }
 
 /// Sends the test video in real time for as long as it is held.
-fn send(film: &Path, rtmp: SocketAddr) -> Result<Running> {
+fn send(video: &Path, rtmp: SocketAddr) -> Result<Running> {
     let encoder = Command::new("ffmpeg")
         .args(["-v", "error", "-re", "-stream_loop", "-1", "-i"])
-        .arg(film)
+        .arg(video)
         .args(["-c", "copy", "-f", "flv", &format!("rtmp://{rtmp}/live/{STREAM}")])
         .stdin(Stdio::null())
         .spawn()

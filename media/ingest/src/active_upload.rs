@@ -19,10 +19,10 @@ use tokio::{fs::File, sync::watch};
 use crate::service::from_tus;
 
 /// The uploads at this node, by asset. Whoever has an upload's writer may take its entry out.
-pub(crate) type Arrivals = Mutex<BTreeMap<String, Arrival>>;
+pub(crate) type ActiveUploads = Mutex<BTreeMap<String, ActiveUpload>>;
 
 /// What a restart forgets of an upload, and can be made again from its file.
-pub(crate) struct Arrival {
+pub(crate) struct ActiveUpload {
     digest: Digest,
     room: Option<Reservation>,
     progress: watch::Sender<f64>,
@@ -35,7 +35,7 @@ struct Digest {
     bytes: u64,
 }
 
-impl Arrival {
+impl ActiveUpload {
     pub(crate) fn new(progress: watch::Sender<f64>) -> Self {
         Self { digest: Digest::new(), room: None, progress }
     }

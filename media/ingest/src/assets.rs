@@ -25,7 +25,7 @@ use storage_peers::{
 use tokio::time::timeout;
 
 use crate::{
-    arrival::Arrival,
+    active_upload::ActiveUpload,
     counters::{Outcome, Way, count_end, count_received, count_refusal},
     fetch::Source,
     original::Original,
@@ -180,16 +180,16 @@ impl Service {
         length: Option<u64>,
         body: &mut Pieces,
     ) -> Result<(), Error> {
-        let mut arrival = Arrival::new(self.progress.track(asset));
-        arrival.reserve(&self.blobs, 0, length)?;
+        let mut active_upload = ActiveUpload::new(self.progress.track(asset));
+        active_upload.reserve(&self.blobs, 0, length)?;
         let chunk = Chunk { offset: 0, bytes: length, length, checksum: None };
-        let appended = arrival.append(writer, (&chunk, body), length, self.bounds(length));
+        let appended = active_upload.append(writer, (&chunk, body), length, self.bounds(length));
         let bytes = timeout(self.config.idle(), appended).await.map_err(|_| {
             let message = format!("the body has not ended after {} s", self.config.idle_s);
             NodeError::new(ErrorCode::UploadExpired, message)
         })??;
         self.check_length(bytes)?;
-        let sha256 = arrival.sha256(writer.path(), bytes).await.map_err(from_tus)?;
+        let sha256 = active_upload.sha256(writer.path(), bytes).await.map_err(from_tus)?;
         Ok(self.add_original(asset, Original { path: writer.path(), sha256, name: "" }).await?)
     }
 }

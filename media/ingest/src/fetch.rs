@@ -15,7 +15,7 @@ use percent_encoding::percent_decode_str;
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state_machine::jobs::{self, JobKind, Jobs, Policy};
+use state_machine::jobs::{self, JobKind, JobPolicy, Jobs};
 use storage_io::disk;
 use tokio::{sync::Semaphore, time::sleep};
 use tokio_util::sync::CancellationToken;
@@ -108,12 +108,12 @@ impl Service {
             Source::Object(object) => Some(object.location.clone()),
         };
         let spec = Spec { location, sealed: sealed.ok_or(Error::Internal)? };
-        let policy = Policy {
+        let policy = JobPolicy {
             backoff: BACKOFF,
             deadline: Some(self.context.log.log_time() + state_library::library::UPLOAD_IDLE_MAX),
             keep_for: Duration::ZERO,
             prefer: Some(self.context.log.node()),
-            ..Policy::default()
+            ..JobPolicy::default()
         };
         let queued =
             self.context.submit::<Jobs>(&jobs::create::<Fetch>(asset, &spec, policy)).await;

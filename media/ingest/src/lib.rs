@@ -4,11 +4,11 @@
 //! original and hands the asset on to be prepared. Only then is an upload acknowledged.
 //!
 //! Codemap: `assets` creating an asset, and its original in one request; `upload` tus; `fetch` the
-//! job for URLs and objects; `original` the common end; `sniff` media types; `arrival` checksums on
-//! the way; `progress` shown at every node; `counters` metrics; `service` what they share;
-//! [`mirror`] fetches from an old server on demand.
+//! job for URLs and objects; `original` the common end; `sniff` media types; `active_upload`
+//! checksums on the way; `progress` shown at every node; `counters` metrics; `service` what they
+//! share; [`mirror`] fetches from an old server on demand.
 
-mod arrival;
+mod active_upload;
 mod assets;
 mod config;
 mod counters;

@@ -16,7 +16,7 @@ use storage_io::tus::{self, Uploads};
 use storage_peers::Peers;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Config, arrival::Arrivals, progress::Board};
+use crate::{Config, active_upload::ActiveUploads, progress::Board};
 
 /// Finds an orchestration by its number.
 type LookUp = Box<dyn Fn(Scope, u32) -> BoxFuture<'static, Result<(), Error>> + Send + Sync>;
@@ -32,7 +32,7 @@ pub(crate) struct Service {
     /// The bytes of resumable uploads, by asset.
     pub(crate) uploads: Uploads,
     /// What this node knows of them between their chunks.
-    pub(crate) arrivals: Arrivals,
+    pub(crate) active_uploads: ActiveUploads,
     /// The bodies of `PUT`s, by asset.
     pub(crate) bodies: Uploads,
     pub(crate) progress: Board,
@@ -60,7 +60,7 @@ impl Service {
             sources: sources.clone(),
             peers: Peers::new(context.mesh.clone(), Channel::Ingest),
             uploads: Uploads::new(blobs.uploads_folder()),
-            arrivals: Arrivals::default(),
+            active_uploads: ActiveUploads::default(),
             bodies: Uploads::new(blobs.scratch_folder()),
             progress: Board::default(),
             orchestrations: OnceLock::new(),

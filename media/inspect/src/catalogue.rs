@@ -24,7 +24,7 @@ pub(crate) struct Rule {
     pub(crate) group: CheckGroup,
     pub(crate) category: Option<&'static str>,
     pub(crate) severity: Severity,
-    /// How much of the score a film loses that has the fault throughout.
+    /// How much of the score a video loses that has the fault throughout.
     pub(crate) weight: f64,
     /// In seconds.
     pub(crate) duration_min: f64,

@@ -176,7 +176,7 @@ impl PacketRules {
             match track.last {
                 Some(last) if track.is_gap(end - last.dts) => lacks(names, last.dts..end, episodes),
                 Some(_) => {}
-                // Many films are meant to be so.
+                // Many videos are meant to be so.
                 None => episodes.note(names.lacking, start..end, Some(Severity::Notice), ""),
             }
         }

@@ -1,4 +1,4 @@
-//! The score: how much of a film or a live stream has no fault.
+//! The score: how much of a video or a live stream has no fault.
 
 use std::collections::BTreeMap;
 

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use state_library::{
     library as rows,
-    library::{Command, DEPTH_MAX},
+    library::{DEPTH_MAX, LibraryCommand},
 };
 
 use crate::{
@@ -80,7 +80,7 @@ impl Library {
             return Err(Error::field("name", "a category needs one"));
         }
         let library = scope.library.clone();
-        let command = Command::PutCategory { library, id: id.into(), name, parent, version };
+        let command = LibraryCommand::PutCategory { library, id: id.into(), name, parent, version };
         self.context.submit::<rows::Library>(&command).await?;
         self.category(scope, id).await
     }
@@ -97,7 +97,7 @@ impl Library {
     ) -> Result<(), Error> {
         let (library, id) = (scope.library.clone(), id.into());
         self.context
-            .submit::<rows::Library>(&Command::DeleteCategory { library, id, version })
+            .submit::<rows::Library>(&LibraryCommand::DeleteCategory { library, id, version })
             .await
     }
 }

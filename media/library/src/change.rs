@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_library::{
     library as rows,
-    library::{Action, Details, Field, Judgement, NewFile, Probe, ReviewChange, Stage},
+    library::{AssetAction, Details, Field, Judgement, NewFile, Probe, ReviewChange, Stage},
 };
 
 use crate::{
@@ -113,49 +113,57 @@ impl Change {
             Self::CreateRecording { id, scope, asset, source, stream } => {
                 (id, create(context, scope, asset, source, stream)?)
             }
-            Self::RequireState { asset, state } => (asset, Action::RequireStage(stage(state))),
-            Self::RequireVersion { asset, version } => (asset, Action::RequireVersion(version)),
+            Self::RequireState { asset, state } => (asset, AssetAction::RequireStage(stage(state))),
+            Self::RequireVersion { asset, version } => {
+                (asset, AssetAction::RequireVersion(version))
+            }
             Self::Edit { asset, edit } => {
-                let set = |field| rows::Change { asset: asset.clone(), action: Action::Set(field) };
+                let set =
+                    |field| rows::Change { asset: asset.clone(), action: AssetAction::Set(field) };
                 changes.extend(edit.fields(context).map_err(refusal)?.into_iter().map(set));
                 return Ok(());
             }
-            Self::Touch { asset } => (asset, Action::Touch),
+            Self::Touch { asset } => (asset, AssetAction::Touch),
             Self::AddFile { asset, file, blob } => (asset, add_file(file, blob)?),
             Self::DescribeFile { asset, file, info, playable } => {
                 let probe = Probe { info: json(&info)?, is_playable: playable };
-                (asset, Action::DescribeFile { file, probe })
+                (asset, AssetAction::DescribeFile { file, probe })
             }
             Self::EditFile { asset, file } => {
-                (asset, Action::EditFile { json: json(&file)?, file: file.id })
+                (asset, AssetAction::EditFile { json: json(&file)?, file: file.id })
             }
-            Self::RemoveFile { asset, file } => (asset, Action::RemoveFile(file)),
-            Self::Uploaded { asset } => (asset, Action::Uploaded),
+            Self::RemoveFile { asset, file } => (asset, AssetAction::RemoveFile(file)),
+            Self::Uploaded { asset } => (asset, AssetAction::Uploaded),
             Self::Ready { asset, info } => {
                 let duration_ms = info.duration.duration().as_millis().try_into().unwrap_or(0);
-                (asset, Action::Ready { info: json(&info)?, duration_ms })
+                (asset, AssetAction::Ready { info: json(&info)?, duration_ms })
             }
-            Self::Fail { asset, fault } => (asset, Action::Fail(json(&fault)?)),
+            Self::Fail { asset, fault } => (asset, AssetAction::Fail(json(&fault)?)),
             Self::Encrypt { asset, encryption } => {
                 let sealed = encryption.map(|encryption| seal(context, &encryption)).transpose()?;
-                (asset, Action::Set(Field::Encryption(sealed)))
+                (asset, AssetAction::Set(Field::Encryption(sealed)))
             }
-            Self::Delete { asset } => (asset, Action::Delete),
+            Self::Delete { asset } => (asset, AssetAction::Delete),
             Self::Review { asset, report, task, is_whole } => {
                 let verdict = report.verdict;
                 let shown = ClassifierReview { report, task, ..ClassifierReview::default() };
                 let judgement = judgement(verdict, &shown)?;
-                (asset, Action::Review(ReviewChange::Classify { judgement, is_whole }))
+                (asset, AssetAction::Review(ReviewChange::Classify { judgement, is_whole }))
             }
             Self::InheritReview { asset, from } => {
-                (asset, Action::Review(ReviewChange::Inherit(from)))
+                (asset, AssetAction::Review(ReviewChange::Inherit(from)))
             }
             Self::Decide { asset, verdict, note, key } => {
                 let note = details::note(note).map_err(refusal)?;
                 let shown = ReviewDecision { verdict, note, key, ..ReviewDecision::default() };
-                (asset, Action::Review(ReviewChange::Decide(Some(judgement(verdict, &shown)?))))
+                (
+                    asset,
+                    AssetAction::Review(ReviewChange::Decide(Some(judgement(verdict, &shown)?))),
+                )
             }
-            Self::WithdrawDecision { asset } => (asset, Action::Review(ReviewChange::Decide(None))),
+            Self::WithdrawDecision { asset } => {
+                (asset, AssetAction::Review(ReviewChange::Decide(None)))
+            }
         };
         changes.push(rows::Change { asset, action });
         Ok(())
@@ -208,7 +216,7 @@ fn create(
     asset: NewAsset,
     source: AssetSource,
     stream: String,
-) -> Result<Action, NodeError> {
+) -> Result<AssetAction, NodeError> {
     let asset = details::tidy(asset).map_err(refusal)?;
     let NewAsset { name, description, category, tags, context, orchestration, .. } = asset;
     let expires_at = asset.expires_at.map(|at| deadline(media, at));
@@ -216,13 +224,16 @@ fn create(
     let details = Details { name, description, category, tags, context, expires_at };
     let source = source_name(source);
     let new = rows::NewAsset { library, key, source, stream, orchestration, task_context, details };
-    Ok(Action::Create(Box::new(new)))
+    Ok(AssetAction::Create(Box::new(new)))
 }
 
-fn add_file(file: AssetFile, Blob { id: blob, bytes, sha256 }: Blob) -> Result<Action, NodeError> {
+fn add_file(
+    file: AssetFile,
+    Blob { id: blob, bytes, sha256 }: Blob,
+) -> Result<AssetAction, NodeError> {
     let file = AssetFile { bytes, sha256, ..file };
     let (json, is_cover) = (json(&file)?, file.role == FileRole::Cover);
-    Ok(Action::AddFile(NewFile { id: file.id, blob, bytes, is_cover, json }))
+    Ok(AssetAction::AddFile(NewFile { id: file.id, blob, bytes, is_cover, json }))
 }
 
 /// The log sets the time of what is `shown`.
@@ -237,10 +248,10 @@ fn judgement(verdict: Verdict, shown: &impl Serialize) -> Result<Judgement, Node
 
 /// The changes that hold the assets which `changes` create.
 pub(crate) fn holds(changes: &[rows::Change]) -> Vec<rows::Change> {
-    let creations = changes.iter().filter(|change| matches!(change.action, Action::Create(_)));
+    let creations = changes.iter().filter(|change| matches!(change.action, AssetAction::Create(_)));
     let hold = |creation: &rows::Change| rows::Change {
         asset: creation.asset.clone(),
-        action: Action::Review(ReviewChange::Hold),
+        action: AssetAction::Review(ReviewChange::Hold),
     };
     creations.map(hold).collect()
 }

@@ -143,7 +143,7 @@ impl AssetRecord {
     ) -> Result<Self, NodeError> {
         let mut record = Self {
             asset: asset(&row)?,
-            scope: Scope { library: row.about.library, key: row.about.key },
+            scope: Scope { library: row.spec.library, key: row.spec.key },
             files: files.into_iter().map(StoredFile::read).collect::<Result<_, _>>()?,
             encryption: None,
             superseded: BTreeSet::new(),
@@ -155,14 +155,14 @@ impl AssetRecord {
 
 impl StoredFile {
     pub(crate) fn read(row: rows::File) -> Result<Self, NodeError> {
-        let mut file: AssetFile = serde_json::from_str(&row.about.json).map_err(unreadable)?;
+        let mut file: AssetFile = serde_json::from_str(&row.spec.json).map_err(unreadable)?;
         file.created_at = row.created_at.into();
         file.origin = file.is_track().then(|| file.track_origin());
         if let Some(probe) = row.probe {
             file.info = Some(serde_json::from_str(&probe.info).map_err(unreadable)?);
             file.playable = probe.is_playable;
         }
-        Ok(Self { asset: row.asset, file, blob: row.about.blob })
+        Ok(Self { asset: row.asset, file, blob: row.spec.blob })
     }
 }
 

@@ -25,7 +25,7 @@ use proto::{
 };
 use state_library::{
     library as rows,
-    library::{Command, Plays},
+    library::{LibraryCommand, Plays},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -152,13 +152,13 @@ impl Library {
             (id.to_owned(), scope.library.clone(), self.context.log.log_time());
         let look = move |view: &dyn View| {
             let file = rows::file(view, &id)?;
-            (current(view, &file.asset, now)?.about.library == library).then_some(file)
+            (current(view, &file.asset, now)?.spec.library == library).then_some(file)
         };
         StoredFile::read(self.read(look).await?.ok_or(ErrorCode::FileNotFound)?)
     }
 
-    /// Assets in the state `preparing`, oldest first. `state_library::library::Event::Preparing`
-    /// announces each new one.
+    /// Assets in the state `preparing`, oldest first.
+    /// `state_library::library::LibraryEvent::Preparing` announces each new one.
     ///
     /// # Errors
     /// The log cannot be read.
@@ -212,13 +212,13 @@ impl Library {
     ///
     /// # Errors
     /// A field is beyond its limit.
-    pub fn command(&self, changes: Vec<Change>) -> Result<Command, NodeError> {
+    pub fn command(&self, changes: Vec<Change>) -> Result<LibraryCommand, NodeError> {
         let mut encoded = Vec::with_capacity(changes.len());
         changes.into_iter().try_for_each(|change| change.encode(&self.context, &mut encoded))?;
         if self.holds_new_assets.get().is_some_and(|holds| holds()) {
             encoded.extend(change::holds(&encoded));
         }
-        Ok(Command::Change(encoded))
+        Ok(LibraryCommand::Change(encoded))
     }
 
     /// Records an event for webhooks and `GET /v1/events`, in order for `subject`.
@@ -234,8 +234,14 @@ impl Library {
         body: &serde_json::Value,
     ) -> Result<(), NodeError> {
         let [library, subject, event, field] = [library, subject, event, field].map(String::from);
-        self.submit(&Command::Announce { library, subject, event, field, json: body.to_string() })
-            .await
+        self.submit(&LibraryCommand::Announce {
+            library,
+            subject,
+            event,
+            field,
+            json: body.to_string(),
+        })
+        .await
     }
 
     /// How far this node is with the upload or fetch of an asset; `None` when it has ended.
@@ -295,7 +301,7 @@ impl Library {
         Err(NodeError::new(ErrorCode::FeatureNotYet, message))
     }
 
-    async fn submit(&self, command: &Command) -> Result<(), NodeError> {
+    async fn submit(&self, command: &LibraryCommand) -> Result<(), NodeError> {
         let submitted = self.context.log.submit_screened_if_large::<rows::Library>(command);
         let submitted = tokio::time::timeout(SUBMIT_WITHIN, submitted).await;
         Ok(submitted.map_err(|_| ErrorCode::OutcomeUnknown)??)
@@ -306,7 +312,7 @@ impl Library {
         let now = self.context.log.log_time();
         let found = self.read(move |view| with_files(view, &id, now)).await?;
         Ok(found
-            .filter(|(row, _)| row.about.library == scope.library)
+            .filter(|(row, _)| row.spec.library == scope.library)
             .ok_or(ErrorCode::AssetNotFound)?)
     }
 

@@ -12,7 +12,7 @@ use media_model::{
     unit::{Seconds, Timestamp},
 };
 use serde::{Deserialize, Serialize};
-use state_machine::jobs::{Job, JobKind, Status};
+use state_machine::jobs::{Job, JobKind, JobStatus};
 
 use crate::{LiveFile, LivePiece, LiveReviewState, LiveSnapshot, LiveTask, LiveTranscript};
 
@@ -129,7 +129,7 @@ impl Spec {
         if progress.is_reading && progress.finished_at.is_none() {
             progress.now = self.seconds_at(now);
         }
-        if let Status::Finished { at, result: Err(error) } = &job.status {
+        if let JobStatus::Finished { at, result: Err(error) } = &job.status {
             progress.finished_at.get_or_insert_with(|| (*at).into());
             progress.fault.get_or_insert_with(|| Fault::new(FaultKind::WorkerDied, error));
         }

@@ -18,7 +18,7 @@ use proto::{
     level::Level,
 };
 use state_machine::jobs::{
-    self, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status,
+    self, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind as _, JobPolicy, JobStatus, Jobs,
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -173,8 +173,12 @@ impl LiveTasks {
         let origin = self.node.registry.announced_by(&stream.into());
         let is_here = self.node.registry.publisher_of(&stream.into()).is_some();
         let prefer = if is_here { Some(self.node.context.log.node()) } else { origin };
-        let policy =
-            Policy { failures_max: FAILURES_MAX, keep_for: KEPT_FOR, prefer, ..Policy::default() };
+        let policy = JobPolicy {
+            failures_max: FAILURES_MAX,
+            keep_for: KEPT_FOR,
+            prefer,
+            ..JobPolicy::default()
+        };
         let command = jobs::create::<LiveJob>(id, &json, policy);
         let before = self.node.context.submit::<Jobs>(&command).await?;
         Ok(before.is_none())
@@ -223,7 +227,7 @@ impl LiveTasks {
         if self.task(scope, id).await?.finished_at.is_none() {
             // The task removes it; the deadline is for one that ended at the same moment.
             let deadline = Some(self.node.context.log.log_time() + Duration::from_hours(24));
-            let policy = Policy { deadline, keep_for: Duration::ZERO, ..Policy::default() };
+            let policy = JobPolicy { deadline, keep_for: Duration::ZERO, ..JobPolicy::default() };
             self.node.context.submit::<Jobs>(&jobs::create::<EndRequest>(id, &(), policy)).await?;
         }
         Ok(self.find(scope, id)?)
@@ -258,8 +262,8 @@ impl LiveTasks {
             return Err(NodeError::new(ErrorCode::TooManyTasks, cause).into());
         }
         let ended = all().filter_map(|job| match job.status {
-            Status::Finished { at, .. } => Some((at, job.id.name.clone())),
-            Status::Queued { .. } | Status::Running(_) => None,
+            JobStatus::Finished { at, .. } => Some((at, job.id.name.clone())),
+            JobStatus::Queued { .. } | JobStatus::Running(_) => None,
         });
         let oldest = ended.min().filter(|_| all().count() >= KEPT_MAX);
         if let Some((_, id)) = oldest {

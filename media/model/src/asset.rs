@@ -14,7 +14,7 @@ use crate::{
     unit::{Seconds, Timestamp},
 };
 
-/// A film, an audio file or an image in the library.
+/// A video, an audio file or an image in the library.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Asset {
@@ -186,7 +186,7 @@ pub struct AssetFile {
     /// Of a machine's subtitles: whether they have no cue, so that viewers are not offered them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub empty: bool,
-    /// The time in the film of a snapshot, or of a piece of a recording.
+    /// The time in the video of a snapshot, or of a piece of a recording.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Seconds>,
     /// The task that made it.
@@ -205,15 +205,15 @@ pub enum FileRole {
     /// What was uploaded. A recording has one for each piece until they are joined.
     #[default]
     Original,
-    /// The film in a form that browsers play, where the original is not.
+    /// The video in a form that browsers play, where the original is not.
     Main,
     /// One quality of adaptive streaming: video alone, or audio alone.
     Rendition,
-    /// A whole film in another format.
+    /// A whole video in another format.
     Transcode,
     /// WebVTT.
     Subtitles,
-    /// The image that stands for the film.
+    /// The image that stands for the video.
     Cover,
     /// A frame.
     Snapshot,
@@ -249,7 +249,7 @@ pub struct PlaybackUrls {
     /// The MPD.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dash: Option<String>,
-    /// The whole film, unless its playback is encrypted.
+    /// The whole video, unless its playback is encrypted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mp4: Option<String>,
     /// The cover.

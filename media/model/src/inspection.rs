@@ -57,7 +57,7 @@ pub struct Check {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct InspectionReport {
-    /// From 0 to 100: how much of the film has no fault.
+    /// From 0 to 100: how much of the video has no fault.
     pub score: u8,
     /// Whether the input has no video.
     pub no_video: bool,
@@ -69,7 +69,7 @@ pub struct InspectionReport {
     pub findings_omitted: u32,
 }
 
-/// A fault in a film or a live stream.
+/// A fault in a video or a live stream.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Finding {

@@ -1,11 +1,11 @@
-//! What a film is about, and its chapters.
+//! What a video is about, and its chapters.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::unit::Seconds;
 
-/// What a language model made of a film's transcript. Its texts are plain, and not to be trusted.
+/// What a language model made of a video's transcript. Its texts are plain, and not to be trusted.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Summary {
@@ -17,7 +17,7 @@ pub struct Summary {
     pub summary: String,
     /// Up to 10, of up to 40 characters.
     pub keywords: Vec<String>,
-    /// In order, from the film's start to its end.
+    /// In order, from the video's start to its end.
     pub chapters: Vec<Chapter>,
     /// Whether chapters or their summaries were left out to fit into a task. The step's report
     /// file has all.
@@ -25,13 +25,13 @@ pub struct Summary {
     pub abridged: bool,
 }
 
-/// A part of a film with one topic.
+/// A part of a video with one topic.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Chapter {
     /// Where it begins.
     pub start: Seconds,
-    /// Where the next one begins, or the film ends.
+    /// Where the next one begins, or the video ends.
     pub end: Seconds,
     /// Up to 100 characters.
     pub title: String,

@@ -107,7 +107,7 @@ impl NewStep {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct FileNames {
-    /// The film, the images, or the top playlist.
+    /// The video, the images, or the top playlist.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub main: Option<String>,
     /// The playlists of renditions, or the WebVTT of sprites.
@@ -352,7 +352,7 @@ pub struct StepFile {
     /// What it holds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub info: Option<MediaInfo>,
-    /// The time in the film of a snapshot.
+    /// The time in the video of a snapshot.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Seconds>,
     /// Of subtitles, chapters or a summary, as a BCP 47 tag.

@@ -12,18 +12,18 @@ use serde_json::Value;
 const UNIX_SECONDS_MAX: u64 = 100_000_000_000;
 /// The end of the year 9998, in milliseconds.
 const UNIX_MS_MAX: u64 = 253_370_764_799_000;
-/// The longest time in a film: a year.
+/// The longest time in a video: a year.
 const SECONDS_MAX: f64 = 366.0 * 86_400.0;
 
 /// Milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Timestamp(pub u64);
 
-/// A time in a film, or a duration. Finite, and not negative.
+/// A time in a video, or a duration. Finite, and not negative.
 #[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd, Serialize)]
 pub struct Seconds(pub f64);
 
-/// A time in a film, absolute or as a share of its duration.
+/// A time in a video, absolute or as a share of its duration.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Position {
     /// From its start.
@@ -66,7 +66,7 @@ impl Seconds {
 }
 
 impl Position {
-    /// The time in a film of this duration.
+    /// The time in a video of this duration.
     #[must_use]
     pub fn of(self, duration: Seconds) -> Seconds {
         match self {

@@ -15,7 +15,7 @@ use proto::{
     id::NodeId,
     level::Level,
 };
-use state_machine::jobs::{self, JOBS_OF_KIND_LEGACY_MAX, Job, JobKind as _, Jobs, Policy};
+use state_machine::jobs::{self, JOBS_OF_KIND_LEGACY_MAX, Job, JobKind as _, JobPolicy, Jobs};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
@@ -253,8 +253,8 @@ impl Host {
     }
 }
 
-fn policy(node: NodeId) -> Policy {
-    Policy { keep_for: KEPT_FOR, prefer: Some(node), ..Policy::default() }
+fn policy(node: NodeId) -> JobPolicy {
+    JobPolicy { keep_for: KEPT_FOR, prefer: Some(node), ..JobPolicy::default() }
 }
 
 fn wrong_state(state: &str, retry: Retry) -> Error {

@@ -10,7 +10,7 @@ use media_sources::Sources;
 use media_tasks::Tasks;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
-use state_machine::jobs::{Job, JobId, JobKind as _, Status};
+use state_machine::jobs::{Job, JobId, JobKind as _, JobStatus};
 use tokio::sync::{
     Semaphore,
     mpsc::{self, error::TrySendError},
@@ -109,7 +109,7 @@ impl Host {
         }
         let log = &self.context.log;
         let is_coming = |job: &&Job| {
-            let is_queued = matches!(job.status, Status::Queued { .. });
+            let is_queued = matches!(job.status, JobStatus::Queued { .. });
             is_queued && job.attempts == 0 && job.policy.prefer == Some(log.node())
         };
         let coming = log.state().jobs.of_kind(PageJob::KIND).filter(is_coming).count();

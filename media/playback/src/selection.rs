@@ -23,7 +23,7 @@ pub(crate) fn by_id<'a>(record: &'a AssetRecord, id: &str) -> Option<&'a StoredF
     record.file(id)
 }
 
-/// What HLS and DASH are made of: the newest renditions, or else the whole film, in HEVC too if
+/// What HLS and DASH are made of: the newest renditions, or else the whole video, in HEVC too if
 /// it came so.
 pub(crate) fn streamed(record: &AssetRecord) -> Vec<&StoredFile> {
     let leader = with_role(record, FileRole::Rendition).next_back().or_else(|| whole(record));
@@ -76,7 +76,7 @@ pub(crate) fn presentation_of<'a>(
     if is_newest { newest } else { siblings(record, file) }
 }
 
-/// The film as one file that browsers play. One of several pieces of a recording is not the film.
+/// The video as one file that browsers play. One of several pieces of a recording is not the video.
 pub(crate) fn whole(record: &AssetRecord) -> Option<&StoredFile> {
     let mut originals = with_role(record, FileRole::Original);
     let original =
@@ -95,13 +95,13 @@ pub(crate) fn has_segments(record: &AssetRecord, stored: &StoredFile) -> bool {
     }
 }
 
-/// How long a file plays; 0 for what only accompanies the film.
+/// How long a file plays; 0 for what only accompanies the video.
 pub(crate) fn played_ms(stored: &StoredFile) -> u64 {
-    let info = stored.file.info.as_ref().filter(|_| is_film(stored.file.role));
+    let info = stored.file.info.as_ref().filter(|_| is_video(stored.file.role));
     info.map_or(0, |info| info.duration.duration().as_millis().try_into().unwrap_or(0))
 }
 
-const fn is_film(role: FileRole) -> bool {
+const fn is_video(role: FileRole) -> bool {
     matches!(role, FileRole::Original | FileRole::Main | FileRole::Rendition | FileRole::Transcode)
 }
 

@@ -49,14 +49,14 @@ impl KeyServers {
     ) -> Result<Arc<KeySet>, Error> {
         let (request, names) = keys::request(encryption, server, members);
         let (this, url) = (self.clone(), server.url.clone());
-        let asked = KeyId::derived(&[url.as_bytes(), format!("{request:?}").as_bytes()]);
+        let cache_key = KeyId::derived(&[url.as_bytes(), format!("{request:?}").as_bytes()]);
         let ask = async move {
             let answer = this.ask(&url, &request, names).await;
             let (keys, bytes) =
                 answer.map_err(|fault| NodeError::new(ErrorCode::KeyServerFailed, fault))?;
             Ok((Arc::new(keys), bytes))
         };
-        self.answers.get(asked.to_string(), CACHE_BYTES_MAX, ask).await
+        self.answers.get(cache_key.to_string(), CACHE_BYTES_MAX, ask).await
     }
 
     /// The keys of these files, for one use.

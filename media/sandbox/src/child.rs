@@ -12,7 +12,9 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{Program, Sandbox, Workspace, pressure::Admission, priority, report::Report};
+use crate::{
+    Program, Sandbox, Workspace, pressure::WorkerAllowance, priority, report::WorkerOutput,
+};
 
 /// Processor time without progress after which a worker is killed, in the kernel's ticks of 10 ms.
 /// Encoders that look far ahead need minutes for their first frame of 4K.
@@ -35,7 +37,7 @@ pub struct Child {
     waiting_for: watch::Sender<Option<WaitReason>>,
     /// Of a short step's worker: how much nicer than the node it is by now.
     niceness: Option<i32>,
-    admission: watch::Receiver<Admission>,
+    admission: watch::Receiver<WorkerAllowance>,
     sandbox: Sandbox,
 }
 
@@ -78,7 +80,8 @@ impl Child {
     pub async fn wait(mut self, mut on_log: impl FnMut(&str) + Send) -> Result<(), Fault> {
         drop(self.take_stdin());
         let mut stderr = self.process.stderr.take().map(BufReader::new);
-        let (mut report, mut watchdog, mut line) = (Report::default(), Watchdog::default(), vec![]);
+        let (mut report, mut watchdog, mut line) =
+            (WorkerOutput::default(), Watchdog::default(), vec![]);
         let mut seconds = interval(Duration::from_secs(1));
         seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -102,7 +105,7 @@ impl Child {
         }
     }
 
-    fn publish_progress(&self, report: &Report) {
+    fn publish_progress(&self, report: &WorkerOutput) {
         if report.written_us > 0 && !self.duration.is_zero() {
             let done = Duration::from_micros(report.written_us).div_duration_f64(self.duration);
             let Range { start, end } = self.share;
@@ -110,10 +113,10 @@ impl Child {
         }
     }
 
-    fn supervise(&mut self, report: &Report, watchdog: &mut Watchdog) -> Result<(), Fault> {
+    fn supervise(&mut self, report: &WorkerOutput, watchdog: &mut Watchdog) -> Result<(), Fault> {
         self.sandbox.require_room()?;
 
-        let is_suspended = *self.admission.borrow() == Admission::Suspended;
+        let is_suspended = *self.admission.borrow() == WorkerAllowance::Suspended;
         if std::mem::replace(&mut watchdog.is_suspended, is_suspended) != is_suspended {
             self.signal(if is_suspended { Signal::STOP } else { Signal::CONT });
         }

@@ -35,7 +35,7 @@ impl ForwardedPackets {
 
 /// What workers may do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Admission {
+pub(crate) enum WorkerAllowance {
     #[default]
     Open,
     /// Running work goes on, and none begins.
@@ -56,7 +56,7 @@ impl Pressure {
     }
 
     /// Takes the counts once a second.
-    pub(crate) fn observe(&mut self, now: ForwardedPackets) -> Admission {
+    pub(crate) fn observe(&mut self, now: ForwardedPackets) -> WorkerAllowance {
         let is_late = self.samples.back().is_some_and(|last| now.exceeds(*last, |it| it.late));
         let is_slow = self.samples.front().is_some_and(|first| now.exceeds(*first, |it| it.slow));
         self.suspended_for_s =
@@ -66,19 +66,19 @@ impl Pressure {
         }
         self.samples.push_back(now);
         match (self.suspended_for_s, is_slow) {
-            (1.., _) => Admission::Suspended,
-            (0, true) => Admission::Closed,
-            (0, false) => Admission::Open,
+            (1.., _) => WorkerAllowance::Suspended,
+            (0, true) => WorkerAllowance::Closed,
+            (0, false) => WorkerAllowance::Open,
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Admission, ForwardedPackets, Pressure};
+    use super::{ForwardedPackets, Pressure, WorkerAllowance};
 
     /// The admission after each second, in which 1000 packets have so many slow and late ones.
-    fn admissions(seconds: &[(u64, u64)]) -> Vec<Admission> {
+    fn admissions(seconds: &[(u64, u64)]) -> Vec<WorkerAllowance> {
         let (mut pressure, mut counts) = (Pressure::default(), ForwardedPackets::default());
         pressure.observe(counts);
         let quiet = std::iter::repeat_n(&(0, 0), 12);
@@ -94,20 +94,26 @@ mod tests {
         seconds.iter().chain(quiet).map(second).collect()
     }
 
-    fn count(admissions: &[Admission], wanted: Admission) -> usize {
+    fn count(admissions: &[WorkerAllowance], wanted: WorkerAllowance) -> usize {
         admissions.iter().filter(|admission| **admission == wanted).count()
     }
 
     #[test]
     fn one_slow_packet_in_a_hundred_changes_nothing() {
-        assert_eq!(count(&admissions(&[(10, 10); 8]), Admission::Open), 20);
+        assert_eq!(count(&admissions(&[(10, 10); 8]), WorkerAllowance::Open), 20);
     }
 
     #[test]
     fn slow_packets_hold_new_work_back_and_late_ones_suspend_workers_for_ten_seconds() {
         let slow = admissions(&[(100, 0)]);
-        assert_eq!((count(&slow, Admission::Closed), slow.last()), (5, Some(&Admission::Open)));
+        assert_eq!(
+            (count(&slow, WorkerAllowance::Closed), slow.last()),
+            (5, Some(&WorkerAllowance::Open))
+        );
         let late = admissions(&[(20, 20)]);
-        assert_eq!((count(&late, Admission::Suspended), late.last()), (10, Some(&Admission::Open)));
+        assert_eq!(
+            (count(&late, WorkerAllowance::Suspended), late.last()),
+            (10, Some(&WorkerAllowance::Open))
+        );
     }
 }

@@ -73,7 +73,7 @@ pub fn refused_command(log: &[String]) -> Option<Fault> {
 
 /// What a worker has printed so far.
 #[derive(Debug, Default)]
-pub(crate) struct Report {
+pub(crate) struct WorkerOutput {
     log: VecDeque<String>,
     /// Microseconds of output.
     pub(crate) written_us: u64,
@@ -84,7 +84,7 @@ pub(crate) struct Report {
     pub(crate) lines: u64,
 }
 
-impl Report {
+impl WorkerOutput {
     /// Takes a line, and returns whether it belongs to the log.
     pub(crate) fn read(&mut self, line: &str) -> bool {
         match line.split_once('=') {
@@ -146,11 +146,11 @@ mod tests {
 
     use media_model::FaultKind;
 
-    use super::Report;
+    use super::WorkerOutput;
 
     #[test]
     fn progress_is_kept_out_of_the_log_that_explains_a_fault() {
-        let mut report = Report::default();
+        let mut report = WorkerOutput::default();
         let lines = ["out_time_us=2500000", "out_time_us=N/A", "stream_0_0_q=23.0", "speed=1x"];
         assert!(!lines.iter().any(|line| report.read(line)));
         assert!(report.read("av_interleaved_write_frame(): No space left on device"));
@@ -162,7 +162,7 @@ mod tests {
     #[test]
     fn a_command_that_ffmpeg_does_not_know_is_not_blamed_on_the_input() {
         let explain = |log: &str| {
-            let mut report = Report::default();
+            let mut report = WorkerOutput::default();
             assert!(log.lines().all(|line| report.read(line)));
             report.explain(ExitStatus::from_raw(1 << 8))
         };

@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     ForwardedPackets, Workspace, launcher,
-    pressure::{Admission, Pressure},
+    pressure::{Pressure, WorkerAllowance},
 };
 
 /// Where programs are looked for if the node has no `PATH`.
@@ -49,7 +49,7 @@ pub struct Sandbox(Arc<Inner>);
 struct Inner {
     settings: Settings,
     has_landlock: OnceLock<bool>,
-    admission: watch::Receiver<Admission>,
+    admission: watch::Receiver<WorkerAllowance>,
     has_calls: Arc<AtomicBool>,
     workspaces: AtomicU64,
 }
@@ -70,7 +70,7 @@ impl Sandbox {
             fs::remove_dir_all(&settings.folder)?;
         }
         metrics::gauge!("stoa_media_workers_suspended").set(0.0);
-        let (sender, admission) = watch::channel(Admission::Open);
+        let (sender, admission) = watch::channel(WorkerAllowance::Open);
         let has_calls = Arc::new(AtomicBool::new(false));
         if settings.calls_first {
             tokio::spawn(govern(sender, Arc::clone(&has_calls), seconds, forwarded));
@@ -151,7 +151,7 @@ impl Sandbox {
     /// Whether calls leave room for new work.
     #[must_use]
     pub fn admits_work(&self) -> bool {
-        *self.0.admission.borrow() == Admission::Open
+        *self.0.admission.borrow() == WorkerAllowance::Open
     }
 
     /// Makes an empty workspace, whose programs end at `cancel`.
@@ -187,13 +187,13 @@ impl Sandbox {
         self.0.has_calls.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn admission(&self) -> watch::Receiver<Admission> {
+    pub(crate) fn admission(&self) -> watch::Receiver<WorkerAllowance> {
         self.0.admission.clone()
     }
 }
 
 async fn govern(
-    admission: watch::Sender<Admission>,
+    admission: watch::Sender<WorkerAllowance>,
     has_calls: Arc<AtomicBool>,
     mut seconds: Interval,
     forwarded: impl Fn() -> ForwardedPackets,
@@ -205,7 +205,7 @@ async fn govern(
         has_calls.store(pressure.has_calls(), Ordering::Relaxed);
         if *admission.borrow() != next {
             tracing::debug!(admission = ?next, "forwarding latency changes what workers may do");
-            let is_suspended = next == Admission::Suspended;
+            let is_suspended = next == WorkerAllowance::Suspended;
             metrics::gauge!("stoa_media_workers_suspended").set(u8::from(is_suspended));
             admission.send_replace(next);
         }

@@ -28,7 +28,7 @@ const DURATION_S_MAX: u32 = 86_400;
 pub(crate) struct Audio(PathBuf);
 
 impl Audio {
-    /// Decodes it. Gaps in its time stamps become silence, so that times stay the film's.
+    /// Decodes it. Gaps in its time stamps become silence, so that times stay the video's.
     pub(crate) async fn decode(work: &StepWork<'_>, share: Range<f64>) -> Result<Self, Fault> {
         let info = &work.source.info;
         let Some(stream) = info.audio.first() else {

@@ -1,4 +1,4 @@
-//! From an engine's segments to cues of at most two lines and 1 to 7 s, in the film's time. Pure.
+//! From an engine's segments to cues of at most two lines and 1 to 7 s, in the video's time. Pure.
 
 use std::ops::Range;
 
@@ -32,7 +32,7 @@ impl Segment {
     pub(crate) const UNTIMED: Range<u32> = 0..u32::MAX;
 }
 
-/// The cues of a film, in order and without overlap.
+/// The cues of a video, in order and without overlap.
 #[derive(Debug, Default)]
 pub(crate) struct Cues(Vec<Cue>);
 
@@ -59,7 +59,7 @@ impl Cues {
                 let text = script.map(|script| script.write(&text, &terms)).unwrap_or(text);
                 let text = glossary::corrected(glossary, &text);
                 let start = time.start.min(duration.saturating_sub(1));
-                self.spread(text.trim_end(), batch.in_film(&(start..time.end.max(start + 1))));
+                self.spread(text.trim_end(), batch.in_video(&(start..time.end.max(start + 1))));
             }
         }
     }
@@ -72,7 +72,7 @@ impl Cues {
         self.0
     }
 
-    /// Divides a text among parts of the film by their durations.
+    /// Divides a text among parts of the video by their durations.
     fn spread(&mut self, mut text: &str, mut parts: Vec<Range<u32>>) {
         for at_end in [true, false] {
             let edge = if at_end { parts.len().saturating_sub(1) } else { 0 };

@@ -19,7 +19,7 @@ use crate::{
 
 const WEBVTT: &str = "text/vtt";
 
-/// Subtitles in the film's own language.
+/// Subtitles in the video's own language.
 pub(crate) async fn original(
     work: TextWork<'_>,
     transcript: &Transcript,

@@ -46,7 +46,7 @@ pub fn check(transcribe: &Transcribe) -> Result<(), FieldError> {
 /// Checks the parameters of a live stream's captions.
 ///
 /// # Errors
-/// As [`check`], or one of them is for films only.
+/// As [`check`], or one of them is for videos only.
 pub fn check_live(transcribe: &Transcribe) -> Result<(), FieldError> {
     let Transcribe { source, translate_to, bilingual, format, .. } = transcribe;
     let refused = [

@@ -16,7 +16,7 @@ use crate::{
 const SLIDE_MS: u32 = 1_000;
 /// With more unread lines than this for each that was read, those are only letters that look Latin.
 const UNREAD_PER_READ_MAX: usize = 2;
-/// Fewer unread lines may be patterns in a film without subtitles.
+/// Fewer unread lines may be patterns in a video without subtitles.
 const UNREAD_MIN: usize = 3;
 /// Scripts that a model may lack: the subtag, a letter that no text can do without, and the
 /// languages that usually have it. Vietnamese has more letters than other Latin alphabets.
@@ -94,7 +94,7 @@ pub(crate) async fn subtitles(
     Ok(Transcript { cues, language, duration: work.source.info.duration })
 }
 
-/// Puts the text of the film's slides among the cues. Audio alone has no slides.
+/// Puts the text of the video's slides among the cues. Audio alone has no slides.
 pub(crate) async fn add_slides(
     transcript: &mut Transcript,
     work: &StepWork<'_>,

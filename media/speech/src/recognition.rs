@@ -1,4 +1,4 @@
-//! From a film's audio to its transcript.
+//! From a video's audio to its transcript.
 
 use std::ops::Range;
 
@@ -55,7 +55,7 @@ pub(crate) enum Engine<'a> {
     Server(Server<'a>),
 }
 
-/// A film's audio, and what of it goes to the engine.
+/// A video's audio, and what of it goes to the engine.
 struct Listening<'a> {
     hints: Hints<'a>,
     workspace: &'a Workspace,
@@ -235,10 +235,10 @@ mod tests {
 
     #[test]
     fn the_language_is_told_by_later_speech_only_if_the_start_has_much_less() {
-        let film = 0..90_000;
-        let film = [Batch(Vec::from([film]))];
+        let video = 0..90_000;
+        let video = [Batch(Vec::from([video]))];
         let start = |glides: [usize; 3]| {
-            let sample = better_sample(&film, |it| glides[it.0[0].start as usize / 30_000]);
+            let sample = better_sample(&video, |it| glides[it.0[0].start as usize / 30_000]);
             sample.map(|sample| sample.0[0].start)
         };
 

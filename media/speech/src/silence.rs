@@ -26,7 +26,7 @@ const PHRASE_CUT_WITHIN_MS: u32 = 6_000;
 /// refuse a moment of silence or invent words for it.
 const REST_MS_MIN: u32 = 1_000;
 
-/// Parts of the film in milliseconds, in order, which an engine hears without the gaps.
+/// Parts of the video in milliseconds, in order, which an engine hears without the gaps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Batch(pub(crate) Vec<Range<u32>>);
 
@@ -38,11 +38,11 @@ impl Batch {
     /// The same audio in pieces of `ms`, of which the last may be shorter.
     pub(crate) fn windows(&self, ms: u32) -> impl Iterator<Item = Self> {
         let starts = (0..self.duration_ms()).step_by(ms as usize);
-        starts.map(move |start| Self(self.in_film(&(start..start + ms))))
+        starts.map(move |start| Self(self.in_video(&(start..start + ms))))
     }
 
-    /// The parts of the film that a time range of the batch covers.
-    pub(crate) fn in_film(&self, heard: &Range<u32>) -> Vec<Range<u32>> {
+    /// The parts of the video that a time range of the batch covers.
+    pub(crate) fn in_video(&self, heard: &Range<u32>) -> Vec<Range<u32>> {
         let mut offset = 0;
         let overlaps = self.0.iter().filter_map(|span| {
             let from = offset;
@@ -62,7 +62,7 @@ pub(crate) fn level(frame: &[u8]) -> u16 {
     u16::try_from(mean.isqrt()).unwrap_or(u16::MAX)
 }
 
-/// Everything but the silence and the music, which is in order, of a film whose frames have these
+/// Everything but the silence and the music, which is in order, of a video whose frames have these
 /// levels.
 pub(crate) fn batches(levels: &[u16], music: &[Range<u32>]) -> Vec<Batch> {
     let mut batches: Vec<Batch> = Vec::new();
@@ -163,7 +163,7 @@ mod tests {
         let pause = [(10_000, 90), (40, 9_000), (19_960, 90)];
         let found = batches(&levels(&[&speech[..], &pause, &speech].concat()));
         assert_eq!(found, [Batch(vec![0..4_240, 33_760..38_000])]);
-        assert_eq!(found[0].in_film(&(4_000..5_000)), [4_000..4_240, 33_760..34_520]);
+        assert_eq!(found[0].in_video(&(4_000..5_000)), [4_000..4_240, 33_760..34_520]);
         assert_eq!(batches(&levels(&[(30_000, 0)])), []);
         assert_eq!(batches(&[]), []);
     }

@@ -1,4 +1,4 @@
-//! The steps `subtitles` and `summary`, and what other steps ask about the words of a film.
+//! The steps `subtitles` and `summary`, and what other steps ask about the words of a video.
 
 use std::{ops::Range, path::Path, sync::Arc};
 
@@ -51,7 +51,7 @@ pub struct TextWork<'a> {
     pub export: Option<&'a ExportNames>,
 }
 
-/// Where the words of a film are.
+/// Where the words of a video are.
 #[derive(Clone, Copy, Debug)]
 pub enum Words<'a> {
     /// In the first audio stream of this source, or in its picture if the step says so.
@@ -62,7 +62,7 @@ pub enum Words<'a> {
         webvtt: &'a str,
         /// As a BCP 47 tag; empty: unknown.
         language: &'a str,
-        /// Of the film; 0: unknown.
+        /// Of the video; 0: unknown.
         duration: Seconds,
     },
 }
@@ -144,9 +144,9 @@ impl Speech {
         let mut outcome = StepOutcome::default();
         let recognised = if engine.is_some() { RECOGNISED } else { 1.0 };
         let transcript = match work.words {
-            Words::Spoken(film) if transcribe.finds_text() => {
+            Words::Spoken(video) if transcribe.finds_text() => {
                 let share = 0.0..recognised;
-                picture::subtitles(film, transcribe.area, hints.language, share, &mut outcome)
+                picture::subtitles(video, transcribe.area, hints.language, share, &mut outcome)
                     .await?
             }
             Words::Spoken(_) | Words::Written { .. } => {
@@ -192,15 +192,15 @@ impl Speech {
         summarize: &Summarize,
         work: TextWork<'_>,
     ) -> Result<(Summary, StepOutcome), Fault> {
-        let film = match work.words {
-            Words::Spoken(film) => Some(film),
+        let video = match work.words {
+            Words::Spoken(video) => Some(video),
             Words::Written { .. } => None,
         };
 
-        self.summarize(summarize, work, film).await
+        self.summarize(summarize, work, video).await
     }
 
-    /// As [`Self::summary`], with the film whose slides are read beside written words.
+    /// As [`Self::summary`], with the video whose slides are read beside written words.
     ///
     /// # Errors
     /// As [`Self::summary`].
@@ -208,12 +208,12 @@ impl Speech {
         &self,
         summarize: &Summarize,
         work: TextWork<'_>,
-        film: &StepWork<'_>,
+        video: &StepWork<'_>,
     ) -> Result<(Summary, StepOutcome), Fault> {
-        self.summarize(summarize, work, Some(film)).await
+        self.summarize(summarize, work, Some(video)).await
     }
 
-    /// The topics of a transcript, which cover its film without a gap; none if nothing is said.
+    /// The topics of a transcript, which cover its video without a gap; none if nothing is said.
     /// They need no language engine.
     ///
     /// # Errors
@@ -281,7 +281,7 @@ impl Speech {
         Listener::new(&self.recognition, transcribe, workspace).await
     }
 
-    /// The words of a film. Recognising them brings the progress to `done`.
+    /// The words of a video. Recognising them brings the progress to `done`.
     ///
     /// # Errors
     /// The source has no audio, the speech engine is missing or fails, or the work is cancelled.
@@ -319,10 +319,10 @@ impl Speech {
         &self,
         summarize: &Summarize,
         work: TextWork<'_>,
-        film: Option<&StepWork<'_>>,
+        video: Option<&StepWork<'_>>,
     ) -> Result<(Summary, StepOutcome), Fault> {
         let engine = LanguageEngine::new(&self.language, work.workspace)?;
-        let slides = film.filter(|_| summarize.slides);
+        let slides = video.filter(|_| summarize.slides);
         if slides.is_some() {
             media_vision::require_text(work.workspace.sandbox())?;
         }
@@ -334,8 +334,8 @@ impl Speech {
         outcome.warnings.extend(music_warning(outcome.found));
 
         let mut begun = work.progress_after(done);
-        if let Some(film) = slides {
-            picture::add_slides(&mut transcript, film, begun..RECOGNISED, &mut outcome).await?;
+        if let Some(video) = slides {
+            picture::add_slides(&mut transcript, video, begun..RECOGNISED, &mut outcome).await?;
             begun = RECOGNISED;
         }
 
@@ -367,16 +367,16 @@ impl Speech {
     ) -> Result<Transcript, Fault> {
         let language = summarize.language.as_deref();
         let hints = Hints { language, vocabulary: &summarize.vocabulary, ..Hints::default() };
-        let Words::Spoken(film) = work.words else {
+        let Words::Spoken(video) = work.words else {
             return self.transcript(hints, work, done).await;
         };
 
         if summarize.source == Some(TranscriptSource::Picture) {
-            return picture::subtitles(film, None, language, 0.0..done, outcome).await;
+            return picture::subtitles(video, None, language, 0.0..done, outcome).await;
         }
-        if summarize.slides && film.source.info.audio.is_empty() {
+        if summarize.slides && video.source.info.audio.is_empty() {
             let silence =
-                Words::Written { webvtt: "", language: "", duration: film.source.info.duration };
+                Words::Written { webvtt: "", language: "", duration: video.source.info.duration };
             return self.transcript(hints, TextWork { words: silence, ..work }, done).await;
         }
 

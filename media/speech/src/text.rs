@@ -15,7 +15,7 @@ const CLAUSE_ENDS: &str = ",;:，、；：";
 /// Lines of plain text, and when they are shown, in milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cue {
-    /// From the film's start.
+    /// From the video's start.
     pub time: Range<u32>,
     /// It may have line breaks.
     pub text: String,

@@ -1,4 +1,4 @@
-//! The words of a film with their times, and how they are read from subtitles. Pure.
+//! The words of a video with their times, and how they are read from subtitles. Pure.
 
 use std::ops::Range;
 
@@ -19,14 +19,14 @@ pub(crate) const CUE_CHARACTERS_MAX: usize = 500;
 const ENTITIES: [(&str, &str); 6] =
     [("&lt;", "<"), ("&gt;", ">"), ("&nbsp;", " "), ("&lrm;", ""), ("&rlm;", ""), ("&amp;", "&")];
 
-/// What is said in a film.
+/// What is said in a video.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Transcript {
     /// By their starts. None is empty.
     pub cues: Vec<Cue>,
     /// As a BCP 47 tag.
     pub language: String,
-    /// Of the film; 0: unknown.
+    /// Of the video; 0: unknown.
     pub duration: Seconds,
 }
 
@@ -50,10 +50,10 @@ impl Transcript {
         Ok(Self { cues, language, duration })
     }
 
-    /// The cues that begin within the film, each as one line that lasts, and when the film ends.
-    pub(crate) fn within_film(&self) -> (Vec<Cue>, u32) {
-        let film_ms = Some(milliseconds(self.duration)).filter(|ms| *ms > 0);
-        let within = self.cues.iter().filter(|cue| cue.time.start < film_ms.unwrap_or(u32::MAX));
+    /// The cues that begin within the video, each as one line that lasts, and when the video ends.
+    pub(crate) fn within_video(&self) -> (Vec<Cue>, u32) {
+        let video_ms = Some(milliseconds(self.duration)).filter(|ms| *ms > 0);
+        let within = self.cues.iter().filter(|cue| cue.time.start < video_ms.unwrap_or(u32::MAX));
         let line = |Cue { time, text }: &Cue| Cue {
             time: time.start..time.end.max(time.start + 1),
             text: text::one_line(text),
@@ -62,7 +62,7 @@ impl Transcript {
         cues.sort_by_key(|cue| cue.time.start);
 
         let spoken_ms = cues.iter().map(|cue| cue.time.end).max();
-        (cues, film_ms.or(spoken_ms).unwrap_or_default())
+        (cues, video_ms.or(spoken_ms).unwrap_or_default())
     }
 }
 

@@ -127,7 +127,7 @@ impl Voice {
             return;
         }
 
-        let spans = batch.in_film(&segment.time);
+        let spans = batch.in_video(&segment.time);
         let frames = spans.iter().flat_map(|it| it.start / FRAME_MS..it.end / FRAME_MS);
         let glides = frames.map(|at| self.0.get(at as usize).is_some_and(|pitch| pitch.glides));
         let clear = clearest(glides);

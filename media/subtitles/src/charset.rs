@@ -5,7 +5,7 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
 use crate::SubtitleError;
 
-/// What the detector reads, from the first byte that is not ASCII. A film's subtitles have less.
+/// What the detector reads, from the first byte that is not ASCII. A video's subtitles have less.
 const DETECTED_BYTES_MAX: usize = 256 << 10;
 /// What is searched for an XML declaration, and for the zeros of UTF-16.
 const HEAD_BYTES: usize = 256;

@@ -14,9 +14,9 @@ use media_model::{
 use platform_log::Update;
 use proto::{error::NodeError, level::Level};
 use state_library::{
-    library::{Event, Library},
+    library::{Library, LibraryEvent},
     tasks as rows,
-    tasks::Command,
+    tasks::TaskCommand,
 };
 
 use crate::{
@@ -59,7 +59,7 @@ pub(crate) async fn follow(tasks: Tasks) {
         let mut records = Vec::new();
         if let Update::Events { events, .. } = update {
             for event in events {
-                if let Event::Preparing(asset) = event {
+                if let LibraryEvent::Preparing(asset) = event {
                     records.extend(library.record(&asset).await);
                 }
             }
@@ -97,7 +97,7 @@ impl Tasks {
             let spec = TaskSpec { priority: PRIORITY_MAX, ..spec };
             let status = self.first_status(&spec, originals(record).next()).await;
             let row = self.new_row((&id, &record.scope), &spec, status, DEFINITION_BYTES_MAX)?;
-            return self.submit(&Command::Create(Box::new(row))).await.map(drop);
+            return self.submit(&TaskCommand::Create(Box::new(row))).await.map(drop);
         };
         if has_ended(task.status.state()) {
             // The asset is tried again with the same originals.

@@ -19,7 +19,7 @@ const REPORT_LIFETIME: Duration = Duration::from_secs(5);
 /// What one node tells. It crosses between different programs, so it is JSON.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Report {
+pub(crate) struct ProgressReport {
     pub(crate) progress: Vec<Progress>,
     /// What waiting steps need and it lacks, with the reason.
     pub(crate) lacks: Vec<(Need, String)>,
@@ -40,14 +40,14 @@ pub(crate) struct Progress {
 
 /// The last report of each node, this one included.
 #[derive(Debug, Default)]
-pub(crate) struct Board {
-    reports: Mutex<BTreeMap<NodeId, (Instant, Report)>>,
+pub(crate) struct ProgressBoard {
+    reports: Mutex<BTreeMap<NodeId, (Instant, ProgressReport)>>,
     /// The assets that are being prepared, as this node knows them.
     preparing: Mutex<BTreeSet<String>>,
 }
 
-impl Board {
-    pub(crate) fn post(&self, node: NodeId, report: Report) {
+impl ProgressBoard {
+    pub(crate) fn post(&self, node: NodeId, report: ProgressReport) {
         self.reports().insert(node, (Instant::now(), report));
     }
 
@@ -68,7 +68,8 @@ impl Board {
     /// Whether all nodes that could run a step leave their processors to calls.
     pub(crate) fn yields_to_calls(&self, needs: &Needs) -> bool {
         let reports = self.reports();
-        let is_able = |report: &&Report| report.lacks.iter().all(|(need, _)| !needs.contains(need));
+        let is_able =
+            |report: &&ProgressReport| report.lacks.iter().all(|(need, _)| !needs.contains(need));
         let mut able = reports.values().map(|(_, report)| report).filter(is_able).peekable();
         able.peek().is_some() && able.all(|report| report.yields_to_calls)
     }
@@ -102,7 +103,7 @@ impl Board {
         Some(Fault::new(FaultKind::NotInstalled, format!("no node can run the step ({reasons})")))
     }
 
-    fn reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, (Instant, Report)>> {
+    fn reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, (Instant, ProgressReport)>> {
         let mut reports = self.reports.lock();
         reports.retain(|_, (at, _)| at.elapsed() < REPORT_LIFETIME);
         reports

@@ -18,7 +18,7 @@ use proto::error::NodeError;
 use serde_json::{Value, json};
 use state_library::{
     tasks as rows,
-    tasks::{CallbackDelivery, Command, Event, QueuedCallback},
+    tasks::{CallbackDelivery, QueuedCallback, TaskCommand, TaskEvent},
 };
 
 use crate::{
@@ -93,14 +93,14 @@ impl Tasks {
         event: CallbackEvent,
     ) -> Result<(), NodeError> {
         let row = self.new_callback((id::random("EV"), subject), scope, callback, &event)?;
-        let queued = self.submit(&Command::CallBack(Box::new(row))).await;
+        let queued = self.submit(&TaskCommand::CallBack(Box::new(row))).await;
         queued.map(drop).inspect_err(|_| Outcome::Dropped.counter().increment(1))
     }
 }
 
-pub(crate) struct Courier(Tasks);
+pub(crate) struct CallbackSender(Tasks);
 
-impl Worker for Courier {
+impl Worker for CallbackSender {
     type Kind = CallbackDelivery;
 
     async fn run(&self, attempt: Attempt<CallbackDelivery>) -> AttemptEnd<CallbackDelivery> {
@@ -111,7 +111,7 @@ impl Worker for Courier {
     }
 }
 
-impl Courier {
+impl CallbackSender {
     pub(crate) fn new(tasks: Tasks) -> Self {
         for outcome in [Outcome::Delivered, Outcome::Failed, Outcome::Dropped] {
             outcome.counter().increment(0);
@@ -159,7 +159,7 @@ impl Courier {
             Outcome::Failed => tracing::debug!(id, subject, cause, "a callback attempt failed"),
             Outcome::Dropped => tracing::warn!(id, subject, cause, "a callback is dropped"),
         }
-        let ended = Command::CallbackEnded { id: id.clone() };
+        let ended = TaskCommand::CallbackEnded { id: id.clone() };
         let has_ended = outcome != Outcome::Failed && self.0.submit(&ended).await.is_ok();
         (callback, has_ended)
     }
@@ -211,10 +211,10 @@ impl Courier {
     }
 }
 
-fn on_event(event: Event, outbox: &mut Outbox) {
+fn on_event(event: TaskEvent, outbox: &mut Outbox) {
     match event {
-        Event::Callback(callback) => outbox.add(callback),
-        Event::CallbackDropped => Outcome::Dropped.counter().increment(1),
-        Event::Task(_) => {}
+        TaskEvent::Callback(callback) => outbox.add(callback),
+        TaskEvent::CallbackDropped => Outcome::Dropped.counter().increment(1),
+        TaskEvent::Task(_) => {}
     }
 }

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use state_library::{
     tasks as rows,
-    tasks::{Command, Definition, Document},
+    tasks::{Definition, Document, TaskCommand},
 };
 
 use crate::{
@@ -142,14 +142,14 @@ impl Tasks {
         row: Definition,
     ) -> Result<Option<T>, Error> {
         let json = row.document.json.clone();
-        let command = Command::Define(Box::new(Definition { version: row.version + 1, ..row }));
+        let command = TaskCommand::Define(Box::new(Definition { version: row.version + 1, ..row }));
         let is_stored = self.context.submit::<rows::Tasks>(&command).await?;
         Ok(is_stored.then(|| store::parse(&json)).transpose()?)
     }
 
     pub(crate) async fn undefine(&self, row: Definition) -> Result<(), Error> {
         let Definition { library, kind, number, .. } = row;
-        let command = Command::Undefine { library, kind, number };
+        let command = TaskCommand::Undefine { library, kind, number };
         self.context.submit::<rows::Tasks>(&command).await.map(drop)
     }
 }

@@ -13,7 +13,7 @@ use media_model::{Fault, task::WaitReason};
 use mesh::Channel;
 use platform_log::{Subscription, Update};
 use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
-use state_library::{tasks as rows, tasks::Event};
+use state_library::{tasks as rows, tasks::TaskEvent};
 use tokio::{
     sync::{mpsc, watch},
     task::{Id, JoinSet},
@@ -23,14 +23,14 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     attempt::{self, Attempt},
-    board::{Progress, Report},
+    board::{Progress, ProgressReport},
     rules::{
-        queue::{Queue, Room, Summary, Taker},
+        queue::{ClaimingNode, NodeCapacity, Queue, QueuedTask},
         spec::{Need, Needs},
         status::{Ending, StepLease, has_ended},
     },
     service::Tasks,
-    store::{Effects, Stored},
+    store::{Effects, StoredTask},
 };
 
 /// How often progress is reported, and pauses are checked.
@@ -43,11 +43,11 @@ const RELEASE_WITHIN: Duration = Duration::from_secs(3);
 const REPAIRS_MAX: usize = 64;
 
 /// An attempt on this node.
-struct Running {
+struct RunningAttempt {
     task: String,
     lease: StepLease,
     since: LogTime,
-    room: Room,
+    room: NodeCapacity,
     cancel: CancellationToken,
     progress: watch::Receiver<f64>,
     waiting_for: watch::Receiver<Option<WaitReason>>,
@@ -68,7 +68,7 @@ pub(crate) struct Dispatcher {
     /// The tasks to read again; `None`: all.
     stale: Option<BTreeSet<String>>,
     attempts: JoinSet<()>,
-    running: BTreeMap<Id, Running>,
+    running: BTreeMap<Id, RunningAttempt>,
     repairs: JoinSet<()>,
     /// What waiting steps need; with a reason if this node lacks it.
     abilities: BTreeMap<Need, Option<String>>,
@@ -140,8 +140,8 @@ impl Dispatcher {
         match (update, &mut self.stale) {
             (Update::Events { events, .. }, Some(stale)) => {
                 stale.extend(events.into_iter().filter_map(|event| match event {
-                    Event::Task(id) => Some(id),
-                    Event::Callback(_) | Event::CallbackDropped => None,
+                    TaskEvent::Task(id) => Some(id),
+                    TaskEvent::Callback(_) | TaskEvent::CallbackDropped => None,
                 }));
             }
             _ => self.stale = None,
@@ -222,10 +222,10 @@ impl Dispatcher {
         let node = log.node();
         let now = log.log_time();
         let busy: Vec<_> = self.running.values().map(|it| (it.since, it.room)).collect();
-        let room = Room::of(self.slots, &busy, now)?;
+        let room = NodeCapacity::of(self.slots, &busy, now)?;
         let reachable = log.reachable();
         let has = |need: &Need| self.abilities.get(need) == Some(&None);
-        let (task, lease) = self.queue.next(&Taker {
+        let (task, lease) = self.queue.next(&ClaimingNode {
             node,
             now,
             room,
@@ -252,7 +252,8 @@ impl Dispatcher {
             waiting_for: wait_sender,
         };
         let id = self.attempts.spawn(attempt.run()).id();
-        let running = Running { task, lease, since: now, room, cancel, progress, waiting_for };
+        let running =
+            RunningAttempt { task, lease, since: now, room, cancel, progress, waiting_for };
         self.running.insert(id, running);
         Some(())
     }
@@ -267,7 +268,7 @@ impl Dispatcher {
         });
         let lacks =
             self.abilities.iter().filter_map(|(need, why)| Some((need.clone(), why.clone()?)));
-        let report = Report {
+        let report = ProgressReport {
             progress: progress.collect(),
             lacks: lacks.collect(),
             yields_to_calls: !self.tasks.parts.sandbox.admits_work(),
@@ -326,9 +327,13 @@ impl Dispatcher {
 }
 
 /// `None`: the task is not open.
-fn summary(view: &dyn View, id: &str) -> Option<Summary> {
-    let task = Stored::read(view, id).ok().filter(|task| !has_ended(task.status.state()))?;
-    Some(Summary::new((&task.scope.key, task.sequence, task.created_at), &task.spec, &task.status))
+fn summary(view: &dyn View, id: &str) -> Option<QueuedTask> {
+    let task = StoredTask::read(view, id).ok().filter(|task| !has_ended(task.status.state()))?;
+    Some(QueuedTask::new(
+        (&task.scope.key, task.sequence, task.created_at),
+        &task.spec,
+        &task.status,
+    ))
 }
 
 /// What fails here is found again at the next tick.

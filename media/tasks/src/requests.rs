@@ -19,7 +19,7 @@ use proto::{
 };
 use state_library::{
     tasks as rows,
-    tasks::{Command, Event},
+    tasks::{TaskCommand, TaskEvent},
 };
 
 use crate::{
@@ -31,7 +31,7 @@ use crate::{
         view,
     },
     service::Tasks,
-    store::{DEFINITION_BYTES_MAX, Effects, Stored},
+    store::{DEFINITION_BYTES_MAX, Effects, StoredTask},
 };
 
 /// The tasks of a page, unless a query says otherwise, and at most.
@@ -83,7 +83,7 @@ impl Tasks {
         let (asset, file) = self.check_input(scope, &spec.input).await?;
         let status = TaskStatus { asset, ..self.first_status(&spec, file.as_ref()).await };
         let row = self.new_row((id, scope), &spec, status, DEFINITION_BYTES_MAX)?;
-        let command = Command::Create(Box::new(row));
+        let command = TaskCommand::Create(Box::new(row));
         let is_new = self.context.submit::<rows::Tasks>(&command).await?;
         Ok((self.show(&self.find(scope, id).await?), is_new))
     }
@@ -104,7 +104,7 @@ impl Tasks {
     pub async fn wait(&self, scope: &Scope, id: &str, within: Duration) -> Result<Task, Error> {
         let mut changes = self.context.log.subscribe::<rows::Tasks>();
         self.until_current().await?;
-        let own = Event::Task(id.to_owned());
+        let own = TaskEvent::Task(id.to_owned());
         let is_news = |update: Update<rows::Tasks>| match update {
             Update::Events { events, .. } => events.contains(&own),
             _ => true,
@@ -181,7 +181,7 @@ impl Tasks {
             let page = |list: &String| rows::listed(view, (&library, list), from, limit + 1);
             let mut found: Vec<_> = lists.iter().flat_map(page).collect();
             found.sort_by_key(|(sequence, _)| Reverse(*sequence));
-            let tasks = found.iter().take(limit).map(|(_, id)| Stored::read(view, id));
+            let tasks = found.iter().take(limit).map(|(_, id)| StoredTask::read(view, id));
             let next = found.get(limit).map(|(sequence, _)| sequence.to_string());
             tasks.collect::<Result<Vec<_>, _>>().map(|tasks| (tasks, next))
         };
@@ -190,7 +190,11 @@ impl Tasks {
     }
 
     /// Restarts a task if it has ended.
-    pub(crate) async fn reopen(&self, id: &str, effects: &Effects) -> Result<Stored, NodeError> {
+    pub(crate) async fn reopen(
+        &self,
+        id: &str,
+        effects: &Effects,
+    ) -> Result<StoredTask, NodeError> {
         let reopening = self.change(id, effects, |_, status, now| {
             if matches!(status.state(), TaskState::Failed | TaskState::Cancelled) {
                 status.restart(now);
@@ -346,13 +350,13 @@ impl Tasks {
     }
 
     /// A task of the caller's library, as this node knows it.
-    async fn find(&self, scope: &Scope, id: &str) -> Result<Stored, NodeError> {
+    async fn find(&self, scope: &Scope, id: &str) -> Result<StoredTask, NodeError> {
         let task = Some(self.load(id).await?).filter(|task| task.scope.library == scope.library);
         task.ok_or_else(|| ErrorCode::TaskNotFound.into())
     }
 
     /// A task with what nodes have reported of it outside the log.
-    fn show(&self, stored: &Stored) -> Task {
+    fn show(&self, stored: &StoredTask) -> Task {
         let (mut task, nodes) = (stored.view(), self.context.log.reachable());
         for (index, (step, spec)) in task.steps.iter_mut().zip(&stored.spec.steps).enumerate() {
             if step.state == TaskState::Running {
@@ -373,8 +377,8 @@ impl Tasks {
     }
 
     /// What a step waits for that some node can run.
-    fn wait_reason(&self, stored: &Stored, index: usize, step: &StepSpec) -> WaitReason {
-        let Stored { spec, status, .. } = stored;
+    fn wait_reason(&self, stored: &StoredTask, index: usize, step: &StepSpec) -> WaitReason {
+        let StoredTask { spec, status, .. } = stored;
         let now = Timestamp::from(self.context.log.log_time());
         let is_pausing = |step: &StepStatus| step.fault.is_some() && step.ready_at > now;
         let asset = status.asset.as_ref().filter(|_| !spec.is_preparation());

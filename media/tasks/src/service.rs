@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use crate::{board::Board, config::Config, downloads::Downloads};
+use crate::{board::ProgressBoard, config::Config, downloads::Downloads};
 
 /// The services that tasks use.
 #[derive(Clone)]
@@ -64,7 +64,7 @@ pub struct Tasks {
     pub(crate) context: MediaContext,
     pub(crate) parts: Arc<Parts>,
     pub(crate) config: Arc<Config>,
-    pub(crate) board: Arc<Board>,
+    pub(crate) board: Arc<ProgressBoard>,
     pub(crate) downloads: Arc<Downloads>,
     pub(crate) mps_writer: Arc<Mutex<Option<MpsWriter>>>,
     pub(crate) stopping: CancellationToken,

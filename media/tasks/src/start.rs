@@ -8,7 +8,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     arrivals,
-    callbacks::Courier,
+    callbacks::CallbackSender,
     config::Config,
     dispatcher::{self, Dispatcher},
     service::{Parts, Tasks},
@@ -39,7 +39,7 @@ impl Tasks {
         tasks.loops.spawn(tasks.stopping.clone().run_until_cancelled_owned(arrivals));
         tasks.loops.close();
         tasks.runners.get_or_init(|| {
-            let courier = Runner::start(&context.log, Arc::new(Courier::new(tasks.clone())));
+            let courier = Runner::start(&context.log, Arc::new(CallbackSender::new(tasks.clone())));
             [courier, Runner::start(&context.log, Arc::new(Watcher(tasks.clone())))]
         });
         Ok(tasks)

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use state_library::{
     tasks as rows,
-    tasks::{Callback, Command, Document, Notice, TaskRecord, Update},
+    tasks::{Callback, Document, Notice, TaskCommand, TaskRecord, Update},
 };
 
 use crate::{
@@ -37,7 +37,7 @@ const SEAL: &str = "media tasks";
 
 /// A task, read from its row.
 #[derive(Clone, Debug)]
-pub(crate) struct Stored {
+pub(crate) struct StoredTask {
     pub(crate) id: String,
     pub(crate) scope: Scope,
     pub(crate) sequence: u64,
@@ -64,7 +64,7 @@ pub(crate) struct CallbackRequest {
     pub(crate) event: String,
 }
 
-impl Stored {
+impl StoredTask {
     pub(crate) fn read(view: &dyn View, id: &str) -> Result<Self, NodeError> {
         let TaskRecord { id, library, key, sequence, version, created_at, spec: document, status } =
             rows::task(view, id).ok_or(ErrorCode::TaskNotFound)?;
@@ -93,9 +93,9 @@ impl Stored {
 
 impl Tasks {
     /// A task, as this node knows it.
-    pub(crate) async fn load(&self, id: &str) -> Result<Stored, NodeError> {
+    pub(crate) async fn load(&self, id: &str) -> Result<StoredTask, NodeError> {
         let id = id.to_owned();
-        self.context.log.read(move |view| Stored::read(view, &id)).await?
+        self.context.log.read(move |view| StoredTask::read(view, &id)).await?
     }
 
     /// The row of a new task.
@@ -109,7 +109,7 @@ impl Tasks {
         self.require_level_4(spec.level_4_field())?;
         self.require_level_5(spec.level_5_field())?;
         let document = self.seal(spec, bytes_max)?;
-        let task = Stored {
+        let task = StoredTask {
             id: id.to_owned(),
             scope: scope.clone(),
             sequence: 0,
@@ -120,7 +120,7 @@ impl Tasks {
             document,
         };
         let (status, notices) = (task.row_status()?, self.notices(&TaskStatus::default(), &task));
-        let Stored { id, scope: Scope { library, key }, document: spec, .. } = task;
+        let StoredTask { id, scope: Scope { library, key }, document: spec, .. } = task;
         Ok(rows::NewTask { id, library, key, spec, status, notices })
     }
 
@@ -131,7 +131,7 @@ impl Tasks {
         id: &str,
         effects: &Effects,
         mut decide: impl FnMut(&TaskSpec, &mut TaskStatus, LogTime) + Send,
-    ) -> Result<Stored, NodeError> {
+    ) -> Result<StoredTask, NodeError> {
         loop {
             let mut task = self.load(id).await?;
             let before = task.status.clone();
@@ -150,14 +150,14 @@ impl Tasks {
                 notices: self.notices(&before, &task),
                 then,
             };
-            if self.submit(&Command::Update(Box::new(update))).await? {
+            if self.submit(&TaskCommand::Update(Box::new(update))).await? {
                 return Ok(task);
             }
         }
     }
 
     /// Submits a command until its outcome is known.
-    pub(crate) async fn submit(&self, command: &Command) -> Result<bool, NodeError> {
+    pub(crate) async fn submit(&self, command: &TaskCommand) -> Result<bool, NodeError> {
         loop {
             match self.context.log.submit_until_applied::<rows::Tasks>(command).await {
                 Err(SubmitError::Refused(error)) if error.code == ErrorCode::OutcomeUnknown => {
@@ -205,7 +205,7 @@ impl Tasks {
     }
 
     /// An asset fails with its preparation.
-    async fn failure_of_asset(&self, task: &Stored) -> Option<Change> {
+    async fn failure_of_asset(&self, task: &StoredTask) -> Option<Change> {
         let state = task.status.state();
         if !task.spec.is_preparation() || !has_ended(state) || state == TaskState::Done {
             return None;
@@ -216,7 +216,7 @@ impl Tasks {
     }
 
     /// The events and callbacks of a change. The events of an asset tell of its preparation.
-    fn notices(&self, before: &TaskStatus, task: &Stored) -> Vec<Notice> {
+    fn notices(&self, before: &TaskStatus, task: &StoredTask) -> Vec<Notice> {
         let ended = |it: &TaskStatus| it.steps.iter().filter(|it| has_ended(it.state)).count();
         let name = match task.status.state() {
             _ if task.spec.is_preparation() => return Vec::new(),
@@ -242,7 +242,7 @@ impl Tasks {
         event.into_iter().chain(callback.map(Notice::Callback)).collect()
     }
 
-    fn callback_of(&self, task: &Stored, name: &str, body: Value) -> Option<Callback> {
+    fn callback_of(&self, task: &StoredTask, name: &str, body: Value) -> Option<Callback> {
         let id = id::derived("EV", &[task.id.as_bytes(), &task.version.to_be_bytes()]);
         let event = CallbackEvent { name: name.into(), field: "task".into(), body };
         let spec = open::<TaskSpec>(&task.document, &self.context.access.get().secrets);

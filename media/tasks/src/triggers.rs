@@ -15,7 +15,7 @@ use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, store::View};
 use state_library::{
     tasks as rows,
-    tasks::{Command, Folder, FolderWatch, Mark, Watch},
+    tasks::{Folder, FolderWatch, Mark, TaskCommand, Watch},
 };
 use state_machine::jobs::{Job, JobKind as _};
 
@@ -23,7 +23,7 @@ use crate::{
     definitions::ORCHESTRATION,
     rules::{
         names::{self, InputName},
-        sightings::{self, Memory, Sighting},
+        sightings::{self, Sighting, WatchMemory},
     },
     service::Tasks,
     store::{self, DEFINITION_BYTES_MAX},
@@ -58,7 +58,7 @@ impl Watcher {
         let Folder { location, path } = watch.folder.clone();
         let is_bucket = tasks.parts.sources.is_bucket(&location);
         let (folder, id) = (ObjectPath { location, path: format!("{path}/") }, watch.id);
-        let (mut memory, mut is_first) = (Memory::default(), attempt.checkpoint.is_none());
+        let (mut memory, mut is_first) = (WatchMemory::default(), attempt.checkpoint.is_none());
         memory.remember(tasks.read(move |view| rows::marks(view, id)).await?);
         let since = sightings::watched_since(watch.since, tasks.context.log.now(), is_first);
         loop {
@@ -67,7 +67,7 @@ impl Watcher {
             let forgotten = memory.forget_missing(&listing, tasks.context.log.now());
             for forget in forgotten.chunks(MARKS_MAX) {
                 tasks
-                    .submit(&Command::Mark { watch: id, put: vec![], forget: forget.into() })
+                    .submit(&TaskCommand::Mark { watch: id, put: vec![], forget: forget.into() })
                     .await?;
             }
             let unknown: Vec<_> = listing.into_iter().filter(|file| !memory.knows(file)).collect();
@@ -88,7 +88,7 @@ impl Watcher {
         watch: &Watch,
         files: &[Sighting],
         is_new: &(impl Fn(&Sighting) -> bool + Sync),
-        memory: &mut Memory,
+        memory: &mut WatchMemory,
     ) -> Result<(), NodeError> {
         let (tasks, own) = (&self.0, watch.clone());
         let paths: Vec<_> = files.iter().map(|file| file.path.clone()).collect();
@@ -114,7 +114,7 @@ impl Watcher {
         }
         if !put.is_empty() {
             tasks
-                .submit(&Command::Mark { watch: watch.id, put: put.clone(), forget: vec![] })
+                .submit(&TaskCommand::Mark { watch: watch.id, put: put.clone(), forget: vec![] })
                 .await?;
         }
         memory.remember(put);
@@ -128,7 +128,7 @@ impl Watcher {
         let plain = NewTask::new(MediaInput::Object(object), Vec::new());
         let request = NewTask { orchestration: Some(watch.number), ..plain };
         let row = self.0.triggered_row((&id, scope), request, None, DEFINITION_BYTES_MAX).await?;
-        self.0.submit(&Command::Create(Box::new(row))).await.map(drop)
+        self.0.submit(&TaskCommand::Create(Box::new(row))).await.map(drop)
     }
 }
 
@@ -148,7 +148,7 @@ impl Tasks {
             let below = paths.filter(|path| names::is_below(path, &folder.path));
             let marks: Vec<_> = below.map(|path| Mark { path, version: None, at }).collect();
             for put in marks.chunks(MARKS_MAX) {
-                self.submit(&Command::Mark { watch, put: put.into(), forget: vec![] }).await?;
+                self.submit(&TaskCommand::Mark { watch, put: put.into(), forget: vec![] }).await?;
             }
         }
         Ok(())

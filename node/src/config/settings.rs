@@ -97,8 +97,8 @@ pub(crate) struct Config {
     /// How the node takes part in a [cluster](../operating/cluster.md). A single node needs none
     /// of these keys.
     pub(crate) cluster: cluster_join::Settings,
-    /// [Operators](../operating/operators.md) sign in to the console, and a trail records who did
-    /// what. Give all nodes the same section.
+    /// [Operators](../operating/operators.md) sign in to the console, and an audit log records who
+    /// did what. Give all nodes the same section.
     pub(crate) operators: operators::OperatorsConfig,
     /// Limits of the HTTP port. A reload applies them to new requests and connections.
     pub(crate) limit: Limit,

@@ -15,7 +15,7 @@ use proto::{
     level::Level,
 };
 use serde_json::json;
-use state_machine::callbacks::{self, Command, SubscriptionId};
+use state_machine::callbacks::{self, CallbackCommand, SubscriptionId};
 
 use crate::{
     Callbacks,
@@ -105,7 +105,7 @@ async fn resume(
     request: ChatRestRequest,
 ) -> Result<Json<pb::Done>, Error> {
     admit(&callbacks, &request)?;
-    change(&callbacks, &name, |id| Command::SetPaused(id, false)).await
+    change(&callbacks, &name, |id| CallbackCommand::SetPaused(id, false)).await
 }
 
 async fn discard(
@@ -114,13 +114,13 @@ async fn discard(
     request: ChatRestRequest,
 ) -> Result<Json<pb::Done>, Error> {
     admit(&callbacks, &request)?;
-    change(&callbacks, &name, Command::Unsubscribe).await
+    change(&callbacks, &name, CallbackCommand::Unsubscribe).await
 }
 
 async fn change(
     callbacks: &Callbacks,
     name: &str,
-    command: fn(SubscriptionId) -> Command,
+    command: fn(SubscriptionId) -> CallbackCommand,
 ) -> Result<Json<pb::Done>, Error> {
     let id =
         callbacks.context.log.state().callbacks.named(name).map(|subscription| subscription.id);

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, fmt, ops::RangeInclusive, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
-use im_server::review::Kind as RequestKind;
+use im_server::review::ReviewKind;
 use serde::{Deserialize, Serialize};
 use state_machine::callbacks::{Kind as EventKind, SUBSCRIPTIONS_MAX, Terms};
 use url::Url;
@@ -137,7 +137,7 @@ impl OnFailure {
 pub(crate) struct BeforeAddress {
     pub(crate) name: String,
     pub(crate) url: Url,
-    pub(crate) kinds: Vec<RequestKind>,
+    pub(crate) kinds: Vec<ReviewKind>,
     pub(crate) timeout: Duration,
     pub(crate) on_failure: OnFailure,
 }
@@ -182,15 +182,15 @@ impl Config {
 
 impl BeforeSection {
     fn check(&self) -> Result<BeforeAddress, ConfigError> {
-        let kind = |name: &String| named("kinds", name, &RequestKind::ALL, RequestKind::name);
+        let kind = |name: &String| named("kinds", name, &ReviewKind::ALL, ReviewKind::name);
         let kinds: Vec<_> = self.kinds.iter().map(kind).collect::<Result<_, _>>()?;
         if kinds.is_empty() {
-            let known = RequestKind::ALL.map(RequestKind::name).join(", ");
+            let known = ReviewKind::ALL.map(ReviewKind::name).join(", ");
             return Err(ConfigError::new("kinds", format!("is empty; known are {known}")));
         }
         let policies = [OnFailure::Open, OnFailure::Closed];
         let on_failure = match self.on_failure.as_str() {
-            "" if kinds.contains(&RequestKind::Publish) => OnFailure::Closed,
+            "" if kinds.contains(&ReviewKind::Publish) => OnFailure::Closed,
             "" => OnFailure::Open,
             name => named("on_failure", name, &policies, OnFailure::name)?,
         };
@@ -300,7 +300,7 @@ fn within(key: &str, value: u32, range: RangeInclusive<u32>) -> Result<u32, Conf
 mod tests {
     use serde_json::{Value, json};
 
-    use super::{Config, EventKind, OnFailure, RequestKind};
+    use super::{Config, EventKind, OnFailure, ReviewKind};
 
     const URL: &str = "https://user:secret@example.com/hook";
 
@@ -313,7 +313,7 @@ mod tests {
         let before = json!({ "url": URL, "kinds": [" Message"], "on_failure": "CLOSED" });
         let config = read(json!({ "before": [before], "after": [{ "url": URL }] }));
         let addresses = config.addresses().unwrap();
-        assert_eq!(addresses.before[0].kinds, [RequestKind::Message]);
+        assert_eq!(addresses.before[0].kinds, [ReviewKind::Message]);
         assert_eq!(addresses.before[0].on_failure, OnFailure::Closed);
         let kinds = &addresses.after[0].terms.kinds;
         assert!(

@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 use im_core::wire::pb;
 use im_server::{
     ServiceContext,
-    review::{Kind, Reviewer, Subject},
+    review::{ReviewKind, ReviewSubject, Reviewer},
 };
 use live_core::url_signing::{AccessRequest, Action};
 use live_origin::registry::{BackEnd, Verdict};
@@ -57,13 +57,13 @@ impl Service {
 }
 
 impl Reviewer for Service {
-    fn reviews(&self, kind: Kind) -> bool {
+    fn reviews(&self, kind: ReviewKind) -> bool {
         self.before.reviews(kind)
     }
 
     fn review<'a>(
         &'a self,
-        subject: Subject<'a>,
+        subject: ReviewSubject<'a>,
         context: &'a str,
     ) -> BoxFuture<'a, Result<(), NodeError>> {
         Box::pin(self.before.review(subject, context))

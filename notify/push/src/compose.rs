@@ -20,13 +20,13 @@ use state_chat_services::push::{self, Kind, TargetId};
 use crate::{
     address,
     config::Policy,
-    model::{Candidate, Class, Subject, Topic, UnreadMessage},
+    model::{Class, PushCandidate, PushSubject, Topic, UnreadMessage},
     unread::{Badge, UnreadCounts},
 };
 
 /// A push that is ready for its provider.
 #[derive(Debug)]
-pub(crate) struct Composed {
+pub(crate) struct ComposedPush {
     pub(crate) id: TargetId,
     pub(crate) kind: Kind,
     pub(crate) target: notify_providers::Target,
@@ -57,12 +57,12 @@ impl Composer<'_> {
     /// The push for a candidate and the badge in it, as the rows are now.
     pub(crate) fn delivery(
         &self,
-        candidate: &Candidate,
+        candidate: &PushCandidate,
         is_silent: bool,
         closed: &[Topic],
         unread: &Mutex<UnreadCounts>,
-    ) -> Result<(Composed, Badge), Obsolete> {
-        if let Subject::Message(UnreadMessage { conversation, seq, .. }) = &candidate.subject
+    ) -> Result<(ComposedPush, Badge), Obsolete> {
+        if let PushSubject::Message(UnreadMessage { conversation, seq, .. }) = &candidate.subject
             && let Some(message) = ChatRows(self.rows).message(conversation, *seq)
             && matches!(message.body, Body::Gone { .. })
         {
@@ -74,7 +74,7 @@ impl Composer<'_> {
         Ok((push.ok_or(Obsolete::Needless)?, badge))
     }
 
-    fn badge(&self, subject: &Subject, unread: &mut UnreadCounts) -> Badge {
+    fn badge(&self, subject: &PushSubject, unread: &mut UnreadCounts) -> Badge {
         // The rows may be ahead of the events, and the badge must agree with the push's own count.
         if let (Topic::Conversation(conversation), _) = subject.topic() {
             unread.invalidate(&self.id.user, &conversation);
@@ -84,25 +84,25 @@ impl Composer<'_> {
 
     fn with_badge(
         &self,
-        candidate: &Candidate,
+        candidate: &PushCandidate,
         is_silent: bool,
         closed: &[Topic],
         badge: u32,
-    ) -> Option<Composed> {
+    ) -> Option<ComposedPush> {
         let (subject, mut ttl) = (&candidate.subject, self.policy.ttl);
         let show = if is_silent { Action::Replace } else { Action::Alert };
         let action = match subject {
-            Subject::Message(message) | Subject::Update(message) => {
+            PushSubject::Message(message) | PushSubject::Update(message) => {
                 show(self.message(message, &mut ttl)?)
             }
-            Subject::Invitation(group) => show(self.invitation(group)?),
-            Subject::FriendRequest(asker) => show(self.friend_request(asker)?),
-            Subject::Summary(news) => show(self.summary(news)?),
-            Subject::Recall(conversation, seq) => {
+            PushSubject::Invitation(group) => show(self.invitation(group)?),
+            PushSubject::FriendRequest(asker) => show(self.friend_request(asker)?),
+            PushSubject::Summary(news) => show(self.summary(news)?),
+            PushSubject::Recall(conversation, seq) => {
                 self.recall(conversation, *seq, candidate.kind)?
             }
-            Subject::Withdrawal(..) => Action::Withdraw,
-            Subject::Badge => Action::Badge,
+            PushSubject::Withdrawal(..) => Action::Withdraw,
+            PushSubject::Badge => Action::Badge,
         };
         let (topic, seq) = subject.topic();
         // Receivers drop ids that they have seen, and a notification can be corrected many times.
@@ -123,7 +123,7 @@ impl Composer<'_> {
 
     /// A push without a badge. `topic` names what it replaces; `number` tells it from others of
     /// that.
-    pub(crate) fn compose(&self, action: Action, topic: &str, number: u64) -> Option<Composed> {
+    pub(crate) fn compose(&self, action: Action, topic: &str, number: u64) -> Option<ComposedPush> {
         let target = push::live_target(self.rows, self.id, self.now)?;
         let (user, device) = (self.id.user.to_string(), self.id.device.to_string());
         let number = number.to_string();
@@ -146,7 +146,7 @@ impl Composer<'_> {
         };
         let (kind, registered_at) = (target.address.kind(), target.registered_at);
         let (id, target) = (target.id, address::sendable(target.address)?);
-        Some(Composed { id, kind, target, registered_at, notification })
+        Some(ComposedPush { id, kind, target, registered_at, notification })
     }
 
     /// An alert from a user, under the name that the recipient knows.
@@ -202,9 +202,11 @@ impl Composer<'_> {
         Some(Alert { text: request.message, ..self.alert(Event::FriendRequest, asker, None) })
     }
 
-    fn summary(&self, news: &[Subject]) -> Option<Alert> {
-        let count = |subject: &Subject| match subject {
-            Subject::Message(one) => self.unread_in(&one.conversation, one.seq).unwrap_or_default(),
+    fn summary(&self, news: &[PushSubject]) -> Option<Alert> {
+        let count = |subject: &PushSubject| match subject {
+            PushSubject::Message(one) => {
+                self.unread_in(&one.conversation, one.seq).unwrap_or_default()
+            }
             _ => 1,
         };
         let count = news.iter().map(count).fold(0, u32::saturating_add);

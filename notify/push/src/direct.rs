@@ -14,14 +14,14 @@ use state_chat::ChatRows;
 use state_chat_services::push::{self, Target};
 
 use crate::{
-    compose::{Composed, Composer},
+    compose::{ComposedPush, Composer},
     config::Policy,
     is_quiet,
 };
 
 /// A request for pushes to a user's devices.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Direct {
+pub(crate) struct DirectPush {
     pub(crate) user: UserId,
     pub(crate) purpose: Purpose,
 }
@@ -49,7 +49,7 @@ pub(crate) struct Call {
     pub(crate) is_cancelled: bool,
 }
 
-impl Direct {
+impl DirectPush {
     /// Its name for operators.
     pub(crate) const fn name(&self) -> &'static str {
         match &self.purpose {
@@ -67,7 +67,7 @@ impl Direct {
         now: LogTime,
         policy: Policy,
         secret: &Secret,
-    ) -> Vec<Composed> {
+    ) -> Vec<ComposedPush> {
         let compose = |Target { id, .. }: &Target| {
             let composer = Composer { rows, now, policy, secret, id };
             match &self.purpose {
@@ -101,7 +101,7 @@ impl Call {
         composer: &Composer<'_>,
         conversation: Option<&ConversationId>,
         topic: &str,
-    ) -> Option<Composed> {
+    ) -> Option<ComposedPush> {
         let Composer { rows, now, id, .. } = *composer;
         let settings = push::settings(rows, &id.user);
         let is_friend = || ChatRows(rows).friend(&id.user, &self.caller).is_some();

@@ -13,7 +13,7 @@ use crate::{address, unread::Badge};
 
 /// Something to look at. Equal work that waits is merged.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Work {
+pub(crate) enum PushWork {
     /// New messages and invitations, for all members of a conversation.
     Round(ConversationId),
     /// The same for one member.
@@ -45,8 +45,8 @@ pub(crate) enum Work {
 
 /// Work, and the time from which on it looks at what happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Task {
-    pub(crate) work: Work,
+pub(crate) struct PushTask {
+    pub(crate) work: PushWork,
     pub(crate) since: LogTime,
 }
 
@@ -60,7 +60,7 @@ pub(crate) enum Topic {
 
 /// What a push says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Subject {
+pub(crate) enum PushSubject {
     Message(UnreadMessage),
     Invitation(ConversationId),
     /// Of this user.
@@ -107,12 +107,12 @@ pub(crate) enum Class {
 
 /// A push that the rows call for. The holder's memory and the device's socket may still prevent it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Candidate {
+pub(crate) struct PushCandidate {
     pub(crate) id: TargetId,
     pub(crate) kind: Kind,
     /// See [`address::service`].
     pub(crate) service: String,
-    pub(crate) subject: Subject,
+    pub(crate) subject: PushSubject,
     /// That of its task.
     pub(crate) since: LogTime,
 }
@@ -121,7 +121,7 @@ pub(crate) struct Candidate {
 #[derive(Clone, Debug)]
 pub(crate) struct Review {
     /// The push that corrects only the badge.
-    pub(crate) candidate: Candidate,
+    pub(crate) candidate: PushCandidate,
     pub(crate) badge: Badge,
     /// Whether a higher badge is pushed too. Otherwise it waits for the push of its messages.
     pub(crate) may_raise: bool,
@@ -141,14 +141,14 @@ pub(crate) struct ReadState {
     pub(crate) unread: u64,
 }
 
-impl Candidate {
-    pub(crate) fn new(target: &Target, subject: Subject, since: LogTime) -> Self {
+impl PushCandidate {
+    pub(crate) fn new(target: &Target, subject: PushSubject, since: LogTime) -> Self {
         let (kind, service) = (target.address.kind(), address::service(&target.address));
         Self { id: target.id.clone(), kind, service, subject, since }
     }
 }
 
-impl Subject {
+impl PushSubject {
     /// The notification that it shows, replaces or removes, and the sequence it is about, or 0.
     pub(crate) fn topic(&self) -> (Topic, Sequence) {
         match self {

@@ -10,7 +10,9 @@ use platform_http::Error;
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, id::StreamName};
 use state_chat_services::push::{Address, Kind};
-use state_streams::stream_cards::{self, Command, Reminder, SendReminders, StreamCards};
+use state_streams::stream_details::{
+    self, Reminder, SendReminders, StreamDetailsCommand, StreamDetailsDomain,
+};
 
 use crate::{address, counters, service::Service};
 
@@ -46,11 +48,11 @@ impl ReminderWorker {
         let log = &self.0.context.log;
         let clients = self.0.clients().await?;
         let name = stream.clone();
-        let card = log.read(move |rows| stream_cards::card(rows, name.as_str())).await?;
-        let push = notification(card.map(|card| card.title).unwrap_or_default());
+        let details = log.read(move |rows| stream_details::details(rows, name.as_str())).await?;
+        let push = notification(details.map(|details| details.title).unwrap_or_default());
 
-        let take = Command::TakeReminders(stream.clone());
-        let taken = log.submit::<StreamCards>(&take).await.map_err(NodeError::from)?;
+        let take = StreamDetailsCommand::TakeReminders(stream.clone());
+        let taken = log.submit::<StreamDetailsDomain>(&take).await.map_err(NodeError::from)?;
         let sends = taken.into_iter().map(|one| self.send(&clients.providers, one, &push));
         Ok(join_all(sends).await.len())
     }

@@ -18,7 +18,7 @@ use tokio::{
 };
 
 use crate::{
-    direct::Direct,
+    direct::DirectPush,
     dispatcher::DispatchWorker,
     holder::{Record, Status},
 };
@@ -36,7 +36,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 enum Request {
     Status,
     /// With the user whose rate limit it counts towards.
-    Send(Direct, Option<UserId>),
+    Send(DirectPush, Option<UserId>),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ pub(crate) async fn status(worker: &DispatchWorker) -> Result<Status, Error> {
 /// Has the holder send pushes, and returns what came of each.
 pub(crate) async fn send(
     worker: &DispatchWorker,
-    direct: Direct,
+    direct: DirectPush,
     limited: Option<UserId>,
 ) -> Result<Vec<Record>, Error> {
     match ask(worker, Request::Send(direct, limited)).await? {

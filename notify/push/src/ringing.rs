@@ -6,12 +6,12 @@ use std::sync::Arc;
 use platform_log::Update;
 use state_chat_services::chat_invitations::{
     ChatInvitations,
-    calls::{Event, MESSAGE_KIND},
+    calls::{ChatCallEvent, MESSAGE_KIND},
 };
 use tokio::task::JoinSet;
 
 use crate::{
-    direct::{Call, Direct, Purpose},
+    direct::{Call, DirectPush, Purpose},
     dispatcher::DispatchWorker,
 };
 
@@ -38,8 +38,8 @@ pub(crate) async fn follow(worker: DispatchWorker) {
     }
 }
 
-fn pushes(event: Event) -> Vec<Direct> {
-    let Event { call, rung, settled, missed } = event;
+fn pushes(event: ChatCallEvent) -> Vec<DirectPush> {
+    let ChatCallEvent { call, rung, settled, missed } = event;
     let ring = |is_cancelled| {
         let pushed = Call {
             caller: call.caller.clone(),
@@ -55,7 +55,7 @@ fn pushes(event: Event) -> Vec<Direct> {
 
     let mut pushes = Vec::new();
     for (users, purpose) in [(rung, ring(false)), (missed, ring(true)), (settled, withdrawal)] {
-        pushes.extend(users.into_iter().map(|user| Direct { user, purpose: purpose.clone() }));
+        pushes.extend(users.into_iter().map(|user| DirectPush { user, purpose: purpose.clone() }));
     }
     pushes
 }

@@ -7,7 +7,7 @@ use notify_providers::{Providers, Setup};
 use platform_auth::{Reloadable, secret::Secret};
 use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::push::{self, Command};
+use state_chat_services::push::{self, PushCommand};
 use tokio::sync::Mutex;
 
 use crate::{Config, ConfigError, mint};
@@ -72,7 +72,7 @@ impl Service {
         if let Some(seed) = self.context.log.read(push::seed).await? {
             return Ok(seed);
         }
-        self.context.submit::<push::Push>(&Command::Seed(mint::seed())).await?;
+        self.context.submit::<push::Push>(&PushCommand::Seed(mint::seed())).await?;
         self.context.log.read(push::seed).await?.ok_or(Error::Internal)
     }
 }

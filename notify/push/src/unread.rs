@@ -7,7 +7,7 @@ use std::{
 };
 
 use proto::{
-    im::{ConversationId, Entity, Event, UserId},
+    im::{ChatEvent, ConversationId, Entity, UserId},
     time::LogTime,
 };
 use state_chat::{ChatRows, Unread};
@@ -53,20 +53,20 @@ struct UserCounts {
 
 impl UnreadCounts {
     /// Notes which counts an event may have changed. It reads no rows.
-    pub(crate) fn handle_event(&mut self, event: &Event) {
+    pub(crate) fn handle_event(&mut self, event: &ChatEvent) {
         if self.users.is_empty() {
             return;
         }
 
         match event {
-            Event::Message { conversation, .. }
-            | Event::MessageChanged { conversation, .. }
-            | Event::MessagesChanged { conversation, .. }
-            | Event::Trimmed { conversation, .. } => self.invalidate_for_all(conversation),
-            Event::Dismissed { group } => {
+            ChatEvent::Message { conversation, .. }
+            | ChatEvent::MessageChanged { conversation, .. }
+            | ChatEvent::MessagesChanged { conversation, .. }
+            | ChatEvent::Trimmed { conversation, .. } => self.invalidate_for_all(conversation),
+            ChatEvent::Dismissed { group } => {
                 self.invalidate_for_all(&ConversationId::Group(group.clone()));
             }
-            Event::Changed {
+            ChatEvent::Changed {
                 user,
                 entity: Entity::Conversation(conversation) | Entity::Hidden(conversation, _),
                 ..

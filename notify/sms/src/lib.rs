@@ -50,7 +50,7 @@ use proto::{
     store::View,
 };
 use serde_json::{Value, json};
-use state_chat_services::sms::{Channel, Command, Dispatch, Output, phones};
+use state_chat_services::sms::{Channel, Dispatch, Output, SmsCommand, phones};
 use state_machine::jobs::Jobs;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -177,7 +177,7 @@ impl Sms {
         Err(NodeError::new(ErrorCode::FeatureNotYet, message).into())
     }
 
-    async fn submit(&self, command: &Command) -> Result<Output, Error> {
+    async fn submit(&self, command: &SmsCommand) -> Result<Output, Error> {
         self.context.submit::<state_chat_services::sms::Sms>(command).await
     }
 

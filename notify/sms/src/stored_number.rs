@@ -46,13 +46,13 @@ pub(crate) fn of_opt_out(rows: &dyn View, keys: &Keys, number: PhoneNumber) -> P
 #[cfg(test)]
 mod tests {
     use proto::{
-        im::{self, Action, Actor, Credential, UserId, account::NewAccount},
+        im::{self, Actor, ChatAction, Credential, UserId, account::NewAccount},
         level::Level,
         store::{Batch, Memory},
         time::LogTime,
     };
     use state_chat_services::sms::{
-        Command, Sms,
+        Sms, SmsCommand,
         phones::{self, Authority, Binding},
     };
     use state_machine::{Domain, Machine, chat::Chat};
@@ -83,12 +83,15 @@ mod tests {
                 profile: im::account::Profile::default(),
                 rules: im::account::ContactRules::default(),
             };
-            let action = Action::ImportAccounts { accounts: vec![account] };
-            apply::<Chat>(&mut rows, &im::Command { actor: Actor::Backend { user: None }, action });
+            let action = ChatAction::ImportAccounts { accounts: vec![account] };
+            apply::<Chat>(
+                &mut rows,
+                &im::ChatCommand { actor: Actor::Backend { user: None }, action },
+            );
 
             let phone = keys.new_phone(&PhoneNumber::from_stored(e164).unwrap()).unwrap();
             let binding = Binding { user, phone, authority: Authority::Backend };
-            apply::<Sms>(&mut rows, &Command::Bind(Box::new(binding)));
+            apply::<Sms>(&mut rows, &SmsCommand::Bind(Box::new(binding)));
         }
 
         for (user, e164) in accounts {

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use platform_log::Update;
 use proto::error::ErrorCode;
-use state_chat_services::sms::{Country, Event, Status, counters};
+use state_chat_services::sms::{Country, SmsEvent, Status, counters};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::{Sms, setup::Setup};
@@ -53,13 +53,13 @@ pub(crate) async fn run(sms: &Sms) {
     }
 }
 
-fn count(event: Event) {
+fn count(event: SmsEvent) {
     match event {
-        Event::Changed(Status::Waiting | Status::Claimed) | Event::Unread => {}
-        Event::Changed(status) => messages(status.name()).increment(1),
-        Event::ReceiptUnmatched => unmatched_receipts().increment(1),
-        Event::CallLimited => count_refusal(ErrorCode::SmsRateLimited),
-        Event::OptOutLost => {
+        SmsEvent::Changed(Status::Waiting | Status::Claimed) | SmsEvent::Unread => {}
+        SmsEvent::Changed(status) => messages(status.name()).increment(1),
+        SmsEvent::ReceiptUnmatched => unmatched_receipts().increment(1),
+        SmsEvent::CallLimited => count_refusal(ErrorCode::SmsRateLimited),
+        SmsEvent::OptOutLost => {
             tracing::error!("a STOP was not recorded: there are too many opt-outs");
         }
     }

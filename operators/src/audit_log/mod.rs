@@ -1,4 +1,4 @@
-//! The trail on one node: which requests are recorded, and as whose.
+//! The audit log on one node: which requests are recorded, and as whose.
 //!
 //! Codemap: `pending` the entry of a request under way; `decisions` what it keeps of a body;
 //! `recorder` batches; `rest` the endpoint.
@@ -11,13 +11,13 @@ mod rest;
 use platform_auth::KeyGrant;
 use platform_http::Caller;
 use state_operators::{
+    audit_log::{ActorKind, AuditActor},
     operators::Operator,
-    trail::{Actor, ActorKind},
 };
-use state_streams::stream_cards::stream_of;
+use state_streams::stream_details::stream_of;
 
-pub use self::pending::TrailNote;
-pub(crate) use self::{pending::PendingEntry, recorder::Recorder, rest::endpoints};
+pub use self::pending::AuditNote;
+pub(crate) use self::{pending::PendingEntry, recorder::AuditRecorder, rest::endpoints};
 
 /// Actions that change nothing, and take all data away.
 const EXPORTS: &[&str] = &["GET /v1/backup"];
@@ -81,8 +81,8 @@ const USERS_GRANTS: [KeyGrant; 5] =
 
 /// Who makes a request that is recorded.
 pub(crate) struct Author {
-    pub(crate) actor: Actor,
-    /// Whom the entry counts against when the trail is full.
+    pub(crate) actor: AuditActor,
+    /// Whom the entry counts against when the audit log is full.
     pub(crate) owner: String,
 }
 
@@ -107,14 +107,14 @@ pub(crate) fn is_sign_in(action: &str) -> bool {
     matches!(action, "POST /v1/console/session" | "POST /v1/console/oidc/finish")
 }
 
-pub(crate) fn operator_actor(operator: &Operator) -> Actor {
+pub(crate) fn operator_actor(operator: &Operator) -> AuditActor {
     let kind = ActorKind::Operator(operator.role);
-    Actor { kind, name: operator.name.clone(), key: String::new() }
+    AuditActor { kind, name: operator.name.clone(), key: String::new() }
 }
 
 /// Somebody who tries to sign in under a name.
-pub(crate) const fn anonymous_actor(name: String) -> Actor {
-    Actor { kind: ActorKind::Anonymous, name, key: String::new() }
+pub(crate) const fn anonymous_actor(name: String) -> AuditActor {
+    AuditActor { kind: ActorKind::Anonymous, name, key: String::new() }
 }
 
 /// The bearer of a token; `None`: it is an ordinary user's.
@@ -140,5 +140,5 @@ pub(crate) fn token_author(caller: &Caller) -> Option<Author> {
         Some(room) => format!("{} in {}", caller.key, room.main_room()),
         None => format!("{} as {name}", caller.key),
     };
-    Some(Author { actor: Actor { kind, name, key: caller.key.clone() }, owner })
+    Some(Author { actor: AuditActor { kind, name, key: caller.key.clone() }, owner })
 }

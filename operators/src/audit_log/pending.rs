@@ -13,9 +13,9 @@ use platform_http::{
     client_address,
     rest::{BodyCopy, Decision, pairs},
 };
-use state_operators::trail::{Actor, ActorKind, Entry};
+use state_operators::audit_log::{ActorKind, AuditActor, AuditEntry};
 
-use super::{Author, Recorder, decisions};
+use super::{AuditRecorder, Author, decisions};
 
 /// The longest name, action or id in an entry. The rest is cut off.
 const TEXT_BYTES_MAX: usize = 256;
@@ -24,18 +24,18 @@ const TARGET_BYTES_MAX: usize = 1_536;
 /// The parameters of a query that are ids. Others may be secrets.
 const QUERY_TARGETS: [&str; 5] = ["as", "address", "viewer", "user", "conversation"];
 
-/// What a handler tells the trail about its request. Only requests that are recorded have one in
-/// their extensions.
+/// What a handler tells the audit log about its request. Only requests that are recorded have one
+/// in their extensions.
 #[derive(Clone)]
-pub struct TrailNote(Arc<Mutex<Draft>>);
+pub struct AuditNote(Arc<Mutex<Draft>>);
 
 /// An entry, and the names and values that its target has so far.
 struct Draft {
-    entry: Entry,
+    entry: AuditEntry,
     targets: Vec<(String, String)>,
 }
 
-impl TrailNote {
+impl AuditNote {
     /// Whether the request is recorded.
     #[must_use]
     pub fn is_wanted(request: &Extensions) -> bool {
@@ -43,7 +43,7 @@ impl TrailNote {
     }
 
     /// Names what the request is about, where its path does not. Empty values are left out. Values
-    /// must be ids: the trail holds no secrets and no content.
+    /// must be ids: the audit log holds no secrets and no content.
     pub fn add_targets(request: &Extensions, targets: &[(&str, &str)]) {
         let Some(Self(draft)) = request.get::<Self>() else { return };
         let mut draft = draft.lock();
@@ -53,30 +53,31 @@ impl TrailNote {
     }
 
     /// Names who has turned out to make the request.
-    pub(crate) fn set_actor(request: &Extensions, actor: Actor) {
+    pub(crate) fn set_actor(request: &Extensions, actor: AuditActor) {
         if let Some(Self(draft)) = request.get::<Self>() {
             draft.lock().entry.actor = actor;
         }
     }
 }
 
-/// Records its entry when it is dropped, so that a client that hangs up does not escape the trail.
+/// Records its entry when it is dropped, so that a client that hangs up does not escape the audit
+/// log.
 pub(crate) struct PendingEntry {
-    recorder: Arc<Recorder>,
-    note: TrailNote,
+    recorder: Arc<AuditRecorder>,
+    note: AuditNote,
     owner: String,
     body: Option<BodyCopy>,
 }
 
 impl PendingEntry {
     pub(crate) async fn begin(
-        recorder: &Arc<Recorder>,
+        recorder: &Arc<AuditRecorder>,
         parts: &mut Parts,
         body: &mut Body,
         action: &str,
         Author { actor, owner }: Author,
     ) -> Self {
-        let entry = Entry {
+        let entry = AuditEntry {
             position: recorder.next_position(),
             actor,
             address: client_address::address(&parts.extensions).to_string(),
@@ -85,19 +86,19 @@ impl PendingEntry {
             target: String::new(),
             status: None,
         };
-        let note = TrailNote(Arc::new(Mutex::new(Draft { entry, targets: Vec::new() })));
+        let note = AuditNote(Arc::new(Mutex::new(Draft { entry, targets: Vec::new() })));
         parts.extensions.insert(note.clone());
 
         // The one parameter of the server API's route is the action.
         if parts.uri.path().starts_with("/v1/")
             && let Ok(parameters) = RawPathParams::from_request_parts(parts, &()).await
         {
-            TrailNote::add_targets(&parts.extensions, &parameters.iter().collect::<Vec<_>>());
+            AuditNote::add_targets(&parts.extensions, &parameters.iter().collect::<Vec<_>>());
         }
         let query = pairs(parts.uri.query()).unwrap_or_default();
         for name in QUERY_TARGETS {
             if let Some((_, value)) = query.iter().find(|(given, _)| given == name) {
-                TrailNote::add_targets(&parts.extensions, &[(name, value.as_str())]);
+                AuditNote::add_targets(&parts.extensions, &[(name, value.as_str())]);
             }
         }
 
@@ -129,7 +130,7 @@ impl Drop for PendingEntry {
         let mut entry = draft.entry.clone();
         entry.actor.name = shortened(&entry.actor.name).to_owned();
 
-        // Strangers must not fill the trail faster than the limits let them try.
+        // Strangers must not fill the audit log faster than the limits let them try.
         let is_attempt = matches!(entry.status, Some(401 | 403 | 409));
         if entry.actor.kind != ActorKind::Anonymous || is_attempt {
             self.recorder.record(std::mem::take(&mut self.owner), entry);

@@ -1,4 +1,4 @@
-//! Collects a node's entries, and appends them to the trail in batches.
+//! Collects a node's entries, and appends them to the audit log in batches.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -13,7 +13,9 @@ use parking_lot::Mutex;
 use platform_http::rate_limit::RequestLimits;
 use platform_log::LogClient;
 use proto::{id::NodeId, level::Level};
-use state_operators::trail::{ActorKind, Command, Entry, Outcome, Position, Share, Trail};
+use state_operators::audit_log::{
+    ActorKind, AuditCommand, AuditEntry, AuditLog, AuditOutcome, AuditPosition, AuditShare,
+};
 use tokio::{
     sync::Notify,
     time::{Instant, sleep, timeout},
@@ -33,15 +35,15 @@ const ENTRIES_PER_MEETING_MAX: u32 = 600;
 const FLUSH_WITHIN: Duration = Duration::from_secs(2);
 
 /// An entry after the owner that it counts against.
-type OwnedEntry = (String, Entry);
+type OwnedEntry = (String, AuditEntry);
 
 /// The entries that are not in the log yet.
-pub(crate) struct Recorder {
+pub(crate) struct AuditRecorder {
     log: LogClient,
     /// Zero: nothing is recorded.
     retention: Duration,
     next_id: AtomicU64,
-    waiting: Mutex<BTreeMap<Share, VecDeque<OwnedEntry>>>,
+    waiting: Mutex<BTreeMap<AuditShare, VecDeque<OwnedEntry>>>,
     filled: Notify,
     /// Held while a batch is on its way. Its entries wait until it is applied.
     writing: tokio::sync::Mutex<()>,
@@ -49,7 +51,7 @@ pub(crate) struct Recorder {
     reads: RequestLimits,
 }
 
-impl Recorder {
+impl AuditRecorder {
     /// Starts the task that writes the batches. It sleeps while nothing waits.
     pub(crate) fn start(log: LogClient, retention: Duration) -> Arc<Self> {
         let recorder = Arc::new(Self {
@@ -71,11 +73,11 @@ impl Recorder {
         self.log.node()
     }
 
-    pub(crate) fn next_position(&self) -> Position {
-        Position { at: self.log.log_time(), id: self.next_id.fetch_add(1, Ordering::Relaxed) }
+    pub(crate) fn next_position(&self) -> AuditPosition {
+        AuditPosition { at: self.log.log_time(), id: self.next_id.fetch_add(1, Ordering::Relaxed) }
     }
 
-    pub(crate) fn record(&self, owner: String, entry: Entry) {
+    pub(crate) fn record(&self, owner: String, entry: AuditEntry) {
         if self.retention.is_zero() || self.log.level() < Level::STORE || self.is_reread(&entry) {
             return;
         }
@@ -92,7 +94,7 @@ impl Recorder {
         }
 
         let is_too_fast = entry.actor.kind == ActorKind::Host && {
-            let meeting = format!("{} {owner}", entry.outcome() == Outcome::Done);
+            let meeting = format!("{} {owner}", entry.outcome() == AuditOutcome::Done);
             self.meetings.minute(Instant::now(), meeting, ENTRIES_PER_MEETING_MAX).is_err()
         };
         let mut waiting = self.waiting.lock();
@@ -106,8 +108,8 @@ impl Recorder {
     }
 
     /// Whether the same was read less than a minute ago: the console asks again every few seconds.
-    fn is_reread(&self, entry: &Entry) -> bool {
-        let Entry { actor, address, action, target, status, .. } = entry;
+    fn is_reread(&self, entry: &AuditEntry) -> bool {
+        let AuditEntry { actor, address, action, target, status, .. } = entry;
         super::is_private_read(action) && {
             let read = format!("{:?}", (actor, address, action, target, status));
             !self.reads.is_first_in_minute(Instant::now(), read)
@@ -138,15 +140,15 @@ impl Recorder {
                 return;
             }
 
-            let shares: Vec<Share> = entries.iter().map(|(_, entry)| entry.share()).collect();
+            let shares: Vec<AuditShare> = entries.iter().map(|(_, entry)| entry.share()).collect();
             let retention = self.retention;
             let command = if self.log.level() >= Level::RELEASE_0_4 {
-                Command::AppendOwned { entries, retention }
+                AuditCommand::AppendOwned { entries, retention }
             } else {
                 let entries = entries.into_iter().map(|(_, entry)| entry).collect();
-                Command::Append { entries, retention }
+                AuditCommand::Append { entries, retention }
             };
-            let Ok(displaced) = self.log.submit::<Trail>(&command).await else { return };
+            let Ok(displaced) = self.log.submit::<AuditLog>(&command).await else { return };
             metrics::counter!("stoa_trail_entries_displaced_total").increment(displaced);
 
             // Entries that came meanwhile wait for their own batch.
@@ -163,7 +165,7 @@ impl Recorder {
 
     /// Removes the oldest entry of each of these shares. Returns whether the batch was full, so
     /// that it may have left entries behind.
-    fn remove_written(&self, shares: &[Share]) -> bool {
+    fn remove_written(&self, shares: &[AuditShare]) -> bool {
         let mut was_full = false;
         for (share, queue) in self.waiting.lock().iter_mut() {
             let written = shares.iter().filter(|written| *written == share).count();

@@ -1,4 +1,4 @@
-//! The endpoint of the trail: `/v1/trail`.
+//! The endpoint of the audit log: `/v1/audit-log`.
 
 use axum::{Json, extract::State, http::request::Parts};
 use platform_http::{
@@ -7,7 +7,9 @@ use platform_http::{
 };
 use platform_protojson::pb;
 use proto::time::LogTime;
-use state_operators::trail::{self, ActorKind, Entry, Filter, Outcome, Position};
+use state_operators::audit_log::{
+    self, ActorKind, AuditEntry, AuditFilter, AuditOutcome, AuditPosition,
+};
 
 use crate::{Shared, accounts::authorize};
 
@@ -38,15 +40,15 @@ async fn list(State(shared): State<Shared>, parts: Parts) -> Result<Json<pb::Tra
     log.try_catch_up().await;
 
     let now = log.log_time();
-    let page = log.read(move |rows| trail::page(rows, now, &filter, limit)).await?;
+    let page = log.read(move |rows| audit_log::page(rows, now, &filter, limit)).await?;
     Ok(Json(pb::TrailEntries {
         entries: page.entries.into_iter().map(to_wire).collect(),
         next: page.next.map(position_text).unwrap_or_default(),
     }))
 }
 
-fn read_query(query: Option<&str>) -> Result<(Filter, usize), Error> {
-    let mut filter = Filter::default();
+fn read_query(query: Option<&str>) -> Result<(AuditFilter, usize), Error> {
+    let mut filter = AuditFilter::default();
     let mut limit = LIMIT_USUAL;
     let mut ends = Vec::new();
 
@@ -55,10 +57,10 @@ fn read_query(query: Option<&str>) -> Result<(Filter, usize), Error> {
         match name.as_str() {
             "actor" => filter.actor = value,
             "kind" => filter.kind = one_of(&name, value, &ActorKind::NAMES)?,
-            "outcome" => filter.outcome = one_of(&name, value, &Outcome::NAMES)?,
+            "outcome" => filter.outcome = one_of(&name, value, &AuditOutcome::NAMES)?,
             "text" => filter.text = value.to_lowercase(),
             "since" => filter.since = time(&name, &value)?,
-            "until" => ends.push(Position { at: time(&name, &value)?, id: 0 }),
+            "until" => ends.push(AuditPosition { at: time(&name, &value)?, id: 0 }),
             "before" => ends.push(position(&value).ok_or_else(|| {
                 Error::field(&name, "it must be the field next of the page before")
             })?),
@@ -85,16 +87,16 @@ fn time(name: &str, value: &str) -> Result<LogTime, Error> {
     value.parse().map(LogTime).map_err(|_| Error::field(name, "it must be milliseconds since 1970"))
 }
 
-fn position(text: &str) -> Option<Position> {
+fn position(text: &str) -> Option<AuditPosition> {
     let (at, id) = text.split_once('-')?;
-    Some(Position { at: LogTime(at.parse().ok()?), id: u64::from_str_radix(id, 16).ok()? })
+    Some(AuditPosition { at: LogTime(at.parse().ok()?), id: u64::from_str_radix(id, 16).ok()? })
 }
 
-fn position_text(position: Position) -> String {
+fn position_text(position: AuditPosition) -> String {
     format!("{}-{:x}", position.at.0, position.id)
 }
 
-fn to_wire(entry: Entry) -> pb::TrailEntry {
+fn to_wire(entry: AuditEntry) -> pb::TrailEntry {
     let outcome = entry.outcome().name().to_owned();
     let role = if let ActorKind::Operator(role) = entry.actor.kind { role.name() } else { "" };
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use platform_http::Error;
 use proto::{error::ErrorCode, level::Level, store::View, time::LogTime};
 use state_operators::operators::{
-    self, Command, Credential, Operator, Operators, ProviderClaims, Role,
+    self, Credential, Operator, OperatorCommand, Operators, ProviderClaims, Role,
 };
 
 use crate::{Shared, config::OidcConfig};
@@ -97,9 +97,9 @@ pub(crate) async fn demote(
 ) -> Result<bool, Error> {
     let command = if shared.api.log.level() >= Level::RELEASE_0_4 {
         // Without a session the lowest role opens nothing, and the next sign-in sets the role.
-        Command::Demote(credential, role.unwrap_or(Role::Viewer))
+        OperatorCommand::Demote(credential, role.unwrap_or(Role::Viewer))
     } else {
-        Command::SignOutEverywhere(credential)
+        OperatorCommand::SignOutEverywhere(credential)
     };
     match shared.api.submit::<Operators>(&command).await {
         Ok(_) => Ok(true),

@@ -7,15 +7,15 @@
 //!
 //! ```
 //! use platform_log::LogClient;
-//! use proto::room::{Command, RoomSettings, command::Action};
+//! use proto::room::{RoomCommand, RoomSettings, command::RoomAction};
 //! use proto::{id::NodeId, time::LogTime};
 //! use state_machine::rooms::Rooms;
 //! use state_registry::DOMAINS;
 //!
 //! # #[tokio::main(flavor = "current_thread")] async fn main() {
 //! let log = LogClient::in_memory(DOMAINS, NodeId(1), || LogTime(0));
-//! let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
-//! log.submit::<Rooms>(&Command { room: "hall".into(), action }).await.unwrap();
+//! let action = RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+//! log.submit::<Rooms>(&RoomCommand { room: "hall".into(), action }).await.unwrap();
 //! assert_eq!(log.state().rooms.count(), 1);
 //! # }
 //! ```

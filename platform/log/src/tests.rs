@@ -8,7 +8,7 @@ use proto::{
     id::NodeId,
     im,
     level::Level,
-    room::{Command, Reject, RoomSettings, command::Action},
+    room::{Reject, RoomCommand, RoomSettings, command::RoomAction},
     time::LogTime,
 };
 use state_chat_services::chat_invitations::calls;
@@ -34,9 +34,9 @@ pub(crate) async fn pass(duration: Duration) {
     let _elapsed = tokio::time::timeout(duration, std::future::pending::<()>()).await;
 }
 
-fn create(room: &str) -> Command {
-    let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
-    Command { room: room.into(), action }
+fn create(room: &str) -> RoomCommand {
+    let action = RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+    RoomCommand { room: room.into(), action }
 }
 
 #[tokio::test]
@@ -62,7 +62,7 @@ async fn a_slow_subscriber_gets_a_gap_but_all_its_results() {
     let (_, log) = start();
     let mut slow = Subscription::<Rooms, ()>::new(&log);
     slow.submitter().submit::<Rooms>(&create("hall"), ());
-    let expire = Command { room: "none".into(), action: Action::Expire };
+    let expire = RoomCommand { room: "none".into(), action: RoomAction::Expire };
     (2..BACKLOG_MAX).for_each(|_| drop(log.submit::<Rooms>(&expire)));
     log.submit::<Rooms>(&create("yard")).await.unwrap();
     assert!(matches!(slow.next().await, Update::Done((), Ok(()))));
@@ -86,7 +86,7 @@ async fn a_command_above_the_level_does_not_enter_the_log() {
 async fn a_retried_command_waits_for_a_leader_and_ends_with_a_rejection() {
     let (memory, log) = start();
     memory.set_has_leader(false);
-    let close = Command { room: "hall".into(), action: Action::Close };
+    let close = RoomCommand { room: "hall".into(), action: RoomAction::Close };
     let mut retried = Box::pin(log.submit_until_applied::<Rooms>(&close));
     assert!((&mut retried).now_or_never().is_none());
     memory.set_has_leader(true);
@@ -102,8 +102,8 @@ async fn the_leader_submits_what_is_due() {
     assert_eq!(rooms.state().rooms.count(), 0);
 }
 
-fn as_ada(action: im::Action) -> im::Command {
-    im::Command { actor: im::Actor::Backend { user: Some("ada".try_into().unwrap()) }, action }
+fn as_ada(action: im::ChatAction) -> im::ChatCommand {
+    im::ChatCommand { actor: im::Actor::Backend { user: Some("ada".try_into().unwrap()) }, action }
 }
 
 fn conversation() -> im::ConversationId {
@@ -131,11 +131,11 @@ async fn start_chat() -> (Arc<MemoryLog>, LogClient) {
             profile: Box::default(),
             rules: im::account::ContactRules::default(),
         };
-        let action = im::Action::Account { user: user.try_into().unwrap(), action };
-        let command = im::Command { actor: im::Actor::Backend { user: None }, action };
+        let action = im::ChatAction::Account { user: user.try_into().unwrap(), action };
+        let command = im::ChatCommand { actor: im::Actor::Backend { user: None }, action };
         log.submit::<Chat>(&command).await.unwrap();
     }
-    log.submit::<Chat>(&as_ada(im::Action::Send(message(1, hello())))).await.unwrap();
+    log.submit::<Chat>(&as_ada(im::ChatAction::Send(message(1, hello())))).await.unwrap();
     (memory, log)
 }
 
@@ -143,7 +143,7 @@ async fn start_chat() -> (Arc<MemoryLog>, LogClient) {
 async fn a_full_disk_refuses_a_message_on_every_way_into_the_log() {
     let (memory, log) = start_chat().await;
     let mut chat = Subscription::<Chat, ()>::new(&log);
-    let send = as_ada(im::Action::Send(message(2, hello())));
+    let send = as_ada(im::ChatAction::Send(message(2, hello())));
     let is_refusal = |submitted: Submitted<Chat>| {
         matches!(
             submitted,
@@ -178,9 +178,9 @@ async fn reading_deleting_and_calls_go_on_while_the_disk_is_full() {
     let read = im::command::ConversationAction::Read { seq };
     let recall = im::command::MessageAction::Withdraw { how: im::message::RemovalReason::Recalled };
     for action in [
-        im::Action::Conversation { conversation: conversation(), action: read },
-        im::Action::Message { conversation: conversation(), seq, action: recall },
-        im::Action::Send(message(2, calls::message_content(true, None))),
+        im::ChatAction::Conversation { conversation: conversation(), action: read },
+        im::ChatAction::Message { conversation: conversation(), seq, action: recall },
+        im::ChatAction::Send(message(2, calls::message_content(true, None))),
     ] {
         log.submit::<Chat>(&as_ada(action)).await.unwrap();
     }
@@ -191,7 +191,7 @@ async fn reading_deleting_and_calls_go_on_while_the_disk_is_full() {
 async fn a_message_that_was_scheduled_before_the_disk_filled_is_sent() {
     let (memory, log) = start_chat().await;
     let at = log.log_time() + Duration::from_mins(5);
-    let schedule = |key| as_ada(im::Action::Schedule { send: message(key, hello()), at });
+    let schedule = |key| as_ada(im::ChatAction::Schedule { send: message(key, hello()), at });
     log.submit::<Chat>(&schedule(2)).await.unwrap();
 
     memory.set_out_of_space(true);
@@ -200,6 +200,7 @@ async fn a_message_that_was_scheduled_before_the_disk_filled_is_sent() {
 
     // Only a message that exists can be recalled.
     let action = im::command::MessageAction::Withdraw { how: im::message::RemovalReason::Recalled };
-    let recall = im::Action::Message { conversation: conversation(), seq: im::Sequence(2), action };
+    let recall =
+        im::ChatAction::Message { conversation: conversation(), seq: im::Sequence(2), action };
     log.submit::<Chat>(&as_ada(recall)).await.unwrap();
 }

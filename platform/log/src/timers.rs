@@ -127,7 +127,7 @@ mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
 
     use proto::id::NodeId;
-    use state_machine::jobs::{self, JobKind, Jobs, Policy};
+    use state_machine::jobs::{self, JobKind, JobPolicy, Jobs};
     use state_registry::DOMAINS;
 
     use super::*;
@@ -144,7 +144,7 @@ mod tests {
 
     /// Adds a job that nobody runs, and that fails at its deadline.
     async fn put_job(log: &LogClient, lasts: Duration) {
-        let policy = Policy { deadline: Some(log.log_time() + lasts), ..Policy::default() };
+        let policy = JobPolicy { deadline: Some(log.log_time() + lasts), ..JobPolicy::default() };
         log.submit::<Jobs>(&jobs::put::<Chore>("dishes", &(), policy)).await.unwrap();
     }
 

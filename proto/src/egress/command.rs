@@ -15,16 +15,16 @@ use crate::id::{EgressId, NodeId, RoomName, StreamName};
 
 /// A request to the replicated state of one egress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct EgressCommand {
     /// The egress it is about.
     pub egress: EgressId,
     /// The request.
-    pub action: Action,
+    pub action: EgressAction,
 }
 
 /// An action on an egress. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum EgressAction {
     /// Begins it. An egress of this id that is there already is left as it is.
     Start(Box<Start>),
     /// Gives it another spec.

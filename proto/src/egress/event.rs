@@ -6,7 +6,7 @@ use super::model::Egress;
 
 /// Something that happened to an egress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Event {
+pub struct EgressEvent {
     /// The kind of event.
     pub kind: EventKind,
     /// The egress as it is then; of one that is forgotten, as it was last.

@@ -17,8 +17,8 @@ pub mod selection;
 pub mod spec;
 mod spec_versions;
 
-pub use command::Command;
-pub use event::Event;
+pub use command::EgressCommand;
+pub use event::EgressEvent;
 pub use export::{Container, ExportFault, Exports};
 pub use layout::{Fit, Layout, Region};
 pub use model::{Egress, EgressState, EndReason, Push, PushState};

@@ -25,14 +25,14 @@ use crate::time::LogTime;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CommandOutput {
     /// For the caller.
-    pub reply: Reply,
+    pub reply: ChatReply,
     /// Events for the affected users, in order.
-    pub events: Vec<Event>,
+    pub events: Vec<ChatEvent>,
 }
 
 /// The answer to the caller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Reply {
+pub enum ChatReply {
     /// It is so.
     Done,
     /// The message was assigned a sequence number.
@@ -177,7 +177,7 @@ pub enum GroupPart {
 
 /// What happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Event {
+pub enum ChatEvent {
     /// A message came. Its sender has read up to it, or up to its `sender_read`.
     Message {
         /// In which conversation.

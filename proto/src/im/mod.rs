@@ -21,9 +21,9 @@ pub mod relation;
 pub mod thread;
 
 pub use account::{Account, AccountState, Credential, Device, Platform, Profile, Settings};
-pub use command::{Action, Actor, Command};
+pub use command::{Actor, ChatAction, ChatCommand};
 pub use conversation::{Entity, Head, UserConversation};
-pub use event::{CommandOutput, Event, Reply};
+pub use event::{ChatEvent, ChatReply, CommandOutput};
 pub use group::{Group, GroupKind, Member, Role};
 pub use id::{
     ClientKey, ConversationId, DeviceId, GroupId, IdError, Pair, Sequence, SessionId, UserId,

@@ -125,7 +125,7 @@ pub enum LimitKind {
     /// Live chats.
     LiveRooms,
     /// Users who are restricted in a live chat.
-    LiveRestrained,
+    LiveMutesAndBans,
     /// Scheduled messages of an account.
     Scheduled,
     /// Channels of a community.
@@ -154,7 +154,7 @@ impl LimitKind {
             Self::Edits => "edits",
             Self::Mentions => "mentions",
             Self::LiveRooms => "live chats",
-            Self::LiveRestrained => "muted or banned users",
+            Self::LiveMutesAndBans => "muted or banned users",
             Self::Scheduled => "scheduled messages",
             Self::Channels => "channels",
         }

@@ -25,16 +25,16 @@ use crate::{
 
 /// A request to the replicated state of one room. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct RoomCommand {
     /// The room it is about.
     pub room: RoomName,
     /// The request.
-    pub action: Action,
+    pub action: RoomAction,
 }
 
 /// An action on a room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum RoomAction {
     /// Opens the room, or answers with the room that is open (idempotent, settings of an open room
     /// stay).
     Create {

@@ -34,7 +34,7 @@ pub enum LeaveReason {
 
 /// What happened, in the order it happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Event {
+pub struct RoomEvent {
     /// In which room.
     pub room: RoomName,
     /// The kind of event.

@@ -9,9 +9,9 @@ pub mod event;
 pub mod model;
 pub mod reject;
 
-pub use command::Command;
+pub use command::RoomCommand;
 pub use data_track::{DataTrack, DataTrackSpec};
 pub use device::Device;
-pub use event::{Event, LeaveReason};
+pub use event::{LeaveReason, RoomEvent};
 pub use model::{Participant, ParticipantState, Publication, Room, RoomSettings};
 pub use reject::Reject;

@@ -41,7 +41,7 @@ pub struct RoomSettings {
     /// Application data shown to all, at most [`METADATA_BYTES_MAX`].
     pub metadata: String,
     /// Bounds of the subscribers' playout delay. Released encodings have no place for it, so it
-    /// reaches the log as [`super::command::Action::SetPlayoutDelay`] alone.
+    /// reaches the log as [`super::command::RoomAction::SetPlayoutDelay`] alone.
     #[serde(skip)]
     pub playout_delay: Option<PlayoutDelay>,
 }

@@ -9,8 +9,8 @@ use proto::{
     id::NodeId,
 };
 use state_calls::agents::{
-    AgentTable, Agents, Command, Event, Job, JobAction, JobKey, Pool, Status, WorkerSocket,
-    check_pool,
+    AgentCommand, AgentEvent, AgentTable, Agents, Job, JobAction, JobKey, Pool, Status,
+    WorkerSocket, check_pool,
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -203,16 +203,16 @@ impl Service {
         let state = self.log.state();
         for event in events {
             match event {
-                Event::JobChanged(job) => {
+                AgentEvent::JobChanged(job) => {
                     for (hosted, _) in self.hosted.values_mut() {
                         hosted.reconcile(Instant::now(), &state.agents, &job.id);
                     }
                 }
-                Event::JobsRefused(room) => {
+                AgentEvent::JobsRefused(room) => {
                     counters::refusals("jobs").increment(1);
                     tracing::warn!(%room, "agent jobs were not created: a limit of jobs is reached");
                 }
-                Event::DispatchesChanged => {}
+                AgentEvent::DispatchesChanged => {}
             }
         }
     }
@@ -266,7 +266,7 @@ impl Service {
         })?;
 
         if !state.agents.has_pool(&worker.pool) {
-            self.submit(&Command::AddPool(worker.pool.clone()));
+            self.submit(&AgentCommand::AddPool(worker.pool.clone()));
         }
         self.hosted.insert(worker.id.clone(), (HostedWorker::new(worker), orders));
         self.publish_workers();
@@ -298,7 +298,7 @@ impl Service {
                 Some(_) => JobAction::Release { worker: worker.clone() },
                 None => JobAction::Detach { worker: worker.clone(), by_worker: false },
             };
-            self.submit(&Command::Job(job.key.clone(), action));
+            self.submit(&AgentCommand::Job(job.key.clone(), action));
         }
     }
 
@@ -306,7 +306,7 @@ impl Service {
     fn add_pools(&self, agents: &AgentTable) {
         for pool in self.hosted.values().map(|(hosted, _)| &hosted.worker.pool) {
             if !agents.has_pool(pool) && check_pool(agents, pool).is_ok() {
-                self.submit(&Command::AddPool(pool.clone()));
+                self.submit(&AgentCommand::AddPool(pool.clone()));
             }
         }
     }
@@ -322,7 +322,7 @@ impl Service {
             }
             let since = before.get(pool).copied().unwrap_or(now);
             if now >= since + POOL_KEPT_FOR {
-                self.submit(&Command::RemovePool(pool.clone()));
+                self.submit(&AgentCommand::RemovePool(pool.clone()));
             }
             self.vacant_pools.insert(pool.clone(), since);
         }
@@ -365,7 +365,7 @@ impl Service {
 
     fn carry_out(&mut self, worker: &str, effect: Effect) {
         match effect {
-            Effect::Submit(job, action) => self.submit(&Command::Job(job, action)),
+            Effect::Submit(job, action) => self.submit(&AgentCommand::Job(job, action)),
             Effect::Decline(leader, job) => {
                 self.send(leader, PeerMessage::Declined { job, worker: worker.to_owned() });
             }
@@ -382,7 +382,7 @@ impl Service {
     }
 
     /// Whatever is lost is submitted again by a later tick.
-    fn submit(&self, command: &Command) {
+    fn submit(&self, command: &AgentCommand) {
         drop(self.log.submit::<Agents>(command));
     }
 

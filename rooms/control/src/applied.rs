@@ -5,8 +5,8 @@ use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::{Delivery, Mid},
     room::{
-        Command, Event, LeaveReason, Participant, ParticipantState, Publication,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, ParticipantState, Publication, RoomCommand, RoomEvent,
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
     },
     time::LogTime,
@@ -16,10 +16,10 @@ use rooms_signal::{
         data,
         reserved::{SERVER_TOPIC_PREFIX, is_server_topic},
     },
-    node_api::{Answer, Joined, Leave, NodeError, Reply, SessionEvent},
+    node_api::{AdminAnswer, JoinedSession, Leave, NodeError, Reply, SessionEvent},
 };
-use sfu_shard::api::Command as ShardCommand;
-use state_machine::rooms::{RoomEvent, Rooms};
+use sfu_shard::api::ShardCommand;
+use state_machine::rooms::{RoomDomainEvent, Rooms};
 
 use super::{
     Continuation, Control, InjectedTrackSender, ingress, media,
@@ -62,19 +62,19 @@ impl Control {
         self.publish_open_rooms();
     }
 
-    fn on_room_event(&mut self, event: RoomEvent, is_local: bool) {
+    fn on_room_event(&mut self, event: RoomDomainEvent, is_local: bool) {
         match event {
-            RoomEvent::Changed(events) => self.on_changes(events, !is_local),
-            RoomEvent::RightsChanged { meeting, bearer } => {
+            RoomDomainEvent::Changed(events) => self.on_changes(events, !is_local),
+            RoomDomainEvent::RightsChanged { meeting, bearer } => {
                 self.calls.rights_changed(&meeting, bearer);
             }
-            RoomEvent::EgressChanged(room) => {
+            RoomDomainEvent::EgressChanged(room) => {
                 if let Some(room) = self.rooms().room(&room) {
                     self.notifications.room(room);
                 }
             }
-            RoomEvent::Dismissed(sid) => self.end_session(&sid, LeaveReason::Removed, false),
-            RoomEvent::Announced { room, event, json } => {
+            RoomDomainEvent::Dismissed(sid) => self.end_session(&sid, LeaveReason::Removed, false),
+            RoomDomainEvent::Announced { room, event, json } => {
                 let topic = format!("{SERVER_TOPIC_PREFIX}{event}");
                 debug_assert!(is_server_topic(&topic), "clients could forge {topic}: reserve it");
                 let payload = data::from_server(&topic, json.as_bytes());
@@ -106,7 +106,7 @@ impl Control {
             Continuation::Move { moving, reply } => self.enter(*moving, reply),
             Continuation::Moved { moving, reply } => {
                 self.arrive(*moving);
-                let _ = reply.send(Ok(Answer::Done));
+                let _ = reply.send(Ok(AdminAnswer::Done));
             }
         }
     }
@@ -153,7 +153,7 @@ impl Control {
         &mut self,
         at: LogTime,
         join: rooms_signal::node_api::Join,
-        (sid, reply): (ParticipantSid, Reply<Joined>),
+        (sid, reply): (ParticipantSid, Reply<JoinedSession>),
         feeds: InjectedTrackSender,
     ) {
         let state = self.rooms();
@@ -168,8 +168,8 @@ impl Control {
         if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
             let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
             let (identity, sid) = (join.identity, Some(sid));
-            let action = Action::Participant { identity, sid, action };
-            self.submit(&Command { room: join.room, action }, Continuation::None);
+            let action = RoomAction::Participant { identity, sid, action };
+            self.submit(&RoomCommand { room: join.room, action }, Continuation::None);
             let _ = reply.send(Err(refusal));
             return;
         }
@@ -203,7 +203,7 @@ impl Control {
         room_index.insert(join.identity, sid.clone());
         self.sessions.insert(sid.clone(), session);
         self.record_device(&sid);
-        if reply.send(Ok(Joined { participant, room, others })).is_err() {
+        if reply.send(Ok(JoinedSession { participant, room, others })).is_err() {
             self.end_session(&sid, LeaveReason::SignalLost, false);
             return;
         }
@@ -216,7 +216,7 @@ impl Control {
     }
 
     /// Acts on what a command of this node or, if `foreign`, of another one did.
-    pub(super) fn on_event(&mut self, event: Event, foreign: bool) {
+    pub(super) fn on_event(&mut self, event: RoomEvent, foreign: bool) {
         let room = event.room;
         self.taps.touch(&room);
         self.data_tracks.touch(&room);

@@ -11,7 +11,7 @@ use proto::{
     room::{Publication, command::ParticipantAction},
 };
 use rooms_signal::node_api::SessionEvent;
-use sfu_shard::api::Command as ShardCommand;
+use sfu_shard::api::ShardCommand;
 
 use super::{Continuation, Control, media::spec_of, session::PublishedSection};
 

@@ -8,12 +8,12 @@ use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     level::Level,
     room::{
-        Command, LeaveReason, Reject,
-        command::{Action, ParticipantAction, RevokedTokens, TokenDates},
+        LeaveReason, Reject, RoomCommand,
+        command::{ParticipantAction, RevokedTokens, RoomAction, TokenDates},
     },
     time::LogTime,
 };
-use rooms_signal::node_api::{Answer, Call, NodeError, Reply, SessionEvent};
+use rooms_signal::node_api::{AdminAnswer, AdminCall, NodeError, Reply, SessionEvent};
 
 use super::{Continuation, Control, other_nodes::DataMessage};
 use crate::mint;
@@ -35,30 +35,30 @@ pub(super) enum PendingAnswer {
     /// The track, after its owner was notified.
     Muted { room: RoomName, track: TrackSid, muted: bool },
     /// The participant, after a second change that belongs to the first.
-    Twice(Box<Command>, RoomName, Identity),
+    Twice(Box<RoomCommand>, RoomName, Identity),
 }
 
 impl Control {
-    pub(super) fn on_call(&mut self, call: Call, reply: Reply<Answer>) {
+    pub(super) fn on_call(&mut self, call: AdminCall, reply: Reply<AdminAnswer>) {
         match call {
-            Call::Ready => {
+            AdminCall::Ready => {
                 let _ = reply.send(self.readiness());
             }
             // For reads the gateway has waited for the log, whose events this loop may not have
             // handled yet.
-            Call::ListRooms { names } => {
+            AdminCall::ListRooms { names } => {
                 let state = self.log.state();
                 let rooms = state.rooms.rooms();
                 let listed = rooms.filter(|room| names.is_empty() || names.contains(&room.name));
-                let _ = reply.send(Ok(Answer::Rooms(listed.collect())));
+                let _ = reply.send(Ok(AdminAnswer::Rooms(listed.collect())));
             }
-            Call::ListParticipants { room } => {
+            AdminCall::ListParticipants { room } => {
                 let _ = reply.send(Ok(self.participants_of(&room)));
             }
-            Call::Participant { room, identity } => {
+            AdminCall::Participant { room, identity } => {
                 let _ = reply.send(participant_of(&self.log.state().rooms, &room, &identity));
             }
-            Call::SendData { room, delivery, to, to_sids, payload } => {
+            AdminCall::SendData { room, delivery, to, to_sids, payload } => {
                 let _ = reply.send(self.send_from_outside(DataMessage {
                     room,
                     delivery,
@@ -67,14 +67,14 @@ impl Control {
                     payload,
                 }));
             }
-            Call::MoveParticipant { room, identity, destination } => {
+            AdminCall::MoveParticipant { room, identity, destination } => {
                 self.drain_log();
                 self.move_participant(&room, &identity, destination, reply);
             }
-            Call::ForwardParticipant { room, identity, destination } => {
+            AdminCall::ForwardParticipant { room, identity, destination } => {
                 self.forward_participant(room, identity, destination, reply);
             }
-            Call::RemoveParticipant { room, identity, revoke_before_s } => {
+            AdminCall::RemoveParticipant { room, identity, revoke_before_s } => {
                 // A join whose events still wait here would keep its token.
                 self.drain_log();
                 let room = self.room_within_meeting(room, &identity);
@@ -91,7 +91,10 @@ impl Control {
             return room;
         }
         let state = self.log.state();
-        let elsewhere = state.doors.of(&room).and_then(|door| door.participant(&state, identity));
+        let elsewhere = state
+            .admissions
+            .of(&room)
+            .and_then(|admission| admission.participant(&state, identity));
         elsewhere.map_or_else(|| room.clone(), |(other, _)| other.clone())
     }
 
@@ -102,7 +105,7 @@ impl Control {
         room: RoomName,
         identity: Identity,
         revoke_before_s: Option<u64>,
-        reply: Reply<Answer>,
+        reply: Reply<AdminAnswer>,
     ) {
         let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
         let leave = of_participant(room.clone(), identity.clone(), action);
@@ -120,8 +123,8 @@ impl Control {
         };
 
         let allowed = self.rooms().may_revoke(self.now(), self.log.level(), &room, &identity);
-        let action = Action::Revoke { identity: identity.clone(), tokens };
-        let revoke = Command { room: room.clone(), action };
+        let action = RoomAction::Revoke { identity: identity.clone(), tokens };
+        let revoke = RoomCommand { room: room.clone(), action };
         let then = PendingAnswer::Revoked(room, identity, tokens);
         match (found, allowed) {
             (Some(_), Ok(())) => {
@@ -154,7 +157,7 @@ impl Control {
         Err(NodeError::new(ErrorCode::OutcomeUnknown, message))
     }
 
-    fn on_changing_call(&self, call: Call, reply: Reply<Answer>) {
+    fn on_changing_call(&self, call: AdminCall, reply: Reply<AdminAnswer>) {
         let Some((command, then)) = room_call(call) else { return };
         if let PendingAnswer::Twice(second, room, identity) = then {
             let then = call_then(PendingAnswer::Participant(room, identity), reply);
@@ -174,8 +177,8 @@ impl Control {
         let Some(tokens) = self.undated_tokens(sid) else { return };
         let revoked = self.rooms().revoked_tokens(&session.room, &session.identity);
         if revoked.union(tokens) != revoked {
-            let action = Action::Revoke { identity: session.identity.clone(), tokens };
-            self.submit(&Command { room: session.room.clone(), action }, Continuation::None);
+            let action = RoomAction::Revoke { identity: session.identity.clone(), tokens };
+            self.submit(&RoomCommand { room: session.room.clone(), action }, Continuation::None);
         }
     }
 
@@ -188,16 +191,16 @@ impl Control {
     }
 
     /// Reads the answer from the state, after the command was applied.
-    pub(super) fn answer(&mut self, then: PendingAnswer) -> Result<Answer, NodeError> {
+    pub(super) fn answer(&mut self, then: PendingAnswer) -> Result<AdminAnswer, NodeError> {
         match then {
-            PendingAnswer::Done => Ok(Answer::Done),
+            PendingAnswer::Done => Ok(AdminAnswer::Done),
             PendingAnswer::Revoked(room, identity, tokens) => {
-                self.check_revoked(&room, &identity, tokens).map(|()| Answer::Done)
+                self.check_revoked(&room, &identity, tokens).map(|()| AdminAnswer::Done)
             }
             PendingAnswer::Room(room) => self
                 .rooms()
                 .room(&room)
-                .map(Answer::Room)
+                .map(AdminAnswer::Room)
                 .ok_or_else(|| NodeError::from(Reject::RoomNotFound { room })),
             PendingAnswer::Participant(room, identity)
             | PendingAnswer::Twice(_, room, identity) => {
@@ -210,22 +213,22 @@ impl Control {
                     return Err(NodeError::from(Reject::TrackNotFound { track }));
                 };
                 self.notify(&owner, SessionEvent::Muted { track, muted });
-                Ok(Answer::Track(Box::new(publication)))
+                Ok(AdminAnswer::Track(Box::new(publication)))
             }
         }
     }
 
     /// A room that is not open has no participants.
-    fn participants_of(&self, room: &RoomName) -> Answer {
-        Answer::Participants(self.log.state().rooms.participants(room).cloned().collect())
+    fn participants_of(&self, room: &RoomName) -> AdminAnswer {
+        AdminAnswer::Participants(self.log.state().rooms.participants(room).cloned().collect())
     }
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
-    fn readiness(&self) -> Result<Answer, NodeError> {
+    fn readiness(&self) -> Result<AdminAnswer, NodeError> {
         let sickness = self.log.reason_to_stand_aside();
         let message =
             match (sickness, self.other_nodes.leaderless(), self.log.entries_to_catch_up()) {
-                (None, false, 0) => return Ok(Answer::Done),
+                (None, false, 0) => return Ok(AdminAnswer::Done),
                 (Some(reason), ..) => {
                     format!("the node stands aside. {}", reason.trim_end_matches('.'))
                 }
@@ -238,13 +241,13 @@ impl Control {
         Err(NodeError { code: ErrorCode::NoLeader, message, retry })
     }
 
-    fn send_from_outside(&mut self, data: DataMessage) -> Result<Answer, NodeError> {
+    fn send_from_outside(&mut self, data: DataMessage) -> Result<AdminAnswer, NodeError> {
         if self.rooms().room(&data.room).is_none() {
             return Err(NodeError::from(Reject::RoomNotFound { room: data.room }));
         }
         self.send_here(&data, None);
         self.send_to_nodes(&data);
-        Ok(Answer::Done)
+        Ok(AdminAnswer::Done)
     }
 }
 
@@ -263,10 +266,10 @@ fn participant_of(
     rooms: &state_rooms::Rooms,
     room: &RoomName,
     identity: &Identity,
-) -> Result<Answer, NodeError> {
+) -> Result<AdminAnswer, NodeError> {
     let found = rooms.participant(room, identity).cloned();
     found
-        .map(|p| Answer::Participant(Box::new(p)))
+        .map(|p| AdminAnswer::Participant(Box::new(p)))
         .ok_or_else(|| NodeError::from(Reject::ParticipantNotFound { identity: identity.clone() }))
 }
 
@@ -276,32 +279,32 @@ fn revocation_refused(reject: Reject) -> NodeError {
 }
 
 /// The command of a call about a room as a whole.
-fn room_call(call: Call) -> Option<(Command, PendingAnswer)> {
+fn room_call(call: AdminCall) -> Option<(RoomCommand, PendingAnswer)> {
     match call {
-        Call::CreateRoom { room, settings } => {
-            let action = Action::Create { sid: mint::room_sid(), settings };
-            Some((Command { room: room.clone(), action }, PendingAnswer::Room(room)))
+        AdminCall::CreateRoom { room, settings } => {
+            let action = RoomAction::Create { sid: mint::room_sid(), settings };
+            Some((RoomCommand { room: room.clone(), action }, PendingAnswer::Room(room)))
         }
-        Call::DeleteRoom { room } => {
-            Some((Command { room, action: Action::Close }, PendingAnswer::Done))
+        AdminCall::DeleteRoom { room } => {
+            Some((RoomCommand { room, action: RoomAction::Close }, PendingAnswer::Done))
         }
-        Call::UpdateRoomMetadata { room, metadata } => {
-            let action = Action::SetMetadata { metadata };
-            Some((Command { room: room.clone(), action }, PendingAnswer::Room(room)))
+        AdminCall::UpdateRoomMetadata { room, metadata } => {
+            let action = RoomAction::SetMetadata { metadata };
+            Some((RoomCommand { room: room.clone(), action }, PendingAnswer::Room(room)))
         }
         call => participant_call(call),
     }
 }
 
 /// The command of a call about one participant; `None` for calls that change nothing.
-fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
+fn participant_call(call: AdminCall) -> Option<(RoomCommand, PendingAnswer)> {
     match call {
-        Call::MuteTrack { room, identity, track, muted } => {
+        AdminCall::MuteTrack { room, identity, track, muted } => {
             let action = ParticipantAction::SetMuted { track: track.clone(), muted };
             let then = PendingAnswer::Muted { room: room.clone(), track, muted };
             Some((of_participant(room, identity, action), then))
         }
-        Call::UpdateParticipant { room, identity, name, metadata, attributes, permission } => {
+        AdminCall::UpdateParticipant { room, identity, name, metadata, attributes, permission } => {
             let action = ParticipantAction::Update { name, metadata, attributes, by_self: false };
             let update = of_participant(room.clone(), identity.clone(), action);
             let Some(permission) = permission else {
@@ -311,28 +314,28 @@ fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
             let second = of_participant(room.clone(), identity.clone(), action);
             Some((update, PendingAnswer::Twice(Box::new(second), room, identity)))
         }
-        Call::UpdateSubscriptions { room, identity, tracks, subscribed } => {
+        AdminCall::UpdateSubscriptions { room, identity, tracks, subscribed } => {
             let action = ParticipantAction::SetSubscribed { tracks, subscribed };
             Some((of_participant(room, identity, action), PendingAnswer::Done))
         }
-        Call::CreateRoom { .. }
-        | Call::DeleteRoom { .. }
-        | Call::UpdateRoomMetadata { .. }
-        | Call::Ready
-        | Call::ListRooms { .. }
-        | Call::ListParticipants { .. }
-        | Call::Participant { .. }
-        | Call::RemoveParticipant { .. }
-        | Call::SendData { .. }
-        | Call::ForwardParticipant { .. }
-        | Call::MoveParticipant { .. } => None,
+        AdminCall::CreateRoom { .. }
+        | AdminCall::DeleteRoom { .. }
+        | AdminCall::UpdateRoomMetadata { .. }
+        | AdminCall::Ready
+        | AdminCall::ListRooms { .. }
+        | AdminCall::ListParticipants { .. }
+        | AdminCall::Participant { .. }
+        | AdminCall::RemoveParticipant { .. }
+        | AdminCall::SendData { .. }
+        | AdminCall::ForwardParticipant { .. }
+        | AdminCall::MoveParticipant { .. } => None,
     }
 }
 
-fn call_then(then: PendingAnswer, reply: Reply<Answer>) -> Continuation {
+fn call_then(then: PendingAnswer, reply: Reply<AdminAnswer>) -> Continuation {
     Continuation::Call { then, reply }
 }
 
-fn of_participant(room: RoomName, identity: Identity, action: ParticipantAction) -> Command {
-    Command { room, action: Action::Participant { identity, sid: None, action } }
+fn of_participant(room: RoomName, identity: Identity, action: ParticipantAction) -> RoomCommand {
+    RoomCommand { room, action: RoomAction::Participant { identity, sid: None, action } }
 }

@@ -15,7 +15,7 @@ use proto::{
 };
 use rooms_signal::node_api::{DataTrackMessage, ReceivedDataTrack, SessionEvent};
 use sfu_shard::{
-    api::{Command, DataRoute, DataSource},
+    api::{DataRoute, DataSource, ShardCommand},
     data_track::entry_shard,
 };
 use state_rooms::DataSubscription;
@@ -156,7 +156,7 @@ impl Control {
         for key in differing(&before.routes, &routing.routes) {
             let (shard, track) = key;
             let route = routing.routes.get(&key).cloned().map(Box::new);
-            if !self.try_shard(shard, Command::RouteDataTrack { track, route }) {
+            if !self.try_shard(shard, ShardCommand::RouteDataTrack { track, route }) {
                 routing.routes.remove(&key);
                 routing.routes.extend(before.routes.get(&key).map(|route| (key, route.clone())));
                 self.data_tracks.deferred.insert(room.clone());

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    room::{Command, Event, command::Action, event::EventKind},
+    room::{RoomCommand, RoomEvent, command::RoomAction, event::EventKind},
 };
-use rooms_signal::node_api::{Answer, Reply};
+use rooms_signal::node_api::{AdminAnswer, Reply};
 
 use super::{Continuation, Control, calls::PendingAnswer};
 use crate::mint;
@@ -20,7 +20,7 @@ impl Control {
         source: RoomName,
         identity: Identity,
         destination: RoomName,
-        reply: Reply<Answer>,
+        reply: Reply<AdminAnswer>,
     ) {
         // The log decides everything else: this node may not have applied the join yet.
         let state = self.log.state();
@@ -33,14 +33,14 @@ impl Control {
         }
 
         let settings = self.room_policy.get().defaults.clone();
-        let action = Action::Forward { source, identity, room_sid: mint::room_sid(), settings };
+        let action = RoomAction::Forward { source, identity, room_sid: mint::room_sid(), settings };
         let then = Continuation::Call { then: PendingAnswer::Done, reply };
-        self.submit_opening(Command { room: destination, action }, then);
+        self.submit_opening(RoomCommand { room: destination, action }, then);
     }
 
     /// Acts on what a command did in one room. A forwarded participant's events change what the
     /// room's sessions see and receive. Its own session and its media follow the source room.
-    pub(super) fn on_changes(&mut self, events: Vec<Event>, foreign: bool) {
+    pub(super) fn on_changes(&mut self, events: Vec<RoomEvent>, foreign: bool) {
         self.unbind_tracks_of_moved(&events);
         let forwarded = forwarded_identities(&events);
         for event in events {
@@ -52,7 +52,7 @@ impl Control {
         }
     }
 
-    fn on_forwarded_event(&mut self, Event { room, kind }: Event) {
+    fn on_forwarded_event(&mut self, RoomEvent { room, kind }: RoomEvent) {
         self.taps.touch(&room);
         match kind {
             EventKind::ParticipantJoined(who) | EventKind::ParticipantChanged(who) => {
@@ -112,7 +112,7 @@ impl Control {
 
 /// A track's event names only an identity, but an event with its whole participant follows. The
 /// state cannot tell instead, since the participant may have left.
-fn forwarded_identities(events: &[Event]) -> BTreeSet<Identity> {
+fn forwarded_identities(events: &[RoomEvent]) -> BTreeSet<Identity> {
     let forwarded = events.iter().filter_map(|event| match &event.kind {
         EventKind::ParticipantChanged(who) | EventKind::ParticipantLeft(who, _) => {
             who.kind.is_forwarded().then(|| who.identity.clone())

@@ -8,8 +8,8 @@ use proto::{
     media::{MediaKind, Mid},
     room::Publication,
 };
-use rooms_signal::node_api::{Join, Joined, Message, Reply};
-use sfu_shard::api::Command as ShardCommand;
+use rooms_signal::node_api::{Join, JoinedSession, Reply, SessionMessage};
+use sfu_shard::api::ShardCommand;
 use tokio::sync::mpsc;
 
 use super::{Control, Track, media::spec_of, session::Uplink};
@@ -24,14 +24,14 @@ pub enum IngressRequest {
         /// Receives the tracks to inject packets into.
         feeds: mpsc::Sender<InjectedTrack>,
         /// Answered when it is in.
-        reply: Reply<Joined>,
+        reply: Reply<JoinedSession>,
     },
     /// A message of such a session, as clients have them.
     Message {
         /// The sending session.
         session: ParticipantSid,
         /// The message.
-        message: Message,
+        message: SessionMessage,
     },
 }
 

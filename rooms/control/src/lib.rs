@@ -49,13 +49,16 @@ use proto::{
     id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, Mid},
     room::{
-        Command, LeaveReason,
-        command::{Action, ParticipantAction},
+        LeaveReason, RoomCommand,
+        command::{ParticipantAction, RoomAction},
     },
     time::LogTime,
 };
 use rooms_signal::{
-    node_api::{Answer, Join, Joined, Leave, Migration, Reply, Request, RoomPolicy, SessionEvent},
+    node_api::{
+        AdminAnswer, ControlLoopRequest, Join, JoinedSession, Leave, Migration, Reply, RoomPolicy,
+        SessionEvent,
+    },
     open_rooms::OpenRooms,
 };
 use rooms_webhooks::Webhooks;
@@ -76,12 +79,12 @@ use self::{other_nodes::OtherNodes, relay::Relay, session::LocalParticipant, tap
 
 /// Starts the loop, which runs until the gateway stops.
 #[must_use]
-pub fn start(parts: Parts) -> JoinHandle<()> {
+pub fn start(parts: ControlParts) -> JoinHandle<()> {
     tokio::spawn(Control::run(parts))
 }
 
 /// What the loop is started with.
-pub struct Parts {
+pub struct ControlParts {
     /// The replicated state.
     pub log: LogClient,
     /// The media threads.
@@ -89,7 +92,7 @@ pub struct Parts {
     /// Events from the media threads.
     pub shard_events: sfu_shard::Events,
     /// Requests from the gateway.
-    pub requests: mpsc::Receiver<Request>,
+    pub requests: mpsc::Receiver<ControlLoopRequest>,
     /// The webhook sender.
     pub webhooks: Webhooks,
     /// The open rooms, shared with chat.
@@ -131,9 +134,14 @@ enum Continuation {
     /// Nothing beyond the events.
     None,
     /// Open the session and answer the gateway.
-    Join { join: Box<Join>, sid: ParticipantSid, reply: Reply<Joined>, feeds: InjectedTrackSender },
+    Join {
+        join: Box<Join>,
+        sid: ParticipantSid,
+        reply: Reply<JoinedSession>,
+        feeds: InjectedTrackSender,
+    },
     /// Restore the session and answer the gateway.
-    Migrate { migration: Box<Migration>, reply: Reply<Joined> },
+    Migrate { migration: Box<Migration>, reply: Reply<JoinedSession> },
     /// Send the session the result of its update.
     Update { session: ParticipantSid, request: u32 },
     /// If this restriction of the session's subscribers was refused, admit none.
@@ -145,11 +153,11 @@ enum Continuation {
     /// Count a subscription to data tracks that was refused: the protocol cannot report it.
     DataSubscription,
     /// Answer the server API by what the state holds then.
-    Call { then: calls::PendingAnswer, reply: Reply<Answer> },
+    Call { then: calls::PendingAnswer, reply: Reply<AdminAnswer> },
     /// Second half of a move at level 0: the participant has left, bring it into the other room.
-    Move { moving: Box<move_participant::MoveState>, reply: Reply<Answer> },
+    Move { moving: Box<move_participant::MoveState>, reply: Reply<AdminAnswer> },
     /// Last part of a move at level 0: the participant is there.
-    Moved { moving: Box<move_participant::MoveState>, reply: Reply<Answer> },
+    Moved { moving: Box<move_participant::MoveState>, reply: Reply<AdminAnswer> },
 }
 
 /// Delivers injected tracks to a session without a peer.
@@ -200,7 +208,7 @@ struct Control {
     calls: OpenRooms,
     room_policy: Reloadable<RoomPolicy>,
     sessions: BTreeMap<ParticipantSid, LocalParticipant>,
-    index: Index,
+    index: ControlIndex,
     ids: IdCounters,
     notifications: notifications::Notifications,
     /// The sessions that await a pacing step, each once.
@@ -222,7 +230,7 @@ struct Control {
 
 /// Lookup tables for sessions and tracks.
 #[derive(Debug, Default)]
-struct Index {
+struct ControlIndex {
     peers: BTreeMap<PeerId, ParticipantSid>,
     rooms: BTreeMap<RoomName, BTreeMap<Identity, ParticipantSid>>,
     /// The number of sessions on each shard.
@@ -251,9 +259,9 @@ impl IdCounters {
 const TICK_EVERY: std::time::Duration = std::time::Duration::from_millis(250);
 
 impl Control {
-    async fn run(parts: Parts) {
-        let Parts { mut requests, mut shard_events, mut stop, .. } = parts;
-        let Parts { mut tap_requests, mut ingress_requests, .. } = parts;
+    async fn run(parts: ControlParts) {
+        let ControlParts { mut requests, mut shard_events, mut stop, .. } = parts;
+        let ControlParts { mut tap_requests, mut ingress_requests, .. } = parts;
         let NodeChannels { peers, out, mut incoming } = parts.node_channels;
         let RelayChannels { events: mut relay_events, addresses } = parts.relay;
         let mut control = Self {
@@ -265,7 +273,7 @@ impl Control {
             calls: parts.calls,
             room_policy: parts.room_policy,
             sessions: BTreeMap::new(),
-            index: Index::default(),
+            index: ControlIndex::default(),
             ids: IdCounters::default(),
             notifications: notifications::Notifications::default(),
             paced: VecDeque::new(),
@@ -341,7 +349,7 @@ impl Control {
         &self.updates.state().rooms
     }
 
-    fn submit(&self, command: &Command, then: Continuation) {
+    fn submit(&self, command: &RoomCommand, then: Continuation) {
         let submitter = self.updates.submitter();
         match screening::sender_of(command) {
             Some(sender) => submitter.submit_from::<Rooms>(sender, command, then),
@@ -350,7 +358,7 @@ impl Control {
     }
 
     /// Submits two commands that take effect together or not at all.
-    fn submit_both(&self, commands: [Command; 2], then: Continuation) {
+    fn submit_both(&self, commands: [RoomCommand; 2], then: Continuation) {
         let submitter = self.updates.submitter();
         match screening::sender_of(&commands[0]) {
             Some(sender) => {
@@ -365,9 +373,9 @@ impl Control {
         let Some(session) = self.sessions.get(sid) else {
             return;
         };
-        let command = Command {
+        let command = RoomCommand {
             room: session.room.clone(),
-            action: Action::Participant {
+            action: RoomAction::Participant {
                 identity: session.identity.clone(),
                 sid: Some(sid.clone()),
                 action,

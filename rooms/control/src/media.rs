@@ -9,7 +9,7 @@ use proto::{
     room::Publication,
 };
 use sfu_shard::{
-    api::{Command, PeerConfig, PeerMode, TrackNames, TrackSpec},
+    api::{PeerConfig, PeerMode, ShardCommand, TrackNames, TrackSpec},
     sdp,
 };
 
@@ -22,12 +22,12 @@ const STREAM_NAME_MAX: usize = 32;
 impl Control {
     /// Hands a command to a shard. A full queue is counted and logged: the shard is overloaded or
     /// gone.
-    pub(super) fn shard(&self, shard: ShardId, command: Command) {
+    pub(super) fn shard(&self, shard: ShardId, command: ShardCommand) {
         self.try_shard(shard, command);
     }
 
     /// Like [`Self::shard`], and returns whether the shard took the command.
-    pub(super) fn try_shard(&self, shard: ShardId, command: Command) -> bool {
+    pub(super) fn try_shard(&self, shard: ShardId, command: ShardCommand) -> bool {
         let handle = self.shards.get(usize::from(shard.0));
         let is_sent = handle.is_some_and(|handle| handle.send(command).is_ok());
         if !is_sent {
@@ -52,13 +52,13 @@ impl Control {
         let peer = PeerId(self.ids.peer);
         self.ids.peer += 1;
         if let Some(config) = config {
-            self.shard(shard, Command::Open { peer, config });
+            self.shard(shard, ShardCommand::Open { peer, config });
         }
         peer
     }
 
     pub(super) fn close_peer(&self, shard: ShardId, peer: PeerId) {
-        self.shard(shard, Command::Close { peer });
+        self.shard(shard, ShardCommand::Close { peer });
     }
 
     /// Gives a publication of a local session its key and notifies its shard. After a migration it
@@ -83,7 +83,7 @@ impl Control {
             self.start_injected_track(key, &track, publication);
         } else {
             let (peer, spec) = (session.peer, spec_of(publication));
-            self.shard(session.shard, Command::Publish { peer, mid, track: key, spec });
+            self.shard(session.shard, ShardCommand::Publish { peer, mid, track: key, spec });
         }
         if remote.is_some() {
             self.take_over_track(key, track.home);
@@ -131,7 +131,7 @@ impl Control {
             publisher.uplink.backups.remove(sid);
         }
         for shard in shards {
-            self.shard(shard, Command::Unpublish { track: key });
+            self.shard(shard, ShardCommand::Unpublish { track: key });
         }
     }
 
@@ -150,7 +150,7 @@ impl Control {
             return;
         };
         if !wanted {
-            self.shard(shard, Command::Unsubscribe { peer, track: key });
+            self.shard(shard, ShardCommand::Unsubscribe { peer, track: key });
             self.forget_subscription(subscriber, track);
             // A former subscriber would never be notified that the speaker stopped.
             self.notify_speaking(subscriber, key, false);
@@ -170,7 +170,7 @@ impl Control {
         let spec = spec_of(publication);
         // Until media arrives, the codec that the publisher announced counts.
         let codec = codec.or(publication.codec);
-        self.shard(shard, Command::Subscribe { peer, track: key, home, spec, msid, codec });
+        self.shard(shard, ShardCommand::Subscribe { peer, track: key, home, spec, msid, codec });
         let Some(session) = self.sessions.get_mut(subscriber) else {
             return;
         };
@@ -180,7 +180,7 @@ impl Control {
             track.destinations.insert(room);
         }
         if let Some(settings) = session.downlink.views.get(track).copied() {
-            self.shard(shard, Command::View { peer, track: key, settings });
+            self.shard(shard, ShardCommand::View { peer, track: key, settings });
         }
         self.notify_speaking(subscriber, key, true);
     }
@@ -192,7 +192,7 @@ impl Control {
         };
         if track.codec.replace(codec) != Some(codec) {
             for handle in &self.shards {
-                self.shard(handle.shard, Command::Codec { track: key, codec });
+                self.shard(handle.shard, ShardCommand::Codec { track: key, codec });
             }
         }
     }

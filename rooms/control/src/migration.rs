@@ -7,15 +7,15 @@ use proto::{
     level::Level,
     media::Quality,
     room::{
-        Command, LeaveReason, Participant, Publication,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, Publication, RoomCommand,
+        command::{ParticipantAction, RoomAction},
     },
     time::LogTime,
 };
 use rooms_signal::node_api::{
-    ClientState, Joined, Migration, Reply, RosterEntry, RosterUpdate, SessionEvent,
+    ClientState, JoinedSession, Migration, Reply, RosterEntry, RosterUpdate, SessionEvent,
 };
-use sfu_shard::api::Command as ShardCommand;
+use sfu_shard::api::ShardCommand;
 
 use super::{
     Continuation, Control,
@@ -33,24 +33,24 @@ pub(super) struct Departures(VecDeque<(LogTime, RoomName, Participant, LeaveReas
 
 impl Control {
     /// Asks the log for a participant of another node.
-    pub(super) fn on_migrate(&self, migration: Box<Migration>, reply: Reply<Joined>) {
+    pub(super) fn on_migrate(&self, migration: Box<Migration>, reply: Reply<JoinedSession>) {
         let Migration { sid, join, .. } = &*migration;
         if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
             let _ = reply.send(Err(refusal));
             return;
         }
-        let action = Action::Participant {
+        let action = RoomAction::Participant {
             identity: join.identity.clone(),
             sid: Some(sid.clone()),
             action: ParticipantAction::Migrate { node: self.log.node() },
         };
-        let command = Command { room: join.room.clone(), action };
+        let command = RoomCommand { room: join.room.clone(), action };
         self.submit(&command, Continuation::Migrate { migration, reply });
     }
 
     /// Opens and restores the session in one step: others who migrate at the same time must find
     /// its tracks, or their answers would lack them.
-    pub(super) fn on_migrated(&mut self, migration: Migration, reply: Reply<Joined>) {
+    pub(super) fn on_migrated(&mut self, migration: Migration, reply: Reply<JoinedSession>) {
         let Migration { sid, join, client } = migration;
         if !self.sessions.contains_key(&sid) {
             self.open_session(self.now(), join, (sid.clone(), reply), None);

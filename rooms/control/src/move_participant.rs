@@ -11,13 +11,13 @@ use proto::{
     level::Level,
     media::Mid,
     room::{
-        Command, Event, LeaveReason, Participant, Publication, Reject,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, Publication, Reject, RoomCommand, RoomEvent,
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
     },
 };
-use rooms_signal::node_api::{Answer, Moved, NodeError, Reply, SessionEvent};
-use state_machine::rooms::RoomEvent;
+use rooms_signal::node_api::{AdminAnswer, Moved, NodeError, Reply, SessionEvent};
+use state_machine::rooms::RoomDomainEvent;
 
 use super::{
     Continuation, Control,
@@ -41,7 +41,7 @@ impl Control {
         room: &RoomName,
         identity: &Identity,
         to: RoomName,
-        reply: Reply<Answer>,
+        reply: Reply<AdminAnswer>,
     ) {
         let Some(leaving) = self.rooms().participant(room, identity) else {
             let missing = Reject::ParticipantNotFound { identity: identity.clone() };
@@ -49,13 +49,15 @@ impl Control {
             return;
         };
         if *room == to {
-            let _ = reply.send(Ok(Answer::Done));
+            let _ = reply.send(Ok(AdminAnswer::Done));
             return;
         }
         let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
         let (identity, sid) = (identity.clone(), Some(leaving.sid.clone()));
-        let leave =
-            Command { room: room.clone(), action: Action::Participant { identity, sid, action } };
+        let leave = RoomCommand {
+            room: room.clone(),
+            action: RoomAction::Participant { identity, sid, action },
+        };
         let (sid, publications) = (mint::participant_sid(), BTreeMap::new());
         let arriving = Participant { sid, publications, ..leaving.clone() };
         if self.log.level() < Level::JOBS
@@ -68,9 +70,9 @@ impl Control {
     }
 
     /// The move of a local session, if the events of a transaction are one.
-    pub(super) fn local_move(&self, events: &[RoomEvent]) -> Option<MoveState> {
+    pub(super) fn local_move(&self, events: &[RoomDomainEvent]) -> Option<MoveState> {
         let changes = events.iter().filter_map(|event| match event {
-            RoomEvent::Changed(events) => Some(events),
+            RoomDomainEvent::Changed(events) => Some(events),
             _ => None,
         });
         let mut changes = changes.flatten();
@@ -88,7 +90,7 @@ impl Control {
 
     /// Keeps a client that is being moved from hearing that its tracks have ended in the old room:
     /// SDKs would stop its camera and microphone.
-    pub(super) fn unbind_tracks_of_moved(&mut self, events: &[Event]) {
+    pub(super) fn unbind_tracks_of_moved(&mut self, events: &[RoomEvent]) {
         for event in events {
             if let EventKind::ParticipantLeft(leaving, LeaveReason::Moved) = &event.kind
                 && let Some(session) = self.sessions.get_mut(&leaving.sid)
@@ -119,16 +121,16 @@ impl Control {
         })
     }
 
-    fn join_command(&self, room: RoomName, participant: Participant) -> Command {
+    fn join_command(&self, room: RoomName, participant: Participant) -> RoomCommand {
         let (room_sid, create) = (mint::room_sid(), Some(self.room_policy.get().defaults.clone()));
-        Command {
+        RoomCommand {
             room,
-            action: Action::Join { room_sid, create, participant: Box::new(participant) },
+            action: RoomAction::Join { room_sid, create, participant: Box::new(participant) },
         }
     }
 
     /// At level 0: it has left; brings it into the other room.
-    pub(super) fn enter(&self, moving: MoveState, reply: Reply<Answer>) {
+    pub(super) fn enter(&self, moving: MoveState, reply: Reply<AdminAnswer>) {
         let command = self.join_command(moving.to.clone(), moving.participant.clone());
         self.submit(&command, Continuation::Moved { moving: Box::new(moving), reply });
     }
@@ -137,7 +139,7 @@ impl Control {
     pub(super) fn fail_move(
         &mut self,
         moving: &MoveState,
-        reply: Reply<Answer>,
+        reply: Reply<AdminAnswer>,
         refusal: NodeError,
     ) {
         let leave = rooms_signal::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
@@ -182,7 +184,8 @@ impl Control {
         for track in std::mem::take(&mut session.downlink.tracks) {
             self.notifications.subscriptions -= 1;
             if let Some(track) = self.index.keys.get(&track).copied() {
-                let command = sfu_shard::api::Command::Unsubscribe { peer: session.peer, track };
+                let command =
+                    sfu_shard::api::ShardCommand::Unsubscribe { peer: session.peer, track };
                 self.shard(session.shard, command);
             }
         }

@@ -12,7 +12,7 @@ use proto::{
 };
 use rooms_signal::{
     livekit::data,
-    node_api::{Joined, RosterEntry, RosterUpdate, SessionEvent, Speaker},
+    node_api::{JoinedSession, RosterEntry, RosterUpdate, SessionEvent, Speaker},
 };
 
 use super::{
@@ -206,18 +206,20 @@ impl Control {
     }
 
     /// What a session would find if it joined now.
-    pub(super) fn current_view(&mut self, sid: &ParticipantSid) -> Option<Joined> {
+    pub(super) fn current_view(&mut self, sid: &ParticipantSid) -> Option<JoinedSession> {
         let session = self.sessions.get(sid)?;
         let participant = self.rooms().participant(&session.room, &session.identity);
         let participant = participant.filter(|participant| participant.sid == *sid)?.clone();
         let room = self.room_for_clients(self.rooms().room(&session.room)?);
         let others = self.visible_others(&room, &participant.identity);
-        Some(Joined { participant, room, others })
+        Some(JoinedSession { participant, room, others })
     }
 
     /// Sends the full state to a resumed session.
     pub(super) fn send_full_state(&mut self, sid: &ParticipantSid) {
-        let Some(Joined { participant, room, others }) = self.current_view(sid) else { return };
+        let Some(JoinedSession { participant, room, others }) = self.current_view(sid) else {
+            return;
+        };
         self.notify(sid, SessionEvent::Roster(RosterUpdate::new(others)));
         self.notify(sid, SessionEvent::OwnParticipant(participant));
         self.notify(sid, SessionEvent::Room(room.into()));

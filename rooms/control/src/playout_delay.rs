@@ -3,15 +3,15 @@
 use proto::{
     id::ParticipantSid,
     level::Level,
-    room::{Command, command::Action},
+    room::{RoomCommand, command::RoomAction},
 };
-use sfu_shard::api::Command as ShardCommand;
+use sfu_shard::api::ShardCommand;
 
 use super::{Continuation, Control};
 
 impl Control {
     /// Submits a command that may open a room, together with the playout delay in its settings.
-    pub(super) fn submit_opening(&self, command: Command, then: Continuation) {
+    pub(super) fn submit_opening(&self, command: RoomCommand, then: Continuation) {
         match playout_delay_of(&command).filter(|_| self.log.level() >= Level::STORE) {
             Some(delay) => self.submit_both([command, delay], then),
             None => self.submit(&command, then),
@@ -32,13 +32,13 @@ impl Control {
     }
 }
 
-fn playout_delay_of(Command { room, action }: &Command) -> Option<Command> {
-    let (Action::Create { sid, settings }
-    | Action::Forward { room_sid: sid, settings, .. }
-    | Action::Join { room_sid: sid, create: Some(settings), .. }) = action
+fn playout_delay_of(RoomCommand { room, action }: &RoomCommand) -> Option<RoomCommand> {
+    let (RoomAction::Create { sid, settings }
+    | RoomAction::Forward { room_sid: sid, settings, .. }
+    | RoomAction::Join { room_sid: sid, create: Some(settings), .. }) = action
     else {
         return None;
     };
-    let action = Action::SetPlayoutDelay { sid: sid.clone(), delay: settings.playout_delay? };
-    Some(Command { room: room.clone(), action })
+    let action = RoomAction::SetPlayoutDelay { sid: sid.clone(), delay: settings.playout_delay? };
+    Some(RoomCommand { room: room.clone(), action })
 }

@@ -9,16 +9,17 @@ use proto::{
     level::Level,
     media::{MediaKind, Mid, ViewSettings},
     room::{
-        Command, LeaveReason, Participant,
-        command::{Action, ParticipantAction, TokenDates},
+        LeaveReason, Participant, RoomCommand,
+        command::{ParticipantAction, RoomAction, TokenDates},
         model::{Audience, TrackAccess},
     },
     unit::Bitrate,
 };
 use rooms_signal::node_api::{
-    Join, Joined, Message, NodeError, Pc, PublishIntent, Reply, Request, SessionEvent, Simulation,
+    ControlLoopRequest, Join, JoinedSession, NodeError, Pc, PublishIntent, Reply, SessionEvent,
+    SessionMessage, Simulation,
 };
-use sfu_shard::api::Command as ShardCommand;
+use sfu_shard::api::ShardCommand;
 
 use super::{
     Continuation, Control, InjectedTrackSender,
@@ -30,25 +31,27 @@ use crate::mint;
 const REASON_BYTES_MAX: usize = 200;
 
 impl Control {
-    pub(super) fn on_request(&mut self, request: Request) {
+    pub(super) fn on_request(&mut self, request: ControlLoopRequest) {
         match request {
-            Request::Join { join, reply } => self.on_join(join, reply, None),
-            Request::Migrate { migration, reply } => self.on_migrate(migration, reply),
-            Request::Drain { start_after, reply } => self.on_drain(start_after, reply),
-            Request::Release { session, is_forwarded, reply } => {
+            ControlLoopRequest::Join { join, reply } => self.on_join(join, reply, None),
+            ControlLoopRequest::Migrate { migration, reply } => self.on_migrate(migration, reply),
+            ControlLoopRequest::Drain { start_after, reply } => self.on_drain(start_after, reply),
+            ControlLoopRequest::Release { session, is_forwarded, reply } => {
                 let _ = reply.send(Ok(self.release(session, is_forwarded)));
             }
-            Request::Resync { session, reply } => {
+            ControlLoopRequest::Resync { session, reply } => {
                 let _ = reply.send(Ok(self.current_view(&session)));
             }
-            Request::Validate { room, identity, grant, token, reply } => {
+            ControlLoopRequest::Validate { room, identity, grant, token, reply } => {
                 let checked = self.check_token(&room, &identity, Some(&token));
                 // The gateway may have given up meanwhile; then the reply is dropped.
                 let _ = reply.send(checked.and_then(|()| self.check_join(&room, identity, *grant)));
             }
-            Request::Session { session, message } => self.on_message(&session, message),
-            Request::Api { call, reply } => self.on_call(call, reply),
-            Request::Traced { parent, request } => parent.sync_scope(|| self.on_request(*request)),
+            ControlLoopRequest::Session { session, message } => self.on_message(&session, message),
+            ControlLoopRequest::Api { call, reply } => self.on_call(call, reply),
+            ControlLoopRequest::Traced { parent, request } => {
+                parent.sync_scope(|| self.on_request(*request))
+            }
         }
     }
 
@@ -82,7 +85,7 @@ impl Control {
     pub(super) fn on_join(
         &self,
         join: Box<Join>,
-        reply: Reply<Joined>,
+        reply: Reply<JoinedSession>,
         feeds: InjectedTrackSender,
     ) {
         if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
@@ -102,9 +105,9 @@ impl Control {
         };
         let create = join.create.clone().unwrap_or_else(|| self.room_policy.get().defaults.clone());
         let may_create = self.room_policy.get().auto_create || join.grant.room_create;
-        let command = Command {
+        let command = RoomCommand {
             room: join.room.clone(),
-            action: Action::Join {
+            action: RoomAction::Join {
                 room_sid: mint::room_sid(),
                 create: may_create.then_some(create),
                 participant: Box::new(participant),
@@ -113,55 +116,57 @@ impl Control {
         self.submit_opening(command, Continuation::Join { join, sid, reply, feeds });
     }
 
-    pub(super) fn on_message(&mut self, sid: &ParticipantSid, message: Message) {
+    pub(super) fn on_message(&mut self, sid: &ParticipantSid, message: SessionMessage) {
         let Some(session) = self.sessions.get(sid) else {
             return;
         };
         let (peer, shard) = (session.peer, session.shard);
         match message {
-            Message::Offer { request, sdp, sending, codecs } => {
+            SessionMessage::Offer { request, sdp, sending, codecs } => {
                 self.shard(shard, ShardCommand::Offer { peer, request, sdp, codecs });
                 self.on_offered(sid, sending);
             }
-            Message::Answer { sdp } => self.shard(shard, ShardCommand::Answer { peer, sdp }),
-            Message::Candidate { pc, candidate } => {
+            SessionMessage::Answer { sdp } => self.shard(shard, ShardCommand::Answer { peer, sdp }),
+            SessionMessage::Candidate { pc, candidate } => {
                 let pc = match pc {
                     Pc::Publisher => sfu_shard::api::Pc::Publisher,
                     Pc::Subscriber => sfu_shard::api::Pc::Subscriber,
                 };
                 self.shard(shard, ShardCommand::Candidate { peer, pc, candidate });
             }
-            Message::Publish(intent) => self.on_publish(sid, *intent),
-            Message::Unpublish { track } => {
+            SessionMessage::Publish(intent) => self.on_publish(sid, *intent),
+            SessionMessage::Unpublish { track } => {
                 self.submit_for(sid, ParticipantAction::Unpublish { track }, Continuation::None);
             }
-            Message::Mute { track, muted } => self.on_mute(sid, track, muted),
-            Message::Subscribe { tracks, subscribed } => {
+            SessionMessage::Mute { track, muted } => self.on_mute(sid, track, muted),
+            SessionMessage::Subscribe { tracks, subscribed } => {
                 let action = ParticipantAction::SetSubscribed { tracks, subscribed };
                 self.submit_for(sid, action, Continuation::None);
             }
-            Message::View { tracks, settings } => self.on_view(sid, tracks, settings),
-            Message::DisableVideoPause => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
-            Message::KeepPacketTrailers => {
+            SessionMessage::View { tracks, settings } => self.on_view(sid, tracks, settings),
+            SessionMessage::DisableVideoPause => {
+                self.shard(shard, ShardCommand::NeverPauseVideo { peer })
+            }
+            SessionMessage::KeepPacketTrailers => {
                 // Below this level no track announces its trailers, so clients would not read them.
                 if self.log.level() >= Level::STORE {
                     self.shard(shard, ShardCommand::KeepPacketTrailers { peer });
                 }
             }
-            Message::NegotiateChannels(channels) => {
+            SessionMessage::NegotiateChannels(channels) => {
                 self.shard(shard, ShardCommand::NegotiateChannels { peer, channels });
             }
-            Message::DataTracks(message) => self.on_data_track_message(sid, message),
-            Message::SetAudience { audience, by_session } => {
+            SessionMessage::DataTracks(message) => self.on_data_track_message(sid, message),
+            SessionMessage::SetAudience { audience, by_session } => {
                 self.on_audience(sid, audience, by_session);
             }
-            Message::Update { request, name, metadata, attributes } => {
+            SessionMessage::Update { request, name, metadata, attributes } => {
                 let action =
                     ParticipantAction::Update { name, metadata, attributes, by_self: true };
                 let then = Continuation::Update { session: sid.clone(), request };
                 self.submit_for(sid, action, then);
             }
-            Message::UpdateTrack { track, audio_features } => {
+            SessionMessage::UpdateTrack { track, audio_features } => {
                 let action = ParticipantAction::UpdateTrack {
                     track,
                     codec: None,
@@ -170,12 +175,12 @@ impl Control {
                 };
                 self.submit_for(sid, action, Continuation::None);
             }
-            Message::Data { delivery, to, to_sids, payload } => {
+            SessionMessage::Data { delivery, to, to_sids, payload } => {
                 self.send_data(sid, delivery, (to, to_sids), payload);
             }
-            Message::Resumed => self.on_resumed(sid),
-            Message::Leave { reason } => self.end_session(sid, reason, false),
-            Message::Simulate(simulation) => self.on_simulate(sid, simulation),
+            SessionMessage::Resumed => self.on_resumed(sid),
+            SessionMessage::Leave { reason } => self.end_session(sid, reason, false),
+            SessionMessage::Simulate(simulation) => self.on_simulate(sid, simulation),
         }
     }
 

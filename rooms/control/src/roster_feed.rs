@@ -34,7 +34,7 @@ enum Urgency {
 
 /// The changes that the sessions have not heard of.
 #[derive(Debug, Default)]
-struct Batch {
+struct RosterBatch {
     entries: BTreeMap<Identity, RosterEntry>,
     /// The first departure of each identity that has come back, as after reloading a page.
     replaced: BTreeMap<Identity, RosterEntry>,
@@ -51,7 +51,7 @@ pub(super) struct RosterFeed {
     room: Room,
     /// Those that are present and not hidden, including the changes in `batch`.
     visible: BTreeMap<Identity, RosterEntry>,
-    batch: Batch,
+    batch: RosterBatch,
     early_batches: usize,
     /// Who has published a track since the last tick.
     recent_publishers: BTreeSet<ParticipantSid>,
@@ -64,7 +64,7 @@ impl RosterFeed {
         Self {
             room,
             visible: visible.collect(),
-            batch: Batch::default(),
+            batch: RosterBatch::default(),
             early_batches: 0,
             recent_publishers: BTreeSet::new(),
         }

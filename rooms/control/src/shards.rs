@@ -12,7 +12,7 @@ use proto::{
 use rooms_signal::node_api::{Section, SessionEvent, Speaker};
 use sfu_shard::{
     Flow,
-    api::{Command as ShardCommand, Event, SpeakerChange},
+    api::{ShardCommand, ShardEvent, SpeakerChange},
 };
 
 use super::{Continuation, Control, other_nodes::DataMessage, session::Activation};
@@ -22,63 +22,67 @@ use super::{Continuation, Control, other_nodes::DataMessage, session::Activation
 const GOOD_BYE_WITHIN: Duration = Duration::from_secs(1);
 
 impl Control {
-    pub(super) fn on_shard_event(&mut self, shard: ShardId, event: Event) {
+    pub(super) fn on_shard_event(&mut self, shard: ShardId, event: ShardEvent) {
         match event {
-            Event::Answer { peer, request, sdp, sections } => {
+            ShardEvent::Answer { peer, request, sdp, sections } => {
                 let sections = self.sections(sections);
                 self.notify_peer(peer, SessionEvent::Answer { request, sdp, sections });
             }
-            Event::Offer { peer, sdp, sections } => {
+            ShardEvent::Offer { peer, sdp, sections } => {
                 let sections = self.sections(sections);
                 self.notify_peer(peer, SessionEvent::Offer { sdp, sections });
             }
-            Event::Refused { peer, request, error } => {
+            ShardEvent::Refused { peer, request, error } => {
                 tracing::info!(%peer, ?request, %error, "negotiation refused");
                 let refusal = Self::negotiation_refused(&error);
                 self.notify_peer(peer, SessionEvent::NegotiationRefused { request, refusal });
             }
-            Event::SectionsNeeded { peer, audio, video } => {
+            ShardEvent::SectionsNeeded { peer, audio, video } => {
                 self.notify_peer(peer, SessionEvent::SectionsNeeded { audio, video });
             }
-            Event::Connected { peer, pc } => self.on_connected(peer, pc),
-            Event::Disconnected { peer, pc } => {
+            ShardEvent::Connected { peer, pc } => self.on_connected(peer, pc),
+            ShardEvent::Disconnected { peer, pc } => {
                 tracing::info!(%peer, ?pc, "media path lost");
             }
-            Event::Failed { peer, error } => self.on_failed(peer, &error),
-            Event::Data { peer, delivery, payload, flow } => {
+            ShardEvent::Failed { peer, error } => self.on_failed(peer, &error),
+            ShardEvent::Data { peer, delivery, payload, flow } => {
                 if delivery == Delivery::Reliable {
                     self.count_by(peer, flow);
                 }
                 self.notify_peer(peer, SessionEvent::DataFromClient { delivery, payload });
             }
-            Event::MediaStarted { track, quality: _, codec } => {
+            ShardEvent::MediaStarted { track, quality: _, codec } => {
                 self.announce_codec(track, codec);
                 self.on_media_started(track, codec);
             }
-            Event::SimulcastSsrcs { peer, ssrcs } => {
+            ShardEvent::SimulcastSsrcs { peer, ssrcs } => {
                 self.notify_peer(peer, SessionEvent::SimulcastSsrcs(ssrcs));
             }
-            Event::CodecMissing { peer, track, codec } => self.on_codec_missing(peer, track, codec),
-            Event::Speakers { mut changes } => {
+            ShardEvent::CodecMissing { peer, track, codec } => {
+                self.on_codec_missing(peer, track, codec)
+            }
+            ShardEvent::Speakers { mut changes } => {
                 // A track may have migrated since.
                 changes.retain(|change| !self.index.origins.contains_key(&change.track));
                 self.on_speakers(&changes);
                 self.send_speakers(changes.iter().map(|change| change.track));
             }
-            Event::Relay(event) => self.on_relay_event(shard, event),
-            Event::WantedLayers { track, quality_max } => self.on_wanted(track, quality_max),
-            Event::StreamState { peer, track, paused } => {
+            ShardEvent::Relay(event) => self.on_relay_event(shard, event),
+            ShardEvent::WantedLayers { track, quality_max } => self.on_wanted(track, quality_max),
+            ShardEvent::StreamState { peer, track, paused } => {
                 if let Some(track) = self.index.tracks.get(&track) {
                     let states = vec![(track.publisher.clone(), track.sid.clone(), paused)];
                     self.notify_peer(peer, SessionEvent::StreamState(states));
                 }
             }
-            Event::TrackTimeout { track, is_silent } => self.on_track_timeout(track, is_silent),
+            ShardEvent::TrackTimeout { track, is_silent } => {
+                self.on_track_timeout(track, is_silent)
+            }
             // An injected track sends its next key frame by itself.
-            Event::InjectedKeyframeRequest { track: _ } => {}
-            Event::Subscribed { peer: _, track } => self.on_subscribed(track),
-            Event::Measured(measurements) => self.record_measurements(&measurements),
-            Event::Quality { peer, quality, score } => self.on_quality(peer, quality, score),
+            ShardEvent::InjectedKeyframeRequest { track: _ } => {}
+            ShardEvent::Subscribed { peer: _, track } => self.on_subscribed(track),
+            ShardEvent::Measured(measurements) => self.record_measurements(&measurements),
+            ShardEvent::Quality { peer, quality, score } => self.on_quality(peer, quality, score),
         }
     }
 

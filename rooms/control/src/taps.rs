@@ -12,7 +12,7 @@ use proto::{
     room::{Participant, Publication},
 };
 use rooms_signal::livekit::reserved::BOARD_TRACK;
-use sfu_shard::api::{Command as ShardCommand, TapBurst, TapId};
+use sfu_shard::api::{ShardCommand, TapBurst, TapId};
 use tokio::sync::{mpsc, watch};
 
 use super::Control;

@@ -9,7 +9,9 @@ use std::{collections::VecDeque, ops::ControlFlow, sync::Arc, time::Duration};
 
 use platform_log::{LogClient, Subscription, Update, jobs::Runner};
 use proto::level::Level;
-use state_machine::outbox::{self, Ack, Command, Entry, Event, Outbox, ReceiverId, Webhook};
+use state_machine::outbox::{
+    self, Ack, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId, Webhook,
+};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -160,18 +162,19 @@ impl Intake {
         self.count_dropped(&update);
         let (Some(local), Update::Events { events, .. }) = (&self.local, update) else { return };
         for event in events {
-            let Event::Caused { at, cause, registered } = event else { continue };
+            let OutboxEvent::Caused { at, cause, registered } = event else { continue };
             cause.for_each_payload(self.updates.state(), |payload| {
                 let (webhooks, except) = (vec![mint::webhook(at, payload)], registered.clone());
                 // A log in memory applies it at once.
-                drop(local.submit::<Outbox>(&Command::Append { webhooks, except }));
+                drop(local.submit::<Outbox>(&OutboxCommand::Append { webhooks, except }));
             });
         }
     }
 
     fn count_dropped(&self, update: &Update<Outbox>) {
         let Update::Events { events, .. } = update else { return };
-        let count = |event: &Event| if let Event::Dropped(count) = event { *count } else { 0 };
+        let count =
+            |event: &OutboxEvent| if let OutboxEvent::Dropped(count) = event { *count } else { 0 };
         self.dropped(events.iter().map(count).sum(), "too old, or their queue is full");
     }
 
@@ -188,7 +191,7 @@ impl Intake {
         while !self.unsubmitted.is_empty() {
             let count = batch_len(self.unsubmitted.iter());
             let webhooks = self.unsubmitted.iter().take(count).cloned().collect();
-            self.submit(log, &Command::Append { webhooks, except: Vec::new() }, count).await;
+            self.submit(log, &OutboxCommand::Append { webhooks, except: Vec::new() }, count).await;
             self.unsubmitted.drain(..count);
         }
         flushes.into_iter().for_each(|reply| _ = reply.send(log.clone()));
@@ -204,13 +207,14 @@ impl Intake {
             entries.truncate(count);
             let moved = |entry: &Entry| Ack { sequence: entry.sequence, is_accepted: true };
             let acks = entries.iter().map(moved).collect();
-            self.submit(&self.worker.log, &Command::Import { receiver, entries }, count).await;
-            drop(local.submit::<Outbox>(&Command::Acknowledge { receiver, acks }));
+            self.submit(&self.worker.log, &OutboxCommand::Import { receiver, entries }, count)
+                .await;
+            drop(local.submit::<Outbox>(&OutboxCommand::Acknowledge { receiver, acks }));
         }
     }
 
     /// Submits a command that carries `count` webhooks.
-    async fn submit(&self, log: &LogClient, command: &Command, count: usize) {
+    async fn submit(&self, log: &LogClient, command: &OutboxCommand, count: usize) {
         if let Err(error) = log.submit_until_applied::<Outbox>(command).await {
             self.dropped(count as u64, &error.to_string());
         }

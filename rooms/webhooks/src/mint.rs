@@ -1,7 +1,7 @@
 //! The crate's only source of randomness.
 
 use proto::time::LogTime;
-use state_machine::outbox::{Command, Payload, ReceiverId, Webhook};
+use state_machine::outbox::{OutboxCommand, Payload, ReceiverId, Webhook};
 
 /// A webhook with a fresh id.
 pub(crate) fn webhook(created_at: LogTime, payload: Payload) -> Webhook {
@@ -9,6 +9,6 @@ pub(crate) fn webhook(created_at: LogTime, payload: Payload) -> Webhook {
 }
 
 /// A registration with a fresh seed.
-pub(crate) fn registration(receivers: impl Iterator<Item = ReceiverId>) -> Command {
-    Command::Register { receivers: receivers.collect(), seed: rand::random() }
+pub(crate) fn registration(receivers: impl Iterator<Item = ReceiverId>) -> OutboxCommand {
+    OutboxCommand::Register { receivers: receivers.collect(), seed: rand::random() }
 }

@@ -20,7 +20,7 @@ use proto::{
     id::NodeId,
     media::Source,
     recorded_file::RecordingSource,
-    room::{self, RoomSettings, command::Action},
+    room::{self, RoomSettings, command::RoomAction},
     time::LogTime,
 };
 use rooms_signal::fixtures;
@@ -118,12 +118,12 @@ fn webhooks(urls: &[&str]) -> Webhooks {
     start(urls, &log_at(Level::JOBS).1)
 }
 
-async fn hall(log: &LogClient, action: Action) {
-    log.submit::<Rooms>(&room::Command { room: "hall".into(), action }).await.unwrap();
+async fn hall(log: &LogClient, action: RoomAction) {
+    log.submit::<Rooms>(&room::RoomCommand { room: "hall".into(), action }).await.unwrap();
 }
 
-fn create() -> Action {
-    Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() }
+fn create() -> RoomAction {
+    RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() }
 }
 
 async fn until(condition: impl Fn() -> bool) {
@@ -263,7 +263,7 @@ async fn a_successor_repeats_the_unanswered_event_and_sends_what_happened_meanwh
     let without_urls = start(&[], &log);
     without_urls.notify(WebhookKind::TrackResumed, &fixtures::room("hall"), None, None);
     without_urls.drain(PATIENCE).await;
-    hall(&log, Action::Close).await;
+    hall(&log, RoomAction::Close).await;
     back_end.release();
     let _second = start(&[&back_end.url], &log);
     assert_eq!(back_end.json().await, unanswered);
@@ -285,7 +285,7 @@ async fn nothing_is_lost_or_reordered_when_the_level_rises() {
     assert_eq!(log.state().jobs.all().count(), 0);
 
     memory.set_level(Level::JOBS);
-    hall(&log, Action::Close).await;
+    hall(&log, RoomAction::Close).await;
     until(|| webhooks.endpoints.are_registered(&log)).await;
     hall(&log, create()).await;
     assert_eq!(back_end.json().await, unanswered);
@@ -336,11 +336,12 @@ async fn a_room_of_a_thousand_closes_without_a_loss() {
         for number in 0..1_000 {
             let (sid, identity) = (format!("PA_{number}"), format!("{number}"));
             let participant = Box::new(Participant::new(sid.into(), identity.into()));
-            hall(&log, Action::Join { room_sid: "RM_1".into(), create: None, participant }).await;
+            hall(&log, RoomAction::Join { room_sid: "RM_1".into(), create: None, participant })
+                .await;
         }
         let webhooks = start(&[&back_end.url], &log);
         webhooks.registered().await;
-        hall(&log, Action::Close).await;
+        hall(&log, RoomAction::Close).await;
         for remaining in (0..1_000).rev() {
             let event = back_end.next().await.2;
             assert_eq!(event.room.unwrap().num_participants, remaining);

@@ -10,7 +10,7 @@ use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
 use proto::{error::NodeError, id::RoomName};
 use state_machine::{
     jobs::Job,
-    outbox::{self, Ack, Command, Delivery, Entry, Event, Outbox, ReceiverId},
+    outbox::{self, Ack, Delivery, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -91,14 +91,14 @@ impl delivery::Outbox for Sender {
     async fn changed(&self, updates: &mut Self::Changes) -> Change<RoomName> {
         let Update::Events { events, .. } = updates.next().await else { return Change::Gap };
         let rooms = events.into_iter().filter_map(|event| match event {
-            Event::Queued(receiver, room) if receiver == self.receiver => Some(room),
+            OutboxEvent::Queued(receiver, room) if receiver == self.receiver => Some(room),
             _ => None,
         });
         Change::Queued(rooms.collect())
     }
 
     async fn acknowledge(&self, acks: Vec<Ack>) -> bool {
-        let command = Command::Acknowledge { receiver: self.receiver, acks };
+        let command = OutboxCommand::Acknowledge { receiver: self.receiver, acks };
         self.worker.log.submit_until_applied::<Outbox>(&command).await.is_ok()
     }
 

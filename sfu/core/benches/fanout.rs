@@ -16,7 +16,8 @@ use proto::{
     time::Instant,
 };
 use sfu_core::{
-    Config, Core, FrameInfo, Input, Output, Packet, PictureId, SlotId, SubscriberId, Track, Vp8,
+    Core, CoreConfig, CoreInput, CoreOutput, FrameInfo, Packet, PictureId, SlotId, SubscriberId,
+    Track, Vp8,
 };
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 
@@ -60,10 +61,10 @@ fn measure(subscribers: u32, tracks: u32, rounds: u32) {
 
 /// A room in which every subscriber receives every track.
 fn room(subscribers: u32, tracks: u32) -> Core {
-    let mut core = Core::new(Config::default());
+    let mut core = Core::new(CoreConfig::default());
     let mut put = |input| {
         core.handle_input(Instant(0), input);
-        while !matches!(core.poll_output(), Output::Timeout(..)) {}
+        while !matches!(core.poll_output(), CoreOutput::Timeout(..)) {}
     };
     for track in 0..tracks {
         let spec = Track {
@@ -73,14 +74,14 @@ fn room(subscribers: u32, tracks: u32) -> Core {
             muted: false,
             home: true,
         };
-        put(Input::AddTrack { track: TrackKey(u64::from(track)), spec });
+        put(CoreInput::AddTrack { track: TrackKey(u64::from(track)), spec });
     }
     for subscriber in 0..subscribers {
-        put(Input::AddSubscriber { subscriber: SubscriberId(subscriber) });
+        put(CoreInput::AddSubscriber { subscriber: SubscriberId(subscriber) });
         for track in 0..tracks {
             let slot = SlotId(subscriber * tracks + track);
             let track = TrackKey(u64::from(track));
-            put(Input::Subscribe { subscriber: SubscriberId(subscriber), slot, track });
+            put(CoreInput::Subscribe { subscriber: SubscriberId(subscriber), slot, track });
         }
     }
     core
@@ -94,7 +95,7 @@ fn burst(core: &mut Core, now: Instant, round: u64, tracks: u32) -> u64 {
         for nth in 0..PACKETS {
             let packet = packet(now, round, nth);
             let (track, quality) = (TrackKey(track), Quality::Low);
-            core.handle_input(now, Input::Rtp { track, quality, packet: &packet });
+            core.handle_input(now, CoreInput::Rtp { track, quality, packet: &packet });
             pending += 1;
             if pending == sfu_core::BURST_MAX {
                 forwards += drain(core);
@@ -103,7 +104,7 @@ fn burst(core: &mut Core, now: Instant, round: u64, tracks: u32) -> u64 {
         }
     }
     forwards += drain(core);
-    core.handle_input(now, Input::Timeout);
+    core.handle_input(now, CoreInput::Timeout);
     forwards + drain(core)
 }
 
@@ -111,8 +112,8 @@ fn drain(core: &mut Core) -> u64 {
     let mut forwards = 0;
     loop {
         match core.poll_output() {
-            Output::Timeout(..) => return forwards,
-            Output::Forward(forward) => {
+            CoreOutput::Timeout(..) => return forwards,
+            CoreOutput::Forward(forward) => {
                 black_box(forward);
                 forwards += 1;
             }

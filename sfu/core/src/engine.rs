@@ -14,9 +14,9 @@ use crate::{
     allocator::Demand,
     encodings::LinkDemand,
     fanout::{Burst, Relayed},
-    input::{Input, LinkId, SlotId, SubscriberId, Track},
+    input::{CoreInput, LinkId, SlotId, SubscriberId, Track},
     keyframe::KeyframeDemand,
-    output::{Forward, Output, Reason},
+    output::{CoreOutput, Forward, WakeReason},
     reallocate::{ESTIMATE_EVERY, REALLOCATE_EVERY},
     slot::{Slot, SubscriberState},
     table::Table,
@@ -28,14 +28,14 @@ const IDLE_AFTER: Duration = Duration::from_secs(10);
 
 /// Configuration of a core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Config {
+pub struct CoreConfig {
     /// Audio at or below this level counts as speech, 0..=127 in -dBov. 35 is what the field uses.
     pub speaking_level_max: u8,
     /// A track that should be sending times out after this long without packets.
     pub silent_after: Duration,
 }
 
-impl Default for Config {
+impl Default for CoreConfig {
     fn default() -> Self {
         Self { speaking_level_max: 35, silent_after: Duration::from_secs(15) }
     }
@@ -43,7 +43,7 @@ impl Default for Config {
 
 /// Error counts since the last [`Core::take_stats`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Stats {
+pub struct CoreStats {
     /// Packets beyond [`crate::BURST_MAX`], dropped.
     pub burst_overflows: u64,
     /// Packets dropped as duplicates or as too old to check.
@@ -55,8 +55,8 @@ pub struct Stats {
 /// Decides which subscriber gets which packet. See the crate's documentation for the loop.
 #[derive(Debug)]
 pub struct Core {
-    pub(crate) config: Config,
-    pub(crate) stats: Stats,
+    pub(crate) config: CoreConfig,
+    pub(crate) stats: CoreStats,
     pub(crate) now: Instant,
     pub(crate) keys: BTreeMap<TrackKey, u32>,
     pub(crate) tracks: Table<TrackState>,
@@ -65,15 +65,15 @@ pub struct Core {
     pub(crate) burst: Burst,
     pub(crate) forwards: Vec<Forward>,
     pub(crate) relays: Vec<Relayed>,
-    pub(crate) events: VecDeque<Output>,
+    pub(crate) events: VecDeque<CoreOutput>,
     drain: Drain,
-    pub(crate) todo: Todo,
-    pub(crate) due: Due,
+    pub(crate) todo: PendingWork,
+    pub(crate) due: Deadlines,
 }
 
 /// What an input left to be done when the burst is served. Ids are dense.
 #[derive(Debug, Default)]
-pub(crate) struct Todo {
+pub(crate) struct PendingWork {
     /// Tracks on which an encoding or a higher spatial layer appeared, or an encoding stopped.
     pub(crate) appeared: Vec<u32>,
     /// Encodings whose sequence numbers restarted mid-stream.
@@ -92,7 +92,7 @@ pub(crate) struct Todo {
 
 /// When something must be done without an input; `None`: nothing is pending.
 #[derive(Debug, Default)]
-pub(crate) struct Due {
+pub(crate) struct Deadlines {
     pub(crate) keyframe_at: Option<Instant>,
     pub(crate) speakers_at: Option<Instant>,
     pub(crate) filler_at: Option<Instant>,
@@ -115,10 +115,10 @@ enum Drain {
 impl Core {
     /// An empty core.
     #[must_use]
-    pub fn new(config: Config) -> Self {
+    pub fn new(config: CoreConfig) -> Self {
         Self {
             config,
-            stats: Stats::default(),
+            stats: CoreStats::default(),
             now: Instant::default(),
             keys: BTreeMap::new(),
             tracks: Table::default(),
@@ -129,41 +129,41 @@ impl Core {
             relays: Vec::new(),
             events: VecDeque::new(),
             drain: Drain::Fresh,
-            todo: Todo::default(),
-            due: Due::default(),
+            todo: PendingWork::default(),
+            due: Deadlines::default(),
         }
     }
 
     /// Takes one input. Outputs follow from [`Core::poll_output`].
-    pub fn handle_input(&mut self, now: Instant, input: Input<'_>) {
+    pub fn handle_input(&mut self, now: Instant, input: CoreInput<'_>) {
         self.now = self.now.max(now);
         if self.drain == Drain::Events {
             self.drain = Drain::Fresh;
         }
         match input {
-            Input::Rtp { track, quality, packet } => self.on_rtp(track, quality, packet),
-            Input::AddTrack { track, spec } => self.on_add_track(track, &spec),
-            Input::RemoveTrack { track } => self.on_remove_track(track),
-            Input::PublisherActivity { track, at } => {
+            CoreInput::Rtp { track, quality, packet } => self.on_rtp(track, quality, packet),
+            CoreInput::AddTrack { track, spec } => self.on_add_track(track, &spec),
+            CoreInput::RemoveTrack { track } => self.on_remove_track(track),
+            CoreInput::PublisherActivity { track, at } => {
                 let track = self.keys.get(&track).and_then(|id| self.tracks.get_mut(*id));
                 if let Some(track) = track {
                     track.heard_at = Some(at);
                 }
             }
-            Input::Mute { track, muted } => self.on_mute(track, muted),
-            Input::AddSubscriber { subscriber } => self.on_add_subscriber(subscriber),
-            Input::NeverPauseVideo { subscriber } => {
+            CoreInput::Mute { track, muted } => self.on_mute(track, muted),
+            CoreInput::AddSubscriber { subscriber } => self.on_add_subscriber(subscriber),
+            CoreInput::NeverPauseVideo { subscriber } => {
                 if let Some(state) = self.subscribers.get_mut(subscriber.0) {
                     state.never_pause_video = true;
                     self.touch(subscriber.0);
                 }
             }
-            Input::RemoveSubscriber { subscriber } => self.on_remove_subscriber(subscriber),
-            Input::Subscribe { subscriber, slot, track } => {
+            CoreInput::RemoveSubscriber { subscriber } => self.on_remove_subscriber(subscriber),
+            CoreInput::Subscribe { subscriber, slot, track } => {
                 self.on_subscribe(subscriber, slot, track);
             }
-            Input::Unsubscribe { slot } => self.on_unsubscribe(slot),
-            Input::View { slot, settings } => {
+            CoreInput::Unsubscribe { slot } => self.on_unsubscribe(slot),
+            CoreInput::View { slot, settings } => {
                 let Some(state) = self.slots.get_mut(slot.0) else {
                     self.stats.unknown += 1;
                     return;
@@ -173,35 +173,35 @@ impl Core {
                 self.touch(subscriber);
                 self.report_wanted_layers(track);
             }
-            Input::Link { link, track, quality_max } => {
+            CoreInput::Link { link, track, quality_max } => {
                 self.on_link(link, track, quality_max.map(LinkDemand::up_to));
             }
-            Input::LinkDemand { link, track, demand } => self.on_link(link, track, demand),
-            Input::Available { track, available } => self.on_available(track, available),
-            Input::Restart { track } => self.on_restart(track),
-            Input::Estimate { subscriber, estimate } => self.on_estimate(subscriber, estimate),
-            Input::CachedGop { slot, quality, packets } => {
+            CoreInput::LinkDemand { link, track, demand } => self.on_link(link, track, demand),
+            CoreInput::Available { track, available } => self.on_available(track, available),
+            CoreInput::Restart { track } => self.on_restart(track),
+            CoreInput::Estimate { subscriber, estimate } => self.on_estimate(subscriber, estimate),
+            CoreInput::CachedGop { slot, quality, packets } => {
                 self.on_cached_gop(slot, quality, packets);
             }
-            Input::KeyframeRequest { slot } => {
+            CoreInput::KeyframeRequest { slot } => {
                 if let Some(state) = self.slots.get(slot.0)
                     && let Some(quality) = state.switch.current()
                 {
                     self.need_keyframe(state.track, quality, KeyframeDemand::Viewer);
                 }
             }
-            Input::LinkKeyframeRequest { track, quality } => {
+            CoreInput::LinkKeyframeRequest { track, quality } => {
                 if let Some(id) = self.keys.get(&track).copied() {
                     self.need_keyframe(id, quality, KeyframeDemand::Viewer);
                 }
             }
-            Input::ExpectViewer { track } => self.prefetch_gop(track),
-            Input::Timeout => self.on_timeout(),
+            CoreInput::ExpectViewer { track } => self.prefetch_gop(track),
+            CoreInput::Timeout => self.on_timeout(),
         }
     }
 
-    /// Returns the next thing to do; [`Output::Timeout`] when there is nothing until then.
-    pub fn poll_output(&mut self) -> Output {
+    /// Returns the next thing to do; [`CoreOutput::Timeout`] when there is nothing until then.
+    pub fn poll_output(&mut self) -> CoreOutput {
         loop {
             match self.drain {
                 Drain::Fresh => {
@@ -213,7 +213,7 @@ impl Core {
                 Drain::Forwards(next) => {
                     if let Some(forward) = self.forwards.get(next) {
                         self.drain = Drain::Forwards(next + 1);
-                        return Output::Forward(*forward);
+                        return CoreOutput::Forward(*forward);
                     }
                     let more = self.serve_next();
                     self.drain = if more { Drain::Forwards(0) } else { Drain::Relays(0) };
@@ -221,7 +221,7 @@ impl Core {
                 Drain::Relays(next) => {
                     if let Some((link, packet)) = self.relays.get(next) {
                         self.drain = Drain::Relays(next + 1);
-                        return Output::Relay { link: *link, packet: *packet };
+                        return CoreOutput::Relay { link: *link, packet: *packet };
                     }
                     self.relays.clear();
                     self.end_burst();
@@ -239,22 +239,22 @@ impl Core {
     }
 
     /// Returns the error counts since the last call.
-    pub fn take_stats(&mut self) -> Stats {
+    pub fn take_stats(&mut self) -> CoreStats {
         core::mem::take(&mut self.stats)
     }
 
-    fn next_timeout(&self) -> Output {
+    fn next_timeout(&self) -> CoreOutput {
         let (at, reason) = [
-            (self.due.keyframe_at, Reason::Keyframe),
-            (self.due.speakers_at, Reason::Speakers),
-            (self.due.filler_at, Reason::Filler),
-            (self.due.tick_at, Reason::Allocate),
+            (self.due.keyframe_at, WakeReason::Keyframe),
+            (self.due.speakers_at, WakeReason::Speakers),
+            (self.due.filler_at, WakeReason::Filler),
+            (self.due.tick_at, WakeReason::Allocate),
         ]
         .into_iter()
         .filter_map(|(at, reason)| Some((at?, reason)))
         .min_by_key(|(at, _)| *at)
-        .unwrap_or((self.now + IDLE_AFTER, Reason::Idle));
-        Output::Timeout(at, reason)
+        .unwrap_or((self.now + IDLE_AFTER, WakeReason::Idle));
+        CoreOutput::Timeout(at, reason)
     }
 
     fn on_timeout(&mut self) {
@@ -297,7 +297,7 @@ impl Core {
             return;
         };
         self.end_speech(key, &mut track);
-        self.todo.keyframe_requests.retain(|asking| *asking != id);
+        self.todo.keyframe_requests.retain(|track_id| *track_id != id);
         for slot in track.slots {
             self.forget_slot(slot);
         }
@@ -313,7 +313,7 @@ impl Core {
         };
         track.muted = muted;
         if muted && track.audio_level.silence() {
-            self.events.push_back(Output::Speaker { track: key, eighths: 0, active: false });
+            self.events.push_back(CoreOutput::Speaker { track: key, eighths: 0, active: false });
         }
         for slot in track.slots.clone() {
             self.start_filler(slot);
@@ -420,7 +420,7 @@ impl Core {
 
     fn end_speech(&mut self, key: TrackKey, track: &mut TrackState) {
         if track.audio_level.silence() {
-            self.events.push_back(Output::Speaker { track: key, eighths: 0, active: false });
+            self.events.push_back(CoreOutput::Speaker { track: key, eighths: 0, active: false });
         }
     }
 

@@ -21,7 +21,7 @@ use crate::{
     slot::Slot,
     speaker,
     switcher::Switch,
-    track::{Arrival, DEAD_AFTER, Entry, Flow, TrackState},
+    track::{BurstEntry, DEAD_AFTER, EncodingFlow, PacketArrival, TrackState},
 };
 
 /// The packets since the last drain, and the subscribers to serve.
@@ -47,6 +47,7 @@ impl Core {
             self.stats.burst_overflows += 1;
             return;
         };
+        // Even a packet that is dropped takes its index, so that the shard's payloads stay in step.
         self.burst.packets.push(*packet);
         let Some((id, track)) = self.keys.get(&key).and_then(|id| {
             let track = self.tracks.get_mut(*id)?;
@@ -55,34 +56,36 @@ impl Core {
             self.stats.unknown += 1;
             return;
         };
-        let others = track.encodings.iter().any(|(q, other)| q != quality && other.flow.is_some());
+        let has_other_encodings =
+            track.encodings.iter().any(|(q, other)| q != quality && other.flow.is_some());
         let encoding = track.encodings.at_mut(quality);
         let appears = encoding.flow.as_ref().is_none_or(|flow| {
             let is_back = packet.arrived_at.since(flow.last_at) >= DEAD_AFTER;
-            others && (is_back || flow.is_left_out)
+            has_other_encodings && (is_back || flow.is_left_out)
         });
         // A migrated publisher begins mid-stream, and earlier requests could not reach it.
         let is_mid_stream = encoding.flow.is_none() && track.home && !packet.starts_keyframe();
-        let asks_again = is_mid_stream && track.asking.at_mut(quality).asked_at.take().is_some();
-        let flow = encoding.flow.get_or_insert_with(|| Box::new(Flow::new(packet)));
+        let must_request_again =
+            is_mid_stream && track.keyframe_requests.at_mut(quality).asked_at.take().is_some();
+        let flow = encoding.flow.get_or_insert_with(|| Box::new(EncodingFlow::new(packet)));
         if appears {
             flow.first_at = packet.arrived_at;
         }
-        let before = flow.generation;
+        let earlier_generation = flow.generation;
         let arrival = flow.arrive(packet);
-        if arrival == Arrival::Duplicate {
+        if arrival == PacketArrival::Duplicate {
             self.stats.duplicates += 1;
             return;
         }
         let (generation, mut changes) = (flow.generation, flow.grows);
-        let starts = arrival == Arrival::Newest && packet.starts_keyframe();
+        let starts = arrival == PacketArrival::Newest && packet.starts_keyframe();
         if starts {
-            track.asking.at_mut(quality).need = KeyframeDemand::None;
+            track.keyframe_requests.at_mut(quality).need = KeyframeDemand::None;
             flow.gop = (track.kind == MediaKind::Video).then(|| CachedGop::keyframe(packet));
         } else if let Some(since) = &mut flow.gop {
             since.add(packet);
         }
-        if track.muted || (generation != before && !starts) {
+        if track.muted || (generation != earlier_generation && !starts) {
             // Muted media must not be replayed later, and restarted sequence numbers are a new
             // stream.
             flow.gop = None;
@@ -94,10 +97,10 @@ impl Core {
         {
             self.due.speakers_at = Some(speaker::window_end(self.now));
         }
-        if asks_again || (generation != before && !starts) {
+        if must_request_again || (generation != earlier_generation && !starts) {
             self.todo.restarted.push((id, quality));
         }
-        if packet.marker && others && track.kind == MediaKind::Video {
+        if packet.marker && has_other_encodings && track.kind == MediaKind::Video {
             changes |= track.overtake(packet.arrived_at, quality);
         }
         if appears || changes {
@@ -113,7 +116,7 @@ impl Core {
         if track.burst.is_empty() {
             self.burst.tracks.push(id);
         }
-        track.burst.push(Entry { index, quality, starts, generation });
+        track.burst.push(BurstEntry { index, quality, starts, generation });
     }
 
     /// Finds the burst's recipients. Runs once, before the first subscriber is served.
@@ -152,7 +155,8 @@ impl Core {
         let Some(subscriber) = self.subscribers.get_mut(id) else {
             return true;
         };
-        let several = subscriber.burst.len() > 1;
+        let has_several_slots = subscriber.burst.len() > 1;
+        // Put back below, so that its memory serves the next burst.
         let mut burst = core::mem::take(&mut subscriber.burst);
         for slot in &burst {
             self.serve_slot(SubscriberId(id), *slot);
@@ -161,7 +165,8 @@ impl Core {
         if let Some(subscriber) = self.subscribers.get_mut(id) {
             subscriber.burst = burst;
         }
-        if several {
+        // Slots were served one after the other, and the packets should leave as they arrived.
+        if has_several_slots {
             self.forwards.sort_unstable_by_key(|forward| (forward.packet, forward.slot));
         }
         true
@@ -220,7 +225,7 @@ impl Core {
 
 /// Whether a packet is of the encoding that a slot forwards. Completes a start or a switch if it
 /// may.
-fn admit(slot: &mut Slot, track: &TrackState, entry: &Entry, packet: &Packet) -> bool {
+fn admit(slot: &mut Slot, track: &TrackState, entry: &BurstEntry, packet: &Packet) -> bool {
     let origin = Origin { quality: entry.quality, generation: entry.generation };
     if slot.switch.current() == Some(entry.quality) && slot.rewriter.origin() == Some(origin) {
         return true;

@@ -8,7 +8,7 @@ use core::time::Duration;
 use crate::{
     engine::Core,
     input::{SlotId, SubscriberId},
-    output::Output,
+    output::CoreOutput,
 };
 
 const FILLER_EVERY: Duration = Duration::from_millis(100);
@@ -28,7 +28,7 @@ impl Core {
         let mut fillers = core::mem::take(&mut self.todo.fillers);
         fillers.retain(|slot, left| {
             let Some(subscriber) = self.starved_subscriber(*slot) else { return false };
-            self.events.push_back(Output::Filler { subscriber, slot: SlotId(*slot) });
+            self.events.push_back(CoreOutput::Filler { subscriber, slot: SlotId(*slot) });
             *left -= 1;
             *left > 0
         });

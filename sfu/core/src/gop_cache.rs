@@ -22,9 +22,9 @@ use crate::{
     engine::Core,
     input::{Packet, SlotId},
     keyframe::KeyframeDemand,
-    output::Output,
+    output::CoreOutput,
     switcher::Switch,
-    track::{DEAD_AFTER, Entry, Flow},
+    track::{BurstEntry, DEAD_AFTER, EncodingFlow},
 };
 
 /// How long a GOP is cached after its key frame. A longer one takes more time to decode than
@@ -78,7 +78,7 @@ impl CachedGop {
     }
 }
 
-impl Flow {
+impl EncodingFlow {
     /// Whether the cached GOP is complete, fresh, and quick to send behind `ahead` other bytes.
     pub(crate) fn is_replayable(
         &self,
@@ -137,7 +137,11 @@ impl Core {
             Some((quality, flow.gop.filter(|_| is_recallable)?.bytes))
         })?;
         subscriber.replayed = (ahead + bytes, now);
-        self.events.push_back(Output::ReplayGop { slot: SlotId(id), track: track.key, quality });
+        self.events.push_back(CoreOutput::ReplayGop {
+            slot: SlotId(id),
+            track: track.key,
+            quality,
+        });
         Some(quality)
     }
 
@@ -159,7 +163,7 @@ impl Core {
         for (index, packet) in (0..).zip(packets) {
             let time = replayed_time(packet.time, newest.time);
             self.burst.packets.push(Packet { time, ..*packet });
-            track.burst.push(Entry { index, quality, starts: index == 0, generation });
+            track.burst.push(BurstEntry { index, quality, starts: index == 0, generation });
         }
         self.burst.tracks.push(id);
         self.burst.only = Some(slot.0);

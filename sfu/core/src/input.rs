@@ -24,7 +24,7 @@ pub struct LinkId(pub u32);
 /// An input to the core. After any number of `Rtp` inputs (at most [`crate::BURST_MAX`]) or of
 /// other inputs, but not a mix of both, the outputs must be drained.
 #[derive(Clone, Debug)]
-pub enum Input<'a> {
+pub enum CoreInput<'a> {
     /// A packet arrived on an encoding of a track. It gets the next index of the burst, from 0
     /// after each drain.
     Rtp {
@@ -137,9 +137,9 @@ pub enum Input<'a> {
         /// Estimate of everything that can be sent to it; `None`: unknown, send what is wanted.
         estimate: Option<Bitrate>,
     },
-    /// The response to [`crate::Output::ReplayGop`]: an encoding's cached packets since its last
-    /// key frame, in sequence order, as if they all arrived now. If empty, or not a key frame and
-    /// its successors, a new key frame is requested.
+    /// The response to [`crate::CoreOutput::ReplayGop`]: an encoding's cached packets since its
+    /// last key frame, in sequence order, as if they all arrived now. If empty, or not a key
+    /// frame and its successors, a new key frame is requested.
     CachedGop {
         /// The slot.
         slot: SlotId,
@@ -181,7 +181,7 @@ pub struct Track {
     /// Whether it is muted.
     pub muted: bool,
     /// Whether it originates here. Otherwise it comes over a link: speakers are detected
-    /// elsewhere, and [`crate::Output::Demand`] replaces [`crate::Output::WantedLayers`].
+    /// elsewhere, and [`crate::CoreOutput::Demand`] replaces [`crate::CoreOutput::WantedLayers`].
     pub home: bool,
 }
 

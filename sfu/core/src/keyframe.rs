@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use proto::{media::Quality, time::Instant, unit::Bitrate};
 
-use crate::{engine::Core, output::Output};
+use crate::{engine::Core, output::CoreOutput};
 
 /// Requests for one encoding are at least this far apart. Closer ones cost the publisher bandwidth
 /// for every viewer's impatience, sparser ones are felt when a request or its key frame is lost.
@@ -50,9 +50,10 @@ impl Core {
         if state.kind == proto::media::MediaKind::Audio || state.muted {
             return;
         }
-        let asking = state.asking.at_mut(quality);
-        if asking.need != KeyframeDemand::Slot {
-            asking.need = need;
+        let request = state.keyframe_requests.at_mut(quality);
+        // A slot's demand outranks the others, because it is repeated until the key frame comes.
+        if request.need != KeyframeDemand::Slot {
+            request.need = need;
         }
         self.due.keyframe_at = Some(self.now);
         if !self.todo.keyframe_requests.contains(&track) {
@@ -63,9 +64,9 @@ impl Core {
     /// Emits the requests that are due and schedules the next.
     pub(crate) fn request_keyframes(&mut self) {
         self.due.keyframe_at = None;
-        let mut asking = core::mem::take(&mut self.todo.keyframe_requests);
-        asking.retain(|track| self.request_keyframes_of(*track));
-        self.todo.keyframe_requests = asking;
+        let mut tracks = core::mem::take(&mut self.todo.keyframe_requests);
+        tracks.retain(|track| self.request_keyframes_of(*track));
+        self.todo.keyframe_requests = tracks;
     }
 
     /// Returns whether the track still has pending requests.
@@ -76,7 +77,7 @@ impl Core {
             let Some(track) = self.tracks.get(id) else {
                 return false;
             };
-            let KeyframeRequest { need, asked_at } = *track.asking.at(quality);
+            let KeyframeRequest { need, asked_at } = *track.keyframe_requests.at(quality);
             let slots = &self.slots;
             let waiting = || {
                 let slots = track.slots.iter().filter_map(|slot| slots.get(*slot));
@@ -109,7 +110,7 @@ impl Core {
                 continue;
             }
             let key = track.key;
-            self.events.push_back(Output::RequestKeyframe { track: key, quality });
+            self.events.push_back(CoreOutput::RequestKeyframe { track: key, quality });
             remains |= need == KeyframeDemand::Slot;
             if let Some(track) = self.tracks.get_mut(id) {
                 let need = if need == KeyframeDemand::Slot {
@@ -117,7 +118,8 @@ impl Core {
                 } else {
                     KeyframeDemand::None
                 };
-                *track.asking.at_mut(quality) = KeyframeRequest { need, asked_at: Some(now) };
+                *track.keyframe_requests.at_mut(quality) =
+                    KeyframeRequest { need, asked_at: Some(now) };
             }
             if need == KeyframeDemand::Slot {
                 let next = now + every;
@@ -129,7 +131,7 @@ impl Core {
 
     fn set_need(&mut self, track: u32, quality: Quality, need: KeyframeDemand) {
         if let Some(track) = self.tracks.get_mut(track) {
-            track.asking.at_mut(quality).need = need;
+            track.keyframe_requests.at_mut(quality).need = need;
         }
     }
 }

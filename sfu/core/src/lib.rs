@@ -4,25 +4,25 @@
 //! It is not a transport: it knows no socket, no cipher, no clock and no retransmission. It has no
 //! std, so that time and randomness cannot leak in: the same inputs give the same outputs.
 //!
-//! The loop: hand in up to [`BURST_MAX`] packets ([`Input::Rtp`]; each takes the next burst index,
-//! from 0) or other inputs, then drain [`Core::poll_output`] until [`Output::Timeout`]. The
-//! forwards come subscriber by subscriber, each subscriber's in burst order, then relays, then
+//! The loop: hand in up to [`BURST_MAX`] packets ([`CoreInput::Rtp`]; each takes the next burst
+//! index, from 0) or other inputs, then drain [`Core::poll_output`] until [`CoreOutput::Timeout`].
+//! The forwards come subscriber by subscriber, each subscriber's in burst order, then relays, then
 //! everything else. After the drain the burst is empty.
 //!
 //! ```
 //! use proto::{id::TrackKey, media::{MediaKind, Source}, time::Instant};
-//! use sfu_core::{Config, Core, Input, Output, SlotId, SubscriberId, Track};
-//! let mut core = Core::new(Config::default());
+//! use sfu_core::{CoreConfig, Core, CoreInput, CoreOutput, SlotId, SubscriberId, Track};
+//! let mut core = Core::new(CoreConfig::default());
 //! let (track, subscriber) = (TrackKey(1), SubscriberId(0));
 //! let (kind, source) = (MediaKind::Video, Source::Camera);
 //! let spec = Track { kind, source, encodings: [None; 3], muted: false, home: true };
 //! for input in [
-//!     Input::AddTrack { track, spec },
-//!     Input::AddSubscriber { subscriber },
-//!     Input::Subscribe { subscriber, slot: SlotId(0), track },
+//!     CoreInput::AddTrack { track, spec },
+//!     CoreInput::AddSubscriber { subscriber },
+//!     CoreInput::Subscribe { subscriber, slot: SlotId(0), track },
 //! ] {
 //!     core.handle_input(Instant(0), input);
-//!     while !matches!(core.poll_output(), Output::Timeout(..)) {}
+//!     while !matches!(core.poll_output(), CoreOutput::Timeout(..)) {}
 //! }
 //! ```
 //!
@@ -64,13 +64,13 @@ mod track_timeout;
 mod upstream;
 
 pub use encodings::{Availability, Encodings, LinkDemand};
-pub use engine::{Config, Core, Stats};
+pub use engine::{Core, CoreConfig, CoreStats};
 pub use gop_cache::{GOP_AGE_MAX, replayed_time};
 pub use input::{
-    FrameInfo, Input, Layer, LinkId, Packet, PictureId, SenderClock, SlotId, SubscriberId, Track,
-    Vp8, Vp9,
+    CoreInput, FrameInfo, Layer, LinkId, Packet, PictureId, SenderClock, SlotId, SubscriberId,
+    Track, Vp8, Vp9,
 };
-pub use output::{Forward, Output, Reason, Rewrite};
+pub use output::{CoreOutput, Forward, Rewrite, WakeReason};
 pub use switcher::SWITCH_AFTER_MAX;
 
 /// How many packets may be handed in before the outputs are drained.

@@ -12,9 +12,9 @@ use crate::{
     input::{LinkId, PictureId, SlotId, SubscriberId},
 };
 
-/// What the shard is to do. Polled until [`Output::Timeout`].
+/// What the shard is to do. Polled until [`CoreOutput::Timeout`].
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Output {
+pub enum CoreOutput {
     /// Send a packet of the burst to a subscriber. All packets of one subscriber come in a row, in
     /// order.
     Forward(Forward),
@@ -33,7 +33,7 @@ pub enum Output {
         /// Index in the burst.
         packet: u16,
     },
-    /// Pass in an encoding's cached GOP as [`crate::Input::CachedGop`], before any other input.
+    /// Pass in an encoding's cached GOP as [`crate::CoreInput::CachedGop`], before any other input.
     ReplayGop {
         /// The slot.
         slot: SlotId,
@@ -101,12 +101,12 @@ pub enum Output {
         active: bool,
     },
     /// Nothing more; call again at this time or with the next input.
-    Timeout(Instant, Reason),
+    Timeout(Instant, WakeReason),
 }
 
 /// Why the core wants to be woken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reason {
+pub enum WakeReason {
     /// Nothing is pending.
     Idle,
     /// Speakers are measured.

@@ -16,7 +16,7 @@ use crate::{
     engine::Core,
     input::{SlotId, SubscriberId},
     keyframe::KeyframeDemand,
-    output::Output,
+    output::CoreOutput,
     rewrite::{MaxLayers, SPATIAL_ALL, TEMPORAL_ALL},
     slot::{Slot, UpgradeTimer},
     switcher::Switch,
@@ -73,7 +73,7 @@ impl Core {
             }
             if let Some(is_silent) = track.check_timeout(now, self.config.silent_after) {
                 let track = track.key;
-                self.events.push_back(Output::TrackTimeout { track, is_silent });
+                self.events.push_back(CoreOutput::TrackTimeout { track, is_silent });
             }
         }
         for (_, slot) in self.slots.iter_mut() {
@@ -97,7 +97,7 @@ impl Core {
         while let Some(track) = self.todo.appeared.pop() {
             self.touch_track(track);
             if let Some(track) = self.tracks.get(track).filter(|t| t.home && !t.links.is_empty()) {
-                self.events.push_back(Output::EncodingsChanged { track: track.key });
+                self.events.push_back(CoreOutput::EncodingsChanged { track: track.key });
             }
         }
         while let Some((track, quality)) = self.todo.restarted.pop() {
@@ -134,7 +134,7 @@ impl Core {
         }
         self.touch_demand(id);
         if say && home {
-            self.events.push_back(Output::WantedLayers { track: key, quality_max: want });
+            self.events.push_back(CoreOutput::WantedLayers { track: key, quality_max: want });
         }
     }
 
@@ -293,7 +293,7 @@ impl Core {
         };
         let starved = (slot.allocation == Allocation::Starved, grant == Allocation::Starved);
         if starved.0 != starved.1 {
-            self.events.push_back(Output::StreamState { slot: SlotId(id), paused: starved.1 });
+            self.events.push_back(CoreOutput::StreamState { slot: SlotId(id), paused: starved.1 });
         }
         slot.allocation = grant;
         let target = match grant {
@@ -353,7 +353,7 @@ impl Core {
         if !same {
             subscriber.reported = Some((minimum, desired));
             let subscriber = SubscriberId(id);
-            self.events.push_back(Output::Bitrates { subscriber, minimum, desired });
+            self.events.push_back(CoreOutput::Bitrates { subscriber, minimum, desired });
         }
     }
 }

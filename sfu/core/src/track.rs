@@ -65,8 +65,8 @@ pub(crate) struct TrackState {
     /// The next demand is reported even if it is the same.
     pub(crate) is_demand_stale: bool,
     /// Its packets in the burst, in order.
-    pub(crate) burst: Vec<Entry>,
-    pub(crate) asking: PerQuality<KeyframeRequest>,
+    pub(crate) burst: Vec<BurstEntry>,
+    pub(crate) keyframe_requests: PerQuality<KeyframeRequest>,
     pub(crate) wanted: WantedLayers,
     pub(crate) audio_level: AudioLevelAverage,
     /// When anything last came from its publisher; `None`: not monitored.
@@ -76,7 +76,7 @@ pub(crate) struct TrackState {
 
 /// A packet of the burst, small enough to be looked at once per slot.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Entry {
+pub(crate) struct BurstEntry {
     pub(crate) index: u16,
     pub(crate) quality: Quality,
     /// A key frame begins here and nothing of it went by already.
@@ -99,7 +99,7 @@ impl TrackState {
             demand: None,
             is_demand_stale: false,
             burst: Vec::new(),
-            asking: PerQuality::default(),
+            keyframe_requests: PerQuality::default(),
             wanted: WantedLayers::Unreported { since: now },
             audio_level: AudioLevelAverage::default(),
             heard_at: None,
@@ -128,7 +128,7 @@ impl TrackState {
         }
         (self.available, self.demand, self.heard_at) = (None, None, None);
         self.is_demand_stale = true;
-        self.asking = PerQuality::default();
+        self.keyframe_requests = PerQuality::default();
         self.wanted = WantedLayers::Unreported { since: now };
         if !self.home {
             self.timeout = TrackTimeout::default();
@@ -169,7 +169,8 @@ impl TrackState {
             return encoding.announced.is_some() || (!announced && quality == Quality::Low);
         };
         let since = if now.since(newest) < DEAD_AFTER { now } else { newest };
-        let lives = |flow: &Flow| since.since(flow.last_at) < DEAD_AFTER && !flow.is_left_out;
+        let lives =
+            |flow: &EncodingFlow| since.since(flow.last_at) < DEAD_AFTER && !flow.is_left_out;
         encoding.flow.as_deref().is_some_and(lives)
     }
 
@@ -214,7 +215,7 @@ pub(crate) struct EncodingState {
     /// Its rate at the node that it comes from; zero if unknown.
     pub(crate) upstream_rate: Bitrate,
     /// `None` until the first packet.
-    pub(crate) flow: Option<Box<Flow>>,
+    pub(crate) flow: Option<Box<EncodingFlow>>,
 }
 
 impl EncodingState {
@@ -243,7 +244,7 @@ impl EncodingState {
 
 /// Receive state and measured rates of an encoding.
 #[derive(Debug)]
-pub(crate) struct Flow {
+pub(crate) struct EncodingFlow {
     newest: u64,
     seen: [u64; 16],
     pub(crate) generation: u32,
@@ -270,7 +271,7 @@ pub(crate) struct Flow {
 
 /// Whether and how a packet counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Arrival {
+pub(crate) enum PacketArrival {
     /// Nothing newer came before it.
     Newest,
     /// It arrived out of order.
@@ -279,7 +280,7 @@ pub(crate) enum Arrival {
     Duplicate,
 }
 
-impl Flow {
+impl EncodingFlow {
     pub(crate) fn new(packet: &Packet) -> Self {
         Self {
             newest: packet.seq.0.wrapping_sub(1),
@@ -306,9 +307,9 @@ impl Flow {
     }
 
     /// Records a packet.
-    pub(crate) fn arrive(&mut self, packet: &Packet) -> Arrival {
+    pub(crate) fn arrive(&mut self, packet: &Packet) -> PacketArrival {
         let arrival = self.place(packet.seq.0);
-        if arrival == Arrival::Duplicate {
+        if arrival == PacketArrival::Duplicate {
             return arrival;
         }
         self.last_at = self.last_at.max(packet.arrived_at);
@@ -358,14 +359,14 @@ impl Flow {
         }
     }
 
-    fn place(&mut self, seq: u64) -> Arrival {
+    fn place(&mut self, seq: u64) -> PacketArrival {
         let ahead = seq.wrapping_sub(self.newest).cast_signed();
         if ahead.unsigned_abs() > RESTART_DISTANCE {
             self.generation = self.generation.wrapping_add(1);
             self.newest = seq;
             self.seen = [u64::MAX; 16];
             self.clock = None;
-            return Arrival::Newest;
+            return PacketArrival::Newest;
         }
         if ahead.unsigned_abs() >= REORDER_MAX && ahead > 0 {
             self.seen = [0; 16];
@@ -377,15 +378,15 @@ impl Flow {
             }
             self.newest = seq;
         } else if ahead.unsigned_abs() >= REORDER_MAX {
-            return Arrival::Duplicate;
+            return PacketArrival::Duplicate;
         }
         let (word, bit) = self.cell(seq);
         let repeated = *word & bit != 0;
         *word |= bit;
         match (repeated, ahead > 0) {
-            (true, _) => Arrival::Duplicate,
-            (false, true) => Arrival::Newest,
-            (false, false) => Arrival::Late,
+            (true, _) => PacketArrival::Duplicate,
+            (false, true) => PacketArrival::Newest,
+            (false, false) => PacketArrival::Late,
         }
     }
 

@@ -12,7 +12,7 @@ use proto::{
 use crate::{
     encodings::{Availability, Encodings, LinkDemand},
     engine::Core,
-    output::Output,
+    output::CoreOutput,
     switcher::Switch,
     track::{DEAD_AFTER, TrackState},
 };
@@ -61,7 +61,7 @@ impl Core {
         let Some(track) = self.tracks.get_mut(id) else { return };
         track.restart(self.now);
         if track.audio_level.silence() {
-            self.events.push_back(Output::Speaker { track: key, eighths: 0, active: false });
+            self.events.push_back(CoreOutput::Speaker { track: key, eighths: 0, active: false });
         }
         for slot in &track.slots {
             if let Some(slot) = self.slots.get_mut(*slot) {
@@ -88,7 +88,7 @@ impl Core {
             let Some(track) = self.tracks.get_mut(id) else { continue };
             if core::mem::take(&mut track.is_demand_stale) || track.demand != demand {
                 track.demand = demand;
-                self.events.push_back(Output::Demand { track: track.key, demand });
+                self.events.push_back(CoreOutput::Demand { track: track.key, demand });
             }
         }
     }

@@ -8,7 +8,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use proto::{time::Instant, unit::Bitrate};
 
-use crate::message::Report;
+use crate::message::ReceiverTotals;
 
 const CAPACITY_MIN: Bitrate = Bitrate::from_kbps(1_000);
 const CAPACITY_MAX: Bitrate = Bitrate::from_kbps(10_000_000);
@@ -49,7 +49,7 @@ const UNLIMITED_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug)]
 struct Sample {
-    report: Report,
+    report: ReceiverTotals,
     queue_us: u64,
 }
 
@@ -78,7 +78,7 @@ pub(crate) struct Estimator {
     base_until: Instant,
     /// The least delay of the queue that stands now.
     standing_us: Option<u64>,
-    loss_since: Option<Report>,
+    loss_since: Option<ReceiverTotals>,
     /// Loss in the last window, and smoothed, in per mille.
     last_loss: u64,
     loss: u64,
@@ -139,7 +139,7 @@ impl Estimator {
     }
 
     /// Takes a report whose newest packet left at `sent_at`.
-    pub(crate) fn on_report(&mut self, now: Instant, sent_at: Instant, report: Report) {
+    pub(crate) fn on_report(&mut self, now: Instant, sent_at: Instant, report: ReceiverTotals) {
         let last = self.samples.back().map(|sample| sample.report);
         if last.is_some_and(|last| report.newest <= last.newest) {
             return;
@@ -189,7 +189,7 @@ impl Estimator {
         grows
     }
 
-    fn measure_loss(&mut self, now: Instant, report: Report) {
+    fn measure_loss(&mut self, now: Instant, report: ReceiverTotals) {
         let since = *self.loss_since.get_or_insert(report);
         let sent = report.newest.saturating_sub(since.newest);
         if sent < LOSS_PACKETS_MIN || report.arrived_at.since(since.arrived_at) < LOSS_WINDOW {
@@ -224,7 +224,7 @@ impl Estimator {
     }
 }
 
-fn delivery_rate(from: &Report, to: &Report) -> Bitrate {
+fn delivery_rate(from: &ReceiverTotals, to: &ReceiverTotals) -> Bitrate {
     let time = to.arrived_at.since(from.arrived_at);
     Bitrate::from_bytes(to.bytes.saturating_sub(from.bytes), time).clamp(CAPACITY_MIN, CAPACITY_MAX)
 }

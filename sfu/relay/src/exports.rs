@@ -20,7 +20,7 @@ use proto::{
 use sfu_core::{Availability, Encodings, LinkDemand, SenderClock};
 
 use crate::{
-    media::{Alias, KeyframePart, Media},
+    media::{Alias, KeyframePart, RelayedPacket},
     message::Status,
 };
 
@@ -255,7 +255,7 @@ impl Exports {
 
     /// The alias under which a packet is sent, if it is. Drops a sender clock that was sent before,
     /// except where a receiver may start. Hot path.
-    pub(crate) fn admit(&mut self, track: TrackKey, media: &mut Media) -> Option<Alias> {
+    pub(crate) fn admit(&mut self, track: TrackKey, media: &mut RelayedPacket) -> Option<Alias> {
         let export = self.tracks.get_mut(&track)?;
         if let Some(audio) = media.content.extensions.audio_level {
             export.loudness -= export.loudness / 32;

@@ -10,7 +10,7 @@ use proto::{
 use sfu_core::{LinkDemand, SenderClock};
 
 use crate::{
-    media::{KeyframePart, Media},
+    media::{KeyframePart, RelayedPacket},
     message::Status,
     request::RequestKind,
 };
@@ -37,7 +37,7 @@ pub struct Import {
     keyframe_times: [Option<RtpTime>; 3],
     /// The encoding that is held, and until when.
     hold: Option<(Quality, Instant)>,
-    held: Vec<Media>,
+    held: Vec<RelayedPacket>,
 }
 
 impl Import {
@@ -65,7 +65,7 @@ impl Import {
 
     /// Takes a packet, and completes it with the sender's clock, which only some carry. Returns it
     /// unless it is held. [`Self::poll_held`] follows. Hot path.
-    pub fn on_media(&mut self, now: Instant, mut media: Media) -> Option<Media> {
+    pub fn on_media(&mut self, now: Instant, mut media: RelayedPacket) -> Option<RelayedPacket> {
         let clock = self.clocks.get_mut(media.quality.index())?;
         *clock = media.sender_clock.or(*clock);
         media.sender_clock = *clock;
@@ -85,7 +85,7 @@ impl Import {
     }
 
     /// The held packets, once the key frame's first one came or is given up.
-    pub fn poll_held(&mut self, now: Instant) -> Vec<Media> {
+    pub fn poll_held(&mut self, now: Instant) -> Vec<RelayedPacket> {
         self.hold.take_if(|(_, until)| *until <= now || self.held.len() >= HELD_MAX);
         if self.hold.is_some() { Vec::new() } else { std::mem::take(&mut self.held) }
     }

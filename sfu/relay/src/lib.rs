@@ -1,9 +1,9 @@
 //! RTP between the media threads of two nodes.
 //!
 //! A [`Link`] joins one shard of each node, over the UDP sockets that clients use. The receiving
-//! node keeps an [`Import`] for each track, whose [`Request`]s travel over the mesh. The sending
-//! node keeps [`Exports`], sends the demanded encodings, and reports in a [`Status`] which others
-//! it could send. Both repeat themselves, so any single message may be lost.
+//! node keeps an [`Import`] for each track, whose [`TrackRequest`]s travel over the mesh. The
+//! sending node keeps [`Exports`], sends the demanded encodings, and reports in a [`Status`] which
+//! others it could send. Both repeat themselves, so any single message may be lost.
 //!
 //! The crate is pure: time is handed in, and datagrams are written into the caller's buffer.
 //!
@@ -36,9 +36,9 @@ pub use envelope::{Endpoint, Refusal, Secret, Transmit, VERSION, VERSION_MIN, is
 pub use exports::{Change, Exports, Priority};
 pub use import::Import;
 pub use link::{Link, Received};
-pub use media::{Alias, KeyframePart, Media};
+pub use media::{Alias, KeyframePart, RelayedPacket};
 pub use message::Status;
-pub use request::{Request, RequestKind};
+pub use request::{RequestKind, TrackRequest};
 pub use stats::LinkStats;
 
 #[cfg(test)]

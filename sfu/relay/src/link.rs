@@ -13,8 +13,8 @@ use crate::{
     envelope::{Endpoint, Envelope, Refusal, Transmit},
     estimator::Estimator,
     exports::Exports,
-    media::{Alias, KeyframePart, Media},
-    message::{DATA_TRACK, Echo, ITEMS_MAX, MEDIA, Message, Report, Status},
+    media::{Alias, KeyframePart, RelayedPacket},
+    message::{ControlPacket, DATA_TRACK, Echo, ITEMS_MAX, MEDIA, ReceiverTotals, Status},
     path::Path,
     receiver::Receiver,
     sender::{Queued, Sender},
@@ -38,7 +38,7 @@ const PROBE_LEN: usize = 1_150;
 #[derive(Debug)]
 pub enum Received {
     /// A packet of an imported track. Redundancy may deliver it twice.
-    Media(Alias, Media),
+    Media(Alias, RelayedPacket),
     /// The state of imported tracks at their origin.
     Status(Vec<Status>),
     /// A packet of a data track.
@@ -118,7 +118,7 @@ impl Link {
         self.stats.bytes_received += len as u64;
         if kind == MEDIA {
             self.receiver.elicit_report(now);
-            let (alias, media) = Media::read(body).ok_or(Refusal::Malformed)?;
+            let (alias, media) = RelayedPacket::read(body).ok_or(Refusal::Malformed)?;
             return Ok(Received::Media(alias, media));
         }
         if kind == DATA_TRACK {
@@ -127,26 +127,28 @@ impl Link {
             let whole = self.reassembly.push(Fragment::read(body).ok_or(Refusal::Malformed)?);
             return Ok(whole.map_or(Received::Nothing, |(id, packet)| Received::Data(id, packet)));
         }
-        match Message::read(kind, body).ok_or(Refusal::Malformed)? {
-            Message::Status(statuses) => {
+        match ControlPacket::read(kind, body).ok_or(Refusal::Malformed)? {
+            ControlPacket::Status(statuses) => {
                 self.path.on_use(now);
                 return Ok(Received::Status(statuses));
             }
-            Message::Padding(_) => self.receiver.elicit_report(now),
-            Message::Report(report, missing) => self.on_report(now, report, &missing),
-            Message::Echo(_) if self.echoes.len() >= ITEMS_MAX => self.stats.dropped += 1,
-            Message::Echo(echo) => {
+            ControlPacket::Padding(_) => self.receiver.elicit_report(now),
+            ControlPacket::Report(report, missing) => self.on_report(now, report, &missing),
+            ControlPacket::Echo(_) if self.echoes.len() >= ITEMS_MAX => self.stats.dropped += 1,
+            ControlPacket::Echo(echo) => {
                 self.path.on_echo(source);
                 self.echoes.push((source, echo));
             }
-            Message::EchoReply(echo) => self.path.on_reply(now, echo),
-            Message::Release(aliases) => aliases.into_iter().for_each(|a| self.exports.stop(a)),
+            ControlPacket::EchoReply(echo) => self.path.on_reply(now, echo),
+            ControlPacket::Release(aliases) => {
+                aliases.into_iter().for_each(|a| self.exports.stop(a))
+            }
         }
         Ok(Received::Nothing)
     }
 
     /// Queues a packet of an exported track.
-    pub fn send(&mut self, now: Instant, track: TrackKey, mut media: Media) {
+    pub fn send(&mut self, now: Instant, track: TrackKey, mut media: RelayedPacket) {
         let starts = media.keyframe == KeyframePart::First;
         let Some(alias) = self.exports.admit(track, &mut media) else { return };
         let packet = Queued { track, alias, media, queued_at: now, is_copy: false };
@@ -207,10 +209,10 @@ impl Link {
     /// Writes the datagrams that are due.
     pub fn transmit(&mut self, now: Instant, out: &mut impl Transmit) {
         for (to, echo) in mem::take(&mut self.echoes) {
-            self.write(now, to, &Message::EchoReply(echo), out);
+            self.write(now, to, &ControlPacket::EchoReply(echo), out);
         }
         for (to, echo) in self.path.poll_echoes(now) {
-            self.write(now, to, &Message::Echo(echo), out);
+            self.write(now, to, &ControlPacket::Echo(echo), out);
         }
         let Some(to) = self.path.selected else {
             if self.is_up() == Some(false) {
@@ -222,12 +224,12 @@ impl Link {
             self.write(now, to, &report, out);
         }
         if !self.releases.is_empty() {
-            let release = Message::Release(mem::take(&mut self.releases));
+            let release = ControlPacket::Release(mem::take(&mut self.releases));
             self.write(now, to, &release, out);
         }
         while !self.exports.statuses.is_empty() {
             let due = std::iter::from_fn(|| self.exports.statuses.pop_first()).take(ITEMS_MAX);
-            let statuses = Message::Status(due.map(|(_, status)| status).collect());
+            let statuses = ControlPacket::Status(due.map(|(_, status)| status).collect());
             self.write(now, to, &statuses, out);
         }
         self.transmit_media(now, to, out);
@@ -270,7 +272,7 @@ impl Link {
         }
     }
 
-    fn on_report(&mut self, now: Instant, report: Report, missing: &[(u64, u16)]) {
+    fn on_report(&mut self, now: Instant, report: ReceiverTotals, missing: &[(u64, u16)]) {
         self.path.on_report();
         self.tail.take_if(|tail| tail.number <= report.newest);
         if let Some(sent_at) = self.sender.sent_at(report.newest) {
@@ -298,12 +300,12 @@ impl Link {
         }
         self.transmit_data(now, to, out);
         if let Some(tail) = self.tail.take_if(|tail| tail.probe_at <= now) {
-            self.write(now, to, &Message::Padding(0), out);
+            self.write(now, to, &ControlPacket::Padding(0), out);
             let next = Tail { probe_at, probes: tail.probes + 1, ..tail };
             self.tail = (tail.probes < TAIL_PROBES_MAX).then_some(next);
         }
         while self.estimator.is_probing() && self.sender.free_at <= now {
-            self.write(now, to, &Message::Padding(PROBE_LEN), out);
+            self.write(now, to, &ControlPacket::Padding(PROBE_LEN), out);
         }
     }
 
@@ -319,7 +321,13 @@ impl Link {
         }
     }
 
-    fn write(&mut self, now: Instant, to: SocketAddr, message: &Message, out: &mut impl Transmit) {
+    fn write(
+        &mut self,
+        now: Instant,
+        to: SocketAddr,
+        message: &ControlPacket,
+        out: &mut impl Transmit,
+    ) {
         let number = self.sender.newest + 1;
         let len = self.envelope.seal(message.kind(), number, to, out, |out| message.write(out));
         self.on_sent(now, len, None);

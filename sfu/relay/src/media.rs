@@ -16,7 +16,7 @@ use std::sync::Arc;
 use proto::media::{Codec, MediaKind, Quality, RtpTime, SeqNo};
 use sfu_core::SenderClock;
 use sfu_rtp::{
-    outbound::{CaptureTime, Content, ForwardedExtensions},
+    outbound::{CaptureTime, ForwardedExtensions, SharedContent},
     packet::AudioLevel,
 };
 
@@ -50,7 +50,7 @@ pub enum KeyframePart {
 
 /// An RTP packet as it crosses a link.
 #[derive(Clone, Debug)]
-pub struct Media {
+pub struct RelayedPacket {
     /// Its encoding.
     pub quality: Quality,
     /// Extended sequence number. It arrives folded into 32 bits: steps and jumps are kept.
@@ -68,17 +68,17 @@ pub struct Media {
     /// The encoding's latest sender report.
     pub sender_clock: Option<SenderClock>,
     /// Payload and header extensions.
-    pub content: Arc<Content>,
+    pub content: Arc<SharedContent>,
 }
 
-impl Media {
+impl RelayedPacket {
     pub(crate) fn is_audio(&self) -> bool {
         self.codec.kind() == MediaKind::Audio
     }
 
     /// Length of the body without padding.
     pub(crate) fn len(&self) -> usize {
-        let Content { payload, extensions } = &*self.content;
+        let SharedContent { payload, extensions } = &*self.content;
         FIXED_LEN
             + usize::from(extensions.audio_level.is_some())
             + usize::from(extensions.video_orientation.is_some())
@@ -90,7 +90,7 @@ impl Media {
     }
 
     pub(crate) fn write(&self, alias: Alias, padding: usize, out: &mut Vec<u8>) {
-        let Content { payload, extensions } = &*self.content;
+        let SharedContent { payload, extensions } = &*self.content;
         let (start, mut flags) = (out.len(), if self.marker { MARKER } else { 0 });
         out.extend([
             0,
@@ -159,7 +159,7 @@ impl Media {
             abs_capture_time: captured,
             dependency_descriptor: descriptor.map(Arc::from),
         };
-        let content = Arc::new(Content { payload: Arc::from(reader.0), extensions });
+        let content = Arc::new(SharedContent { payload: Arc::from(reader.0), extensions });
         let marker = has(MARKER);
         Some((
             alias,

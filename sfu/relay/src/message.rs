@@ -21,11 +21,11 @@ pub(crate) const ITEMS_MAX: usize = 56;
 
 /// A control packet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Message {
+pub(crate) enum ControlPacket {
     /// So many bytes that elicit a report: to probe for bandwidth, or to reveal a tail loss.
     Padding(usize),
     /// What arrived, and ranges of missing packet numbers as first and count.
-    Report(Report, Vec<(u64, u16)>),
+    Report(ReceiverTotals, Vec<(u64, u16)>),
     Echo(Echo),
     EchoReply(Echo),
     Status(Vec<Status>),
@@ -35,7 +35,7 @@ pub(crate) enum Message {
 
 /// The receiver's totals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Report {
+pub(crate) struct ReceiverTotals {
     /// The highest packet number.
     pub(crate) newest: u64,
     /// Its arrival by the receiver's clock.
@@ -85,7 +85,7 @@ impl Status {
     }
 }
 
-impl Message {
+impl ControlPacket {
     pub(crate) const fn kind(&self) -> u8 {
         match self {
             Self::Padding(_) => PADDING,
@@ -127,7 +127,7 @@ impl Message {
                 let (newest, arrived_at) = (reader.u64()?, Instant(reader.u64()?));
                 let (packets, bytes) = (reader.u64()?, reader.u64()?);
                 let missing = reader.list(|reader| Some((reader.u64()?, reader.u16()?)))?;
-                Some(Self::Report(Report { newest, arrived_at, packets, bytes }, missing))
+                Some(Self::Report(ReceiverTotals { newest, arrived_at, packets, bytes }, missing))
             }
             ECHO => echo().map(Self::Echo),
             ECHO_REPLY => echo().map(Self::EchoReply),

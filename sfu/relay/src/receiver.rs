@@ -7,7 +7,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use proto::time::Instant;
 
-use crate::message::{ITEMS_MAX, Message, Report};
+use crate::message::{ControlPacket, ITEMS_MAX, ReceiverTotals};
 
 /// Words of the replay window (RFC 6479): about 8 000 packets.
 const WINDOW_WORDS: usize = 128;
@@ -36,7 +36,7 @@ struct Missing {
 #[derive(Debug)]
 pub(crate) struct Receiver {
     seen: [u64; WINDOW_WORDS],
-    totals: Report,
+    totals: ReceiverTotals,
     missing: VecDeque<Missing>,
     active_until: Instant,
     pub(crate) report_at: Option<Instant>,
@@ -48,7 +48,7 @@ impl Receiver {
     pub(crate) fn new() -> Self {
         Self {
             seen: [0; WINDOW_WORDS],
-            totals: Report::default(),
+            totals: ReceiverTotals::default(),
             missing: VecDeque::new(),
             active_until: Instant(0),
             report_at: None,
@@ -87,7 +87,7 @@ impl Receiver {
     }
 
     /// The report that is due, if any.
-    pub(crate) fn poll_report(&mut self, now: Instant) -> Option<Message> {
+    pub(crate) fn poll_report(&mut self, now: Instant) -> Option<ControlPacket> {
         self.report_at.take_if(|at| *at <= now)?;
         let mut ranges: Vec<(u64, u16)> = Vec::new();
         for missing in self.missing.iter_mut().filter(|missing| missing.due_at <= now) {
@@ -108,7 +108,7 @@ impl Receiver {
         } else {
             self.report_by(now + NACK_EVERY);
         }
-        Some(Message::Report(self.totals, ranges))
+        Some(ControlPacket::Report(self.totals, ranges))
     }
 
     fn on_gap(&mut self, now: Instant, first: u64, end: u64) {

@@ -15,7 +15,7 @@ const KEYFRAME: u8 = 2;
 
 /// A request about one track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Request {
+pub struct TrackRequest {
     /// The shard that receives the track.
     pub shard: ShardId,
     /// Its name for the track.
@@ -24,7 +24,7 @@ pub struct Request {
     pub kind: RequestKind,
 }
 
-/// What a [`Request`] asks for.
+/// What a [`TrackRequest`] asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestKind {
     /// Encodings, with a revision that is returned as the acknowledgement.
@@ -35,7 +35,7 @@ pub enum RequestKind {
     Keyframe(Quality),
 }
 
-impl Request {
+impl TrackRequest {
     /// The request as bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

@@ -4,7 +4,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use proto::{id::TrackKey, time::Instant, unit::Bitrate};
 
-use crate::media::{Alias, Media};
+use crate::media::{Alias, RelayedPacket};
 
 /// Packets in the history at most, and for how long.
 const HISTORY_MAX: usize = 16_384;
@@ -32,7 +32,7 @@ const CAPACITY_IDLE: usize = 64;
 pub(crate) struct Queued {
     pub(crate) track: TrackKey,
     pub(crate) alias: Alias,
-    pub(crate) media: Media,
+    pub(crate) media: RelayedPacket,
     pub(crate) queued_at: Instant,
     /// A redundant copy, which is not retransmitted.
     pub(crate) is_copy: bool,

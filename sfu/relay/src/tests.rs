@@ -14,7 +14,7 @@ use proto::{
 };
 use sfu_core::{Availability, Encodings, LinkDemand, SenderClock};
 use sfu_rtp::{
-    outbound::{CaptureTime, Content, ForwardedExtensions},
+    outbound::{CaptureTime, ForwardedExtensions, SharedContent},
     packet::AudioLevel,
 };
 
@@ -44,10 +44,10 @@ fn endpoint(is_initiator: bool) -> Endpoint {
     Endpoint { secret, is_initiator, version: VERSION, shard: ShardId(0) }
 }
 
-fn media(len: usize, extensions: ForwardedExtensions) -> Media {
-    let content = Arc::new(Content { payload: vec![9; len].into(), extensions });
+fn media(len: usize, extensions: ForwardedExtensions) -> RelayedPacket {
+    let content = Arc::new(SharedContent { payload: vec![9; len].into(), extensions });
     let (seq, time, codec) = (SeqNo(70_000), RtpTime(5), Codec::Av1);
-    Media {
+    RelayedPacket {
         quality: High,
         seq,
         time,
@@ -77,7 +77,7 @@ struct Pair {
     b: Link,
     b_port: Option<u16>,
     now: Instant,
-    arrived: Vec<Media>,
+    arrived: Vec<RelayedPacket>,
 }
 
 impl Pair {
@@ -148,7 +148,8 @@ fn every_field_of_a_packet_crosses_and_the_sender_clock_only_once() {
     let sender_clock = Some(SenderClock { wallclock_us: 1 << 50, time: RtpTime(8) });
     let (mut pair, mut import) = (Pair::new(), Import::default());
     for codec in [Codec::Opus, Codec::OpusRed, Codec::Vp8, Codec::Vp9, Codec::H264, Codec::Av1] {
-        let sent = Media { codec, age_ms: 300, sender_clock, ..media(5, extensions.clone()) };
+        let sent =
+            RelayedPacket { codec, age_ms: 300, sender_clock, ..media(5, extensions.clone()) };
         pair.a.send(pair.now, TRACK, sent.clone());
         pair.run(1);
         let arrived = pair.arrived.pop().unwrap();
@@ -164,9 +165,9 @@ fn the_first_version_keeps_its_bytes() {
     media(1, ForwardedExtensions::default()).write(Alias(2), 2, &mut body);
     assert_eq!(body, [0x81, 0x52, 0, 0, 0, 2, 0, 1, 0x11, 0x70, 0, 0, 0, 5, 1, 0, 9]);
     let kind = RequestKind::Demand(7, LinkDemand::up_to(Medium));
-    let request = Request { shard: ShardId(1), alias: Alias(2), kind };
+    let request = TrackRequest { shard: ShardId(1), alias: Alias(2), kind };
     assert_eq!(request.encode(), [1, 0, 0, 0, 2, 0, 3, 1, 0, 1, 0, 7]);
-    assert_eq!(Request::decode(&request.encode()), Some(request));
+    assert_eq!(TrackRequest::decode(&request.encode()), Some(request));
     let newer = Endpoint { version: VERSION + 1, ..endpoint(true) };
     assert!(Link::new(&newer, ShardId(0), &[]).is_none());
 }
@@ -321,7 +322,7 @@ fn cameras_are_shed_before_screens_and_audio_last_but_for_the_loudest() {
 
 #[test]
 fn a_key_frame_waits_a_while_for_its_first_packet() {
-    let part = |keyframe, time| Media {
+    let part = |keyframe, time| RelayedPacket {
         keyframe,
         time: RtpTime(time),
         ..media(1, ForwardedExtensions::default())

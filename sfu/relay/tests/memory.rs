@@ -9,11 +9,11 @@ use proto::{
     media::{Codec, MediaKind, Quality::Low, RtpTime, SeqNo, Source},
     time::Instant,
 };
-use sfu_core::{Availability, Config, Core, Encodings, Input, LinkDemand, Track};
+use sfu_core::{Availability, Core, CoreConfig, CoreInput, Encodings, LinkDemand, Track};
 use sfu_relay::{
-    Alias, Endpoint, Import, KeyframePart, Link, Media, Priority, Secret, Transmit, VERSION,
+    Alias, Endpoint, Import, KeyframePart, Link, Priority, RelayedPacket, Secret, Transmit, VERSION,
 };
-use sfu_rtp::outbound::{Content, ForwardedExtensions};
+use sfu_rtp::outbound::{ForwardedExtensions, SharedContent};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 
 #[global_allocator]
@@ -37,9 +37,9 @@ impl Transmit for Wire<'_> {
 fn a_link_allocates_only_received_content_and_returns_its_memory_when_idle() {
     let (mut buffer, track) = (Vec::with_capacity(2_048), TrackKey(0));
     let extensions = ForwardedExtensions::default();
-    let content = Arc::new(Content { payload: [0; 1_100].into(), extensions });
+    let content = Arc::new(SharedContent { payload: [0; 1_100].into(), extensions });
     let (seq, time, codec) = (SeqNo(0), RtpTime(0), Codec::Vp8);
-    let media = Media {
+    let media = RelayedPacket {
         quality: Low,
         seq,
         time,
@@ -83,11 +83,11 @@ fn a_link_allocates_only_received_content_and_returns_its_memory_when_idle() {
 }
 
 fn idle_track_bytes() -> usize {
-    let (region, mut core) = (Region::new(ALLOCATOR), Core::new(Config::default()));
+    let (region, mut core) = (Region::new(ALLOCATOR), Core::new(CoreConfig::default()));
     let (kind, source) = (MediaKind::Video, Source::Camera);
     for track in (0..1_024).map(TrackKey) {
         let spec = Track { kind, source, encodings: [None; 3], muted: false, home: false };
-        core.handle_input(Instant(0), Input::AddTrack { track, spec });
+        core.handle_input(Instant(0), CoreInput::AddTrack { track, spec });
     }
     let used = region.change();
     (used.bytes_allocated - used.bytes_deallocated) / 1_024 + size_of::<Import>()

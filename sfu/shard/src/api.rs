@@ -85,7 +85,7 @@ pub struct TrackNames {
 
 /// A request of the node to the shard that owns the peer or track it names.
 #[derive(Debug)]
-pub enum Command {
+pub enum ShardCommand {
     /// Adds a peer.
     Open {
         /// Its id, chosen by the node.
@@ -98,8 +98,8 @@ pub enum Command {
         /// The peer.
         peer: PeerId,
     },
-    /// The client's offer on its publisher connection. Answered by [`Event::Answer`] or
-    /// [`Event::Refused`].
+    /// The client's offer on its publisher connection. Answered by [`ShardEvent::Answer`] or
+    /// [`ShardEvent::Refused`].
     Offer {
         /// The peer.
         peer: PeerId,
@@ -140,7 +140,7 @@ pub enum Command {
         sections: Vec<(Mid, String)>,
         /// Label and SCTP stream of its data channels.
         channels: Vec<(String, u16)>,
-        /// The other node's last [`Event::SimulcastSsrcs`].
+        /// The other node's last [`ShardEvent::SimulcastSsrcs`].
         ssrcs: String,
     },
     /// [`Self::Close`] without a word to the client, which goes on at another node.
@@ -196,8 +196,8 @@ pub enum Command {
         track: TrackKey,
     },
     /// A track's codec, for its subscribers on this shard. Those that lack it are reported by
-    /// [`Event::CodecMissing`]; they stay subscribed, and receive the track when its codec changes
-    /// to one they support.
+    /// [`ShardEvent::CodecMissing`]; they stay subscribed, and receive the track when its codec
+    /// changes to one they support.
     Codec {
         /// The track.
         track: TrackKey,
@@ -294,8 +294,8 @@ pub enum Command {
         /// The tap.
         tap: TapId,
     },
-    /// A track begins here that no peer publishes: its packets come by [`Command::InjectPackets`].
-    /// It is subscribed to, muted and ended as any other.
+    /// A track begins here that no peer publishes: its packets come by
+    /// [`ShardCommand::InjectPackets`]. It is subscribed to, muted and ended as any other.
     InjectTrack {
         /// The track's key, chosen by the node.
         track: TrackKey,
@@ -359,8 +359,8 @@ pub struct Section {
 
 /// Something the node should know.
 #[derive(Debug)]
-pub enum Event {
-    /// The answer to [`Command::Offer`]. Names of outbound tracks are already in the text.
+pub enum ShardEvent {
+    /// The answer to [`ShardCommand::Offer`]. Names of outbound tracks are already in the text.
     Answer {
         /// The peer.
         peer: PeerId,
@@ -474,7 +474,7 @@ pub enum Event {
     SimulcastSsrcs {
         /// The peer.
         peer: PeerId,
-        /// All of them, for [`Command::Restore`].
+        /// All of them, for [`ShardCommand::Restore`].
         ssrcs: String,
     },
     /// A peer does not receive a track because it has not offered its codec.

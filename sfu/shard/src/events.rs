@@ -6,7 +6,7 @@ use proto::{id::ShardId, media::Delivery};
 use tokio::sync::mpsc::{Sender, error::TrySendError};
 
 use crate::{
-    api::Event,
+    api::ShardEvent,
     metrics::{DropReason, ShardMetrics},
 };
 
@@ -17,18 +17,18 @@ const BACKLOG_MAX: usize = 4096;
 #[derive(Debug)]
 pub(crate) struct EventSender {
     shard: ShardId,
-    queue: Sender<(ShardId, Event)>,
-    backlog: VecDeque<Event>,
+    queue: Sender<(ShardId, ShardEvent)>,
+    backlog: VecDeque<ShardEvent>,
 }
 
 impl EventSender {
-    pub(crate) fn new(shard: ShardId, queue: Sender<(ShardId, Event)>) -> Self {
+    pub(crate) fn new(shard: ShardId, queue: Sender<(ShardId, ShardEvent)>) -> Self {
         Self { shard, queue, backlog: VecDeque::new() }
     }
 
     /// Sends an event; when the node is behind, it waits in order, or is dropped and counted when
     /// it may be lost.
-    pub(crate) fn send(&mut self, event: Event, counters: &ShardMetrics) {
+    pub(crate) fn send(&mut self, event: ShardEvent, counters: &ShardMetrics) {
         self.flush();
         let event = if self.backlog.is_empty() {
             match self.queue.try_send((self.shard, event)) {
@@ -69,9 +69,11 @@ impl EventSender {
     }
 }
 
-fn may_be_lost(event: &Event) -> bool {
+fn may_be_lost(event: &ShardEvent) -> bool {
     matches!(
         event,
-        Event::Data { delivery: Delivery::Lossy, .. } | Event::Speakers { .. } | Event::Measured(_)
+        ShardEvent::Data { delivery: Delivery::Lossy, .. }
+            | ShardEvent::Speakers { .. }
+            | ShardEvent::Measured(_)
     )
 }

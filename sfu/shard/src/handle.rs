@@ -7,7 +7,7 @@ use proto::id::ShardId;
 use tokio::sync::{mpsc, watch};
 
 use crate::{
-    api::{Command, Event, ShardConfig},
+    api::{ShardCommand, ShardConfig, ShardEvent},
     clock::Clock,
     driver::{self, ShardInit},
     end_signal::EndSignal,
@@ -25,7 +25,7 @@ use crate::{
 pub const EVENTS_MAX: usize = 16_384;
 
 /// Events for the node, each with its shard.
-pub type Events = mpsc::Receiver<(ShardId, Event)>;
+pub type Events = mpsc::Receiver<(ShardId, ShardEvent)>;
 
 /// The running media threads of a node.
 #[derive(Debug)]
@@ -51,7 +51,7 @@ pub struct Threads {
 }
 
 impl Threads {
-    /// Waits until one of the threads has ended. Before [`Command::Stop`], that is a failure.
+    /// Waits until one of the threads has ended. Before [`ShardCommand::Stop`], that is a failure.
     pub async fn any_ended(&self) {
         // The sender is in `self`, so this cannot fail.
         let _ = self.has_any_ended.subscribe().wait_for(|has_ended| *has_ended).await;
@@ -61,7 +61,7 @@ impl Threads {
         EndSignal(self.has_any_ended.clone())
     }
 
-    /// Waits until every thread has ended; they end after [`Command::Stop`].
+    /// Waits until every thread has ended; they end after [`ShardCommand::Stop`].
     pub fn join(self) {
         for thread in self.handles {
             // A panic of the thread was logged by the panic hook; nothing is left to do for it
@@ -72,7 +72,7 @@ impl Threads {
 }
 
 impl Shards {
-    /// Waits until every thread has ended; they end after [`Command::Stop`].
+    /// Waits until every thread has ended; they end after [`ShardCommand::Stop`].
     pub fn join(self) {
         self.threads.join();
     }
@@ -97,7 +97,7 @@ impl ShardHandle {
     ///
     /// # Errors
     /// [`Overloaded`] when the queue is full or the thread has ended.
-    pub fn send(&self, command: Command) -> Result<(), Overloaded> {
+    pub fn send(&self, command: ShardCommand) -> Result<(), Overloaded> {
         self.queue.send(command)?;
         self.wake();
         Ok(())

@@ -11,7 +11,7 @@
 //!
 //! ```no_run
 //! # fn main() -> Result<(), sfu_shard::Error> {
-//! use sfu_shard::api::{Command, ShardConfig, Timeouts};
+//! use sfu_shard::api::{ShardCommand, ShardConfig, Timeouts};
 //! let config = ShardConfig {
 //!     shard: proto::id::ShardId(0),
 //!     shards: 1,
@@ -22,7 +22,7 @@
 //!     timeouts: Timeouts::default(),
 //! };
 //! let shards = sfu_shard::start(vec![config], None)?;
-//! shards.handles.iter().for_each(|shard| { let _ = shard.send(Command::Stop); });
+//! shards.handles.iter().for_each(|shard| { let _ = shard.send(ShardCommand::Stop); });
 //! # Ok(()) }
 //! ```
 //!

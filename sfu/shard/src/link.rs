@@ -22,7 +22,7 @@ const RING_MESSAGES: usize = 1024;
 
 /// A message between shards.
 #[derive(Debug)]
-pub(crate) enum Message {
+pub(crate) enum ShardMessage {
     /// Packets of tracks whose home is the sender.
     Packets(Box<Burst>),
     /// What the sender needs of a track of the receiver; `None`: no longer anything.
@@ -46,8 +46,8 @@ pub(crate) enum Message {
 pub(crate) struct ShardRing {
     /// The other shard.
     pub(crate) shard: ShardId,
-    out: Producer<Message>,
-    into: Consumer<Message>,
+    out: Producer<ShardMessage>,
+    into: Consumer<ShardMessage>,
     waker: Arc<Waker>,
     woken: bool,
 }
@@ -58,19 +58,19 @@ pub(crate) struct RingFull;
 
 impl ShardRing {
     /// Sends a message; the other shard is woken by [`Self::wake`].
-    pub(crate) fn send(&mut self, message: Message) -> Result<(), RingFull> {
+    pub(crate) fn send(&mut self, message: ShardMessage) -> Result<(), RingFull> {
         self.woken = false;
         self.out.push(message).map_err(|_| RingFull)
     }
 
     /// Sends a message only if half of the ring stays free: a flood of these must not cost media or
     /// its demand.
-    pub(crate) fn send_if_spare(&mut self, message: Message) -> Result<(), RingFull> {
+    pub(crate) fn send_if_spare(&mut self, message: ShardMessage) -> Result<(), RingFull> {
         if self.out.slots() > RING_MESSAGES / 2 { self.send(message) } else { Err(RingFull) }
     }
 
     /// Takes the next message that came.
-    pub(crate) fn receive(&mut self) -> Option<Message> {
+    pub(crate) fn receive(&mut self) -> Option<ShardMessage> {
         self.into.pop().ok()
     }
 
@@ -104,7 +104,7 @@ fn push(
     wakers: &[Arc<Waker>],
     own: usize,
     other: usize,
-    (out, into): (Producer<Message>, Consumer<Message>),
+    (out, into): (Producer<ShardMessage>, Consumer<ShardMessage>),
 ) {
     let shard = u8::try_from(other).map(ShardId);
     let (Some(links), Some(waker), Ok(shard)) = (ends.get_mut(own), wakers.get(other), shard)

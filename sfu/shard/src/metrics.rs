@@ -284,7 +284,7 @@ impl ShardMetrics {
     }
 
     /// Adds what the core left out since the last time.
-    pub(crate) fn note_core(&self, stats: &sfu_core::Stats) {
+    pub(crate) fn note_core(&self, stats: &sfu_core::CoreStats) {
         self.drop_many(DropReason::Repeated, stats.duplicates);
         self.drop_many(DropReason::BurstFull, stats.burst_overflows);
         self.drop_many(DropReason::UnknownName, stats.unknown);

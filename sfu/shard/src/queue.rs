@@ -12,7 +12,7 @@ use std::{
 use parking_lot::{Mutex, MutexGuard};
 use proto::media::Delivery;
 
-use crate::api::Command;
+use crate::api::ShardCommand;
 
 /// Commands that wait for a shard before media and lossy messages are refused and the others
 /// overflow.
@@ -21,7 +21,7 @@ pub const COMMANDS_MAX: usize = 4096;
 /// The shard's command queue is full, or its thread has ended; the command comes back.
 #[derive(Debug, thiserror::Error)]
 #[error("media thread queue is full or closed")]
-pub struct Overloaded(pub Box<Command>);
+pub struct Overloaded(pub Box<ShardCommand>);
 
 /// Commands that wait beyond the queue at most. A new track brings one for each subscriber at once.
 /// The senders of reliable messages are held back, each after a few dozen.
@@ -32,21 +32,21 @@ const OVERFLOW_SDP_BYTES_MAX: usize = 64 << 20;
 /// The node's end.
 #[derive(Clone, Debug)]
 pub(crate) struct Sender {
-    queue: SyncSender<Command>,
+    queue: SyncSender<ShardCommand>,
     late: Arc<Overflow>,
 }
 
 /// The shard's end.
 #[derive(Debug)]
 pub(crate) struct Receiver {
-    queue: mpsc::Receiver<Command>,
+    queue: mpsc::Receiver<ShardCommand>,
     late: Arc<Overflow>,
 }
 
 /// Commands that found the queue full, and that nobody would repeat.
 #[derive(Debug, Default)]
 struct Overflow {
-    commands: Mutex<VecDeque<Command>>,
+    commands: Mutex<VecDeque<ShardCommand>>,
     /// There are some, or were a moment ago; later ones go behind them.
     is_used: AtomicBool,
     /// The sum of their [`sdp_bytes`]; changed only under the lock.
@@ -61,10 +61,11 @@ pub(crate) fn channel() -> (Sender, Receiver) {
 
 impl Sender {
     /// Hands a command over without waiting.
-    pub(crate) fn send(&self, command: Command) -> Result<(), Overloaded> {
+    pub(crate) fn send(&self, command: ShardCommand) -> Result<(), Overloaded> {
         if matches!(
             command,
-            Command::Send { delivery: Delivery::Lossy, .. } | Command::InjectPackets { .. }
+            ShardCommand::Send { delivery: Delivery::Lossy, .. }
+                | ShardCommand::InjectPackets { .. }
         ) {
             // The overflow is read only when the queue is empty, which these must not prevent.
             if self.late.is_used.load(SeqCst) {
@@ -93,22 +94,22 @@ impl Sender {
     }
 }
 
-fn sdp_bytes(command: &Command) -> usize {
+fn sdp_bytes(command: &ShardCommand) -> usize {
     match command {
-        Command::Offer { sdp, .. } | Command::Answer { sdp, .. } => sdp.len(),
-        Command::Candidate { candidate, .. } => candidate.len(),
+        ShardCommand::Offer { sdp, .. } | ShardCommand::Answer { sdp, .. } => sdp.len(),
+        ShardCommand::Candidate { candidate, .. } => candidate.len(),
         _ => 0,
     }
 }
 
-fn refused(error: TrySendError<Command>) -> Overloaded {
+fn refused(error: TrySendError<ShardCommand>) -> Overloaded {
     let (TrySendError::Full(command) | TrySendError::Disconnected(command)) = error;
     Overloaded(Box::new(command))
 }
 
 impl Receiver {
     /// The next command.
-    pub(crate) fn next(&self) -> Result<Command, TryRecvError> {
+    pub(crate) fn next(&self) -> Result<ShardCommand, TryRecvError> {
         match self.queue.try_recv() {
             Err(TryRecvError::Empty) if self.late.is_used.load(SeqCst) => {
                 let mut commands = self.late.commands();
@@ -127,7 +128,7 @@ impl Receiver {
 }
 
 impl Overflow {
-    fn commands(&self) -> MutexGuard<'_, VecDeque<Command>> {
+    fn commands(&self) -> MutexGuard<'_, VecDeque<ShardCommand>> {
         self.commands.lock()
     }
 }
@@ -139,23 +140,23 @@ mod tests {
 
     use super::*;
 
-    fn message(number: usize) -> Command {
+    fn message(number: usize) -> ShardCommand {
         let payload = Bytes::copy_from_slice(&number.to_be_bytes());
         let delivery = Delivery::Reliable;
-        Command::Send { peers: Vec::new(), delivery, payload, may_miss: false }
+        ShardCommand::Send { peers: Vec::new(), delivery, payload, may_miss: false }
     }
 
     #[test]
     fn a_command_for_each_peer_of_the_largest_room_waits_in_order_but_sdp_is_bounded() {
         let (sender, receiver) = channel();
         let peers = (0..proto::room::model::PARTICIPANTS_MAX).map(|peer| PeerId(peer.into()));
-        peers.clone().for_each(|peer| sender.send(Command::Close { peer }).unwrap());
-        let answer = |bytes| Command::Answer { peer: PeerId(0), sdp: "v".repeat(bytes) };
+        peers.clone().for_each(|peer| sender.send(ShardCommand::Close { peer }).unwrap());
+        let answer = |bytes| ShardCommand::Answer { peer: PeerId(0), sdp: "v".repeat(bytes) };
         assert!(sender.send(answer(OVERFLOW_SDP_BYTES_MAX)).is_ok());
         assert!(sender.send(answer(1)).is_err());
 
         for next in peers {
-            assert!(matches!(receiver.next(), Ok(Command::Close { peer }) if peer == next));
+            assert!(matches!(receiver.next(), Ok(ShardCommand::Close { peer }) if peer == next));
         }
         assert!(receiver.next().is_ok());
         assert_eq!(sender.late.sdp_bytes.load(SeqCst), 0);
@@ -166,20 +167,22 @@ mod tests {
         const MESSAGES: usize = COMMANDS_MAX + 100;
         let (sender, receiver) = channel();
         (0..MESSAGES).for_each(|number| sender.send(message(number)).unwrap());
-        let lossy = Command::Send {
+        let lossy = ShardCommand::Send {
             peers: Vec::new(),
             delivery: Delivery::Lossy,
             payload: Bytes::new(),
             may_miss: true,
         };
         assert!(sender.send(lossy).is_err());
-        let media = Command::InjectPackets { track: TrackKey(0), packets: Vec::new() };
+        let media = ShardCommand::InjectPackets { track: TrackKey(0), packets: Vec::new() };
         assert!(sender.send(media).is_err());
         for number in 0..MESSAGES {
             if number == COMMANDS_MAX / 2 {
                 sender.send(message(MESSAGES)).unwrap();
             }
-            let Ok(Command::Send { payload, .. }) = receiver.next() else { panic!("{number}") };
+            let Ok(ShardCommand::Send { payload, .. }) = receiver.next() else {
+                panic!("{number}")
+            };
             assert_eq!(payload, number.to_be_bytes()[..]);
         }
         assert!(receiver.next().is_ok());

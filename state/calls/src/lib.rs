@@ -5,10 +5,10 @@
 #![no_std]
 extern crate alloc;
 
+pub mod admissions;
 pub mod agents;
 pub mod board;
 pub mod call_history;
 pub mod data_blobs;
-pub mod doors;
 pub mod notes;
 pub mod shares;

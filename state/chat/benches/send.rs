@@ -10,8 +10,8 @@ use std::{
 
 use proto::{
     im::{
-        Action, Actor, ClientKey, Command, Content, ConversationId, Credential, GroupId, GroupKind,
-        MessageOptions, Profile, UserId,
+        Actor, ChatAction, ChatCommand, ClientKey, Content, ConversationId, Credential, GroupId,
+        GroupKind, MessageOptions, Profile, UserId,
         account::ContactRules,
         command::{AccountAction, GroupAction, NewGroup, Send},
         group::GroupInfo,
@@ -34,7 +34,7 @@ struct Bench {
 impl Bench {
     /// Applies commands, a batch at a time; returns how long that took and how many rows were
     /// written.
-    fn run(&mut self, commands: &[Command]) -> (Duration, usize) {
+    fn run(&mut self, commands: &[ChatCommand]) -> (Duration, usize) {
         let begun = now();
         let mut written = 0;
         for chunk in commands.chunks(BATCH) {
@@ -69,18 +69,18 @@ fn by(user: UserId) -> Actor {
     Actor::User { user, session: None, epoch: Some(0) }
 }
 
-fn create(number: usize) -> Command {
+fn create(number: usize) -> ChatCommand {
     let action = AccountAction::Create {
         key: ClientKey([0; 16]),
         credential: Credential::External,
         profile: Box::new(Profile::default()),
         rules: ContactRules::default(),
     };
-    let action = Action::Account { user: user(number), action };
-    Command { actor: Actor::Backend { user: None }, action }
+    let action = ChatAction::Account { user: user(number), action };
+    ChatCommand { actor: Actor::Backend { user: None }, action }
 }
 
-fn create_group(number: usize) -> Command {
+fn create_group(number: usize) -> ChatCommand {
     let first = number * 40;
     let new = NewGroup {
         key: ClientKey([0; 16]),
@@ -90,27 +90,30 @@ fn create_group(number: usize) -> Command {
         members: (first + 1..first + MEMBERS).map(|index| user(index % USERS)).collect(),
     };
     let action = GroupAction::Create(Box::new(new));
-    Command { actor: by(user(first)), action: Action::Group { group: group(number), action } }
+    ChatCommand {
+        actor: by(user(first)),
+        action: ChatAction::Group { group: group(number), action },
+    }
 }
 
-fn send(number: usize, sender: UserId, conversation: ConversationId) -> Command {
+fn send(number: usize, sender: UserId, conversation: ConversationId) -> ChatCommand {
     let mut key = [0; 16];
     key[..8].copy_from_slice(&(number as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15).to_be_bytes());
     key[8..].copy_from_slice(&(number as u64).to_be_bytes());
     let content = Content::Text { text: "x".repeat(120) };
     let options = MessageOptions::default();
     let send = Send { conversation, key: ClientKey(key), content, options };
-    Command { actor: by(sender), action: Action::Send(Box::new(send)) }
+    ChatCommand { actor: by(sender), action: ChatAction::Send(Box::new(send)) }
 }
 
-fn private_send(number: usize) -> Command {
+fn private_send(number: usize) -> ChatCommand {
     let (one, other) = (user(number % USERS), user((number * 7 + 1) % USERS));
     let other = if one == other { user((number + 1) % USERS) } else { other };
     let conversation = ConversationId::between(&one, &other).expect("two users");
     send(number, one, conversation)
 }
 
-fn group_send(number: usize) -> Command {
+fn group_send(number: usize) -> ChatCommand {
     let of = number % GROUPS;
     let sender = user((of * 40 + number % MEMBERS) % USERS);
     send(ROUNDS + number, sender, ConversationId::Group(group(of)))
@@ -118,15 +121,15 @@ fn group_send(number: usize) -> Command {
 
 fn main() {
     let mut bench = Bench { rows: Memory::default(), at: LogTime(1_700_000_000_000) };
-    let accounts: Vec<Command> = (0..USERS).map(create).collect();
-    let groups: Vec<Command> = (0..GROUPS).map(create_group).collect();
+    let accounts: Vec<ChatCommand> = (0..USERS).map(create).collect();
+    let groups: Vec<ChatCommand> = (0..GROUPS).map(create_group).collect();
     bench.run(&accounts);
     bench.run(&groups);
     let mut out = std::io::stdout().lock();
     for (what, make) in
-        [("private send", private_send as fn(usize) -> Command), ("group send", group_send)]
+        [("private send", private_send as fn(usize) -> ChatCommand), ("group send", group_send)]
     {
-        let commands: Vec<Command> = (0..ROUNDS).map(make).collect();
+        let commands: Vec<ChatCommand> = (0..ROUNDS).map(make).collect();
         let (took, written) = bench.run(&commands);
         let a_second = ROUNDS as f64 / took.as_secs_f64();
         let micros = took.as_secs_f64() * 1e6 / ROUNDS as f64;

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Account, AccountState, Credential, Entity, Event, Reject, Reply, UserId,
+        Account, AccountState, ChatEvent, ChatReply, Credential, Entity, Reject, UserId,
         account::{ContactRules, NewAccount, Profile},
         command::{AccountAction, Keep},
         event::{ImportResult, SessionEnd},
@@ -26,25 +26,25 @@ use crate::{
 /// Applies an action to an account.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     user: &UserId,
     action: &AccountAction,
-) -> Result<Reply, Reject> {
-    asker.only(user)?;
+) -> Result<ChatReply, Reject> {
+    actor.only(user)?;
     match action {
         AccountAction::Create { key, credential, profile, rules } => {
-            asker.backend_only()?;
+            actor.backend_only()?;
             let made = create(tx, user, *key, (credential, profile, *rules))?;
             debug_assert!(made || tx.account(user).is_some_and(|account| account.key == *key));
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         }
         AccountAction::SetState { state } => {
-            asker.backend_only()?;
+            actor.backend_only()?;
             set_state(tx, user, *state)
         }
         AccountAction::Delete => delete(tx, user),
         AccountAction::SetCredential { credential, keep_only } => {
-            asker.backend_only()?;
+            actor.backend_only()?;
             set_credential(tx, user, credential, *keep_only)
         }
         AccountAction::SetRules { rules } => set_rules(tx, user, *rules),
@@ -58,11 +58,11 @@ pub(crate) fn act(
             profile::update(tx, user, &change.completed(kept, &present))
         }
         AccountAction::Login(login) => {
-            asker.backend_only()?;
+            actor.backend_only()?;
             session::login(tx, user, login)
         }
         AccountAction::Refresh { device, session, presented, next, expires_at } => {
-            asker.backend_only()?;
+            actor.backend_only()?;
             let change = session::Refresh {
                 session: *session,
                 presented: *presented,
@@ -76,7 +76,7 @@ pub(crate) fn act(
             let mut account = existing(tx, user)?;
             revoke(tx, user, &mut account, Keep::Nothing, SessionEnd::Revoked);
             tx.put(key::account(user), &account);
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         }
     }
 }
@@ -84,10 +84,10 @@ pub(crate) fn act(
 /// Makes several accounts.
 pub(crate) fn import(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     accounts: &[NewAccount],
-) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+) -> Result<ChatReply, Reject> {
+    actor.backend_only()?;
     check::within(Part::List, accounts.len(), IMPORT_MAX)?;
     let make = |new: &NewAccount| {
         // The id of a deleted account is refused below.
@@ -102,7 +102,7 @@ pub(crate) fn import(
             Err(reject) => ImportResult::Refused(reject),
         }
     };
-    Ok(Reply::Imported(accounts.iter().map(make).collect::<Vec<_>>()))
+    Ok(ChatReply::Imported(accounts.iter().map(make).collect::<Vec<_>>()))
 }
 
 /// Makes an account; `false` if the same request made it before.
@@ -136,13 +136,13 @@ fn check_credential(credential: &Credential) -> Result<(), Reject> {
     }
 }
 
-fn set_state(tx: &mut Tx<'_>, user: &UserId, state: AccountState) -> Result<Reply, Reject> {
+fn set_state(tx: &mut Tx<'_>, user: &UserId, state: AccountState) -> Result<ChatReply, Reject> {
     let mut account = existing(tx, user)?;
     if state == AccountState::Deleted {
         return Err(Reject::NotPermitted);
     }
     if account.state == state {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     account.state = state;
     if state == AccountState::Disabled {
@@ -152,11 +152,11 @@ fn set_state(tx: &mut Tx<'_>, user: &UserId, state: AccountState) -> Result<Repl
     }
     tx.put(key::account(user), &account);
     tx.changed(user, Entity::Account);
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// The account ends at once; what others hold about it is removed by housekeeping.
-fn delete(tx: &mut Tx<'_>, user: &UserId) -> Result<Reply, Reject> {
+fn delete(tx: &mut Tx<'_>, user: &UserId) -> Result<ChatReply, Reject> {
     let mut account = existing(tx, user)?;
     account.state = AccountState::Deleted;
     revoke(tx, user, &mut account, Keep::Nothing, SessionEnd::Deleted);
@@ -165,7 +165,7 @@ fn delete(tx: &mut Tx<'_>, user: &UserId) -> Result<Reply, Reject> {
     tx.remove(key::profile(user));
     profile::record_change(tx, user);
     expiry::schedule(tx, tx.at, &ExpiryTask::ForgetAccount(user.clone()));
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 fn set_credential(
@@ -173,7 +173,7 @@ fn set_credential(
     user: &UserId,
     credential: &Credential,
     keep_only: Option<Keep>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let mut account = existing(tx, user)?;
     check_credential(credential)?;
     tx.put(key::credential(user), credential);
@@ -181,16 +181,16 @@ fn set_credential(
         revoke(tx, user, &mut account, keep, SessionEnd::Revoked);
         tx.put(key::account(user), &account);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
-fn set_rules(tx: &mut Tx<'_>, user: &UserId, rules: ContactRules) -> Result<Reply, Reject> {
+fn set_rules(tx: &mut Tx<'_>, user: &UserId, rules: ContactRules) -> Result<ChatReply, Reject> {
     let account = existing(tx, user)?;
     if account.rules != rules {
         tx.put(key::account(user), &Account { rules, ..account });
         tx.changed(user, Entity::Account);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Voids all tokens and ends logins. The caller writes the account.
@@ -212,5 +212,5 @@ fn revoke(tx: &mut Tx<'_>, user: &UserId, account: &mut Account, keep: Keep, why
 
 fn emit_state(tx: &mut Tx<'_>, user: &UserId, account: &Account) {
     let (state, epoch) = (account.state, account.epoch);
-    tx.emit(Event::AccountChanged { user: user.clone(), state, epoch });
+    tx.emit(ChatEvent::AccountChanged { user: user.clone(), state, epoch });
 }

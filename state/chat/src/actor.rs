@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        Account, AccountState, Action, Actor, Command, Reject, UserId,
+        Account, AccountState, Actor, ChatAction, ChatCommand, Reject, UserId,
         command::{GroupAction, RelationAction},
         id::SessionId,
     },
@@ -23,7 +23,7 @@ pub(crate) struct VerifiedActor {
 
 impl VerifiedActor {
     /// Verifies the actor of a command.
-    pub(crate) fn new(tx: &Tx<'_>, command: &Command) -> Result<Self, Reject> {
+    pub(crate) fn new(tx: &Tx<'_>, command: &ChatCommand) -> Result<Self, Reject> {
         match &command.actor {
             Actor::User { user, session, epoch } => {
                 check_access(&active(tx, user)?, *session, *epoch)?;
@@ -92,23 +92,23 @@ impl VerifiedActor {
 }
 
 /// Whether a back end keeps its own rights for an action, although it names a user.
-const fn is_administration(action: &Action) -> bool {
+const fn is_administration(action: &ChatAction) -> bool {
     matches!(
         action,
-        Action::Account { .. }
-            | Action::Relation { action: RelationAction::Befriend { .. }, .. }
-            | Action::Group {
+        ChatAction::Account { .. }
+            | ChatAction::Relation { action: RelationAction::Befriend { .. }, .. }
+            | ChatAction::Group {
                 action: GroupAction::JoinByLink { .. } | GroupAction::Import { .. },
                 ..
             }
-            | Action::ImportAccounts { .. }
-            | Action::ImportFriends { .. }
-            | Action::ImportGroups { .. }
-            | Action::ImportMessages { .. }
-            | Action::ImportHistory { .. }
-            | Action::Configure(_)
-            | Action::Expire { .. }
-            | Action::Live { .. }
+            | ChatAction::ImportAccounts { .. }
+            | ChatAction::ImportFriends { .. }
+            | ChatAction::ImportGroups { .. }
+            | ChatAction::ImportMessages { .. }
+            | ChatAction::ImportHistory { .. }
+            | ChatAction::Configure(_)
+            | ChatAction::Expire { .. }
+            | ChatAction::Live { .. }
     )
 }
 

@@ -7,7 +7,7 @@ use alloc::{
 
 use proto::{
     im::{
-        ConversationId, Entity, Event, Head, Member, Message, Reject, Reply, Sequence,
+        ChatEvent, ChatReply, ConversationId, Entity, Head, Member, Message, Reject, Sequence,
         UserConversation, UserId,
         command::{ConversationAction, SettingsChange},
         conversation::ConversationSettings,
@@ -62,12 +62,12 @@ pub(crate) fn first_visible(head: &Head, member: &Member, own: &UserConversation
 /// are later than `as_of`.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     conversation: &ConversationId,
     action: &ConversationAction,
     as_of: Option<LogTime>,
-) -> Result<Reply, Reject> {
-    let user = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let user = actor.user()?;
     let part = Participation::read(tx, user, conversation).ok_or(Reject::ConversationNotFound)?;
     match action {
         ConversationAction::Read { seq } => read(tx, part, *seq),
@@ -80,7 +80,7 @@ pub(crate) fn act(
         ConversationAction::FollowThread { root, on } => {
             let thread = part.thread(tx, *root)?;
             thread_cursor::update(tx, &thread, user, |cursor| cursor.following = *on);
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         }
     }
 }
@@ -88,10 +88,10 @@ pub(crate) fn act(
 /// Moves the user's delivery cursors, skipping unknown conversations and messages.
 pub(crate) fn delivered_many(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     cursors: &BTreeMap<ConversationId, Sequence>,
-) -> Result<Reply, Reject> {
-    let user = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let user = actor.user()?;
     check::within(Part::List, cursors.len(), PAGE_MAX)?;
     for (conversation, seq) in cursors {
         let part = Participation::read(tx, user, conversation);
@@ -99,17 +99,17 @@ pub(crate) fn delivered_many(
             delivered(tx, part, *seq)?;
         }
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
-fn read(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<Reply, Reject> {
+fn read(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<ChatReply, Reject> {
     if seq > part.head.head {
         return Err(Reject::MessageNotFound { seq });
     }
     if move_read(tx, &mut part, seq) {
         tx.changed(part.user, Entity::Conversation(part.conversation.clone()));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 fn read_thread(
@@ -117,7 +117,7 @@ fn read_thread(
     part: &Participation<'_>,
     root: Sequence,
     seq: Sequence,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     if seq > part.head.head {
         return Err(Reject::MessageNotFound { seq });
     }
@@ -126,7 +126,7 @@ fn read_thread(
     thread_cursor::update(tx, &thread, part.user, |cursor| cursor.read = cursor.read.max(seq));
 
     if seq > before {
-        tx.emit(Event::ThreadRead {
+        tx.emit(ChatEvent::ThreadRead {
             conversation: part.conversation.clone(),
             user: part.user.clone(),
             root,
@@ -135,7 +135,7 @@ fn read_thread(
             delivered: part.member.delivered,
         });
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Moves the read cursor forward; returns whether it moved.
@@ -167,7 +167,7 @@ pub(crate) fn counted_at(
 
 fn keep_cursors(tx: &mut Tx<'_>, part: &Participation<'_>) {
     tx.put(key::member(part.conversation, part.user), &part.member);
-    tx.emit(Event::Receipt {
+    tx.emit(ChatEvent::Receipt {
         conversation: part.conversation.clone(),
         user: part.user.clone(),
         read: part.member.read,
@@ -184,7 +184,11 @@ fn keep_cursors(tx: &mut Tx<'_>, part: &Participation<'_>) {
     }
 }
 
-fn delivered(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<Reply, Reject> {
+fn delivered(
+    tx: &mut Tx<'_>,
+    mut part: Participation<'_>,
+    seq: Sequence,
+) -> Result<ChatReply, Reject> {
     if seq > part.head.head {
         return Err(Reject::MessageNotFound { seq });
     }
@@ -192,14 +196,14 @@ fn delivered(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Res
         part.member.delivered = seq;
         keep_cursors(tx, &part);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 fn update(
     tx: &mut Tx<'_>,
     part: Participation<'_>,
     change: &SettingsChange,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let old = &part.own.settings;
     let settings = ConversationSettings {
         pinned: change.pinned.unwrap_or(old.pinned),
@@ -211,7 +215,7 @@ fn update(
     check::within(Part::Draft, settings.draft.len(), DRAFT_BYTES_MAX)?;
     check_folders(&settings.folders)?;
     if settings == *old {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     if settings.pinned && !old.pinned {
         let pinned = tx.account_counts(part.user).pinned;
@@ -219,7 +223,7 @@ fn update(
     }
     count_pinned(tx, part.user, old.pinned, settings.pinned);
     keep(tx, &part, &UserConversation { settings, ..part.own.clone() });
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 fn check_folders(folders: &BTreeSet<String>) -> Result<(), Reject> {
@@ -244,13 +248,13 @@ fn keep(tx: &mut Tx<'_>, part: &Participation<'_>, own: &UserConversation) {
     tx.changed(part.user, Entity::Conversation(part.conversation.clone()));
 }
 
-fn clear(tx: &mut Tx<'_>, mut part: Participation<'_>, as_of: Option<LogTime>) -> Reply {
+fn clear(tx: &mut Tx<'_>, mut part: Participation<'_>, as_of: Option<LogTime>) -> ChatReply {
     let cleared = part.last_as_of(tx, as_of).max(part.own.cleared);
     let moved = move_read(tx, &mut part, cleared);
     if moved || part.own.cleared < cleared {
         keep(tx, &part, &UserConversation { cleared, ..part.own.clone() });
     }
-    Reply::Done
+    ChatReply::Done
 }
 
 fn hide(
@@ -258,7 +262,7 @@ fn hide(
     mut part: Participation<'_>,
     and_clear: bool,
     as_of: Option<LogTime>,
-) -> Reply {
+) -> ChatReply {
     let last = part.last_as_of(tx, as_of);
     let mut own = UserConversation { hidden: part.own.hidden.max(Some(last)), ..part.own.clone() };
     own.settings.pinned = false;
@@ -271,14 +275,14 @@ fn hide(
         count_pinned(tx, part.user, part.own.settings.pinned, false);
         keep(tx, &part, &own);
     }
-    Reply::Done
+    ChatReply::Done
 }
 
 fn hide_messages(
     tx: &mut Tx<'_>,
     part: &Participation<'_>,
     seqs: &BTreeSet<Sequence>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     check::within(Part::List, seqs.len(), PAGE_MAX)?;
     for seq in seqs {
         if *seq < part.head.first || *seq > part.head.head {
@@ -290,5 +294,5 @@ fn hide_messages(
             tx.changed(part.user, Entity::Hidden(part.conversation.clone(), *seq));
         }
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }

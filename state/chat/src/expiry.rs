@@ -17,7 +17,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ExpiryTask {
     /// A friend request ends.
-    FriendRequest { asker: UserId, asked: UserId },
+    FriendRequest { requester: UserId, recipient: UserId },
     /// A request to join ends.
     JoinRequest { group: GroupId, user: UserId },
     /// A message's time is over.

@@ -3,7 +3,7 @@
 
 use proto::{
     im::{
-        Action, ConversationId, Head, Reject, Reply, Sequence,
+        ChatAction, ChatReply, ConversationId, Head, Reject, Sequence,
         command::{ConversationAction, Guard, Seen},
     },
     time::LogTime,
@@ -22,8 +22,8 @@ pub(crate) fn act(
     tx: &mut Tx<'_>,
     actor: &VerifiedActor,
     guard: &Guard,
-    action: &Action,
-) -> Result<Reply, Reject> {
+    action: &ChatAction,
+) -> Result<ChatReply, Reject> {
     let Some((user, request)) = actor.by().zip(guard.key) else {
         return act_on_known(tx, actor, guard, action);
     };
@@ -42,17 +42,17 @@ fn act_on_known(
     tx: &mut Tx<'_>,
     actor: &VerifiedActor,
     guard: &Guard,
-    action: &Action,
-) -> Result<Reply, Reject> {
+    action: &ChatAction,
+) -> Result<ChatReply, Reject> {
     if let Some(as_of) = guard.as_of {
         check_named(tx, actor, action, as_of)?;
     }
 
     match (action, guard.seen, guard.as_of) {
-        (Action::Send(_), Some(seen), as_of) => {
+        (ChatAction::Send(_), Some(seen), as_of) => {
             crate::act(tx, actor, action, Timing::Seen { seen, as_of })
         }
-        (Action::Conversation { conversation, action }, _, Some(as_of)) => {
+        (ChatAction::Conversation { conversation, action }, _, Some(as_of)) => {
             let mut action = action.clone();
             if let ConversationAction::Read { seq }
             | ConversationAction::Delivered { seq }
@@ -71,7 +71,7 @@ fn act_on_known(
 fn check_named(
     tx: &Tx<'_>,
     actor: &VerifiedActor,
-    action: &Action,
+    action: &ChatAction,
     as_of: LogTime,
 ) -> Result<(), Reject> {
     let Some((conversation, seq)) = newest_named(action) else { return Ok(()) };
@@ -86,13 +86,13 @@ fn check_named(
 
 /// The newest message that an action names, other than as a cursor. If that one was there at a
 /// time, so were all before it.
-fn newest_named(action: &Action) -> Option<(&ConversationId, Sequence)> {
+fn newest_named(action: &ChatAction) -> Option<(&ConversationId, Sequence)> {
     match action {
-        Action::Message { conversation, seq, .. } => Some((conversation, *seq)),
-        Action::Send(send) | Action::Schedule { send, .. } => {
+        ChatAction::Message { conversation, seq, .. } => Some((conversation, *seq)),
+        ChatAction::Send(send) | ChatAction::Schedule { send, .. } => {
             Some((&send.conversation, send.options.reply_to.max(send.options.thread)?))
         }
-        Action::Conversation { conversation, action } => match action {
+        ChatAction::Conversation { conversation, action } => match action {
             ConversationAction::HideMessages { seqs } => Some((conversation, *seqs.last()?)),
             ConversationAction::ReadThread { root, .. }
             | ConversationAction::FollowThread { root, .. } => Some((conversation, *root)),

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Body, ConversationId, Event, Head, Message, Reject, Reply, Sequence,
+        Body, ChatEvent, ChatReply, ConversationId, Head, Message, Reject, Sequence,
         limit::EXPIRE_ROWS_MAX, message::RemovalReason,
     },
     store::{Direction, ScanControl, View, after_prefix},
@@ -24,15 +24,19 @@ use crate::{
 };
 
 /// Does what is due, about `rows` rows of it.
-pub(crate) fn expire(tx: &mut Tx<'_>, asker: &VerifiedActor, rows: u32) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+pub(crate) fn expire(
+    tx: &mut Tx<'_>,
+    requester: &VerifiedActor,
+    rows: u32,
+) -> Result<ChatReply, Reject> {
+    requester.backend_only()?;
     let budget = usize::try_from(rows).unwrap_or(EXPIRE_ROWS_MAX).clamp(1, EXPIRE_ROWS_MAX);
 
     // Scheduled messages go first, but leave half of the budget to the rest.
     let mut left = budget - run_due(tx, table::SCHEDULE_WHEEL, budget.div_ceil(2));
     left -= run_due(tx, table::WHEEL, left);
     left = left.saturating_sub(idempotency::forget(tx, left));
-    Ok(Reply::Expired { rows: u32::try_from(budget - left).unwrap_or(u32::MAX) })
+    Ok(ChatReply::Expired { rows: u32::try_from(budget - left).unwrap_or(u32::MAX) })
 }
 
 /// Works on the due tasks of a wheel; returns how much of the budget that took.
@@ -68,8 +72,8 @@ fn due_tasks(tx: &Tx<'_>, wheel: u8, limit: usize) -> Vec<(LogTime, ExpiryTask)>
 /// Works on a task; returns how many rows that took, and whether it is finished.
 fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
     match task {
-        ExpiryTask::FriendRequest { asker, asked } => {
-            relation::drop_request(tx, asker, asked);
+        ExpiryTask::FriendRequest { requester, recipient } => {
+            relation::drop_request(tx, requester, recipient);
             (4, true)
         }
         ExpiryTask::JoinRequest { group, user } => {
@@ -163,7 +167,7 @@ fn trim(tx: &mut Tx<'_>, conversation: &ConversationId, budget: usize) -> (usize
         // What was unread may be gone: devices are to look at the head.
         head.at = tx.at;
         let (conversation, first) = (conversation.clone(), head.first);
-        tx.emit(Event::Trimmed { conversation, first });
+        tx.emit(ChatEvent::Trimmed { conversation, first });
     }
     if !out_of_budget {
         reschedule_trim(tx, conversation, &mut head);

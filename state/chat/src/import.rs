@@ -4,7 +4,7 @@
 
 use proto::{
     im::{
-        ConversationId, Head, Message, MessageOptions, Pair, Reject, Reply, Sequence, UserId,
+        ChatReply, ConversationId, Head, Message, MessageOptions, Pair, Reject, Sequence, UserId,
         command::{ImportedMessage, NewFriendship, OldGroup, Send},
         event::ImportResult,
         limit::{IMPORT_MAX, LABEL_BYTES_MAX},
@@ -38,12 +38,12 @@ pub fn mark_erased(user: &UserId, batch: &mut Batch) {
 /// Makes friends of pairs.
 pub(crate) fn friends(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     friends: &[NewFriendship],
-) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+) -> Result<ChatReply, Reject> {
+    actor.backend_only()?;
     check::within(Part::List, friends.len(), IMPORT_MAX)?;
-    Ok(Reply::Imported(friends.iter().map(|new| outcome(friend(tx, new))).collect()))
+    Ok(ChatReply::Imported(friends.iter().map(|new| outcome(friend(tx, new))).collect()))
 }
 
 fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<ImportResult, Reject> {
@@ -65,13 +65,15 @@ fn friend(tx: &mut Tx<'_>, new: &NewFriendship) -> Result<ImportResult, Reject> 
 /// Makes groups.
 pub(crate) fn groups(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     groups: &[OldGroup],
-) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+) -> Result<ChatReply, Reject> {
+    actor.backend_only()?;
     let rows = groups.iter().map(|old| old.new.members.len() + 1).sum();
     check::within(Part::List, rows, IMPORT_MAX)?;
-    Ok(Reply::Imported(groups.iter().map(|old| outcome(group::import_group(tx, old))).collect()))
+    Ok(ChatReply::Imported(
+        groups.iter().map(|old| outcome(group::import_group(tx, old))).collect(),
+    ))
 }
 
 /// A conversation that messages are brought into.
@@ -107,11 +109,11 @@ impl<'a> Target<'a> {
 /// Appends messages to a conversation.
 pub(crate) fn messages(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     conversation: &ConversationId,
     messages: &[ImportedMessage],
-) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+) -> Result<ChatReply, Reject> {
+    actor.backend_only()?;
     check::within(Part::List, messages.len(), IMPORT_MAX)?;
     let mut target = Target::new(tx, conversation)?;
     if tx.level < Level::JOBS
@@ -131,7 +133,7 @@ pub(crate) fn messages(
         expiry::reschedule_trim(tx, conversation, &mut target.head);
         tx.put(key::head(conversation), &target.head);
     }
-    Ok(Reply::Imported(outcomes))
+    Ok(ChatReply::Imported(outcomes))
 }
 
 /// A user who had read everything has also read the imported messages, in the source system.

@@ -209,12 +209,12 @@ pub(crate) fn friend(owner: &UserId, peer: &UserId) -> Row<Friend> {
     Key::of(table::FRIEND).user(owner).user(peer).row()
 }
 
-pub(crate) fn request_in(owner: &UserId, asker: &UserId) -> Row<FriendRequest> {
-    Key::of(table::REQUEST_IN).user(owner).user(asker).row()
+pub(crate) fn request_in(owner: &UserId, requester: &UserId) -> Row<FriendRequest> {
+    Key::of(table::REQUEST_IN).user(owner).user(requester).row()
 }
 
-pub(crate) fn request_out(owner: &UserId, asked: &UserId) -> Row<FriendRequest> {
-    Key::of(table::REQUEST_OUT).user(owner).user(asked).row()
+pub(crate) fn request_out(owner: &UserId, recipient: &UserId) -> Row<FriendRequest> {
+    Key::of(table::REQUEST_OUT).user(owner).user(recipient).row()
 }
 
 pub(crate) fn block(owner: &UserId, peer: &UserId) -> Row<Block> {

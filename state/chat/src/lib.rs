@@ -7,14 +7,14 @@
 //! if it wanted to. Typing, presence and live chats do not pass through here.
 //!
 //! # The loop
-//! 1. The gateway turns a request into a [`Command`], minting and hashing whatever is in it, and
-//!    proposes it to the log.
+//! 1. The gateway turns a request into a [`ChatCommand`], minting and hashing whatever is in it,
+//!    and proposes it to the log.
 //! 2. Each replica passes the committed command, with the leader's time stamp, to
 //!    [`apply_at_level`], and writes the batch.
 //! 3. Nodes hand the events to the sockets they hold; endpoints return the reply, and read with
 //!    [`query()`].
 //! 4. When [`QueryKind::NextDue`](proto::im::QueryKind::NextDue) is due, the leader proposes
-//!    `Action::Expire`.
+//!    `ChatAction::Expire`.
 //!
 //! ```
 //! use proto::im::{account::Profile, command::*, *};
@@ -22,7 +22,7 @@
 //! use proto::time::LogTime;
 //!
 //! let mut rows = Memory::default();
-//! let mut ask = |command: Command| {
+//! let mut ask = |command: ChatCommand| {
 //!     let mut batch = Batch::new();
 //!     let outcome = state_chat::apply(&rows, LogTime(1_000), &command, &mut batch)?;
 //!     rows.write(batch);
@@ -36,15 +36,15 @@
 //!         profile: Box::default(),
 //!         rules: account::ContactRules::default(),
 //!     };
-//!     let action = Action::Account { user: user.clone(), action };
-//!     ask(Command { actor: Actor::Backend { user: None }, action })?;
+//!     let action = ChatAction::Account { user: user.clone(), action };
+//!     ask(ChatCommand { actor: Actor::Backend { user: None }, action })?;
 //! }
 //! let conversation = ConversationId::between(&ada, &bob).unwrap();
 //! let content = Content::Text { text: "hello".into() };
 //! let send = Send { conversation, key: ClientKey([1; 16]), content, options: Default::default() };
 //! let actor = Actor::User { user: ada, session: None, epoch: None };
-//! let outcome = ask(Command { actor, action: Action::Send(Box::new(send)) })?;
-//! assert!(matches!(outcome.reply, Reply::Sent { seq: Sequence(1), duplicate: false, .. }));
+//! let outcome = ask(ChatCommand { actor, action: ChatAction::Send(Box::new(send)) })?;
+//! assert!(matches!(outcome.reply, ChatReply::Sent { seq: Sequence(1), duplicate: false, .. }));
 //! # Ok::<(), Reject>(())
 //! ```
 //!
@@ -132,7 +132,7 @@ mod tx;
 use alloc::vec::Vec;
 
 use proto::{
-    im::{Action, Command, CommandOutput, Event, Reject, Reply, account::Settings},
+    im::{ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Reject, account::Settings},
     level::Level,
     store::{Batch, View},
     time::LogTime,
@@ -170,7 +170,7 @@ pub use crate::{
 pub fn apply(
     view: &dyn View,
     at: LogTime,
-    command: &Command,
+    command: &ChatCommand,
     batch: &mut Batch,
 ) -> Result<CommandOutput, Reject> {
     apply_at_level(view, at, Level::MAX, command, batch)
@@ -188,13 +188,13 @@ pub fn apply_at_level(
     view: &dyn View,
     at: LogTime,
     level: Level,
-    command: &Command,
+    command: &ChatCommand,
     batch: &mut Batch,
 ) -> Result<CommandOutput, Reject> {
     let mut tx = Tx::new(view, batch, at, level);
     let reply = dispatch(&mut tx, command)?;
     group::channel::follow_events(&mut tx);
-    let (own, events): (Batch, Vec<Event>) = tx.finish();
+    let (own, events): (Batch, Vec<ChatEvent>) = tx.finish();
     batch.merge(own);
     Ok(CommandOutput { reply, events })
 }
@@ -205,61 +205,65 @@ pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {
     tx::read(view, &key::live(room)).is_some()
 }
 
-fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
-    let asker = VerifiedActor::new(tx, command)?;
+fn dispatch(tx: &mut Tx<'_>, command: &ChatCommand) -> Result<ChatReply, Reject> {
+    let actor = VerifiedActor::new(tx, command)?;
     match &command.action {
-        Action::Guarded { guard, action } => guard::act(tx, &asker, guard, action),
-        action => act(tx, &asker, action, Timing::Now),
+        ChatAction::Guarded { guard, action } => guard::act(tx, &actor, guard, action),
+        action => act(tx, &actor, action, Timing::Now),
     }
 }
 
 /// Applies an action that has no guard, or whose guard is satisfied. `timing` is for a send.
 fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
-    action: &Action,
+    actor: &VerifiedActor,
+    action: &ChatAction,
     timing: Timing,
-) -> Result<Reply, Reject> {
-    mute::check(tx, asker, action)?;
+) -> Result<ChatReply, Reject> {
+    mute::check(tx, actor, action)?;
     match action {
-        Action::Guarded { .. } => Err(Reject::NotPermitted),
-        Action::Account { user, action } => account::act(tx, asker, user, action),
-        Action::ImportAccounts { accounts } => account::import(tx, asker, accounts),
-        Action::Relation { peer, action } => relation::act(tx, asker, peer, action),
-        Action::FriendGroup(action) => relation::friend_group::act(tx, asker, action),
-        Action::Group { group, action } => group::act(tx, asker, group, action),
-        Action::Send(send) => message::send(tx, asker, send, timing),
-        Action::Message { conversation, seq, action } => {
-            message_edit::act(tx, asker, conversation, *seq, action)
+        ChatAction::Guarded { .. } => Err(Reject::NotPermitted),
+        ChatAction::Account { user, action } => account::act(tx, actor, user, action),
+        ChatAction::ImportAccounts { accounts } => account::import(tx, actor, accounts),
+        ChatAction::Relation { peer, action } => relation::act(tx, actor, peer, action),
+        ChatAction::FriendGroup(action) => relation::friend_group::act(tx, actor, action),
+        ChatAction::Group { group, action } => group::act(tx, actor, group, action),
+        ChatAction::Send(send) => message::send(tx, actor, send, timing),
+        ChatAction::Message { conversation, seq, action } => {
+            message_edit::act(tx, actor, conversation, *seq, action)
         }
-        Action::Conversation { conversation, action } => {
-            conversation::act(tx, asker, conversation, action, None)
+        ChatAction::Conversation { conversation, action } => {
+            conversation::act(tx, actor, conversation, action, None)
         }
-        Action::Configure(settings) => configure(tx, asker, settings),
-        Action::Live { room, action } => live_chat_lease::act(tx, asker, room, action),
-        Action::Expire { rows } => housekeeping::expire(tx, asker, *rows),
-        Action::ImportFriends { friends } => import::friends(tx, asker, friends),
-        Action::ImportGroups { groups } => import::groups(tx, asker, groups),
-        Action::ImportMessages { conversation, messages } => {
-            import::messages(tx, asker, conversation, messages)
+        ChatAction::Configure(settings) => configure(tx, actor, settings),
+        ChatAction::Live { room, action } => live_chat_lease::act(tx, actor, room, action),
+        ChatAction::Expire { rows } => housekeeping::expire(tx, actor, *rows),
+        ChatAction::ImportFriends { friends } => import::friends(tx, actor, friends),
+        ChatAction::ImportGroups { groups } => import::groups(tx, actor, groups),
+        ChatAction::ImportMessages { conversation, messages } => {
+            import::messages(tx, actor, conversation, messages)
         }
-        Action::ImportHistory { conversation, rows } => {
-            message_import::import(tx, asker, conversation, rows)
+        ChatAction::ImportHistory { conversation, rows } => {
+            message_import::import(tx, actor, conversation, rows)
         }
-        Action::DeliveredMany(cursors) => conversation::delivered_many(tx, asker, cursors),
-        Action::Schedule { send, at } => scheduled::schedule(tx, asker, send, *at),
-        Action::CancelScheduled(key) => scheduled::cancel(tx, asker.user()?, *key),
+        ChatAction::DeliveredMany(cursors) => conversation::delivered_many(tx, actor, cursors),
+        ChatAction::Schedule { send, at } => scheduled::schedule(tx, actor, send, *at),
+        ChatAction::CancelScheduled(key) => scheduled::cancel(tx, actor.user()?, *key),
     }
 }
 
-fn configure(tx: &mut Tx<'_>, asker: &VerifiedActor, settings: &Settings) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+fn configure(
+    tx: &mut Tx<'_>,
+    actor: &VerifiedActor,
+    settings: &Settings,
+) -> Result<ChatReply, Reject> {
+    actor.backend_only()?;
     if tx::settings(tx).retention != settings.retention {
         expiry::begin_retention_change(tx);
     }
     tx.put(key::settings(), settings);
-    tx.emit(Event::Configured);
-    Ok(Reply::Done)
+    tx.emit(ChatEvent::Configured);
+    Ok(ChatReply::Done)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 
 use proto::{
     im::{
-        Event, Reject, Reply,
+        ChatEvent, ChatReply, Reject,
         limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_MAX},
         live_chat::{
             LIVE_CHAT_ID_BYTES_MAX, LiveChatAction, LiveChatId, LiveChatLease, Restriction,
@@ -32,11 +32,11 @@ pub(crate) struct LeaseCount {
 
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     room: &LiveChatId,
     action: &LiveChatAction,
-) -> Result<Reply, Reject> {
-    asker.backend_only()?;
+) -> Result<ChatReply, Reject> {
+    actor.backend_only()?;
     let lease = tx.read(&key::live(room));
     match action {
         LiveChatAction::Take { holder, instead_of } => match lease {
@@ -48,7 +48,7 @@ pub(crate) fn act(
                 let until = tx.at + LIVE_LEASE_KEPT;
                 let taken = LiveChatLease { holder: *holder, epoch, until, restrictions };
                 file(tx, room, due, &taken);
-                tx.emit(Event::LiveHeld { room: room.clone(), lease: taken });
+                tx.emit(ChatEvent::LiveHeld { room: room.clone(), lease: taken });
             }
         },
         LiveChatAction::Renew { holder, epoch } => {
@@ -67,38 +67,38 @@ pub(crate) fn act(
                 end(tx, room, &lease, epoch.is_none());
             }
         }
-        LiveChatAction::Restrict(restraint) => {
+        LiveChatAction::Restrict(restriction) => {
             if let Some(lease) = lease {
-                restrict(tx, room, lease, restraint)?;
+                restrict(tx, room, lease, restriction)?;
             }
         }
     }
-    Ok(Reply::Live(tx.read(&key::live(room))))
+    Ok(ChatReply::Live(tx.read(&key::live(room))))
 }
 
 fn restrict(
     tx: &mut Tx<'_>,
     room: &LiveChatId,
     mut lease: LiveChatLease,
-    restraint: &Restriction,
+    restriction: &Restriction,
 ) -> Result<(), Reject> {
-    if restraint.who.is_empty() || restraint.who.len() > LIVE_CHAT_ID_BYTES_MAX {
-        let (bytes, limit) = (restraint.who.len(), LIVE_CHAT_ID_BYTES_MAX);
+    if restriction.who.is_empty() || restriction.who.len() > LIVE_CHAT_ID_BYTES_MAX {
+        let (bytes, limit) = (restriction.who.len(), LIVE_CHAT_ID_BYTES_MAX);
         return Err(Reject::Length { part: Part::Name, bytes, limit });
     }
     let is_other = |other: &Restriction| {
-        other.until > tx.at && (&other.who, other.guest) != (&restraint.who, restraint.guest)
+        other.until > tx.at && (&other.who, other.guest) != (&restriction.who, restriction.guest)
     };
     lease.restrictions.retain(is_other);
-    if restraint.until > tx.at {
+    if restriction.until > tx.at {
         if lease.restrictions.len() >= LIVE_RESTRICTIONS_MAX {
             let limit = u32::try_from(LIVE_RESTRICTIONS_MAX).unwrap_or(u32::MAX);
-            return Err(Reject::TooMany { what: LimitKind::LiveRestrained, limit });
+            return Err(Reject::TooMany { what: LimitKind::LiveMutesAndBans, limit });
         }
-        lease.restrictions.push(restraint.clone());
+        lease.restrictions.push(restriction.clone());
     }
     tx.put(key::live(room), &lease);
-    tx.emit(Event::LiveHeld { room: room.clone(), lease });
+    tx.emit(ChatEvent::LiveHeld { room: room.clone(), lease });
     Ok(())
 }
 
@@ -142,5 +142,5 @@ fn end(tx: &mut Tx<'_>, room: &LiveChatId, lease: &LiveChatLease, closed: bool) 
     let mut counts = tx.read(&key::lease_count()).unwrap_or_default();
     counts.leases = counts.leases.saturating_sub(1);
     tx.put(key::lease_count(), &counts);
-    tx.emit(Event::LiveEnded { room: room.clone(), epoch: lease.epoch, closed });
+    tx.emit(ChatEvent::LiveEnded { room: room.clone(), epoch: lease.epoch, closed });
 }

@@ -4,8 +4,9 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Account, Body, ClientKey, Content, ConversationId, Event, GroupId, GroupKind, Head, Member,
-        Message, MessageOptions, Reject, Reply, Role, Sequence, UserConversation, UserId,
+        Account, Body, ChatEvent, ChatReply, ClientKey, Content, ConversationId, GroupId,
+        GroupKind, Head, Member, Message, MessageOptions, Reject, Role, Sequence, UserConversation,
+        UserId,
         account::{AccountState, Allowed},
         command::{Seen, Send},
         conversation::Entity,
@@ -50,24 +51,25 @@ pub(crate) enum Timing {
 /// Appends a user's message to the conversation.
 pub(crate) fn send(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     send: &Send,
     timing: Timing,
-) -> Result<Reply, Reject> {
-    let user = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let user = actor.user()?;
     let conversation = &send.conversation;
+    // Before any check: a repetition gets its first answer even if the sender is muted by now.
     match idempotency::find(tx, conversation, user, send.key) {
         None => {}
         Some(CompletedRequest::Sent { seq, at }) => {
-            return Ok(Reply::Sent { seq, at, duplicate: true });
+            return Ok(ChatReply::Sent { seq, at, duplicate: true });
         }
         Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
     }
     content::check(&send.content)?;
     content::check_options(&send.options)?;
     let (mut head, member) = match conversation {
-        ConversationId::Private(pair) => may_send_private(tx, asker, pair, conversation)?,
-        ConversationId::Group(_) => may_send_group(tx, asker, conversation, &send.options)?,
+        ConversationId::Private(pair) => may_send_private(tx, actor, pair, conversation)?,
+        ConversationId::Group(_) => may_send_group(tx, actor, conversation, &send.options)?,
     };
     if let Some(answered) = send.options.reply_to {
         let known = answered > Sequence(0) && answered <= head.head;
@@ -81,7 +83,7 @@ pub(crate) fn send(
     thread.as_ref().map_or(Ok(()), OpenThread::check_takes_replies)?;
 
     let seq = head.head.next();
-    let letter = MessageEnvelope {
+    let envelope = MessageEnvelope {
         sender: Some(user.clone()),
         key: send.key,
         options: send.options.clone(),
@@ -92,7 +94,7 @@ pub(crate) fn send(
         (None, None) => seq,
     };
     let sender_read = (read < seq).then_some(read);
-    append(tx, conversation, &mut head, letter, send.content.clone(), sender_read);
+    append(tx, conversation, &mut head, envelope, send.content.clone(), sender_read);
     if sender_read.is_some() || timing == Timing::Scheduled {
         exempt_from_own_unread(tx, &head, user, send);
     }
@@ -109,7 +111,7 @@ pub(crate) fn send(
 
     let at = tx.at;
     idempotency::remember(tx, conversation, user, send.key, &CompletedRequest::Sent { seq, at });
-    Ok(Reply::Sent { seq, at, duplicate: false })
+    Ok(ChatReply::Sent { seq, at, duplicate: false })
 }
 
 /// Keeps the head's last message out of the unread count of its sender, whose cursor is before it.
@@ -171,13 +173,13 @@ fn move_sender_cursor(
 /// was not.
 fn may_send_private(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     pair: &Pair,
     conversation: &ConversationId,
 ) -> Result<(Head, Option<Member>), Reject> {
-    let user = asker.user()?;
+    let user = actor.user()?;
     let peer = pair.other(user).ok_or(Reject::ConversationNotFound)?;
-    check_peer(tx, asker, user, peer)?;
+    check_peer(tx, actor, user, peer)?;
     match tx.read(&key::head(conversation)) {
         Some(head) => Ok((head, tx.read(&key::member(conversation, user)))),
         None => {
@@ -191,13 +193,13 @@ fn may_send_private(
 /// Whether the other one takes messages from the user.
 fn check_peer(
     tx: &Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     user: &UserId,
     peer: &UserId,
 ) -> Result<(), Reject> {
     let account = tx.account(peer).filter(|account| account.state != AccountState::Deleted);
     let account = account.ok_or_else(|| Reject::AccountNotFound { user: peer.clone() })?;
-    if asker.backend { Ok(()) } else { check_contact(tx, user, peer, &account) }
+    if actor.backend { Ok(()) } else { check_contact(tx, user, peer, &account) }
 }
 
 /// Whether the blocks and rules of `peer`, whose account is given, let `user` write to it.
@@ -260,11 +262,11 @@ pub(crate) fn new_head(tx: &Tx<'_>) -> Head {
 /// The head, and the sender's part, of a group that it may write to.
 fn may_send_group(
     tx: &Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     conversation: &ConversationId,
     options: &MessageOptions,
 ) -> Result<(Head, Option<Member>), Reject> {
-    let user = asker.user()?;
+    let user = actor.user()?;
     let (head, member) =
         (tx.read(&key::head(conversation)), tx.read(&key::member(conversation, user)));
     let Some(head) = head else {
@@ -273,7 +275,7 @@ fn may_send_group(
             ConversationId::Private(_) => Reject::ConversationNotFound,
         });
     };
-    if asker.backend {
+    if actor.backend {
         return Ok((head, member));
     }
     let role = match (&member, conversation.group()) {
@@ -281,7 +283,7 @@ fn may_send_group(
             check_not_muted(tx, &head, member)?;
             member.role
         }
-        (None, Some(group)) if asker.may_send_from_outside => {
+        (None, Some(group)) if actor.may_send_from_outside => {
             check_outsider(tx, group, &head, user)?;
             Role::Member
         }
@@ -370,13 +372,13 @@ pub(crate) fn append(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     head: &mut Head,
-    letter: MessageEnvelope,
+    envelope: MessageEnvelope,
     content: Content,
     sender_read: Option<Sequence>,
 ) {
     let at = tx.at;
-    let ttl = letter.options.ttl;
-    let message = Message { sender_read, ..place(tx, conversation, head, (letter, content), at) };
+    let ttl = envelope.options.ttl;
+    let message = Message { sender_read, ..place(tx, conversation, head, (envelope, content), at) };
     if let Some(ttl) = ttl {
         let seq = message.seq;
         expiry::schedule(
@@ -386,7 +388,7 @@ pub(crate) fn append(
         );
     }
     expiry::begin_trim(tx, conversation, head);
-    tx.emit(Event::Message { conversation: conversation.clone(), message: Box::new(message) });
+    tx.emit(ChatEvent::Message { conversation: conversation.clone(), message: Box::new(message) });
 }
 
 /// Assigns an imported message the next sequence number, without an event. The caller writes the
@@ -398,26 +400,26 @@ pub(crate) fn append_imported(
     at: LogTime,
     send: Send,
 ) -> Sequence {
-    let letter =
+    let envelope =
         MessageEnvelope { sender: Some(sender.clone()), key: send.key, options: send.options };
-    place(tx, &send.conversation, head, (letter, send.content), at).seq
+    place(tx, &send.conversation, head, (envelope, send.content), at).seq
 }
 
 fn place(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     head: &mut Head,
-    (letter, content): (MessageEnvelope, Content),
+    (envelope, content): (MessageEnvelope, Content),
     at: LogTime,
 ) -> Message {
     let seq = head.head.next();
     let mut message = Message {
         seq,
         at,
-        sender: letter.sender,
-        key: letter.key,
+        sender: envelope.sender,
+        key: envelope.key,
         body: Body::Content(content),
-        options: letter.options,
+        options: envelope.options,
         counted: head.counted,
         revision: 0,
         edits: 0,
@@ -446,10 +448,10 @@ pub(crate) fn append_system_message(
     head: &mut Head,
     tip: SystemMessage,
 ) {
-    let letter = MessageEnvelope {
+    let envelope = MessageEnvelope {
         sender: None,
         key: ClientKey::default(),
         options: MessageOptions::default(),
     };
-    append(tx, conversation, head, letter, Content::Tip(tip), None);
+    append(tx, conversation, head, envelope, Content::Tip(tip), None);
 }

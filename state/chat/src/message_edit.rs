@@ -4,8 +4,8 @@ use alloc::{boxed::Box, string::String, vec::Vec};
 
 use proto::{
     im::{
-        Body, ConversationId, Event, Head, Member, Message, MessageOptions, Reject, Reply, Role,
-        Sequence, UserId,
+        Body, ChatEvent, ChatReply, ConversationId, Head, Member, Message, MessageOptions, Reject,
+        Role, Sequence, UserId,
         command::{MessageAction, OptionsChange},
         event::GroupPart,
         group::Pin,
@@ -32,7 +32,7 @@ use crate::{
 
 /// A message and who wants to change it.
 struct MessageChange<'a> {
-    asker: &'a VerifiedActor,
+    actor: &'a VerifiedActor,
     conversation: &'a ConversationId,
     head: Head,
     member: Option<Member>,
@@ -42,12 +42,12 @@ struct MessageChange<'a> {
 /// Applies an action to a message.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     conversation: &ConversationId,
     seq: Sequence,
     action: &MessageAction,
-) -> Result<Reply, Reject> {
-    let mut case = case(tx, asker, conversation, seq)?;
+) -> Result<ChatReply, Reject> {
+    let mut case = case(tx, actor, conversation, seq)?;
     if !matches!(action, MessageAction::Withdraw { .. }) {
         case.check_not_blocked(tx)?;
     }
@@ -64,19 +64,19 @@ pub(crate) fn act(
         revise(tx, conversation, &mut case.head, case.message);
         tx.put(key::head(conversation), &case.head);
     }
-    Ok(Reply::Revised { revision: case.head.revision })
+    Ok(ChatReply::Revised { revision: case.head.revision })
 }
 
 /// The message, if the caller can see it.
 fn case<'a>(
     tx: &Tx<'_>,
-    asker: &'a VerifiedActor,
+    actor: &'a VerifiedActor,
     conversation: &'a ConversationId,
     seq: Sequence,
 ) -> Result<MessageChange<'a>, Reject> {
     let head: Head = tx.read(&key::head(conversation)).ok_or(Reject::ConversationNotFound)?;
-    let member = asker.by().and_then(|user| tx.read(&key::member(conversation, user)));
-    if !asker.backend {
+    let member = actor.by().and_then(|user| tx.read(&key::member(conversation, user)));
+    if !actor.backend {
         let member: &Member = member.as_ref().ok_or(Reject::ConversationNotFound)?;
         if seq < member.visible_from {
             return Err(Reject::MessageNotFound { seq });
@@ -84,24 +84,24 @@ fn case<'a>(
     }
     let message = tx.read(&key::message(conversation, seq));
     let message = message.ok_or(Reject::MessageNotFound { seq })?;
-    Ok(MessageChange { asker, conversation, head, member, message })
+    Ok(MessageChange { actor, conversation, head, member, message })
 }
 
 impl MessageChange<'_> {
     /// Whether the caller moderates the conversation.
     fn moderates(&self) -> bool {
         let is_admin = self.member.as_ref().is_some_and(|member| member.role >= Role::Admin);
-        self.asker.backend || is_admin
+        self.actor.backend || is_admin
     }
 
     /// Whether the caller sent the message.
     fn is_sender(&self) -> bool {
-        self.message.sender.is_some() && self.message.sender.as_ref() == self.asker.by()
+        self.message.sender.is_some() && self.message.sender.as_ref() == self.actor.by()
     }
 
     /// Refuses who neither moderates nor sent the message within a time.
     fn check_author(&self, now: LogTime, within: core::time::Duration) -> Result<(), Reject> {
-        if self.asker.backend {
+        if self.actor.backend {
             return Ok(());
         }
         if !self.is_sender() {
@@ -112,11 +112,11 @@ impl MessageChange<'_> {
 
     /// Refuses whom the other one of a private conversation blocked.
     fn check_not_blocked(&self, tx: &Tx<'_>) -> Result<(), Reject> {
-        let Some((pair, user)) = self.conversation.pair().zip(self.asker.by()) else {
+        let Some((pair, user)) = self.conversation.pair().zip(self.actor.by()) else {
             return Ok(());
         };
         let blocks = |peer| tx.has(&key::block(peer, user));
-        let is_blocked = !self.asker.backend && pair.other(user).is_some_and(blocks);
+        let is_blocked = !self.actor.backend && pair.other(user).is_some_and(blocks);
         if is_blocked { Err(Reject::Blocked) } else { Ok(()) }
     }
 
@@ -147,7 +147,7 @@ pub(crate) fn revise(
 
     message.thread =
         tx.read(&key::thread(conversation, message.seq)).and_then(|thread| thread.summary);
-    tx.emit(Event::MessageChanged {
+    tx.emit(ChatEvent::MessageChanged {
         conversation: conversation.clone(),
         message: Box::new(message),
     });
@@ -177,7 +177,7 @@ fn withdraw(
     if is_so {
         return Ok(false);
     }
-    let by = case.asker.by().cloned();
+    let by = case.actor.by().cloned();
     empty(tx, case.conversation, &mut case.head, &mut case.message, (how, by));
     Ok(true)
 }
@@ -234,7 +234,7 @@ fn edit(
     if matches!(before, Content::Tip(_)) {
         return Err(Reject::ContentInvalid);
     }
-    if let Some(member) = case.member.as_ref().filter(|_| !case.asker.backend) {
+    if let Some(member) = case.member.as_ref().filter(|_| !case.actor.backend) {
         message::check_not_muted(tx, &case.head, member)?;
         if options.mentions.all && !case.message.options.mentions.all {
             message::check_may_mention_all(tx, case.conversation, member.role)?;
@@ -280,7 +280,7 @@ fn react(
     reaction: &String,
     on: bool,
 ) -> Result<bool, Reject> {
-    let user = case.asker.user()?;
+    let user = case.actor.user()?;
     check::filled(Part::Reaction, reaction.len(), REACTION_BYTES_MAX)?;
     // It stands in keys, where a zero byte ends it.
     if reaction.contains('\0') {
@@ -314,7 +314,7 @@ fn set_reaction(
     reaction: &String,
     on: bool,
 ) -> Result<bool, Reject> {
-    let user = case.asker.user()?;
+    let user = case.actor.user()?;
     let (conversation, seq) = (case.conversation, case.message.seq);
     let row = key::reaction(conversation, seq, reaction, user);
     if tx.has(&row) == on {
@@ -356,7 +356,7 @@ fn pin(tx: &mut Tx<'_>, case: &mut MessageChange<'_>, on: bool) -> Result<bool, 
     if on {
         case.content()?;
         check::at_most(LimitKind::Pins, count_pins(tx, conversation) + 1, PINS_MAX)?;
-        tx.put(row, &Pin { by: case.asker.by().cloned(), at: tx.at });
+        tx.put(row, &Pin { by: case.actor.by().cloned(), at: tx.at });
     } else {
         tx.remove(row);
     }
@@ -383,5 +383,5 @@ fn emit_pins(tx: &mut Tx<'_>, conversation: &ConversationId, head: &mut Head) {
     head.version += 1;
     let (group, version) = (group.clone(), head.version);
     let part = GroupPart::Pins;
-    tx.emit(Event::GroupChanged { group, part, version, user: None, key: None });
+    tx.emit(ChatEvent::GroupChanged { group, part, version, user: None, key: None });
 }

@@ -11,8 +11,8 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Body, ClientKey, ConversationId, Event, Head, Message, MessageOptions, Reject, Reply,
-        Sequence,
+        Body, ChatEvent, ChatReply, ClientKey, ConversationId, Head, Message, MessageOptions,
+        Reject, Sequence,
         command::{HistoryRow, ImportedMessage, MessageAction, MessageExtras, Send},
         event::ImportResult,
         limit::{EDITS_MAX, IMPORT_EXTRAS_MAX, IMPORT_MAX},
@@ -46,7 +46,7 @@ pub(crate) fn import(
     actor: &VerifiedActor,
     conversation: &ConversationId,
     rows: &[HistoryRow],
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     actor.backend_only()?;
     check::within(Part::List, rows.len(), IMPORT_MAX)?;
     check::within(Part::List, rows.iter().map(HistoryRow::extras_count).sum(), IMPORT_EXTRAS_MAX)?;
@@ -62,7 +62,7 @@ pub(crate) fn import(
         if is_open || has_message { Ok(()) } else { Err(Reject::ConversationNotFound) }
     });
     if written.is_err() {
-        return Ok(Reply::Imported(results.into_iter().map(without_place).collect()));
+        return Ok(ChatReply::Imported(results.into_iter().map(without_place).collect()));
     }
 
     let mut head = head_of(tx, conversation)?;
@@ -75,10 +75,11 @@ pub(crate) fn import(
     tx.put(key::head(conversation), &head);
 
     // Devices find history when they sync.
-    let is_news =
-        |event: &Event| matches!(event, Event::MessageChanged { .. } | Event::GroupChanged { .. });
+    let is_news = |event: &ChatEvent| {
+        matches!(event, ChatEvent::MessageChanged { .. } | ChatEvent::GroupChanged { .. })
+    };
     tx.retain_events(|event| !is_news(event));
-    Ok(Reply::Imported(results))
+    Ok(ChatReply::Imported(results))
 }
 
 fn without_place(result: ImportResult) -> ImportResult {

@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        Action, ConversationId, Group, GroupId, Member, Reject, Role, UserId,
+        ChatAction, ConversationId, Group, GroupId, Member, Reject, Role, UserId,
         command::{GroupAction, MessageAction},
         group::{Ban, JoinRule},
     },
@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Refuses a muted user's words.
-pub(crate) fn check(tx: &Tx<'_>, actor: &VerifiedActor, action: &Action) -> Result<(), Reject> {
+pub(crate) fn check(tx: &Tx<'_>, actor: &VerifiedActor, action: &ChatAction) -> Result<(), Reject> {
     let Some(user) = actor.by().filter(|_| !actor.backend && tx.level >= Level::RELEASE_0_4) else {
         return Ok(());
     };
@@ -57,11 +57,11 @@ pub(crate) fn muted_until(
 }
 
 /// The group to which an action shows words. It names every action, so that a new one is judged.
-fn audience<'a>(tx: &Tx<'_>, action: &'a Action) -> Option<&'a GroupId> {
+fn audience<'a>(tx: &Tx<'_>, action: &'a ChatAction) -> Option<&'a GroupId> {
     match action {
-        Action::Group { action: GroupAction::CreateChannel(new), .. } => Some(&new.community),
-        Action::Group { group, action } => has_words(tx, group, action).then_some(group),
-        Action::Message { conversation, action, .. } => match action {
+        ChatAction::Group { action: GroupAction::CreateChannel(new), .. } => Some(&new.community),
+        ChatAction::Group { group, action } => has_words(tx, group, action).then_some(group),
+        ChatAction::Message { conversation, action, .. } => match action {
             MessageAction::React { on, .. } | MessageAction::Pin { on } => {
                 conversation.group().filter(|_| *on)
             }
@@ -69,25 +69,25 @@ fn audience<'a>(tx: &Tx<'_>, action: &'a Action) -> Option<&'a GroupId> {
             MessageAction::Edit { .. } | MessageAction::EditWithOptions { .. } | MessageAction::Withdraw { .. } => None,
         },
         // So is a message, when it is sent.
-        Action::Send(_)
-        | Action::Schedule { .. }
+        ChatAction::Send(_)
+        | ChatAction::Schedule { .. }
         // The action within is judged.
-        | Action::Guarded { .. }
+        | ChatAction::Guarded { .. }
         // These have no words for a group.
-        | Action::CancelScheduled(_)
-        | Action::Account { .. }
-        | Action::Relation { .. }
-        | Action::FriendGroup(_)
-        | Action::Conversation { .. }
-        | Action::DeliveredMany(_)
-        | Action::ImportAccounts { .. }
-        | Action::ImportFriends { .. }
-        | Action::ImportGroups { .. }
-        | Action::ImportMessages { .. }
-        | Action::ImportHistory { .. }
-        | Action::Configure(_)
-        | Action::Expire { .. }
-        | Action::Live { .. } => None,
+        | ChatAction::CancelScheduled(_)
+        | ChatAction::Account { .. }
+        | ChatAction::Relation { .. }
+        | ChatAction::FriendGroup(_)
+        | ChatAction::Conversation { .. }
+        | ChatAction::DeliveredMany(_)
+        | ChatAction::ImportAccounts { .. }
+        | ChatAction::ImportFriends { .. }
+        | ChatAction::ImportGroups { .. }
+        | ChatAction::ImportMessages { .. }
+        | ChatAction::ImportHistory { .. }
+        | ChatAction::Configure(_)
+        | ChatAction::Expire { .. }
+        | ChatAction::Live { .. } => None,
     }
 }
 

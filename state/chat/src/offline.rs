@@ -4,8 +4,8 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
-        Account, AccountState, ConversationId, Device, DeviceId, Friend, FriendRequest, Group,
-        GroupId, Head, Member, Message, Profile, Reply, Sequence, UserConversation, UserId,
+        Account, AccountState, ChatReply, ConversationId, Device, DeviceId, Friend, FriendRequest,
+        Group, GroupId, Head, Member, Message, Profile, Sequence, UserConversation, UserId,
         account::Allowed,
         command::RequestKey,
         group::JoinRequest,
@@ -71,8 +71,8 @@ impl ChatRows<'_> {
 
     /// The request of `asker` that waits for the answer of `owner`.
     #[must_use]
-    pub fn friend_request(self, owner: &UserId, asker: &UserId) -> Option<FriendRequest> {
-        tx::read(self.0, &key::request_in(owner, asker))
+    pub fn friend_request(self, owner: &UserId, requester: &UserId) -> Option<FriendRequest> {
+        tx::read(self.0, &key::request_in(owner, requester))
     }
 
     /// The requests that wait for the answer of `owner`, by who asks.
@@ -89,7 +89,7 @@ impl ChatRows<'_> {
         after: Option<&(UserId, UserId)>,
         limit: usize,
     ) -> Vec<((UserId, UserId), FriendRequest)> {
-        let after = after.map(|(owner, asker)| key::request_in(owner, asker).into_bytes());
+        let after = after.map(|(owner, requester)| key::request_in(owner, requester).into_bytes());
         self.page(table::REQUEST_IN, after, limit, |rest| rest.user().zip(rest.user()))
     }
 
@@ -213,7 +213,7 @@ impl ChatRows<'_> {
 
     /// The reply that a user's request got, if it has taken effect already.
     #[must_use]
-    pub fn first_reply(self, user: &UserId, request: RequestKey) -> Option<Reply> {
+    pub fn first_reply(self, user: &UserId, request: RequestKey) -> Option<ChatReply> {
         request_key::first_reply(self.0, user, request).ok()?
     }
 

@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        Entity, Event, Profile, Reject, Reply, UserId,
+        ChatEvent, ChatReply, Entity, Profile, Reject, UserId,
         account::Visibility,
         command::ProfileChange,
         limit::{ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, URL_BYTES_MAX},
@@ -27,7 +27,7 @@ pub(crate) fn update(
     tx: &mut Tx<'_>,
     user: &UserId,
     change: &ProfileChange,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     existing(tx, user)?;
     let before: Profile = tx.read(&key::profile(user)).unwrap_or_default();
     let mut profile = before.clone();
@@ -47,10 +47,10 @@ pub(crate) fn update(
         profile.version += 1;
         tx.put(key::profile(user), &profile);
         tx.changed(user, Entity::Profile);
-        tx.emit(Event::ProfileChanged { user: user.clone(), version: profile.version });
+        tx.emit(ChatEvent::ProfileChanged { user: user.clone(), version: profile.version });
         record_change(tx, user);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Records the time of a change, by which the syncs of friends and peers find it.

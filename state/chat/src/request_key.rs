@@ -6,7 +6,7 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        ClientKey, Event, Reject, Reply, UserId,
+        ChatEvent, ChatReply, ClientKey, Reject, UserId,
         command::RequestKey,
         limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
     },
@@ -33,7 +33,7 @@ const ROWS_EACH: usize = 2;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Outcome {
     /// The request with this digest succeeded.
-    Replied { digest: [u8; 8], reply: Reply },
+    Replied { digest: [u8; 8], reply: ChatReply },
     /// The scheduled message with this key was sent.
     ScheduledSent,
     /// The request with this digest succeeded as a command of another domain, with this output.
@@ -73,7 +73,7 @@ impl KeyedRequest {
         at: LogTime,
         output: &T,
         batch: &mut Batch,
-    ) -> Vec<Event> {
+    ) -> Vec<ChatEvent> {
         let mut tx = Tx::new(view, batch, at, Level::RELEASE_0_4);
         if actor::existing(&tx, &self.user).is_ok()
             && let Ok(output) = postcard::to_extend(output, Vec::new())
@@ -100,7 +100,7 @@ pub(crate) fn first_reply(
     view: &dyn View,
     user: &UserId,
     request: RequestKey,
-) -> Result<Option<Reply>, Reject> {
+) -> Result<Option<ChatReply>, Reject> {
     match tx::read(view, &key::request_key(user, request.key)) {
         Some(Outcome::Replied { digest, reply }) if digest == request.digest => Ok(Some(reply)),
         Some(Outcome::Replied { .. } | Outcome::Applied { .. }) => Err(Reject::KeyUsed),
@@ -130,7 +130,7 @@ pub(crate) fn remember(tx: &mut Tx<'_>, user: &UserId, key: ClientKey, outcome: 
         expiry::schedule(tx, now + KEYS_KEPT + SWEEP_DELAY, &ExpiryTask::RequestKeys(user.clone()));
     } else if range.next - range.oldest >= REQUEST_KEYS_MAX {
         remove_oldest(tx, user, &mut range);
-        tx.emit(Event::RequestKeyEvicted);
+        tx.emit(ChatEvent::RequestKeyEvicted);
     }
 
     tx.put(key::request_key_order(user, range.next), &(key, now));

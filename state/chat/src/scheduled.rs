@@ -5,7 +5,7 @@ use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
     im::{
-        Body, ClientKey, ConversationId, Entity, Event, Reject, Reply, Sequence, UserId,
+        Body, ChatEvent, ChatReply, ClientKey, ConversationId, Entity, Reject, Sequence, UserId,
         command::{ScheduledMessage, Send},
         limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
         reject::LimitKind,
@@ -33,11 +33,11 @@ pub(crate) const ROWS_EACH: usize = 12;
 /// Schedules a message, or replaces the one with its key.
 pub(crate) fn schedule(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     send: &Send,
     at: LogTime,
-) -> Result<Reply, Reject> {
-    let user = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let user = actor.user()?;
     match idempotency::find(tx, &send.conversation, user, send.key) {
         None if request_key::is_scheduled_sent(tx, user, send.key) => {
             return Err(Reject::AlreadySent);
@@ -45,14 +45,14 @@ pub(crate) fn schedule(
         None => {}
         Some(CompletedRequest::Sent { seq, .. }) => {
             let is_done = tx.level < Level::RELEASE_0_4 || is_sent_as(tx, seq, send, at);
-            return if is_done { Ok(Reply::Done) } else { Err(Reject::AlreadySent) };
+            return if is_done { Ok(ChatReply::Done) } else { Err(Reject::AlreadySent) };
         }
         Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
     }
 
     content::check(&send.content)?;
     content::check_options(&send.options)?;
-    check_destination(tx, asker, &send.conversation)?;
+    check_destination(tx, actor, &send.conversation)?;
     if at > tx.at + SCHEDULE_AHEAD_MAX {
         return Err(Reject::TooFarAhead);
     }
@@ -62,18 +62,18 @@ pub(crate) fn schedule(
     let scheduled = ScheduledMessage {
         send: send.clone(),
         at: at.max(tx.at),
-        by_backend: asker.backend || (asker.may_send_from_outside && is_outside),
+        by_backend: actor.backend || (actor.may_send_from_outside && is_outside),
         failure: None,
     };
     match tx.read(&key::scheduled(user, send.key)) {
-        Some(before) if before == scheduled => return Ok(Reply::Done),
+        Some(before) if before == scheduled => return Ok(ChatReply::Done),
         Some(before) => expiry::unschedule(tx, due(&before), &task(user, send.key)),
         None => check::at_most(LimitKind::Scheduled, keys(tx, user).len() + 1, SCHEDULED_MAX)?,
     }
 
     store(tx, user, &scheduled);
-    tx.emit(Event::Scheduled { user: user.clone(), send: Box::new(scheduled.send) });
-    Ok(Reply::Done)
+    tx.emit(ChatEvent::Scheduled { user: user.clone(), send: Box::new(scheduled.send) });
+    Ok(ChatReply::Done)
 }
 
 /// Whether the message `seq` is what a request asks for, which is then a mere repetition.
@@ -87,10 +87,10 @@ fn is_sent_as(tx: &Tx<'_>, seq: Sequence, send: &Send, at: LogTime) -> bool {
 /// Refuses a wrong address at once. Blocks, contact rules and mutes count when the time comes.
 fn check_destination(
     tx: &Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     conversation: &ConversationId,
 ) -> Result<(), Reject> {
-    let user = asker.user()?;
+    let user = actor.user()?;
     match conversation {
         ConversationId::Private(pair) => {
             existing(tx, pair.other(user).ok_or(Reject::ConversationNotFound)?).map(drop)
@@ -99,7 +99,7 @@ fn check_destination(
             Err(Reject::GroupNotFound { group: group.clone() })
         }
         ConversationId::Group(_)
-            if asker.may_send_from_outside || tx.has(&key::member(conversation, user)) =>
+            if actor.may_send_from_outside || tx.has(&key::member(conversation, user)) =>
         {
             Ok(())
         }
@@ -108,12 +108,12 @@ fn check_destination(
 }
 
 /// Cancels a scheduled message. An unknown key is no error, since the request may be a repetition.
-pub(crate) fn cancel(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> Result<Reply, Reject> {
+pub(crate) fn cancel(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> Result<ChatReply, Reject> {
     if request_key::is_scheduled_sent(tx, user, key) {
         return Err(Reject::AlreadySent);
     }
     remove(tx, user, key);
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Removes a user's scheduled message, if there is one with this key.
@@ -122,7 +122,7 @@ pub(crate) fn remove(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) {
     expiry::unschedule(tx, due(&scheduled), &task(user, key));
     tx.remove(key::scheduled(user, key));
     tx.changed(user, Entity::Scheduled);
-    tx.emit(Event::Unscheduled { user: user.clone(), key });
+    tx.emit(ChatEvent::Unscheduled { user: user.clone(), key });
 }
 
 /// Sends a message whose time has come, or drops one whose refusal was listed for long enough.
@@ -150,7 +150,7 @@ pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> usize {
         Err(reject) => {
             let conversation = scheduled.send.conversation.clone();
             store(tx, user, &ScheduledMessage { failure: Some(reject.clone()), ..scheduled });
-            tx.emit(Event::ScheduleFailed { user: user.clone(), key, conversation, reject });
+            tx.emit(ChatEvent::ScheduleFailed { user: user.clone(), key, conversation, reject });
         }
     }
     rows

@@ -4,7 +4,8 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Account, Device, DeviceId, Entity, Event, Platform, Reject, Reply, SessionId, UserId,
+        Account, ChatEvent, ChatReply, Device, DeviceId, Entity, Platform, Reject, SessionId,
+        UserId,
         account::{DevicePolicy, RefreshHash},
         command::{Keep, Login},
         event::SessionEnd,
@@ -39,10 +40,10 @@ pub(crate) fn devices(
 }
 
 /// Logs a device in and ends the logins that cannot live beside it.
-pub(crate) fn login(tx: &mut Tx<'_>, user: &UserId, login: &Login) -> Result<Reply, Reject> {
+pub(crate) fn login(tx: &mut Tx<'_>, user: &UserId, login: &Login) -> Result<ChatReply, Reject> {
     let mut account = active(tx, user)?;
     check::within(Part::Name, login.name.len(), NAME_BYTES_MAX)?;
-    let reply = Reply::LoggedIn { session: login.session, epoch: account.epoch };
+    let reply = ChatReply::LoggedIn { session: login.session, epoch: account.epoch };
     if account.sessions.contains(&login.session) {
         // The same request again; a session minted twice is refused.
         let device = tx.read(&key::device(user, &login.device));
@@ -106,7 +107,7 @@ pub(crate) fn refresh(
     user: &UserId,
     id: &DeviceId,
     change: &Refresh,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let mut account = active(tx, user)?;
     let row = key::device(user, id);
     let device = tx.read(&row).filter(|device| device.session == change.session);
@@ -114,7 +115,7 @@ pub(crate) fn refresh(
     if device.expires_at <= tx.at {
         return Err(Reject::SessionEnded);
     }
-    let reply = Reply::Refreshed { epoch: account.epoch };
+    let reply = ChatReply::Refreshed { epoch: account.epoch };
     let was_last = device.refresh_before.first() == Some(&change.presented);
     if was_last && device.refresh == change.next {
         return Ok(reply);
@@ -129,7 +130,7 @@ pub(crate) fn refresh(
         }
         end(tx, user, &mut account, (id, device.session), SessionEnd::Reused);
         tx.put(key::account(user), &account);
-        return Ok(Reply::Reused);
+        return Ok(ChatReply::Reused);
     }
     device.refresh = change.next;
     device.expires_at = change.expires_at;
@@ -138,14 +139,18 @@ pub(crate) fn refresh(
 }
 
 /// Ends one login.
-pub(crate) fn logout(tx: &mut Tx<'_>, user: &UserId, session: SessionId) -> Result<Reply, Reject> {
+pub(crate) fn logout(
+    tx: &mut Tx<'_>,
+    user: &UserId,
+    session: SessionId,
+) -> Result<ChatReply, Reject> {
     let mut account = existing(tx, user)?;
     let found = devices(tx, user).into_iter().find(|(_, device)| device.session == session);
     if let Some((id, _)) = found {
         end(tx, user, &mut account, (&id, session), SessionEnd::LoggedOut);
         tx.put(key::account(user), &account);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Ends all logins but the one to keep. The caller writes the account.
@@ -173,6 +178,6 @@ fn end(
     tx.remove(key::device(user, id));
     account.sessions.retain(|living| *living != session);
     let (user_reported, device) = (user.clone(), id.clone());
-    tx.emit(Event::SessionEnded { user: user_reported, device, session, reason });
+    tx.emit(ChatEvent::SessionEnded { user: user_reported, device, session, reason });
     tx.changed(user, Entity::Device(id.clone()));
 }

@@ -7,7 +7,7 @@ use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
     im::{
-        ConversationId, Entity, Event, Sequence, UserId, limit::THREAD_CURSORS_MAX,
+        ChatEvent, ConversationId, Entity, Sequence, UserId, limit::THREAD_CURSORS_MAX,
         message::Mentions,
     },
     store::View,
@@ -177,7 +177,7 @@ fn make_room(tx: &mut Tx<'_>, user: &UserId) {
     if let Some((conversation, root)) = oldest {
         remove(tx, user, &conversation, root);
         tx.changed(user, Entity::Conversation(conversation));
-        tx.emit(Event::ThreadCursorEvicted);
+        tx.emit(ChatEvent::ThreadCursorEvicted);
     }
 }
 

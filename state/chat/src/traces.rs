@@ -7,9 +7,9 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Account, AccountState, Action, Actor, Body, Command, ConversationId, Event, Group, GroupId,
-        Message, Reject, Role, Sequence, UserId, event::GroupPart, group::Announcement,
-        message::RemovalReason,
+        Account, AccountState, Actor, Body, ChatAction, ChatCommand, ChatEvent, ConversationId,
+        Group, GroupId, Message, Reject, Role, Sequence, UserId, event::GroupPart,
+        group::Announcement, message::RemovalReason,
     },
     level::Level,
     store::{Batch, Direction, ScanControl, View, after_prefix},
@@ -104,7 +104,7 @@ pub fn remove_traces(
     level: Level,
     traces: &[(Trace, LogTime)],
     batch: &mut Batch,
-) -> Vec<Event> {
+) -> Vec<ChatEvent> {
     let mut tx = Tx::new(rows, batch, at, level);
     for (trace, until) in traces {
         let _is_gone = remove(&mut tx, trace, *until);
@@ -130,8 +130,8 @@ pub fn check_may_remove_traces(
     let nothing = Batch::new();
     let tx = Tx::new(rows, &nothing, at, level);
     // As for any action that is no administration, a back end has the rights of a user it names.
-    let action = Action::DeliveredMany(BTreeMap::new());
-    let actor = VerifiedActor::new(&tx, &Command { actor: actor.clone(), action })?;
+    let action = ChatAction::DeliveredMany(BTreeMap::new());
+    let actor = VerifiedActor::new(&tx, &ChatCommand { actor: actor.clone(), action })?;
 
     if let Some(group) = group {
         let open = GroupContext::new(&tx, &actor, group)?;

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Entity, Event, Reject, UserId,
+        ChatEvent, Entity, Reject, UserId,
         account::{Account, AccountCounts, Settings},
         conversation::ChangeHead,
         id::UserSeq,
@@ -93,7 +93,7 @@ pub(crate) struct Tx<'a> {
     /// What earlier commands wrote.
     earlier: &'a Batch,
     own: Batch,
-    events: Vec<Event>,
+    events: Vec<ChatEvent>,
     /// The log's time.
     pub(crate) at: LogTime,
     /// The feature level whose rules apply.
@@ -127,7 +127,7 @@ impl<'a> Tx<'a> {
     }
 
     /// Ends: what was written and what happened.
-    pub(crate) fn finish(self) -> (Batch, Vec<Event>) {
+    pub(crate) fn finish(self) -> (Batch, Vec<ChatEvent>) {
         (self.own, self.events)
     }
 
@@ -196,17 +196,17 @@ impl<'a> Tx<'a> {
     }
 
     /// Emits an event.
-    pub(crate) fn emit(&mut self, event: Event) {
+    pub(crate) fn emit(&mut self, event: ChatEvent) {
         self.events.push(event);
     }
 
     /// What has happened so far.
-    pub(crate) fn events(&self) -> &[Event] {
+    pub(crate) fn events(&self) -> &[ChatEvent] {
         &self.events
     }
 
     /// Takes back the events that nobody is to hear of.
-    pub(crate) fn retain_events(&mut self, is_kept: impl FnMut(&Event) -> bool) {
+    pub(crate) fn retain_events(&mut self, is_kept: impl FnMut(&ChatEvent) -> bool) {
         self.events.retain(is_kept);
     }
 
@@ -244,7 +244,7 @@ impl<'a> Tx<'a> {
             self.forget_oldest_change(user, &mut log);
         }
         self.put(head_row, &log);
-        self.emit(Event::Changed { user: user.clone(), user_seq: log.head, entity });
+        self.emit(ChatEvent::Changed { user: user.clone(), user_seq: log.head, entity });
     }
 
     /// Makes room in a user's change log. Devices behind the dropped entry need a full resync.

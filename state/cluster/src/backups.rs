@@ -32,7 +32,7 @@ impl BackupMark {
 
 /// A command about backups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum BackupCommand {
     /// Remembers a backup, unless one that goes further is known.
     Record {
         /// Its time and its last entry.
@@ -50,17 +50,17 @@ pub struct Backups;
 impl Domain for Backups {
     const TAG: u8 = backup_table::TAG;
     const TRACE_NAME: &'static str = "state::backups::Backups";
-    type Command = Command;
+    type Command = BackupCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &BackupCommand) -> Level {
         Level::RELEASE_0_4
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-        let Command::Record { backup, sum, is_whole } = command;
+    fn apply(tx: &mut Transaction<'_>, command: BackupCommand) -> Result<(), NodeError> {
+        let BackupCommand::Record { backup, sum, is_whole } = command;
         let mark = BackupMark { index: backup.index, sum };
         RECORDED.put(tx, &mark.key(), &mark);
         let recorded = RECORDED.list(tx, &[], RECORDED_MAX + 1);
@@ -76,7 +76,7 @@ impl Domain for Backups {
     }
 }
 
-impl Growth for Command {
+impl Growth for BackupCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -97,7 +97,7 @@ mod tests {
     use state_machine::{State, testing::Replica};
     use state_registry::DOMAINS;
 
-    use super::{BackupMark, Backups, Command, RECORDED_MAX, StoredBackup, has_recorded};
+    use super::{BackupCommand, BackupMark, Backups, RECORDED_MAX, StoredBackup, has_recorded};
 
     #[test]
     fn the_backup_that_goes_furthest_is_remembered_over_a_restart() {
@@ -105,10 +105,14 @@ mod tests {
         let backups = [(1, 10), (2, 30), (3, 20)];
         let backups = backups.map(|(at, index)| StoredBackup { at: LogTime(at), index });
         for backup in backups {
-            replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: true }).unwrap();
+            replica
+                .apply::<Backups>(&BackupCommand::Record { backup, sum: 7, is_whole: true })
+                .unwrap();
         }
         let backup = StoredBackup { at: LogTime(4), index: 40 };
-        replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: false }).unwrap();
+        replica
+            .apply::<Backups>(&BackupCommand::Record { backup, sum: 7, is_whole: false })
+            .unwrap();
         assert_eq!(State::read(&replica.rows).unwrap().last_backup, Some(backups[1]));
     }
 
@@ -117,7 +121,9 @@ mod tests {
         let mut replica = Replica::new(DOMAINS);
         let record = |replica: &mut Replica, index| {
             let backup = StoredBackup { at: LogTime(1), index };
-            replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: true }).unwrap();
+            replica
+                .apply::<Backups>(&BackupCommand::Record { backup, sum: 7, is_whole: true })
+                .unwrap();
         };
         record(&mut replica, 10);
         record(&mut replica, 30);

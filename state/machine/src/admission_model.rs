@@ -1,4 +1,4 @@
-//! The rows of doors, and what a host's mute does to a permission.
+//! The rows of admission to rooms, and what a host's mute does to a permission.
 
 use alloc::{string::String, vec::Vec};
 use core::{iter, time::Duration};
@@ -17,9 +17,9 @@ pub const MEETING_KEPT_FOR: Duration = Duration::from_secs(10 * 60);
 /// The waiting room of a room that is not used stays on for this long, as long as a link can last.
 pub const WAITING_ROOM_KEPT_FOR: Duration = Duration::from_secs(30 * 86_400);
 
-/// The door of one room.
+/// One room's admission record: its lock, its waiting room and its breakout rooms.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Door {
+pub struct RoomAdmission {
     /// The main room.
     pub room: RoomName,
     /// Newcomers are refused.
@@ -34,8 +34,8 @@ pub struct Door {
     pub closed_at: Option<LogTime>,
 }
 
-impl Door {
-    /// A door that lets everybody in.
+impl RoomAdmission {
+    /// A record that lets everybody in.
     #[must_use]
     pub const fn new(room: RoomName) -> Self {
         Self {
@@ -74,7 +74,7 @@ pub struct Breakout {
     pub title: String,
 }
 
-/// What a door remembers about one person.
+/// What a room remembers about one person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Visitor {
     /// Who it is.
@@ -82,7 +82,7 @@ pub struct Visitor {
     /// Their name when they were last seen, which may be empty.
     pub name: String,
     /// Whether they may come in.
-    pub admission: Admission,
+    pub status: VisitorStatus,
     /// They may send no sound.
     pub muted: bool,
     /// The breakout room that they were last assigned to, which may have ended.
@@ -91,7 +91,7 @@ pub struct Visitor {
 
 /// Whether somebody may come in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Admission {
+pub enum VisitorStatus {
     /// They are a newcomer.
     Undecided,
     /// A host let them in, or they were inside while the room was locked or had a waiting room.
@@ -104,7 +104,7 @@ pub enum Admission {
 
 /// Somebody in the waiting room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Waiting {
+pub struct WaitingVisitor {
     /// Who it is.
     pub identity: Identity,
     /// The name that they gave.
@@ -115,9 +115,9 @@ pub struct Waiting {
     pub until: LogTime,
 }
 
-/// The door's answer to somebody who wants to join.
+/// The answer to somebody who wants to join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum AdmissionVerdict {
     /// They may.
     Enter,
     /// A host has yet to decide.

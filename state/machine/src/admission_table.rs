@@ -1,4 +1,4 @@
-//! All doors, in memory: every join looks for one.
+//! All admission records, in memory: every join looks for one.
 
 use proto::{
     id::{Identity, RoomName},
@@ -8,23 +8,23 @@ use proto::{
 };
 use state_rooms::shared::{SharedMap, SharedSet};
 
-use crate::{State, Table, Transaction, door_model::Door, key};
+use crate::{State, Table, Transaction, admission_model::RoomAdmission, key};
 
-/// The tag of the door domain.
+/// The tag of the admission domain.
 pub const TAG: u8 = 25;
 
 /// By room.
-const DOORS: Table<Door> = Table::with_tag(TAG, 0);
+const ADMISSIONS: Table<RoomAdmission> = Table::with_tag(TAG, 0);
 
-/// The doors of all rooms that have one.
+/// The admission records of all rooms that have one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct DoorTable {
-    doors: SharedMap<RoomName, Door>,
-    /// The first to expire first; derived from `doors`.
+pub struct AdmissionTable {
+    admissions: SharedMap<RoomName, RoomAdmission>,
+    /// The first to expire first; derived from `admissions`.
     expiries: SharedSet<(LogTime, RoomName)>,
 }
 
-impl Door {
+impl RoomAdmission {
     /// Somebody who is connected to the main room or to a breakout room, with that room.
     #[must_use]
     pub fn participant<'a>(
@@ -54,75 +54,78 @@ impl Door {
     }
 }
 
-impl DoorTable {
+impl AdmissionTable {
     pub(crate) fn read(rows: &dyn View) -> Self {
         let mut table = Self::default();
-        for door in DOORS.list(rows, &[], usize::MAX) {
-            table.insert(door);
+        for admission in ADMISSIONS.list(rows, &[], usize::MAX) {
+            table.insert(admission);
         }
         table
     }
 
-    /// The door of a room. For a breakout room, it is that of the main room.
+    /// The admission record of a room. For a breakout room, it is that of the main room.
     #[must_use]
-    pub fn of(&self, room: &RoomName) -> Option<&Door> {
-        if self.doors.is_empty() {
+    pub fn of(&self, room: &RoomName) -> Option<&RoomAdmission> {
+        if self.admissions.is_empty() {
             return None;
         }
-        let of_main_room = self.doors.get(room.main_room());
-        let of_main_room = of_main_room.filter(|door| door.rooms().any(|own| own == room));
-        of_main_room.or_else(|| self.doors.get(room))
+        let of_main_room = self.admissions.get(room.main_room());
+        let of_main_room =
+            of_main_room.filter(|admission| admission.rooms().any(|own| own == room));
+        of_main_room.or_else(|| self.admissions.get(room))
     }
 
     /// Whether a room must stay open, because people will come back from its breakout rooms.
     pub(crate) fn keeps_open(&self, room: &RoomName, rooms: &state_rooms::Rooms) -> bool {
-        let mut breakouts = self.doors.get(room).into_iter().flat_map(|door| &door.breakouts);
+        let mut breakouts =
+            self.admissions.get(room).into_iter().flat_map(|admission| &admission.breakouts);
         breakouts.any(|breakout| rooms.room(&breakout.room).is_some())
     }
 
     /// Whether a room has the name of a breakout room, and its meeting does not list it.
     pub fn is_ended_breakout(&self, room: &RoomName) -> bool {
-        room.is_breakout_name() && self.of(room).is_none_or(|door| door.room == *room)
+        room.is_breakout_name() && self.of(room).is_none_or(|admission| admission.room == *room)
     }
 
-    /// The number of doors.
+    /// The number of admission records.
     pub fn count(&self) -> usize {
-        self.doors.len()
+        self.admissions.len()
     }
 
-    /// How many rooms that are named like breakout rooms of this room's meeting have a door of
-    /// their own.
+    /// How many rooms that are named like breakout rooms of this room's meeting have an admission
+    /// record of their own.
     pub fn count_strays(&self, room: &RoomName) -> usize {
         let prefix = room.breakout_prefix();
-        let from_prefix = self.doors.range(RoomName::from(prefix.as_str())..);
+        let from_prefix = self.admissions.range(RoomName::from(prefix.as_str())..);
         from_prefix.take_while(|(name, _)| name.as_str().starts_with(&prefix)).count()
     }
 
-    /// The rooms whose doors have expired.
+    /// The rooms whose admission records have expired.
     pub fn due(&self, now: LogTime) -> impl Iterator<Item = &RoomName> {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, room)| room)
     }
 
-    fn insert(&mut self, door: Door) {
-        self.expiries.extend(door.expires_at().map(|at| (at, door.room.clone())));
-        self.doors.insert(door.room.clone(), door);
+    fn insert(&mut self, admission: RoomAdmission) {
+        self.expiries.extend(admission.expires_at().map(|at| (at, admission.room.clone())));
+        self.admissions.insert(admission.room.clone(), admission);
     }
 
     fn remove(&mut self, room: &RoomName) {
-        if let Some(at) = self.doors.remove(room).and_then(|door| door.expires_at()) {
+        if let Some(at) = self.admissions.remove(room).and_then(|admission| admission.expires_at())
+        {
             self.expiries.remove(&(at, room.clone()));
         }
     }
 }
 
-/// Stores a door, or forgets one that has nothing to remember.
-pub fn save(tx: &mut Transaction<'_>, door: Door) {
-    let key = key(&[door.room.as_str()]);
-    tx.state_mut().doors.remove(&door.room);
-    if door.waiting_room || door.has_meeting() {
-        DOORS.put(tx, &key, &door);
-        tx.state_mut().doors.insert(door);
+/// Stores an admission record, or forgets one that has nothing to remember.
+pub fn save(tx: &mut Transaction<'_>, admission: RoomAdmission) {
+    let key = key(&[admission.room.as_str()]);
+    tx.state_mut().admissions.remove(&admission.room);
+    if admission.waiting_room || admission.has_meeting() {
+        ADMISSIONS.put(tx, &key, &admission);
+        tx.state_mut().admissions.insert(admission);
     } else {
-        DOORS.remove(tx, &key);
+        ADMISSIONS.remove(tx, &key);
     }
 }

@@ -6,8 +6,8 @@ use core::time::Duration;
 use proto::{
     error::NodeError,
     im::{
-        Action, Actor, Answer, Command, Event, LiveChatId, Query, QueryKind, Reject, Reply, UserId,
-        limit::EXPIRE_ROWS_MAX,
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatId, Query, QueryKind,
+        Reject, UserId, limit::EXPIRE_ROWS_MAX,
     },
     level::Level,
     room::{self, event::EventKind},
@@ -19,7 +19,7 @@ use state_chat::KeyedRequest;
 
 use crate::{
     Domain, Tick, Transaction,
-    jobs::{self, JobKind, Jobs, Policy},
+    jobs::{self, JobKind, JobPolicy, Jobs},
 };
 
 /// Accounts, relations, groups and conversations.
@@ -28,11 +28,11 @@ pub struct Chat;
 /// An accepted chat command, for [`Domain::follow_chat`].
 pub struct ChatChange<'a> {
     /// The command.
-    pub command: &'a Command,
+    pub command: &'a ChatCommand,
     /// Its reply.
-    pub reply: &'a Reply,
+    pub reply: &'a ChatReply,
     /// Its events.
-    pub events: &'a [Event],
+    pub events: &'a [ChatEvent],
 }
 
 /// The job of ending the live chat of a room that closed, named by the room. It is no rule of the
@@ -49,31 +49,33 @@ impl JobKind for EndLiveChat {
 impl Domain for Chat {
     const TAG: u8 = 1;
     const TRACE_NAME: &'static str = "state::chat::Chat";
-    type Command = Command;
-    type Output = Reply;
+    type Command = ChatCommand;
+    type Output = ChatReply;
     type Reject = Reject;
-    type Event = Event;
+    type Event = ChatEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &ChatCommand) -> Level {
         command.action.level()
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, Reject> {
+    fn apply(tx: &mut Transaction<'_>, command: ChatCommand) -> Result<ChatReply, Reject> {
         let output = state_chat::apply_at_level(tx.rows, tx.at, tx.level, &command, tx.batch)?;
         // One `Expire` brings only some of a large community's members into a channel.
-        let is_join = |event: &Event| matches!(event, Event::Joined { .. });
-        if matches!(command.action, Action::Expire { .. }) && output.events.iter().any(is_join) {
+        let is_join = |event: &ChatEvent| matches!(event, ChatEvent::Joined { .. });
+        if matches!(command.action, ChatAction::Expire { .. }) && output.events.iter().any(is_join)
+        {
             tx.wake_leader();
         }
         if tx.level >= Level::NOTIFY {
-            let command = Command { action: command.action.split_guard().1, ..command };
+            let command = ChatCommand { action: command.action.split_guard().1, ..command };
             let change =
                 ChatChange { command: &command, reply: &output.reply, events: &output.events };
             tx.domains.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
         }
         // Many messages are scheduled for the same full hour, and one `Expire` sends only some.
-        let is_scheduling =
-            |event: &Event| matches!(event, Event::Scheduled { .. } | Event::Unscheduled { .. });
+        let is_scheduling = |event: &ChatEvent| {
+            matches!(event, ChatEvent::Scheduled { .. } | ChatEvent::Unscheduled { .. })
+        };
         if output.events.iter().any(is_scheduling) {
             tx.wake_leader();
         }
@@ -81,11 +83,11 @@ impl Domain for Chat {
         Ok(output.reply)
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         let closed = events.iter().filter(|event| matches!(event.kind, EventKind::RoomClosed(..)));
         for room in closed.filter_map(|event| LiveChatId::try_from(event.room.as_str()).ok()) {
             if tx.level >= Level::JOBS && state_chat::has_live_chat(tx, &room) {
-                let policy = Policy { keep_for: Duration::ZERO, ..Policy::default() };
+                let policy = JobPolicy { keep_for: Duration::ZERO, ..JobPolicy::default() };
                 // Beyond the job limit, the live chat ends when its last member leaves.
                 let _ = Jobs::apply(tx, jobs::put::<EndLiveChat>(room.as_str(), &(), policy));
             }
@@ -103,7 +105,7 @@ impl Domain for Chat {
         Some(until.0.to_be_bytes().to_vec())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<ChatCommand> {
         if is_housekeeping_due(tick.rows, tick.now) { vec![housekeeping()] } else { Vec::new() }
     }
 }
@@ -128,9 +130,9 @@ pub fn apply_once<T: Serialize + DeserializeOwned>(
 }
 
 /// Has the domains follow changes that no chat command has made, as if housekeeping had.
-pub fn follow_housekeeping(tx: &mut Transaction<'_>, events: &[Event]) {
+pub fn follow_housekeeping(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
     let command = housekeeping();
-    let change = ChatChange { command: &command, reply: &Reply::Done, events };
+    let change = ChatChange { command: &command, reply: &ChatReply::Done, events };
     tx.domains.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
 }
 
@@ -139,7 +141,7 @@ fn is_housekeeping_due(rows: &dyn View, at: LogTime) -> bool {
     matches!(next, Ok(Answer::NextDue(Some(due))) if due <= at)
 }
 
-fn housekeeping() -> Command {
+fn housekeeping() -> ChatCommand {
     let rows = u32::try_from(EXPIRE_ROWS_MAX).unwrap_or(u32::MAX);
-    Command { actor: Actor::Backend { user: None }, action: Action::Expire { rows } }
+    ChatCommand { actor: Actor::Backend { user: None }, action: ChatAction::Expire { rows } }
 }

@@ -42,7 +42,7 @@ pub trait Domain: 'static {
     ) -> Result<Self::Output, Self::Reject>;
 
     /// Reacts to the events of one room command, within that command's transaction.
-    fn follow(_tx: &mut Transaction<'_>, _events: &[room::Event]) {}
+    fn follow(_tx: &mut Transaction<'_>, _events: &[room::RoomEvent]) {}
 
     /// Reacts to an accepted chat command, within its transaction, from [`Level::NOTIFY`] on. This
     /// runs for every message: it must cost nothing where the domain has nothing to do.

@@ -7,8 +7,8 @@ use proto::{
     egress::Target,
     id::{IngressId, RoomName, StreamName},
     ingress::{
-        Action, Command, Event, EventKind, Ingress, IngressFault, IngressParticipant, Input,
-        Reject, SHARED_BYTES_MAX, ViewerAccess,
+        EventKind, Ingress, IngressAction, IngressCommand, IngressEvent, IngressFault,
+        IngressParticipant, Input, Reject, SHARED_BYTES_MAX, ViewerAccess,
     },
     level::Level,
     room,
@@ -16,10 +16,10 @@ use proto::{
 
 use crate::{
     Domain, Tick, Transaction,
-    jobs::{self, JOBS_OF_KIND_MAX, JobKind, Jobs, Policy},
+    jobs::{self, JOBS_OF_KIND_MAX, JobKind, JobPolicy, Jobs},
     makers::INGRESS_MAKERS,
     outbox,
-    rooms::{RoomEvent, Rooms},
+    rooms::{RoomDomainEvent, Rooms},
     snapshot::{self, INGRESS},
     standings::Derivation,
 };
@@ -44,22 +44,25 @@ pub struct Ingresses;
 impl Domain for Ingresses {
     const TAG: u8 = 3;
     const TRACE_NAME: &'static str = "state::ingress::Ingresses";
-    type Command = Command;
+    type Command = IngressCommand;
     /// The ingress after the command, unless it is unknown or deleted.
     type Output = Option<Box<Ingress>>;
     type Reject = Reject;
-    type Event = Event;
+    type Event = IngressEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &IngressCommand) -> Level {
         match command.action {
-            Action::Create { input: Input::ViewedStream { .. }, .. }
-            | Action::Finish { fault: Some(IngressFault::AccessEnded) } => Level::RELEASE_0_4,
-            Action::Create { input: Input::Url { .. }, .. } | Action::Finish { .. } => Level::STORE,
+            IngressAction::Create { input: Input::ViewedStream { .. }, .. }
+            | IngressAction::Finish { fault: Some(IngressFault::AccessEnded) } => {
+                Level::RELEASE_0_4
+            }
+            IngressAction::Create { input: Input::Url { .. }, .. }
+            | IngressAction::Finish { .. } => Level::STORE,
             _ => Level::BASE,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
+    fn apply(tx: &mut Transaction<'_>, command: IngressCommand) -> Result<Self::Output, Reject> {
         let at = snapshot::advance(tx);
         let before = tx.state().ingresses.ingress(&command.ingress).map(|one| one.guest.clone());
         if tx.level >= Level::RELEASE_0_4 {
@@ -70,13 +73,13 @@ impl Domain for Ingresses {
         Ok(tx.state().ingresses.ingress(&command.ingress).cloned().map(Box::new))
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         let at = tx.at;
         let events = tx.state_mut().ingresses.follow(at, events);
         commit(tx, events, None);
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<IngressCommand> {
         let has_expired = |ingress: &&Ingress| {
             let until = ingress.viewed_stream().and_then(|(_, access)| access.until);
             until.is_some_and(|until| until <= tick.now)
@@ -101,9 +104,9 @@ pub fn follow_ban(
     }
 }
 
-fn end_access(ingress: &Ingress) -> Command {
-    let action = Action::Finish { fault: Some(IngressFault::AccessEnded) };
-    Command { ingress: ingress.id.clone(), action }
+fn end_access(ingress: &Ingress) -> IngressCommand {
+    let action = IngressAction::Finish { fault: Some(IngressFault::AccessEnded) };
+    IngressCommand { ingress: ingress.id.clone(), action }
 }
 
 /// Deletes the ingresses that participants made for breakout rooms which have ended. No later room
@@ -121,7 +124,7 @@ pub fn end_with_breakouts(tx: &mut Transaction<'_>, ended: &[&RoomName]) {
 }
 
 /// Deletes the ingresses of a meeting that were made with a token which an ending has reached.
-/// Their keys would pass any door.
+/// Their keys would pass any lock or waiting room.
 pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
     let has_maker_ended = |id: &IngressId| {
         let maker = INGRESS_MAKERS.maker_of(tx, id.as_str());
@@ -148,19 +151,19 @@ pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
 fn delete_all(tx: &mut Transaction<'_>, ids: Vec<IngressId>) {
     for ingress in ids {
         // Never rejected: the ingress exists.
-        let _ = Ingresses::apply(tx, Command { ingress, action: Action::Delete });
+        let _ = Ingresses::apply(tx, IngressCommand { ingress, action: IngressAction::Delete });
     }
 }
 
 /// Refuses metadata for which the cluster has no bytes left. An ingress that does not grow passes.
 fn check_shared_bytes(
     tx: &Transaction<'_>,
-    action: &Action,
+    action: &IngressAction,
     before: Option<&IngressParticipant>,
 ) -> Result<(), Reject> {
     let added_bytes = match (action, before) {
-        (Action::Create { guest, .. }, None) => guest.shared_bytes(),
-        (Action::Update { guest }, Some(before)) => {
+        (IngressAction::Create { guest, .. }, None) => guest.shared_bytes(),
+        (IngressAction::Update { guest }, Some(before)) => {
             guest.shared_bytes().saturating_sub(before.shared_bytes())
         }
         _ => 0,
@@ -174,14 +177,18 @@ fn check_shared_bytes(
 
 /// Writes the rows that events changed, and emits them. `before` is the participant of the ingress
 /// before their command.
-fn commit(tx: &mut Transaction<'_>, events: Vec<Event>, before: Option<&IngressParticipant>) {
+fn commit(
+    tx: &mut Transaction<'_>,
+    events: Vec<IngressEvent>,
+    before: Option<&IngressParticipant>,
+) {
     for event in &events {
         let id = &event.ingress.id;
         tx.set_row(INGRESS, id.as_str().as_bytes(), tx.state().ingresses.row(id));
         if event.kind == EventKind::Deleted {
             INGRESS_MAKERS.forget(tx, id.as_str());
         }
-        tx.emit::<Rooms>(event.dismissed.iter().cloned().map(RoomEvent::Dismissed).collect());
+        tx.emit::<Rooms>(event.dismissed.iter().cloned().map(RoomDomainEvent::Dismissed).collect());
 
         let mut announced = event.clone();
         // The broadcast that an update ends was in the old room, under the old identity.
@@ -201,11 +208,11 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>, before: Option<&IngressP
 const _: () = assert!(proto::ingress::INGRESSES_MAX <= JOBS_OF_KIND_MAX);
 
 /// Queues or removes the job of an ingress with a URL.
-fn follow_url(tx: &mut Transaction<'_>, Event { kind, ingress, .. }: &Event) {
+fn follow_url(tx: &mut Transaction<'_>, IngressEvent { kind, ingress, .. }: &IngressEvent) {
     let Input::Url { source } = &ingress.input else { return };
     let name = ingress.id.as_str();
     let is_wanted = *kind != EventKind::Deleted && ingress.guest.enabled && !ingress.is_finished();
-    let policy = Policy { keep_for: Duration::ZERO, ..Policy::default() };
+    let policy = JobPolicy { keep_for: Duration::ZERO, ..JobPolicy::default() };
     let command = if is_wanted {
         jobs::create::<UrlJob>(name, source, policy)
     } else {

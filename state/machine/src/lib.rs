@@ -19,6 +19,8 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+pub mod admission_model;
+pub mod admission_table;
 pub mod agent_model;
 pub mod agent_table;
 pub mod backup_table;
@@ -28,8 +30,6 @@ pub mod callbacks;
 pub mod chat;
 pub mod dates;
 mod domain;
-pub mod door_model;
-pub mod door_table;
 pub mod egress;
 pub mod erasure_table;
 pub mod files;

@@ -138,7 +138,7 @@ pub struct Registration {
     /// [`Domain::TRACE_NAME`].
     pub trace_name: &'static str,
     apply: fn(&mut Transaction<'_>, &[u8]) -> Result<AnyResult, Unreadable>,
-    pub(crate) follow: fn(&mut Transaction<'_>, &[room::Event]),
+    pub(crate) follow: fn(&mut Transaction<'_>, &[room::RoomEvent]),
     pub(crate) follow_chat: fn(&mut Transaction<'_>, &ChatChange<'_>),
     pub(crate) follow_egress: fn(&mut Transaction<'_>, &proto::egress::Egress),
     /// [`Domain::follow_loss`].

@@ -6,8 +6,8 @@ use proto::{
     id::{Identity, ParticipantSid, RoomName},
     level::Level,
     room::{
-        self, Command, Participant, ParticipantState, Reject,
-        command::{Action, ParticipantAction},
+        self, Participant, ParticipantState, Reject, RoomCommand,
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
     },
     store::{Direction, ScanControl, View},
@@ -29,9 +29,9 @@ pub struct Rooms;
 
 /// What the nodes that host participants act on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RoomEvent {
+pub enum RoomDomainEvent {
     /// The events of one command in one room.
-    Changed(Vec<room::Event>),
+    Changed(Vec<room::RoomEvent>),
     /// An egress of the room changed: participants see whether they are watched.
     EgressChanged(RoomName),
     /// Tokens for a meeting may have ended, or give something else now.
@@ -57,20 +57,20 @@ pub enum RoomEvent {
 impl Domain for Rooms {
     const TAG: u8 = 0;
     const TRACE_NAME: &'static str = "state::rooms::Rooms";
-    type Command = Command;
+    type Command = RoomCommand;
     type Output = ();
     type Reject = Reject;
-    type Event = RoomEvent;
+    type Event = RoomDomainEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &RoomCommand) -> Level {
         match command.action {
-            Action::Revoke { .. }
-            | Action::Participant {
+            RoomAction::Revoke { .. }
+            | RoomAction::Participant {
                 action: ParticipantAction::Migrate { .. } | ParticipantAction::LeaveFrom { .. },
                 ..
             } => Level::JOBS,
-            Action::SetPlayoutDelay { .. } | Action::Forward { .. } => Level::STORE,
-            Action::Participant {
+            RoomAction::SetPlayoutDelay { .. } | RoomAction::Forward { .. } => Level::STORE,
+            RoomAction::Participant {
                 action:
                     ParticipantAction::PublishWithTrailers { .. } | ParticipantAction::DataTracks(_),
                 ..
@@ -79,7 +79,7 @@ impl Domain for Rooms {
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), Reject> {
+    fn apply(tx: &mut Transaction<'_>, command: RoomCommand) -> Result<(), Reject> {
         let (at, level) = (snapshot::advance(tx), tx.level);
         tx.connecting = connecting(tx, &command);
         let mut events = tx.state_mut().rooms.apply_at_level(at, level, &command)?;
@@ -102,11 +102,12 @@ impl Domain for Rooms {
         Ok(())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<RoomCommand> {
         let rooms = &tick.state.rooms;
         let due = rooms.due(tick.now, tick.level);
-        let due = due.filter(|room| !tick.state.doors.keeps_open(room, rooms)).take(EXPIRIES_MAX);
-        due.map(|room| Command { room: room.clone(), action: Action::Expire }).collect()
+        let due =
+            due.filter(|room| !tick.state.admissions.keeps_open(room, rooms)).take(EXPIRIES_MAX);
+        due.map(|room| RoomCommand { room: room.clone(), action: RoomAction::Expire }).collect()
     }
 }
 
@@ -117,16 +118,16 @@ pub struct RoomTransactions;
 impl Domain for RoomTransactions {
     const TAG: u8 = 6;
     const TRACE_NAME: &'static str = "state::rooms::RoomTransactions";
-    type Command = Vec<Command>;
+    type Command = Vec<RoomCommand>;
     type Output = ();
     type Reject = Reject;
     type Event = ();
 
-    fn level(commands: &Vec<Command>) -> Level {
+    fn level(commands: &Vec<RoomCommand>) -> Level {
         commands.iter().map(Rooms::level).fold(Level::JOBS, Level::max)
     }
 
-    fn apply(tx: &mut Transaction<'_>, commands: Vec<Command>) -> Result<(), Reject> {
+    fn apply(tx: &mut Transaction<'_>, commands: Vec<RoomCommand>) -> Result<(), Reject> {
         let mut trial = tx.state().rooms.clone();
         for command in &commands {
             trial.apply_at_level(snapshot::now(tx), tx.level, command)?;
@@ -153,7 +154,7 @@ pub fn announce(
     // Only a map with keys that are no texts fails, on every node alike.
     let json = serde_json::to_string(subject).unwrap_or_else(|_| "null".into());
     outbox::on_announcement(tx, room, event, field, &json);
-    tx.emit::<Rooms>(vec![RoomEvent::Announced { room: room.clone(), event, json }]);
+    tx.emit::<Rooms>(vec![RoomDomainEvent::Announced { room: room.clone(), event, json }]);
 }
 
 /// Writes the rows of the rooms and members that the last command changed.
@@ -193,7 +194,7 @@ fn remove_rows(tx: &mut Transaction<'_>, prefix: &[u8]) {
 }
 
 /// Writes the other rows that a command changed in one room, and passes that room's events on.
-fn commit(tx: &mut Transaction<'_>, room: &RoomName, events: Vec<room::Event>) {
+fn commit(tx: &mut Transaction<'_>, room: &RoomName, events: Vec<room::RoomEvent>) {
     if tx.level < Level::STORE {
         tx.set_row(ROOM, room.as_str().as_bytes(), tx.state().rooms.row(room));
     }
@@ -201,19 +202,19 @@ fn commit(tx: &mut Transaction<'_>, room: &RoomName, events: Vec<room::Event>) {
     for domain in tx.domains {
         (domain.follow)(tx, &events);
     }
-    tx.emit::<Rooms>(vec![RoomEvent::Changed(events)]);
+    tx.emit::<Rooms>(vec![RoomDomainEvent::Changed(events)]);
 }
 
-const fn sets_permission(command: &Command) -> bool {
+const fn sets_permission(command: &RoomCommand) -> bool {
     matches!(
         command.action,
-        Action::Participant { action: ParticipantAction::SetPermission { .. }, .. }
+        RoomAction::Participant { action: ParticipantAction::SetPermission { .. }, .. }
     )
 }
 
 /// The participants without media whom a command may remove. The event of a departure does not say
 /// how far the connection had come, so this is read before the command.
-fn connecting(tx: &Transaction<'_>, command: &Command) -> Vec<ParticipantSid> {
+fn connecting(tx: &Transaction<'_>, command: &RoomCommand) -> Vec<ParticipantSid> {
     if tx.level < Level::STORE {
         return Vec::new();
     }
@@ -222,21 +223,21 @@ fn connecting(tx: &Transaction<'_>, command: &Command) -> Vec<ParticipantSid> {
     let sid_if_connecting =
         |who: &Participant| (who.state == ParticipantState::Joined).then(|| who.sid.clone());
     let identity = match &command.action {
-        Action::Join { participant, .. } => &participant.identity,
-        Action::Participant { identity, .. } => identity,
-        Action::Close | Action::Expire | Action::Lose { .. } => {
+        RoomAction::Join { participant, .. } => &participant.identity,
+        RoomAction::Participant { identity, .. } => identity,
+        RoomAction::Close | RoomAction::Expire | RoomAction::Lose { .. } => {
             return rooms.participants(&command.room).filter_map(sid_if_connecting).collect();
         }
-        Action::Create { .. }
-        | Action::SetMetadata { .. }
-        | Action::SetPlayoutDelay { .. }
-        | Action::Forward { .. }
-        | Action::Revoke { .. } => return Vec::new(),
+        RoomAction::Create { .. }
+        | RoomAction::SetMetadata { .. }
+        | RoomAction::SetPlayoutDelay { .. }
+        | RoomAction::Forward { .. }
+        | RoomAction::Revoke { .. } => return Vec::new(),
     };
     rooms.participant(&command.room, identity).and_then(sid_if_connecting).into_iter().collect()
 }
 
-fn write_revocations(tx: &mut Transaction<'_>, events: &[room::Event]) {
+fn write_revocations(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
     for event in events {
         let (room, identity) = match &event.kind {
             EventKind::TokensRevoked(identity) => (&event.room, identity),

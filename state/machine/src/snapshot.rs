@@ -11,10 +11,10 @@ use state_rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 
 use crate::{
     Transaction,
+    admission_table::AdmissionTable,
     agent_table::AgentTable,
     backup_table::{self, StoredBackup},
     callbacks::Subscriptions,
-    door_table::DoorTable,
     jobs::JobTable,
     operator_table::OperatorTable,
     standing_table::StandingTable,
@@ -55,7 +55,7 @@ pub struct State {
     /// Pools of agent workers, dispatches and their jobs.
     pub agents: AgentTable,
     /// Locks, waiting rooms and breakout rooms.
-    pub doors: DoorTable,
+    pub admissions: AdmissionTable,
     /// What people may still do in meetings.
     pub standings: StandingTable,
     /// Since when each operator has had its rights.
@@ -104,7 +104,7 @@ impl State {
         let ingresses = Ingresses::from_rows(rows(INGRESS).iter().map(Vec::as_slice))?;
         let (jobs, callbacks) = (JobTable::read(view), Subscriptions::read(view));
         let agents = AgentTable::read(view);
-        let doors = DoorTable::read(view);
+        let admissions = AdmissionTable::read(view);
         let last_backup = backup_table::LAST.get(view, &[]);
         Ok(Self {
             rooms,
@@ -113,7 +113,7 @@ impl State {
             jobs,
             callbacks,
             agents,
-            doors,
+            admissions,
             standings: StandingTable::read(view),
             operators: OperatorTable::read(view),
             last_backup,

@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 use state_rooms::shared::{SharedMap, SharedSet};
 
 use crate::{
-    Table, Transaction, door_table, key,
-    rooms::{RoomEvent, Rooms},
+    Table, Transaction, admission_table, key,
+    rooms::{RoomDomainEvent, Rooms},
 };
 
 /// A standing is kept for as long after its last change as an invite link can last.
@@ -36,9 +36,9 @@ pub const STANDINGS_MAX: usize = 524_288;
 const RESERVE_OF_MEETING: usize = 64;
 
 /// By meeting and identity.
-const STANDINGS: Table<Standing> = Table::with_tag(door_table::TAG, 3);
+const STANDINGS: Table<Standing> = Table::with_tag(admission_table::TAG, 3);
 /// One row.
-const LAST_ENDING: Table<LogTime> = Table::with_tag(door_table::TAG, 4);
+const LAST_ENDING: Table<LogTime> = Table::with_tag(admission_table::TAG, 4);
 
 /// What a person, or an invite link, may still do in a meeting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -214,7 +214,8 @@ pub fn may_have_made_links(identity: &Identity) -> bool {
 
 /// Has every node check again what is open with the tokens of one bearer, or of all.
 pub fn announce_change(tx: &mut Transaction<'_>, meeting: &RoomName, bearer: Option<&Identity>) {
-    let event = RoomEvent::RightsChanged { meeting: meeting.clone(), bearer: bearer.cloned() };
+    let event =
+        RoomDomainEvent::RightsChanged { meeting: meeting.clone(), bearer: bearer.cloned() };
     tx.emit::<Rooms>([event].into());
 }
 

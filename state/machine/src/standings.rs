@@ -72,7 +72,7 @@ impl State {
     /// The main room of a breakout room, and any other room itself.
     #[must_use]
     pub fn meeting_of<'a>(&'a self, room: &'a RoomName) -> &'a RoomName {
-        self.doors.of(room).map_or(room, |door| &door.room)
+        self.admissions.of(room).map_or(room, |admission| &admission.room)
     }
 
     /// The standing of an identity in the meeting that a room belongs to.
@@ -207,6 +207,8 @@ impl State {
     #[must_use]
     pub fn is_in_meeting(&self, room: &RoomName, identity: &Identity) -> bool {
         let is_in = |room: &RoomName| self.rooms.participant(room, identity).is_some();
-        self.doors.of(room).map_or_else(|| is_in(room), |door| door.rooms().any(is_in))
+        self.admissions
+            .of(room)
+            .map_or_else(|| is_in(room), |admission| admission.rooms().any(is_in))
     }
 }

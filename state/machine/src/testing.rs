@@ -5,7 +5,7 @@
 use proto::{
     id::NodeId,
     level::Level,
-    room::{Command, Reject, RoomSettings, command::Action},
+    room::{Reject, RoomCommand, RoomSettings, command::RoomAction},
     store::{Batch, Memory},
     time::LogTime,
 };
@@ -78,13 +78,13 @@ impl Replica {
     ///
     /// # Errors
     /// It is rejected.
-    pub fn room(&mut self, room: &str, action: Action) -> Result<(), Reject> {
-        self.apply::<Rooms>(&Command { room: room.into(), action })
+    pub fn room(&mut self, room: &str, action: RoomAction) -> Result<(), Reject> {
+        self.apply::<Rooms>(&RoomCommand { room: room.into(), action })
     }
 
     /// Opens a room with the default settings.
     pub fn open(&mut self, room: &str) {
-        let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+        let action = RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
         self.room(room, action).expect("the room opens");
     }
 

@@ -5,5 +5,5 @@
 #![no_std]
 extern crate alloc;
 
+pub mod audit_log;
 pub mod operators;
-pub mod trail;

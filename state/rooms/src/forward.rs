@@ -16,8 +16,8 @@ use proto::{
     id::{Identity, ParticipantSid, RoomName, RoomSid},
     level::Level,
     room::{
-        Command, Event, LeaveReason, Participant, ParticipantState, Reject, RoomSettings,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, ParticipantState, Reject, RoomCommand, RoomEvent, RoomSettings,
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
     },
     time::LogTime,
@@ -108,9 +108,9 @@ impl Rooms {
     pub(crate) fn follow_forwards(
         &mut self,
         level: Level,
-        command: &Command,
-        events: &[Event],
-    ) -> Vec<Event> {
+        command: &RoomCommand,
+        events: &[RoomEvent],
+    ) -> Vec<RoomEvent> {
         if self.forwards.is_empty() || events.is_empty() {
             return Vec::new();
         }
@@ -128,7 +128,7 @@ impl Rooms {
             }
         }
 
-        if let Action::Participant { identity, action, .. } = &command.action
+        if let RoomAction::Participant { identity, action, .. } = &command.action
             && let Some(sid) = self.participant(&command.room, identity).map(|who| who.sid.clone())
             && let Some(forward) = self.forwards.get(&sid).cloned()
             && let Some(action) = in_destination(action)
@@ -149,7 +149,7 @@ impl Rooms {
         name: &RoomName,
         (identity, sid): (&Identity, &ParticipantSid),
         action: &ParticipantAction,
-    ) -> Vec<Event> {
+    ) -> Vec<RoomEvent> {
         let at = self.at;
         let due_before = self.expires_at(name);
         let Some(room) = self.rooms.get_mut(name) else { return Vec::new() };
@@ -170,7 +170,7 @@ impl Rooms {
         };
 
         self.file_expiry(name, due_before);
-        kinds.into_iter().map(|kind| Event { room: name.clone(), kind }).collect()
+        kinds.into_iter().map(|kind| RoomEvent { room: name.clone(), kind }).collect()
     }
 
     fn forget_destination(&mut self, sid: &ParticipantSid, room: &RoomName) {

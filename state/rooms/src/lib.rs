@@ -6,29 +6,29 @@
 //! it wanted to.
 //!
 //! # The loop
-//! 1. A node turns a request into a [`Command`], minting every id in it, and proposes it to the
+//! 1. A node turns a request into a [`RoomCommand`], minting every id in it, and proposes it to the
 //!    log.
 //! 2. Each replica passes the committed command, with the leader's time stamp, to
 //!    [`Rooms::apply_at_level`].
-//! 3. Nodes act on the returned [`Event`]s, and read the state to reconcile (subscriptions above
-//!    all).
-//! 4. A node proposes [`Action::Expire`] for the rooms that are [`Rooms::due`].
+//! 3. Nodes act on the returned [`RoomEvent`]s, and read the state to reconcile (subscriptions
+//!    above all).
+//! 4. A node proposes [`RoomAction::Expire`] for the rooms that are [`Rooms::due`].
 //!
 //! ```
-//! use proto::room::command::Action;
+//! use proto::room::command::RoomAction;
 //! use proto::room::event::EventKind;
-//! use proto::room::{Command, Reject, RoomSettings};
+//! use proto::room::{RoomCommand, Reject, RoomSettings};
 //! use proto::time::LogTime;
 //! use state_rooms::Rooms;
 //!
 //! let mut rooms = Rooms::new();
-//! let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
-//! let events = rooms.apply(LogTime(1_000), &Command { room: "standup".into(), action })?;
+//! let action = RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+//! let events = rooms.apply(LogTime(1_000), &RoomCommand { room: "standup".into(), action })?;
 //! assert!(matches!(events[0].kind, EventKind::RoomOpened(_)));
 //!
 //! let (due, room) = rooms.next_expiry().unwrap();
 //! assert_eq!(due, LogTime(301_000));
-//! let events = rooms.apply(due, &Command { room, action: Action::Expire })?;
+//! let events = rooms.apply(due, &RoomCommand { room, action: RoomAction::Expire })?;
 //! assert!(matches!(events[0].kind, EventKind::RoomClosed(..)));
 //! assert_eq!(Rooms::restore(&rooms.snapshot()).unwrap(), rooms);
 //! # Ok::<(), Reject>(())
@@ -101,8 +101,8 @@ use proto::{
     level::Level,
     media::Source,
     room::{
-        Command, Event, LeaveReason, Participant, Publication, Reject, Room, RoomSettings,
-        command::Action, event::EventKind,
+        LeaveReason, Participant, Publication, Reject, Room, RoomCommand, RoomEvent, RoomSettings,
+        command::RoomAction, event::EventKind,
     },
     time::LogTime,
 };
@@ -154,7 +154,7 @@ impl Rooms {
     ///
     /// # Errors
     /// As [`Rooms::apply_at_level`].
-    pub fn apply(&mut self, at: LogTime, command: &Command) -> Result<Vec<Event>, Reject> {
+    pub fn apply(&mut self, at: LogTime, command: &RoomCommand) -> Result<Vec<RoomEvent>, Reject> {
         self.apply_at_level(at, Level::MAX, command)
     }
 
@@ -167,8 +167,8 @@ impl Rooms {
         &mut self,
         at: LogTime,
         level: Level,
-        command: &Command,
-    ) -> Result<Vec<Event>, Reject> {
+        command: &RoomCommand,
+    ) -> Result<Vec<RoomEvent>, Reject> {
         self.forget_changes();
         self.at = self.at.max(at);
         let room = &command.room;
@@ -178,8 +178,8 @@ impl Rooms {
         if cfg!(debug_assertions) {
             self.check_room(room);
         }
-        let event = |kind| Event { room: room.clone(), kind };
-        let mut events: Vec<Event> = result?.into_iter().map(event).collect();
+        let event = |kind| RoomEvent { room: room.clone(), kind };
+        let mut events: Vec<RoomEvent> = result?.into_iter().map(event).collect();
 
         let repeated = self.follow_forwards(level, command, &events);
         events.extend(repeated);
@@ -266,11 +266,11 @@ impl Rooms {
     }
 
     /// One command per room that removes the participants a node currently hosts.
-    pub fn node_loss_commands(&self, node: NodeId) -> impl Iterator<Item = Command> {
+    pub fn node_loss_commands(&self, node: NodeId) -> impl Iterator<Item = RoomCommand> {
         self.rooms.iter().filter_map(move |(name, room)| {
             let carried = room.roster.participants().filter(|who| who.node == node);
             let until = carried.map(|who| who.joined_at).max()?;
-            Some(Command { room: name.clone(), action: Action::Lose { node, until } })
+            Some(RoomCommand { room: name.clone(), action: RoomAction::Lose { node, until } })
         })
     }
 
@@ -352,13 +352,13 @@ impl Rooms {
         permission::check_publish(open.roster.session(identity, None)?, source)
     }
 
-    /// The next time at which [`Action::Expire`] closes a room at [`Level::MAX`], and which.
+    /// The next time at which [`RoomAction::Expire`] closes a room at [`Level::MAX`], and which.
     #[must_use]
     pub fn next_expiry(&self) -> Option<(LogTime, RoomName)> {
         self.expiries.first().cloned()
     }
 
-    /// The rooms that [`Action::Expire`] closes at a time, the first to be due first.
+    /// The rooms that [`RoomAction::Expire`] closes at a time, the first to be due first.
     pub fn due(&self, at: LogTime, level: Level) -> impl Iterator<Item = &RoomName> {
         let filed = self.expiries.iter().take_while(move |(due, _)| *due <= at);
         filed.map(|(_, room)| room).filter(move |room| self.is_due(room, at, level))
@@ -381,20 +381,20 @@ impl Rooms {
         &mut self,
         level: Level,
         name: &RoomName,
-        action: &Action,
+        action: &RoomAction,
     ) -> Result<Vec<EventKind>, Reject> {
         match action {
-            Action::Create { sid, settings } => self.create(name, sid, settings),
-            Action::Close => self.close(name, LeaveReason::RoomDeleted),
-            Action::Expire if self.is_due(name, self.at, level) => {
+            RoomAction::Create { sid, settings } => self.create(name, sid, settings),
+            RoomAction::Close => self.close(name, LeaveReason::RoomDeleted),
+            RoomAction::Expire if self.is_due(name, self.at, level) => {
                 self.close(name, LeaveReason::RoomClosed)
             }
-            Action::Expire => Ok(Vec::new()),
-            Action::SetMetadata { metadata } => self.open(name)?.set_metadata(metadata),
-            Action::Join { participant, .. } if participant.kind.is_forwarded() => {
+            RoomAction::Expire => Ok(Vec::new()),
+            RoomAction::SetMetadata { metadata } => self.open(name)?.set_metadata(metadata),
+            RoomAction::Join { participant, .. } if participant.kind.is_forwarded() => {
                 Err(Reject::ParticipantForwarded { identity: participant.identity.clone() })
             }
-            Action::Join { room_sid, create, participant } => match create {
+            RoomAction::Join { room_sid, create, participant } => match create {
                 Some(settings) if !self.rooms.contains_key(name) => {
                     self.open_with(level, name, room_sid, settings, participant)
                 }
@@ -404,7 +404,7 @@ impl Rooms {
                     self.open(name)?.change_within_size(level, &participant.identity, join)
                 }
             },
-            Action::Participant { identity, sid, action } => {
+            RoomAction::Participant { identity, sid, action } => {
                 let at = self.at;
                 let act = |room: &mut OpenRoom| room.act(at, level, identity, sid.as_ref(), action);
                 let room = self.open(name)?;
@@ -415,15 +415,15 @@ impl Rooms {
                     act(room)
                 }
             }
-            Action::Lose { node, until } => {
+            RoomAction::Lose { node, until } => {
                 let at = self.at;
                 Ok(self.open(name)?.lose(at, level, *node, *until))
             }
-            Action::Forward { source, identity, room_sid, settings } => {
+            RoomAction::Forward { source, identity, room_sid, settings } => {
                 self.forward(level, (source, identity), name, (room_sid, settings))
             }
-            Action::Revoke { identity, tokens } => self.revoke(level, name, identity, *tokens),
-            Action::SetPlayoutDelay { sid, delay } => {
+            RoomAction::Revoke { identity, tokens } => self.revoke(level, name, identity, *tokens),
+            RoomAction::SetPlayoutDelay { sid, delay } => {
                 let room = self.open(name)?;
                 if room.sid == *sid {
                     room.settings.playout_delay = Some(*delay);

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use proto::{
     id::RoomName,
     level::Level,
-    room::{Reject, command::Action, event::EventKind},
+    room::{Reject, command::RoomAction, event::EventKind},
 };
 
 use crate::{MEMBER_ALLOWANCE_BYTES, ROOM_SHARED_BYTES_MAX, Rooms, size};
@@ -45,7 +45,7 @@ impl Rooms {
         &mut self,
         level: Level,
         room: &RoomName,
-        action: &Action,
+        action: &RoomAction,
     ) -> Result<Vec<EventKind>, Reject> {
         let is_limited = level >= Level::RELEASE_0_4
             && may_grow(action)
@@ -103,13 +103,13 @@ impl Rooms {
 }
 
 /// Whether an action may open a room, or add data of its sender's choice.
-const fn may_grow(action: &Action) -> bool {
+const fn may_grow(action: &RoomAction) -> bool {
     match action {
-        Action::Create { .. }
-        | Action::SetMetadata { .. }
-        | Action::Join { .. }
-        | Action::Forward { .. } => true,
-        Action::Participant { action, .. } => size::adds_data(action),
+        RoomAction::Create { .. }
+        | RoomAction::SetMetadata { .. }
+        | RoomAction::Join { .. }
+        | RoomAction::Forward { .. } => true,
+        RoomAction::Participant { action, .. } => size::adds_data(action),
         _ => false,
     }
 }

@@ -12,6 +12,6 @@ pub mod links;
 pub mod mixes;
 pub mod recordings;
 pub mod stream_bans;
-pub mod stream_cards;
+pub mod stream_details;
 pub mod stream_sessions;
 pub mod stream_viewers;

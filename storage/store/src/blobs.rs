@@ -9,7 +9,7 @@ use proto::{
     id::NodeId,
 };
 use state_machine::{
-    blobs::{Blobs, Command, Place},
+    blobs::{BlobCommand, Blobs, Place},
     files::Variant,
 };
 use state_storage::objects::{Object, ObjectId, Part, Record};
@@ -83,7 +83,7 @@ impl BlobStore {
         let own_disk = Place::Disks(vec![volume.node.id]);
         let place = if volume.bucket().is_some() { Place::Bucket } else { own_disk };
         let create =
-            Command::Create { id: id.clone(), bytes, sha256, place, unused_for: UNUSED_FOR };
+            BlobCommand::Create { id: id.clone(), bytes, sha256, place, unused_for: UNUSED_FOR };
         volume.submit::<Blobs>(&create).await?;
 
         let part = Part { variant: Variant::Original, bytes, sha256 };
@@ -91,14 +91,14 @@ impl BlobStore {
         let placement = written.inspect_err(|_| self.abandon(&id))?;
 
         let nodes = placement.as_ref().map_or_else(Vec::new, |placement| placement.nodes.clone());
-        volume.submit::<Blobs>(&Command::Store { id: id.clone(), nodes }).await?;
+        volume.submit::<Blobs>(&BlobCommand::Store { id: id.clone(), nodes }).await?;
         Ok(Blob { id, bytes, sha256: hex::encode(sha256) })
     }
 
     /// Deletes a blob without waiting for the day to pass, unless a row retains it. If the command
     /// is lost, the blob expires.
     pub fn abandon(&self, id: &str) {
-        drop(self.0.node.log.submit::<Blobs>(&Command::Abandon { id: id.into() }));
+        drop(self.0.node.log.submit::<Blobs>(&BlobCommand::Abandon { id: id.into() }));
     }
 
     /// Reads a range of up to 256 MiB, from wherever the blob is. What lies beyond the blob's end

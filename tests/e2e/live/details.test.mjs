@@ -8,7 +8,7 @@ import { WebPushService } from "../../harness/push/web.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
-import { hostToken, putCard, readCard, roomOf, rtmp, SIGNED_PLAY, signature } from "./kit/card.mjs";
+import { hostToken, putDetails, readDetails, roomOf, rtmp, SIGNED_PLAY, signature } from "./kit/details.mjs";
 import { push } from "./kit/stream.mjs";
 
 const shared = stage({ node: { env: SIGNED_PLAY } });
@@ -36,12 +36,12 @@ async function viewer(node, stream, name, later) {
 }
 
 scenario(
-  "a card is written by the stream's hosts, and read by those who may play it and by nobody else",
+  "details are written by the stream's hosts, and read by those who may play it and by nobody else",
   shared,
   async ({ room: stream, later }) => {
     const { node } = shared;
     const path = `/streams/${stream}/card`;
-    const card = { title: "Evening talk", description: "About tides", startsAt: "1900000000000" };
+    const details = { title: "Evening talk", description: "About tides", startsAt: "1900000000000" };
     const host = await hostToken(stream);
     const backEnd = await token({ roomRecord: true });
 
@@ -49,7 +49,7 @@ scenario(
       await hostToken("other"),
       await token({ roomJoin: true, room: roomOf(stream) }, { identity: "guest" }),
     ]) {
-      assert.equal((await rest(node, "PUT", path, { token: other, body: card })).status, 403);
+      assert.equal((await rest(node, "PUT", path, { token: other, body: details })).status, 403);
     }
     for (const [body, cause] of [
       [{ title: "x".repeat(257) }, /title has 257 bytes/],
@@ -60,35 +60,35 @@ scenario(
       assert.equal(refused.status, 400);
       assert.match(refused.body.detail, cause);
     }
-    assert.deepEqual(await putCard(node, stream, card), card);
-    assert.deepEqual((await ok(node, "GET", "/stream-cards", { token: backEnd })).cards[stream], card);
+    assert.deepEqual(await putDetails(node, stream, details), details);
+    assert.deepEqual((await ok(node, "GET", "/stream-cards", { token: backEnd })).cards[stream], details);
 
     for (const query of ["", signature("other")])
       assert.equal((await rest(node, "GET", `${path}?${query}`)).status, 403);
-    const { reminderToken, ...before } = await readCard(node, stream);
-    assert.deepEqual(before, { ...card, room: roomOf(stream) });
-    assert.equal((await rest(node, "PUT", path, { token: reminderToken, body: card })).status, 403);
+    const { reminderToken, ...before } = await readDetails(node, stream);
+    assert.deepEqual(before, { ...details, room: roomOf(stream) });
+    assert.equal((await rest(node, "PUT", path, { token: reminderToken, body: details })).status, 403);
 
     const askStill = (query) => fetch(`${node.http}/live/${stream}/still.jpg?${query}`);
     assert.equal((await askStill(signature(stream))).status, 404);
 
     const encoder = later(push(rtmp(node, stream), SMALL));
-    await until("it to be live", async () => (await readCard(node, stream)).live);
+    await until("it to be live", async () => (await readDetails(node, stream)).live);
     const still = await askStill(signature(stream));
     assert.equal(still.headers.get("content-type"), "image/jpeg");
     assert.equal(Buffer.from(await still.arrayBuffer()).toString("hex", 0, 3), "ffd8ff");
     assert.equal((await askStill(signature("other"))).status, 403);
 
     const playing = await fetch(`${node.http}/live/${stream}.flv?${signature(stream)}`);
-    await until("its viewer to be counted", async () => (await readCard(node, stream)).viewers === 1);
+    await until("its viewer to be counted", async () => (await readDetails(node, stream)).viewers === 1);
     await playing.body.cancel();
 
     await encoder.close("SIGTERM");
-    const ended = await until("its end", () => readCard(node, stream).then((now) => now.endedAt && now));
+    const ended = await until("its end", () => readDetails(node, stream).then((now) => now.endedAt && now));
     assert.ok(!ended.live && Number(ended.endedAt) >= Number(ended.startedAt));
 
     await ok(node, "DELETE", path, { token: backEnd });
-    assert.equal((await readCard(node, stream)).title, undefined);
+    assert.equal((await readDetails(node, stream)).title, undefined);
   },
 );
 
@@ -98,8 +98,8 @@ scenario(
   async ({ room: stream, later }) => {
     const { node } = shared;
     const service = later(await WebPushService.start());
-    await putCard(node, stream, { title: "Evening talk" });
-    const { reminderToken: bearer } = await readCard(node, stream);
+    await putDetails(node, stream, { title: "Evening talk" });
+    const { reminderToken: bearer } = await readDetails(node, stream);
     const page = `${node.http}/watch/${stream}?${signature(stream)}`;
     const [waiting, withdrawn, next] = [service.target(), service.target(), service.target()];
 
@@ -117,7 +117,7 @@ scenario(
     assert.equal(vapid.key, (await ok(node, "GET", "/push/reminder", { token: bearer })).vapidPublicKey);
 
     await encoder.close("SIGTERM");
-    await until("its end", async () => (await readCard(node, stream)).endedAt);
+    await until("its end", async () => (await readDetails(node, stream)).endedAt);
     await ok(node, "PUT", "/push/reminder", { token: bearer, body: next });
     later(push(rtmp(node, stream), SMALL));
     await service.next(next);
@@ -129,7 +129,7 @@ scenario(
 );
 
 extended(
-  "a card, its reminders, a deletion and a mute outlive the node that took them",
+  "details, their reminders, a deletion and a mute outlive the node that took them",
   {},
   async ({ room: stream, later }) => {
     const cluster = later(await Cluster.start(3, () => ({ env: SIGNED_PLAY })));
@@ -137,11 +137,11 @@ extended(
     const [first, second, third] = cluster.all;
     const service = later(await WebPushService.start());
     const target = service.target();
-    await putCard(first, stream, { title: "Evening talk", chat: true });
-    await ok(first, "PUT", "/push/reminder", { token: (await readCard(first, stream)).reminderToken, body: target });
+    await putDetails(first, stream, { title: "Evening talk", chat: true });
+    await ok(first, "PUT", "/push/reminder", { token: (await readDetails(first, stream)).reminderToken, body: target });
     await until(
-      "the others to have the card",
-      async () => (await readCard(second, stream)).chat && (await readCard(third, stream)).chat,
+      "the others to have the details",
+      async () => (await readDetails(second, stream)).chat && (await readDetails(third, stream)).chat,
     );
 
     // The first member's node orders the messages.

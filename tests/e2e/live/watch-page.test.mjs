@@ -18,7 +18,7 @@ import { ALERTS_ARGS, clickAlert } from "../../harness/push/alerts.mjs";
 import { Autopush } from "../../harness/push/autopush.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
-import { hostToken, putCard, rtmp, SIGNED_PLAY, signature } from "./kit/card.mjs";
+import { hostToken, putDetails, rtmp, SIGNED_PLAY, signature } from "./kit/details.mjs";
 import { push } from "./kit/stream.mjs";
 import { plays, visitor } from "./kit/visitor.mjs";
 
@@ -157,7 +157,7 @@ scenario(
   "viewers of a pushed stream chat, and its host deletes, mutes and bans from the lines",
   shared,
   async ({ room: stream, later }) => {
-    await putCard(shared.node, stream, {
+    await putDetails(shared.node, stream, {
       title: "Evening talk",
       description: "Why the tide comes twice a day.",
       chat: true,
@@ -286,7 +286,7 @@ extended(
   async ({ room: stream, later }) => {
     const autopush = later(await Autopush.start());
     const browser = later(await Browser.firefox({ prefs: autopush.prefs, args: ALERTS_ARGS, timeout: 120_000 }));
-    await putCard(shared.node, stream, { title: "Evening talk" });
+    await putDetails(shared.node, stream, { title: "Evening talk" });
     const viewer = await visit(pathOf(stream), later, { browser });
 
     // With the mouse: browsers grant notifications only after a real click.

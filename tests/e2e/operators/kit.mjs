@@ -37,7 +37,7 @@ export async function signIn(node, name, password = passwordOf(name)) {
   return (await ok(node, "POST", "/console/session", { body: { name, password } })).token;
 }
 
-/** A call of the server API's room service. The escaped dot must get past neither roles nor trail. */
+/** A call of the server API's room service. The escaped dot must get past neither roles nor audit log. */
 export async function roomCall(node, token, method, fields) {
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   const answer = await fetch(`${node.http}/twirp/livekit%2ERoomService/${method}`, {

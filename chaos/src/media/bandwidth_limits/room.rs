@@ -10,8 +10,10 @@ use proto::{
     time::Instant,
     unit::Bitrate,
 };
-use sfu_core::{Config, Core, FrameInfo, Input, Output, Packet, SlotId, SubscriberId, Track};
-use sfu_rtp::session::Event;
+use sfu_core::{
+    Core, CoreConfig, CoreInput, CoreOutput, FrameInfo, Packet, SlotId, SubscriberId, Track,
+};
+use sfu_rtp::session::RtpSessionEvent;
 
 use super::LinkUser;
 use crate::{
@@ -69,7 +71,7 @@ impl Room {
     pub fn new(now: Instant, path: &Path) -> Option<Self> {
         let number = |every: u64| u32::try_from(now.0 / every + 1).unwrap_or(0);
         let mut room = Self {
-            core: Core::new(Config::default()),
+            core: Core::new(CoreConfig::default()),
             due: now,
             watch: SimSubscriber::new(now, path)?,
             asked: Some(now),
@@ -100,11 +102,11 @@ impl Room {
             encodings: [None; 3],
             ..camera.clone()
         };
-        room.put(now, Input::AddTrack { track: CAMERA, spec: camera });
-        room.put(now, Input::AddTrack { track: MICROPHONE, spec: microphone });
-        room.put(now, Input::AddSubscriber { subscriber: VIEWER });
+        room.put(now, CoreInput::AddTrack { track: CAMERA, spec: camera });
+        room.put(now, CoreInput::AddTrack { track: MICROPHONE, spec: microphone });
+        room.put(now, CoreInput::AddSubscriber { subscriber: VIEWER });
         for (slot, track) in [(SEEN, CAMERA), (HEARD, MICROPHONE)] {
-            room.put(now, Input::Subscribe { subscriber: VIEWER, slot, track });
+            room.put(now, CoreInput::Subscribe { subscriber: VIEWER, slot, track });
         }
         Some(room)
     }
@@ -112,10 +114,10 @@ impl Room {
     /// Sets the highest video quality wanted.
     pub fn view(&mut self, now: Instant, quality_max: Quality) {
         let settings = ViewSettings { quality_max, ..ViewSettings::default() };
-        self.put(now, Input::View { slot: SEEN, settings });
+        self.put(now, CoreInput::View { slot: SEEN, settings });
     }
 
-    fn put(&mut self, now: Instant, input: Input<'_>) {
+    fn put(&mut self, now: Instant, input: CoreInput<'_>) {
         self.core.handle_input(now, input);
         self.obey(now);
     }
@@ -171,7 +173,7 @@ impl Room {
             sender_clock: None,
         };
         self.burst.push((quality, Arc::from(payload)));
-        self.core.handle_input(now, Input::Rtp { track, quality, packet: &packet });
+        self.core.handle_input(now, CoreInput::Rtp { track, quality, packet: &packet });
     }
 
     /// Does what the core says.
@@ -179,11 +181,11 @@ impl Room {
         let mut recalls = Vec::new();
         loop {
             match self.core.poll_output() {
-                Output::Timeout(at, _) => {
+                CoreOutput::Timeout(at, _) => {
                     self.due = at;
                     break;
                 }
-                Output::Forward(forward) => {
+                CoreOutput::Forward(forward) => {
                     let Some((quality, payload)) = self.burst.get(usize::from(forward.packet))
                     else {
                         continue;
@@ -195,11 +197,11 @@ impl Room {
                     let (seq, time, marker) = (forward.seq, forward.time, forward.marker);
                     self.watch.send(now, stream, Stamp { seq, time, marker }, payload);
                 }
-                Output::RequestKeyframe { .. } => {
+                CoreOutput::RequestKeyframe { .. } => {
                     self.asked.get_or_insert(now + ASKED_IN);
                 }
-                Output::ReplayGop { slot, quality, .. } => recalls.push((slot, quality)),
-                Output::Bitrates { minimum, desired, .. } => {
+                CoreOutput::ReplayGop { slot, quality, .. } => recalls.push((slot, quality)),
+                CoreOutput::Bitrates { minimum, desired, .. } => {
                     self.watch.session.target_rates(minimum, desired);
                 }
                 _ => {}
@@ -208,7 +210,7 @@ impl Room {
         self.burst.clear();
         for (slot, quality) in recalls {
             // Nothing is kept: a key frame is asked for.
-            self.put(now, Input::CachedGop { slot, quality, packets: &[] });
+            self.put(now, CoreInput::CachedGop { slot, quality, packets: &[] });
         }
     }
 }
@@ -217,18 +219,20 @@ impl LinkUser for Room {
     fn tick(&mut self, now: Instant, link: &mut Link) {
         self.record(now);
         if self.due <= now {
-            self.put(now, Input::Timeout);
+            self.put(now, CoreInput::Timeout);
         }
         let mut events = Vec::new();
         self.watch.tick(now, Some(link), &mut |event| events.push(event));
         for event in events {
             match event {
-                Event::Estimate(rate) => {
+                RtpSessionEvent::Estimate(rate) => {
                     let is_starting = now.since(self.began) < STARTS_FOR;
                     let estimate = Some(if is_starting { rate.max(START) } else { rate });
-                    self.put(now, Input::Estimate { subscriber: VIEWER, estimate });
+                    self.put(now, CoreInput::Estimate { subscriber: VIEWER, estimate });
                 }
-                Event::Keyframe(_) => self.put(now, Input::KeyframeRequest { slot: SEEN }),
+                RtpSessionEvent::Keyframe(_) => {
+                    self.put(now, CoreInput::KeyframeRequest { slot: SEEN })
+                }
             }
         }
         let span = now.since(self.since);

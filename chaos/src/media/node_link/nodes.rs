@@ -9,13 +9,14 @@ use proto::{
     unit::Bitrate,
 };
 use sfu_core::{
-    Config, Core, Encodings, FrameInfo, Input, LinkId, Output, Packet, SlotId, SubscriberId, Track,
+    Core, CoreConfig, CoreInput, CoreOutput, Encodings, FrameInfo, LinkId, Packet, SlotId,
+    SubscriberId, Track,
 };
 use sfu_relay::{
-    Alias, Endpoint, Import, KeyframePart, Link, Media, Priority, Received, RequestKind, Secret,
-    VERSION,
+    Alias, Endpoint, Import, KeyframePart, Link, Priority, Received, RelayedPacket, RequestKind,
+    Secret, VERSION,
 };
-use sfu_rtp::outbound::{Content, ForwardedExtensions};
+use sfu_rtp::outbound::{ForwardedExtensions, SharedContent};
 
 /// A camera's encodings, in kbit/s.
 const VIDEO_KBPS: [usize; 3] = [150, 500, 1_700];
@@ -38,7 +39,7 @@ fn key(track: u32) -> TrackKey {
 }
 
 fn node(tracks: u32, home: bool) -> Option<(Core, Link)> {
-    let mut core = Core::new(Config::default());
+    let mut core = Core::new(CoreConfig::default());
     for track in 0..tracks {
         let encoding =
             |quality| Some(Encoding { quality, width: 0, height: 0, bitrate: Bitrate::ZERO });
@@ -48,7 +49,7 @@ fn node(tracks: u32, home: bool) -> Option<(Core, Link)> {
             (MediaKind::Video, Source::Camera, Quality::ALL.map(encoding))
         };
         let spec = Track { kind, source, encodings, muted: false, home };
-        core.handle_input(Instant(0), Input::AddTrack { track: key(track), spec });
+        core.handle_input(Instant(0), CoreInput::AddTrack { track: key(track), spec });
     }
     let secret = Secret::new(&[7; Secret::LEN])?;
     let endpoint = Endpoint { secret, is_initiator: home, version: VERSION, shard: ShardId(0) };
@@ -56,7 +57,7 @@ fn node(tracks: u32, home: bool) -> Option<(Core, Link)> {
 }
 
 /// A payload's first byte says whether a viewer can start with it.
-fn packet(now: Instant, media: &Media) -> Packet {
+fn packet(now: Instant, media: &RelayedPacket) -> Packet {
     let payload = &media.content.payload;
     Packet {
         arrived_at: now,
@@ -93,7 +94,7 @@ impl Origin {
 
     /// One millisecond. RTP time counts milliseconds, too.
     pub(super) fn step(&mut self, now: Instant, ms: u32) {
-        self.drive(now, Input::Timeout);
+        self.drive(now, CoreInput::Timeout);
         for track in 0..self.tracks {
             let phase = ms + track * 7;
             if is_audio(track) && phase.is_multiple_of(20) {
@@ -110,10 +111,10 @@ impl Origin {
         self.link.on_time(now);
         while let Some(change) = self.link.exports.poll_change(now) {
             let (track, demand) = (change.track, change.demand);
-            self.drive(now, Input::LinkDemand { link: LinkId(0), track, demand });
+            self.drive(now, CoreInput::LinkDemand { link: LinkId(0), track, demand });
             for quality in (demand.map_or(Encodings::NONE, |d| d.encodings) - change.before).iter()
             {
-                self.drive(now, Input::LinkKeyframeRequest { track, quality });
+                self.drive(now, CoreInput::LinkKeyframeRequest { track, quality });
             }
         }
     }
@@ -129,7 +130,7 @@ impl Origin {
             RequestKind::Stop => self.link.exports.stop(alias),
             RequestKind::Keyframe(quality) => {
                 if let Some(quality) = self.link.exports.keyframe_for(now, track, quality) {
-                    self.drive(now, Input::LinkKeyframeRequest { track, quality });
+                    self.drive(now, CoreInput::LinkKeyframeRequest { track, quality });
                 }
             }
         }
@@ -149,7 +150,7 @@ impl Origin {
         for seq in seqs.clone() {
             let starts = is_audio(track) || (is_key && seq == *seqs.start());
             let payload = vec![u8::from(starts); bytes / count].into();
-            let media = Media {
+            let media = RelayedPacket {
                 quality,
                 seq: SeqNo(seq),
                 time,
@@ -158,10 +159,13 @@ impl Origin {
                 keyframe: if starts && is_key { KeyframePart::First } else { KeyframePart::None },
                 age_ms: 0,
                 sender_clock: None,
-                content: Arc::new(Content { payload, extensions: ForwardedExtensions::default() }),
+                content: Arc::new(SharedContent {
+                    payload,
+                    extensions: ForwardedExtensions::default(),
+                }),
             };
             let (track, packet) = (key(track), &packet(now, &media));
-            if self.drive(now, Input::Rtp { track, quality, packet }) {
+            if self.drive(now, CoreInput::Rtp { track, quality, packet }) {
                 self.link.send(now, track, media);
             }
         }
@@ -172,14 +176,14 @@ impl Origin {
     }
 
     /// Returns whether the input is a packet for the link.
-    fn drive(&mut self, now: Instant, input: Input<'_>) -> bool {
+    fn drive(&mut self, now: Instant, input: CoreInput<'_>) -> bool {
         self.core.handle_input(now, input);
         let mut is_relayed = false;
         loop {
             match self.core.poll_output() {
-                Output::Timeout(..) => return is_relayed,
-                Output::Relay { .. } => is_relayed = true,
-                Output::RequestKeyframe { track, quality } => {
+                CoreOutput::Timeout(..) => return is_relayed,
+                CoreOutput::Relay { .. } => is_relayed = true,
+                CoreOutput::RequestKeyframe { track, quality } => {
                     if let Some(encoder) = self.encoder(track, quality) {
                         encoder.needs_keyframe = true;
                     }
@@ -219,12 +223,12 @@ impl Edge {
 
     pub(super) fn subscribe(&mut self, now: Instant, track: u32) {
         let (subscriber, slot) = (SubscriberId(track), SlotId(track));
-        self.drive(now, Input::AddSubscriber { subscriber });
-        self.drive(now, Input::Subscribe { subscriber, slot, track: key(track) });
+        self.drive(now, CoreInput::AddSubscriber { subscriber });
+        self.drive(now, CoreInput::Subscribe { subscriber, slot, track: key(track) });
     }
 
     pub(super) fn step(&mut self, now: Instant) {
-        self.drive(now, Input::Timeout);
+        self.drive(now, CoreInput::Timeout);
         self.link.on_time(now);
         for (alias, import) in (0..).map(Alias).zip(&mut self.imports) {
             self.requests.extend(import.poll_request(now).map(|request| (alias, request)));
@@ -244,16 +248,16 @@ impl Edge {
                     let (track, available) =
                         (key(status.alias.0), status.available.unwrap_or_default());
                     self.import(track).into_iter().for_each(|i| i.on_status(now, &status));
-                    self.drive(now, Input::Available { track, available });
+                    self.drive(now, CoreInput::Available { track, available });
                 }
             }
             Ok(Received::Data(..) | Received::Nothing) | Err(_) => {}
         }
     }
 
-    fn forward(&mut self, now: Instant, track: u32, media: &Media) {
+    fn forward(&mut self, now: Instant, track: u32, media: &RelayedPacket) {
         let (quality, packet) = (media.quality, &packet(now, media));
-        let seq = self.drive(now, Input::Rtp { track: key(track), quality, packet });
+        let seq = self.drive(now, CoreInput::Rtp { track: key(track), quality, packet });
         let captured_at = Duration::from_millis(media.time.0.into());
         let at = now.since(Instant(0));
         if let Some(deliveries) = self.deliveries.get_mut(track as usize) {
@@ -266,20 +270,21 @@ impl Edge {
     }
 
     /// Returns the viewer's sequence number if the input is a packet for it.
-    fn drive(&mut self, now: Instant, input: Input<'_>) -> Option<u64> {
+    fn drive(&mut self, now: Instant, input: CoreInput<'_>) -> Option<u64> {
         self.core.handle_input(now, input);
         let mut seq = None;
         loop {
             match self.core.poll_output() {
-                Output::Timeout(..) => return seq,
-                Output::Forward(forward) => seq = Some(forward.seq.0),
-                Output::Demand { track, demand } => self.import(track)?.set_demand(now, demand),
-                Output::RequestKeyframe { track, quality } => {
+                CoreOutput::Timeout(..) => return seq,
+                CoreOutput::Forward(forward) => seq = Some(forward.seq.0),
+                CoreOutput::Demand { track, demand } => self.import(track)?.set_demand(now, demand),
+                CoreOutput::RequestKeyframe { track, quality } => {
                     let alias = Alias(u32::try_from(track.0).ok()?);
                     self.requests.push((alias, RequestKind::Keyframe(quality)));
                 }
-                Output::ReplayGop { slot, quality, .. } => {
-                    self.core.handle_input(now, Input::CachedGop { slot, quality, packets: &[] });
+                CoreOutput::ReplayGop { slot, quality, .. } => {
+                    self.core
+                        .handle_input(now, CoreInput::CachedGop { slot, quality, packets: &[] });
                 }
                 _ => {}
             }

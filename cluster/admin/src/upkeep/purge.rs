@@ -10,7 +10,7 @@ use std::{
 use anyhow::Context as _;
 use platform_log::Subscription;
 use proto::{backoff::Backoff, error::NodeError, id::NodeId, time::LogTime};
-use state_chat_services::erasures::{self, Command, Erasures};
+use state_chat_services::erasures::{self, ErasureCommand, Erasures};
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -72,7 +72,7 @@ impl Upkeep {
 
         self.erase_deleted().await?;
         let Some(up_to) = owed else { return Ok(()) };
-        let command = Command::Purged { node, up_to };
+        let command = ErasureCommand::Purged { node, up_to };
         let reported = timeout(REPORT_WITHIN, self.log.submit_until_applied::<Erasures>(&command));
         reported.await.context("reporting the purge")??;
         Ok(())
@@ -114,7 +114,7 @@ impl Upkeep {
             if !self.log.read(move |rows| erasures::can_settle(rows, &asked)).await? {
                 break;
             }
-            self.log.submit::<Erasures>(&Command::Settle { members }).await?;
+            self.log.submit::<Erasures>(&ErasureCommand::Settle { members }).await?;
         }
         Ok(())
     }

@@ -63,7 +63,7 @@ impl Checkups {
 
     /// Asks while there is a reason to. An idle cluster has none.
     pub(crate) async fn run(self: Arc<Self>) {
-        let mut asked = (clock::instant(), None, 0);
+        let mut last_request = (clock::instant(), None, 0);
         loop {
             single_node::park(&self.raft).await;
             sleep(LOOK_EVERY).await;
@@ -83,14 +83,14 @@ impl Checkups {
                 (state.sums.applied(), state.rows_differ.is_some(), is_short)
             };
             let (now, bytes) = (clock::instant(), self.condition.log.stats().bytes);
-            let (asked_at, applied_then, bytes_then) = asked;
+            let (asked_at, applied_then, bytes_then) = last_request;
 
             let is_due = now >= asked_at + COMPARE_EVERY && (differs || applied != applied_then);
             let is_filling = is_short
                 || self.condition.is_out_of_space()
                 || bytes >= bytes_then + ASK_AFTER_BYTES;
             if is_due || is_filling {
-                asked = (now, applied, bytes);
+                last_request = (now, applied, bytes);
                 self.ask_voters().await;
             }
         }

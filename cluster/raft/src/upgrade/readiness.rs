@@ -28,7 +28,7 @@ pub(super) enum Obstacle {
 }
 
 /// A member's answer over one connection.
-struct Told {
+struct MemberHello {
     hello: Hello,
     since: Instant,
 }
@@ -38,20 +38,20 @@ struct Told {
 pub(super) struct Readiness {
     members: Vec<NodeId>,
     links: Peers,
-    told: BTreeMap<NodeId, Told>,
+    hellos: BTreeMap<NodeId, MemberHello>,
 }
 
 impl Readiness {
     /// Forgets what was told over earlier connections: after a restart it may be another program.
     pub(super) fn set_links(&mut self, members: Vec<NodeId>, links: Peers) {
-        self.told
+        self.hellos
             .retain(|node, _| members.contains(node) && links.get(node) == self.links.get(node));
         (self.members, self.links) = (members, links);
     }
 
     pub(super) fn tell(&mut self, now: Instant, node: NodeId, hello: Hello) {
-        let since = self.told.get(&node).map_or(now, |told| told.since);
-        self.told.insert(node, Told { hello, since });
+        let since = self.hellos.get(&node).map_or(now, |member| member.since);
+        self.hellos.insert(node, MemberHello { hello, since });
     }
 
     /// The level to raise to from `level`. A single node does not `wait`.
@@ -61,27 +61,29 @@ impl Readiness {
         level: Level,
         wait: Duration,
     ) -> Result<Level, Obstacle> {
-        let told = self.members.iter().map(|node| match self.told.get(node) {
-            Some(told) => Ok((*node, told)),
+        let hellos = self.members.iter().map(|node| match self.hellos.get(node) {
+            Some(member) => Ok((*node, member)),
             None if self.links.contains_key(node) => Err(Obstacle::Silent(*node)),
             None => Err(Obstacle::Unlinked(*node)),
         });
-        if !self.told.is_empty() && self.told.values().all(|told| told.hello.highest <= level) {
+        if !self.hellos.is_empty()
+            && self.hellos.values().all(|member| member.hello.highest <= level)
+        {
             return Err(Obstacle::Highest);
         }
-        let told: Vec<_> = told.collect::<Result<_, _>>()?;
-        let oldest = told.iter().min_by_key(|(_, told)| told.hello.highest);
+        let hellos: Vec<_> = hellos.collect::<Result<_, _>>()?;
+        let oldest = hellos.iter().min_by_key(|(_, member)| member.hello.highest);
         let (node, oldest) = oldest.ok_or(Obstacle::NoMembers)?;
         let to = oldest.hello.highest;
         if to <= level {
             return Err(Obstacle::TooOld { node: *node, program: oldest.hello.program.clone() });
         }
-        if let Some((node, _)) = told.iter().find(|(_, told)| told.hello.is_held) {
+        if let Some((node, _)) = hellos.iter().find(|(_, member)| member.hello.is_held) {
             return Err(Obstacle::Held(*node));
         }
-        let since = told.iter().map(|(_, told)| told.since).max().unwrap_or(now);
+        let since = hellos.iter().map(|(_, member)| member.since).max().unwrap_or(now);
         let left = wait.saturating_sub(now.saturating_duration_since(since));
-        if told.len() > 1 && !left.is_zero() {
+        if hellos.len() > 1 && !left.is_zero() {
             return Err(Obstacle::Waiting { to, minutes: left.as_secs().div_ceil(60) });
         }
         Ok(to)

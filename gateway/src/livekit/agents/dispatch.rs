@@ -10,9 +10,11 @@ use proto::{
     room::RoomSettings,
 };
 use rooms_agents::livekit::dispatch_spec;
-use rooms_signal::node_api::Request;
+use rooms_signal::node_api::ControlLoopRequest;
 use serde::Deserialize as _;
-use state_calls::agents::{Agents, Command, DispatchSpec, Opening, Pool, id_from, missing_specs};
+use state_calls::agents::{
+    AgentCommand, Agents, DispatchSpec, Opening, Pool, id_from, missing_specs,
+};
 
 use crate::GatewayState;
 
@@ -37,7 +39,7 @@ pub(crate) async fn for_token(
     }
 
     // A join that will be refused must not start an agent.
-    let validate = |reply| Request::Validate {
+    let validate = |reply| ControlLoopRequest::Validate {
         room: room.clone(),
         identity: identity.clone(),
         grant: Box::new(caller.grant.clone()),
@@ -47,7 +49,7 @@ pub(crate) async fn for_token(
     shared.rooms.ask(validate).await?;
 
     let opening = opening_for(shared, caller);
-    let command = Command::EnsureDispatches { room: room.clone(), opening, specs };
+    let command = AgentCommand::EnsureDispatches { room: room.clone(), opening, specs };
     shared.submit::<Agents>(&command).await.inspect_err(count_refusal)
 }
 
@@ -72,7 +74,7 @@ pub(super) async fn for_worker(shared: &GatewayState, pool: &Pool, room: RoomNam
         return;
     }
 
-    let command = Command::EnsureDispatches { room, opening: None, specs };
+    let command = AgentCommand::EnsureDispatches { room, opening: None, specs };
     if let Err(error) = shared.submit::<Agents>(&command).await {
         tracing::info!(agent = pool.agent_name, code = %error.code(), "simulate_job refused");
     }

@@ -7,7 +7,7 @@ use proto::{
     id::{ParticipantSid, RoomName},
     room::LeaveReason,
 };
-use rooms_signal::node_api::{Message, Request};
+use rooms_signal::node_api::{ControlLoopRequest, SessionMessage};
 use state_calls::agents::{Job, Presence, WorkerSocket};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -30,9 +30,9 @@ pub(crate) fn watch(
                 break;
             }
         }
-        let message = Message::Leave { reason: LeaveReason::SignalLost };
+        let message = SessionMessage::Leave { reason: LeaveReason::SignalLost };
         // A node that takes no more requests ends all sessions.
-        let _ = shared.requests.send(Request::Session { session, message }).await;
+        let _ = shared.requests.send(ControlLoopRequest::Session { session, message }).await;
     }))
 }
 

@@ -24,7 +24,7 @@ use rooms_signal::{
         client, convert, sdp,
         signal::{DIALECT_VERSION, Failover, PROTOCOL, Profile},
     },
-    node_api::{self, Joined},
+    node_api::{self, JoinedSession},
 };
 use tokio::sync::mpsc;
 
@@ -108,11 +108,12 @@ async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
     if shared.draining() {
         return Err(Error::Draining);
     }
-    visit.pass_door(shared, parts).await?;
+    visit.require_admission(shared, parts).await?;
     agents::check_job(shared, &visit.caller, &visit.room)?;
     let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
-    let ask = |reply| node_api::Request::Validate { room, identity, grant, token, reply };
+    let ask =
+        |reply| node_api::ControlLoopRequest::Validate { room, identity, grant, token, reply };
     Ok(shared.rooms.ask(ask).await?)
 }
 
@@ -136,7 +137,7 @@ async fn admit(
     if shared.draining() {
         return Err(Error::Draining);
     }
-    visit.pass_door(shared, parts).await?;
+    visit.require_admission(shared, parts).await?;
     agents::check_job(shared, &visit.caller, &visit.room)?;
     agents::dispatch::for_token(shared, &visit.caller, &visit.room, &visit.identity).await?;
     let arrivals = join(shared, visit).await?;
@@ -158,8 +159,9 @@ async fn join(
     let task = tokio::spawn(async move {
         let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
         let join = visit.join(&shared, events_tx);
-        let asked =
-            shared.rooms.ask(|reply| node_api::Request::Join { join: Box::new(join), reply });
+        let asked = shared
+            .rooms
+            .ask(|reply| node_api::ControlLoopRequest::Join { join: Box::new(join), reply });
         let joined = span.as_parent().scope(asked).await;
         let joined = joined.inspect_err(|refusal| span.fail(refusal.code.name()))?;
         span.set("stoa.participant", &joined.participant.sid);
@@ -180,7 +182,7 @@ async fn join(
 fn start(
     shared: &GatewayState,
     visit: AuthorizedJoin,
-    joined: Joined,
+    joined: JoinedSession,
     events: mpsc::Receiver<node_api::SessionEvent>,
 ) -> mpsc::Sender<Arrival> {
     let profile = visit.profile(shared);
@@ -245,10 +247,16 @@ impl AuthorizedJoin {
     }
 
     /// A resume is not asked: its participant is inside.
-    async fn pass_door(&mut self, shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
+    async fn require_admission(
+        &mut self,
+        shared: &GatewayState,
+        parts: &Parts,
+    ) -> Result<(), Error> {
         let address = address(&parts.extensions);
-        shared.pass_door(&self.room, &self.identity, &mut self.caller.0.grant, address).await?;
-        // The node has caught up for the door, and may know of a removal now.
+        shared
+            .require_admission(&self.room, &self.identity, &mut self.caller.0.grant, address)
+            .await?;
+        // The node has caught up to check admission, and may know of a removal now.
         shared.authenticator.check_not_revoked(&self.caller)
     }
 
@@ -257,7 +265,7 @@ impl AuthorizedJoin {
         let Err(lapse) = shared.authenticator.check_not_revoked(&self.caller) else {
             return Ok(());
         };
-        let removal = node_api::Call::RemoveParticipant {
+        let removal = node_api::AdminCall::RemoveParticipant {
             room: self.room.clone(),
             identity: self.identity.clone(),
             revoke_before_s: None,

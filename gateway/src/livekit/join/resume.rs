@@ -20,7 +20,7 @@ use rooms_signal::{
         client,
         signal::{Failover, Profile},
     },
-    node_api::{self, Joined},
+    node_api::{self, JoinedSession},
 };
 use tokio::sync::mpsc;
 
@@ -88,7 +88,8 @@ async fn is_released(shared: &GatewayState, parts: &Parts, sid: &ParticipantSid)
     } else {
         shared.config.behind_proxy
     };
-    let release = |reply| node_api::Request::Release { session: sid.clone(), is_forwarded, reply };
+    let release =
+        |reply| node_api::ControlLoopRequest::Release { session: sid.clone(), is_forwarded, reply };
     shared.draining() && has_alternative && shared.rooms.ask(release).await.unwrap_or(false)
 }
 
@@ -97,11 +98,11 @@ fn hosted_elsewhere(
     shared: &GatewayState,
     visit: &AuthorizedJoin,
     sid: &ParticipantSid,
-) -> Option<Joined> {
+) -> Option<JoinedSession> {
     let state = shared.log.state();
     let participant = state.rooms.participant(&visit.room, &visit.identity)?;
     let room = state.rooms.room(&visit.room)?;
-    (participant.sid == *sid && participant.node != shared.log.node()).then(|| Joined {
+    (participant.sid == *sid && participant.node != shared.log.node()).then(|| JoinedSession {
         participant: participant.clone(),
         room,
         others: Vec::new(),
@@ -120,7 +121,7 @@ async fn forward(shared: &GatewayState, parts: &Parts, host: NodeId) -> Option<R
     (response.status() != StatusCode::SERVICE_UNAVAILABLE).then_some(response)
 }
 
-fn can_migrate(shared: &GatewayState, visit: &AuthorizedJoin, joined: &Joined) -> bool {
+fn can_migrate(shared: &GatewayState, visit: &AuthorizedJoin, joined: &JoinedSession) -> bool {
     let is_possible = shared.log.level() >= Level::JOBS
         && joined.participant.state == ParticipantState::Active
         && visit.attempt.single_pc
@@ -132,7 +133,11 @@ fn can_migrate(shared: &GatewayState, visit: &AuthorizedJoin, joined: &Joined) -
 }
 
 /// Starts a session that takes the participant over when the client has sent its offer.
-fn migrate(shared: &GatewayState, visit: AuthorizedJoin, joined: Joined) -> mpsc::Sender<Arrival> {
+fn migrate(
+    shared: &GatewayState,
+    visit: AuthorizedJoin,
+    joined: JoinedSession,
+) -> mpsc::Sender<Arrival> {
     let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
     let migration = Some(Box::new(visit.join(shared, events_tx)));
     let profile = Profile { failover: Failover::Migrated, ..visit.profile(shared) };

@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
-use im_server::review::{Kind, Reviewer, Subject};
+use im_server::review::{ReviewKind, ReviewSubject, Reviewer};
 use proto::{
     id::{Identity, ParticipantSid},
     media::Delivery,
 };
 use rooms_signal::{
     livekit::captions::FinalCaption,
-    node_api::{Message, Request, Requests},
+    node_api::{ControlLoopRequest, Requests, SessionMessage},
 };
 
 use super::Session;
@@ -27,11 +27,11 @@ pub(super) struct CaptionReview {
 
 impl Session {
     /// The reviews that a message to the node calls for.
-    pub(super) fn final_captions(&mut self, message: &Message) -> Vec<CaptionReview> {
+    pub(super) fn final_captions(&mut self, message: &SessionMessage) -> Vec<CaptionReview> {
         let Some(reader) = &mut self.captions else { return Vec::new() };
-        let Message::Data { to, to_sids, payload, .. } = message else { return Vec::new() };
+        let SessionMessage::Data { to, to_sids, payload, .. } = message else { return Vec::new() };
         let Some(chat) = self.shared.chat.get() else { return Vec::new() };
-        let Some(reviewer) = chat.reviewer_of(Kind::Caption) else { return Vec::new() };
+        let Some(reviewer) = chat.reviewer_of(ReviewKind::Caption) else { return Vec::new() };
         let review = |original| CaptionReview {
             original,
             reviewer: Arc::clone(reviewer),
@@ -50,16 +50,18 @@ impl CaptionReview {
     pub(super) async fn run(self) {
         let Self { original, reviewer, requests, session, to, to_sids } = self;
         let mut caption = original.caption.clone();
-        let verdict = reviewer.review(Subject::Caption(&mut caption), "").await;
+        let verdict = reviewer.review(ReviewSubject::Caption(&mut caption), "").await;
         let text = verdict.map(|()| caption.text).unwrap_or_default();
         if text == original.caption.text {
             return;
         }
         for payload in original.correction(text) {
             let (delivery, to, to_sids) = (Delivery::Reliable, to.clone(), to_sids.clone());
-            let message = Message::Data { delivery, to, to_sids, payload };
+            let message = SessionMessage::Data { delivery, to, to_sids, payload };
             // The node may be stopping.
-            let _ = requests.send(Request::Session { session: session.clone(), message }).await;
+            let _ = requests
+                .send(ControlLoopRequest::Session { session: session.clone(), message })
+                .await;
         }
     }
 }

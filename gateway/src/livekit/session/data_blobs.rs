@@ -8,7 +8,7 @@ use proto::{
     level::Level,
 };
 use rooms_signal::livekit::signal::{DataBlobAnswer, DataBlobRequest};
-use state_calls::data_blobs::{self, Command, DataBlobs, Requester};
+use state_calls::data_blobs::{self, DataBlobCommand, DataBlobs, Requester};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -59,7 +59,10 @@ async fn carry_out(
 
     match request {
         DataBlobRequest::Store(blob) => {
-            shared.log.submit_screened::<DataBlobs>(&Command::Store(requester, blob)).await?;
+            shared
+                .log
+                .submit_screened::<DataBlobs>(&DataBlobCommand::Store(requester, blob))
+                .await?;
             Ok(DataBlobAnswer::Stored)
         }
         DataBlobRequest::Get { owner, key } => {

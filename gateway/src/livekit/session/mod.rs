@@ -20,9 +20,12 @@ use rooms_signal::{
     livekit::{
         captions::CaptionReader,
         roster_frames,
-        signal::{DataBlobAnswer, Moment, Output, Profile, Signal, leave_request},
+        signal::{DataBlobAnswer, Moment, Profile, Signal, SignalOutput, leave_request},
     },
-    node_api::{ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent},
+    node_api::{
+        ClientState, ControlLoopRequest, Join, JoinedSession, Leave, Migration, SessionEvent,
+        SessionMessage,
+    },
 };
 use tokio::{
     sync::mpsc,
@@ -46,7 +49,7 @@ use signal_socket::{Incoming, SignalSocket};
 /// What a session starts with.
 pub(crate) struct Entry {
     pub(crate) profile: Profile,
-    pub(crate) joined: Joined,
+    pub(crate) joined: JoinedSession,
     pub(crate) opening: Vec<pb::signal_request::Message>,
     /// The API key that signs its fresh tokens.
     pub(crate) key: String,
@@ -220,30 +223,30 @@ impl Session {
     async fn perform(&mut self) -> Flow {
         while let Some(output) = self.signal.poll_output() {
             match output {
-                Output::Send(mut response) => {
+                SignalOutput::Send(mut response) => {
                     if let Response::Reconnect(reconnect) = &mut *response {
                         reconnect.ice_servers.extend(self.turn_server());
                     }
                     self.send(*response);
                 }
-                Output::Frame(frame) => self.send_frame(frame),
-                Output::Join { mut response, others } => {
+                SignalOutput::Frame(frame) => self.send_frame(frame),
+                SignalOutput::Join { mut response, others } => {
                     response.ice_servers.extend(self.turn_server());
                     self.send_frame(roster_frames::join(&response, &others));
                 }
-                Output::Refresh(token) => {
+                SignalOutput::Refresh(token) => {
                     if let Some(token) = self.sign(&token) {
                         self.send(Response::RefreshToken(token));
                     }
                 }
-                Output::Moved { sid, mut response, token } => {
+                SignalOutput::Moved { sid, mut response, token } => {
                     let room = response.room.as_ref().map(|room| room.name.as_str().into());
                     self.registered.rename(sid, room);
                     response.token = self.sign(&token).unwrap_or_default();
                     self.send(Response::RoomMoved(*response));
                 }
-                Output::Node(message) => {
-                    if let Message::Data { to, payload, .. } = &*message
+                SignalOutput::Node(message) => {
+                    if let SessionMessage::Data { to, payload, .. } = &*message
                         && self.shared.sessions.answer_rpc(to, payload)
                     {
                         continue;
@@ -254,16 +257,18 @@ impl Session {
                     }
                     captions.into_iter().for_each(|review| drop(tokio::spawn(review.run())));
                 }
-                Output::Resync => self.resync().await,
-                Output::Migrate(client) => self.migrate(*client).await,
-                Output::DataBlob { room, request } => self.start_data_blob_task(room, *request),
-                Output::Close => {
+                SignalOutput::Resync => self.resync().await,
+                SignalOutput::Migrate(client) => self.migrate(*client).await,
+                SignalOutput::DataBlob { room, request } => {
+                    self.start_data_blob_task(room, *request)
+                }
+                SignalOutput::Close => {
                     if let Some(link) = self.link.take() {
                         link.close();
                     }
                     self.signal.handle_disconnected(moment(&self.shared));
                 }
-                Output::End => return Flow::Over,
+                SignalOutput::End => return Flow::Over,
             }
         }
         Flow::On
@@ -297,16 +302,17 @@ impl Session {
         let sid = self.registered.sid.clone();
         let migration = Box::new(Migration { sid, join: *join, client });
         if let Err(error) =
-            self.shared.rooms.ask(|reply| Request::Migrate { migration, reply }).await
+            self.shared.rooms.ask(|reply| ControlLoopRequest::Migrate { migration, reply }).await
         {
             tracing::info!(participant = %self.registered.sid, %error, "migration refused");
             self.signal.fail_migration("refused");
         }
     }
 
-    async fn send_to_node(&self, message: Message) -> Flow {
+    async fn send_to_node(&self, message: SessionMessage) -> Flow {
         let session = self.registered.sid.clone();
-        let sent = self.shared.requests.send(Request::Session { session, message }).await;
+        let sent =
+            self.shared.requests.send(ControlLoopRequest::Session { session, message }).await;
         if sent.is_ok() { Flow::On } else { Flow::Over }
     }
 
@@ -321,7 +327,8 @@ impl Session {
     /// newer.
     async fn resync(&mut self) {
         let session = self.registered.sid.clone();
-        let current = self.shared.rooms.ask(|reply| Request::Resync { session, reply }).await;
+        let current =
+            self.shared.rooms.ask(|reply| ControlLoopRequest::Resync { session, reply }).await;
         self.signal.handle_roster(current.ok().flatten().as_ref());
     }
 }

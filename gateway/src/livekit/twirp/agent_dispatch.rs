@@ -7,7 +7,7 @@ use proto::{
     room::Reject,
 };
 use rooms_agents::livekit::{dispatch_info, dispatch_spec, nanoseconds};
-use state_calls::agents::{Agents, Command, id_from};
+use state_calls::agents::{AgentCommand, Agents, id_from};
 
 use super::{
     error::TwirpError,
@@ -41,7 +41,8 @@ impl Rpc<'_> {
 
         let id = id_from("AD_", rand::random());
         let opening = dispatch::opening_for(shared, &self.caller);
-        let command = Command::CreateDispatch { room: room.clone(), opening, id: id.clone(), spec };
+        let command =
+            AgentCommand::CreateDispatch { room: room.clone(), opening, id: id.clone(), spec };
         shared.submit::<Agents>(&command).await.inspect_err(dispatch::count_refusal)?;
         self.form.write(&self.find_dispatch(&room, &id)?)
     }
@@ -66,7 +67,9 @@ impl Rpc<'_> {
         self.require_open(&room).await?;
         let mut deleted = self.find_dispatch(&room, &request.dispatch_id)?;
 
-        shared.submit::<Agents>(&Command::DeleteDispatch { room, id: request.dispatch_id }).await?;
+        shared
+            .submit::<Agents>(&AgentCommand::DeleteDispatch { room, id: request.dispatch_id })
+            .await?;
         if let Some(state) = &mut deleted.state {
             state.deleted_at = nanoseconds(shared.log.log_time());
         }

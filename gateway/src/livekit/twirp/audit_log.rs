@@ -1,14 +1,14 @@
-//! What a call of the server API is about, for the trail. Its path names only the method.
+//! What a call of the server API is about, for the audit log. Its path names only the method.
 
 use axum::http::Extensions;
 use livekit_protocol as pb;
-use operators::TrailNote;
+use operators::AuditNote;
 
 use super::{body::Form, error::TwirpError};
 
-/// Tells the trail the ids and the decisions in a call's body, if the call is recorded.
+/// Tells the audit log the ids and the decisions in a call's body, if the call is recorded.
 pub(super) fn note_targets(request: &Extensions, name: &str, form: Form, body: &[u8]) {
-    if TrailNote::is_wanted(request) {
+    if AuditNote::is_wanted(request) {
         // The method itself reports a body that cannot be read.
         let _ = try_note(request, name, form, body);
     }
@@ -19,7 +19,7 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
     macro_rules! note {
         ($message:ident, $($target:literal = $field:ident),+) => {{
             let message: pb::$message = form.read(body)?;
-            TrailNote::add_targets(request, &[$(($target, &*format!("{}", message.$field))),+]);
+            AuditNote::add_targets(request, &[$(($target, &*format!("{}", message.$field))),+]);
         }};
     }
 
@@ -87,7 +87,7 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
 }
 
 fn note_participant_update(request: &Extensions, update: &pb::UpdateParticipantRequest) {
-    TrailNote::add_targets(request, &[("room", &update.room), ("identity", &update.identity)]);
+    AuditNote::add_targets(request, &[("room", &update.room), ("identity", &update.identity)]);
 
     if let Some(permission) = &update.permission {
         for (name, is_granted) in [
@@ -97,11 +97,11 @@ fn note_participant_update(request: &Extensions, update: &pb::UpdateParticipantR
             ("canUpdateMetadata", permission.can_update_metadata),
             ("hidden", permission.hidden),
         ] {
-            TrailNote::add_targets(request, &[(name, &is_granted.to_string())]);
+            AuditNote::add_targets(request, &[(name, &is_granted.to_string())]);
         }
         let sources: Vec<&str> =
             permission.can_publish_sources().map(|source| source.as_str_name()).collect();
-        TrailNote::add_targets(request, &[("canPublishSources", &sources.join(","))]);
+        AuditNote::add_targets(request, &[("canPublishSources", &sources.join(","))]);
     }
 
     let fields = [
@@ -111,7 +111,7 @@ fn note_participant_update(request: &Extensions, update: &pb::UpdateParticipantR
     ];
     let set: Vec<&str> =
         fields.into_iter().filter(|(_, is_empty)| !is_empty).map(|(name, _)| name).collect();
-    TrailNote::add_targets(request, &[("sets", &set.join(","))]);
+    AuditNote::add_targets(request, &[("sets", &set.join(","))]);
 }
 
 /// The URLs hold stream keys, so they are only counted.
@@ -119,7 +119,7 @@ fn note_stream_update(request: &Extensions, update: &pb::UpdateStreamRequest) {
     let added = update.add_output_urls.len().to_string();
     let removed = update.remove_output_urls.len().to_string();
     let targets = [("egress", &*update.egress_id), ("added", &added), ("removed", &removed)];
-    TrailNote::add_targets(request, &targets);
+    AuditNote::add_targets(request, &targets);
 }
 
 fn note_ingress_update(request: &Extensions, update: &pb::UpdateIngressRequest) {
@@ -130,5 +130,5 @@ fn note_ingress_update(request: &Extensions, update: &pb::UpdateIngressRequest) 
         ("identity", &update.participant_identity),
         ("enabled", &enabled),
     ];
-    TrailNote::add_targets(request, &targets);
+    AuditNote::add_targets(request, &targets);
 }

@@ -3,10 +3,11 @@
 //!
 //! Grants are checked here, before a call reaches the node. [`room`], [`egress`], [`ingress`] and
 //! [`agent_dispatch`] hold the methods, [`body`] the two encodings, `spelling` the extra JSON
-//! fields, [`error`] the error format, [`deduplicate`] idempotency for `SendData`, [`trail`] what a
-//! call is about.
+//! fields, [`error`] the error format, [`deduplicate`] idempotency for `SendData`, [`audit_log`]
+//! what a call is about.
 
 mod agent_dispatch;
+mod audit_log;
 mod body;
 mod deduplicate;
 mod egress;
@@ -17,7 +18,6 @@ mod room;
 mod spelling;
 #[cfg(test)]
 mod tests;
-mod trail;
 
 use std::sync::Arc;
 
@@ -103,7 +103,7 @@ impl Api {
         let limit = self.shared.config.limits.body_bytes_max;
         let body = platform_http::body::read(body, limit).await;
         let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
-        trail::note_targets(&parts.extensions, method, form, &body);
+        audit_log::note_targets(&parts.extensions, method, form, &body);
         self.count_call(&caller)?;
 
         // Behind a load balancer, a back end asks one node about what it has just made at another.

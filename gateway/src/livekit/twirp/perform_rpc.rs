@@ -17,7 +17,7 @@ use proto::{
     media::Delivery,
     room::Reject,
 };
-use rooms_signal::node_api::Call;
+use rooms_signal::node_api::AdminCall;
 use tokio::{
     sync::mpsc,
     time::{Instant, timeout_at},
@@ -59,7 +59,7 @@ impl Rpc<'_> {
         }
 
         let mut call = shared.sessions.begin_rpc().ok_or(Error::Overloaded)?;
-        let send = Call::SendData {
+        let send = AdminCall::SendData {
             room,
             delivery: Delivery::Reliable,
             to: vec![callee],

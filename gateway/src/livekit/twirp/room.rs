@@ -18,7 +18,7 @@ use proto::{
 };
 use rooms_signal::{
     livekit::{convert, unknown_enums},
-    node_api::{Answer, Call, NodeError},
+    node_api::{AdminAnswer, AdminCall, NodeError},
 };
 use state_calls::agents::{self, Agents};
 
@@ -81,11 +81,12 @@ impl Rpc<'_> {
         if !request.agents.is_empty() {
             let specs = dispatch::specs("agents", request.agents)?;
             let opening = Some(dispatch::opening(settings.clone()));
-            let command = agents::Command::EnsureDispatches { room: room.clone(), opening, specs };
+            let command =
+                agents::AgentCommand::EnsureDispatches { room: room.clone(), opening, specs };
             shared.submit::<Agents>(&command).await?;
         }
-        let room = match self.ask(Call::CreateRoom { room, settings }).await? {
-            Answer::Room(room) => room,
+        let room = match self.ask(AdminCall::CreateRoom { room, settings }).await? {
+            AdminAnswer::Room(room) => room,
             other => return unexpected(&other),
         };
         if let Some(auto) = auto_egress {
@@ -103,8 +104,8 @@ impl Rpc<'_> {
         if names.is_empty() {
             names.extend(self.caller.participant_room().cloned());
         }
-        match self.ask(Call::ListRooms { names }).await? {
-            Answer::Rooms(rooms) => {
+        match self.ask(AdminCall::ListRooms { names }).await? {
+            AdminAnswer::Rooms(rooms) => {
                 let rooms = rooms.iter().map(convert::room).collect();
                 self.form.write_as(Shape::Rooms, &pb::ListRoomsResponse { rooms })
             }
@@ -116,13 +117,13 @@ impl Rpc<'_> {
         self.caller.require_room_create()?;
         let room = room_name(&request.room)?;
         self.caller.require_reach(&room)?;
-        self.done(Call::DeleteRoom { room }, &pb::DeleteRoomResponse {}).await
+        self.done(AdminCall::DeleteRoom { room }, &pb::DeleteRoomResponse {}).await
     }
 
     async fn list_participants(&self, request: pb::ListParticipantsRequest) -> Outcome {
         let room = self.administered(&request.room)?;
-        match self.ask(Call::ListParticipants { room }).await? {
-            Answer::Participants(participants) => {
+        match self.ask(AdminCall::ListParticipants { room }).await? {
+            AdminAnswer::Participants(participants) => {
                 let participants = participants.iter().map(info).collect();
                 let response = pb::ListParticipantsResponse { participants };
                 self.form.write_as(Shape::Participants, &response)
@@ -134,7 +135,7 @@ impl Rpc<'_> {
     async fn participant(&self, request: pb::RoomParticipantIdentity) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
-        self.describe(Call::Participant { room, identity }).await
+        self.describe(AdminCall::Participant { room, identity }).await
     }
 
     async fn remove_participant(&self, request: pb::RoomParticipantIdentity) -> Outcome {
@@ -147,7 +148,7 @@ impl Rpc<'_> {
                 return Err(TwirpError::invalid("revoke_token_ts is a time in seconds since 1970"));
             }
         };
-        let call = Call::RemoveParticipant { room, identity, revoke_before_s };
+        let call = AdminCall::RemoveParticipant { room, identity, revoke_before_s };
         self.done(call, &pb::RemoveParticipantResponse {}).await
     }
 
@@ -161,8 +162,8 @@ impl Rpc<'_> {
             let message = "remote unmute not enabled".to_owned();
             return Err(NodeError { code, message, retry: Retry::Never }.into());
         }
-        match self.ask(Call::MuteTrack { room, identity, track, muted }).await? {
-            Answer::Track(track) => {
+        match self.ask(AdminCall::MuteTrack { room, identity, track, muted }).await? {
+            AdminAnswer::Track(track) => {
                 let track = Some(unknown_enums::track(convert::track_info(&track)));
                 self.form.write_as(Shape::Muted, &pb::MuteRoomTrackResponse { track })
             }
@@ -183,7 +184,7 @@ impl Rpc<'_> {
         }
 
         let given = |text: String| (!text.is_empty()).then_some(text);
-        let call = Call::UpdateParticipant {
+        let call = AdminCall::UpdateParticipant {
             room,
             identity,
             name: given(request.name),
@@ -202,7 +203,7 @@ impl Rpc<'_> {
         let tracks = tracks.collect::<Result<BTreeSet<_>, _>>()?;
         within(tracks.len(), "track_sids")?;
         let subscribed = request.subscribe;
-        let call = Call::UpdateSubscriptions { room, identity, tracks, subscribed };
+        let call = AdminCall::UpdateSubscriptions { room, identity, tracks, subscribed };
         self.done(call, &pb::UpdateSubscriptionsResponse {}).await
     }
 
@@ -229,8 +230,8 @@ impl Rpc<'_> {
     async fn update_room_metadata(&self, request: pb::UpdateRoomMetadataRequest) -> Outcome {
         let room = self.administered(&request.room)?;
         let metadata = request.metadata;
-        match self.ask(Call::UpdateRoomMetadata { room, metadata }).await? {
-            Answer::Room(room) => self.form.write_as(Shape::Room, &convert::room(&room)),
+        match self.ask(AdminCall::UpdateRoomMetadata { room, metadata }).await? {
+            AdminAnswer::Room(room) => self.form.write_as(Shape::Room, &convert::room(&room)),
             other => unexpected(&other),
         }
     }
@@ -239,7 +240,7 @@ impl Rpc<'_> {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
         let destination = self.destination(&room, &request.destination_room)?;
-        let call = Call::MoveParticipant { room, identity, destination };
+        let call = AdminCall::MoveParticipant { room, identity, destination };
         self.done(call, &pb::MoveParticipantResponse {}).await
     }
 
@@ -247,7 +248,7 @@ impl Rpc<'_> {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
         let destination = self.destination(&room, &request.destination_room)?;
-        let call = Call::ForwardParticipant { room, identity, destination };
+        let call = AdminCall::ForwardParticipant { room, identity, destination };
         self.done(call, &pb::ForwardParticipantResponse {}).await
     }
 
@@ -268,23 +269,27 @@ impl Rpc<'_> {
         Ok(room)
     }
 
-    async fn ask(&self, call: Call) -> Result<Answer, TwirpError> {
+    async fn ask(&self, call: AdminCall) -> Result<AdminAnswer, TwirpError> {
         self.api.shared.await_subject(&call).await;
         Ok(self.api.shared.rooms.call(call).await?)
     }
 
     /// Makes a call that is answered by nothing but being done.
-    async fn done<M: prost::Message + serde::Serialize>(&self, call: Call, reply: &M) -> Outcome {
+    async fn done<M: prost::Message + serde::Serialize>(
+        &self,
+        call: AdminCall,
+        reply: &M,
+    ) -> Outcome {
         match self.ask(call).await? {
-            Answer::Done => self.form.write(reply),
+            AdminAnswer::Done => self.form.write(reply),
             other => unexpected(&other),
         }
     }
 
     /// Makes a call that is answered by a participant.
-    async fn describe(&self, call: Call) -> Outcome {
+    async fn describe(&self, call: AdminCall) -> Outcome {
         match self.ask(call).await? {
-            Answer::Participant(participant) => {
+            AdminAnswer::Participant(participant) => {
                 self.form.write_as(Shape::Participant, &info(&participant))
             }
             other => unexpected(&other),
@@ -297,7 +302,7 @@ fn info(participant: &Participant) -> pb::ParticipantInfo {
 }
 
 /// A back end's data packet as clients receive it: without a sender.
-pub(super) fn data_call(room: RoomName, request: pb::SendDataRequest) -> Call {
+pub(super) fn data_call(room: RoomName, request: pb::SendDataRequest) -> AdminCall {
     let delivery = convert::delivery(request.kind);
     let sids = destination_sids(&request).to_vec();
     let to_sids = sids.iter().map(|sid| ParticipantSid::from(sid.as_str())).collect();
@@ -320,7 +325,7 @@ pub(super) fn data_call(room: RoomName, request: pb::SendDataRequest) -> Call {
         ..pb::DataPacket::default()
     };
     let payload = Bytes::from(packet.encode_to_vec());
-    Call::SendData { room, delivery, to, to_sids, payload }
+    AdminCall::SendData { room, delivery, to, to_sids, payload }
 }
 
 #[expect(deprecated, reason = "back ends still address sessions by sid")]
@@ -358,7 +363,7 @@ fn within(count: usize, what: &str) -> Result<(), TwirpError> {
 }
 
 /// The node answered something else than was asked.
-fn unexpected(answer: &Answer) -> Outcome {
+fn unexpected(answer: &AdminAnswer) -> Outcome {
     tracing::error!(?answer, "internal: unexpected response type");
     Err(TwirpError::internal())
 }

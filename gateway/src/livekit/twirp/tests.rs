@@ -10,7 +10,7 @@ use proto::{
     id::RoomName,
     media::Source,
 };
-use rooms_signal::node_api::{Answer, Call, NodeError};
+use rooms_signal::node_api::{AdminAnswer, AdminCall, NodeError};
 use serde_json::{Value, json};
 
 use super::{
@@ -19,7 +19,7 @@ use super::{
 };
 use crate::testing::{self, Calls};
 
-fn answer(call: &Call) -> Result<Answer, NodeError> {
+fn answer(call: &AdminCall) -> Result<AdminAnswer, NodeError> {
     let camera = || testing::publication("TR_VC1", Source::Camera);
     let ada = || {
         let mut ada = testing::participant("ada", &[("TR_VC1", Source::Camera)]);
@@ -28,29 +28,29 @@ fn answer(call: &Call) -> Result<Answer, NodeError> {
         ada
     };
     Ok(match call {
-        Call::CreateRoom { room, .. } | Call::UpdateRoomMetadata { room, .. } => {
-            Answer::Room(testing::room(room.as_str()))
+        AdminCall::CreateRoom { room, .. } | AdminCall::UpdateRoomMetadata { room, .. } => {
+            AdminAnswer::Room(testing::room(room.as_str()))
         }
-        Call::Ready => Answer::Done,
-        Call::ListRooms { .. } => Answer::Rooms(vec![testing::room("a")]),
-        Call::DeleteRoom { .. }
-        | Call::RemoveParticipant { .. }
-        | Call::UpdateSubscriptions { .. }
-        | Call::SendData { .. }
-        | Call::ForwardParticipant { .. }
-        | Call::MoveParticipant { .. } => Answer::Done,
-        Call::ListParticipants { .. } => Answer::Participants(vec![ada()]),
-        Call::Participant { identity, .. } if identity.as_str() == "nobody" => {
+        AdminCall::Ready => AdminAnswer::Done,
+        AdminCall::ListRooms { .. } => AdminAnswer::Rooms(vec![testing::room("a")]),
+        AdminCall::DeleteRoom { .. }
+        | AdminCall::RemoveParticipant { .. }
+        | AdminCall::UpdateSubscriptions { .. }
+        | AdminCall::SendData { .. }
+        | AdminCall::ForwardParticipant { .. }
+        | AdminCall::MoveParticipant { .. } => AdminAnswer::Done,
+        AdminCall::ListParticipants { .. } => AdminAnswer::Participants(vec![ada()]),
+        AdminCall::Participant { identity, .. } if identity.as_str() == "nobody" => {
             return Err(NodeError {
                 code: ErrorCode::ParticipantNotFound,
                 message: "participant does not exist: nobody".to_owned(),
                 retry: Retry::Never,
             });
         }
-        Call::Participant { .. } | Call::UpdateParticipant { .. } => {
-            Answer::Participant(Box::new(ada()))
+        AdminCall::Participant { .. } | AdminCall::UpdateParticipant { .. } => {
+            AdminAnswer::Participant(Box::new(ada()))
         }
-        Call::MuteTrack { .. } => Answer::Track(Box::new(camera())),
+        AdminCall::MuteTrack { .. } => AdminAnswer::Track(Box::new(camera())),
     })
 }
 
@@ -365,7 +365,7 @@ fn a_data_call_carries_a_user_packet_from_nobody() {
         ..pb::SendDataRequest::default()
     };
     let call = super::room::data_call(RoomName::from("a"), request);
-    let Call::SendData { payload, .. } = call else { panic!("{call:?}") };
+    let AdminCall::SendData { payload, .. } = call else { panic!("{call:?}") };
     let packet = pb::DataPacket::decode(payload).unwrap();
     assert_eq!((packet.participant_identity.as_str(), packet.participant_sid.as_str()), ("", ""));
     let Some(pb::data_packet::Value::User(user)) = packet.value else { panic!("no user packet") };

@@ -12,10 +12,10 @@ use proto::{
     id::{Identity, RoomName},
     room::Participant,
 };
-use rooms_signal::node_api::Call;
-use state_calls::doors::{self, Action, BREAKOUTS_MAX, Breakout, Door};
+use rooms_signal::node_api::AdminCall;
+use state_calls::admissions::{self, AdmissionAction, BREAKOUTS_MAX, Breakout, RoomAdmission};
 
-use super::{call_unless_gone, door_of, person, require_host};
+use super::{admission_of, call_unless_gone, person, require_host};
 use crate::{GatewayState, rest::request::RestRequest};
 
 /// Moves that are under way at once. More could fill the queue of the node's requests.
@@ -73,10 +73,10 @@ async fn open(
         return Err(Error::TooMany { what: "titles", limit: BREAKOUTS_MAX });
     }
 
-    let main = door_of(&api, &room).room;
+    let main = admission_of(&api, &room).room;
     let named = |title| Breakout { room: main.breakout(rand::random()), title };
     let breakouts = titles.into_iter().map(named).collect();
-    api.change_door(&room, Action::OpenBreakouts(breakouts)).await?;
+    api.change_admission(&room, AdmissionAction::OpenBreakouts(breakouts)).await?;
     describe(&api, &request.caller, &room).await
 }
 
@@ -91,14 +91,16 @@ async fn assign(
     let destination = RoomName::from(destination);
 
     api.log.linearizable().await?;
-    let door = door_of(&api, &room);
+    let admission = admission_of(&api, &room);
     if caller.grant.room_admin {
         require_host(&api, caller, &room).await?;
-        let action =
-            Action::Assign { identity: identity.clone(), destination: destination.clone() };
-        api.change_door(&room, action).await?;
+        let action = AdmissionAction::Assign {
+            identity: identity.clone(),
+            destination: destination.clone(),
+        };
+        api.change_admission(&room, action).await?;
     } else if caller.identity.as_ref() != Some(&identity)
-        || assignment(&api, &door, &identity).await?.as_ref() != Some(&destination)
+        || assignment(&api, &admission, &identity).await?.as_ref() != Some(&destination)
     {
         return Err(Error::GrantMissing("roomAdmin"));
     }
@@ -106,9 +108,9 @@ async fn assign(
     // A second tab would otherwise stay in the former room.
     let state = api.log.state();
     let sources: Vec<RoomName> =
-        door.sessions(&state, &identity).map(|(room, _)| room.clone()).collect();
+        admission.sessions(&state, &identity).map(|(room, _)| room.clone()).collect();
     for room in sources.into_iter().filter(|room| *room != destination) {
-        let call = Call::MoveParticipant {
+        let call = AdminCall::MoveParticipant {
             room,
             identity: identity.clone(),
             destination: destination.clone(),
@@ -125,21 +127,21 @@ async fn close(
 ) -> Result<Json<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
     api.log.linearizable().await?;
-    let door = door_of(&api, &room);
+    let admission = admission_of(&api, &room);
 
     // The list goes only when all are back, so that a request that broke off can be repeated.
-    move_back(&api, &door).await?;
-    api.change_door(&door.room, Action::CloseBreakouts).await?;
+    move_back(&api, &admission).await?;
+    api.change_admission(&admission.room, AdmissionAction::CloseBreakouts).await?;
     // Somebody may have been moved in meanwhile.
-    move_back(&api, &door).await?;
+    move_back(&api, &admission).await?;
     Ok(Json(pb::Done {}))
 }
 
 /// Moves the people of all breakout rooms into the main room.
-async fn move_back(api: &GatewayState, door: &Door) -> Result<(), Error> {
+async fn move_back(api: &GatewayState, admission: &RoomAdmission) -> Result<(), Error> {
     let state = api.log.state();
     let mut people: Vec<(&RoomName, &Identity)> = Vec::new();
-    for Breakout { room, .. } in &door.breakouts {
+    for Breakout { room, .. } in &admission.breakouts {
         let present = state.rooms.participants(room).filter(|who| is_person(who));
         people.extend(present.map(|who| (room, &who.identity)));
     }
@@ -147,10 +149,10 @@ async fn move_back(api: &GatewayState, door: &Door) -> Result<(), Error> {
     for batch in people.chunks(MOVES_AT_ONCE) {
         let mut moves = Vec::new();
         for (room, identity) in batch {
-            let call = Call::MoveParticipant {
+            let call = AdminCall::MoveParticipant {
                 room: (*room).clone(),
                 identity: (*identity).clone(),
-                destination: door.room.clone(),
+                destination: admission.room.clone(),
             };
             moves.push(call_unless_gone(api, call));
         }
@@ -164,9 +166,9 @@ async fn describe(
     caller: &Caller,
     room: &RoomName,
 ) -> Result<Json<pb::Breakouts>, Error> {
-    let door = door_of(api, room);
+    let admission = admission_of(api, room);
     let assigned = match &caller.identity {
-        Some(identity) => assignment(api, &door, identity).await?,
+        Some(identity) => assignment(api, &admission, identity).await?,
         None => None,
     };
 
@@ -178,8 +180,8 @@ async fn describe(
         pb::BreakoutRoom { room: room.to_string(), title: title.to_owned(), participants }
     };
     Ok(Json(pb::Breakouts {
-        main: Some(described(&door.room, "")),
-        rooms: door.breakouts.iter().map(|one| described(&one.room, &one.title)).collect(),
+        main: Some(described(&admission.room, "")),
+        rooms: admission.breakouts.iter().map(|one| described(&one.room, &one.title)).collect(),
         assigned: assigned.map(|room| room.to_string()).unwrap_or_default(),
     }))
 }
@@ -187,17 +189,17 @@ async fn describe(
 /// The breakout room that somebody is assigned to, if it has not ended.
 async fn assignment(
     api: &GatewayState,
-    door: &Door,
+    admission: &RoomAdmission,
     identity: &Identity,
 ) -> Result<Option<RoomName>, Error> {
-    if door.breakouts.is_empty() {
+    if admission.breakouts.is_empty() {
         return Ok(None);
     }
-    let door = door.clone();
+    let admission = admission.clone();
     let identity = identity.clone();
     let assigned = api.log.read(move |rows| {
-        let assigned = doors::visitor(rows, &door, &identity).breakout;
-        assigned.filter(|assigned| door.rooms().any(|room| room == assigned))
+        let assigned = admissions::visitor(rows, &admission, &identity).breakout;
+        assigned.filter(|assigned| admission.rooms().any(|room| room == assigned))
     });
     Ok(assigned.await?)
 }

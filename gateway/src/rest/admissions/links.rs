@@ -22,16 +22,18 @@ use proto::{
     id::{Identity, RoomName},
     room::{
         self,
-        command::{Action as RoomAction, RevokedTokens},
+        command::{RevokedTokens, RoomAction},
         model::NAME_BYTES_MAX,
     },
 };
-use state_calls::doors::{Action, Verdict};
+use state_calls::admissions::{AdmissionAction, AdmissionVerdict};
 use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
-use super::{door_of, require_host};
-use crate::{GatewayState, api::door::passes_as_host, rest::request::RestRequest, web::own_url};
+use super::{admission_of, require_host};
+use crate::{
+    GatewayState, api::admission::passes_as_host, rest::request::RestRequest, web::own_url,
+};
 
 /// A shorter secret could be guessed.
 const DEVICE_BYTES: RangeInclusive<usize> = 16..=256;
@@ -78,7 +80,7 @@ async fn create(
         return Err(Error::field("validFor", format!("1 to {VALID_S_MAX} seconds are allowed")));
     }
 
-    let room = door_of(&api, &room).room;
+    let room = admission_of(&api, &room).room;
     let now_s = api.clock.now().as_secs();
     let is_in_call =
         caller.identity.as_ref().is_some_and(|maker| api.log.state().is_in_meeting(&room, maker));
@@ -114,11 +116,11 @@ async fn revoke(
     let role = role_named(&role)?;
 
     api.log.linearizable().await?;
-    let room = door_of(&api, &room).room;
+    let room = admission_of(&api, &room).room;
     let issued_before_s = issue_time_s(&api, &room, role) + 1;
     let tokens = RevokedTokens { issued_before_s, undated_until_s: 0 };
     let action = RoomAction::Revoke { identity: role.link_identity(), tokens };
-    api.submit::<Rooms>(&room::Command { room, action }).await?;
+    api.submit::<Rooms>(&room::RoomCommand { room, action }).await?;
     Ok(Json(pb::Done {}))
 }
 
@@ -143,24 +145,24 @@ async fn knock(
     let name = if may_name && !name.is_empty() { name } else { caller.grant.name.clone() };
 
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
-    // Before the door is asked, so that a removal in between ends the new token.
+    // Before admission is checked, so that a removal in between ends the new token.
     let lineage = role.map(|_| api.authenticator.lineage_from(caller)).transpose()?;
-    let decision = api.ask_door(&room, &identity, is_host).await?;
+    let decision = api.check_admission(&room, &identity, is_host).await?;
     let mut answer = pb::DoorAnswer { identity: identity.to_string(), ..pb::DoorAnswer::default() };
     if cancel {
-        if matches!(decision.verdict, Verdict::Wait { until: Some(_) }) {
-            api.change_door(&room, Action::Withdraw(identity)).await?;
+        if matches!(decision.verdict, AdmissionVerdict::Wait { until: Some(_) }) {
+            api.change_admission(&room, AdmissionAction::Withdraw(identity)).await?;
         }
         return Ok(Json(pb::DoorAnswer { state: "cancelled".to_owned(), ..answer }));
     }
 
-    let is_undecided = !decision.is_admitted && decision.verdict != Verdict::Denied;
+    let is_undecided = !decision.is_admitted && decision.verdict != AdmissionVerdict::Denied;
     let is_removed = role.is_some() && is_undecided && was_removed(&api, &room, &identity);
-    let verdict = if is_removed { Verdict::Removed } else { decision.verdict };
+    let verdict = if is_removed { AdmissionVerdict::Removed } else { decision.verdict };
     let from = address(&request.parts.extensions);
     api.keep_waiting(&room, &identity, &name, verdict, from).await?;
 
-    if let Some(role) = role.filter(|_| verdict == Verdict::Enter) {
+    if let Some(role) = role.filter(|_| verdict == AdmissionVerdict::Enter) {
         let revoked = api.log.state().revoked_tokens(&room, &identity);
         let now_s = api.clock.now().as_secs();
         let mut token = role.bearer_token(caller, &room, &identity, revoked, now_s);
@@ -175,7 +177,7 @@ async fn knock(
 /// All bearers of a link are one caller, so knocks are limited by their address.
 async fn read_knock(api: &GatewayState, request: Request) -> Result<RestRequest, Error> {
     let (parts, fields, canonical) = object(request).await?;
-    let caller = api.authenticator.at_door().authenticate(&parts)?;
+    let caller = api.authenticator.for_knock().authenticate(&parts)?;
     caller.grant.room.as_ref().ok_or(Error::GrantMissing("room"))?;
 
     let bucket = format!("knock {}", network_of(address(&parts.extensions)));
@@ -241,12 +243,12 @@ const fn check_name(what: &'static str, name: &str) -> Result<(), Error> {
     Ok(())
 }
 
-const fn state_name(verdict: Verdict) -> &'static str {
+const fn state_name(verdict: AdmissionVerdict) -> &'static str {
     match verdict {
-        Verdict::Enter => "admitted",
-        Verdict::Wait { .. } => "waiting",
-        Verdict::Locked => "locked",
-        Verdict::Denied => "denied",
-        Verdict::Removed => "removed",
+        AdmissionVerdict::Enter => "admitted",
+        AdmissionVerdict::Wait { .. } => "waiting",
+        AdmissionVerdict::Locked => "locked",
+        AdmissionVerdict::Denied => "denied",
+        AdmissionVerdict::Removed => "removed",
     }
 }

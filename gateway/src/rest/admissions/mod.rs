@@ -1,5 +1,5 @@
-//! Endpoints of a room's door: its lock, its waiting room, and the hosts' decisions about people.
-//! `links` has the way in for guests, and `breakouts` the breakout rooms.
+//! Endpoints of admission to a room: its lock, its waiting room, and the hosts' decisions about
+//! people. `links` has the way in for guests, and `breakouts` the breakout rooms.
 
 mod breakouts;
 mod links;
@@ -16,11 +16,13 @@ use proto::{
     level::Level,
     room::{
         self, Participant,
-        command::{Action as RoomAction, RevokedTokens},
+        command::{RevokedTokens, RoomAction},
     },
 };
-use rooms_signal::node_api::Call;
-use state_calls::doors::{self, Action, Admission, Door, Verdict};
+use rooms_signal::node_api::AdminCall;
+use state_calls::admissions::{
+    self, AdmissionAction, AdmissionVerdict, RoomAdmission, VisitorStatus,
+};
 use state_machine::rooms::RoomTransactions;
 
 use super::request::RestRequest;
@@ -29,17 +31,17 @@ use crate::GatewayState;
 /// Most people in the list of those who are kept out. Hosts' pages ask for it every few seconds.
 const DENIED_LISTED_MAX: usize = 500;
 
-const DOOR: &str = "/v1/rooms/{room}/door";
+const ADMISSION: &str = "/v1/rooms/{room}/door";
 const VISITOR: &str = "/v1/rooms/{room}/visitors/{identity}";
 
 const SHOW: Operation = Operation::new(
-    ("GET", DOOR),
+    ("GET", ADMISSION),
     None,
     "RoomDoor",
     "Returns a room's lock and waiting room, who waits and who is kept out. Needs roomAdmin for the room.",
 );
 const CHANGE: Operation = Operation::new(
-    ("PATCH", DOOR),
+    ("PATCH", ADMISSION),
     Some("DoorChange"),
     "RoomDoor",
     "Locks or unlocks a room, or turns its waiting room on or off. Needs roomAdmin for the room.",
@@ -77,7 +79,7 @@ async fn change(
         return Err(Error::Malformed("locked or waitingRoom is expected"));
     }
 
-    api.change_door(&room, Action::Set { locked, waiting_room }).await?;
+    api.change_admission(&room, AdmissionAction::Set { locked, waiting_room }).await?;
     describe(&api, &room).await
 }
 
@@ -96,14 +98,18 @@ async fn decide(
         check_can_be_muted(&api, &room, &identity)?;
     }
 
-    // The door comes first, so that the person cannot rejoin between the two steps.
-    api.change_door(&room, Action::Decide { identity: identity.clone(), admitted, muted }).await?;
+    // The decision is stored first, so that the person cannot rejoin between the two steps.
+    api.change_admission(
+        &room,
+        AdmissionAction::Decide { identity: identity.clone(), admitted, muted },
+    )
+    .await?;
 
     let state = api.log.state();
-    let door = door_of(&api, &room);
-    let sessions: Vec<(&RoomName, &Participant)> = door.sessions(&state, &identity).collect();
+    let admission = admission_of(&api, &room);
+    let sessions: Vec<(&RoomName, &Participant)> = admission.sessions(&state, &identity).collect();
     let concerned = match admitted {
-        Some(false) => door.appearances(&state, &identity).collect(),
+        Some(false) => admission.appearances(&state, &identity).collect(),
         Some(true) | None => sessions.clone(),
     };
     for (room, participant) in concerned {
@@ -112,7 +118,7 @@ async fn decide(
         }
     }
 
-    let mut other_rooms: Vec<&RoomName> = door.rooms().collect();
+    let mut other_rooms: Vec<&RoomName> = admission.rooms().collect();
     other_rooms.retain(|other| sessions.iter().all(|(room, _)| room != other));
     let latest = sessions.iter().max_by_key(|(_, participant)| participant.joined_at);
     if let Some((_, participant)) = latest
@@ -132,9 +138,9 @@ fn check_can_be_muted(
     identity: &Identity,
 ) -> Result<(), Error> {
     let state = api.log.state();
-    let door = door_of(api, room);
-    let is_shown = door.appearances(&state, identity).next().is_some();
-    if is_shown && door.participant(&state, identity).is_none() {
+    let admission = admission_of(api, room);
+    let is_shown = admission.appearances(&state, identity).next().is_some();
+    if is_shown && admission.participant(&state, identity).is_none() {
         return Err(Error::Refused(ErrorCode::ParticipantForwarded.into()));
     }
     Ok(())
@@ -146,15 +152,15 @@ fn enforcement(
     participant: &Participant,
     admitted: Option<bool>,
     muted: Option<bool>,
-) -> Option<Call> {
+) -> Option<AdminCall> {
     let room = room.clone();
     let identity = participant.identity.clone();
     if admitted == Some(false) {
-        return Some(Call::RemoveParticipant { room, identity, revoke_before_s: None });
+        return Some(AdminCall::RemoveParticipant { room, identity, revoke_before_s: None });
     }
 
-    let change = if muted? { doors::without_sound } else { doors::with_sound };
-    Some(Call::UpdateParticipant {
+    let change = if muted? { admissions::without_sound } else { admissions::with_sound };
+    Some(AdminCall::UpdateParticipant {
         room,
         identity,
         name: None,
@@ -164,7 +170,7 @@ fn enforcement(
     })
 }
 
-/// The door may keep a host out by a decision from before the cluster had standings.
+/// A host may be kept out by a decision from before the cluster had standings.
 pub(super) async fn require_host(
     api: &GatewayState,
     caller: &Caller,
@@ -174,11 +180,13 @@ pub(super) async fn require_host(
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
         return Ok(());
     };
-    match api.ask_door(room, identity, true).await?.verdict {
-        Verdict::Denied | Verdict::Removed => {
+    match api.check_admission(room, identity, true).await?.verdict {
+        AdmissionVerdict::Denied | AdmissionVerdict::Removed => {
             Err(Error::Refused(ErrorCode::AdmissionDenied.into()))
         }
-        Verdict::Enter | Verdict::Wait { .. } | Verdict::Locked => Ok(()),
+        AdmissionVerdict::Enter | AdmissionVerdict::Wait { .. } | AdmissionVerdict::Locked => {
+            Ok(())
+        }
     }
 }
 
@@ -194,21 +202,22 @@ async fn revoke_earlier_tokens(
     let tokens = RevokedTokens { issued_before_s: joined_at_s + 1, undated_until_s: 0 };
     let action = RoomAction::Revoke { identity: participant.identity.clone(), tokens };
 
-    let revoke = |room: &&RoomName| room::Command { room: (*room).clone(), action: action.clone() };
-    let commands: Vec<room::Command> = rooms.iter().map(revoke).collect();
+    let revoke =
+        |room: &&RoomName| room::RoomCommand { room: (*room).clone(), action: action.clone() };
+    let commands: Vec<room::RoomCommand> = rooms.iter().map(revoke).collect();
     api.submit::<RoomTransactions>(&commands).await
 }
 
 async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDoor>, Error> {
-    let door = door_of(api, room);
+    let admission = admission_of(api, room);
     let now = api.log.log_time();
     let described = api.log.read(move |rows| {
-        let waiting = doors::waiting(rows, now, &door).into_iter();
-        let mut denied = doors::visitors(rows, &door);
-        denied.retain(|who| matches!(who.admission, Admission::Denied | Admission::Removed));
+        let waiting = admissions::waiting(rows, now, &admission).into_iter();
+        let mut denied = admissions::visitors(rows, &admission);
+        denied.retain(|who| matches!(who.status, VisitorStatus::Denied | VisitorStatus::Removed));
         pb::RoomDoor {
-            locked: door.locked,
-            waiting_room: door.waiting_room,
+            locked: admission.locked,
+            waiting_room: admission.waiting_room,
             waiting: waiting.map(|who| person(&who.identity, &who.name)).collect(),
             denied: denied
                 .iter()
@@ -220,9 +229,9 @@ async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDo
     Ok(Json(described.await?))
 }
 
-/// The door of a room, or one that lets everybody in.
-fn door_of(api: &GatewayState, room: &RoomName) -> Door {
-    api.log.state().doors.of(room).cloned().unwrap_or_else(|| Door::new(room.clone()))
+/// The admission record of a room, or one that lets everybody in.
+fn admission_of(api: &GatewayState, room: &RoomName) -> RoomAdmission {
+    api.log.state().admissions.of(room).cloned().unwrap_or_else(|| RoomAdmission::new(room.clone()))
 }
 
 fn person(identity: &Identity, name: &str) -> pb::DoorVisitor {
@@ -230,7 +239,7 @@ fn person(identity: &Identity, name: &str) -> pb::DoorVisitor {
 }
 
 /// Makes a call about a participant, who may leave at any time.
-async fn call_unless_gone(api: &GatewayState, call: Call) -> Result<(), Error> {
+async fn call_unless_gone(api: &GatewayState, call: AdminCall) -> Result<(), Error> {
     match api.rooms.call(call).await {
         Err(error) if error.code != ErrorCode::ParticipantNotFound => Err(error.into()),
         Ok(_) | Err(_) => Ok(()),

@@ -15,7 +15,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters, per_identity},
 };
 use proto::{error::ErrorCode, id::RoomName};
-use state_calls::board::{self, Action, Actor, Boards, Command, Page, Update};
+use state_calls::board::{self, Actor, BoardAction, BoardCommand, Boards, Page, Update};
 
 use super::request::RestRequest;
 use crate::GatewayState;
@@ -119,7 +119,7 @@ async fn update(
     if update == Update::default() {
         return Err(Error::Malformed("it has none of open, page, restricted, drawers"));
     }
-    change(&api, &request.caller, room, Action::Update(update)).await
+    change(&api, &request.caller, room, BoardAction::Update(update)).await
 }
 
 async fn add_page(
@@ -128,7 +128,8 @@ async fn add_page(
     request: RestRequest,
 ) -> Changed {
     request.caller.require_room_admin(&room)?;
-    change(&api, &request.caller, room, Action::SetPage(Page { id, slide: String::new() })).await
+    change(&api, &request.caller, room, BoardAction::SetPage(Page { id, slide: String::new() }))
+        .await
 }
 
 async fn remove_page(
@@ -137,7 +138,7 @@ async fn remove_page(
     request: RestRequest,
 ) -> Changed {
     request.caller.require_room_admin(&room)?;
-    change(&api, &request.caller, room, Action::RemovePage { page }).await
+    change(&api, &request.caller, room, BoardAction::RemovePage { page }).await
 }
 
 async fn clear(
@@ -146,7 +147,7 @@ async fn clear(
     request: RestRequest,
 ) -> Changed {
     request.caller.require_room_admin(&room)?;
-    change(&api, &request.caller, room, Action::Clear { page }).await
+    change(&api, &request.caller, room, BoardAction::Clear { page }).await
 }
 
 async fn draw(
@@ -156,7 +157,7 @@ async fn draw(
 ) -> Changed {
     request.caller.require_room_access(&room)?;
     let shape = wire::read_shape(request.body()?)?;
-    change(&api, &request.caller, room, Action::Draw { page, id, shape }).await
+    change(&api, &request.caller, room, BoardAction::Draw { page, id, shape }).await
 }
 
 async fn erase(
@@ -165,7 +166,7 @@ async fn erase(
     request: RestRequest,
 ) -> Changed {
     request.caller.require_room_access(&room)?;
-    change(&api, &request.caller, room, Action::Erase { page, id }).await
+    change(&api, &request.caller, room, BoardAction::Erase { page, id }).await
 }
 
 async fn read(
@@ -197,8 +198,8 @@ async fn admit_reader(api: &ApiState, caller: &Caller, room: &RoomName) -> Resul
 }
 
 /// Submits a change for a caller whose token is for this room.
-async fn change(api: &ApiState, caller: &Caller, room: RoomName, action: Action) -> Changed {
-    let command = Command { room, actor: actor(caller), action };
+async fn change(api: &ApiState, caller: &Caller, room: RoomName, action: BoardAction) -> Changed {
+    let command = BoardCommand { room, actor: actor(caller), action };
     let version = api.submit::<Boards>(&command).await.inspect_err(count_refusal)?;
     Ok(Json(pb::BoardVersion { version }))
 }

@@ -18,7 +18,7 @@ use proto::{
     level::Level,
     room::Reject,
 };
-use state_calls::board::{self, Action, Page};
+use state_calls::board::{self, BoardAction, Page};
 use storage_store::{BlobStore, Collection, Redundancy, Store};
 use tokio::fs;
 
@@ -84,7 +84,8 @@ async fn upload(
     let page = Page { id, slide: slide.clone() };
     // Back ends have no share, and older nodes know none.
     let has_share = caller.participant_room().is_some() && api.log.level() >= Level::RELEASE_0_4;
-    let action = if has_share { Action::SetPageWithinShare(page) } else { Action::SetPage(page) };
+    let action =
+        if has_share { BoardAction::SetPageWithinShare(page) } else { BoardAction::SetPage(page) };
     let changed = change(&api, &caller, room, action).await;
     changed.inspect_err(|_| blobs.abandon(&slide))
 }

@@ -15,7 +15,7 @@ use proto::{
     id::StreamName,
     ingress::{Ingress, State as IngressState},
 };
-use state_streams::mixes::{self, Action, Command, Mix, MixInput, Mixes};
+use state_streams::mixes::{self, Mix, MixAction, MixCommand, MixInput, Mixes};
 
 use super::{images, spec};
 use crate::{
@@ -77,14 +77,14 @@ async fn set(
     spec.targets = api.store_targets(&account, &spec.targets, &before).await?;
 
     let (egress, action) = if let Some((_, egress)) = running {
-        (egress.id, Action::Update { inputs, spec })
+        (egress.id, MixAction::Update { inputs, spec })
     } else {
         api.check_unpublished(&stream).await?;
         let quota = api.config.live.quota;
         let room_sid = minted("RM_", &rand::random::<[u8; 12]>()).into();
-        (egress_id(rand::random()), Action::Start { inputs, spec, account, quota, room_sid })
+        (egress_id(rand::random()), MixAction::Start { inputs, spec, account, quota, room_sid })
     };
-    let mix = api.submit::<Mixes>(&Command { stream, egress, action }).await?;
+    let mix = api.submit::<Mixes>(&MixCommand { stream, egress, action }).await?;
     let egress = api.log.state().egresses.egress(&mix.egress).cloned().ok_or(Error::NotFound)?;
     Ok(Json(to_wire(&api, &request, &mix, &egress)))
 }
@@ -106,7 +106,7 @@ async fn end(
 ) -> Result<Json<pb::Done>, Error> {
     request.caller.require_record_all()?;
     let (mix, _) = find(&api, &stream).await?.ok_or(Error::NotFound)?;
-    api.submit::<Mixes>(&Command { stream, egress: mix.egress, action: Action::End }).await?;
+    api.submit::<Mixes>(&MixCommand { stream, egress: mix.egress, action: MixAction::End }).await?;
     Ok(Json(pb::Done {}))
 }
 

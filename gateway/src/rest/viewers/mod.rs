@@ -32,7 +32,7 @@ use proto::{
 };
 use rooms_signal::streams::StreamClient;
 use serde_json::json;
-use state_streams::{stream_bans, stream_cards};
+use state_streams::{stream_bans, stream_details};
 use tokio::time::Instant;
 
 use super::request::RestRequest;
@@ -124,8 +124,9 @@ async fn chat_token(
     let viewer = api.admit_viewer(&StreamName::from(stream), &watcher).await?;
     if viewer.broadcast.is_none() {
         let stream = viewer.viewing.stream.clone();
-        let card = api.log.read(move |rows| stream_cards::card(rows, stream.as_str())).await?;
-        card.filter(|card| card.has_chat).ok_or(Error::NotFound)?;
+        let details =
+            api.log.read(move |rows| stream_details::details(rows, stream.as_str())).await?;
+        details.filter(|details| details.has_chat).ok_or(Error::NotFound)?;
     }
 
     let before = api.authenticator.credentials(&parts.headers, None).verify().ok();
@@ -155,7 +156,7 @@ async fn invite(
 ) -> Result<Json<pb::Done>, Error> {
     let request = RestRequest::read(&api, request, per_viewer).await?;
     request.caller.require_host(&room)?;
-    super::doors::require_host(&api, &request.caller, &room).await?;
+    super::admissions::require_host(&api, &request.caller, &room).await?;
     let pb::Invite { identity } = request.body()?;
     if identity.is_empty() {
         return Err(Error::IdentityMissing);

@@ -17,8 +17,8 @@ use proto::{
 };
 use reqwest::{Client, Method, RequestBuilder, Response};
 use rooms_signal::node_api::{
-    Answer, Call, Join, Joined, Leave, Message, NodeError, Pc, Request, RosterEntry, RosterUpdate,
-    Section, SessionEvent,
+    AdminAnswer, AdminCall, ControlLoopRequest, Join, JoinedSession, Leave, NodeError, Pc,
+    RosterEntry, RosterUpdate, Section, SessionEvent, SessionMessage,
 };
 use tokio::{sync::mpsc, task::JoinHandle};
 
@@ -37,7 +37,7 @@ const FRAGMENT: &str = "application/trickle-ice-sdpfrag";
 struct Stage {
     url: String,
     client: Client,
-    requests: mpsc::Receiver<Request>,
+    requests: mpsc::Receiver<ControlLoopRequest>,
 }
 
 /// A session as the node sees it.
@@ -82,28 +82,33 @@ impl Stage {
         send(request.body(body.to_owned()))
     }
 
-    async fn next(&mut self) -> Request {
+    async fn next(&mut self) -> ControlLoopRequest {
         self.requests.recv().await.expect("the gateway asks for something")
     }
 
     async fn join(&mut self, others: Vec<Participant>) -> Guest {
-        let Request::Join { join, reply } = self.next().await else { panic!("no join") };
+        let ControlLoopRequest::Join { join, reply } = self.next().await else { panic!("no join") };
         let own = participant(join.identity.as_str(), &[]);
         let sid = own.sid.clone();
         let room = testing::room(join.room.as_str());
         let others = others.into_iter().map(RosterEntry::from).collect();
-        assert!(reply.send(Ok(Joined { participant: own, room, others })).is_ok());
+        assert!(reply.send(Ok(JoinedSession { participant: own, room, others })).is_ok());
         Guest { join, sid }
     }
 
-    async fn message(&mut self, guest: &Guest) -> Message {
-        let Request::Session { session, message } = self.next().await else { panic!("no message") };
+    async fn message(&mut self, guest: &Guest) -> SessionMessage {
+        let ControlLoopRequest::Session { session, message } = self.next().await else {
+            panic!("no message")
+        };
         assert_eq!(session, guest.sid);
         message
     }
 
-    async fn call(&mut self, answer: impl FnOnce(&Call) -> Result<Answer, NodeError>) -> Call {
-        let Request::Api { call, reply } = self.next().await else { panic!("no call") };
+    async fn call(
+        &mut self,
+        answer: impl FnOnce(&AdminCall) -> Result<AdminAnswer, NodeError>,
+    ) -> AdminCall {
+        let ControlLoopRequest::Api { call, reply } = self.next().await else { panic!("no call") };
         let answer = answer(&call);
         assert!(reply.send(answer).is_ok());
         call
@@ -114,12 +119,16 @@ impl Stage {
         let posted = self.post("/whip/a", token, SENDING);
         let guest = self.join(Vec::new()).await;
         for _ in 0..2 {
-            let Message::Publish(intent) = self.message(&guest).await else { panic!("no track") };
+            let SessionMessage::Publish(intent) = self.message(&guest).await else {
+                panic!("no track")
+            };
             let sid = TrackSid::from(format!("TR_{}", intent.cid));
             let publication = Publication { sid, ..intent.publication };
             guest.tell(SessionEvent::Published { cid: intent.cid, publication }).await;
         }
-        let Message::Offer { request, .. } = self.message(&guest).await else { panic!("no offer") };
+        let SessionMessage::Offer { request, .. } = self.message(&guest).await else {
+            panic!("no offer")
+        };
         guest.answer(request).await;
         let response = posted.await.unwrap();
         assert_eq!(response.status(), 201);
@@ -151,7 +160,9 @@ async fn a_whip_client_publishes_trickles_restarts_and_ends() {
 
     let mut cids = Vec::new();
     for (source, encodings) in [(Source::Microphone, 0), (Source::Camera, 1)] {
-        let Message::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
+        let SessionMessage::Publish(intent) = stage.message(&guest).await else {
+            panic!("no track")
+        };
         assert_eq!(intent.publication.source, source);
         assert_eq!(intent.publication.encodings.len(), encodings);
         let publication = intent.publication.clone();
@@ -159,7 +170,7 @@ async fn a_whip_client_publishes_trickles_restarts_and_ends() {
         cids.push(intent.cid);
     }
     assert_eq!(cids, ["sound", "section-1"]);
-    let Message::Offer { request, sdp, sending, .. } = stage.message(&guest).await else {
+    let SessionMessage::Offer { request, sdp, sending, .. } = stage.message(&guest).await else {
         panic!("no offer")
     };
     assert_eq!(sdp, SENDING);
@@ -184,7 +195,7 @@ async fn a_whip_client_publishes_trickles_restarts_and_ends() {
     let candidate = "a=ice-ufrag:abcd\r\nm=audio 9 RTP/AVP 0\r\na=mid:0\r\n\
         a=candidate:2 1 udp 1 192.0.2.1 9 typ host\r\na=end-of-candidates\r\n";
     let patched = stage.patch(&location, &ada, Some(&etag), candidate);
-    let Message::Candidate { pc, candidate } = stage.message(&guest).await else { panic!() };
+    let SessionMessage::Candidate { pc, candidate } = stage.message(&guest).await else { panic!() };
     assert_eq!(
         (pc, candidate.as_str()),
         (Pc::Publisher, "candidate:2 1 udp 1 192.0.2.1 9 typ host")
@@ -193,7 +204,7 @@ async fn a_whip_client_publishes_trickles_restarts_and_ends() {
 
     let restart = "a=ice-ufrag:wxyz\r\na=ice-pwd:9999999999999999999999\r\n";
     let patched = stage.patch(&location, &ada, Some("*"), restart);
-    let Message::Offer { request, sdp, .. } = stage.message(&guest).await else { panic!() };
+    let SessionMessage::Offer { request, sdp, .. } = stage.message(&guest).await else { panic!() };
     assert!(sdp.contains("a=ice-ufrag:wxyz") && !sdp.contains("a=candidate"), "{sdp}");
     guest.answer(request).await;
     let response = patched.await.unwrap();
@@ -203,7 +214,7 @@ async fn a_whip_client_publishes_trickles_restarts_and_ends() {
     assert!(response.text().await.unwrap().contains("a=ice-ufrag:srv2"));
 
     let ended = send(stage.request("DELETE", &location, &ada));
-    let Message::Leave { reason } = stage.message(&guest).await else { panic!("no leave") };
+    let SessionMessage::Leave { reason } = stage.message(&guest).await else { panic!("no leave") };
     assert_eq!(reason, LeaveReason::ClientInitiated);
     assert_eq!(ended.await.unwrap().status(), 200);
     guest.join.events.closed().await;
@@ -218,7 +229,7 @@ async fn simulcast_of_a_whip_client_is_announced() {
     let _posted = stage.post("/whip/a", &testing::joiner("ada", "a"), &offer);
     let guest = stage.join(Vec::new()).await;
     stage.message(&guest).await;
-    let Message::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
+    let SessionMessage::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
     let qualities: Vec<_> = intent.publication.encodings.iter().map(|e| e.quality).collect();
     assert_eq!(qualities, [Quality::Low, Quality::Medium]);
 }
@@ -286,23 +297,28 @@ async fn a_refused_track_or_offer_refuses_the_session_and_it_leaves() {
 
     let posted = stage.post("/whip/a", &ada, SENDING);
     let guest = stage.join(Vec::new()).await;
-    let Message::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
+    let SessionMessage::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
     let refused = refusal(ErrorCode::NotPermitted);
     guest.tell(SessionEvent::PublishRefused { cid: intent.cid, refusal: refused }).await;
     let messages = [stage.message(&guest).await, stage.message(&guest).await];
-    assert!(matches!(messages, [Message::Publish(_), Message::Offer { .. }]), "{messages:?}");
-    assert!(matches!(stage.message(&guest).await, Message::Leave { .. }));
+    assert!(
+        matches!(messages, [SessionMessage::Publish(_), SessionMessage::Offer { .. }]),
+        "{messages:?}"
+    );
+    assert!(matches!(stage.message(&guest).await, SessionMessage::Leave { .. }));
     assert_eq!(problem(posted.await.unwrap()).await, (403, "NotPermitted".to_owned()));
 
     let posted = stage.post("/whep/a", &testing::joiner("eve", "a"), &receiving());
-    stage.call(|_| Ok(Answer::Participants(vec![publisher("ada")]))).await;
+    stage.call(|_| Ok(AdminAnswer::Participants(vec![publisher("ada")]))).await;
     let guest = stage.join(vec![publisher("ada")]).await;
-    stage.call(|_| Ok(Answer::Done)).await;
-    let Message::Offer { request, .. } = stage.message(&guest).await else { panic!("no offer") };
+    stage.call(|_| Ok(AdminAnswer::Done)).await;
+    let SessionMessage::Offer { request, .. } = stage.message(&guest).await else {
+        panic!("no offer")
+    };
     let refused = refusal(ErrorCode::SdpUnacceptable);
     guest.tell(SessionEvent::NegotiationRefused { request: Some(request), refusal: refused }).await;
     assert_eq!(problem(posted.await.unwrap()).await, (422, "SdpUnacceptable".to_owned()));
-    assert!(matches!(stage.message(&guest).await, Message::Leave { .. }));
+    assert!(matches!(stage.message(&guest).await, SessionMessage::Leave { .. }));
 }
 
 #[tokio::test]
@@ -311,11 +327,13 @@ async fn sections_that_cannot_be_used_make_no_tracks() {
     let ada = testing::joiner("ada", "a");
     let posted = stage.post("/whip/a", &ada, &SENDING.replace("VP8", "H265"));
     let guest = stage.join(Vec::new()).await;
-    let Message::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
+    let SessionMessage::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
     assert_eq!(intent.publication.kind, MediaKind::Audio);
     let publication = Publication { sid: "TR_1".into(), ..intent.publication };
     guest.tell(SessionEvent::Published { cid: intent.cid, publication }).await;
-    let Message::Offer { request, sending, .. } = stage.message(&guest).await else { panic!() };
+    let SessionMessage::Offer { request, sending, .. } = stage.message(&guest).await else {
+        panic!()
+    };
     assert_eq!(sending.len(), 1);
 
     // The media thread cannot use the codec either, such as for its parameters.
@@ -324,7 +342,10 @@ async fn sections_that_cannot_be_used_make_no_tracks() {
     let (sdp, sections) = (ANSWER.to_owned(), vec![section]);
     guest.tell(SessionEvent::Answer { request, sdp, sections }).await;
     let messages = [stage.message(&guest).await, stage.message(&guest).await];
-    assert!(matches!(messages, [Message::Unpublish { .. }, Message::Leave { .. }]), "{messages:?}");
+    assert!(
+        matches!(messages, [SessionMessage::Unpublish { .. }, SessionMessage::Leave { .. }]),
+        "{messages:?}"
+    );
     assert_eq!(problem(posted.await.unwrap()).await, (406, "SdpUnacceptable".to_owned()));
 }
 
@@ -342,11 +363,15 @@ async fn clients_are_told_of_the_servers_that_they_may_be_reached_by() {
     let posted = stage.post("/whip/a", &ada, SENDING);
     let guest = stage.join(Vec::new()).await;
     for _ in 0..2 {
-        let Message::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
+        let SessionMessage::Publish(intent) = stage.message(&guest).await else {
+            panic!("no track")
+        };
         let publication = intent.publication.clone();
         guest.tell(SessionEvent::Published { cid: intent.cid.clone(), publication }).await;
     }
-    let Message::Offer { request, .. } = stage.message(&guest).await else { panic!("no offer") };
+    let SessionMessage::Offer { request, .. } = stage.message(&guest).await else {
+        panic!("no offer")
+    };
     guest.answer(request).await;
     let link = "<turn:turn.example:3478>; rel=\"ice-server\"; username=\"ada\"; credential=\"a\\\"b\"; credential-type=\"password\"";
     assert_eq!(posted.await.unwrap().headers()["link"], link);
@@ -357,7 +382,7 @@ async fn a_viewer_without_the_codecs_of_a_room_is_told_so() {
     let mut stage = Stage::new().await;
     let offer = receiving().replace("VP8", "H264").replace("m=audio 9", "m=audio 0");
     let posted = stage.post("/whep/a", &testing::joiner("eve", "a"), &offer);
-    stage.call(|_| Ok(Answer::Participants(vec![publisher("ada")]))).await;
+    stage.call(|_| Ok(AdminAnswer::Participants(vec![publisher("ada")]))).await;
     assert_eq!(problem(posted.await.unwrap()).await, (422, "SdpUnacceptable".to_owned()));
 }
 
@@ -365,7 +390,7 @@ async fn a_viewer_without_the_codecs_of_a_room_is_told_so() {
 async fn the_nodes_refusal_to_join_is_the_answer() {
     let mut stage = Stage::new().await;
     let posted = stage.post("/whip/a", &testing::joiner("ada", "a"), SENDING);
-    let Request::Join { reply, .. } = stage.next().await else { panic!("no join") };
+    let ControlLoopRequest::Join { reply, .. } = stage.next().await else { panic!("no join") };
     let code = ErrorCode::RoomFull;
     let refusal = NodeError { code, message: "full".to_owned(), retry: Retry::Never };
     assert!(reply.send(Err(refusal)).is_ok());
@@ -380,13 +405,17 @@ async fn a_client_that_hangs_up_half_way_leaves_nobody_behind() {
     posted.abort();
     let _ = posted.await;
     for _ in 0..2 {
-        let Message::Publish(intent) = stage.message(&guest).await else { panic!("no track") };
+        let SessionMessage::Publish(intent) = stage.message(&guest).await else {
+            panic!("no track")
+        };
         let publication = intent.publication.clone();
         guest.tell(SessionEvent::Published { cid: intent.cid.clone(), publication }).await;
     }
-    let Message::Offer { request, .. } = stage.message(&guest).await else { panic!("no offer") };
+    let SessionMessage::Offer { request, .. } = stage.message(&guest).await else {
+        panic!("no offer")
+    };
     guest.answer(request).await;
-    assert!(matches!(stage.message(&guest).await, Message::Leave { .. }));
+    assert!(matches!(stage.message(&guest).await, SessionMessage::Leave { .. }));
 }
 
 #[tokio::test]
@@ -409,7 +438,7 @@ async fn a_whip_session_without_any_track_left_ends() {
     for track in ["TR_sound", "TR_section-1"] {
         guest.tell(SessionEvent::Unpublished { track: TrackSid::from(track) }).await;
     }
-    assert!(matches!(stage.message(&guest).await, Message::Leave { .. }));
+    assert!(matches!(stage.message(&guest).await, SessionMessage::Leave { .. }));
     guest.join.events.closed().await;
 }
 
@@ -466,7 +495,7 @@ async fn a_token_that_expired_during_the_session_may_still_end_it() {
     let late = stage.post("/whip/a", &ada, SENDING).await.unwrap();
     assert_eq!(problem(late).await, (401, "TokenExpired".to_owned()));
     let ended = send(stage.request("DELETE", &location, &ada));
-    assert!(matches!(stage.message(&guest).await, Message::Leave { .. }));
+    assert!(matches!(stage.message(&guest).await, SessionMessage::Leave { .. }));
     assert_eq!(ended.await.unwrap().status(), 200);
 }
 
@@ -484,17 +513,20 @@ async fn a_whep_client_watches_and_follows_what_is_published() {
     let mut stage = Stage::new().await;
     let eve = testing::joiner("eve", "a");
     let posted = stage.post("/whep/a", &eve, &receiving());
-    let listed = stage.call(|_| Ok(Answer::Participants(vec![publisher("ada")]))).await;
-    assert!(matches!(listed, Call::ListParticipants { .. }));
+    let listed = stage.call(|_| Ok(AdminAnswer::Participants(vec![publisher("ada")]))).await;
+    assert!(matches!(listed, AdminCall::ListParticipants { .. }));
     let guest = stage.join(vec![publisher("ada")]).await;
     let permission = &guest.join.grant.permission;
     assert!(permission.hidden && !permission.can_publish && !permission.can_publish_data);
-    let call = stage.call(|_| Ok(Answer::Done)).await;
-    let Call::UpdateSubscriptions { identity, tracks: wanted, subscribed: true, .. } = call else {
+    let call = stage.call(|_| Ok(AdminAnswer::Done)).await;
+    let AdminCall::UpdateSubscriptions { identity, tracks: wanted, subscribed: true, .. } = call
+    else {
         panic!("{call:?}")
     };
     assert_eq!((identity, wanted), (Identity::from("eve"), tracks(&["ada-cam", "ada-mic"])));
-    let Message::Offer { request, sending, .. } = stage.message(&guest).await else { panic!() };
+    let SessionMessage::Offer { request, sending, .. } = stage.message(&guest).await else {
+        panic!()
+    };
     assert!(sending.is_empty());
     guest.answer(request).await;
     assert_eq!(posted.await.unwrap().status(), 201);
@@ -503,19 +535,23 @@ async fn a_whep_client_watches_and_follows_what_is_published() {
     guest.tell(SessionEvent::Roster(RosterUpdate::new([publisher("bob").into()]))).await;
     let gone = RosterEntry::departed(publisher("ada"), LeaveReason::ClientInitiated);
     guest.tell(SessionEvent::Roster(RosterUpdate::new([gone]))).await;
-    let call = stage.call(|_| Ok(Answer::Done)).await;
-    let Call::UpdateSubscriptions { tracks: wanted, subscribed: true, .. } = call else {
+    let call = stage.call(|_| Ok(AdminAnswer::Done)).await;
+    let AdminCall::UpdateSubscriptions { tracks: wanted, subscribed: true, .. } = call else {
         panic!("{call:?}")
     };
     assert_eq!(wanted, tracks(&["bob-cam", "bob-mic"]));
     guest.tell(SessionEvent::SectionsNeeded { audio: 0, video: 0 }).await;
-    let Message::Offer { request: again, sdp, .. } = stage.message(&guest).await else { panic!() };
+    let SessionMessage::Offer { request: again, sdp, .. } = stage.message(&guest).await else {
+        panic!()
+    };
     assert_eq!((again, sdp), (request + 1, receiving()));
     guest.answer(again).await;
 
     // Sections that are still taken come free soon: the offer is made again.
     guest.tell(SessionEvent::SectionsNeeded { audio: 1, video: 1 }).await;
-    let Message::Offer { request: later, .. } = stage.message(&guest).await else { panic!() };
+    let SessionMessage::Offer { request: later, .. } = stage.message(&guest).await else {
+        panic!()
+    };
     assert_eq!(later, request + 2);
 }
 
@@ -531,8 +567,8 @@ async fn a_room_with_nothing_to_watch_asks_to_come_again_and_is_not_opened() {
     let silent = participant("ada", &[]);
     let table = [
         ("/whep/a", Err(missing())),
-        ("/whep/a", Ok(Answer::Participants(vec![silent]))),
-        ("/whep/a?participant=bob", Ok(Answer::Participants(vec![publisher("ada")]))),
+        ("/whep/a", Ok(AdminAnswer::Participants(vec![silent]))),
+        ("/whep/a?participant=bob", Ok(AdminAnswer::Participants(vec![publisher("ada")]))),
     ];
     for (path, answer) in table {
         let posted = stage.post(path, &eve, &receiving());

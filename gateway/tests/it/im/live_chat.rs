@@ -82,7 +82,7 @@ async fn the_token_of_a_call_opens_its_live_chat_and_nothing_else() {
         world
             .changes()
             .iter()
-            .all(|command| { matches!(command.action, proto::im::Action::Live { .. }) })
+            .all(|command| { matches!(command.action, proto::im::ChatAction::Live { .. }) })
     );
 }
 

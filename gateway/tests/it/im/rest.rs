@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use proto::{
     im::{
-        Account, Answer, Credential, QueryKind, Reject, Reply,
+        Account, Answer, ChatReply, Credential, QueryKind, Reject,
         account::AccountState,
-        command::{AccountAction, Action, Actor},
+        command::{AccountAction, Actor, ChatAction},
         query::Page,
     },
     time::LogTime,
@@ -51,19 +51,19 @@ fn accounts() -> Script {
     let credential = Arc::clone(&stored);
     Script {
         answer: Arc::new(move |command| {
-            let Action::Account { action, .. } = &command.action else { return None };
+            let ChatAction::Account { action, .. } = &command.action else { return None };
             Some(match action {
                 AccountAction::Create { credential, .. } => {
                     *stored.lock().unwrap() = Some(credential.clone());
-                    Ok(Reply::Done)
+                    Ok(ChatReply::Done)
                 }
                 AccountAction::Login(login) => {
-                    Ok(Reply::LoggedIn { session: login.session, epoch: 1 })
+                    Ok(ChatReply::LoggedIn { session: login.session, epoch: 1 })
                 }
                 AccountAction::Refresh { presented, next, .. } if presented != next => {
-                    Ok(Reply::Refreshed { epoch: 1 })
+                    Ok(ChatReply::Refreshed { epoch: 1 })
                 }
-                _ => Ok(Reply::Done),
+                _ => Ok(ChatReply::Done),
             })
         }),
         tell: Arc::new(move |query| match &query.kind {
@@ -130,7 +130,10 @@ async fn a_person_signs_up_logs_in_and_changes_its_tokens() {
     assert_eq!((status, done), (StatusCode::OK, json!({})));
     let command = world.changes().pop().unwrap();
     assert!(matches!(command.actor, Actor::User { epoch: Some(1), session: Some(_), .. }));
-    assert!(matches!(command.action, Action::Account { action: AccountAction::Logout { .. }, .. }));
+    assert!(matches!(
+        command.action,
+        ChatAction::Account { action: AccountAction::Logout { .. }, .. }
+    ));
 }
 
 #[tokio::test]

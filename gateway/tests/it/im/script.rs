@@ -19,9 +19,10 @@ use platform_log::LogClient;
 use proto::{
     id::NodeId,
     im::{
-        Answer, Command, Event, LiveChatAction, LiveChatId, LiveChatLease, Query, QueryKind, Reply,
+        Answer, ChatCommand, ChatEvent, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
+        Query, QueryKind,
         account::AccountState,
-        command::Action,
+        command::ChatAction,
         id::{ConversationId, Sequence},
         message::{Body as Held, Content, Message, MessageOptions},
         query::Access,
@@ -42,8 +43,8 @@ use tokio_tungstenite::{
 pub(crate) const NOW_S: u64 = 1_800_000_000;
 const PATIENCE: Duration = Duration::from_secs(20);
 
-type Changes = Arc<Mutex<Vec<Command>>>;
-type Answering = Arc<dyn Fn(&Command) -> Option<Result<Reply, RequestError>> + Send + Sync>;
+type Changes = Arc<Mutex<Vec<ChatCommand>>>;
+type Answering = Arc<dyn Fn(&ChatCommand) -> Option<Result<ChatReply, RequestError>> + Send + Sync>;
 type Telling = Arc<dyn Fn(&Query) -> Option<Result<Box<Answer>, RequestError>> + Send + Sync>;
 
 /// A served gateway with chat, and the script behind it.
@@ -103,11 +104,11 @@ impl World {
         Self { address, chat, notices, changes }
     }
 
-    pub(crate) fn changes(&self) -> Vec<Command> {
+    pub(crate) fn changes(&self) -> Vec<ChatCommand> {
         std::mem::take(&mut self.changes.lock().unwrap())
     }
 
-    pub(crate) async fn tell(&self, event: Event) {
+    pub(crate) async fn tell(&self, event: ChatEvent) {
         self.notices.send(NodeEvent::Applied(vec![event], Vec::new())).await.unwrap();
     }
 
@@ -127,7 +128,7 @@ fn live(
     leases: &mut BTreeMap<LiveChatId, LiveChatLease>,
     room: &LiveChatId,
     action: &LiveChatAction,
-) -> Reply {
+) -> ChatReply {
     if let LiveChatAction::Take { holder, .. } = action
         && !leases.contains_key(room)
     {
@@ -135,10 +136,10 @@ fn live(
         let lease =
             LiveChatLease { holder: *holder, epoch: NOW_S, until, restrictions: Vec::new() };
         leases.insert(room.clone(), lease.clone());
-        let event = Event::LiveHeld { room: room.clone(), lease };
+        let event = ChatEvent::LiveHeld { room: room.clone(), lease };
         notices.try_send(NodeEvent::Applied(vec![event], Vec::new())).unwrap();
     }
-    Reply::Live(leases.get(room).cloned())
+    ChatReply::Live(leases.get(room).cloned())
 }
 
 async fn node(
@@ -154,19 +155,21 @@ async fn node(
             Request::Propose { command, back, .. } => {
                 changes.lock().unwrap().push((*command).clone());
                 let answer = (script.answer)(&command).unwrap_or_else(|| {
-                    if let Action::Live { room, action } = &command.action {
+                    if let ChatAction::Live { room, action } = &command.action {
                         return Ok(live(&notices, &mut leases, room, action));
                     }
-                    let Action::Send(send) = &command.action else { return Ok(Reply::Done) };
+                    let ChatAction::Send(send) = &command.action else {
+                        return Ok(ChatReply::Done);
+                    };
                     let head = heads.entry(send.conversation.clone()).or_default();
                     *head += 1;
                     let seq = Sequence(*head);
                     let mut message = message(seq.0);
                     message.content_of(&send.content);
                     let conversation = send.conversation.clone();
-                    let event = Event::Message { conversation, message: Box::new(message) };
+                    let event = ChatEvent::Message { conversation, message: Box::new(message) };
                     notices.try_send(NodeEvent::Applied(vec![event], Vec::new())).unwrap();
-                    Ok(Reply::Sent { seq, at: LogTime(NOW_S * 1000), duplicate: false })
+                    Ok(ChatReply::Sent { seq, at: LogTime(NOW_S * 1000), duplicate: false })
                 });
                 back.send(answer);
             }

@@ -8,9 +8,9 @@ use im_core::{
     wire::pb::{self, client_frame, server_frame::Body},
 };
 use proto::im::{
-    Event, Reject,
+    ChatEvent, Reject,
     account::AccountState,
-    command::{Action, Actor},
+    command::{Actor, ChatAction},
     conversation::Entity,
     event::SessionEnd,
     id::{SessionId, UserSeq},
@@ -35,7 +35,7 @@ async fn a_message_is_answered_and_reaches_everybody_in_both_codecs() {
     assert_eq!(kind, pb::content::Kind::Text(pb::Text { text: "hello".to_owned() }));
     let command = world.changes().pop().unwrap();
     assert!(matches!(command.actor, Actor::User { user, .. } if user.as_str() == "ada"));
-    assert!(matches!(command.action, Action::Send(send) if send.key.0 == [7; 16]));
+    assert!(matches!(command.action, ChatAction::Send(send) if send.key.0 == [7; 16]));
 }
 
 #[tokio::test]
@@ -75,8 +75,8 @@ async fn a_batch_is_answered_one_by_one() {
 async fn a_refusal_is_told_with_its_code_and_what_to_do() {
     let script = Script {
         answer: Arc::new(|command| match &command.action {
-            Action::Send(send) if send.options.no_push => Some(Err(RequestError::Unknown)),
-            Action::Send(_) => Some(Err(Reject::Blocked.into())),
+            ChatAction::Send(send) if send.options.no_push => Some(Err(RequestError::Unknown)),
+            ChatAction::Send(_) => Some(Err(Reject::Blocked.into())),
             _ => None,
         }),
         ..Script::default()
@@ -133,7 +133,7 @@ async fn a_token_in_the_query_is_good_as_well() {
 async fn a_client_that_comes_back_is_told_what_it_missed() {
     let world = World::start(Script::default()).await;
     let mut first = world.enter("ada", "phone").await;
-    let come = |seq| Event::Message {
+    let come = |seq| ChatEvent::Message {
         conversation: "g:team".parse().unwrap(),
         message: Box::new(message(seq)),
     };
@@ -177,14 +177,14 @@ async fn revoked_and_disabled_accounts_lose_their_sockets_at_once() {
     let mut ada = world.enter("ada", "phone").await;
     let mut bob = world.enter("bob", "phone").await;
     world
-        .tell(Event::AccountChanged {
+        .tell(ChatEvent::AccountChanged {
             user: "ada".parse().unwrap(),
             state: AccountState::Disabled,
             epoch: 2,
         })
         .await;
     world
-        .tell(Event::SessionEnded {
+        .tell(ChatEvent::SessionEnded {
             user: "bob".parse().unwrap(),
             device: "phone".parse().unwrap(),
             session: SessionId(1),
@@ -280,7 +280,7 @@ async fn who_reads_slowly_is_told_where_things_stand() {
     let mut ada = world.enter("ada", "phone").await;
     let last = 60_000;
     let events = |from: u64| {
-        (from..from + 100).map(|seq| Event::Message {
+        (from..from + 100).map(|seq| ChatEvent::Message {
             conversation: "g:team".parse().unwrap(),
             message: Box::new(message(seq)),
         })
@@ -289,7 +289,7 @@ async fn who_reads_slowly_is_told_where_things_stand() {
         world.notices.send(NodeEvent::Applied(events(from).collect(), Vec::new())).await.unwrap();
     }
     world
-        .tell(Event::Changed {
+        .tell(ChatEvent::Changed {
             user: "ada".parse().unwrap(),
             user_seq: UserSeq(1),
             entity: Entity::Profile,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use proto::im::{
     account::AccountState,
-    event::{Event, GroupPart, SessionEnd},
+    event::{ChatEvent, GroupPart, SessionEnd},
     id::{ConversationId, GroupId, Sequence, UserId},
     message::Message,
 };
@@ -13,7 +13,7 @@ use super::Hub;
 use crate::{
     requests::output,
     resume_buffer::{Close, ResumeBuffer},
-    send_queue::Item,
+    send_queue::QueueItem,
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -25,37 +25,41 @@ const NAMED_MAX: usize = 100;
 
 impl Hub {
     /// Delivers one event.
-    pub fn handle_event(&mut self, event: &Event) {
+    pub fn handle_event(&mut self, event: &ChatEvent) {
         match event {
-            Event::Message { conversation, message } => self.on_message(conversation, message),
-            Event::MessageChanged { conversation, message } => {
+            ChatEvent::Message { conversation, message } => self.on_message(conversation, message),
+            ChatEvent::MessageChanged { conversation, message } => {
                 self.on_message_changed(conversation, message);
             }
-            Event::MessagesChanged { conversation, messages } => {
+            ChatEvent::MessagesChanged { conversation, messages } => {
                 self.on_messages_changed(conversation, messages);
             }
-            Event::Receipt { conversation, user, read, delivered } => {
+            ChatEvent::Receipt { conversation, user, read, delivered } => {
                 self.on_receipt(conversation, receipt(conversation, user, *read, *delivered));
             }
-            Event::ThreadRead { conversation, user, root, thread_read, read, delivered } => {
+            ChatEvent::ThreadRead { conversation, user, root, thread_read, read, delivered } => {
                 let cursors = receipt(conversation, user, *read, *delivered);
                 let receipt = pb::Receipt { thread: root.0, thread_read: thread_read.0, ..cursors };
                 self.on_receipt(conversation, receipt);
             }
-            Event::Changed { user, user_seq, entity } => {
+            ChatEvent::Changed { user, user_seq, entity } => {
                 let (entity, id, _) = output::entity(entity);
                 let changed = pb::Changed { user_seq: user_seq.0, entity: entity.into(), id };
                 let mut frame = Encoded::new(Body::Changed(changed));
-                self.notify(user, &mut frame, |frame| Item::Change(frame, *user_seq));
+                self.notify(user, &mut frame, |frame| QueueItem::Change(frame, *user_seq));
             }
-            Event::SessionEnded { user, session, reason, .. } => {
+            ChatEvent::SessionEnded { user, session, reason, .. } => {
                 let close = end(*reason);
-                self.close_where(user, close, |mailbox| mailbox.owner.login == Some(*session));
+                self.close_where(user, close, |resume_buffer| {
+                    resume_buffer.owner.login == Some(*session)
+                });
             }
-            Event::AccountChanged { user, state, epoch } => self.on_account(user, *state, *epoch),
-            Event::Joined { group, users } => self.on_joined(group, users),
-            Event::Left { group, users, by } => self.on_left(group, users, by.as_ref()),
-            Event::GroupChanged { group, part, version, user, key } => {
+            ChatEvent::AccountChanged { user, state, epoch } => {
+                self.on_account(user, *state, *epoch)
+            }
+            ChatEvent::Joined { group, users } => self.on_joined(group, users),
+            ChatEvent::Left { group, users, by } => self.on_left(group, users, by.as_ref()),
+            ChatEvent::GroupChanged { group, part, version, user, key } => {
                 self.notify_group(
                     group,
                     Body::GroupChanged(pb::GroupChanged {
@@ -67,21 +71,21 @@ impl Hub {
                     }),
                 );
             }
-            Event::Dismissed { group } => self.on_dismissed(group),
-            Event::Trimmed { conversation, first } => {
+            ChatEvent::Dismissed { group } => self.on_dismissed(group),
+            ChatEvent::Trimmed { conversation, first } => {
                 let trimmed =
                     pb::Trimmed { conversation: conversation.to_string(), first: first.0 };
-                self.fan_out(conversation, Body::Trimmed(trimmed), &Item::Receipt);
+                self.fan_out(conversation, Body::Trimmed(trimmed), &QueueItem::Receipt);
             }
-            Event::ProfileChanged { user, version } => self.on_profile_changed(user, *version),
+            ChatEvent::ProfileChanged { user, version } => self.on_profile_changed(user, *version),
             // Their user gets a `Changed` too.
-            Event::Scheduled { .. }
-            | Event::ScheduleFailed { .. }
-            | Event::Unscheduled { .. }
-            | Event::ThreadCursorEvicted => {}
-            Event::RequestKeyEvicted => {}
+            ChatEvent::Scheduled { .. }
+            | ChatEvent::ScheduleFailed { .. }
+            | ChatEvent::Unscheduled { .. }
+            | ChatEvent::ThreadCursorEvicted => {}
+            ChatEvent::RequestKeyEvicted => {}
             // Live chats are not the hub's.
-            Event::Configured | Event::LiveHeld { .. } | Event::LiveEnded { .. } => {}
+            ChatEvent::Configured | ChatEvent::LiveHeld { .. } | ChatEvent::LiveEnded { .. } => {}
         }
     }
 
@@ -100,14 +104,14 @@ impl Hub {
         let group = conversation.group().and_then(|group| self.groups.get(group));
         for name in pair.chain(group.into_iter().flatten()) {
             let frame = if ringing.contains(name) { &mut loud } else { &mut silent };
-            self.notify(name, frame, Item::Receipt);
+            self.notify(name, frame, QueueItem::Receipt);
         }
     }
 
     fn on_receipt(&self, conversation: &ConversationId, receipt: pb::Receipt) {
         let mut frame = Encoded::new(Body::Receipt(receipt));
         for member in self.small_group_members(conversation) {
-            self.notify(member, &mut frame, Item::Receipt);
+            self.notify(member, &mut frame, QueueItem::Receipt);
         }
     }
 
@@ -120,7 +124,7 @@ impl Hub {
                 sender_read: message.sender_read.map(|read| read.0),
             }))
         };
-        let item = |frame| Item::Message(frame, conversation.clone(), message.seq);
+        let item = |frame| QueueItem::Message(frame, conversation.clone(), message.seq);
         match conversation {
             ConversationId::Private(pair) => {
                 let here = [pair.low(), pair.high()].map(|name| self.users.get(name));
@@ -155,14 +159,14 @@ impl Hub {
                 changed: true,
             }),
         };
-        let item = |frame| Item::MessageChanged(frame, conversation.clone(), message.seq);
+        let item = |frame| QueueItem::MessageChanged(frame, conversation.clone(), message.seq);
         self.fan_out(conversation, body, &item);
     }
 
     fn on_messages_changed(&self, conversation: &ConversationId, messages: &[Message]) {
         let Some(last) = messages.iter().map(|message| message.seq).max() else { return };
         let hint = pb::Hint { conversation: conversation.to_string(), head: last.0, changed: true };
-        let item = |frame| Item::MessageChanged(frame, conversation.clone(), last);
+        let item = |frame| QueueItem::MessageChanged(frame, conversation.clone(), last);
         self.fan_out(conversation, Body::Hint(hint), &item);
     }
 
@@ -182,7 +186,7 @@ impl Hub {
 
         let watchers = watchers.iter().filter_map(|watcher| self.users.get(watcher));
         for watcher in watchers.filter(|watcher| !watcher.blockers.contains(name)) {
-            self.enqueue(watcher, &mut frame, Item::Receipt);
+            self.enqueue(watcher, &mut frame, QueueItem::Receipt);
         }
     }
 
@@ -190,8 +194,9 @@ impl Hub {
         match state {
             AccountState::Active => {
                 let close = Close::Unauthorized(proto::error::ErrorCode::SessionEnded);
-                let old =
-                    |mailbox: &ResumeBuffer| mailbox.owner.epoch.is_some_and(|own| own < epoch);
+                let old = |resume_buffer: &ResumeBuffer| {
+                    resume_buffer.owner.epoch.is_some_and(|own| own < epoch)
+                };
                 self.close_where(name, close, old);
             }
             AccountState::Disabled => {
@@ -263,14 +268,14 @@ impl Hub {
     }
 
     fn notify_group(&self, group: &GroupId, body: Body) {
-        self.fan_out(&ConversationId::Group(group.clone()), body, &Item::Receipt);
+        self.fan_out(&ConversationId::Group(group.clone()), body, &QueueItem::Receipt);
     }
 
     fn fan_out(
         &self,
         conversation: &ConversationId,
         body: Body,
-        item: &dyn Fn(bytes::Bytes) -> Item,
+        item: &dyn Fn(bytes::Bytes) -> QueueItem,
     ) {
         let mut frame = Encoded::new(body);
         match conversation {
@@ -288,9 +293,9 @@ impl Hub {
     }
 
     fn close_where(&self, name: &UserId, close: Close, which: impl Fn(&ResumeBuffer) -> bool) {
-        for mailbox in self.users.get(name).into_iter().flat_map(|user| &user.sessions) {
-            if which(mailbox) {
-                mailbox.close(close);
+        for resume_buffer in self.users.get(name).into_iter().flat_map(|user| &user.sessions) {
+            if which(resume_buffer) {
+                resume_buffer.close(close);
             }
         }
     }

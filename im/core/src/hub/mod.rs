@@ -35,7 +35,7 @@ use super::{
     links::Links,
     node_api::PeerMessage,
     resume_buffer::{Close, ResumeBuffer},
-    send_queue::Item,
+    send_queue::QueueItem,
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -54,7 +54,7 @@ pub const SUBSCRIPTIONS_MAX: usize = 500;
 pub struct Hub {
     offline_after: Duration,
     links: Option<Links>,
-    users: BTreeMap<UserId, User>,
+    users: BTreeMap<UserId, HubUser>,
     /// Members of groups who are connected here.
     groups: BTreeMap<GroupId, BTreeSet<UserId>>,
     /// Local presence subscribers, by watched user.
@@ -75,7 +75,7 @@ pub struct Hub {
 
 /// A user with at least one session here, or with one that was here a moment ago.
 #[derive(Debug, Default)]
-struct User {
+struct HubUser {
     sessions: Vec<Arc<ResumeBuffer>>,
     /// Sessions that have a socket.
     live: usize,
@@ -106,12 +106,12 @@ impl Hub {
     }
 
     /// A session comes in. True: the user's groups are not known, and [`Self::load`] must follow.
-    pub fn attach(&mut self, now: Instant, mailbox: Arc<ResumeBuffer>) -> bool {
-        let name = mailbox.owner.user.clone();
+    pub fn attach(&mut self, now: Instant, resume_buffer: Arc<ResumeBuffer>) -> bool {
+        let name = resume_buffer.owner.user.clone();
         let user = self.users.entry(name.clone()).or_default();
         let is_new = user.sessions.is_empty() && user.groups.is_empty();
         for other in &user.sessions {
-            if other.owner.device == mailbox.owner.device {
+            if other.owner.device == resume_buffer.owner.device {
                 other.close(Close::Replaced);
             }
         }
@@ -121,7 +121,7 @@ impl Hub {
             oldest.close(Close::Replaced);
             user.sessions.remove(0);
         }
-        user.sessions.push(mailbox);
+        user.sessions.push(resume_buffer);
         if is_new {
             user.loading.get_or_insert_default();
             user.setting = self.remote.setting(&name).unwrap_or_default();
@@ -170,17 +170,17 @@ impl Hub {
     }
 
     /// A session is over.
-    pub fn detach(&mut self, mailbox: &ResumeBuffer) {
-        let name = &mailbox.owner.user;
+    pub fn detach(&mut self, resume_buffer: &ResumeBuffer) {
+        let name = &resume_buffer.owner.user;
         let Some(user) = self.users.get_mut(name) else { return };
-        user.sessions.retain(|other| other.id != mailbox.id);
+        user.sessions.retain(|other| other.id != resume_buffer.id);
         self.forget_if_gone(name);
     }
 
     /// The session of that name, if it is the owner's.
     #[must_use]
     pub fn session(&self, name: &UserId, id: u128) -> Option<Arc<ResumeBuffer>> {
-        self.users.get(name)?.sessions.iter().find(|mailbox| mailbox.id == id).cloned()
+        self.users.get(name)?.sessions.iter().find(|resume_buffer| resume_buffer.id == id).cloned()
     }
 
     /// The sessions of a user, with or without a socket.
@@ -198,8 +198,8 @@ impl Hub {
     /// Closes every session: the node is going, or lost track of the log.
     pub fn close_all(&mut self, close: Close) {
         for user in self.users.values() {
-            for mailbox in &user.sessions {
-                mailbox.close(close);
+            for resume_buffer in &user.sessions {
+                resume_buffer.close(close);
             }
         }
     }
@@ -232,7 +232,7 @@ impl Hub {
     fn notify_typing(&self, name: &UserId, conversation: &ConversationId, push: pb::TypingPush) {
         let mut frame = Encoded::new(Body::Typing(push));
         for other in self.small_group_members(conversation).filter(|other| *other != name) {
-            self.notify(other, &mut frame, Item::Typing);
+            self.notify(other, &mut frame, QueueItem::Typing);
         }
     }
 
@@ -315,16 +315,16 @@ impl Hub {
         }
     }
 
-    fn notify(&self, name: &UserId, frame: &mut Encoded, item: impl Fn(Bytes) -> Item) {
+    fn notify(&self, name: &UserId, frame: &mut Encoded, item: impl Fn(Bytes) -> QueueItem) {
         if let Some(user) = self.users.get(name) {
             self.enqueue(user, frame, item);
         }
     }
 
-    fn enqueue(&self, user: &User, frame: &mut Encoded, item: impl Fn(Bytes) -> Item) {
-        for mailbox in &user.sessions {
-            if mailbox.put(item(frame.frame(mailbox.codec))) {
-                self.asleep.borrow_mut().push(Arc::clone(mailbox));
+    fn enqueue(&self, user: &HubUser, frame: &mut Encoded, item: impl Fn(Bytes) -> QueueItem) {
+        for resume_buffer in &user.sessions {
+            if resume_buffer.put(item(frame.frame(resume_buffer.codec))) {
+                self.asleep.borrow_mut().push(Arc::clone(resume_buffer));
             }
         }
     }

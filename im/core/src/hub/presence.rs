@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::{Hub, SUBSCRIPTIONS_MAX};
 use crate::{
-    send_queue::Item,
+    send_queue::QueueItem,
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -117,7 +117,7 @@ impl Hub {
         let presences = pb::Presences { presences: vec![setting.to_wire(name)] };
         user.setting = setting;
         let mut frame = Encoded::new(Body::Presence(presences));
-        self.notify(name, &mut frame, |frame| Item::Presence(frame, name.clone()));
+        self.notify(name, &mut frame, |frame| QueueItem::Presence(frame, name.clone()));
         self.mark(now, name);
     }
 
@@ -168,7 +168,7 @@ impl Hub {
         let shown = if is_blocked { VisiblePresence::default() } else { seen };
         let presences = pb::Presences { presences: vec![shown.to_wire(watched)] };
         let mut frame = Encoded::new(Body::Presence(presences));
-        self.notify(watcher, &mut frame, |frame| Item::Presence(frame, watched.clone()));
+        self.notify(watcher, &mut frame, |frame| QueueItem::Presence(frame, watched.clone()));
     }
 
     /// A user here no longer watches others.
@@ -294,7 +294,7 @@ impl Hub {
         let mut frame = Encoded::new(Body::Presence(presences));
         let watchers = watchers.iter().filter_map(|watcher| self.users.get(watcher));
         for watcher in watchers.filter(|watcher| !watcher.blockers.contains(name)) {
-            self.enqueue(watcher, &mut frame, |frame| Item::Presence(frame, name.clone()));
+            self.enqueue(watcher, &mut frame, |frame| QueueItem::Presence(frame, name.clone()));
         }
     }
 
@@ -322,7 +322,7 @@ impl Hub {
     }
 
     fn sync_node(&mut self, node: Option<NodeId>) {
-        let present = |user: &super::User| user.last_published.status != pb::Status::Offline;
+        let present = |user: &super::HubUser| user.last_published.status != pb::Status::Offline;
         let here = self.users.iter().filter(|(_, user)| present(user));
         let all: Vec<pb::Presence> =
             here.map(|(name, user)| user.last_published.to_wire(name)).collect();

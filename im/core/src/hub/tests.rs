@@ -10,7 +10,7 @@ use proto::{
     im::{
         account::AccountState,
         conversation::Entity,
-        event::{Event, GroupPart, SessionEnd},
+        event::{ChatEvent, GroupPart, SessionEnd},
         id::{ClientKey, ConversationId, GroupId, Sequence, SessionId, UserId, UserSeq},
         message::{Body as Held, Content, Message, MessageOptions},
     },
@@ -65,15 +65,16 @@ impl World {
             login: Some(SessionId(self.sessions)),
             epoch: Some(1),
         };
-        let mailbox = Arc::new(ResumeBuffer::new(self.sessions.into(), owner, Codec::Protobuf));
-        self.hub.attach(self.now, Arc::clone(&mailbox));
-        mailbox
+        let resume_buffer =
+            Arc::new(ResumeBuffer::new(self.sessions.into(), owner, Codec::Protobuf));
+        self.hub.attach(self.now, Arc::clone(&resume_buffer));
+        resume_buffer
     }
 
     fn enter(&mut self, name: &str, groups: &[&str]) -> Arc<ResumeBuffer> {
-        let mailbox = self.attach(name, name);
+        let resume_buffer = self.attach(name, name);
         self.hub.load(&user(name), groups.iter().map(|name| group(name)));
-        mailbox
+        resume_buffer
     }
 
     fn pass(&mut self, time: Duration) {
@@ -86,15 +87,15 @@ impl World {
     }
 }
 
-fn leave(world: &mut World, mailbox: &ResumeBuffer) {
-    world.hub.disconnected(world.now, &mailbox.owner.user);
-    world.hub.detach(mailbox);
+fn leave(world: &mut World, resume_buffer: &ResumeBuffer) {
+    world.hub.disconnected(world.now, &resume_buffer.owner.user);
+    world.hub.detach(resume_buffer);
 }
 
 /// The frames that a session received, as text.
-fn reported(mailbox: &ResumeBuffer) -> Vec<String> {
+fn reported(resume_buffer: &ResumeBuffer) -> Vec<String> {
     let mut words = Vec::new();
-    while let Some(frame) = mailbox.take(Instant::now()) {
+    while let Some(frame) = resume_buffer.take(Instant::now()) {
         let frame = pb::ServerFrame::decode(frame.as_ref()).unwrap();
         match frame.body {
             Some(Body::Batch(batch)) => words.extend(batch.frames.iter().map(word)),
@@ -144,8 +145,8 @@ fn message(seq: u64) -> Box<Message> {
     })
 }
 
-fn came(text: &str, seq: u64) -> Event {
-    Event::Message { conversation: conversation(text), message: message(seq) }
+fn came(text: &str, seq: u64) -> ChatEvent {
+    ChatEvent::Message { conversation: conversation(text), message: message(seq) }
 }
 
 #[test]
@@ -169,11 +170,11 @@ fn members_come_and_go_by_events() {
     let ada = world.enter("ada", &["team"]);
     let bob = world.enter("bob", &[]);
     let (team, users) = (group("team"), vec![user("bob")]);
-    world.hub.handle_event(&Event::Joined { group: team.clone(), users: users.clone() });
+    world.hub.handle_event(&ChatEvent::Joined { group: team.clone(), users: users.clone() });
     world.hub.handle_event(&came("g:team", 1));
-    world.hub.handle_event(&Event::Left { group: team.clone(), users, by: Some(user("ada")) });
+    world.hub.handle_event(&ChatEvent::Left { group: team.clone(), users, by: Some(user("ada")) });
     world.hub.handle_event(&came("g:team", 2));
-    world.hub.handle_event(&Event::Dismissed { group: team });
+    world.hub.handle_event(&ChatEvent::Dismissed { group: team });
     world.hub.handle_event(&came("g:team", 3));
     assert_eq!(reported(&bob), ["+[\"bob\"] -[]", "+[] -[\"bob\"]", "g:team 1"]);
     let rest = ["+[\"bob\"] -[]", "+[] -[\"bob\"]", "team Dismissed", "g:team 1", "g:team 2"];
@@ -185,9 +186,9 @@ fn what_events_say_while_groups_are_loaded_is_newer() {
     let mut world = World::new();
     let ada = world.attach("ada", "phone");
     let users = vec![user("ada")];
-    world.hub.handle_event(&Event::Joined { group: group("new"), users: users.clone() });
-    world.hub.handle_event(&Event::Left { group: group("old"), users, by: None });
-    world.hub.handle_event(&Event::Dismissed { group: group("gone") });
+    world.hub.handle_event(&ChatEvent::Joined { group: group("new"), users: users.clone() });
+    world.hub.handle_event(&ChatEvent::Left { group: group("old"), users, by: None });
+    world.hub.handle_event(&ChatEvent::Dismissed { group: group("gone") });
     world.hub.load(&user("ada"), [group("old"), group("gone"), group("kept")]);
     for name in ["new", "old", "gone", "kept"] {
         world.hub.handle_event(&came(&format!("g:{name}"), 1));
@@ -202,7 +203,7 @@ fn a_changed_message_is_told_whole_in_private_and_by_a_hint_in_groups() {
     let ada = world.enter("ada", &["team"]);
     for text in ["c:ada:bob", "g:team"] {
         let conversation = conversation(text);
-        world.hub.handle_event(&Event::MessageChanged { conversation, message: message(3) });
+        world.hub.handle_event(&ChatEvent::MessageChanged { conversation, message: message(3) });
     }
     assert_eq!(reported(&ada), ["c:ada:bob changed", "g:team hint true"]);
 }
@@ -212,18 +213,18 @@ fn changes_receipts_and_parts_of_groups_reach_whom_they_concern() {
     let mut world = World::new();
     let ada = world.enter("ada", &["team"]);
     let bob = world.enter("bob", &[]);
-    world.hub.handle_event(&Event::Changed {
+    world.hub.handle_event(&ChatEvent::Changed {
         user: user("ada"),
         user_seq: UserSeq(4),
         entity: Entity::Friend(user("bob")),
     });
-    world.hub.handle_event(&Event::Receipt {
+    world.hub.handle_event(&ChatEvent::Receipt {
         conversation: conversation("c:ada:bob"),
         user: user("bob"),
         read: Sequence(9),
         delivered: Sequence(9),
     });
-    world.hub.handle_event(&Event::GroupChanged {
+    world.hub.handle_event(&ChatEvent::GroupChanged {
         group: group("team"),
         part: GroupPart::Pins,
         version: 2,
@@ -238,7 +239,7 @@ fn changes_receipts_and_parts_of_groups_reach_whom_they_concern() {
 fn sessions_end_with_their_log_in_their_epoch_or_their_account() {
     let mut world = World::new();
     let (first, second) = (world.attach("ada", "a"), world.attach("ada", "b"));
-    world.hub.handle_event(&Event::SessionEnded {
+    world.hub.handle_event(&ChatEvent::SessionEnded {
         user: user("ada"),
         device: "a".parse().unwrap(),
         session: SessionId(1),
@@ -246,7 +247,7 @@ fn sessions_end_with_their_log_in_their_epoch_or_their_account() {
     });
     assert_eq!(first.closed(), Some(Close::Unauthorized(ErrorCode::SessionEnded)));
     assert_eq!(second.closed(), None);
-    let changed = |state, epoch| Event::AccountChanged { user: user("ada"), state, epoch };
+    let changed = |state, epoch| ChatEvent::AccountChanged { user: user("ada"), state, epoch };
     world.hub.handle_event(&changed(AccountState::Active, 1));
     assert_eq!(second.closed(), None);
     world.hub.handle_event(&changed(AccountState::Active, 2));

@@ -3,7 +3,7 @@
 use platform_auth::secret::Secrets;
 use proto::{
     im::{
-        Action, ClientKey,
+        ChatAction, ClientKey,
         message::{Content, File, Preview},
     },
     time::LogTime,
@@ -31,7 +31,7 @@ fn read(content: pb::Content) -> Content {
     let send = pb::Send { to, cmid, content: Some(content), options: None, seen: None };
     let actor = RequestActor { user: &"ada".parse().unwrap(), key: ClientKey::default() };
     match requests::read(pb::client_frame::Body::Send(send), &actor).unwrap().unwrap().action {
-        Some(Action::Send(send)) => send.content,
+        Some(ChatAction::Send(send)) => send.content,
         other => panic!("{other:?}"),
     }
 }

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     requests::output,
     resume_buffer::{Close, ResumeBuffer},
-    send_queue::{Item, Priority},
+    send_queue::{Priority, QueueItem},
     wire::{
         Encoded,
         pb::{self, server_frame::Body},
@@ -45,7 +45,7 @@ struct Waiting {
 
 #[derive(Debug)]
 struct Member {
-    mailbox: Arc<ResumeBuffer>,
+    resume_buffer: Arc<ResumeBuffer>,
     speaker: ChatMember,
 }
 
@@ -54,10 +54,10 @@ impl Member {
     /// the chat by its real name.
     fn push_ended(&self, ended: &mut Encoded, removed: bool) {
         let frame = match self.speaker.alias() {
-            Some(alias) => live_ended(alias.as_str(), removed).frame(self.mailbox.codec),
-            None => ended.frame(self.mailbox.codec),
+            Some(alias) => live_ended(alias.as_str(), removed).frame(self.resume_buffer.codec),
+            None => ended.frame(self.resume_buffer.codec),
         };
-        self.mailbox.push(Item::Live(frame, Priority::High));
+        self.resume_buffer.push(QueueItem::Live(frame, Priority::High));
     }
 }
 
@@ -73,7 +73,7 @@ pub(super) struct Edge {
     takes: Takeovers,
     /// The holder has sent its state and is considered reachable.
     synced: bool,
-    restrained: Vec<Restriction>,
+    restrictions: Vec<Restriction>,
     audience: BTreeMap<u128, Member>,
     waits: SyncWaiters,
     pending: BTreeMap<u64, Waiting>,
@@ -94,7 +94,7 @@ impl Edge {
             seek: Some((now, None)),
             takes: Takeovers::default(),
             synced: false,
-            restrained: Vec::new(),
+            restrictions: Vec::new(),
             audience: BTreeMap::new(),
             waits: SyncWaiters::default(),
             pending: BTreeMap::new(),
@@ -123,14 +123,14 @@ impl Edge {
         self.audience.values_mut().map(|member| &mut member.speaker)
     }
 
-    pub(super) fn mailbox(&self, session: u128) -> Option<Arc<ResumeBuffer>> {
-        self.audience.get(&session).map(|member| Arc::clone(&member.mailbox))
+    pub(super) fn resume_buffer(&self, session: u128) -> Option<Arc<ResumeBuffer>> {
+        self.audience.get(&session).map(|member| Arc::clone(&member.resume_buffer))
     }
 
     /// Closes the sessions of all local members.
     pub(super) fn close_all(&self, close: Close) {
         for member in self.audience.values() {
-            member.mailbox.close(close);
+            member.resume_buffer.close(close);
         }
     }
 
@@ -140,21 +140,27 @@ impl Edge {
 
     /// The mute or ban that applies to a member at a time, if any.
     pub(super) fn restriction(&self, speaker: &ChatMember, at_ms: u64) -> Option<&Restriction> {
-        self.restrained.iter().find(|restraint| {
-            let is_named = (restraint.guest, &restraint.who) == (speaker.guest, &speaker.id);
+        self.restrictions.iter().find(|restriction| {
+            let who = &restriction.who;
+            let is_named = (restriction.guest, who) == (speaker.guest, &speaker.id);
             // Any account can present the token of a participant.
-            let has_their_token = restraint.guest
-                && matches!(&speaker.proof, AccessProof::Token(own) if own.as_str() == restraint.who);
-            (is_named || has_their_token) && restraint.until.0 > at_ms
+            let has_their_token = restriction.guest
+                && matches!(&speaker.proof, AccessProof::Token(own) if own.as_str() == who.as_str());
+            (is_named || has_their_token) && restriction.until.0 > at_ms
         })
     }
 
     /// Replaces the restrictions. Notifies banned members and returns their sessions.
-    pub(super) fn set_restrictions(&mut self, restrained: &[Restriction], room: &str) -> Vec<u128> {
-        self.restrained = restrained.to_vec();
+    pub(super) fn set_restrictions(
+        &mut self,
+        restrictions: &[Restriction],
+        room: &str,
+    ) -> Vec<u128> {
+        self.restrictions = restrictions.to_vec();
         self.kick(room, |speaker| {
-            let restraint = self.restriction(speaker, speaker.at).filter(|restraint| restraint.out);
-            restraint.map(|restraint| LiveChatError::Banned(restraint.until.0))
+            let restriction =
+                self.restriction(speaker, speaker.at).filter(|restriction| restriction.out);
+            restriction.map(|restriction| LiveChatError::Banned(restriction.until.0))
         })
     }
 
@@ -181,7 +187,7 @@ impl Edge {
             }
             for rid in waiting {
                 let error = Error::from(why);
-                member.mailbox.answer(rid, Body::Error(output::error(&error)));
+                member.resume_buffer.answer(rid, Body::Error(output::error(&error)));
             }
         }
         gone
@@ -201,7 +207,7 @@ impl Edge {
 
         let members = gone.iter().filter_map(|session| self.audience.get(session));
         for member in members.filter(|member| member.speaker.guest) {
-            member.mailbox.close(Close::Unauthorized(ErrorCode::TokenExpired));
+            member.resume_buffer.close(Close::Unauthorized(ErrorCode::TokenExpired));
         }
         gone
     }
@@ -235,21 +241,21 @@ impl Edge {
     pub(super) fn join(
         &mut self,
         now: Instant,
-        (mailbox, rid): (Arc<ResumeBuffer>, u32),
+        (resume_buffer, rid): (Arc<ResumeBuffer>, u32),
         speaker: ChatMember,
         room: &str,
     ) -> Result<(), LiveChatError> {
         if self.waits.joining.len() >= JOINING_MAX {
             return Err(LiveChatError::Unavailable);
         }
-        let member = Member { mailbox: Arc::clone(&mailbox), speaker };
-        if self.audience.insert(mailbox.id, member).is_none() {
+        let member = Member { resume_buffer: Arc::clone(&resume_buffer), speaker };
+        if self.audience.insert(resume_buffer.id, member).is_none() {
             self.totals.came = self.totals.came.saturating_add(1);
         }
         if self.synced {
-            mailbox.answer(rid, self.joined(mailbox.id, room));
+            resume_buffer.answer(rid, self.joined(resume_buffer.id, room));
         } else {
-            self.waits.joining.push((mailbox, rid, now + ANSWER_AFTER_MAX));
+            self.waits.joining.push((resume_buffer, rid, now + ANSWER_AFTER_MAX));
         }
         Ok(())
     }
@@ -265,7 +271,7 @@ impl Edge {
 
     /// Removes a member. Returns whether it was present.
     pub(super) fn leave(&mut self, session: u128) -> bool {
-        self.waits.joining.retain(|(mailbox, ..)| mailbox.id != session);
+        self.waits.joining.retain(|(resume_buffer, ..)| resume_buffer.id != session);
         let was_here = self.audience.remove(&session).is_some();
         self.totals.went = self.totals.went.saturating_add(u32::from(was_here));
         was_here
@@ -393,9 +399,9 @@ impl Edge {
     ) -> bool {
         let is_new = self.shown.epoch != epoch;
         if !broadcast.whole && (is_new || !self.synced || broadcast.from > self.have) {
-            let asked = self.missed.asked_at.is_some_and(|at| at + ASK_AGAIN_AFTER > now);
-            self.missed.asks |= !asked;
-            return asked;
+            let is_in_flight = self.missed.asked_at.is_some_and(|at| at + ASK_AGAIN_AFTER > now);
+            self.missed.asks |= !is_in_flight;
+            return is_in_flight;
         }
         let was_shown = self.shown.epoch != 0;
         if is_new {
@@ -430,8 +436,8 @@ impl Edge {
         }
         if broadcast.whole {
             self.synced = true;
-            for (mailbox, rid, _) in std::mem::take(&mut self.waits.joining) {
-                mailbox.answer(rid, self.joined(mailbox.id, room));
+            for (resume_buffer, rid, _) in std::mem::take(&mut self.waits.joining) {
+                resume_buffer.answer(rid, self.joined(resume_buffer.id, room));
             }
             let state = self.state(room);
             self.waits.onlookers.reply(&state);
@@ -490,14 +496,14 @@ impl Edge {
         let mut whole = Encoded::new(Body::Live(batch.clone()));
         let mut views = BTreeMap::new();
 
-        for Member { mailbox, speaker } in self.audience.values() {
+        for Member { resume_buffer, speaker } in self.audience.values() {
             let frame = match speaker.pass().filter(|pass| !pass.shows_unchanged(oldest_at)) {
                 Some(pass) => views
                     .entry((pass.on_air_at, pass.alias.as_ref()))
                     .or_insert_with(|| Encoded::new(Body::Live(pass.view_of(batch.clone())))),
                 None => &mut whole,
             };
-            mailbox.push(Item::Live(frame.frame(mailbox.codec), class));
+            resume_buffer.push(QueueItem::Live(frame.frame(resume_buffer.codec), class));
         }
     }
 
@@ -508,8 +514,8 @@ impl Edge {
             member.push_ended(&mut ended, false);
         }
         let refused = || Body::Error(output::error(&Error::from(LiveChatError::NotJoined)));
-        for (mailbox, rid, _) in self.waits.joining {
-            mailbox.answer(rid, refused());
+        for (resume_buffer, rid, _) in self.waits.joining {
+            resume_buffer.answer(rid, refused());
         }
         let unsaid = self.deferred.into_iter().map(|(_, waiting)| waiting);
         for waiting in self.pending.into_values().chain(unsaid) {
@@ -520,12 +526,12 @@ impl Edge {
     /// Times out pending requests. True: an audience report is due.
     pub(super) fn expire(&mut self, now: Instant) -> (bool, Vec<u128>) {
         let mut refused = Vec::new();
-        self.waits.joining.retain(|(mailbox, rid, until)| {
+        self.waits.joining.retain(|(resume_buffer, rid, until)| {
             let waits = *until > now;
             if !waits {
                 let error = Error::from(LiveChatError::Unavailable);
-                mailbox.answer(*rid, Body::Error(output::error(&error)));
-                refused.push(mailbox.id);
+                resume_buffer.answer(*rid, Body::Error(output::error(&error)));
+                refused.push(resume_buffer.id);
             }
             waits
         });

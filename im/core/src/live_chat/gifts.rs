@@ -41,7 +41,7 @@ struct RoomNews {
 
 impl GiftNews {
     /// Notes gifts. A later count of a run replaces the earlier one.
-    pub fn add_gifts(&mut self, event: gifts::Event) {
+    pub fn add_gifts(&mut self, event: gifts::GiftEvent) {
         let news = self.0.entry(event.room).or_default();
         news.is_ranking_changed = true;
         for gift in event.gifts {

@@ -279,23 +279,24 @@ impl LiveChats {
     pub fn join(
         &mut self,
         now: Instant,
-        (mailbox, rid): (Arc<ResumeBuffer>, u32),
+        (resume_buffer, rid): (Arc<ResumeBuffer>, u32),
         room: &LiveChatId,
         speaker: ChatMember,
     ) -> Result<(), LiveChatError> {
-        let session = mailbox.id;
+        let session = resume_buffer.id;
         let joined = self.joined.get(&session).map_or(&[][..], Vec::as_slice);
         let is_in = joined.contains(room);
         if (!is_in && joined.len() >= ROOMS_PER_SESSION_MAX) || !self.has_room_for(room) {
             return Err(LiveChatError::TooManyRooms);
         }
         let edge = self.edge(now, room);
-        let restraint = edge.restriction(&speaker, speaker.at).filter(|restraint| restraint.out);
-        if let Some(until) = restraint.map(|restraint| restraint.until.0) {
+        let restriction =
+            edge.restriction(&speaker, speaker.at).filter(|restriction| restriction.out);
+        if let Some(until) = restriction.map(|restriction| restriction.until.0) {
             self.mark_edge(now, room);
             return Err(LiveChatError::Banned(until));
         }
-        edge.join(now, (mailbox, rid), speaker, room.as_str())?;
+        edge.join(now, (resume_buffer, rid), speaker, room.as_str())?;
         if !is_in {
             self.joined.entry(session).or_default().push(room.clone());
         }
@@ -449,13 +450,13 @@ impl LiveChats {
     ) -> Result<(), LiveChatError> {
         self.prepare(session, room, &mut message)?;
         let edge = self.edges.get(room).ok_or(LiveChatError::NotJoined)?;
-        let mailbox = edge.mailbox(session).ok_or(LiveChatError::NotJoined)?;
+        let resume_buffer = edge.resume_buffer(session).ok_or(LiveChatError::NotJoined)?;
         // Also if the chat throttles it: a burst is what matters.
         if let Some(speaker) = edge.speaker(session) {
             self.reactions.count(now, room, speaker, Reaction::Message);
         }
         let holder = edge.ready().ok_or(LiveChatError::Unavailable)?;
-        self.submit(now, room, holder, message, Waiter::Client(mailbox, rid));
+        self.submit(now, room, holder, message, Waiter::Client(resume_buffer, rid));
         Ok(())
     }
 
@@ -480,8 +481,8 @@ impl LiveChats {
         (message.sender, message.name) = (speaker.id.clone(), speaker.name.clone());
         (message.guest, message.system) = (speaker.guest, false);
         message.viewer = speaker.pass().is_some();
-        if let Some(restraint) = edge.restriction(speaker, message.at) {
-            return Err(LiveChatError::Muted(restraint.until.0));
+        if let Some(restriction) = edge.restriction(speaker, message.at) {
+            return Err(LiveChatError::Muted(restriction.until.0));
         }
         Ok(())
     }

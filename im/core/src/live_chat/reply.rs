@@ -24,10 +24,10 @@ pub(super) enum Waiter {
 impl Waiter {
     pub(super) fn reply(self, result: Result<pb::LiveSent, LiveChatError>) {
         match self {
-            Self::Client(mailbox, rid) => {
+            Self::Client(resume_buffer, rid) => {
                 let refused =
                     |error: LiveChatError| Body::Error(output::error(&Error::from(error)));
-                mailbox.answer(rid, result.map_or_else(refused, Body::LiveSent));
+                resume_buffer.answer(rid, result.map_or_else(refused, Body::LiveSent));
             }
             // The caller may be gone.
             Self::Caller(back) => drop(back.send(result)),

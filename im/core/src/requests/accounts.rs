@@ -9,7 +9,7 @@ use proto::im::{
         Platform, Profile, Visibility,
     },
     command::{
-        AccountAction, Action, ContactRulesChange, FieldPart, FriendGroupAction, ProfileChange,
+        AccountAction, ChatAction, ContactRulesChange, FieldPart, FriendGroupAction, ProfileChange,
         RelationAction,
     },
     id::UserId,
@@ -17,11 +17,13 @@ use proto::im::{
     relation::{Friend, FriendGroups, FriendRequest, Relation},
 };
 
-use super::{ChatRequest, Read, RequestActor, known, known_if_given, text, time, unless_zero};
+use super::{
+    ChatRequest, ParseResult, RequestActor, known, known_if_given, text, time, unless_zero,
+};
 use crate::wire::pb::{self, client_frame::Body};
 
-pub(super) fn relation(body: Body, asker: &RequestActor<'_>) -> Read {
-    let user = asker.user.clone();
+pub(super) fn relation(body: Body, actor: &RequestActor<'_>) -> ParseResult {
+    let user = actor.user.clone();
     Ok(match body {
         Body::FriendRequest(ask) => {
             let action = if ask.cancel {
@@ -83,17 +85,17 @@ pub(super) fn relation(body: Body, asker: &RequestActor<'_>) -> Read {
         Body::FriendGroupList(_) => ChatRequest::query(QueryKind::FriendGroups(user)),
         Body::RelationGet(get) => {
             let peer = text::user(&get.user)?;
-            ChatRequest::query(QueryKind::Relation { user, peer }).about(get.user)
+            ChatRequest::query(QueryKind::Relation { user, peer }).with_subject(get.user)
         }
         _ => return Err(Error::Unsupported("this request")),
     })
 }
 
-fn with(peer: &str, action: RelationAction) -> Read {
-    Ok(ChatRequest::change(Action::Relation { peer: text::user(peer)?, action }))
+fn with(peer: &str, action: RelationAction) -> ParseResult {
+    Ok(ChatRequest::change(ChatAction::Relation { peer: text::user(peer)?, action }))
 }
 
-fn friend_group(set: pb::FriendGroupSet) -> Read {
+fn friend_group(set: pb::FriendGroupSet) -> ParseResult {
     let malformed = |_| Error::Malformed("number is not a valid friend group");
     let number = u16::try_from(set.number).map_err(malformed)?;
     let name = set.name.clone();
@@ -103,12 +105,12 @@ fn friend_group(set: pb::FriendGroupSet) -> Read {
         (_, true) => FriendGroupAction::Remove { number },
         (_, false) => FriendGroupAction::Rename { number, name },
     };
-    Ok(ChatRequest::change(Action::FriendGroup(action)).about(set.name))
+    Ok(ChatRequest::change(ChatAction::FriendGroup(action)).with_subject(set.name))
 }
 
-pub(super) fn account(body: Body, asker: &RequestActor<'_>) -> Read {
-    let user = asker.user.clone();
-    let own = |action| ChatRequest::change(Action::Account { user: user.clone(), action });
+pub(super) fn account(body: Body, actor: &RequestActor<'_>) -> ParseResult {
+    let user = actor.user.clone();
+    let own = |action| ChatRequest::change(ChatAction::Account { user: user.clone(), action });
     Ok(match body {
         Body::ProfileGet(get) if get.users.is_empty() => {
             ChatRequest::query(QueryKind::Profiles(vec![user]))
@@ -122,7 +124,7 @@ pub(super) fn account(body: Body, asker: &RequestActor<'_>) -> Read {
             own(AccountAction::Logout { session: text::session(&remove.session)? })
         }
         Body::AccountGet(_) => {
-            ChatRequest::query(QueryKind::Account(user.clone())).about(user.to_string())
+            ChatRequest::query(QueryKind::Account(user.clone())).with_subject(user.to_string())
         }
         Body::ContactRulesSet(set) => {
             own(AccountAction::ChangeRules(read_rules_change(&set.rules.unwrap_or_default())?))

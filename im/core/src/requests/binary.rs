@@ -2,7 +2,7 @@
 //! which a field that is zero is left out.
 
 use platform_http::Error;
-use proto::im::command::{AccountAction, Action, GroupAction};
+use proto::im::command::{AccountAction, ChatAction, GroupAction};
 
 use super::{ChatRequest, RequestActor, parse};
 use crate::wire::pb::{self, client_frame::Body};
@@ -11,7 +11,7 @@ use crate::wire::pb::{self, client_frame::Body};
 ///
 /// # Errors
 /// As [`parse::read`].
-pub fn read(mut body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>, Error> {
+pub fn read(mut body: Body, actor: &RequestActor<'_>) -> Result<Option<ChatRequest>, Error> {
     let omits_zeros = omits_zeros(&body);
     match &mut body {
         // The kind's default could show the history against the creator's will.
@@ -27,12 +27,12 @@ pub fn read(mut body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatReque
         _ => {}
     }
 
-    let mut request = parse::read(body, asker)?;
+    let mut request = parse::read(body, actor)?;
     match request.as_mut().and_then(|request| request.action.as_mut()) {
-        Some(Action::Group { action: GroupAction::ChangeRules(change), .. }) => {
+        Some(ChatAction::Group { action: GroupAction::ChangeRules(change), .. }) => {
             change.omits_zeros = omits_zeros;
         }
-        Some(Action::Account { action: AccountAction::ChangeRules(change), .. }) => {
+        Some(ChatAction::Account { action: AccountAction::ChangeRules(change), .. }) => {
             change.omits_zeros = omits_zeros;
         }
         _ => {}

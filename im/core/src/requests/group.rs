@@ -3,7 +3,7 @@
 use platform_http::Error;
 use proto::{
     im::{
-        command::{Action, GroupAction, GroupChange, GroupRulesChange, NewChannel, NewGroup},
+        command::{ChatAction, GroupAction, GroupChange, GroupRulesChange, NewChannel, NewGroup},
         group::{
             Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
             Member, Role,
@@ -15,15 +15,15 @@ use proto::{
 };
 
 use super::{
-    ChatRequest, Read, RequestActor, content::name, known, known_if_given, output::millis, text,
-    time, unless_zero,
+    ChatRequest, ParseResult, RequestActor, content::name, known, known_if_given, output::millis,
+    text, time, unless_zero,
 };
 use crate::wire::pb::{self, client_frame::Body};
 
-pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
+pub(super) fn read(body: Body, actor: &RequestActor<'_>) -> ParseResult {
     match body {
-        Body::GroupCreate(create) => read_create(create, asker),
-        Body::ChannelCreate(create) => read_channel_create(create, asker),
+        Body::GroupCreate(create) => read_create(create, actor),
+        Body::ChannelCreate(create) => read_channel_create(create, actor),
         Body::GroupGet(_)
         | Body::GroupJoinList(_)
         | Body::GroupBanList(_)
@@ -39,18 +39,18 @@ pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
         | Body::GroupRole(_)
         | Body::GroupMemberUpdate(_)
         | Body::GroupJoin(_)
-        | Body::GroupJoinAnswer(_) => membership(body, asker),
-        other => change(other, asker),
+        | Body::GroupJoinAnswer(_) => membership(body, actor),
+        other => change(other, actor),
     }
 }
 
-fn on(group: &str, action: GroupAction) -> Read {
-    Ok(ChatRequest::change(Action::Group { group: text::group(group)?, action }))
+fn on(group: &str, action: GroupAction) -> ParseResult {
+    Ok(ChatRequest::change(ChatAction::Group { group: text::group(group)?, action }))
 }
 
-fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
+fn read_create(create: pb::GroupCreate, actor: &RequestActor<'_>) -> ParseResult {
     let kind = read_kind(known("kind", create.kind)?);
-    let key = text::key_or(&create.key, asker.key)?;
+    let key = text::key_or(&create.key, actor.key)?;
     let group = new_id(&create.id, key)?;
     let new = NewGroup {
         key,
@@ -66,15 +66,15 @@ fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
         members: text::users("members", &create.members)?,
     };
     let action = GroupAction::Create(Box::new(new));
-    let asked = ChatRequest::change(Action::Group { group: group.clone(), action });
-    Ok(asked.then(QueryKind::Group(group)))
+    let request = ChatRequest::change(ChatAction::Group { group: group.clone(), action });
+    Ok(request.then(QueryKind::Group(group)))
 }
 
-fn read_channel_create(create: pb::ChannelCreate, asker: &RequestActor<'_>) -> Read {
+fn read_channel_create(create: pb::ChannelCreate, actor: &RequestActor<'_>) -> ParseResult {
     if !create.private && !create.members.is_empty() {
         return Err(Error::field("members", "only a private channel has members of its own"));
     }
-    let key = text::key_or(&create.key, asker.key)?;
+    let key = text::key_or(&create.key, actor.key)?;
     let group = new_id(&create.id, key)?;
     let new = NewChannel {
         key,
@@ -90,8 +90,8 @@ fn read_channel_create(create: pb::ChannelCreate, asker: &RequestActor<'_>) -> R
         members: text::users("members", &create.members)?,
     };
     let action = GroupAction::CreateChannel(Box::new(new));
-    let asked = ChatRequest::change(Action::Group { group: group.clone(), action });
-    Ok(asked.then(QueryKind::Group(group)))
+    let request = ChatRequest::change(ChatAction::Group { group: group.clone(), action });
+    Ok(request.then(QueryKind::Group(group)))
 }
 
 /// The id of a new group: the given one, or else its request's key.
@@ -99,7 +99,7 @@ fn new_id(given: &str, key: ClientKey) -> Result<GroupId, Error> {
     if given.is_empty() { text::group(&format!("{key}")) } else { text::id("id", given) }
 }
 
-fn change(body: Body, asker: &RequestActor<'_>) -> Read {
+fn change(body: Body, actor: &RequestActor<'_>) -> ParseResult {
     match body {
         Body::GroupUpdate(update) => {
             let change = GroupChange {
@@ -120,7 +120,7 @@ fn change(body: Body, asker: &RequestActor<'_>) -> Read {
         }
         Body::GroupMuteAll(mute) => on(&mute.group, GroupAction::MuteAll { on: mute.on }),
         Body::GroupAttributeSet(set) => {
-            let asked = on(
+            let request = on(
                 &set.group,
                 GroupAction::SetAttribute {
                     key: set.key,
@@ -128,17 +128,17 @@ fn change(body: Body, asker: &RequestActor<'_>) -> Read {
                     expected: set.expected,
                 },
             )?;
-            Ok(asked.about(set.value.unwrap_or_default()))
+            Ok(request.with_subject(set.value.unwrap_or_default()))
         }
         Body::GroupCount(count) => {
-            let key = text::key_or(&count.key, asker.key)?;
+            let key = text::key_or(&count.key, actor.key)?;
             on(&count.group, GroupAction::Count { name: count.name, add: count.add, key })
         }
         _ => Err(Error::Unsupported("this request")),
     }
 }
 
-fn membership(body: Body, asker: &RequestActor<'_>) -> Read {
+fn membership(body: Body, actor: &RequestActor<'_>) -> ParseResult {
     match body {
         Body::GroupInvite(invite) => {
             on(&invite.group, GroupAction::Invite { users: text::users("users", &invite.users)? })
@@ -175,7 +175,7 @@ fn membership(body: Body, asker: &RequestActor<'_>) -> Read {
         }
         Body::GroupMemberUpdate(update) => {
             let user =
-                if update.user.is_empty() { asker.user.clone() } else { text::user(&update.user)? };
+                if update.user.is_empty() { actor.user.clone() } else { text::user(&update.user)? };
             let custom = text::fields(update.custom);
             on(&update.group, GroupAction::UpdateMember { user, card: update.card, custom })
         }
@@ -191,7 +191,7 @@ fn membership(body: Body, asker: &RequestActor<'_>) -> Read {
     }
 }
 
-fn question(body: Body) -> Read {
+fn question(body: Body) -> ParseResult {
     let ask = match body {
         Body::GroupGet(get) => QueryKind::Group(text::group(&get.group)?),
         Body::GroupJoinList(list) => {

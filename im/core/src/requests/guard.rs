@@ -6,7 +6,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use platform_http::Error;
 use proto::{
     im::{
-        Action, ClientKey,
+        ChatAction, ClientKey,
         command::{ConversationAction, RequestKey, Seen},
     },
     time::LogTime,
@@ -58,7 +58,7 @@ impl ChatRequest {
     /// was written before its socket opened, it reads nothing that came after it was written.
     #[must_use]
     pub fn on_socket_since(mut self, opened_at: LogTime) -> Self {
-        let Some(Action::Send(send)) = &self.action else { return self };
+        let Some(ChatAction::Send(send)) = &self.action else { return self };
         let is_offline = |at: &LogTime| *at < opened_at && opened_at.since(*at) < WRITTEN_AGO_MAX;
         if let Some(written_at) = time_in(send.key).filter(is_offline) {
             self.action = self.action.map(|action| action.having_seen(Seen::Until(written_at)));
@@ -68,20 +68,20 @@ impl ChatRequest {
 }
 
 /// A send has its `cmid`, and cursors only move forward.
-const fn needs_key(action: &Action) -> bool {
+const fn needs_key(action: &ChatAction) -> bool {
     use ConversationAction::{Delivered, Read, ReadThread};
     !matches!(
         action,
-        Action::Send(_)
-            | Action::DeliveredMany(_)
-            | Action::Conversation {
+        ChatAction::Send(_)
+            | ChatAction::DeliveredMany(_)
+            | ChatAction::Conversation {
                 action: Read { .. } | ReadThread { .. } | Delivered { .. },
                 ..
             }
     )
 }
 
-fn digest_of(action: &Action) -> [u8; 8] {
+fn digest_of(action: &ChatAction) -> [u8; 8] {
     let bytes = postcard::to_allocvec(action).unwrap_or_default();
     digest(&SHA256, &bytes).as_ref().first_chunk().copied().unwrap_or_default()
 }

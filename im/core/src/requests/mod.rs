@@ -22,7 +22,7 @@ pub use guard::FrameGuard;
 pub use parse::read;
 use platform_http::Error;
 use proto::im::{
-    command::Action,
+    command::ChatAction,
     id::{ClientKey, UserId},
     query::QueryKind,
 };
@@ -32,11 +32,11 @@ pub use text::{conversation, group as group_id, id, key, session, user};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChatRequest {
     /// The command.
-    pub action: Option<Action>,
+    pub action: Option<ChatAction>,
     /// The query; its result is returned instead of the command's reply.
     pub ask: Option<QueryKind>,
     /// What the answer is about, where the node's answer does not say: a conversation or a name.
-    pub about: String,
+    pub subject: String,
 }
 
 /// The user on whose behalf a request is parsed.
@@ -49,7 +49,7 @@ pub struct RequestActor<'a> {
 }
 
 impl ChatRequest {
-    pub(crate) fn change(action: Action) -> Self {
+    pub(crate) fn change(action: ChatAction) -> Self {
         Self { action: Some(action), ..Self::default() }
     }
 
@@ -57,8 +57,8 @@ impl ChatRequest {
         Self { ask: Some(ask), ..Self::default() }
     }
 
-    pub(crate) fn about(self, about: impl Into<String>) -> Self {
-        Self { about: about.into(), ..self }
+    pub(crate) fn with_subject(self, subject: impl Into<String>) -> Self {
+        Self { subject: subject.into(), ..self }
     }
 
     pub(crate) fn then(self, ask: QueryKind) -> Self {
@@ -86,7 +86,7 @@ pub(crate) fn unless_zero<T: Default + PartialEq>(value: T) -> Option<T> {
 }
 
 /// What reading a request gives.
-pub type Read = Result<ChatRequest, Error>;
+pub type ParseResult = Result<ChatRequest, Error>;
 
 /// The content of a live message, checked as that of any other.
 ///

@@ -7,7 +7,7 @@ use proto::{
     error::{ErrorCode, Retry},
     im::{
         conversation::Entity,
-        event::{Reply, RequestOutcome},
+        event::{ChatReply, RequestOutcome},
         id::{Sequence, UserId, UserSeq},
         query::{Answer, ConversationView, HistoryPage, Page, ProfileView, SyncAnswer, Value},
         reject::Reject,
@@ -29,34 +29,37 @@ pub fn millis(duration: Duration) -> u64 {
 
 /// The answer to a change. `about`: what the request said it is about.
 #[must_use]
-pub fn reply(reply: Reply, about: &str) -> Body {
+pub fn reply(reply: ChatReply, subject: &str) -> Body {
     match reply {
-        Reply::Sent { seq, at, duplicate } => {
-            Body::Sent(pb::Sent { conversation: about.to_owned(), seq: seq.0, at: at.0, duplicate })
-        }
-        Reply::Request(outcome) => {
+        ChatReply::Sent { seq, at, duplicate } => Body::Sent(pb::Sent {
+            conversation: subject.to_owned(),
+            seq: seq.0,
+            at: at.0,
+            duplicate,
+        }),
+        ChatReply::Request(outcome) => {
             Body::Requested(pb::Requested { accepted: outcome == RequestOutcome::Accepted })
         }
-        Reply::FriendGroup(number) => {
-            Body::FriendGroup(pb::FriendGroup { number: number.into(), name: about.to_owned() })
+        ChatReply::FriendGroup(number) => {
+            Body::FriendGroup(pb::FriendGroup { number: number.into(), name: subject.to_owned() })
         }
-        Reply::Members { done, failed } => {
+        ChatReply::Members { done, failed } => {
             let failed = failed.iter().map(|(user, reject)| member_failed(user, reject)).collect();
             Body::MembersDone(pb::MembersDone { done, failed })
         }
-        Reply::Attribute { version } => {
-            Body::Attribute(pb::Attribute { value: about.to_owned(), version })
+        ChatReply::Attribute { version } => {
+            Body::Attribute(pb::Attribute { value: subject.to_owned(), version })
         }
-        Reply::Counter { value } => Body::Counter(pb::Counter { value }),
-        Reply::Revised { revision } => Body::Revised(pb::Revised { revision }),
+        ChatReply::Counter { value } => Body::Counter(pb::Counter { value }),
+        ChatReply::Revised { revision } => Body::Revised(pb::Revised { revision }),
         // Account and housekeeping replies are rendered by their own endpoints.
-        Reply::Done
-        | Reply::Reused
-        | Reply::Imported(_)
-        | Reply::LoggedIn { .. }
-        | Reply::Refreshed { .. }
-        | Reply::Live(_)
-        | Reply::Expired { .. } => Body::Done(pb::Done {}),
+        ChatReply::Done
+        | ChatReply::Reused
+        | ChatReply::Imported(_)
+        | ChatReply::LoggedIn { .. }
+        | ChatReply::Refreshed { .. }
+        | ChatReply::Live(_)
+        | ChatReply::Expired { .. } => Body::Done(pb::Done {}),
     }
 }
 
@@ -93,9 +96,9 @@ pub fn error(error: &Error) -> pb::Error {
 /// The result of the query after a command, merged with the command's reply: the users who could
 /// not be added to a new group.
 #[must_use]
-pub fn completed(answer: &Answer, reply: &Reply, about: &str, level: Level) -> Option<Body> {
-    let mut response = self::answer(answer, about, level)?;
-    if let (Body::Group(group), Reply::Members { failed, .. }) = (&mut response, reply) {
+pub fn completed(answer: &Answer, reply: &ChatReply, subject: &str, level: Level) -> Option<Body> {
+    let mut response = self::answer(answer, subject, level)?;
+    if let (Body::Group(group), ChatReply::Members { failed, .. }) = (&mut response, reply) {
         group.failed = failed.iter().map(|(user, why)| member_failed(user, why)).collect();
     }
     Some(response)
@@ -103,9 +106,9 @@ pub fn completed(answer: &Answer, reply: &Reply, about: &str, level: Level) -> O
 
 /// The answer to a query, `about` what the request said; `None` for queries that no client asks.
 #[must_use]
-pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
+pub fn answer(answer: &Answer, subject: &str, level: Level) -> Option<Body> {
     let body = match answer {
-        Answer::Account(account) => Body::Account(accounts::write_account(about, account)),
+        Answer::Account(account) => Body::Account(accounts::write_account(subject, account)),
         Answer::Devices(devices) => {
             let devices = devices.iter().map(accounts::write_device).collect();
             Body::Devices(pb::Devices { devices })
@@ -130,7 +133,7 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
             thread_unread: unread.thread_unread,
         }),
         Answer::Sync(sync) => Body::Synced(synced(sync)),
-        Answer::History(page) => Body::Messages(history(page, about)),
+        Answer::History(page) => Body::Messages(history(page, subject)),
         Answer::Found(found) => Body::Found(pb::Found {
             messages: found
                 .messages
@@ -167,15 +170,15 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
             delivered: names(&receipts.delivered),
             unread: names(&receipts.unread),
         }),
-        other => return answer_accounts(other, about).or_else(|| answer_group(other)),
+        other => return answer_accounts(other, subject).or_else(|| answer_group(other)),
     };
     Some(body)
 }
 
-fn answer_accounts(answer: &Answer, about: &str) -> Option<Body> {
+fn answer_accounts(answer: &Answer, subject: &str) -> Option<Body> {
     Some(match answer {
         Answer::Relation(relation) => {
-            Body::Relation(accounts::write_relation(&about.parse().ok()?, relation))
+            Body::Relation(accounts::write_relation(&subject.parse().ok()?, relation))
         }
         Answer::Friends(page) => {
             let (friends, next) = rows(page, accounts::write_friend);
@@ -264,9 +267,9 @@ fn sequences(seqs: impl Iterator<Item = Sequence>) -> Body {
     Body::Sequences(pb::Sequences { seqs: seqs.map(|seq| seq.0).collect() })
 }
 
-fn history(page: &HistoryPage, about: &str) -> pb::Messages {
+fn history(page: &HistoryPage, subject: &str) -> pb::Messages {
     pb::Messages {
-        conversation: about.to_owned(),
+        conversation: subject.to_owned(),
         messages: page.messages.iter().map(content::write_message).collect(),
         first: page.first.0,
         head: page.head.0,

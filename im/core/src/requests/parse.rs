@@ -6,7 +6,8 @@ use platform_http::Error;
 use proto::{
     im::{
         command::{
-            Action, ConversationAction, MessageAction, OptionsChange, Seen, Send, SettingsChange,
+            ChatAction, ConversationAction, MessageAction, OptionsChange, Seen, Send,
+            SettingsChange,
         },
         id::{ConversationId, Sequence},
         limit::PAGE_MAX,
@@ -17,8 +18,8 @@ use proto::{
 };
 
 use super::{
-    ChatRequest, Read, RequestActor, accounts, content, group, known, scheduled, text, threads,
-    time,
+    ChatRequest, ParseResult, RequestActor, accounts, content, group, known, scheduled, text,
+    threads, time,
 };
 use crate::wire::pb::{self, client_frame::Body};
 
@@ -27,8 +28,8 @@ use crate::wire::pb::{self, client_frame::Body};
 ///
 /// # Errors
 /// [`Error::Malformed`] when a field holds what it cannot.
-pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>, Error> {
-    let asked = match body {
+pub fn read(body: Body, actor: &RequestActor<'_>) -> Result<Option<ChatRequest>, Error> {
+    let request = match body {
         Body::Connect(_)
         | Body::Batch(_)
         | Body::Ack(_)
@@ -55,12 +56,12 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
         | Body::CursorsGet(_)
         | Body::ReactionsGet(_)
         | Body::PinsGet(_)
-        | Body::EditsGet(_) => message(body, asker),
+        | Body::EditsGet(_) => message(body, actor),
         Body::ThreadList(_) | Body::ThreadGet(_) | Body::ThreadFollow(_) => {
-            threads::read(body, asker)
+            threads::read(body, actor)
         }
         Body::Schedule(_) | Body::ScheduledList(_) | Body::ScheduledCancel(_) => {
-            scheduled::read(body, asker)
+            scheduled::read(body, actor)
         }
         Body::DeliveredMany(many) => read_delivered_many(&many),
         Body::Sync(_)
@@ -73,7 +74,7 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
         | Body::ConversationSet(_)
         | Body::ConversationHide(_)
         | Body::UnreadGet(_)
-        | Body::Search(_) => conversation(body, asker),
+        | Body::Search(_) => conversation(body, actor),
         Body::FriendRequest(_)
         | Body::FriendAnswer(_)
         | Body::FriendRemove(_)
@@ -86,31 +87,31 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
         | Body::FollowList(_)
         | Body::FriendGroupList(_)
         | Body::FriendGroupSet(_)
-        | Body::RelationGet(_) => accounts::relation(body, asker),
+        | Body::RelationGet(_) => accounts::relation(body, actor),
         Body::ProfileGet(_)
         | Body::ProfileSet(_)
         | Body::DeviceList(_)
         | Body::DeviceRemove(_)
         | Body::AccountGet(_)
-        | Body::ContactRulesSet(_) => accounts::account(body, asker),
-        other => group::read(other, asker),
+        | Body::ContactRulesSet(_) => accounts::account(body, actor),
+        other => group::read(other, actor),
     };
-    asked.map(Some)
+    request.map(Some)
 }
 
-fn message(body: Body, asker: &RequestActor<'_>) -> Read {
+fn message(body: Body, actor: &RequestActor<'_>) -> ParseResult {
     Ok(match body {
         Body::Send(send) => {
             let seen = send.seen;
-            let send = read_send(send, asker)?;
-            let about = send.conversation.to_string();
-            let mut action = Action::Send(Box::new(send));
+            let send = read_send(send, actor)?;
+            let subject = send.conversation.to_string();
+            let mut action = ChatAction::Send(Box::new(send));
             if let Some(seen) = seen {
                 action = action.having_seen(Seen::UpTo(Sequence(seen)));
             }
-            ChatRequest::change(action).about(about)
+            ChatRequest::change(action).with_subject(subject)
         }
-        Body::Pull(pull) => ChatRequest::query(read_pull(&pull)?).about(pull.conversation),
+        Body::Pull(pull) => ChatRequest::query(read_pull(&pull)?).with_subject(pull.conversation),
         Body::Edit(edit) => {
             let content = Box::new(content::read(edit.content)?);
             let options = content::read_options_change(edit.options.unwrap_or_default())?;
@@ -158,7 +159,7 @@ fn read_pull(pull: &pb::Pull) -> Result<QueryKind, Error> {
     })
 }
 
-fn read_delivered_many(many: &pb::DeliveredMany) -> Read {
+fn read_delivered_many(many: &pb::DeliveredMany) -> ParseResult {
     if many.conversations.len() > PAGE_MAX {
         return Err(Error::TooMany { what: "conversations of one request", limit: PAGE_MAX });
     }
@@ -168,13 +169,13 @@ fn read_delivered_many(many: &pb::DeliveredMany) -> Read {
         let highest = cursors.entry(text::conversation(&delivered.conversation)?).or_default();
         *highest = Sequence(delivered.seq).max(*highest);
     }
-    Ok(ChatRequest::change(Action::DeliveredMany(cursors)))
+    Ok(ChatRequest::change(ChatAction::DeliveredMany(cursors)))
 }
 
-pub(super) fn read_send(send: pb::Send, asker: &RequestActor<'_>) -> Result<Send, Error> {
+pub(super) fn read_send(send: pb::Send, actor: &RequestActor<'_>) -> Result<Send, Error> {
     let conversation = match send.to {
         Some(pb::send::To::Conversation(id)) => text::conversation(&id)?,
-        Some(pb::send::To::User(peer)) => ConversationId::between(asker.user, &text::user(&peer)?)
+        Some(pb::send::To::User(peer)) => ConversationId::between(actor.user, &text::user(&peer)?)
             .map_err(|_| Error::Malformed("a private conversation has two different users"))?,
         None => return Err(Error::Malformed("neither conversation nor user is given")),
     };
@@ -189,12 +190,12 @@ pub(super) fn read_send(send: pb::Send, asker: &RequestActor<'_>) -> Result<Send
     })
 }
 
-fn on_message(conversation: &str, seq: u64, action: MessageAction) -> Read {
+fn on_message(conversation: &str, seq: u64, action: MessageAction) -> ParseResult {
     let conversation = text::conversation(conversation)?;
-    Ok(ChatRequest::change(Action::Message { conversation, seq: Sequence(seq), action }))
+    Ok(ChatRequest::change(ChatAction::Message { conversation, seq: Sequence(seq), action }))
 }
 
-fn message_query(body: Body) -> Read {
+fn message_query(body: Body) -> ParseResult {
     let ask = match body {
         Body::RevisionsGet(get) => QueryKind::Revisions {
             conversation: text::conversation(&get.conversation)?,
@@ -222,8 +223,8 @@ fn message_query(body: Body) -> Read {
     Ok(ChatRequest::query(ask))
 }
 
-fn conversation(body: Body, asker: &RequestActor<'_>) -> Read {
-    let user = asker.user.clone();
+fn conversation(body: Body, actor: &RequestActor<'_>) -> ParseResult {
+    let user = actor.user.clone();
     Ok(match body {
         Body::Sync(sync) => ChatRequest::query(QueryKind::Sync(Box::new(SyncFrom {
             user,
@@ -289,7 +290,7 @@ fn conversation(body: Body, asker: &RequestActor<'_>) -> Read {
     })
 }
 
-fn on_conversation(conversation: &str, action: ConversationAction) -> Read {
+fn on_conversation(conversation: &str, action: ConversationAction) -> ParseResult {
     let conversation = text::conversation(conversation)?;
-    Ok(ChatRequest::change(Action::Conversation { conversation, action }))
+    Ok(ChatRequest::change(ChatAction::Conversation { conversation, action }))
 }

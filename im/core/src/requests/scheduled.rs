@@ -1,25 +1,25 @@
 //! Requests about scheduled messages, and these in wire form.
 
 use platform_http::Error;
-use proto::im::{Action, QueryKind, command::ScheduledMessage};
+use proto::im::{ChatAction, QueryKind, command::ScheduledMessage};
 
-use super::{ChatRequest, Read, RequestActor, content, parse, text, time};
+use super::{ChatRequest, ParseResult, RequestActor, content, parse, text, time};
 use crate::wire::pb::{self, client_frame::Body};
 
-pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
+pub(super) fn read(body: Body, actor: &RequestActor<'_>) -> ParseResult {
     Ok(match body {
         Body::Schedule(pb::Schedule { send, at }) => {
             let send = send.ok_or_else(|| Error::field("send", "this is missing"))?;
-            let send = Box::new(parse::read_send(send, asker)?);
+            let send = Box::new(parse::read_send(send, actor)?);
             // A forgotten time would send the message at once.
             if at == 0 {
                 return Err(Error::field("at", "this is missing"));
             }
-            ChatRequest::change(Action::Schedule { send, at: time::timestamp("at", at)? })
+            ChatRequest::change(ChatAction::Schedule { send, at: time::timestamp("at", at)? })
         }
-        Body::ScheduledList(_) => ChatRequest::query(QueryKind::Scheduled(asker.user.clone())),
+        Body::ScheduledList(_) => ChatRequest::query(QueryKind::Scheduled(actor.user.clone())),
         Body::ScheduledCancel(cancel) => {
-            ChatRequest::change(Action::CancelScheduled(text::key("cmid", &cancel.cmid)?))
+            ChatRequest::change(ChatAction::CancelScheduled(text::key("cmid", &cancel.cmid)?))
         }
         _ => return Err(Error::Unsupported("this request")),
     })

@@ -105,21 +105,21 @@ pub(crate) fn label(text: String) -> String {
     ComposingNormalizerBorrowed::new_nfc().normalize(&text).into_owned()
 }
 
-pub(crate) const fn limit(asked: u32) -> usize {
-    match asked as usize {
+pub(crate) const fn limit(requested: u32) -> usize {
+    match requested as usize {
         0 => PAGE,
-        asked if asked > PAGE_MAX => PAGE_MAX,
-        asked => asked,
+        requested if requested > PAGE_MAX => PAGE_MAX,
+        requested => requested,
     }
 }
 
-pub(crate) fn page<K: FromStr>(after: &str, asked: u32) -> Result<PageOf<K>, Error> {
+pub(crate) fn page<K: FromStr>(after: &str, requested: u32) -> Result<PageOf<K>, Error> {
     let after = if after.is_empty() {
         None
     } else {
         Some(after.parse().map_err(|_| Error::Malformed("after is not from an earlier page"))?)
     };
-    Ok(PageOf { after, limit: limit(asked) })
+    Ok(PageOf { after, limit: limit(requested) })
 }
 
 /// Empty values remove.
@@ -134,7 +134,7 @@ pub(crate) fn page_cursor_text(place: &ListCursor, level: Level) -> String {
     format!("{}.{}{latest}.{conversation}", u8::from(*pinned), at.0)
 }
 
-pub(crate) fn page_cursor(after: &str, asked: u32) -> Result<PageOf<ListCursor>, Error> {
+pub(crate) fn page_cursor(after: &str, requested: u32) -> Result<PageOf<ListCursor>, Error> {
     let read = || {
         let mut parts = after.splitn(3, '.');
         let pinned = match parts.next()? {
@@ -150,7 +150,7 @@ pub(crate) fn page_cursor(after: &str, asked: u32) -> Result<PageOf<ListCursor>,
     };
     let malformed = Error::Malformed("after is not from an earlier page");
     let after = if after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
-    Ok(PageOf { after, limit: limit(asked) })
+    Ok(PageOf { after, limit: limit(requested) })
 }
 
 /// `[epoch-]at.[conversation]`.
@@ -174,9 +174,9 @@ pub(crate) fn heads(text: &str) -> Result<HeadCursor, Error> {
 }
 
 /// What to search for, and how far an earlier answer came: `[at.]conversation.before`.
-pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
+pub(crate) fn search(user: UserId, requested: pb::Search) -> Result<Search, Error> {
     let read = || {
-        let (place, before) = asked.after.rsplit_once('.')?;
+        let (place, before) = requested.after.rsplit_once('.')?;
         let before = Sequence(before.parse().ok()?);
         // No conversation id begins with a digit.
         let timed = place.split_once('.').and_then(|(at, rest)| Some((at.parse().ok()?, rest)));
@@ -184,15 +184,15 @@ pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
         Some(SearchCursor { at: at.map(LogTime), conversation: conversation.parse().ok()?, before })
     };
     let malformed = Error::Malformed("after is not from an earlier answer");
-    let after = if asked.after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
+    let after = if requested.after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
     let named = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     Ok(Search {
         user,
-        conversation: named(&asked.conversation).map(|id| conversation(&id)).transpose()?,
-        sender: named(&asked.sender).map(|text| id("sender", &text)).transpose()?,
+        conversation: named(&requested.conversation).map(|id| conversation(&id)).transpose()?,
+        sender: named(&requested.sender).map(|text| id("sender", &text)).transpose()?,
         after,
-        limit: limit(asked.limit),
-        words: asked.words,
+        limit: limit(requested.limit),
+        words: requested.words,
     })
 }
 

@@ -3,7 +3,7 @@
 use platform_http::Error;
 use proto::{
     im::{
-        Action, QueryKind, Sequence,
+        ChatAction, QueryKind, Sequence,
         command::ConversationAction,
         query::{Page, PageOf},
         thread::{ThreadListCursor, ThreadSummary, ThreadView},
@@ -11,11 +11,11 @@ use proto::{
     time::LogTime,
 };
 
-use super::{ChatRequest, Read, RequestActor, content, text};
+use super::{ChatRequest, ParseResult, RequestActor, content, text};
 use crate::wire::pb::{self, client_frame::Body};
 
-pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
-    let user = asker.user.clone();
+pub(super) fn read(body: Body, actor: &RequestActor<'_>) -> ParseResult {
+    let user = actor.user.clone();
     Ok(match body {
         Body::ThreadList(list) => {
             let named = Some(&list.conversation).filter(|id| !id.is_empty());
@@ -27,7 +27,7 @@ pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
             let conversation = text::conversation(&get.conversation)?;
             ChatRequest::query(QueryKind::Thread(user, conversation, Sequence(get.root)))
         }
-        Body::ThreadFollow(follow) => ChatRequest::change(Action::Conversation {
+        Body::ThreadFollow(follow) => ChatRequest::change(ChatAction::Conversation {
             conversation: text::conversation(&follow.conversation)?,
             action: ConversationAction::FollowThread {
                 root: Sequence(follow.root),

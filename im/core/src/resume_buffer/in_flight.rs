@@ -3,13 +3,13 @@
 use std::sync::{Arc, atomic::Ordering};
 
 use platform_http::Error;
-use proto::im::Reply;
+use proto::im::ChatReply;
 
 use super::ResumeBuffer;
 use crate::{
     node_api::RequestError,
     requests::output,
-    send_queue::Item,
+    send_queue::QueueItem,
     wire::pb::{self, server_frame::Body},
 };
 
@@ -17,41 +17,46 @@ use crate::{
 /// an unknown outcome.
 #[derive(Debug)]
 pub struct InFlight {
-    mailbox: Arc<ResumeBuffer>,
+    resume_buffer: Arc<ResumeBuffer>,
     /// A later socket restarts its request ids.
     socket: u64,
     rid: u32,
-    about: String,
+    subject: String,
     is_answered: bool,
 }
 
 impl InFlight {
-    /// Counts a request of one of the session's sockets, `about` what it said.
-    pub fn new(mailbox: &Arc<ResumeBuffer>, (socket, rid): (u64, u32), about: String) -> Self {
-        mailbox.in_flight.fetch_add(1, Ordering::Relaxed);
-        Self { mailbox: Arc::clone(mailbox), socket, rid, about, is_answered: false }
+    /// Counts a request of one of the session's sockets, with the `subject` that its response
+    /// repeats.
+    pub fn new(
+        resume_buffer: &Arc<ResumeBuffer>,
+        (socket, rid): (u64, u32),
+        subject: String,
+    ) -> Self {
+        resume_buffer.in_flight.fetch_add(1, Ordering::Relaxed);
+        Self { resume_buffer: Arc::clone(resume_buffer), socket, rid, subject, is_answered: false }
     }
 
     /// Puts the answer in, and wakes the session if nothing else has woken it.
-    pub(crate) fn answer(mut self, reply: Result<Reply, RequestError>) {
+    pub(crate) fn answer(mut self, reply: Result<ChatReply, RequestError>) {
         self.send_reply(reply);
     }
 
-    fn send_reply(&mut self, reply: Result<Reply, RequestError>) {
+    fn send_reply(&mut self, reply: Result<ChatReply, RequestError>) {
         if std::mem::replace(&mut self.is_answered, true) {
             return;
         }
         // Counted before the session wakes, which then reads on.
-        self.mailbox.in_flight.fetch_sub(1, Ordering::Relaxed);
+        self.resume_buffer.in_flight.fetch_sub(1, Ordering::Relaxed);
         let body = match reply {
-            Ok(reply) => output::reply(reply, &self.about),
+            Ok(reply) => output::reply(reply, &self.subject),
             Err(refused) => Body::Error(output::error(&Error::from(refused))),
         };
         let frame = pb::ServerFrame { rid: self.rid, push: 0, body: Some(body) };
-        let is_first = self.mailbox.socket() == self.socket
-            && self.mailbox.put(Item::Control(self.mailbox.codec.encode(&frame)));
+        let is_first = self.resume_buffer.socket() == self.socket
+            && self.resume_buffer.put(QueueItem::Control(self.resume_buffer.codec.encode(&frame)));
         if is_first {
-            self.mailbox.wake.notify_one();
+            self.resume_buffer.wake.notify_one();
         }
     }
 }

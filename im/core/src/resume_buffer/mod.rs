@@ -18,7 +18,7 @@ use tokio::{sync::Notify, time::Instant};
 
 pub use self::probes::Probes;
 use super::{
-    send_queue::{Item, Outgoing, SendQueue, Summary},
+    send_queue::{DequeuedItem, QueueItem, SendQueue, Summary},
     wire::{
         Codec,
         pb::{self, server_frame::Body},
@@ -175,7 +175,7 @@ impl ResumeBuffer {
     }
 
     /// Puts an item in and wakes the session.
-    pub fn push(&self, item: Item) {
+    pub fn push(&self, item: QueueItem) {
         self.put(item);
         self.wake.notify_one();
     }
@@ -183,7 +183,7 @@ impl ResumeBuffer {
     /// Puts an item in. True: it is the first that waits, so the session must be woken
     /// ([`Self::wake_for_items`]), but not before everything else for it is in as well: what
     /// waits leaves in one write. A client that cannot keep up even so is closed.
-    pub fn put(&self, item: Item) -> bool {
+    pub fn put(&self, item: QueueItem) -> bool {
         let mut inner = self.lock();
         if inner.closed.is_some_and(|closed| !closed.resumable()) {
             return false;
@@ -216,7 +216,7 @@ impl ResumeBuffer {
     /// Puts an answer in, for the session itself, which is awake.
     pub fn put_answer(&self, rid: u32, body: Body) {
         let frame = pb::ServerFrame { rid, push: 0, body: Some(body) };
-        self.put(Item::Control(self.codec.encode(&frame)));
+        self.put(QueueItem::Control(self.codec.encode(&frame)));
     }
 
     /// Closes the session. The first reason wins, unless it is a resumable one.
@@ -250,11 +250,11 @@ impl ResumeBuffer {
         (!frames.is_empty()).then(|| self.codec.join(&frames))
     }
 
-    fn number(&self, inner: &mut Inner, outgoing: Outgoing, now: Instant) -> Bytes {
+    fn number(&self, inner: &mut Inner, outgoing: DequeuedItem, now: Instant) -> Bytes {
         let frame = match outgoing {
-            Outgoing::Frame { frame, kept: false } => return frame,
-            Outgoing::Frame { frame, kept: true } => frame,
-            Outgoing::Summary(coarse) => self.codec.push(written(coarse)),
+            DequeuedItem::Frame { frame, kept: false } => return frame,
+            DequeuedItem::Frame { frame, kept: true } => frame,
+            DequeuedItem::Summary(coarse) => self.codec.push(written(coarse)),
         };
         inner.pushed += 1;
         let numbered = self.codec.numbered(&frame, inner.pushed);

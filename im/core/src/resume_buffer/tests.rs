@@ -9,14 +9,14 @@ use tokio::time::Instant;
 
 use super::{Close, Owner, RING_FRAMES_MAX, RING_KEPT, ResumeBuffer};
 use crate::{
-    send_queue::{FRAMES_MAX, Item},
+    send_queue::{FRAMES_MAX, QueueItem},
     wire::{
         Codec,
         pb::{self, server_frame::Body},
     },
 };
 
-fn mailbox() -> ResumeBuffer {
+fn resume_buffer() -> ResumeBuffer {
     let owner = Owner {
         user: "ada".parse().unwrap(),
         device: "phone".parse().unwrap(),
@@ -26,14 +26,14 @@ fn mailbox() -> ResumeBuffer {
     ResumeBuffer::new(7, owner, Codec::Protobuf)
 }
 
-fn message(seq: u64) -> Item {
+fn message(seq: u64) -> QueueItem {
     let push = pb::MessagePush {
         conversation: "g:a".to_owned(),
         message: Some(pb::Message { seq, ..pb::Message::default() }),
         sender_read: None,
     };
     let frame = Codec::Protobuf.push(Body::Message(push));
-    Item::Message(frame, "g:a".parse().unwrap(), Sequence(seq))
+    QueueItem::Message(frame, "g:a".parse().unwrap(), Sequence(seq))
 }
 
 /// Push number and sequence of every message in a frame.
@@ -52,66 +52,66 @@ fn read(frame: &Bytes) -> Vec<(u64, u64)> {
 
 #[test]
 fn what_waits_leaves_as_one_numbered_batch_and_can_be_sent_again() {
-    let (mailbox, now) = (mailbox(), Instant::now());
+    let (resume_buffer, now) = (resume_buffer(), Instant::now());
     for seq in 11..=13 {
-        mailbox.push(message(seq));
+        resume_buffer.push(message(seq));
     }
-    assert_eq!(read(&mailbox.take(now).unwrap()), [(1, 11), (2, 12), (3, 13)]);
-    assert_eq!(mailbox.take(now), None);
-    let again = |push| mailbox.missed(push).map(|all| all.iter().flat_map(read).collect());
+    assert_eq!(read(&resume_buffer.take(now).unwrap()), [(1, 11), (2, 12), (3, 13)]);
+    assert_eq!(resume_buffer.take(now), None);
+    let again = |push| resume_buffer.missed(push).map(|all| all.iter().flat_map(read).collect());
     assert_eq!(again(0), Some(vec![(1, 11), (2, 12), (3, 13)]));
     assert_eq!(again(2), Some(vec![(3, 13)]));
     assert_eq!(again(3), Some(vec![]));
     assert_eq!(again(4), None, "more than was pushed");
-    mailbox.acknowledge(2);
+    resume_buffer.acknowledge(2);
     assert_eq!(again(2), Some(vec![(3, 13)]));
     assert_eq!(again(1), None, "it said that it had more");
 }
 
 #[test]
 fn what_is_old_or_too_much_is_not_kept() {
-    let (mailbox, now) = (mailbox(), Instant::now());
+    let (resume_buffer, now) = (resume_buffer(), Instant::now());
     for seq in 1..=RING_FRAMES_MAX as u64 + 1 {
-        mailbox.push(message(seq));
-        let _ = mailbox.take(now);
+        resume_buffer.push(message(seq));
+        let _ = resume_buffer.take(now);
     }
-    assert_eq!(mailbox.missed(0), None);
-    assert_eq!(mailbox.missed(1).unwrap().len(), RING_FRAMES_MAX);
-    mailbox.trim(now + RING_KEPT + Duration::from_millis(1));
-    assert_eq!(mailbox.missed(1), None);
-    assert_eq!(mailbox.missed(RING_FRAMES_MAX as u64 + 1), Some(vec![]));
+    assert_eq!(resume_buffer.missed(0), None);
+    assert_eq!(resume_buffer.missed(1).unwrap().len(), RING_FRAMES_MAX);
+    resume_buffer.trim(now + RING_KEPT + Duration::from_millis(1));
+    assert_eq!(resume_buffer.missed(1), None);
+    assert_eq!(resume_buffer.missed(RING_FRAMES_MAX as u64 + 1), Some(vec![]));
 }
 
 #[test]
 fn messages_that_became_a_hint_are_told_again_as_a_hint() {
-    let (mailbox, now) = (mailbox(), Instant::now());
+    let (resume_buffer, now) = (resume_buffer(), Instant::now());
     for seq in 1..=FRAMES_MAX as u64 + 1 {
-        mailbox.push(message(seq));
+        resume_buffer.push(message(seq));
     }
-    assert_eq!(read(&mailbox.take(now).unwrap()), [(1, 257)]);
-    assert_eq!(read(&mailbox.missed(0).unwrap()[0]), [(1, 257)]);
+    assert_eq!(read(&resume_buffer.take(now).unwrap()), [(1, 257)]);
+    assert_eq!(read(&resume_buffer.missed(0).unwrap()[0]), [(1, 257)]);
 }
 
 #[test]
 fn a_client_that_reads_no_answers_is_closed_and_cannot_resume() {
-    let mailbox = mailbox();
+    let resume_buffer = resume_buffer();
     for _ in 0..=FRAMES_MAX {
-        mailbox.answer(1, Body::Done(pb::Done {}));
+        resume_buffer.answer(1, Body::Done(pb::Done {}));
     }
-    assert_eq!(mailbox.closed(), Some(Close::TooSlow));
-    assert_eq!(mailbox.missed(0), None);
-    mailbox.close(Close::Gone);
-    assert_eq!(mailbox.closed(), Some(Close::TooSlow), "the first reason stands");
-    mailbox.reopen();
-    assert_eq!(mailbox.closed(), Some(Close::TooSlow));
+    assert_eq!(resume_buffer.closed(), Some(Close::TooSlow));
+    assert_eq!(resume_buffer.missed(0), None);
+    resume_buffer.close(Close::Gone);
+    assert_eq!(resume_buffer.closed(), Some(Close::TooSlow), "the first reason stands");
+    resume_buffer.reopen();
+    assert_eq!(resume_buffer.closed(), Some(Close::TooSlow));
 }
 
 #[test]
 fn a_lost_socket_can_be_taken_over() {
-    let mailbox = mailbox();
-    mailbox.close(Close::Idle);
-    mailbox.push(message(1));
-    mailbox.reopen();
-    assert_eq!(mailbox.closed(), None);
-    assert_eq!(read(&mailbox.take(Instant::now()).unwrap()), [(1, 1)]);
+    let resume_buffer = resume_buffer();
+    resume_buffer.close(Close::Idle);
+    resume_buffer.push(message(1));
+    resume_buffer.reopen();
+    assert_eq!(resume_buffer.closed(), None);
+    assert_eq!(read(&resume_buffer.take(Instant::now()).unwrap()), [(1, 1)]);
 }

@@ -1,10 +1,10 @@
 //! Bounded priority send queue of a chat socket, which coalesces frames instead of growing.
 //!
-//! Frames leave by class, [`Class::Control`] first. A full queue sheds load in this order: it drops
-//! low-priority live chat and typing, keeps only each user's latest presence, drops more live chat,
-//! replaces messages with one [`Summary::Hint`] per conversation, and replaces changes and receipts
-//! with one [`Summary::Sync`]. The client is disconnected ([`Overflow`]) only when responses alone
-//! fill the queue. Everything dropped or coalesced can be fetched, and is counted.
+//! Frames leave by class, [`SendClass::Control`] first. A full queue sheds load in this order: it
+//! drops low-priority live chat and typing, keeps only each user's latest presence, drops more live
+//! chat, replaces messages with one [`Summary::Hint`] per conversation, and replaces changes and
+//! receipts with one [`Summary::Sync`]. The client is disconnected ([`QueueOverflow`]) only when
+//! responses alone fill the queue. Everything dropped or coalesced can be fetched, and is counted.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,7 +21,7 @@ pub const BYTES_MAX: usize = 1024 * 1024;
 
 /// What a frame is, and so what may happen to it. Ordered: what leaves first.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Item {
+pub enum QueueItem {
     /// An answer or something as important. Never dropped.
     Control(Bytes),
     /// Rows of the user's change log, up to this one.
@@ -53,7 +53,7 @@ pub enum Priority {
 
 /// The order in which frames leave.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Class {
+pub enum SendClass {
     /// Answers.
     Control,
     /// Changes and receipts.
@@ -70,7 +70,7 @@ pub enum Class {
     Ephemeral,
 }
 
-impl Class {
+impl SendClass {
     const ALL: [Self; 7] = [
         Self::Control,
         Self::Sync,
@@ -100,7 +100,7 @@ pub enum Summary {
 
 /// A dequeued item.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outgoing {
+pub enum DequeuedItem {
     /// A frame as it was put in. `kept`: it gets a push number and is kept for resuming.
     Frame {
         /// The frame.
@@ -115,7 +115,7 @@ pub enum Outgoing {
 /// Answers alone fill the send queue: the client does not read what it asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the client reads too slowly")]
-pub struct Overflow;
+pub struct QueueOverflow;
 
 /// What was dropped or folded so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -129,7 +129,7 @@ pub struct DropCounts {
 /// The send queue of one session.
 #[derive(Debug, Default)]
 pub struct SendQueue {
-    queues: [VecDeque<Item>; 7],
+    queues: [VecDeque<QueueItem>; 7],
     hints: BTreeMap<ConversationId, (Sequence, bool)>,
     sync: Option<UserSeq>,
     frames: usize,
@@ -141,8 +141,8 @@ impl SendQueue {
     /// Puts an item in, making room for it if there is none.
     ///
     /// # Errors
-    /// [`Overflow`] when there is no way to make room.
-    pub fn push(&mut self, item: Item) -> Result<(), Overflow> {
+    /// [`QueueOverflow`] when there is no way to make room.
+    pub fn push(&mut self, item: QueueItem) -> Result<(), QueueOverflow> {
         let Some(item) = self.fold_into_waiting(item) else { return Ok(()) };
         if !self.has_room_for(&item) {
             self.make_room(&item);
@@ -159,24 +159,24 @@ impl SendQueue {
     }
 
     /// Takes the next one out.
-    pub fn pop(&mut self) -> Option<Outgoing> {
-        for class in Class::ALL {
-            if class == Class::Sync
+    pub fn pop(&mut self) -> Option<DequeuedItem> {
+        for class in SendClass::ALL {
+            if class == SendClass::Sync
                 && let Some(seq) = self.sync.take()
             {
-                return Some(Outgoing::Summary(Summary::Sync(seq)));
+                return Some(DequeuedItem::Summary(Summary::Sync(seq)));
             }
-            if class == Class::Message
+            if class == SendClass::Message
                 && let Some((conversation, (head, changed))) = self.hints.pop_first()
             {
                 let hint = Summary::Hint { conversation, head, changed };
-                return Some(Outgoing::Summary(hint));
+                return Some(DequeuedItem::Summary(hint));
             }
             if let Some(item) = self.queue(class).pop_front() {
                 self.frames -= 1;
                 self.bytes -= item.frame().len();
                 let kept = item.is_kept();
-                return Some(Outgoing::Frame { frame: item.into_frame(), kept });
+                return Some(DequeuedItem::Frame { frame: item.into_frame(), kept });
             }
         }
         None
@@ -201,52 +201,54 @@ impl SendQueue {
     }
 
     /// A conversation that became a hint stays one until the hint has left; so does the change log.
-    fn fold_into_waiting(&mut self, item: Item) -> Option<Item> {
+    fn fold_into_waiting(&mut self, item: QueueItem) -> Option<QueueItem> {
         match &item {
-            Item::Message(_, conversation, seq) | Item::MessageChanged(_, conversation, seq) => {
+            QueueItem::Message(_, conversation, seq)
+            | QueueItem::MessageChanged(_, conversation, seq) => {
                 let Some((head, changed)) = self.hints.get_mut(conversation) else {
                     return Some(item);
                 };
                 *head = (*head).max(*seq);
-                *changed |= matches!(item, Item::MessageChanged(..));
+                *changed |= matches!(item, QueueItem::MessageChanged(..));
             }
-            Item::Change(_, seq) => {
+            QueueItem::Change(_, seq) => {
                 let Some(waiting) = &mut self.sync else { return Some(item) };
                 *waiting = (*waiting).max(*seq);
             }
-            Item::Receipt(_) if self.sync.is_some() => {}
-            Item::Control(_)
-            | Item::Receipt(_)
-            | Item::Live(..)
-            | Item::Presence(..)
-            | Item::Typing(_) => return Some(item),
+            QueueItem::Receipt(_) if self.sync.is_some() => {}
+            QueueItem::Control(_)
+            | QueueItem::Receipt(_)
+            | QueueItem::Live(..)
+            | QueueItem::Presence(..)
+            | QueueItem::Typing(_) => return Some(item),
         }
         self.dropped.folded += 1;
         None
     }
 
-    fn has_room_for(&self, item: &Item) -> bool {
+    fn has_room_for(&self, item: &QueueItem) -> bool {
         let bytes = item.frame().len();
         // One large answer must get through an empty send queue.
         self.frames == 0 || (self.frames < FRAMES_MAX && self.bytes + bytes <= BYTES_MAX)
     }
 
-    fn keep(&mut self, item: Item) {
+    fn keep(&mut self, item: QueueItem) {
         self.frames += 1;
         self.bytes += item.frame().len();
         self.queue(item.class()).push_back(item);
     }
 
-    fn make_room(&mut self, item: &Item) {
+    fn make_room(&mut self, item: &QueueItem) {
         let steps: [fn(&mut Self); 6] = [
-            |send_queue| send_queue.drop_where(Class::LiveLow, |_| true),
+            |send_queue| send_queue.drop_where(SendClass::LiveLow, |_| true),
             |send_queue| {
-                send_queue.drop_where(Class::Ephemeral, |item| matches!(item, Item::Typing(_)));
+                send_queue
+                    .drop_where(SendClass::Ephemeral, |item| matches!(item, QueueItem::Typing(_)));
             },
             Self::fold_presence,
             |send_queue| {
-                send_queue.drop_where(Class::LiveNormal, |_| true);
-                send_queue.drop_where(Class::LiveHigh, |_| true);
+                send_queue.drop_where(SendClass::LiveNormal, |_| true);
+                send_queue.drop_where(SendClass::LiveHigh, |_| true);
             },
             Self::fold_messages,
             Self::fold_changes,
@@ -258,34 +260,37 @@ impl SendQueue {
             }
         }
         // Presence is soft state: a client that needs it resubscribes.
-        self.drop_where(Class::Ephemeral, |_| true);
+        self.drop_where(SendClass::Ephemeral, |_| true);
     }
 
     /// Nothing can be made smaller any more: what can be fetched is folded, what is soft is
     /// dropped.
-    fn refuse(&mut self, item: Item) -> Result<(), Overflow> {
+    fn refuse(&mut self, item: QueueItem) -> Result<(), QueueOverflow> {
         match item {
-            Item::Control(_) => return Err(Overflow),
-            Item::Message(_, conversation, seq) => {
+            QueueItem::Control(_) => return Err(QueueOverflow),
+            QueueItem::Message(_, conversation, seq) => {
                 self.hints.insert(conversation, (seq, false));
                 self.dropped.folded += 1;
             }
-            Item::MessageChanged(_, conversation, seq) => {
+            QueueItem::MessageChanged(_, conversation, seq) => {
                 self.hints.insert(conversation, (seq, true));
                 self.dropped.folded += 1;
             }
-            Item::Change(_, seq) => {
+            QueueItem::Change(_, seq) => {
                 self.sync = Some(seq);
                 self.dropped.folded += 1;
             }
-            Item::Receipt(_) | Item::Live(..) | Item::Presence(..) | Item::Typing(_) => {
+            QueueItem::Receipt(_)
+            | QueueItem::Live(..)
+            | QueueItem::Presence(..)
+            | QueueItem::Typing(_) => {
                 self.dropped.dropped += 1;
             }
         }
         Ok(())
     }
 
-    fn drop_where(&mut self, class: Class, mut goes: impl FnMut(&Item) -> bool) {
+    fn drop_where(&mut self, class: SendClass, mut goes: impl FnMut(&QueueItem) -> bool) {
         let (mut frames, mut bytes) = (0, 0);
         self.queue(class).retain(|item| {
             let gone = goes(item);
@@ -302,15 +307,15 @@ impl SendQueue {
 
     /// Keeps the latest of each user.
     fn fold_presence(&mut self) {
-        let queue = self.queue(Class::Ephemeral);
+        let queue = self.queue(SendClass::Ephemeral);
         let mut later = BTreeMap::<UserId, usize>::new();
         for item in queue.iter() {
-            if let Item::Presence(_, user) = item {
+            if let QueueItem::Presence(_, user) = item {
                 *later.entry(user.clone()).or_default() += 1;
             }
         }
-        self.drop_where(Class::Ephemeral, |item| {
-            let Item::Presence(_, user) = item else { return false };
+        self.drop_where(SendClass::Ephemeral, |item| {
+            let QueueItem::Presence(_, user) = item else { return false };
             let Some(left) = later.get_mut(user) else { return false };
             *left -= 1;
             *left > 0
@@ -318,13 +323,13 @@ impl SendQueue {
     }
 
     fn fold_messages(&mut self) {
-        for item in std::mem::take(self.queue(Class::Message)) {
+        for item in std::mem::take(self.queue(SendClass::Message)) {
             self.frames -= 1;
             self.bytes -= item.frame().len();
             self.dropped.folded += 1;
-            let changes = matches!(item, Item::MessageChanged(..));
-            if let Item::Message(_, conversation, seq)
-            | Item::MessageChanged(_, conversation, seq) = item
+            let changes = matches!(item, QueueItem::MessageChanged(..));
+            if let QueueItem::Message(_, conversation, seq)
+            | QueueItem::MessageChanged(_, conversation, seq) = item
             {
                 let (head, changed) = self.hints.entry(conversation).or_insert((seq, changes));
                 *head = (*head).max(seq);
@@ -336,34 +341,34 @@ impl SendQueue {
     /// Receipts go with changes: the conversation's row in the change log covers them as well.
     fn fold_changes(&mut self) {
         let mut newest = self.sync;
-        for item in std::mem::take(self.queue(Class::Sync)) {
+        for item in std::mem::take(self.queue(SendClass::Sync)) {
             self.frames -= 1;
             self.bytes -= item.frame().len();
             self.dropped.folded += 1;
-            let seq = if let Item::Change(_, seq) = item { seq } else { UserSeq(0) };
+            let seq = if let QueueItem::Change(_, seq) = item { seq } else { UserSeq(0) };
             newest = newest.max(Some(seq));
         }
         self.sync = newest;
     }
 
     #[expect(clippy::indexing_slicing, reason = "there is a queue for each class")]
-    const fn queue(&mut self, class: Class) -> &mut VecDeque<Item> {
+    const fn queue(&mut self, class: SendClass) -> &mut VecDeque<QueueItem> {
         &mut self.queues[class as usize]
     }
 }
 
-impl Item {
+impl QueueItem {
     /// Its class.
     #[must_use]
-    pub const fn class(&self) -> Class {
+    pub const fn class(&self) -> SendClass {
         match self {
-            Self::Control(_) => Class::Control,
-            Self::Change(..) | Self::Receipt(_) => Class::Sync,
-            Self::Message(..) | Self::MessageChanged(..) => Class::Message,
-            Self::Live(_, Priority::High) => Class::LiveHigh,
-            Self::Live(_, Priority::Normal) => Class::LiveNormal,
-            Self::Live(_, Priority::Low) => Class::LiveLow,
-            Self::Presence(..) | Self::Typing(_) => Class::Ephemeral,
+            Self::Control(_) => SendClass::Control,
+            Self::Change(..) | Self::Receipt(_) => SendClass::Sync,
+            Self::Message(..) | Self::MessageChanged(..) => SendClass::Message,
+            Self::Live(_, Priority::High) => SendClass::LiveHigh,
+            Self::Live(_, Priority::Normal) => SendClass::LiveNormal,
+            Self::Live(_, Priority::Low) => SendClass::LiveLow,
+            Self::Presence(..) | Self::Typing(_) => SendClass::Ephemeral,
         }
     }
 
@@ -371,12 +376,12 @@ impl Item {
     #[must_use]
     pub const fn is_kept(&self) -> bool {
         match self.class() {
-            Class::Sync | Class::Message => true,
-            Class::Control
-            | Class::LiveHigh
-            | Class::LiveNormal
-            | Class::LiveLow
-            | Class::Ephemeral => false,
+            SendClass::Sync | SendClass::Message => true,
+            SendClass::Control
+            | SendClass::LiveHigh
+            | SendClass::LiveNormal
+            | SendClass::LiveLow
+            | SendClass::Ephemeral => false,
         }
     }
 

@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use proto::im::id::{ConversationId, Sequence, UserId, UserSeq};
 
-use super::{BYTES_MAX, FRAMES_MAX, Item, Outgoing, Overflow, Priority, SendQueue, Summary};
+use super::{
+    BYTES_MAX, DequeuedItem, FRAMES_MAX, Priority, QueueItem, QueueOverflow, SendQueue, Summary,
+};
 
 fn frame(text: &str) -> Bytes {
     Bytes::copy_from_slice(text.as_bytes())
@@ -17,24 +19,24 @@ fn user(name: &str) -> UserId {
     name.parse().unwrap()
 }
 
-fn control(text: &str) -> Item {
-    Item::Control(frame(text))
+fn control(text: &str) -> QueueItem {
+    QueueItem::Control(frame(text))
 }
 
-fn message(name: &str, seq: u64) -> Item {
-    Item::Message(frame(&format!("m{seq}")), group(name), Sequence(seq))
+fn message(name: &str, seq: u64) -> QueueItem {
+    QueueItem::Message(frame(&format!("m{seq}")), group(name), Sequence(seq))
 }
 
-fn change(seq: u64) -> Item {
-    Item::Change(frame(&format!("c{seq}")), UserSeq(seq))
+fn change(seq: u64) -> QueueItem {
+    QueueItem::Change(frame(&format!("c{seq}")), UserSeq(seq))
 }
 
-fn live(text: &str, priority: Priority) -> Item {
-    Item::Live(frame(text), priority)
+fn live(text: &str, priority: Priority) -> QueueItem {
+    QueueItem::Live(frame(text), priority)
 }
 
-fn presence(name: &str, text: &str) -> Item {
-    Item::Presence(frame(text), user(name))
+fn presence(name: &str, text: &str) -> QueueItem {
+    QueueItem::Presence(frame(text), user(name))
 }
 
 /// Everything that leaves, in words.
@@ -42,13 +44,13 @@ fn drain(send_queue: &mut SendQueue) -> Vec<String> {
     let mut left = Vec::new();
     while let Some(outgoing) = send_queue.pop() {
         left.push(match outgoing {
-            Outgoing::Frame { frame, kept } => {
+            DequeuedItem::Frame { frame, kept } => {
                 format!("{}{}", if kept { "+" } else { "" }, String::from_utf8_lossy(&frame))
             }
-            Outgoing::Summary(Summary::Hint { conversation, head, changed }) => {
+            DequeuedItem::Summary(Summary::Hint { conversation, head, changed }) => {
                 format!("hint {conversation} {head}{}", if changed { " changed" } else { "" })
             }
-            Outgoing::Summary(Summary::Sync(seq)) => format!("sync {seq}"),
+            DequeuedItem::Summary(Summary::Sync(seq)) => format!("sync {seq}"),
         });
     }
     assert!(send_queue.is_empty());
@@ -56,7 +58,7 @@ fn drain(send_queue: &mut SendQueue) -> Vec<String> {
     left
 }
 
-fn fill(send_queue: &mut SendQueue, count: usize, item: impl Fn(usize) -> Item) {
+fn fill(send_queue: &mut SendQueue, count: usize, item: impl Fn(usize) -> QueueItem) {
     for index in 0..count {
         send_queue.push(item(index)).unwrap();
     }
@@ -66,14 +68,14 @@ fn fill(send_queue: &mut SendQueue, count: usize, item: impl Fn(usize) -> Item) 
 fn frames_leave_by_class_and_in_order_within_one() {
     let mut send_queue = SendQueue::default();
     for item in [
-        Item::Typing(frame("typing")),
+        QueueItem::Typing(frame("typing")),
         live("low", Priority::Low),
         message("a", 1),
         live("high", Priority::High),
         change(4),
         message("a", 2),
         live("normal", Priority::Normal),
-        Item::Receipt(frame("receipt")),
+        QueueItem::Receipt(frame("receipt")),
         control("answer"),
         presence("ada", "online"),
     ] {
@@ -86,8 +88,8 @@ fn frames_leave_by_class_and_in_order_within_one() {
 
 /// One row: what fills the send queue, what comes on top, what leaves of what.
 struct Row {
-    fill: &'static dyn Fn(usize) -> Item,
-    then: Item,
+    fill: &'static dyn Fn(usize) -> QueueItem,
+    then: QueueItem,
     left: Vec<String>,
     dropped: u64,
     folded: u64,
@@ -105,7 +107,7 @@ fn a_full_outbox_gets_coarser_in_the_documented_order() {
             folded: 0,
         },
         Row {
-            fill: &|_| Item::Typing(frame("x")),
+            fill: &|_| QueueItem::Typing(frame("x")),
             then: control("answer"),
             left: vec!["answer".into()],
             dropped: full,
@@ -134,7 +136,7 @@ fn a_full_outbox_gets_coarser_in_the_documented_order() {
         },
         Row {
             fill: &|index| change(1 + index as u64),
-            then: Item::Receipt(frame("r")),
+            then: QueueItem::Receipt(frame("r")),
             left: vec!["sync 256".into()],
             dropped: 0,
             folded: full + 1,
@@ -148,7 +150,7 @@ fn a_full_outbox_gets_coarser_in_the_documented_order() {
         },
         Row {
             fill: &|_| control("x"),
-            then: Item::Typing(frame("typing")),
+            then: QueueItem::Typing(frame("typing")),
             left: vec!["x".to_owned(); FRAMES_MAX],
             dropped: 1,
             folded: 0,
@@ -183,7 +185,7 @@ fn a_conversation_stays_a_hint_until_the_hint_has_left() {
     send_queue.push(control("answer")).unwrap();
     send_queue.push(message("a", 300)).unwrap();
     send_queue.push(message("b", 1)).unwrap();
-    let changed = Item::MessageChanged(frame("edit"), group("a"), Sequence(300));
+    let changed = QueueItem::MessageChanged(frame("edit"), group("a"), Sequence(300));
     send_queue.push(changed).unwrap();
     assert_eq!(drain(&mut send_queue), ["answer", "hint g:a 300 changed", "+m1"]);
     send_queue.push(message("a", 301)).unwrap();
@@ -194,7 +196,7 @@ fn a_conversation_stays_a_hint_until_the_hint_has_left() {
 fn only_answers_that_nobody_reads_end_a_session() {
     let mut send_queue = SendQueue::default();
     fill(&mut send_queue, FRAMES_MAX, |_| control("x"));
-    assert_eq!(send_queue.push(control("y")), Err(Overflow));
+    assert_eq!(send_queue.push(control("y")), Err(QueueOverflow));
     assert_eq!(send_queue.waiting().0, FRAMES_MAX);
 }
 
@@ -202,12 +204,12 @@ fn only_answers_that_nobody_reads_end_a_session() {
 fn bytes_are_bounded_as_frames_are_and_one_large_answer_gets_through() {
     let large = Bytes::from(vec![b'x'; BYTES_MAX + 1]);
     let mut send_queue = SendQueue::default();
-    send_queue.push(Item::Control(large.clone())).unwrap();
-    assert_eq!(send_queue.push(control("y")), Err(Overflow));
+    send_queue.push(QueueItem::Control(large.clone())).unwrap();
+    assert_eq!(send_queue.push(control("y")), Err(QueueOverflow));
     assert!(send_queue.pop().is_some());
     let half = Bytes::from(vec![b'x'; BYTES_MAX / 2]);
     fill(&mut send_queue, 2, |index| {
-        Item::Message(half.clone(), group("a"), Sequence(1 + index as u64))
+        QueueItem::Message(half.clone(), group("a"), Sequence(1 + index as u64))
     });
     send_queue.push(control("y")).unwrap();
     assert_eq!(drain(&mut send_queue), ["y", "hint g:a 2"]);

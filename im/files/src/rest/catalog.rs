@@ -11,7 +11,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
-use state_machine::files::{self, Command, File, FileId, Position};
+use state_machine::files::{self, File, FileCommand, FileId, Position};
 use storage_store::FilesRequest;
 
 use super::{Api, file_id, info, is_in_charge};
@@ -131,7 +131,7 @@ async fn delete(
     if !is_in_charge(&request.caller, &file) {
         return Err(Error::GrantMissing("imAdmin"));
     }
-    let deleted = api.submit(&Command::Delete { file: file.id }).await?;
+    let deleted = api.submit(&FileCommand::Delete { file: file.id }).await?;
     Ok(Json(within_role(&request, info::full(&api, &deleted))))
 }
 

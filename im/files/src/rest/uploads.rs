@@ -11,7 +11,7 @@ use platform_http::{
     rest::{Endpoints, Operation},
 };
 use proto::error::ErrorCode;
-use state_machine::files::{Command, FileId};
+use state_machine::files::{FileCommand, FileId};
 use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
     Pieces,
@@ -89,7 +89,7 @@ async fn serve(api: &Api, parts: &mut Parts, body: &mut Pieces) -> Result<Respon
 async fn terminate(api: &Api, id: FileId) -> Result<Response, Error> {
     let file = api.find(id, |_| false).await?.ok_or(ErrorCode::FileNotFound)?;
     if file.upload().is_some() || file.references == 0 {
-        let file = api.submit(&Command::Delete { file: id }).await?;
+        let file = api.submit(&FileCommand::Delete { file: id }).await?;
         Outcome::Terminated.count(file.upload().is_some().into());
     }
     Ok(StatusCode::NO_CONTENT.into_response())
@@ -109,7 +109,7 @@ async fn create(
     };
     if advanced.is_err() {
         // The client never learns its address. If this fails too, it expires.
-        let _ = api.submit(&Command::Delete { file: file.id }).await;
+        let _ = api.submit(&FileCommand::Delete { file: file.id }).await;
     }
     let location = [(header::LOCATION, format!("{ALL}/{}", file.id))];
     Ok((StatusCode::CREATED, location, advanced?.headers()).into_response())

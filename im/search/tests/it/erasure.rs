@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs, path::Path, time::Duration};
 
-use proto::im::{Action, Reply, Sequence, command::GroupAction};
+use proto::im::{ChatAction, ChatReply, Sequence, command::GroupAction};
 
 use crate::node::{Node, edit, on_group, recall, text, until};
 
@@ -44,7 +44,7 @@ fn node_with_words() -> Node {
     }
     let mut expiring = node.message("c:ada:bob", text("xxx"));
     expiring.options.ttl = Some(Duration::from_mins(1));
-    node.act(Some("ada"), Action::Send(expiring)).unwrap();
+    node.act(Some("ada"), ChatAction::Send(expiring)).unwrap();
     let create = node.new_group("g", &["bob"]);
     node.act(Some("ada"), create).unwrap();
     node.send("ada", "g:g", "ddd");
@@ -60,7 +60,9 @@ fn remove_words(node: &mut Node) {
     node.act(Some("ada"), edit("c:ada:bob", Sequence(2), "nnn")).unwrap();
     node.act(None, on_group("g", GroupAction::Dismiss)).unwrap();
     node.now.0 += 60_000;
-    while node.act(None, Action::Expire { rows: 1_000 }).unwrap() != (Reply::Expired { rows: 0 }) {}
+    while node.act(None, ChatAction::Expire { rows: 1_000 }).unwrap()
+        != (ChatReply::Expired { rows: 0 })
+    {}
 }
 
 fn wait_until_erased(node: &Node) {

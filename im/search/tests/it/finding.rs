@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        Action, Sequence,
+        ChatAction, Sequence,
         command::GroupAction,
         limit::SEARCH_ROWS_MAX,
         query::{Search, SearchCursor},
@@ -125,10 +125,10 @@ fn a_scheduled_message_is_found_from_its_time_on() {
     let mut node = Node::started();
     let send = node.message("c:ada:bob", text("happy birthday"));
     let at = LogTime(node.now.0 + 60_000);
-    node.act(Some("ada"), Action::Schedule { send, at }).unwrap();
+    node.act(Some("ada"), ChatAction::Schedule { send, at }).unwrap();
     assert!(node.find("ada", "birthday").is_empty());
 
     node.now = at;
-    node.act(None, Action::Expire { rows: 100 }).unwrap();
+    node.act(None, ChatAction::Expire { rows: 100 }).unwrap();
     assert_eq!(node.find("bob", "birthday"), ["happy birthday"]);
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use im_search::ERASE_WITHIN;
 use proto::{
     im::{
-        Action, MessageOptions, Sequence,
+        ChatAction, MessageOptions, Sequence,
         account::Settings,
         command::{ConversationAction, GroupAction, ImportedMessage, MessageAction},
         query::Search,
@@ -70,21 +70,21 @@ impl History {
         Sequence(self.0.random_range(1..end))
     }
 
-    fn send(&mut self, node: &mut Node) -> Action {
+    fn send(&mut self, node: &mut Node) -> ChatAction {
         let mut send = node.message(self.pick(&CONVERSATIONS), text(&self.sentence()));
         match self.0.random_range(0..8) {
             0 => send.options.ttl = Some(Duration::from_secs(10)),
             1 => send.options.thread = Some(self.seq()),
-            2 => return Action::Schedule { send, at: LogTime(node.now.0 + 10_000) },
+            2 => return ChatAction::Schedule { send, at: LogTime(node.now.0 + 10_000) },
             _ => {}
         }
-        Action::Send(send)
+        ChatAction::Send(send)
     }
 
-    fn change(&mut self) -> Action {
+    fn change(&mut self) -> ChatAction {
         let to = self.pick(&CONVERSATIONS);
         let seq = self.seq();
-        let own = |action| Action::Conversation { conversation: conversation(to), action };
+        let own = |action| ChatAction::Conversation { conversation: conversation(to), action };
         match self.0.random_range(0..30) {
             0..14 => edit(to, seq, &self.sentence()),
             14..20 => recall(to, seq),
@@ -94,7 +94,7 @@ impl History {
         }
     }
 
-    fn membership(&mut self, node: &mut Node) -> Action {
+    fn membership(&mut self, node: &mut Node) -> ChatAction {
         let group = self.pick(&GROUPS);
         let other = self.pick(&USERS);
         match self.0.random_range(0..8) {
@@ -104,12 +104,12 @@ impl History {
         }
     }
 
-    fn upkeep(&mut self, node: &mut Node) -> Action {
+    fn upkeep(&mut self, node: &mut Node) -> ChatAction {
         match self.0.random_range(0..20) {
             0 => on_group(self.pick(&GROUPS), GroupAction::Dismiss),
             1 => {
                 let retention = self.pick(&[None, Some(Duration::from_secs(40))]);
-                Action::Configure(Settings { retention, ..Settings::default() })
+                ChatAction::Configure(Settings { retention, ..Settings::default() })
             }
             2..8 => {
                 let message = ImportedMessage {
@@ -120,9 +120,9 @@ impl History {
                     options: MessageOptions::default(),
                 };
                 let conversation = conversation(self.pick(&CONVERSATIONS));
-                Action::ImportMessages { conversation, messages: vec![message] }
+                ChatAction::ImportMessages { conversation, messages: vec![message] }
             }
-            _ => Action::Expire { rows: self.pick(&[3, 1_000]) },
+            _ => ChatAction::Expire { rows: self.pick(&[3, 1_000]) },
         }
     }
 

@@ -13,8 +13,8 @@ use im_search::{ERASE_WITHIN, Feed, Host, Index, Indexer, Settings};
 use parking_lot::{Mutex, RwLock};
 use proto::{
     im::{
-        Action, Actor, Body, ClientKey, Command, Content, ConversationId, Credential,
-        MessageOptions, Reject, Reply, Sequence, UserId,
+        Actor, Body, ChatAction, ChatCommand, ChatReply, ClientKey, Content, ConversationId,
+        Credential, MessageOptions, Reject, Sequence, UserId,
         account::ContactRules,
         command::{AccountAction, GroupAction, MessageAction, NewGroup, Send},
         group::{GroupInfo, GroupKind},
@@ -89,7 +89,7 @@ impl Node {
                 profile: Box::default(),
                 rules: ContactRules::default(),
             };
-            node.act(None, Action::Account { user: user(name), action }).unwrap();
+            node.act(None, ChatAction::Account { user: user(name), action }).unwrap();
         }
         node
     }
@@ -148,14 +148,19 @@ impl Node {
     }
 
     /// Applies a command of a user or of the back end, as one of several in a round.
-    pub(crate) fn apply(&mut self, by: Option<&str>, action: Action) -> Result<Reply, Reject> {
+    pub(crate) fn apply(
+        &mut self,
+        by: Option<&str>,
+        action: ChatAction,
+    ) -> Result<ChatReply, Reject> {
         let actor = match by {
             Some(name) => Actor::User { user: user(name), session: None, epoch: None },
             None => Actor::Backend { user: None },
         };
         let mut rows = self.disk.rows.write();
         let mut batch = Batch::new();
-        let output = state_chat::apply(&*rows, self.now, &Command { actor, action }, &mut batch)?;
+        let output =
+            state_chat::apply(&*rows, self.now, &ChatCommand { actor, action }, &mut batch)?;
 
         self.feed.on_applied(self.now, &batch);
         rows.write(batch);
@@ -167,7 +172,11 @@ impl Node {
     }
 
     /// Applies a command in a round of its own, a millisecond later.
-    pub(crate) fn act(&mut self, by: Option<&str>, action: Action) -> Result<Reply, Reject> {
+    pub(crate) fn act(
+        &mut self,
+        by: Option<&str>,
+        action: ChatAction,
+    ) -> Result<ChatReply, Reject> {
         self.now.0 += 1;
         let reply = self.apply(by, action);
         self.make_visible();
@@ -181,14 +190,14 @@ impl Node {
 
     pub(crate) fn send(&mut self, by: &str, to: &str, words: &str) -> Sequence {
         let send = self.message(to, text(words));
-        match self.act(Some(by), Action::Send(send)) {
-            Ok(Reply::Sent { seq, .. }) => seq,
+        match self.act(Some(by), ChatAction::Send(send)) {
+            Ok(ChatReply::Sent { seq, .. }) => seq,
             other => panic!("not sent: {other:?}"),
         }
     }
 
     /// The command that creates a group of its sender and `members`.
-    pub(crate) fn new_group(&mut self, id: &str, members: &[&str]) -> Action {
+    pub(crate) fn new_group(&mut self, id: &str, members: &[&str]) -> ChatAction {
         let group = NewGroup {
             key: self.key(),
             kind: GroupKind::Private,
@@ -290,18 +299,18 @@ pub(crate) fn search(by: &str, words: &str) -> Search {
     Search { user: user(by), words, conversation: None, sender: None, after: None, limit: 100 }
 }
 
-pub(crate) fn on_group(id: &str, action: GroupAction) -> Action {
-    Action::Group { group: id.parse().unwrap(), action }
+pub(crate) fn on_group(id: &str, action: GroupAction) -> ChatAction {
+    ChatAction::Group { group: id.parse().unwrap(), action }
 }
 
-pub(crate) fn on_message(to: &str, seq: Sequence, action: MessageAction) -> Action {
-    Action::Message { conversation: conversation(to), seq, action }
+pub(crate) fn on_message(to: &str, seq: Sequence, action: MessageAction) -> ChatAction {
+    ChatAction::Message { conversation: conversation(to), seq, action }
 }
 
-pub(crate) fn recall(to: &str, seq: Sequence) -> Action {
+pub(crate) fn recall(to: &str, seq: Sequence) -> ChatAction {
     on_message(to, seq, MessageAction::Withdraw { how: RemovalReason::Recalled })
 }
 
-pub(crate) fn edit(to: &str, seq: Sequence, words: &str) -> Action {
+pub(crate) fn edit(to: &str, seq: Sequence, words: &str) -> ChatAction {
     on_message(to, seq, MessageAction::Edit { content: Box::new(text(words)) })
 }

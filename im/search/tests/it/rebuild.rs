@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use proto::im::{Action, Content, limit::CONTENT_BYTES_MAX};
+use proto::im::{ChatAction, Content, limit::CONTENT_BYTES_MAX};
 
 use crate::node::{Node, search, until};
 
@@ -186,7 +186,7 @@ fn messages_beyond_the_memory_of_the_feed_are_taken_from_the_rows() {
         let data = vec![0; CONTENT_BYTES_MAX - 100];
         let content = Content::Custom { kind: "k".to_owned(), data, summary: "big".to_owned() };
         let send = node.message("c:ada:bob", content);
-        node.apply(Some("ada"), Action::Send(send)).unwrap();
+        node.apply(Some("ada"), ChatAction::Send(send)).unwrap();
     }
 
     let rows = node.disk.rows.clone();

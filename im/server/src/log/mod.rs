@@ -16,7 +16,7 @@ use platform_log::{
 use proto::{
     error::ErrorCode,
     id::NodeId,
-    im::{Action, Actor, Command, Event, Query, QueryKind, Reject, reject::LimitKind},
+    im::{Actor, ChatAction, ChatCommand, ChatEvent, Query, QueryKind, Reject, reject::LimitKind},
 };
 use state_machine::chat::Chat;
 use tokio::sync::mpsc;
@@ -70,6 +70,7 @@ async fn serve(
             Request::Query { query, back } => {
                 let now = log.log_time();
                 let log = log.clone();
+                // A read may wait for the disk, which must not hold up the commands behind it.
                 tokio::spawn(async move {
                     let read = log.read(move |rows| state_chat::query(rows, now, &query)).await;
                     let answer =
@@ -84,18 +85,18 @@ async fn serve(
 }
 
 /// Whose command it is, and so when it is screened before it enters the log.
-fn sender_of(command: &Command) -> CommandSender {
+fn sender_of(command: &ChatCommand) -> CommandSender {
     match (&command.actor, command.action.unguarded()) {
         // They are rare, and a full list should cost no log entry.
-        (Actor::User { user, .. }, Action::Schedule { .. }) => {
+        (Actor::User { user, .. }, ChatAction::Schedule { .. }) => {
             CommandSender::new(user, Screening::Always)
         }
-        (Actor::Backend { user }, Action::Schedule { .. }) => {
+        (Actor::Backend { user }, ChatAction::Schedule { .. }) => {
             CommandSender::new(("back end", user), Screening::Always)
         }
         (Actor::User { user, .. }, _) => CommandSender::new(user, Screening::AfterRejection),
         // Sign-ups, logins and refreshes, in which the gateway acts for callers without a token.
-        (Actor::Backend { user: None }, Action::Account { user, .. }) => {
+        (Actor::Backend { user: None }, ChatAction::Account { user, .. }) => {
             CommandSender::new(("account", user), Screening::Always)
         }
         (Actor::Backend { user }, _) => CommandSender::new(("back end", user), Screening::Large),
@@ -132,11 +133,11 @@ async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sende
     }
 }
 
-fn count_event(event: &Event) {
-    if matches!(event, Event::ThreadCursorEvicted) {
+fn count_event(event: &ChatEvent) {
+    if matches!(event, ChatEvent::ThreadCursorEvicted) {
         metrics::counter!("stoa_im_thread_cursors_evicted_total").increment(1);
     }
-    if matches!(event, Event::RequestKeyEvicted) {
+    if matches!(event, ChatEvent::RequestKeyEvicted) {
         metrics::counter!("stoa_im_request_keys_evicted_total").increment(1);
     }
 }

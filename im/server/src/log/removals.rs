@@ -7,7 +7,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
 use proto::error::NodeError;
-use state_chat_services::erasures::{Command, Erasures, RemoveMessages, Round};
+use state_chat_services::erasures::{ErasureCommand, Erasures, RemoveMessages, Round};
 use tokio::{
     sync::Semaphore,
     time::{Instant, sleep},
@@ -74,7 +74,7 @@ impl Remover {
 
             if let Some(command) = command {
                 // The last checkpoint of the scan may have the text of a reaction.
-                if matches!(command, Command::Finish { from: None, .. }) {
+                if matches!(command, ErasureCommand::Finish { from: None, .. }) {
                     attempt.save(&round).await?;
                 }
                 let output = attempt.log.submit_until_applied::<Erasures>(&command).await?;

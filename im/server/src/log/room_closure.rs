@@ -7,13 +7,13 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
 use proto::{
-    im::{Action, Actor, Command, LiveChatId, live_chat::LiveChatAction},
+    im::{Actor, ChatAction, ChatCommand, LiveChatId, live_chat::LiveChatAction},
     level::Level,
     room::event::EventKind,
 };
 use state_machine::{
     chat::{Chat, EndLiveChat},
-    rooms::{RoomEvent, Rooms},
+    rooms::{RoomDomainEvent, Rooms},
 };
 
 /// Runs the jobs that closing rooms leave. They do nothing unless calls have live chats.
@@ -48,7 +48,7 @@ async fn end_at_level_0(log: LogClient) {
     while log.level() < Level::JOBS {
         let Update::Events { events, .. } = rooms.next().await else { continue };
         for event in events.iter().filter(|_| log.is_leader()) {
-            if let RoomEvent::Changed(events) = event
+            if let RoomDomainEvent::Changed(events) = event
                 && let Some(last) = events.last()
                 && matches!(last.kind, EventKind::RoomClosed(..))
                 && let Some(end) = end(last.room.as_str())
@@ -60,7 +60,10 @@ async fn end_at_level_0(log: LogClient) {
     }
 }
 
-fn end(room: &str) -> Option<Command> {
+fn end(room: &str) -> Option<ChatCommand> {
     let (room, action) = (LiveChatId::try_from(room).ok()?, LiveChatAction::End { epoch: None });
-    Some(Command { actor: Actor::Backend { user: None }, action: Action::Live { room, action } })
+    Some(ChatCommand {
+        actor: Actor::Backend { user: None },
+        action: ChatAction::Live { room, action },
+    })
 }

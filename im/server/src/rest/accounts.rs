@@ -24,9 +24,9 @@ use platform_password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
-        Answer, Command, Query, Reply,
+        Answer, ChatCommand, ChatReply, Query,
         account::{AccountState, Credential, NewAccount},
-        command::{AccountAction, Action, Keep},
+        command::{AccountAction, ChatAction, Keep},
         event::ImportResult,
         id::UserId,
         query::{PageOf, QueryKind},
@@ -46,7 +46,7 @@ use super::{
 use crate::{
     Chat,
     rest::message::read,
-    review::{SignUp, Subject},
+    review::{ReviewSubject, SignUp},
 };
 
 pub(super) const OPERATIONS: &[Operation] = &[
@@ -197,12 +197,12 @@ async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     drop(place);
     let mut sign_up = SignUp { user: user.clone(), profile, phone: None, by_backend: is_backend };
     if !review.is_skipped {
-        chat.review(Subject::SignUp(&mut sign_up), &review.context).await?;
+        chat.review(ReviewSubject::SignUp(&mut sign_up), &review.context).await?;
     }
     let action =
         AccountAction::Create { key, credential, profile: Box::new(sign_up.profile), rules };
-    let action = Action::Account { user: user.clone(), action };
-    let command = Command { actor: Chat::by_backend(None), action };
+    let action = ChatAction::Account { user: user.clone(), action };
+    let command = ChatCommand { actor: Chat::by_backend(None), action };
     chat.change_with_context(command, review.context).await?;
     account_response(chat, user).await
 }
@@ -233,9 +233,9 @@ fn imported_credential(chat: &Chat, hash: &str) -> Result<Credential, Error> {
     Ok(Credential::Password(hash.to_owned()))
 }
 
-async fn by_backend(chat: &Chat, user: &UserId, action: AccountAction) -> Result<Reply, Error> {
-    let action = Action::Account { user: user.clone(), action };
-    chat.change(Command { actor: Chat::by_backend(None), action }).await
+async fn by_backend(chat: &Chat, user: &UserId, action: AccountAction) -> Result<ChatReply, Error> {
+    let action = ChatAction::Account { user: user.clone(), action };
+    chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await
 }
 
 async fn account_response(chat: &Chat, user: UserId) -> Result<Bytes, Error> {
@@ -316,7 +316,7 @@ pub(super) async fn import_accounts(
             Err(error) => return Err(error),
         }
     }
-    let step = |accounts| Action::ImportAccounts { accounts };
+    let step = |accounts| ChatAction::ImportAccounts { accounts };
     let outcomes = importer.in_batches(accounts, step).await?;
     let mut outcomes = outcomes.iter();
     let accounts = rows.into_iter().map(|(user, wrong)| match wrong {

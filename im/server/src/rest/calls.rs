@@ -11,15 +11,15 @@ use proto::{
     error::NodeError,
     id::RoomName,
     im::{
-        self, ConversationId, MessageOptions, Reply, Sequence, UserId,
+        self, ChatReply, ConversationId, MessageOptions, Sequence, UserId,
         command::{Actor, Send},
     },
     level::Level,
 };
 use state_chat::ChatRows;
 use state_chat_services::chat_invitations::{
-    ChatInvitations, Command, callers,
-    calls::{self, Action, Call, RINGING_MEMBERS_MAX, ROOM_PREFIX},
+    ChatInvitationCommand, ChatInvitations, callers,
+    calls::{self, Call, ChatCallAction, RINGING_MEMBERS_MAX, ROOM_PREFIX},
 };
 use tokio::time::Instant;
 
@@ -100,7 +100,7 @@ async fn begin(
     conversation: &ConversationId,
     user: UserId,
     is_video: bool,
-) -> Result<Action, Error> {
+) -> Result<ChatCallAction, Error> {
     let id = conversation.clone();
     let request = repetition.request.clone();
     let (has_call, is_large, first) = read(chat, move |rows| {
@@ -110,7 +110,7 @@ async fn begin(
     })
     .await?;
     if has_call || first.map_err(NodeError::from)?.is_some() {
-        return Ok(Action::Join(user));
+        return Ok(ChatCallAction::Join(user));
     }
 
     chat.attempts.minute(Instant::now(), format!("call {user}"), STARTS_PER_MINUTE_MAX)?;
@@ -127,7 +127,7 @@ async fn begin(
 
     let room = format!("{ROOM_PREFIX}{}", hex::encode(chat.mint.bytes::<12>()));
     let room = RoomName::from(room.as_str());
-    Ok(Action::Start { user, seq, room, is_video })
+    Ok(ChatCallAction::Start { user, seq, room, is_video })
 }
 
 async fn answer(
@@ -142,7 +142,7 @@ async fn answer(
         None => requests::id("device", &device)?,
     };
 
-    let action = Action::Answer { user, device };
+    let action = ChatCallAction::Answer { user, device };
     let conversation = requests::conversation(&conversation)?;
     let repetition = request.repetition(&chat)?;
     repetition.respond(enter(&chat, &request.caller, &repetition, conversation, action)).await
@@ -154,7 +154,7 @@ async fn join(
     caller: ChatCaller,
     parts: Parts,
 ) -> Result<Json<pb::ChatCallAccess>, Error> {
-    let action = Action::Join(acting_user(&caller)?);
+    let action = ChatCallAction::Join(acting_user(&caller)?);
     let conversation = requests::conversation(&conversation)?;
     let repetition = Repetition::of(&chat, &caller, &parts, &[])?;
     repetition.respond(enter(&chat, &caller, &repetition, conversation, action)).await
@@ -166,11 +166,11 @@ async fn decline(
     caller: ChatCaller,
     parts: Parts,
 ) -> Result<Json<pb::ChatCall>, Error> {
-    let action = Action::Decline(acting_user(&caller)?);
+    let action = ChatCallAction::Decline(acting_user(&caller)?);
     let conversation = requests::conversation(&conversation)?;
     let repetition = Repetition::of(&chat, &caller, &parts, &[])?;
-    let command = Command::Call(calls::Command { conversation, action });
-    let command = repetition.command(Command::Once, command);
+    let command = ChatInvitationCommand::Call(calls::ChatCallCommand { conversation, action });
+    let command = repetition.command(ChatInvitationCommand::Once, command);
     repetition.respond(async { Ok(Json(to_wire(&submit(&chat, &command).await?))) }).await
 }
 
@@ -194,16 +194,18 @@ fn check_enabled(chat: &Chat) -> Result<(), Error> {
 
 async fn send_message(chat: &Chat, caller: &ChatCaller, send: Send) -> Result<Sequence, Error> {
     // A call can be started without a look at the conversation.
-    let action = im::Action::Send(Box::new(send)).having_seen(im::command::Seen::UpTo(Sequence(0)));
-    let command = im::Command { actor: caller.actor(), action };
-    let Reply::Sent { seq, .. } = chat.change_reviewed(command, ReviewOptions::default()).await?
+    let action =
+        im::ChatAction::Send(Box::new(send)).having_seen(im::command::Seen::UpTo(Sequence(0)));
+    let command = im::ChatCommand { actor: caller.actor(), action };
+    let ChatReply::Sent { seq, .. } =
+        chat.change_reviewed(command, ReviewOptions::default()).await?
     else {
         return Err(Error::Internal);
     };
     Ok(seq)
 }
 
-async fn submit(chat: &Chat, command: &Command) -> Result<Call, Error> {
+async fn submit(chat: &Chat, command: &ChatInvitationCommand) -> Result<Call, Error> {
     chat.shared.submit::<ChatInvitations>(command).await?.ok_or(Error::Internal)
 }
 
@@ -213,21 +215,21 @@ async fn enter(
     caller: &ChatCaller,
     repetition: &Repetition<'_>,
     conversation: ConversationId,
-    action: Action,
+    action: ChatCallAction,
 ) -> Result<Json<pb::ChatCallAccess>, Error> {
     check_enabled(chat)?;
     let user = acting_user(caller)?;
-    let command = calls::Command { conversation, action };
+    let command = calls::ChatCallCommand { conversation, action };
     let login = match caller.actor() {
         Actor::User { session, .. } => session,
         Actor::Backend { .. } => None,
     };
     let command = if chat.shared.log.level() >= Level::RELEASE_0_4 {
-        Command::CallByLogin { command, user: user.clone(), login }
+        ChatInvitationCommand::CallByLogin { command, user: user.clone(), login }
     } else {
-        Command::Call(command)
+        ChatInvitationCommand::Call(command)
     };
-    let call = submit(chat, &repetition.command(Command::Once, command)).await?;
+    let call = submit(chat, &repetition.command(ChatInvitationCommand::Once, command)).await?;
     let token = room_token(chat, &call, user).await?;
     // A logout from here on ends the token, and one since the request began would not.
     if let Some(login) = caller.token() {

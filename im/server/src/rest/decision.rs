@@ -1,4 +1,4 @@
-//! What a moderator has decided, for the trail of who did what.
+//! What a moderator has decided, for the audit log of who did what.
 
 use axum::response::Response;
 use im_core::wire::pb;

@@ -14,7 +14,7 @@ use platform_http::{
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat_services::{
     audience::Words,
-    envelopes::{self, Command, EnvelopeId, Envelopes, Output, Terms},
+    envelopes::{self, EnvelopeCommand, EnvelopeId, Envelopes, Output, Terms},
 };
 
 use super::{ChatRestRequest, live_chat::room_of, service::read};
@@ -76,7 +76,7 @@ async fn create(
     let id = EnvelopeId { room: room_of(&room)?, name: spec.id };
     let words = Words { name: spec.name, text: spec.text };
 
-    let created = change(&chat, &Command::Create(id, Box::new(terms), words)).await;
+    let created = change(&chat, &EnvelopeCommand::Create(id, Box::new(terms), words)).await;
     if matches!(&created, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
         metrics::counter!("stoa_im_envelopes_refused_total").increment(1);
     }
@@ -111,7 +111,7 @@ async fn close(
     request: ChatRestRequest,
 ) -> Result<Json<pb::RedEnvelope>, Error> {
     request.caller.backend_only()?;
-    change(&chat, &Command::Close(EnvelopeId { room: room_of(&room)?, name })).await
+    change(&chat, &EnvelopeCommand::Close(EnvelopeId { room: room_of(&room)?, name })).await
 }
 
 async fn claim(
@@ -125,7 +125,7 @@ async fn claim(
     chat.claim_envelope(id, person("who", &who, guest)?).await.map(Json)
 }
 
-async fn change(chat: &Chat, command: &Command) -> Result<Json<pb::RedEnvelope>, Error> {
+async fn change(chat: &Chat, command: &EnvelopeCommand) -> Result<Json<pb::RedEnvelope>, Error> {
     match chat.shared.submit::<Envelopes>(command).await? {
         Output::Envelope(envelope) => Ok(Json(write_envelope(*envelope))),
         Output::Share(_) | Output::Done => Err(Error::Internal),

@@ -15,11 +15,11 @@ use platform_http::{
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
-    im::{self, Action, GroupId, UserId, command::AccountAction},
+    im::{self, ChatAction, GroupId, UserId, command::AccountAction},
     store::View,
     time::LogTime,
 };
-use state_chat_services::erasures::{self, Command, Erasure, Erasures, Output, Removal};
+use state_chat_services::erasures::{self, Erasure, ErasureCommand, Erasures, Output, Removal};
 
 use super::{
     ChatCaller, ChatRestRequest, Decision, accounts::page_of, handle::caller, service::keyed,
@@ -89,12 +89,12 @@ pub(super) async fn delete_account(
     }
 
     if !asks_to_erase(parts.uri.query())? {
-        let action = Action::Account { user, action: AccountAction::Delete };
-        chat.change(im::Command { actor, action }).await?;
+        let action = ChatAction::Account { user, action: AccountAction::Delete };
+        chat.change(im::ChatCommand { actor, action }).await?;
         return Ok((None, Json(pb::AccountDeletion::default())));
     }
 
-    let output = chat.shared.submit::<Erasures>(&Command::Erase { actor, user }).await?;
+    let output = chat.shared.submit::<Erasures>(&ErasureCommand::Erase { actor, user }).await?;
     let Output::Erasure(erasure) = output else { return Err(Error::Internal) };
     let members = chat.shared.log.members();
     let erasure = chat.shared.log.read(move |rows| erasure_to_wire(rows, &erasure, &members));
@@ -184,14 +184,17 @@ async fn remove(
 ) -> Result<Json<pb::MessageRemoval>, Error> {
     only_known(request.parts.uri.query(), &[])?;
     let user = requests::user(user)?;
-    let command = Command::RemoveMessages { actor: request.caller.actor(), user, group };
+    let command = ErasureCommand::RemoveMessages { actor: request.caller.actor(), user, group };
 
     let repetition = request.repetition(chat)?;
-    let command = repetition.command(Command::Once, command);
+    let command = repetition.command(ErasureCommand::Once, command);
     repetition.respond(submit_removal(chat, &command)).await
 }
 
-async fn submit_removal(chat: &Chat, command: &Command) -> Result<Json<pb::MessageRemoval>, Error> {
+async fn submit_removal(
+    chat: &Chat,
+    command: &ErasureCommand,
+) -> Result<Json<pb::MessageRemoval>, Error> {
     let submitted = chat.shared.submit::<Erasures>(command).await;
     if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
         metrics::counter!("stoa_im_removals_refused_total").increment(1);

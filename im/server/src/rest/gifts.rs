@@ -9,7 +9,7 @@ use platform_http::{
 use proto::im::limit::PAGE_MAX;
 use state_chat_services::{
     audience::Words,
-    gifts::{Command, Gift, Gifts, Ranking},
+    gifts::{Gift, GiftCommand, Gifts, Ranking},
 };
 
 use super::{ChatRestRequest, live_chat::room_of, service::read};
@@ -52,7 +52,7 @@ async fn add(
     let pb::Gifts { gifts } = request.body()?;
     let gifts = gifts.into_iter().map(read_gift).collect::<Result<_, _>>()?;
 
-    let sum = chat.shared.submit::<Gifts>(&Command::Add(room_of(&room)?, gifts)).await?;
+    let sum = chat.shared.submit::<Gifts>(&GiftCommand::Add(room_of(&room)?, gifts)).await?;
     Ok(Json(write_ranking(sum, Vec::new())))
 }
 
@@ -93,7 +93,7 @@ async fn reset(
     request: ChatRestRequest,
 ) -> Result<Json<pb::Done>, Error> {
     request.caller.backend_only()?;
-    chat.shared.submit::<Gifts>(&Command::Reset(room_of(&room)?)).await?;
+    chat.shared.submit::<Gifts>(&GiftCommand::Reset(room_of(&room)?)).await?;
     Ok(Json(pb::Done {}))
 }
 

@@ -14,7 +14,7 @@ use proto::{
     },
 };
 use state_chat::ChatRows;
-use state_chat_services::chat_invitations::{ChatInvitations, Command, links};
+use state_chat_services::chat_invitations::{ChatInvitationCommand, ChatInvitations, links};
 
 use super::{
     ChatCaller, ChatRestRequest,
@@ -124,9 +124,9 @@ async fn join(
     let id = group.clone();
     let maker = chat.shared.log.read(move |rows| links::maker(rows, &id)).await?;
     let join = GroupAction::JoinByLink { maker };
-    let command = im::Command {
+    let command = im::ChatCommand {
         actor: Chat::by_backend(Some(user.clone())),
-        action: im::Action::Group { group: group.clone(), action: join }.with_guard(guard),
+        action: im::ChatAction::Group { group: group.clone(), action: join }.with_guard(guard),
     };
     chat.change_reviewed(command, ReviewOptions::default()).await?;
     describe(chat, group, user).await
@@ -139,9 +139,10 @@ async fn replace(
     parts: &Parts,
     code: Option<String>,
 ) -> Result<Json<pb::GroupLink>, Error> {
-    let command = links::Command { group: group.clone(), by: caller.user.clone(), code };
+    let command = links::GroupLinkCommand { group: group.clone(), by: caller.user.clone(), code };
     let repetition = Repetition::of(chat, caller, parts, &[])?;
-    let command = repetition.command(Command::Once, Command::Link(command));
+    let command =
+        repetition.command(ChatInvitationCommand::Once, ChatInvitationCommand::Link(command));
 
     let change = async {
         chat.shared.submit::<ChatInvitations>(&command).await?;

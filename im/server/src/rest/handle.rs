@@ -22,7 +22,7 @@ use platform_http::{
     rest::{PathParameters, encode, method_filter, object, pairs, query_of, respond},
 };
 use proto::im::{
-    Command, Query,
+    ChatCommand, Query,
     command::{Actor, Seen},
     id::{ClientKey, Sequence, UserId},
 };
@@ -305,23 +305,23 @@ async fn ask(
         // What a back end sends in a user's name says nothing of what that user has seen.
         asked.action = asked.action.map(|action| action.having_seen(Seen::UpTo(Sequence(0))));
     }
-    let ChatRequest { action, ask, about } = asked.guarded(guard);
+    let ChatRequest { action, ask, subject } = asked.guarded(guard);
     let viewer = caller.user.clone();
     let level = chat.shared.log.level();
     let response = match (action, ask) {
         (None, None) => None,
         (Some(action), None) => {
             let reply =
-                chat.change_reviewed(Command { actor: caller.actor(), action }, review).await?;
-            Some(output::reply(reply, &about))
+                chat.change_reviewed(ChatCommand { actor: caller.actor(), action }, review).await?;
+            Some(output::reply(reply, &subject))
         }
         (None, Some(kind)) => {
-            output::answer(&*chat.query(Query { viewer, kind }).await?, &about, level)
+            output::answer(&*chat.query(Query { viewer, kind }).await?, &subject, level)
         }
         (Some(action), Some(kind)) => {
             let reply =
-                chat.change_reviewed(Command { actor: caller.actor(), action }, review).await?;
-            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &about, level)
+                chat.change_reviewed(ChatCommand { actor: caller.actor(), action }, review).await?;
+            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &subject, level)
         }
     };
     json(chat.links.add_to(response.ok_or(Error::Internal)?))

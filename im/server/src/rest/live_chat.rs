@@ -17,8 +17,8 @@ use platform_http::{
 };
 use proto::{
     im::{
-        Action, Answer, Command, LiveChatAction, LiveChatId, LiveChatLease, Query, Reply,
-        Restriction, query::QueryKind,
+        Answer, ChatAction, ChatCommand, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
+        Query, Restriction, query::QueryKind,
     },
     time::LogTime,
 };
@@ -132,8 +132,8 @@ async fn restrict(
             ("forMs", for_ms.to_string()),
         ]);
 
-        let restraint = Restriction { who, guest, out, until };
-        let held = change(&chat, &name, LiveChatAction::Restrict(restraint)).await?;
+        let restriction = Restriction { who, guest, out, until };
+        let held = change(&chat, &name, LiveChatAction::Restrict(restriction)).await?;
         held.ok_or(Error::NotFound)?;
         Ok(decision)
     };
@@ -214,8 +214,8 @@ async fn change(
     name: &str,
     action: LiveChatAction,
 ) -> Result<Option<LiveChatLease>, Error> {
-    let action = Action::Live { room: room_of(name)?, action };
-    let reply = chat.change(Command { actor: Chat::by_backend(None), action }).await?;
-    let Reply::Live(lease) = reply else { return Err(Error::Internal) };
+    let action = ChatAction::Live { room: room_of(name)?, action };
+    let reply = chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await?;
+    let ChatReply::Live(lease) = reply else { return Err(Error::Internal) };
     Ok(lease)
 }

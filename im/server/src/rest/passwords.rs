@@ -8,9 +8,9 @@ use platform_password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
-        Answer, Command, Query,
+        Answer, ChatCommand, Query,
         account::Credential,
-        command::{AccountAction, Action},
+        command::{AccountAction, ChatAction},
         id::UserId,
         query::QueryKind,
     },
@@ -77,8 +77,8 @@ pub(super) async fn replace_imported(
         return Ok(());
     }
     let action = AccountAction::SetCredential { credential: own, keep_only: None };
-    let action = Action::Account { user: user.clone(), action };
-    chat.change(Command { actor: Chat::by_backend(None), action }).await.map(drop)
+    let action = ChatAction::Account { user: user.clone(), action };
+    chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await.map(drop)
 }
 
 /// The cluster's present credential. On a node that lags, an older one would let a new password be

@@ -21,7 +21,7 @@ use proto::{
     store::View,
 };
 use state_chat_services::reports::{
-    self, Command, Complaint, Reason, Report, Reports, Scope, Subject, UserComplaint,
+    self, Complaint, Reason, Report, ReportCommand, Reports, Scope, Subject, UserComplaint,
 };
 use state_machine::files::Address;
 
@@ -84,16 +84,16 @@ async fn report(
 async fn submit(
     chat: &Chat,
     request: &ChatRestRequest,
-    command: Command,
+    command: ReportCommand,
 ) -> Result<Json<pb::Done>, Error> {
     let repetition = request.repetition(chat)?;
-    let command = repetition.command(Command::Once, command);
+    let command = repetition.command(ReportCommand::Once, command);
     let change =
         async { chat.shared.submit::<Reports>(&command).await.map(|()| Json(pb::Done {})) };
     repetition.respond(change).await
 }
 
-fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Command, Error> {
+fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<ReportCommand, Error> {
     let pb::MessageReportSpec { conversation, seq, reason, comment, user } = spec;
     let reason = match pb::ReportReason::try_from(reason) {
         Ok(pb::ReportReason::Other) => Reason::Other,
@@ -105,14 +105,20 @@ fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Comma
     if user.is_empty() {
         let conversation = requests::conversation(&conversation)?;
         let seq = Sequence(seq);
-        return Ok(Command::Report(Complaint { reporter, conversation, seq, reason, comment }));
+        return Ok(ReportCommand::Report(Complaint {
+            reporter,
+            conversation,
+            seq,
+            reason,
+            comment,
+        }));
     }
 
     if !conversation.is_empty() || seq != 0 {
         return Err(Error::field("user", "a report names a user or a message, not both"));
     }
     let accused = requests::id("user", &user)?;
-    Ok(Command::ReportUser(UserComplaint { reporter, accused, reason, comment }))
+    Ok(ReportCommand::ReportUser(UserComplaint { reporter, accused, reason, comment }))
 }
 
 async fn list(
@@ -177,11 +183,11 @@ async fn review(
             return Err(Error::field("deleteMessage", "removeMessages deletes this one too"));
         }
         (None, Some(deletes_message)) => (
-            Command::Review { id: parse_id("id", &id)?, deletes_message },
+            ReportCommand::Review { id: parse_id("id", &id)?, deletes_message },
             ("deleteMessage", deletes_message.to_string()),
         ),
         (Some((scope, name)), _) => (
-            Command::RemoveMessages { id: parse_id("id", &id)?, scope },
+            ReportCommand::RemoveMessages { id: parse_id("id", &id)?, scope },
             ("removeMessages", name.to_owned()),
         ),
     };

@@ -24,9 +24,9 @@ use platform_http::{
 };
 use proto::{
     im::{
-        Answer, Command, Platform, Query, Reply,
+        Answer, ChatCommand, ChatReply, Platform, Query,
         account::{AccountState, Credential},
-        command::{AccountAction, Action, Login},
+        command::{AccountAction, ChatAction, Login},
         id::{DeviceId, SessionId, UserId},
         query::QueryKind,
         reject::Reject,
@@ -124,7 +124,7 @@ async fn try_log_in(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     }
     let (login, token) = chat.new_login(&user, device, platform, asked.name);
     let reply = change(chat, &user, AccountAction::Login(Box::new(login.clone()))).await?;
-    let Reply::LoggedIn { epoch, .. } = reply else { return Err(Error::Internal) };
+    let ChatReply::LoggedIn { epoch, .. } = reply else { return Err(Error::Internal) };
     encode(&chat.token_pair(user, login, epoch, token)?)
 }
 
@@ -260,7 +260,7 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<Bytes, Error> {
     let next = refresh_hash(&token);
     let action =
         AccountAction::Refresh { device: device.clone(), session, presented, next, expires_at };
-    let Reply::Refreshed { epoch } = change(chat, &user, action).await? else {
+    let ChatReply::Refreshed { epoch } = change(chat, &user, action).await? else {
         // It had been used before: the login is over.
         return Err(Reject::RefreshInvalid.into());
     };
@@ -314,8 +314,8 @@ async fn revoke(State(chat): State<Chat>, request: Request) -> Response {
         let user = user.ok_or(Error::Malformed(
             "a back end must name the acting user with the parameter as",
         ))?;
-        let action = Action::Account { user, action: AccountAction::RevokeAll };
-        chat.change(Command { actor: caller.actor(), action }).await?;
+        let action = ChatAction::Account { user, action: AccountAction::RevokeAll };
+        chat.change(ChatCommand { actor: caller.actor(), action }).await?;
         encode(&pb::Done {})
     };
     respond(Box::pin(answer).await)
@@ -327,17 +327,19 @@ async fn log_out(State(chat): State<Chat>, request: Request) -> Response {
         let caller = caller(&chat, &parts).await?;
         let token = caller.token().ok_or(Error::Malformed("a back end has no log-in"))?;
         let session = token.login.ok_or(Error::Malformed("the token has no log-in"))?;
-        let action =
-            Action::Account { user: token.user.clone(), action: AccountAction::Logout { session } };
-        chat.change(Command { actor: caller.actor(), action }).await?;
+        let action = ChatAction::Account {
+            user: token.user.clone(),
+            action: AccountAction::Logout { session },
+        };
+        chat.change(ChatCommand { actor: caller.actor(), action }).await?;
         encode(&pb::Done {})
     };
     respond(Box::pin(answer).await)
 }
 
-async fn change(chat: &Chat, user: &UserId, action: AccountAction) -> Result<Reply, Error> {
-    let action = Action::Account { user: user.clone(), action };
-    chat.change(Command { actor: Chat::by_backend(None), action }).await
+async fn change(chat: &Chat, user: &UserId, action: AccountAction) -> Result<ChatReply, Error> {
+    let action = ChatAction::Account { user: user.clone(), action };
+    chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await
 }
 
 #[cfg(test)]

@@ -18,7 +18,8 @@ use platform_http::{
     rest::{Operation, encode, object, respond},
 };
 use proto::im::{
-    Answer, Command, Query, Settings, account::DevicePolicy, command::Action, query::QueryKind,
+    Answer, ChatCommand, Query, Settings, account::DevicePolicy, command::ChatAction,
+    query::QueryKind,
 };
 
 use super::handle::{backend, caller};
@@ -68,8 +69,8 @@ async fn change(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
         let change: pb::Settings = backend(&chat, request, "Settings").await?;
         let settings = apply(settings(&chat).await?, &change)?;
-        let action = Action::Configure(settings.clone());
-        chat.change(Command { actor: Chat::by_backend(None), action }).await?;
+        let action = ChatAction::Configure(settings.clone());
+        chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await?;
         write(&settings)
     };
     respond(Box::pin(answer).await)

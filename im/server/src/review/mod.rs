@@ -16,18 +16,18 @@ use proto::{
 };
 pub use rooms_signal::livekit::captions::Caption;
 
-pub use self::subject::{Kind, LiveMessage, SignUp, Subject, Upload};
+pub use self::subject::{LiveMessage, ReviewKind, ReviewSubject, SignUp, Upload};
 
 /// Chat's way to the application's back end.
 pub trait Reviewer: Debug + Send + Sync + 'static {
     /// Whether requests of a kind are reviewed. Called for every message.
-    fn reviews(&self, kind: Kind) -> bool;
+    fn reviews(&self, kind: ReviewKind) -> bool;
 
     /// Leaves `subject` as it is, rewrites it, or refuses it, within a bounded time. `context` is
     /// the caller's text for the back end, and may be empty.
     fn review<'a>(
         &'a self,
-        subject: Subject<'a>,
+        subject: ReviewSubject<'a>,
         context: &'a str,
     ) -> BoxFuture<'a, Result<(), NodeError>>;
 

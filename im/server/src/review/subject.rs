@@ -2,7 +2,7 @@
 
 use im_core::wire::pb;
 use proto::im::{
-    Action, Command, LiveChatId, Profile, UserId,
+    ChatAction, ChatCommand, LiveChatId, Profile, UserId,
     command::{AccountAction, GroupAction, MessageAction, RelationAction},
 };
 
@@ -10,7 +10,7 @@ use super::Caption;
 
 /// A kind of request that a back end can review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ReviewKind {
     /// A message to a conversation.
     Message,
     /// New content for one.
@@ -33,7 +33,7 @@ pub enum Kind {
     Play,
 }
 
-impl Kind {
+impl ReviewKind {
     /// Every kind.
     pub const ALL: [Self; 10] = [
         Self::Message,
@@ -65,16 +65,16 @@ impl Kind {
         }
     }
 
-    pub(crate) const fn of(action: &Action) -> Option<Self> {
+    pub(crate) const fn of(action: &ChatAction) -> Option<Self> {
         use GroupAction::{Create, CreateChannel, Invite, Join, JoinByLink, Update, UpdateMember};
         use RelationAction::{Accept, Refuse, Request};
         Some(match action {
-            Action::Send(_) | Action::Schedule { .. } => Self::Message,
-            Action::Message {
+            ChatAction::Send(_) | ChatAction::Schedule { .. } => Self::Message,
+            ChatAction::Message {
                 action: MessageAction::Edit { .. } | MessageAction::EditWithOptions { .. },
                 ..
             } => Self::Edit,
-            Action::Group {
+            ChatAction::Group {
                 action:
                     Create(_)
                     | CreateChannel(_)
@@ -85,10 +85,10 @@ impl Kind {
                     | UpdateMember { .. },
                 ..
             } => Self::Group,
-            Action::Relation { action: Request { .. } | Accept { .. } | Refuse, .. } => {
+            ChatAction::Relation { action: Request { .. } | Accept { .. } | Refuse, .. } => {
                 Self::Friend
             }
-            Action::Account {
+            ChatAction::Account {
                 action: AccountAction::UpdateProfile(_) | AccountAction::UpdateProfileKeeping { .. },
                 ..
             } => Self::Account,
@@ -99,9 +99,9 @@ impl Kind {
 
 /// A request under review.
 #[derive(Debug)]
-pub enum Subject<'a> {
+pub enum ReviewSubject<'a> {
     /// A chat command.
-    Command(&'a mut Command),
+    Command(&'a mut ChatCommand),
     /// An account to be created.
     SignUp(&'a mut SignUp),
     /// A complete upload.
@@ -112,16 +112,16 @@ pub enum Subject<'a> {
     LiveMessage(&'a mut LiveMessage),
 }
 
-impl Subject<'_> {
+impl ReviewSubject<'_> {
     /// Its kind; `None` for a command that is never reviewed.
     #[must_use]
-    pub const fn kind(&self) -> Option<Kind> {
+    pub const fn kind(&self) -> Option<ReviewKind> {
         match self {
-            Self::Command(command) => Kind::of(&command.action),
-            Self::SignUp(_) => Some(Kind::Account),
-            Self::Upload(_) => Some(Kind::File),
-            Self::Caption(_) => Some(Kind::Caption),
-            Self::LiveMessage(_) => Some(Kind::LiveMessage),
+            Self::Command(command) => ReviewKind::of(&command.action),
+            Self::SignUp(_) => Some(ReviewKind::Account),
+            Self::Upload(_) => Some(ReviewKind::File),
+            Self::Caption(_) => Some(ReviewKind::Caption),
+            Self::LiveMessage(_) => Some(ReviewKind::LiveMessage),
         }
     }
 }

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::{
     Principal, authenticate,
-    frame_socket::{FrameSocket, Incoming},
+    frame_socket::{FrameSocket, SocketInput},
     guest::Guest,
     session::ChatConnection,
 };
@@ -26,43 +26,43 @@ use crate::chat::Chat;
 /// Runs a socket to its end.
 pub(super) async fn enter(
     chat: Chat,
-    mut pipe: FrameSocket,
+    mut frame_socket: FrameSocket,
     who: Option<Principal>,
     permit: SocketPermit,
 ) {
     // Boxed, so that an idle session does not hold the handshake's state.
-    match Box::pin(admit(&chat, &mut pipe, who)).await {
-        Ok(admitted) => ChatConnection::new(chat, pipe, admitted).run(permit).await,
+    match Box::pin(admit(&chat, &mut frame_socket, who)).await {
+        Ok(admitted) => ChatConnection::new(chat, frame_socket, admitted).run(permit).await,
         Err((close, error)) => {
             metrics::counter!("stoa_im_sockets_refused_total").increment(1);
-            pipe.close(close, error.as_ref().map(output::error)).await;
+            frame_socket.close(close, error.as_ref().map(output::error)).await;
         }
     }
 }
 
 /// A client that completed the handshake.
-pub(super) struct Connected {
-    pub(super) mailbox: Arc<ResumeBuffer>,
+pub(super) struct ConnectedClient {
+    pub(super) resume_buffer: Arc<ResumeBuffer>,
     pub(super) socket: u64,
     pub(super) expires_at_s: u64,
     pub(super) guest: Option<Box<Guest>>,
 }
 
-type Refusal = (Close, Option<Error>);
+type HandshakeRefusal = (Close, Option<Error>);
 
 async fn admit(
     chat: &Chat,
-    pipe: &mut FrameSocket,
+    frame_socket: &mut FrameSocket,
     who: Option<Principal>,
-) -> Result<Connected, Refusal> {
-    let (rid, connect) = first_frame(chat, pipe).await?;
+) -> Result<ConnectedClient, HandshakeRefusal> {
+    let (rid, connect) = first_frame(chat, frame_socket).await?;
     let who = match who {
         Some(who) if connect.token.is_empty() => who,
         _ => authenticate(chat, &connect.token).map_err(refused)?,
     };
     let mut user = match who {
         Principal::User(user) => user,
-        Principal::Guest(guest) => return admit_guest(chat, pipe, rid, guest).await,
+        Principal::Guest(guest) => return admit_guest(chat, frame_socket, rid, guest).await,
     };
     // Another node may have ended the login a moment ago.
     chat.catch_up().await.map_err(refused)?;
@@ -72,25 +72,25 @@ async fn admit(
     let resumed = connect
         .resume
         .as_ref()
-        .and_then(|resume| resume_session(chat, &user, &device, resume, pipe.codec));
+        .and_then(|resume| resume_session(chat, &user, &device, resume, frame_socket.codec));
     let expires_at_s = user.expires_at_s;
     let (is_resumed, user_name) = (resumed.is_some(), user.user.clone());
-    let (mailbox, socket, missed) = match resumed {
+    let (resume_buffer, socket, missed) = match resumed {
         Some(found) => found,
         None => {
             let owner = Owner { user: user.user, device, login: user.login, epoch: user.epoch };
-            let (mailbox, socket) = begin_session(chat, owner, pipe.codec).await?;
-            (mailbox, socket, Vec::new())
+            let (resume_buffer, socket) = begin_session(chat, owner, frame_socket.codec).await?;
+            (resume_buffer, socket, Vec::new())
         }
     };
     let name = user_name.to_string();
-    let connected = connected(chat, &mailbox, (name, expires_at_s), is_resumed);
+    let connected = connected(chat, &resume_buffer, (name, expires_at_s), is_resumed);
     let frame = pb::ServerFrame { rid, push: 0, body: Some(Body::Connected(connected)) };
-    let admitted = Connected { mailbox, socket, expires_at_s, guest: None };
-    let mut sent = pipe.send(pipe.codec.encode(&frame)).await;
+    let admitted = ConnectedClient { resume_buffer, socket, expires_at_s, guest: None };
+    let mut sent = frame_socket.send(frame_socket.codec.encode(&frame)).await;
     for frame in missed {
         if sent.is_ok() {
-            sent = pipe.send(frame).await;
+            sent = frame_socket.send(frame).await;
         }
     }
     // A socket that broke meanwhile is noticed by the session, which then waits for the next one.
@@ -100,58 +100,62 @@ async fn admit(
 /// Admits a guest with a room token. There is nothing to load or resume, and no presence.
 async fn admit_guest(
     chat: &Chat,
-    pipe: &mut FrameSocket,
+    frame_socket: &mut FrameSocket,
     rid: u32,
     guest: Box<Guest>,
-) -> Result<Connected, Refusal> {
-    let mailbox = Guest::mailbox(chat, pipe.codec).map_err(refused)?;
-    let socket = mailbox.reopen();
+) -> Result<ConnectedClient, HandshakeRefusal> {
+    let resume_buffer = Guest::resume_buffer(chat, frame_socket.codec).map_err(refused)?;
+    let socket = resume_buffer.reopen();
     let expires_at_s = guest.dates.expires_at_s;
-    let connected = connected(chat, &mailbox, (guest.speaker.id.clone(), expires_at_s), false);
+    let connected =
+        connected(chat, &resume_buffer, (guest.speaker.id.clone(), expires_at_s), false);
     let frame = pb::ServerFrame { rid, push: 0, body: Some(Body::Connected(connected)) };
     metrics::counter!("stoa_im_guests_total").increment(1);
     // A socket that broke meanwhile is noticed by the session.
-    let _sent = pipe.send(pipe.codec.encode(&frame)).await;
-    Ok(Connected { mailbox, socket, expires_at_s, guest: Some(guest) })
+    let _sent = frame_socket.send(frame_socket.codec.encode(&frame)).await;
+    Ok(ConnectedClient { resume_buffer, socket, expires_at_s, guest: Some(guest) })
 }
 
-async fn first_frame(chat: &Chat, pipe: &mut FrameSocket) -> Result<(u32, pb::Connect), Refusal> {
+async fn first_frame(
+    chat: &Chat,
+    frame_socket: &mut FrameSocket,
+) -> Result<(u32, pb::Connect), HandshakeRefusal> {
     let patience = chat.limits.get().connect_after_max;
     let first = async {
         loop {
-            match pipe.next().await {
-                Incoming::Alive => {}
+            match frame_socket.next().await {
+                SocketInput::Alive => {}
                 other => return other,
             }
         }
     };
     match timeout(patience, first).await {
-        Ok(Incoming::Frame(frame)) => match *frame {
+        Ok(SocketInput::Frame(frame)) => match *frame {
             pb::ClientFrame { rid, body: Some(client_frame::Body::Connect(connect)), .. } => {
                 Ok((rid, connect))
             }
             _ => Err((Close::BadFrame, Some(Error::Malformed("the first frame is not connect")))),
         },
-        Ok(Incoming::Misread(misread)) => {
+        Ok(SocketInput::Misread(misread)) => {
             let fault = misread.faults.into_iter().next().map(|(_, fault)| Error::Field(fault));
             Err((Close::BadFrame, fault))
         }
-        Ok(Incoming::Unreadable | Incoming::Alive) => Err((Close::BadFrame, None)),
-        Ok(Incoming::Lost) => Err((Close::Gone, None)),
+        Ok(SocketInput::Unreadable | SocketInput::Alive) => Err((Close::BadFrame, None)),
+        Ok(SocketInput::Lost) => Err((Close::Gone, None)),
         Err(_) => Err((Close::Idle, None)),
     }
 }
 
 /// The device of the token, of the first frame, or, for tokens without one, a name of its own for
 /// each.
-fn device_of(user: &User, connect: &pb::Connect) -> Result<DeviceId, Refusal> {
+fn device_of(user: &User, connect: &pb::Connect) -> Result<DeviceId, HandshakeRefusal> {
     let malformed = || (Close::BadFrame, Some(Error::Malformed("device is not an id")));
-    let asked = match connect.device.as_str() {
+    let named_device = match connect.device.as_str() {
         "" => None,
         text => Some(DeviceId::try_from(text).map_err(|_| malformed())?),
     };
-    match (user.device.clone(), asked) {
-        (Some(device), Some(asked)) if device != asked => {
+    match (user.device.clone(), named_device) {
+        (Some(device), Some(named_device)) if device != named_device => {
             let error = Error::Malformed("device is not the token's");
             Err((Close::Unauthorized(ErrorCode::MalformedRequest), Some(error)))
         }
@@ -164,20 +168,20 @@ async fn begin_session(
     chat: &Chat,
     owner: Owner,
     codec: Codec,
-) -> Result<(Arc<ResumeBuffer>, u64), Refusal> {
+) -> Result<(Arc<ResumeBuffer>, u64), HandshakeRefusal> {
     let id = u128::from_be_bytes(chat.mint.bytes());
-    let mailbox = Arc::new(ResumeBuffer::new(id, owner, codec));
-    let socket = mailbox.reopen();
-    let name = &mailbox.owner.user;
-    let must_load = chat.hub(|hub| hub.attach(Instant::now(), Arc::clone(&mailbox)));
+    let resume_buffer = Arc::new(ResumeBuffer::new(id, owner, codec));
+    let socket = resume_buffer.reopen();
+    let name = &resume_buffer.owner.user;
+    let must_load = chat.hub(|hub| hub.attach(Instant::now(), Arc::clone(&resume_buffer)));
     if must_load && let Err(error) = chat.load(name).await {
         chat.hub(|hub| {
             hub.disconnected(Instant::now(), name);
-            hub.detach(&mailbox);
+            hub.detach(&resume_buffer);
         });
         return Err(refused(error));
     }
-    Ok((mailbox, socket))
+    Ok((resume_buffer, socket))
 }
 
 /// The resumed session, the number of its new socket, and what its client missed. In one step, so
@@ -191,33 +195,33 @@ fn resume_session(
 ) -> Option<(Arc<ResumeBuffer>, u64, Vec<bytes::Bytes>)> {
     let id = u128::from_str_radix(&resume.session, 16).ok()?;
     chat.hub(|hub| {
-        let mailbox = hub.session(&user.user, id)?;
-        let owner = &mailbox.owner;
+        let resume_buffer = hub.session(&user.user, id)?;
+        let owner = &resume_buffer.owner;
         let is_same = owner.device == *device
             && owner.login == user.login
             && owner.epoch == user.epoch
-            && mailbox.codec == codec;
+            && resume_buffer.codec == codec;
         if !is_same {
             return None;
         }
-        let missed = mailbox.missed(resume.push)?;
-        let socket = mailbox.reopen();
+        let missed = resume_buffer.missed(resume.push)?;
+        let socket = resume_buffer.reopen();
         hub.connected(Instant::now(), &user.user);
         metrics::counter!("stoa_im_sessions_resumed_total").increment(1);
-        Some((mailbox, socket, missed))
+        Some((resume_buffer, socket, missed))
     })
 }
 
 fn connected(
     chat: &Chat,
-    mailbox: &ResumeBuffer,
+    resume_buffer: &ResumeBuffer,
     (user, token_expires_at): (String, u64),
     resumed: bool,
 ) -> pb::Connected {
     let limits = chat.limits.get();
     let number = |value: usize| u32::try_from(value).unwrap_or(u32::MAX);
     pb::Connected {
-        session: mailbox.name(),
+        session: resume_buffer.name(),
         user,
         server_time: chat.shared.clock.now().0,
         ping_every_ms: u32::try_from(limits.ping_every.as_millis()).unwrap_or(u32::MAX),
@@ -239,7 +243,7 @@ fn connected(
     }
 }
 
-fn refused(error: Error) -> Refusal {
+fn refused(error: Error) -> HandshakeRefusal {
     let code = error.code();
     let close = match code {
         ErrorCode::AccountDisabled

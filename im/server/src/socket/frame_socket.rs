@@ -24,7 +24,7 @@ pub(super) struct FrameSocket {
 }
 
 /// What a socket brought.
-pub(super) enum Incoming {
+pub(super) enum SocketInput {
     Frame(Box<pb::ClientFrame>),
     /// A frame with requests that cannot be read.
     Misread(Box<PartialFrame>),
@@ -44,23 +44,23 @@ impl FrameSocket {
         Self { socket, codec }
     }
 
-    pub(super) async fn next(&mut self) -> Incoming {
+    pub(super) async fn next(&mut self) -> SocketInput {
         let frame = match self.socket.next().await {
             Some(Ok(Message::Binary(frame))) if self.codec == Codec::Protobuf => frame,
             Some(Ok(Message::Text(text))) if self.codec == Codec::Json => text.into(),
-            Some(Ok(Message::Ping(_) | Message::Pong(_))) => return Incoming::Alive,
-            Some(Ok(Message::Binary(_) | Message::Text(_))) => return Incoming::Unreadable,
-            Some(Ok(Message::Close(_)) | Err(_)) | None => return Incoming::Lost,
+            Some(Ok(Message::Ping(_) | Message::Pong(_))) => return SocketInput::Alive,
+            Some(Ok(Message::Binary(_) | Message::Text(_))) => return SocketInput::Unreadable,
+            Some(Ok(Message::Close(_)) | Err(_)) | None => return SocketInput::Lost,
         };
         self.codec.decode(&frame).map(Box::new).map_or_else(
             |unreadable| {
                 metrics::counter!("stoa_im_frames_malformed_total").increment(1);
                 match unreadable {
-                    DecodeError::Frame => Incoming::Unreadable,
-                    DecodeError::Requests(misread) => Incoming::Misread(misread),
+                    DecodeError::Frame => SocketInput::Unreadable,
+                    DecodeError::Requests(misread) => SocketInput::Misread(misread),
                 }
             },
-            Incoming::Frame,
+            SocketInput::Frame,
         )
     }
 

@@ -84,7 +84,7 @@ impl Guest {
     }
 
     /// Creates the guest's buffer. Guests cannot resume: live chat frames are not retained.
-    pub(super) fn mailbox(chat: &Chat, codec: Codec) -> Result<Arc<ResumeBuffer>, Error> {
+    pub(super) fn resume_buffer(chat: &Chat, codec: Codec) -> Result<Arc<ResumeBuffer>, Error> {
         let user = PLACEHOLDER_USER.parse().map_err(|_| Error::Internal)?;
         let device = DeviceId::try_from(PLACEHOLDER_USER).map_err(|_| Error::Internal)?;
         let owner = Owner { user, device, login: None, epoch: None };

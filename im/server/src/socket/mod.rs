@@ -64,12 +64,12 @@ async fn open(
     };
     let upgrade = tuned(upgrade, chat.limits.get().frame_bytes_max);
     let upgrade = upgrade.protocols(Codec::ALL.map(Codec::subprotocol));
-    let asked = upgrade.requested_protocols().next().is_some();
+    let names_protocol = upgrade.requested_protocols().next().is_some();
     let selected = upgrade.selected_protocol().and_then(|name| name.to_str().ok());
     let codec = match selected.and_then(Codec::from_subprotocol) {
         Some(codec) => codec,
         // A client that requests no subprotocol, such as a command-line tool, gets JSON.
-        None if !asked => Codec::Json,
+        None if !names_protocol => Codec::Json,
         None => return Error::Unsupported("no supported subprotocol was offered").into_response(),
     };
     upgrade.on_upgrade(move |socket| {

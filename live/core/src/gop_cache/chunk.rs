@@ -35,7 +35,7 @@ struct WireBytes {
 
 /// Consecutive units. Immutable, shared by all viewers.
 #[derive(Debug)]
-pub struct Chunk {
+pub struct GopChunk {
     units: Vec<Unit>,
     /// The AAC rendition of Opus: each frame with the number of units that came before it.
     aac: Vec<(usize, Frame)>,
@@ -53,7 +53,7 @@ pub struct Chunk {
     rtmp: WireBytes,
 }
 
-impl Chunk {
+impl GopChunk {
     fn new(units: Vec<Unit>, context: Context, head: Option<Arc<Self>>, start: bool) -> Self {
         let (mut until, mut bytes) = (context.at, 0);
         let mut has_opus = context.audio == AudioCodec::Opus;
@@ -281,7 +281,7 @@ impl OpenChunk {
     }
 
     /// What was taken, when the stream is as far as this.
-    pub(super) fn seal(&mut self, latest: Time) -> Option<Chunk> {
+    pub(super) fn seal(&mut self, latest: Time) -> Option<GopChunk> {
         if self.units.is_empty() {
             return None;
         }
@@ -304,7 +304,7 @@ impl OpenChunk {
         }
         let head: Vec<Unit> = video.into_iter().chain(audio).collect();
         let head = (open.start && !before.is_empty())
-            .then(|| Arc::new(Chunk::new(head, context, None, false)));
-        Some(Chunk::new(open.units, context, head, open.start).with_aac(open.aac))
+            .then(|| Arc::new(GopChunk::new(head, context, None, false)));
+        Some(GopChunk::new(open.units, context, head, open.start).with_aac(open.aac))
     }
 }

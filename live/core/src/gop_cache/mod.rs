@@ -1,7 +1,7 @@
 //! GOP cache: a stream's latest frames, starting at a key frame.
 //!
 //! Frames are grouped into chunks that are serialised once and sent to thousands of viewers. A
-//! viewer is only a [`Cursor`] and has no queue. One that falls behind the cache skips to the
+//! viewer is only a [`ViewerCursor`] and has no queue. One that falls behind the cache skips to the
 //! newest key frame.
 
 mod chunk;
@@ -9,7 +9,7 @@ mod unit_reader;
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
-pub use chunk::Chunk;
+pub use chunk::GopChunk;
 use proto::{media::MediaKind, time::Instant};
 pub use unit_reader::{NewUnits, UnitReader};
 
@@ -39,7 +39,7 @@ pub const SILENT_FOR_MAX: Duration = Duration::from_secs(5);
 
 /// A viewer's read position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Cursor {
+pub struct ViewerCursor {
     /// Index of the next chunk, counted from the stream's first; `None`: the viewer has not begun.
     next: Option<u64>,
     /// Index of the chunk from which on configurations are known.
@@ -49,7 +49,7 @@ pub struct Cursor {
     from: Option<u64>,
 }
 
-impl Cursor {
+impl ViewerCursor {
     /// A viewer that has seen nothing.
     pub const START: Self = Self { next: None, knows: u64::MAX, from: None };
     /// A reader that starts at the oldest cached chunk.
@@ -58,11 +58,11 @@ impl Cursor {
 
 /// What there is for a viewer.
 #[derive(Clone, Debug)]
-pub enum Read {
+pub enum CursorRead {
     /// The next piece; `skipped`: something before it was left out, because the viewer was late.
     Chunk {
         /// The piece.
-        chunk: Arc<Chunk>,
+        chunk: Arc<GopChunk>,
         /// Whether something was left out.
         skipped: bool,
     },
@@ -89,7 +89,7 @@ pub struct GopCache {
     life: PublishState,
     /// Longest chunk, in microseconds of the stream's time.
     chunk_us: u64,
-    chunks: VecDeque<Arc<Chunk>>,
+    chunks: VecDeque<Arc<GopChunk>>,
     /// Index of the first chunk kept.
     first: u64,
     /// Index of the first chunk since the latest interruption: earlier ones would only give a new
@@ -272,42 +272,45 @@ impl GopCache {
     }
 
     /// The next piece for a viewer.
-    pub fn read(&self, now: Instant, cursor: &mut Cursor) -> Read {
+    pub fn read(&self, now: Instant, cursor: &mut ViewerCursor) -> CursorRead {
         let (at, skipped) = match cursor.next {
             Some(next) if next >= self.first => (Some(next), false),
             // Late, or new.
             late => (self.start_for(cursor), late.is_some()),
         };
         let Some(at) = at.filter(|at| *at < self.end()) else {
-            return if self.is_over(now) { Read::Ended } else { Read::Nothing };
+            return if self.is_over(now) { CursorRead::Ended } else { CursorRead::Nothing };
         };
-        let Some(chunk) = self.chunk(at) else { return Read::Nothing };
+        let Some(chunk) = self.chunk(at) else { return CursorRead::Nothing };
         // A viewer that starts or skipped needs the configurations, as a separate chunk.
         if cursor.next != Some(at) && cursor.knows != at {
-            *cursor = Cursor { next: Some(at), knows: at, ..*cursor };
+            *cursor = ViewerCursor { next: Some(at), knows: at, ..*cursor };
             if let Some(head) = chunk.head() {
-                return Read::Chunk { chunk: Arc::clone(head), skipped };
+                return CursorRead::Chunk { chunk: Arc::clone(head), skipped };
             }
         }
-        *cursor = Cursor { next: Some(at + 1), knows: at, ..*cursor };
-        Read::Chunk { chunk: Arc::clone(chunk), skipped }
+        *cursor = ViewerCursor { next: Some(at + 1), knows: at, ..*cursor };
+        CursorRead::Chunk { chunk: Arc::clone(chunk), skipped }
     }
 
     /// A cursor that misses nothing from now on. It starts at the newest key frame, or at the start
     /// of the stream if there is none yet.
     #[must_use]
-    pub fn from_now(&self) -> Cursor {
-        Cursor { from: Some(self.newest_start().unwrap_or(self.unbroken)), ..Cursor::START }
+    pub fn from_now(&self) -> ViewerCursor {
+        ViewerCursor {
+            from: Some(self.newest_start().unwrap_or(self.unbroken)),
+            ..ViewerCursor::START
+        }
     }
 
     /// How much of the stream has come since a chunk.
     #[must_use]
-    pub fn since(&self, chunk: &Chunk) -> Duration {
+    pub fn since(&self, chunk: &GopChunk) -> Duration {
         Duration::from_micros(self.latest.unwrap_or_default().since(chunk.until()))
     }
 
     /// The chunk at which a new or lagging reader starts.
-    fn start_for(&self, cursor: &Cursor) -> Option<u64> {
+    fn start_for(&self, cursor: &ViewerCursor) -> Option<u64> {
         let Some(from) = cursor.from else { return self.newest_start() };
         // The stream itself begins with all that is needed, also where audio comes before the first
         // key frame.
@@ -318,7 +321,7 @@ impl GopCache {
         if is_whole { Some(begins) } else { next() }
     }
 
-    fn chunk(&self, at: u64) -> Option<&Arc<Chunk>> {
+    fn chunk(&self, at: u64) -> Option<&Arc<GopChunk>> {
         self.chunks.get(usize::try_from(at.checked_sub(self.first)?).ok()?)
     }
 

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use proto::{media::MediaKind, time::Instant};
 
 use super::{
-    BROKEN_FOR_MAX, Chunk, Cursor, GopCache, KEPT_BYTES_MAX, PlayerAudio, RESERVED_FOR, Read,
-    SILENT_FOR_MAX, UnitReader,
+    BROKEN_FOR_MAX, CursorRead, GopCache, GopChunk, KEPT_BYTES_MAX, PlayerAudio, RESERVED_FOR,
+    SILENT_FOR_MAX, UnitReader, ViewerCursor,
 };
 use crate::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
 
@@ -45,16 +45,16 @@ fn run(log: &mut GopCache, from_ms: u64, until_ms: u64) {
 }
 
 /// Everything there is for a viewer, and whether something was skipped.
-fn read_all(log: &GopCache, cursor: &mut Cursor) -> (Vec<Arc<Chunk>>, bool) {
+fn read_all(log: &GopCache, cursor: &mut ViewerCursor) -> (Vec<Arc<GopChunk>>, bool) {
     let (mut chunks, mut any) = (Vec::new(), false);
-    while let Read::Chunk { chunk, skipped } = log.read(BEGAN, cursor) {
+    while let CursorRead::Chunk { chunk, skipped } = log.read(BEGAN, cursor) {
         chunks.push(chunk);
         any |= skipped;
     }
     (chunks, any)
 }
 
-fn times(chunks: &[Arc<Chunk>]) -> Vec<u64> {
+fn times(chunks: &[Arc<GopChunk>]) -> Vec<u64> {
     let frames = chunks.iter().flat_map(|chunk| chunk.units()).filter_map(|unit| match unit {
         Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.dts.as_ms()),
         Unit::Frame(_) | Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => None,
@@ -62,15 +62,15 @@ fn times(chunks: &[Arc<Chunk>]) -> Vec<u64> {
     frames.collect()
 }
 
-fn is_ended(read: &Read) -> bool {
-    matches!(read, Read::Ended)
+fn is_ended(read: &CursorRead) -> bool {
+    matches!(read, CursorRead::Ended)
 }
 
 #[test]
 fn a_viewer_begins_with_the_configuration_and_the_newest_key_frame() {
     let mut log = log();
     run(&mut log, 0, 2_600);
-    let (chunks, skipped) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, skipped) = read_all(&log, &mut ViewerCursor::START.clone());
     let head = chunks[0].units();
     assert!(matches!(head, [Unit::Video(_), Unit::Audio(_)]), "{head:?}");
     assert_eq!(times(&chunks)[..3], [2_000, 2_040, 2_080]);
@@ -80,7 +80,7 @@ fn a_viewer_begins_with_the_configuration_and_the_newest_key_frame() {
 #[test]
 fn a_viewer_that_keeps_up_sees_every_picture_once() {
     let mut log = log();
-    let (mut cursor, mut seen) = (Cursor::START, Vec::new());
+    let (mut cursor, mut seen) = (ViewerCursor::START, Vec::new());
     for second in 0..20 {
         run(&mut log, second * 1_000, (second + 1) * 1_000);
         let (chunks, skipped) = read_all(&log, &mut cursor);
@@ -96,7 +96,7 @@ fn a_viewer_that_keeps_up_sees_every_picture_once() {
 fn a_viewer_that_is_late_goes_on_at_the_newest_key_frame() {
     let mut log = log();
     run(&mut log, 0, 1_000);
-    let mut cursor = Cursor::START;
+    let mut cursor = ViewerCursor::START;
     read_all(&log, &mut cursor);
     run(&mut log, 1_000, 20_400);
     let (chunks, skipped) = read_all(&log, &mut cursor);
@@ -113,7 +113,7 @@ fn what_is_kept_is_bounded_even_without_key_frames() {
         log.push(BEGAN, frame(MediaKind::Video, ms, false, 100_000));
         assert!(log.bytes <= KEPT_BYTES_MAX + 300_000);
     }
-    assert!(matches!(log.read(BEGAN, &mut Cursor::START.clone()), Read::Nothing));
+    assert!(matches!(log.read(BEGAN, &mut ViewerCursor::START.clone()), CursorRead::Nothing));
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn audio_alone_can_be_begun_anywhere() {
     for ms in (0..1_000).step_by(20) {
         log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
     }
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     assert!(matches!(chunks[0].units(), [Unit::Audio(_)]));
     assert_eq!(chunks.len(), 2);
 }
@@ -132,7 +132,7 @@ fn audio_alone_can_be_begun_anywhere() {
 fn a_new_configuration_reaches_those_who_watch() {
     let mut log = log();
     run(&mut log, 0, 1_000);
-    let mut cursor = Cursor::START;
+    let mut cursor = ViewerCursor::START;
     read_all(&log, &mut cursor);
     log.push(BEGAN, video_config(1_280));
     run(&mut log, 1_000, 1_200);
@@ -153,7 +153,7 @@ fn the_timeline_goes_on_when_a_publisher_comes_back() {
     log.on_resumed(broken_at + Duration::from_secs(2));
     log.push(BEGAN, video_config(640));
     run(&mut log, 7_000, 7_400);
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     assert_eq!(times(&chunks)[0], 960 + 2_000);
 }
 
@@ -161,15 +161,15 @@ fn the_timeline_goes_on_when_a_publisher_comes_back() {
 fn who_comes_after_a_break_sees_nothing_from_before_it() {
     let mut log = log();
     run(&mut log, 0, 1_000);
-    let mut known = Cursor::START;
+    let mut known = ViewerCursor::START;
     read_all(&log, &mut known);
     log.on_interrupted(BEGAN);
     read_all(&log, &mut known);
-    let mut new = Cursor::START;
-    assert!(matches!(log.read(BEGAN, &mut new), Read::Nothing));
+    let mut new = ViewerCursor::START;
+    assert!(matches!(log.read(BEGAN, &mut new), CursorRead::Nothing));
     log.on_resumed(BEGAN + Duration::from_secs(3));
     log.push(BEGAN, audio_config());
-    assert!(matches!(log.read(BEGAN, &mut new), Read::Nothing));
+    assert!(matches!(log.read(BEGAN, &mut new), CursorRead::Nothing));
     log.push(BEGAN, video_config(640));
     run(&mut log, 0, 400);
     for cursor in [&mut known, &mut new] {
@@ -181,12 +181,12 @@ fn who_comes_after_a_break_sees_nothing_from_before_it() {
 fn those_who_come_long_after_a_break_hear_that_it_has_ended() {
     let mut log = log();
     run(&mut log, 0, 1_000);
-    let mut cursor = Cursor::START;
+    let mut cursor = ViewerCursor::START;
     read_all(&log, &mut cursor);
     log.on_interrupted(BEGAN);
     read_all(&log, &mut cursor);
     let before = BEGAN + (BROKEN_FOR_MAX - Duration::from_millis(1));
-    assert!(matches!(log.read(before, &mut cursor), Read::Nothing));
+    assert!(matches!(log.read(before, &mut cursor), CursorRead::Nothing));
     assert!(is_ended(&log.read(BEGAN + BROKEN_FOR_MAX, &mut cursor)));
     assert!(!log.is_expired(BEGAN + BROKEN_FOR_MAX));
     assert!(log.is_expired(BEGAN + RESERVED_FOR));
@@ -196,7 +196,7 @@ fn those_who_come_long_after_a_break_hear_that_it_has_ended() {
 fn a_publisher_that_says_good_bye_ends_the_live_at_once() {
     let mut log = log();
     run(&mut log, 0, 1_000);
-    let mut cursor = Cursor::START;
+    let mut cursor = ViewerCursor::START;
     read_all(&log, &mut cursor);
     log.on_ended(BEGAN);
     read_all(&log, &mut cursor);
@@ -216,7 +216,7 @@ fn who_begins_is_told_everything_at_once_even_if_audio_was_announced_long_before
     log.push(BEGAN, audio_config());
     log.push(BEGAN, video_config(640));
     run(&mut log, 0, 400);
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     assert_eq!(chunks[0].units()[..2], [video_config(640), audio_config()]);
 }
 
@@ -227,7 +227,7 @@ fn frames_are_written_in_the_way_of_their_codec() {
     let config = VideoConfig { codec: VideoCodec::Av1, record, width: 640, height: 360 };
     log.push(BEGAN, Unit::Video(Arc::new(config)));
     run(&mut log, 0, 2_400);
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     let tag = &chunks[1].flv(PlayerAudio::Any)[..16];
     // A key frame at 2000 ms, and the letters of Enhanced RTMP.
     assert_eq!((tag[0], &tag[4..8], &tag[11..]), (9, &[0, 7, 0xD0, 0][..], &b"\x91av01"[..]));
@@ -243,7 +243,7 @@ fn old_players_are_spared_audio_that_they_do_not_know() {
     run(&mut log, 0, 2_400);
     log.push(BEGAN, audio_config());
     run(&mut log, 2_400, 3_400);
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     for chunk in &chunks {
         let has_opus = chunk
             .flv(PlayerAudio::Any)
@@ -271,7 +271,7 @@ fn the_aac_rendition_replaces_opus_for_those_who_ask_for_it() {
     }
     run(&mut log, 400, 800);
 
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     let audio_of = |audio| -> Vec<Unit> {
         let units = chunks.iter().flat_map(|chunk| chunk.units_for(audio).into_owned());
         let is_audio = |unit: &Unit| match unit {
@@ -353,7 +353,7 @@ fn what_an_encoder_says_between_frames_is_heard_in_its_place_and_bounded() {
         log.push(BEGAN, Unit::Data(vec![7; 1_000].into()));
     }
     run(&mut log, 40, 240);
-    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
     let units = || chunks.iter().flat_map(|chunk| chunk.units());
     assert_eq!(units().filter(|unit| matches!(unit, Unit::Data(_))).count(), 65);
     let place = units().position(|unit| matches!(unit, Unit::Data(_)));
@@ -372,7 +372,7 @@ fn a_recording_has_a_live_from_its_first_frame_on_and_what_runs_from_its_newest_
         log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
     }
     run(&mut log, 1_400, 3_400);
-    for cursor in [&mut waited, &mut Cursor::ALL.clone()] {
+    for cursor in [&mut waited, &mut ViewerCursor::ALL.clone()] {
         let (chunks, skipped) = read_all(&log, cursor);
         let units = || chunks.iter().flat_map(|chunk| chunk.units());
         assert!(!skipped && matches!(chunks[0].units()[..2], [Unit::Video(_), Unit::Audio(_)]));
@@ -381,7 +381,7 @@ fn a_recording_has_a_live_from_its_first_frame_on_and_what_runs_from_its_newest_
     }
     assert_eq!(times(&read_all(&log, &mut log.from_now()).0)[0], 3_000);
     run(&mut log, 3_400, 20_000);
-    assert_eq!(times(&read_all(&log, &mut Cursor::ALL.clone()).0)[0], 15_000);
+    assert_eq!(times(&read_all(&log, &mut ViewerCursor::ALL.clone()).0)[0], 15_000);
 }
 
 #[test]

@@ -15,7 +15,7 @@ const OPUS_FRAMES_MAX: usize = 50;
 /// The position of a reader that takes each unit as it arrives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UnitReader {
-    /// The chunk, counted as a [`super::Cursor`] does, and how many of its units are known;
+    /// The chunk, counted as a [`super::ViewerCursor`] does, and how many of its units are known;
     /// `None`: nothing is.
     next: Option<(u64, usize)>,
     opus: u64,

@@ -6,7 +6,7 @@ use proto::media::MediaKind;
 use super::{
     RtmpError, Target,
     chunk::Message,
-    command::{Command, codec_fields, knows_opus},
+    command::{RtmpCommand, codec_fields, knows_opus},
     kind,
     peer::{self, RtmpPeer, Side},
     write::put_unit,
@@ -221,7 +221,7 @@ impl Client {
         Ok(self.reader.read(media, message.timestamp, message.body)?.map(ClientEvent::from))
     }
 
-    fn on_command(&mut self, command: &Command) -> Result<Option<ClientEvent>, RtmpError> {
+    fn on_command(&mut self, command: &RtmpCommand) -> Result<Option<ClientEvent>, RtmpError> {
         let failed = command.name == "_error" || command.field("level") == Some("error");
         match self.state {
             State::Connecting if command.answers(CONNECT) => {
@@ -319,7 +319,7 @@ impl Push {
 }
 
 /// Fails with what the peer said.
-fn check(command: &Command, failed: bool) -> Result<(), RtmpError> {
+fn check(command: &RtmpCommand, failed: bool) -> Result<(), RtmpError> {
     if !failed {
         return Ok(());
     }

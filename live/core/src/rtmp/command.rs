@@ -9,14 +9,14 @@ const CAN_FORWARD: u32 = 4;
 
 /// A command or the answer to one.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Command {
+pub(super) struct RtmpCommand {
     pub(super) name: String,
     /// The transaction ID; 0: no response is expected.
     pub(super) id: f64,
     pub(super) args: Vec<Value>,
 }
 
-impl Command {
+impl RtmpCommand {
     /// A text among the arguments.
     pub(super) fn text(&self, at: usize) -> Option<&str> {
         self.args.get(at)?.as_text()

@@ -5,7 +5,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use super::{
     RtmpError,
     chunk::{self, Message},
-    command::Command,
+    command::RtmpCommand,
     kind,
     write::{CHUNK_BYTES, Outgoing, put},
 };
@@ -273,9 +273,9 @@ pub(super) fn values(message: &Message) -> &[u8] {
 }
 
 /// Reads a command.
-pub(super) fn command(message: &Message) -> Result<Command, RtmpError> {
+pub(super) fn command(message: &Message) -> Result<RtmpCommand, RtmpError> {
     let mut values = amf::read_all(values(message))?.into_iter();
     let Some(Value::Text(name)) = values.next() else { return Err(RtmpError::Order) };
     let id = values.next().and_then(|id| id.as_number()).unwrap_or_default();
-    Ok(Command { name, id, args: values.collect() })
+    Ok(RtmpCommand { name, id, args: values.collect() })
 }

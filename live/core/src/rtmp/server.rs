@@ -8,7 +8,7 @@ use proto::media::MediaKind;
 use super::{
     RtmpError,
     chunk::Message,
-    command::{Command, codec_fields, knows_opus, status},
+    command::{RtmpCommand, codec_fields, knows_opus, status},
     kind,
     peer::{self, RtmpPeer, Side},
 };
@@ -198,7 +198,7 @@ impl Server {
         Ok(self.reader.read(media, message.timestamp, message.body)?.map(Event::from))
     }
 
-    fn on_command(&mut self, command: &Command) -> Result<Option<Event>, RtmpError> {
+    fn on_command(&mut self, command: &RtmpCommand) -> Result<Option<Event>, RtmpError> {
         match command.name.as_str() {
             "connect" => self.on_connect(command)?,
             "createStream" => self.answer(command, 1_u32.into()),
@@ -226,7 +226,7 @@ impl Server {
         Ok(None)
     }
 
-    fn answer(&mut self, command: &Command, value: Value) {
+    fn answer(&mut self, command: &RtmpCommand, value: Value) {
         if command.id > 0.0 {
             let id = Value::Number(command.id);
             let body = amf::write_all(&["_result".into(), id, Value::Null, value]);
@@ -234,7 +234,7 @@ impl Server {
         }
     }
 
-    fn on_connect(&mut self, command: &Command) -> Result<(), RtmpError> {
+    fn on_connect(&mut self, command: &RtmpCommand) -> Result<(), RtmpError> {
         if self.connection.is_some() {
             return Err(RtmpError::Order);
         }
@@ -283,7 +283,11 @@ impl Server {
         Ok(())
     }
 
-    fn on_request(&mut self, command: &Command, role: Role) -> Result<Option<Event>, RtmpError> {
+    fn on_request(
+        &mut self,
+        command: &RtmpCommand,
+        role: Role,
+    ) -> Result<Option<Event>, RtmpError> {
         let connection = self.connection.as_ref().filter(|_| self.state == State::Idle);
         let mut request = connection.ok_or(RtmpError::Order)?.clone();
         let (stream, query) = split_query(command.text(1).ok_or(RtmpError::Order)?);

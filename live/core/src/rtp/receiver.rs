@@ -75,7 +75,7 @@ pub struct Receiver {
     quality_max: Quality,
     /// The encoding that frames come from.
     current: Option<Quality>,
-    asking: KeyframeRequest,
+    keyframe_request: KeyframeRequest,
     /// Microseconds from capture to play.
     delay: i64,
     reported: Option<Config>,
@@ -113,7 +113,7 @@ impl Default for Receiver {
             encodings: <[Encoding; 3]>::default(),
             quality_max: Quality::High,
             current: None,
-            asking: KeyframeRequest::default(),
+            keyframe_request: KeyframeRequest::default(),
             delay: 0,
             reported: None,
             last: 0,
@@ -171,8 +171,8 @@ impl Receiver {
         let given_up = self.encodings.iter().filter_map(|encoding| {
             encoding.buffer.due_at(self.delay).map(|us| Instant(us.max(0).unsigned_abs()))
         });
-        let asked = self.asking.quality.map(|_| self.asking.at);
-        given_up.chain(asked).min()
+        let request_due_at = self.keyframe_request.quality.map(|_| self.keyframe_request.at);
+        given_up.chain(request_due_at).min()
     }
 
     /// Chooses the largest encoding wanted. The change is made at its key frame, which is asked
@@ -305,15 +305,16 @@ impl Receiver {
         let needed = target.filter(|quality| {
             self.current != Some(*quality) || !self.encoding(*quality).is_decodable
         });
-        if needed != self.asking.quality {
+        if needed != self.keyframe_request.quality {
             let broken = needed == self.current;
             let after = if broken { Duration::ZERO } else { ASK_AFTER };
-            self.asking = KeyframeRequest { quality: needed, at: now + after, every: ASK_EVERY };
+            self.keyframe_request =
+                KeyframeRequest { quality: needed, at: now + after, every: ASK_EVERY };
         }
-        if let Some(quality) = needed.filter(|_| self.asking.at <= now) {
-            let KeyframeRequest { every, .. } = self.asking;
-            self.asking.at = now + every;
-            self.asking.every = ASK_BACKOFF.after(every);
+        if let Some(quality) = needed.filter(|_| self.keyframe_request.at <= now) {
+            let KeyframeRequest { every, .. } = self.keyframe_request;
+            self.keyframe_request.at = now + every;
+            self.keyframe_request.every = ASK_BACKOFF.after(every);
             self.ready.push_back(ReceiverEvent::NeedKeyframe { quality });
         }
     }

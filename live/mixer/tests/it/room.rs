@@ -81,8 +81,9 @@ impl Room {
             FromMixer::Unit(unit) => {
                 let came = self.viewer.take(&unit);
                 if let (Some(MediaKind::Video), Unit::Frame(frame)) = (came, &unit) {
-                    let films = self.participants.iter_mut().map(|person| person.film(frame.pts.0));
-                    let packets: Vec<_> = films.flatten().collect();
+                    let captures =
+                        self.participants.iter_mut().map(|person| person.capture(frame.pts.0));
+                    let packets: Vec<_> = captures.flatten().collect();
                     self.sent += packets.len();
                     let lost = |at: &usize| self.loses > 0 && at.is_multiple_of(self.loses);
                     let numbers = self.sent - packets.len()..;

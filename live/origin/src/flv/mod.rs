@@ -15,7 +15,7 @@ use bytes::{Bytes, BytesMut};
 use futures_util::stream;
 use live_core::{
     flv,
-    gop_cache::{Chunk, PlayerAudio},
+    gop_cache::{GopChunk, PlayerAudio},
     media::Unit,
     url_signing::Protocol,
 };
@@ -113,7 +113,7 @@ async fn send(socket: &mut WebSocket, bytes: Bytes, write_timeout: Duration) -> 
 
 /// The file's head, which says what is in it. Players wait for audio that is announced, so only
 /// what is there may be.
-fn head_of(first: &Arc<Chunk>, audio_part: PlayerAudio) -> Bytes {
+fn head_of(first: &Arc<GopChunk>, audio_part: PlayerAudio) -> Bytes {
     let (mut video, mut audio) = (None, None);
     let units = first.units_for(audio_part);
     for unit in units.iter() {

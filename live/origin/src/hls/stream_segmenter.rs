@@ -8,7 +8,7 @@ use std::{
 use bytes::Bytes;
 use live_core::{
     dropped::Dropped,
-    gop_cache::Chunk,
+    gop_cache::GopChunk,
     hls::{File, Follower, LiveEdge, Segmenter, Settings, Variant},
     media::Unit,
     mp4::Mp4Error,
@@ -63,7 +63,7 @@ impl StreamSegmenter {
     /// why it cannot be segmented, if it cannot.
     pub(super) fn push(
         &self,
-        chunk: &Chunk,
+        chunk: &GopChunk,
         behind: Duration,
         window: Duration,
     ) -> Option<Mp4Error> {

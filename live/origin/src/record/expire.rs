@@ -60,8 +60,8 @@ fn expire(
         let Some(name) = name.to_str().filter(|name| is_name(name)) else { continue };
         let kept_for = if name.ends_with(".jpg") { keep.screenshots } else { keep.recordings };
         // It may have moved into the catalog meanwhile.
-        let Ok(about) = entry.metadata() else { continue };
-        let age = now.duration_since(about.modified()?).unwrap_or_default();
+        let Ok(metadata) = entry.metadata() else { continue };
+        let age = now.duration_since(metadata.modified()?).unwrap_or_default();
         let is_old = !kept_for.is_zero() && age > kept_for;
         if is_old && (!has_s3 || mark(&entry.path()).try_exists()?) {
             remove_file(&entry.path())?;

@@ -173,11 +173,11 @@ impl RecordingsInner {
     /// What a file says of itself.
     pub(super) fn look(&self, name: String) -> io::Result<RecordedFile> {
         let file = File::open(self.config.folder.join(&name))?;
-        let about = file.metadata()?;
-        let bytes = about.len();
+        let metadata = file.metadata()?;
+        let bytes = metadata.len();
         let (mut began_s, mut lasts_ms) = (0, 0);
         if name.ends_with(".jpg") {
-            let made = about.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+            let made = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
             return Ok(RecordedFile::new(name, bytes, made.as_secs(), lasts_ms));
         }
         let mut first = walk_once(&file)?;

@@ -154,7 +154,8 @@ async fn delete_from_disks(shared: &RecordingsInner, name: &str) -> io::Result<(
     if let Some(stored) = catalog.find(name).await? {
         catalog.remove(&stored).await?;
         // After a crash the folder may still have the same file.
-        let is_same_size = || path.metadata().is_ok_and(|about| about.len() == stored.file.bytes);
+        let is_same_size =
+            || path.metadata().is_ok_and(|metadata| metadata.len() == stored.file.bytes);
         if label.map_or_else(is_same_size, |label| label.id == stored.id) {
             remove_file(&path)?;
             Label::remove(&path);

@@ -122,21 +122,21 @@ impl RecordingsInner {
     /// What the catalog needs to know of a file; `None`: it is gone, or may still be changing.
     fn describe(&self, name: &str, label: Option<Label>) -> io::Result<Option<QueuedFile>> {
         let path = self.config.folder.join(name);
-        let about = match fs::metadata(&path) {
+        let metadata = match fs::metadata(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            about => about?,
+            metadata => metadata?,
         };
         let label = label.or_else(|| Label::read(&path));
         // A copy may keep the time of modification, but not that of change.
-        let changed_s = u64::try_from(about.ctime()).unwrap_or(0);
+        let changed_s = u64::try_from(metadata.ctime()).unwrap_or(0);
         if label.is_none() && unix_s().abs_diff(changed_s) < UNCHANGED_FOR_S {
             return Ok(None);
         }
 
-        let unreadable = |_| RecordedFile::new(name.to_owned(), about.len(), 0, 0);
+        let unreadable = |_| RecordedFile::new(name.to_owned(), metadata.len(), 0, 0);
         let file = self.look(name.to_owned()).unwrap_or_else(unreadable);
         let source = label.as_ref().map(|label| label.source.clone()).unwrap_or_default();
-        let modified = about.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+        let modified = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
         Ok(Some(QueuedFile {
             file: RecordedFile { source, ..file },
             finished_at: LogTime(0) + modified,

@@ -4,7 +4,7 @@ use std::{mem, sync::Arc, time::Duration};
 
 use futures_util::FutureExt as _;
 use live_core::{
-    gop_cache::Chunk,
+    gop_cache::GopChunk,
     mp4::Mp4Error,
     record::{Recorder, Step},
 };
@@ -110,7 +110,7 @@ impl RecordingTask {
         true
     }
 
-    async fn push(&mut self, chunk: &Chunk, behind: Duration) {
+    async fn push(&mut self, chunk: &GopChunk, behind: Duration) {
         // A slate is coded differently, so recording it would split the file at every outage.
         if chunk.is_slate() {
             self.interrupt().await;

@@ -1,8 +1,8 @@
 //! Stream registry: one publisher and any number of viewers for each name, with no queues between.
 //!
 //! A publisher fills its stream's [`GopCache`]; viewers are woken about ten times a second, read
-//! from their [`Cursor`](live_core::gop_cache::Cursor) and write shared bytes. A slow viewer
-//! affects no other: it skips the media it missed.
+//! from their [`ViewerCursor`](live_core::gop_cache::ViewerCursor) and write shared bytes. A slow
+//! viewer affects no other: it skips the media it missed.
 //!
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
 //! `drop_report` frames that outputs leave out;

@@ -133,7 +133,7 @@ fn streams_and_viewers_have_a_limit() {
 }
 
 #[tokio::test]
-async fn doors_ask_the_gate() {
+async fn endpoints_ask_the_gate() {
     let rules = AccessRules { keys: vec!["key".into()], ..AccessRules::default() };
     let registry = StreamRegistry::new(Config {
         access: StreamAccess { push: rules.clone(), play: rules },

@@ -9,7 +9,9 @@ use std::{
 
 use live_core::{
     dropped::{DropCause, Dropped},
-    gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, PlayerAudio, Read, UnitReader},
+    gop_cache::{
+        BROKEN_FOR_MAX, CursorRead, GopChunk, NewUnits, PlayerAudio, UnitReader, ViewerCursor,
+    },
     url_signing::Protocol,
 };
 use proto::id::StreamName;
@@ -44,7 +46,7 @@ impl ReaderKind {
 pub struct Viewer {
     registry: StreamRegistry,
     stream: Arc<Stream>,
-    cursor: Cursor,
+    cursor: ViewerCursor,
     news: watch::Receiver<u64>,
     skips: u64,
     /// The number of the frame that should come next, and those that did not.
@@ -64,7 +66,7 @@ pub struct Viewer {
 impl Viewer {
     pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
         let news = stream.updates.subscribe();
-        let (cursor, behind) = (Cursor::START, Duration::ZERO);
+        let (cursor, behind) = (ViewerCursor::START, Duration::ZERO);
         Self {
             registry,
             stream,
@@ -114,7 +116,7 @@ impl Viewer {
     /// Leaves nothing out, not even what came before, as far as it is kept.
     #[must_use]
     pub const fn from_its_beginning(mut self) -> Self {
-        self.cursor = Cursor::ALL;
+        self.cursor = ViewerCursor::ALL;
         self
     }
 
@@ -127,19 +129,19 @@ impl Viewer {
 
     /// Waits for the next piece; `None`: the stream has ended. A viewer that was too late gets the
     /// newest key frame next. Nothing is lost when the returned future is dropped.
-    pub async fn next(&mut self) -> Option<Arc<Chunk>> {
+    pub async fn next(&mut self) -> Option<Arc<GopChunk>> {
         loop {
             self.news.mark_unchanged();
             match self.look() {
-                (Read::Chunk { chunk, .. }, _) => return Some(chunk),
-                (Read::Ended, _) => return None,
+                (CursorRead::Chunk { chunk, .. }, _) => return Some(chunk),
+                (CursorRead::Ended, _) => return None,
                 // Thousands wait here ten times a second: a timer for each would cost more than the
                 // rest.
-                (Read::Nothing, true) => {
+                (CursorRead::Nothing, true) => {
                     let _ = self.news.changed().await;
                 }
                 // An interrupted stream ends by timeout, without a notification.
-                (Read::Nothing, false) => {
+                (CursorRead::Nothing, false) => {
                     let _ = timeout(BROKEN_FOR_MAX, self.news.changed()).await;
                 }
             }
@@ -147,38 +149,38 @@ impl Viewer {
     }
 
     /// The next piece, if it is there already.
-    pub fn ready(&mut self) -> Option<Arc<Chunk>> {
+    pub fn ready(&mut self) -> Option<Arc<GopChunk>> {
         match self.look() {
-            (Read::Chunk { chunk, .. }, _) => Some(chunk),
-            (Read::Ended | Read::Nothing, _) => None,
+            (CursorRead::Chunk { chunk, .. }, _) => Some(chunk),
+            (CursorRead::Ended | CursorRead::Nothing, _) => None,
         }
     }
 
     /// The next read, and whether a publisher is active.
-    fn look(&mut self) -> (Read, bool) {
+    fn look(&mut self) -> (CursorRead, bool) {
         let now = self.registry.shared.clock.now();
         let is_evicted = self.seat.as_ref().is_some_and(|seat| seat.is_over(now));
         if is_evicted || self.purpose.excludes(&self.stream) {
-            return (Read::Ended, false);
+            return (CursorRead::Ended, false);
         }
         let log = self.stream.log.read();
         let (found, is_live) = (log.read(now, &mut self.cursor), log.is_live());
-        if let Read::Chunk { chunk, .. } = &found {
+        if let CursorRead::Chunk { chunk, .. } = &found {
             self.behind = log.since(chunk);
         }
         drop(log);
-        if let Read::Chunk { chunk, .. } = &found
+        if let CursorRead::Chunk { chunk, .. } = &found
             && self.needs_aac
             && self.aac_rendition.is_none()
             && chunk.has_opus()
         {
             self.aac_rendition = Some(AacRendition::of(&self.registry, &self.stream));
         }
-        if let Read::Chunk { skipped: true, .. } = found {
+        if let CursorRead::Chunk { skipped: true, .. } = found {
             self.skips += 1;
             metrics::counter!("stoa_live_viewer_skips_total").increment(1);
         }
-        if let Read::Chunk { chunk, .. } = &found {
+        if let CursorRead::Chunk { chunk, .. } = &found {
             self.count_missed(chunk.frames());
         }
         (found, is_live)

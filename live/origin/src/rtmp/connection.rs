@@ -11,7 +11,7 @@ use std::{
 };
 
 use live_core::{
-    gop_cache::{Chunk, PlayerAudio},
+    gop_cache::{GopChunk, PlayerAudio},
     media::{Demuxed, Unit},
     rtmp::{self, Event, Request, RtmpError, Server},
     url_signing::{AccessDenied, AccessRequest, Action, other_app},
@@ -298,7 +298,7 @@ impl<T: Transport> Connection<T> {
 }
 
 /// The metadata that a player gets before the first chunk.
-fn metadata(first: &Chunk, audio_part: PlayerAudio) -> bytes::Bytes {
+fn metadata(first: &GopChunk, audio_part: PlayerAudio) -> bytes::Bytes {
     let (mut video, mut audio) = (None, None);
     let units = first.units_for(audio_part);
     for unit in units.iter() {

@@ -8,7 +8,7 @@ use live_origin::{
 };
 use platform_log::{LogClient, Update};
 use proto::time::LogTime;
-use state_streams::stream_bans::{self, Event, StreamBans, Target, Viewer};
+use state_streams::stream_bans::{self, StreamBanEvent, StreamBans, Target, Viewer};
 use tokio::time::sleep;
 
 /// A node that catches up skips older disconnections: they meant connections that have gone.
@@ -53,15 +53,19 @@ impl Follower {
         }
     }
 
-    fn apply(&self, event: Event) {
+    fn apply(&self, event: StreamBanEvent) {
         let registry = &self.registry;
         match event {
-            Event::Banned(target) => banned(target).iter().for_each(|it| registry.ban(it)),
-            Event::Lifted(target) => banned(target).iter().for_each(|it| registry.lift_ban(it)),
-            Event::Disconnected(_, at) | Event::AudienceDisconnected(_, at)
+            StreamBanEvent::Banned(target) => banned(target).iter().for_each(|it| registry.ban(it)),
+            StreamBanEvent::Lifted(target) => {
+                banned(target).iter().for_each(|it| registry.lift_ban(it))
+            }
+            StreamBanEvent::Disconnected(_, at) | StreamBanEvent::AudienceDisconnected(_, at)
                 if self.is_stale(at) => {}
-            Event::AudienceDisconnected(stream, _) => registry.disconnect_viewers(&stream, None),
-            Event::Disconnected(target, _) => match banned(target) {
+            StreamBanEvent::AudienceDisconnected(stream, _) => {
+                registry.disconnect_viewers(&stream, None)
+            }
+            StreamBanEvent::Disconnected(target, _) => match banned(target) {
                 Some(Banned { stream, viewer: None }) => {
                     registry.evict(&stream, Eviction::Disconnected);
                 }

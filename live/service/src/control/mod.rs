@@ -16,7 +16,7 @@ use proto::{
     level::Level,
     time::LogTime,
 };
-use state_streams::stream_bans::{self, Command, StreamBans};
+use state_streams::stream_bans::{self, StreamBanCommand, StreamBans};
 pub use state_streams::stream_bans::{Ban, Target};
 use tokio::time::timeout;
 
@@ -66,7 +66,7 @@ impl StreamControl {
             return Err(ErrorCode::StreamNotFound.into());
         }
 
-        self.submit(&Command::Disconnect(Target::stream(stream.clone()))).await.map(drop)
+        self.submit(&StreamBanCommand::Disconnect(Target::stream(stream.clone()))).await.map(drop)
     }
 
     /// Bans until a time of the wall clock, or for seven days.
@@ -79,7 +79,7 @@ impl StreamControl {
         until: Option<LogTime>,
         reason: String,
     ) -> Result<Ban, NodeError> {
-        let command = Command::Ban { target, until: self.end_of_ban(until)?, reason };
+        let command = StreamBanCommand::Ban { target, until: self.end_of_ban(until)?, reason };
         self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
     }
 
@@ -97,10 +97,13 @@ impl StreamControl {
         // Below the level no ban covers recordings, so there is nothing to switch off.
         let has_level = self.log.level() >= Level::RELEASE_0_4;
         let command = match terms.covers_recordings.filter(|covers| *covers || has_level) {
-            Some(covers_recordings) => {
-                Command::BanStream { stream: target.stream, until, reason, covers_recordings }
-            }
-            None => Command::Ban { target, until, reason },
+            Some(covers_recordings) => StreamBanCommand::BanStream {
+                stream: target.stream,
+                until,
+                reason,
+                covers_recordings,
+            },
+            None => StreamBanCommand::Ban { target, until, reason },
         };
         self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
     }
@@ -128,7 +131,7 @@ impl StreamControl {
     /// # Errors
     /// `NotFound`: there is none. Or the log is unavailable.
     pub async fn lift(&self, target: Target) -> Result<Ban, NodeError> {
-        self.submit(&Command::Lift(target)).await?.ok_or_else(stream_bans::not_banned)
+        self.submit(&StreamBanCommand::Lift(target)).await?.ok_or_else(stream_bans::not_banned)
     }
 
     /// The ban of a target, whichever node has acknowledged it.
@@ -140,7 +143,7 @@ impl StreamControl {
         self.log.read(move |rows| stream_bans::find(rows, &target)).await
     }
 
-    async fn submit(&self, command: &Command) -> Result<Option<Ban>, NodeError> {
+    async fn submit(&self, command: &StreamBanCommand) -> Result<Option<Ban>, NodeError> {
         let submitted = timeout(ANSWER_WITHIN, self.log.submit_screened::<StreamBans>(command));
         Ok(submitted.await.map_err(|_| NodeError::from(ErrorCode::OutcomeUnknown))??)
     }

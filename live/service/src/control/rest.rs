@@ -18,7 +18,7 @@ use proto::{
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-use state_streams::stream_bans::{self, Ban, Command, Target, Viewer};
+use state_streams::stream_bans::{self, Ban, StreamBanCommand, Target, Viewer};
 
 use super::{BanTerms, StreamControl};
 use crate::{
@@ -143,8 +143,8 @@ async fn disconnect_viewers(
     }
 
     let command = match request.viewer()? {
-        None => Command::DisconnectAudience(stream),
-        viewer => Command::Disconnect(Target { stream, viewer }),
+        None => StreamBanCommand::DisconnectAudience(stream),
+        viewer => StreamBanCommand::Disconnect(Target { stream, viewer }),
     };
     control.submit(&command).await?;
     Ok(StatusCode::NO_CONTENT)

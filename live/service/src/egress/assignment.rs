@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use platform_log::{LogClient, Update, jobs::LeaseKeeper};
 use proto::{
-    egress::{Egress, EgressState, EndReason, Event},
+    egress::{Egress, EgressEvent, EgressState, EndReason},
     id::EgressId,
 };
 use state_machine::{State, egress::Egresses};
@@ -66,11 +66,11 @@ fn refresh(assigned: &mut AssignedEgresses, state: &State, keeper: &LeaseKeeper<
     true
 }
 
-fn is_refusal(event: &&Event) -> bool {
+fn is_refusal(event: &&EgressEvent) -> bool {
     event.egress.state == EgressState::Ended(EndReason::NotStarted)
 }
 
-fn log_event(Event { kind: what, egress }: &Event) {
+fn log_event(EgressEvent { kind: what, egress }: &EgressEvent) {
     let Egress { id, room, stream, state, .. } = egress;
     tracing::info!(egress = %id, %room, %stream, ?what, ?state, "egress changed");
 }

@@ -5,7 +5,8 @@ use std::io;
 use bytes::Bytes;
 use proto::{
     egress::{
-        Command, Egress, EgressState, File, Thumbnails, command::Action, export::ImageExport,
+        Egress, EgressCommand, EgressState, File, Thumbnails, command::EgressAction,
+        export::ImageExport,
     },
     id::EgressId,
     time::LogTime,
@@ -114,8 +115,8 @@ impl Uploader {
     fn report_loss(&mut self, at: LogTime) {
         if !std::mem::replace(&mut self.has_failed, true) {
             let file = Box::new(File::gap(at.0, at, "an image could not be stored".to_owned()));
-            let action = Action::File { was: file.name.clone(), file };
-            self.reports.send(Command { egress: self.egress.clone(), action });
+            let action = EgressAction::File { was: file.name.clone(), file };
+            self.reports.send(EgressCommand { egress: self.egress.clone(), action });
         }
     }
 }

@@ -10,8 +10,8 @@ use live_origin::{
 use proto::{
     backoff::Backoff,
     egress::{
-        Command, Egress, EgressSpec,
-        command::{Action, EgressHealth},
+        Egress, EgressCommand, EgressSpec,
+        command::{EgressAction, EgressHealth},
     },
     id::EgressId,
     lease::Lease,
@@ -279,18 +279,18 @@ impl EgressTask {
 
     fn report_missing(&mut self, spec: &EgressSpec) {
         if let Some(images) = self.images.missing_update(spec) {
-            self.submit(Action::MissingImages { epoch: self.epoch, images });
+            self.submit(EgressAction::MissingImages { epoch: self.epoch, images });
         }
     }
 
     fn report(&mut self, health: EgressHealth) {
         self.reported = Some(health);
         let (version, pushes) = self.pushes.states();
-        self.submit(Action::Report { epoch: self.epoch, health, version, pushes });
+        self.submit(EgressAction::Report { epoch: self.epoch, health, version, pushes });
     }
 
-    fn submit(&self, action: Action) {
-        self.shared.reports.send(Command { egress: self.id.clone(), action });
+    fn submit(&self, action: EgressAction) {
+        self.shared.reports.send(EgressCommand { egress: self.id.clone(), action });
     }
 
     /// Reports the push states, unless there has been no output yet.

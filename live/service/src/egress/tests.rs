@@ -16,8 +16,8 @@ use platform_auth::Keys;
 use platform_log::{LogClient, MemoryLog, Subscription};
 use proto::{
     egress::{
-        Command, Egress, EgressSpec, EgressState, EndReason, Recording,
-        command::{Action, EgressHealth, Quota, Start, StreamNaming},
+        Egress, EgressCommand, EgressSpec, EgressState, EndReason, Recording,
+        command::{EgressAction, EgressHealth, Quota, Start, StreamNaming},
     },
     id::TrackKey,
     media::{Codec, MediaKind, Quality, RtpTime, SeqNo, Source, TrackInfo},
@@ -100,8 +100,8 @@ impl House {
 
     async fn start(&self, spec: EgressSpec) {
         let settings = room::RoomSettings::default();
-        let action = room::command::Action::Create { sid: "RM_1".into(), settings };
-        self.log.submit::<Rooms>(&room::Command { room: "hall".into(), action }).await.unwrap();
+        let action = room::command::RoomAction::Create { sid: "RM_1".into(), settings };
+        self.log.submit::<Rooms>(&room::RoomCommand { room: "hall".into(), action }).await.unwrap();
         let start = Start {
             room: "hall".into(),
             stream: StreamNaming::Again { or: "show".into() },
@@ -109,11 +109,14 @@ impl House {
             spec,
             quota: Quota { egresses: 1, minutes: 0 },
         };
-        self.submit(Action::Start(Box::new(start))).await;
+        self.submit(EgressAction::Start(Box::new(start))).await;
     }
 
-    async fn submit(&self, action: Action) {
-        self.log.submit::<Egresses>(&Command { egress: "MX_1".into(), action }).await.unwrap();
+    async fn submit(&self, action: EgressAction) {
+        self.log
+            .submit::<Egresses>(&EgressCommand { egress: "MX_1".into(), action })
+            .await
+            .unwrap();
     }
 
     /// Follows the log until the egress is as wanted.
@@ -219,7 +222,7 @@ async fn a_recorded_egress_is_in_one_file_though_its_mixer_died() {
     for health in [EgressState::Live, EgressState::Interrupted, EgressState::Live] {
         house.becomes(health).await;
     }
-    house.submit(Action::Stop).await;
+    house.submit(EgressAction::Stop).await;
     let finished = async {
         loop {
             match house.recorded.recv().await.unwrap() {
@@ -242,7 +245,7 @@ async fn an_ended_egress_ends_its_stream() {
     house.start(EgressSpec::default()).await;
     house.becomes(EgressState::Live).await;
     let mut viewer = house.registry.watch_as(&"show".into()).unwrap();
-    house.submit(Action::Stop).await;
+    house.submit(EgressAction::Stop).await;
     let end = async { while viewer.next().await.is_some() {} };
     timeout(WITHIN, end).await.expect("viewers are told the end");
     assert!(!house.registry.info(&"show".into()).unwrap().live);
@@ -285,8 +288,8 @@ async fn reports_wait_for_a_leader_and_keep_their_order() {
     let reports = Reporter::<Egresses>::start(&house.log);
     for (has_leader, health) in [(false, EgressHealth::Live), (true, EgressHealth::Failed)] {
         house.memory.set_has_leader(has_leader);
-        let action = Action::Report { epoch, health, version: 1, pushes: Vec::new() };
-        reports.send(Command { egress: "MX_1".into(), action });
+        let action = EgressAction::Report { epoch, health, version: 1, pushes: Vec::new() };
+        reports.send(EgressCommand { egress: "MX_1".into(), action });
         tokio::task::yield_now().await;
     }
     house.becomes(EgressState::Live).await;

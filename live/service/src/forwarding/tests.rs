@@ -7,7 +7,7 @@ use live_origin::{Dialer, StreamRegistry, rtmp::Pusher};
 use platform_auth::{Keys, stream_keys};
 use platform_log::LogClient;
 use proto::egress::Target;
-use state_machine::jobs::{self, JobId, Jobs, Policy};
+use state_machine::jobs::{self, JobId, JobPolicy, Jobs};
 use state_streams::forwarding::{self, ForwardingJob, StreamTarget, TargetState};
 use tokio::{net::TcpListener, sync::watch};
 
@@ -52,7 +52,7 @@ async fn each_target_says_why_it_fails_while_its_stream_is_published() {
         label: String::new(),
     };
     let targets = vec![sealed_by("shop"), sealed_by("gone")];
-    let put = jobs::put::<ForwardingJob>("show", &targets, Policy::default());
+    let put = jobs::put::<ForwardingJob>("show", &targets, JobPolicy::default());
     log.submit::<Jobs>(&put).await.unwrap();
     assert_eq!(states(&log), None);
 
@@ -78,7 +78,7 @@ async fn an_automatic_target_is_guarded_like_any_other_and_is_not_pushed_to_twic
     let both = Target { url: url("both") };
     let target = stream_keys::seal_target(&keys("shop"), "shop", &both).unwrap();
     let targets = vec![StreamTarget { target, label: String::new() }];
-    let put = jobs::put::<ForwardingJob>("show", &targets, Policy::default());
+    let put = jobs::put::<ForwardingJob>("show", &targets, JobPolicy::default());
     log.submit::<Jobs>(&put).await.unwrap();
     let outputs = AutomaticOutputs { record: false, targets: vec![url("both"), url("ruled")] };
     let forwarder = start(&log, &registry, [("show".into(), outputs)].into());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use platform_log::{Subscription, Update};
 use proto::{
     id::{IngressId, StreamName},
-    ingress::{Event, EventKind, Ingress, IngressParticipant, Input, StreamKey},
+    ingress::{EventKind, Ingress, IngressEvent, IngressParticipant, Input, StreamKey},
 };
 use state_machine::{State, ingress::Ingresses};
 use tokio::sync::watch;
@@ -38,7 +38,10 @@ pub(super) fn follow(mut updates: Subscription<Ingresses>) -> watch::Receiver<In
     watched
 }
 
-fn on_event(targets: &watch::Sender<IngressTargets>, Event { kind: what, ingress, .. }: &Event) {
+fn on_event(
+    targets: &watch::Sender<IngressTargets>,
+    IngressEvent { kind: what, ingress, .. }: &IngressEvent,
+) {
     let (id, room, state) = (&ingress.id, &ingress.guest.room, &ingress.state);
     tracing::info!(ingress = %id, %room, ?what, ?state, "ingress");
     let target = target_of(ingress).filter(|_| *what != EventKind::Deleted);

@@ -15,13 +15,15 @@ use platform_auth::stream_keys;
 use platform_log::LogClient;
 use proto::{
     id::ParticipantSid,
-    ingress::{Action, Command, IngressFault, IngressParticipant, Input, State, StreamKey},
+    ingress::{
+        IngressAction, IngressCommand, IngressFault, IngressParticipant, Input, State, StreamKey,
+    },
     media::{Codec, MediaKind},
     room::{LeaveReason, Participant, Publication, Room, RoomSettings},
     time::LogTime,
 };
 use rooms_control::IngressRequest;
-use rooms_signal::node_api::{Joined, Leave, Message, SessionEvent};
+use rooms_signal::node_api::{JoinedSession, Leave, SessionEvent, SessionMessage};
 use state_machine::ingress::Ingresses;
 use tokio::{sync::mpsc, time::timeout};
 
@@ -47,8 +49,8 @@ impl House {
         Self { registry, log, asks }
     }
 
-    fn submit(&self, action: Action) {
-        drop(self.log.submit::<Ingresses>(&Command { ingress: "IN_1".into(), action }));
+    fn submit(&self, action: IngressAction) {
+        drop(self.log.submit::<Ingresses>(&IngressCommand { ingress: "IN_1".into(), action }));
     }
 
     fn state(&self) -> Option<State> {
@@ -70,8 +72,8 @@ impl House {
         };
         let guest = Box::new(guest);
         self.submit(match self.state() {
-            None => Action::Create { input, guest },
-            Some(_) => Action::Update { guest },
+            None => IngressAction::Create { input, guest },
+            Some(_) => IngressAction::Update { guest },
         });
     }
 
@@ -110,13 +112,15 @@ impl House {
             publishers: 0,
             recording: false,
         };
-        reply.send(Ok(Joined { participant, room, others: Vec::new() })).unwrap();
+        reply.send(Ok(JoinedSession { participant, room, others: Vec::new() })).unwrap();
         (sid, join.events)
     }
 
     async fn published(&mut self) -> Publication {
         match self.ask().await {
-            IngressRequest::Message { message: Message::Publish(intent), .. } => intent.publication,
+            IngressRequest::Message { message: SessionMessage::Publish(intent), .. } => {
+                intent.publication
+            }
             other => panic!("{other:?} publishes nothing"),
         }
     }
@@ -124,7 +128,7 @@ impl House {
     async fn leaves(&mut self) {
         let left = self.ask().await;
         assert!(
-            matches!(left, IngressRequest::Message { message: Message::Leave { .. }, .. }),
+            matches!(left, IngressRequest::Message { message: SessionMessage::Leave { .. }, .. }),
             "{left:?}"
         );
     }
@@ -216,6 +220,6 @@ async fn a_deleted_ingress_leaves_its_room() {
     let _publisher = house.send(0);
     let _room = house.admit().await;
     house.published().await;
-    house.submit(Action::Delete);
+    house.submit(IngressAction::Delete);
     house.leaves().await;
 }

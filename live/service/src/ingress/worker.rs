@@ -5,14 +5,14 @@ use std::{sync::Arc, time::Duration};
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, ParticipantSid},
-    ingress::{self, Action, Command, IngressFault, IngressParticipant},
+    ingress::{self, IngressAction, IngressCommand, IngressFault, IngressParticipant},
     media::{Codec, Encoding, MediaKind, Quality, Source},
     room::{LeaveReason, Publication},
     unit::Bitrate,
 };
 use rooms_control::{IngressRequest, InjectedTrack, track_name};
 use rooms_signal::node_api::{
-    Join, Joined, Leave, Message, NodeError, PublishIntent, SessionEvent,
+    Join, JoinedSession, Leave, NodeError, PublishIntent, SessionEvent, SessionMessage,
 };
 use sfu_shard::api::InjectedPacket;
 use state_machine::ingress::Ingresses;
@@ -140,7 +140,7 @@ impl IngressWorker {
 
     async fn leave(&mut self) {
         if let Some(member) = self.member.take() {
-            let message = Message::Leave { reason: LeaveReason::ClientInitiated };
+            let message = SessionMessage::Leave { reason: LeaveReason::ClientInitiated };
             self.request(IngressRequest::Message { session: member.sid, message }).await;
         }
     }
@@ -174,7 +174,7 @@ impl IngressWorker {
         for publication in new {
             let cid = track_name(publication.kind).to_owned();
             let intent = PublishIntent { cid, publication, backup_of: None };
-            let (session, message) = (session.clone(), Message::Publish(Box::new(intent)));
+            let (session, message) = (session.clone(), SessionMessage::Publish(Box::new(intent)));
             self.request(IngressRequest::Message { session, message }).await;
         }
     }
@@ -210,7 +210,7 @@ impl IngressWorker {
         });
         let (reply, answer) = oneshot::channel();
         self.request(IngressRequest::Join { join, feeds: feeds_out, reply }).await;
-        let member = |joined: Joined| {
+        let member = |joined: JoinedSession| {
             let sid = joined.participant.sid;
             let (video, audio) = (Track::default(), Track::default());
             Member { sid, events, feeds, video, audio }
@@ -242,8 +242,8 @@ impl IngressWorker {
     /// Reports a fault once.
     fn report(&mut self, fault: Option<IngressFault>) {
         if std::mem::replace(&mut self.reported, fault) != fault {
-            let action = Action::Report { fault };
-            self.shared.reports.send(Command { ingress: self.id.clone(), action });
+            let action = IngressAction::Report { fault };
+            self.shared.reports.send(IngressCommand { ingress: self.id.clone(), action });
         }
     }
 

@@ -24,7 +24,7 @@ use proto::{
     id::{StreamName, TrackKey},
     media::{Codec, MediaKind},
 };
-use sfu_shard::api::{Command, InjectedPacket};
+use sfu_shard::api::{InjectedPacket, ShardCommand};
 use tokio::time::Instant;
 
 pub(crate) use self::compatibility::State;
@@ -265,11 +265,14 @@ impl RtpSource {
 }
 
 /// Packets of an injected track, in commands that a media thread does not take long over.
-pub(crate) fn feed(track: TrackKey, packets: Vec<InjectedPacket>) -> impl Iterator<Item = Command> {
+pub(crate) fn feed(
+    track: TrackKey,
+    packets: Vec<InjectedPacket>,
+) -> impl Iterator<Item = ShardCommand> {
     let mut packets = packets.into_iter().peekable();
     std::iter::from_fn(move || {
         packets.peek()?;
         let packets = packets.by_ref().take(PACKETS_MAX).collect();
-        Some(Command::InjectPackets { track, packets })
+        Some(ShardCommand::InjectPackets { track, packets })
     })
 }

@@ -11,7 +11,7 @@ use platform_log::{
 };
 use proto::{
     egress::Target,
-    ingress::{Action, Command, IngressFault},
+    ingress::{IngressAction, IngressCommand, IngressFault},
 };
 use reqwest::Url;
 use state_machine::{
@@ -198,7 +198,8 @@ impl Worker for UrlWorker {
         }
 
         sleep(DRAIN_FOR).await;
-        let command = Command { ingress: name.into(), action: Action::Finish { fault } };
+        let command =
+            IngressCommand { ingress: name.into(), action: IngressAction::Finish { fault } };
         if log.submit_until_applied::<Ingresses>(&command).await.is_err() {
             return AttemptEnd::Release;
         }

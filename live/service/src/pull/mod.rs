@@ -22,7 +22,7 @@ use platform_http::Error;
 use platform_log::{LogClient, jobs::JobQueue};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::streams::Pull;
-use state_machine::jobs::{self, Job, Policy};
+use state_machine::jobs::{self, Job, JobPolicy};
 
 pub(crate) use self::http::router;
 pub use self::source::{PullError, PullReader, PullUrl};
@@ -77,7 +77,7 @@ impl Pulls {
             }
             let sealed = secrets.keys().find_map(|api_key| keys.seal(api_key, &stream, &url));
             let sealed = sealed.ok_or_else(|| io::Error::other("pulls need an API key"))?;
-            kept.push(jobs::create::<PullJob>(&stream, &sealed, Policy::default()));
+            kept.push(jobs::create::<PullJob>(&stream, &sealed, JobPolicy::default()));
         }
         let worker =
             Arc::new(PullWorker::new(registry.clone(), keys, allows_private, per_node_max));
@@ -125,7 +125,8 @@ impl Pulls {
     ) -> Result<StartResult, Error> {
         self.jobs.check_capacity(stream, "live.pulls_max", self.per_node_max)?;
         let sealed = self.worker.keys.seal(api_key, stream, &source.url).ok_or(Error::Internal)?;
-        let policy = Policy { prefer: Some(self.jobs.queue.log().node()), ..Policy::default() };
+        let policy =
+            JobPolicy { prefer: Some(self.jobs.queue.log().node()), ..JobPolicy::default() };
         let is_orphan = |job: Job| {
             let is_revoked = |spec| self.worker.keys.is_revoked(stream, &spec);
             (job.lease().is_none() && self.worker.source_of(&job).is_none())

@@ -12,7 +12,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
 use proto::{id::StreamName, level::Level};
-use state_machine::jobs::{self, Job, JobId, JobKind, Jobs, Policy};
+use state_machine::jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs};
 use tokio::time::sleep;
 
 use crate::automatic_outputs::Decision;
@@ -71,7 +71,7 @@ impl JobHolder {
             streams.retain(|stream| self.records(stream));
             let missing = streams.iter().filter(|it| job(&self.log, it.as_str()).is_none());
             let create = |stream: &StreamName| {
-                let policy = Policy { keep_for: Duration::ZERO, prefer, ..Policy::default() };
+                let policy = JobPolicy { keep_for: Duration::ZERO, prefer, ..JobPolicy::default() };
                 let command = jobs::create::<AutomaticRecordingJob>(stream.as_str(), &(), policy);
                 self.log.submit::<Jobs>(&command)
             };

@@ -27,7 +27,7 @@ use proto::{
     id::StreamName,
     recorded_file::RecordingSource,
 };
-use state_machine::jobs::{self, Job, JobKind, Jobs, Policy};
+use state_machine::jobs::{self, Job, JobKind, JobPolicy, Jobs};
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{
@@ -114,7 +114,7 @@ impl RecordingJobs {
         let file = data.join(FILE);
         let kept: Vec<_> = saved_jobs::read(&file)?
             .iter()
-            .map(|(stream, spec)| jobs::create::<RecordingJob>(stream, spec, Policy::default()))
+            .map(|(stream, spec)| jobs::create::<RecordingJob>(stream, spec, JobPolicy::default()))
             .collect();
         let queue = JobQueue::start(log, Arc::new(OriginLease(registry.clone())), &kept);
         let jobs = SavedJobs::new(queue, file, Box::new(Job::spec::<RecordingJob>));
@@ -140,7 +140,7 @@ impl RecordingJobs {
         spec: Option<RecordingSpec>,
     ) -> Result<bool, Error> {
         self.jobs.check_capacity(stream, "live.recorded_max", self.per_node_max)?;
-        let policy = Policy::default();
+        let policy = JobPolicy::default();
         let command = match spec {
             Some(spec) => jobs::put::<RecordingJob>(stream, &spec, policy),
             None => jobs::create::<RecordingJob>(stream, &RecordingSpec::default(), policy),

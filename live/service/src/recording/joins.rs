@@ -15,7 +15,7 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::jobs::{self, Job, JobKind, Jobs, Policy};
+use state_machine::jobs::{self, Job, JobKind, JobPolicy, Jobs};
 use tokio::time::timeout;
 
 use crate::mint;
@@ -189,12 +189,12 @@ impl Joins {
         }
         let prefer = missing.is_none().then(|| log.node());
         let node = prefer.filter(|_| !on_disk.is_empty());
-        let policy = Policy {
+        let policy = JobPolicy {
             failures_max: FAILURES_MAX,
             deadline: Some(log.log_time() + FINISH_WITHIN),
             keep_for: KEEP_FOR,
             prefer,
-            ..Policy::default()
+            ..JobPolicy::default()
         };
         let spec = JoinSpec { recordings, name, on_disk, node };
         self.queue.submit(&jobs::create::<JoinJob>(id, &spec, policy)).await?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use live_origin::record::Event;
 use platform_log::LogClient;
 use proto::{
-    egress::{Command, File, command::Action},
+    egress::{EgressCommand, File, command::EgressAction},
     level::Level,
     recorded_file::{RecordedFile, RecordingSource},
 };
@@ -73,7 +73,8 @@ impl Listeners {
             Event::FileOpened { subject } => return tracing::info!(?subject, "recording started"),
             Event::Over { subject, thumbnails } => {
                 let node = self.log.node();
-                return self.tell_egress(&subject, Action::FilesFinished { node, thumbnails });
+                return self
+                    .tell_egress(&subject, EgressAction::FilesFinished { node, thumbnails });
             }
             Event::FileClosed(file) => {
                 metrics::counter!("stoa_recording_finished_bytes_total").increment(file.bytes);
@@ -106,20 +107,20 @@ impl Listeners {
 
     fn list_in_egress(&self, was: String, recorded: &RecordedFile, is_uploading: bool) {
         let file = Box::new(recorded.to_egress_file(is_uploading));
-        self.tell_egress(&recorded.source, Action::File { was, file });
+        self.tell_egress(&recorded.source, EgressAction::File { was, file });
     }
 
     /// Notes in an egress's result that its recording breaks off. Older nodes would list a file.
     fn note_gap(&self, source: &RecordingSource, cause: String) {
         if self.log.level() >= Level::STORE {
             let file = Box::new(File::gap(mint::file_id(), self.log.now(), cause));
-            self.tell_egress(source, Action::File { was: file.name.clone(), file });
+            self.tell_egress(source, EgressAction::File { was: file.name.clone(), file });
         }
     }
 
-    fn tell_egress(&self, source: &RecordingSource, action: Action) {
+    fn tell_egress(&self, source: &RecordingSource, action: EgressAction) {
         if let Some(egress) = source.egress.clone() {
-            self.egresses.send(Command { egress, action });
+            self.egresses.send(EgressCommand { egress, action });
         }
     }
 }

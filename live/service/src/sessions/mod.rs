@@ -22,8 +22,8 @@ use mesh::Mesh;
 use platform_log::{LogClient, Subscription, Update};
 use proto::{id::StreamName, level::Level};
 use state_streams::stream_sessions::{
-    Change, ChangeKind, Command, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessions, Vacancy,
-    Video,
+    Change, ChangeKind, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessionCommand,
+    StreamSessions, Vacancy, Video,
 };
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -159,7 +159,10 @@ impl SessionReporter {
 
         // A single node has no leader that would notice its stop.
         if self.has_publishers() {
-            let _ = self.log.submit::<StreamSessions>(&Command::LoseNode(self.id.node)).await;
+            let _ = self
+                .log
+                .submit::<StreamSessions>(&StreamSessionCommand::LoseNode(self.id.node))
+                .await;
         }
     }
 
@@ -187,8 +190,10 @@ impl SessionReporter {
                 let waited_ms = u64::try_from(at.elapsed().as_millis()).unwrap_or(0);
                 Change { age_ms: change.age_ms + waited_ms, ..change.clone() }
             };
-            let report =
-                Command::Report { id: self.id, changes: changes.iter().map(aged).collect() };
+            let report = StreamSessionCommand::Report {
+                id: self.id,
+                changes: changes.iter().map(aged).collect(),
+            };
             if self.log.submit::<StreamSessions>(&report).await.is_ok() {
                 break;
             }

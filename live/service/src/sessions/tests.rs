@@ -4,7 +4,9 @@ use mesh::{MemoryNetwork, Mesh};
 use proto::{id::NodeId, level::Level};
 use state_streams::stream_sessions::{Session, SessionState, session};
 
-use super::{Command, EndReason, LogClient, StreamRegistry, StreamReports, StreamSessions};
+use super::{
+    EndReason, LogClient, StreamRegistry, StreamReports, StreamSessionCommand, StreamSessions,
+};
 use crate::testing::{memory_log, new_registry, send_as_pull, until};
 
 fn start_node(log: &LogClient) -> (StreamRegistry, StreamReports) {
@@ -45,7 +47,7 @@ async fn a_node_that_was_taken_for_lost_resumes_its_sessions() {
     let _sending = send_as_pull(&registry, "show");
     let before = until_live(&log).await;
 
-    log.submit::<StreamSessions>(&Command::LoseNode(NodeId(1))).await.unwrap();
+    log.submit::<StreamSessions>(&StreamSessionCommand::LoseNode(NodeId(1))).await.unwrap();
     assert_eq!(until_live(&log).await.id, before.id);
 }
 

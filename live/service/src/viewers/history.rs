@@ -10,7 +10,7 @@ use platform_log::LogClient;
 use proto::{id::StreamName, time::LogTime};
 use state_streams::{
     stream_sessions::ReportId,
-    stream_viewers::{ALL_STREAMS, Command, Minute, StreamViewers, Viewing},
+    stream_viewers::{ALL_STREAMS, Minute, StreamViewerCommand, StreamViewers, Viewing},
 };
 
 use crate::{mint, reporter::Reporter};
@@ -83,7 +83,7 @@ impl History {
         let minutes = std::mem::take(&mut self.minutes).into_iter();
         let minutes: Vec<_> = minutes.map(|(name, minute)| (name.to_string(), minute)).collect();
         for some in minutes.chunks(STREAMS_MAX) {
-            self.reporter.send(Command::Report { id: self.id, minutes: some.to_vec() });
+            self.reporter.send(StreamViewerCommand::Report { id: self.id, minutes: some.to_vec() });
             self.id.sequence += 1;
         }
     }

@@ -39,7 +39,7 @@ use rooms_signal::{
 };
 use sfu_shard::{
     Events, ShardHandle,
-    api::{Command, Event},
+    api::{ShardCommand, ShardEvent},
 };
 use tokio::sync::{mpsc, watch};
 
@@ -67,7 +67,7 @@ struct WhepInner {
     registry: StreamRegistry,
     shards: Vec<ShardHandle>,
     next: AtomicU64,
-    viewers: Mutex<BTreeMap<PeerId, mpsc::Sender<Event>>>,
+    viewers: Mutex<BTreeMap<PeerId, mpsc::Sender<ShardEvent>>>,
     feeds: Mutex<BTreeMap<StreamName, Arc<RtpFeed>>>,
     transcoders: Transcoders,
 }
@@ -168,7 +168,7 @@ impl WhepInner {
     }
 
     /// Hands a command to a media thread. A full queue is counted; whether it was taken.
-    fn send_command(&self, shard: ShardId, command: Command) -> bool {
+    fn send_command(&self, shard: ShardId, command: ShardCommand) -> bool {
         let sent = self.shards.get(usize::from(shard.0)).map(|handle| handle.send(command));
         let taken = matches!(sent, Some(Ok(())));
         if !taken {
@@ -208,29 +208,31 @@ impl WhepInner {
 }
 
 /// Passes events on: those of viewers to them, the others to the control loop.
-async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Event)>) {
+async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, ShardEvent)>) {
     while let Some((shard, event)) = events.recv().await {
         let peer = match &event {
-            Event::Answer { peer, .. }
-            | Event::Offer { peer, .. }
-            | Event::Refused { peer, .. }
-            | Event::SectionsNeeded { peer, .. }
-            | Event::Connected { peer, .. }
-            | Event::Disconnected { peer, .. }
-            | Event::Failed { peer, .. }
-            | Event::Data { peer, .. }
-            | Event::StreamState { peer, .. }
-            | Event::SimulcastSsrcs { peer, .. }
-            | Event::CodecMissing { peer, .. }
-            | Event::Subscribed { peer, .. }
-            | Event::Quality { peer, .. } => *peer,
+            ShardEvent::Answer { peer, .. }
+            | ShardEvent::Offer { peer, .. }
+            | ShardEvent::Refused { peer, .. }
+            | ShardEvent::SectionsNeeded { peer, .. }
+            | ShardEvent::Connected { peer, .. }
+            | ShardEvent::Disconnected { peer, .. }
+            | ShardEvent::Failed { peer, .. }
+            | ShardEvent::Data { peer, .. }
+            | ShardEvent::StreamState { peer, .. }
+            | ShardEvent::SimulcastSsrcs { peer, .. }
+            | ShardEvent::CodecMissing { peer, .. }
+            | ShardEvent::Subscribed { peer, .. }
+            | ShardEvent::Quality { peer, .. } => *peer,
             // Events of a feed's tracks need no handling: the source sends its next key frame by
             // itself.
-            Event::MediaStarted { track, .. }
-            | Event::WantedLayers { track, .. }
-            | Event::TrackTimeout { track, .. }
-            | Event::InjectedKeyframeRequest { track } => PeerId(track.0),
-            Event::Speakers { .. } | Event::Measured(_) | Event::Relay(_) => PeerId(0),
+            ShardEvent::MediaStarted { track, .. }
+            | ShardEvent::WantedLayers { track, .. }
+            | ShardEvent::TrackTimeout { track, .. }
+            | ShardEvent::InjectedKeyframeRequest { track } => PeerId(track.0),
+            ShardEvent::Speakers { .. } | ShardEvent::Measured(_) | ShardEvent::Relay(_) => {
+                PeerId(0)
+            }
         };
         if peer.0 < FIRST {
             if out.send((shard, event)).await.is_err() {

@@ -11,7 +11,7 @@ use proto::{
     id::{ShardId, StreamName, TrackKey},
     media::{MediaKind, Source},
 };
-use sfu_shard::api::{Command, TrackSpec};
+use sfu_shard::api::{ShardCommand, TrackSpec};
 use tokio::{
     sync::watch,
     time::{Instant, timeout},
@@ -109,7 +109,7 @@ impl FeedTask {
         for track in [&feed.video, &feed.audio] {
             shared.send_command(
                 feed.home,
-                Command::InjectTrack { track: track.key, spec: track.spec.clone() },
+                ShardCommand::InjectTrack { track: track.key, spec: track.spec.clone() },
             );
         }
         tracing::info!(stream = %feed.stream, "first WHEP viewer of a stream");
@@ -148,7 +148,7 @@ impl FeedTask {
         // Only the lack of a mixer outlasts the viewers.
         self.report(self.reported.filter(|fault| *fault == TranscoderFault::NoProgram));
         for track in [&feed.video, &feed.audio] {
-            shared.send_command(feed.home, Command::Unpublish { track: track.key });
+            shared.send_command(feed.home, ShardCommand::Unpublish { track: track.key });
         }
         tracing::info!(stream = %feed.stream, "WHEP feed of a stream stopped");
     }

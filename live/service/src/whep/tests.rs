@@ -11,7 +11,7 @@ use proto::{
     media::MediaKind,
 };
 use rooms_signal::node_api::ViewerMessage;
-use sfu_shard::api::{Command, Event, ShardConfig, Timeouts};
+use sfu_shard::api::{ShardCommand, ShardConfig, ShardEvent, Timeouts};
 use tokio::sync::{mpsc, oneshot};
 
 use super::{FIRST, Whep};
@@ -40,7 +40,7 @@ struct World {
     shards: Vec<sfu_shard::ShardHandle>,
     /// Events passed on to the control loop.
     rest: sfu_shard::Events,
-    events: mpsc::Sender<(ShardId, Event)>,
+    events: mpsc::Sender<(ShardId, ShardEvent)>,
 }
 
 impl World {
@@ -73,7 +73,7 @@ impl World {
         viewer.send(ViewerMessage::Offer { sdp, reply }).await.unwrap();
         let answered = async {
             // The media thread's own words do not come through the test's queue.
-            let event = Event::Answer {
+            let event = ShardEvent::Answer {
                 peer: PeerId(self.whep.0.next.load(std::sync::atomic::Ordering::Relaxed) - 1),
                 request: 1,
                 sdp: "an answer".to_owned(),
@@ -91,15 +91,15 @@ impl World {
     }
 }
 
-fn event_again(event: &Event) -> Event {
-    let Event::Answer { peer, request, sdp, .. } = event else { unreachable!() };
-    Event::Answer { peer: *peer, request: *request, sdp: sdp.clone(), sections: Vec::new() }
+fn event_again(event: &ShardEvent) -> ShardEvent {
+    let ShardEvent::Answer { peer, request, sdp, .. } = event else { unreachable!() };
+    ShardEvent::Answer { peer: *peer, request: *request, sdp: sdp.clone(), sections: Vec::new() }
 }
 
 impl Drop for World {
     fn drop(&mut self) {
         self.shards.iter().for_each(|shard| {
-            let _ = shard.send(Command::Stop);
+            let _ = shard.send(ShardCommand::Stop);
         });
     }
 }
@@ -127,9 +127,12 @@ async fn a_viewer_is_answered_when_it_is_known_that_the_stream_can_be_sent() {
 async fn the_control_loop_hears_nothing_of_viewers_and_everything_else() {
     let mut world = World::new();
     for track in [FIRST + 5, 7] {
-        let event = Event::InjectedKeyframeRequest { track: TrackKey(track) };
+        let event = ShardEvent::InjectedKeyframeRequest { track: TrackKey(track) };
         world.events.send((ShardId(0), event)).await.unwrap();
     }
     let (_, event) = world.rest.recv().await.unwrap();
-    assert!(matches!(event, Event::InjectedKeyframeRequest { track: TrackKey(7) }), "{event:?}");
+    assert!(
+        matches!(event, ShardEvent::InjectedKeyframeRequest { track: TrackKey(7) }),
+        "{event:?}"
+    );
 }

@@ -10,7 +10,7 @@ use proto::{
     media::Codec,
 };
 use rooms_signal::node_api::{NodeError, Reply, ViewerMessage};
-use sfu_shard::api::{Command, Event, Pc, PeerConfig, PeerMode, TrackNames};
+use sfu_shard::api::{Pc, PeerConfig, PeerMode, ShardCommand, ShardEvent, TrackNames};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until, timeout},
@@ -41,14 +41,14 @@ pub(super) struct Viewer {
 }
 
 /// Whether an event concerns a viewer.
-pub(super) const fn is_of_use(event: &Event) -> bool {
+pub(super) const fn is_of_use(event: &ShardEvent) -> bool {
     matches!(
         event,
-        Event::Answer { .. }
-            | Event::Refused { .. }
-            | Event::Connected { .. }
-            | Event::Disconnected { .. }
-            | Event::Failed { .. }
+        ShardEvent::Answer { .. }
+            | ShardEvent::Refused { .. }
+            | ShardEvent::Connected { .. }
+            | ShardEvent::Disconnected { .. }
+            | ShardEvent::Failed { .. }
     )
 }
 
@@ -68,7 +68,7 @@ impl Viewer {
         mut self,
         seat: registry::Viewer,
         mut messages: mpsc::Receiver<ViewerMessage>,
-        mut events: mpsc::Receiver<Event>,
+        mut events: mpsc::Receiver<ShardEvent>,
     ) {
         // A viewer that never connects times out too, to free its slot.
         let mut away_until = Some(Instant::now() + AWAY_MAX);
@@ -82,18 +82,18 @@ impl Viewer {
                     Some(ViewerMessage::Offer { sdp, reply }) => self.on_offer(sdp, reply).await,
                     Some(ViewerMessage::Candidate { candidate }) => {
                         let (peer, pc) = (self.peer, Pc::Publisher);
-                        self.shared.send_command(self.shard, Command::Candidate { peer, pc, candidate });
+                        self.shared.send_command(self.shard, ShardCommand::Candidate { peer, pc, candidate });
                     }
                 },
                 Some(event) = events.recv() => match event {
-                    Event::Answer { request, sdp, .. } => self.answer(request, Ok(sdp)),
-                    Event::Refused { request: Some(request), error, .. } => {
+                    ShardEvent::Answer { request, sdp, .. } => self.answer(request, Ok(sdp)),
+                    ShardEvent::Refused { request: Some(request), error, .. } => {
                         let (code, message) = (error.code(), error.to_string());
                         self.answer(request, Err(NodeError { code, message, retry: Retry::Never }));
                     }
-                    Event::Connected { .. } => away_until = None,
-                    Event::Disconnected { .. } => away_until = Some(Instant::now() + AWAY_MAX),
-                    Event::Failed { .. } => break,
+                    ShardEvent::Connected { .. } => away_until = None,
+                    ShardEvent::Disconnected { .. } => away_until = Some(Instant::now() + AWAY_MAX),
+                    ShardEvent::Failed { .. } => break,
                     _ => {}
                 },
                 changed = self.state.changed(), if may_change => {
@@ -110,7 +110,7 @@ impl Viewer {
         }
         self.shared.viewers.lock().remove(&self.peer);
         if self.request > 0 {
-            self.shared.send_command(self.shard, Command::Close { peer: self.peer });
+            self.shared.send_command(self.shard, ShardCommand::Close { peer: self.peer });
         }
         tracing::debug!(peer = %self.peer, stream = %self.feed.stream, "WHEP viewer left");
     }
@@ -125,10 +125,10 @@ impl Viewer {
         self.request += 1;
         self.waiting = Some(reply);
         let (peer, request) = (self.peer, self.request);
-        if !self
-            .shared
-            .send_command(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
-        {
+        if !self.shared.send_command(
+            self.shard,
+            ShardCommand::Offer { peer, request, sdp, codecs: Vec::new() },
+        ) {
             self.answer(request, Err(refusal_of(registry::StreamError::Full)));
         }
     }
@@ -151,14 +151,14 @@ impl Viewer {
         };
         let (peer, home) = (self.peer, self.feed.home);
         let config = PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };
-        self.shared.send_command(self.shard, Command::Open { peer, config });
+        self.shared.send_command(self.shard, ShardCommand::Open { peer, config });
         let tracks = [(&self.feed.video, has_video), (&self.feed.audio, audio)];
         for (track, _) in tracks.into_iter().filter(|(_, is_there)| *is_there) {
             let msid = TrackNames { stream: "live".into(), track: track.name.into() };
             let (track, spec) = (track.key, track.spec.clone());
             self.shared.send_command(
                 self.shard,
-                Command::Subscribe { peer, track, home, spec, msid, codec: None },
+                ShardCommand::Subscribe { peer, track, home, spec, msid, codec: None },
             );
         }
         metrics::counter!("stoa_live_webrtc_viewers_total").increment(1);

@@ -15,7 +15,7 @@ use proto::{
 };
 use rooms_signal::node_api::{NodeError, Reply, ViewerMessage};
 use sfu_shard::api::{
-    Command, Event, Pc, PeerConfig, PeerMode, Section, TapBurst, TapId, TrackSpec,
+    Pc, PeerConfig, PeerMode, Section, ShardCommand, ShardEvent, TapBurst, TapId, TrackSpec,
 };
 use tokio::{
     sync::mpsc,
@@ -86,7 +86,7 @@ impl WhipPublisher {
     pub(super) async fn run(
         mut self,
         mut messages: mpsc::Receiver<ViewerMessage>,
-        mut events: mpsc::Receiver<Event>,
+        mut events: mpsc::Receiver<ShardEvent>,
     ) {
         let (bursts_out, mut bursts) = mpsc::channel(BURSTS_MAX);
         let mut away_until = Some(Instant::now() + AWAY_MAX);
@@ -108,13 +108,13 @@ impl WhipPublisher {
                     }
                     Some(ViewerMessage::Candidate { candidate }) => {
                         let (peer, pc) = (self.peer, Pc::Publisher);
-                        self.shared.send_command(self.shard, Command::Candidate { peer, pc, candidate })
+                        self.shared.send_command(self.shard, ShardCommand::Candidate { peer, pc, candidate })
                     }
                 },
                 Some(event) = events.recv() => {
                     match &event {
-                        Event::Connected { .. } => away_until = None,
-                        Event::Disconnected { .. } => away_until = Some(Instant::now() + AWAY_MAX),
+                        ShardEvent::Connected { .. } => away_until = None,
+                        ShardEvent::Disconnected { .. } => away_until = Some(Instant::now() + AWAY_MAX),
                         _ => {}
                     }
                     self.on_event(event)
@@ -134,8 +134,8 @@ impl WhipPublisher {
             }
         }
         self.shared.viewers.lock().remove(&self.peer);
-        self.shared.send_command(self.shard, Command::Untap { tap: self.tap });
-        self.shared.send_command(self.shard, Command::Close { peer: self.peer });
+        self.shared.send_command(self.shard, ShardCommand::Untap { tap: self.tap });
+        self.shared.send_command(self.shard, ShardCommand::Close { peer: self.peer });
         if has_ended {
             self.publisher.end();
         }
@@ -146,33 +146,34 @@ impl WhipPublisher {
         if self.request == 0 {
             let config =
                 PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };
-            self.shared.send_command(self.shard, Command::Open { peer, config });
-            self.shared.send_command(self.shard, Command::Tap { tap: self.tap, out: out.clone() });
+            self.shared.send_command(self.shard, ShardCommand::Open { peer, config });
+            self.shared
+                .send_command(self.shard, ShardCommand::Tap { tap: self.tap, out: out.clone() });
         }
         self.request += 1;
         self.waiting = Some(reply);
         let request = self.request;
-        if !self
-            .shared
-            .send_command(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
-        {
+        if !self.shared.send_command(
+            self.shard,
+            ShardCommand::Offer { peer, request, sdp, codecs: Vec::new() },
+        ) {
             self.answer(request, Err(refusal_of(live_origin::registry::StreamError::Full)));
         }
     }
 
     /// `false`: it cannot go on.
-    fn on_event(&mut self, event: Event) -> bool {
+    fn on_event(&mut self, event: ShardEvent) -> bool {
         match event {
-            Event::Answer { request, sdp, sections, .. } => {
+            ShardEvent::Answer { request, sdp, sections, .. } => {
                 sections.iter().filter(|section| section.inbound).for_each(|s| self.bind(s));
                 self.answer(request, Ok(sdp));
             }
-            Event::Refused { request: Some(request), error, .. } => {
+            ShardEvent::Refused { request: Some(request), error, .. } => {
                 let (code, message) = (error.code(), error.to_string());
                 self.answer(request, Err(NodeError { code, message, retry: Retry::Never }));
                 return self.request > 1;
             }
-            Event::Failed { .. } => return false,
+            ShardEvent::Failed { .. } => return false,
             _ => {}
         }
         true
@@ -193,7 +194,8 @@ impl WhipPublisher {
         self.tracks.insert(kind, Track { key, receiver: Receiver::new() });
         self.publish(mid, kind, key);
         let (tap, quality_max) = (self.tap, Some(Quality::High));
-        self.shared.send_command(self.shard, Command::TapTrack { tap, track: key, quality_max });
+        self.shared
+            .send_command(self.shard, ShardCommand::TapTrack { tap, track: key, quality_max });
     }
 
     fn publish(&self, mid: Mid, kind: MediaKind, track: TrackKey) {
@@ -213,7 +215,7 @@ impl WhipPublisher {
             stereo: kind == MediaKind::Audio,
         };
         self.shared
-            .send_command(self.shard, Command::Publish { peer: self.peer, mid, track, spec });
+            .send_command(self.shard, ShardCommand::Publish { peer: self.peer, mid, track, spec });
     }
 
     fn take(&mut self, burst: TapBurst) -> bool {
@@ -265,7 +267,7 @@ impl WhipPublisher {
         let Some(track) = self.tracks.get(&MediaKind::Video) else { return };
         if let Some(quality) = quality.or_else(|| track.receiver.quality()) {
             self.shared
-                .send_command(self.shard, Command::TapKeyframe { track: track.key, quality });
+                .send_command(self.shard, ShardCommand::TapKeyframe { track: track.key, quality });
         }
     }
 

@@ -11,7 +11,7 @@ use proto::{
 };
 use serde_json::{Value, json};
 use state_streams::{
-    stream_bans::{self, Command, StreamBans},
+    stream_bans::{self, StreamBanCommand, StreamBans},
     stream_sessions::{open_sessions, session},
     stream_viewers,
 };
@@ -88,7 +88,7 @@ impl Css {
 
         let name = stream.clone();
         if self.read(move |rows| is_active(rows, &name)).await? {
-            let command = Command::Disconnect(Target::stream(stream));
+            let command = StreamBanCommand::Disconnect(Target::stream(stream));
             self.context.log.submit::<StreamBans>(&command).await.map_err(NodeError::from)?;
         }
         Ok(json!({}))

@@ -279,13 +279,13 @@ fn schedule(activities: Value) -> Value {
 
 #[test]
 fn a_schedule_is_a_graph_whose_later_subtasks_read_a_transcoding() {
-    let (film, samples) = (
+    let (video, samples) = (
         json!({"TranscodeTask": {"Definition": 1}}),
         json!({"SampleSnapshotTask": {"Definition": 10}}),
     );
     let given = schedule(json!([
         {"ActivityType": "input", "ReardriveIndex": [1]},
-        {"ActivityType": "action-trans", "ReardriveIndex": [2], "ActivityPara": film},
+        {"ActivityType": "action-trans", "ReardriveIndex": [2], "ActivityPara": video},
         {"ActivityType": "action-samplesnapshot", "ReardriveIndex": [3], "ActivityPara": samples},
         {"ActivityType": "output"},
     ]));
@@ -533,7 +533,7 @@ fn enhancement_joins_the_other_parameters_of_video_and_audio() {
 }
 
 #[test]
-fn options_of_an_upright_film_are_refused_only_where_they_would_not_be_carried_out() {
+fn options_of_an_upright_video_are_refused_only_where_they_would_not_be_carried_out() {
     let upright = |algorithm: u32, mut htv: Value| {
         set(&mut htv, "AlgorithmType", algorithm);
         analysis_request(28, &json!({"htv": htv}))

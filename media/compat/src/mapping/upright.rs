@@ -1,4 +1,4 @@
-//! `AiAnalysisTask` 28: a transcoding that makes a wide film upright.
+//! `AiAnalysisTask` 28: a transcoding that makes a wide video upright.
 
 use media_model::json::is_same_name;
 use serde_json::{Value, json};

@@ -111,7 +111,7 @@ impl Media<'_> {
         basic
     }
 
-    /// The whole film, or the playlist of one that is encrypted, or else the original.
+    /// The whole video, or the playlist of one that is encrypted, or else the original.
     fn url(&self) -> &str {
         let original = || self.urls.files.get(&self.record.originals().next()?.file.id);
         self.urls

@@ -45,7 +45,7 @@ impl MirrorPath {
         &self.0
     }
 
-    /// `None`: it is no film, but a segment, an image or a page.
+    /// `None`: it is no video, but a segment, an image or a page.
     pub(crate) fn form(&self) -> Option<Form> {
         match self.0.rsplit_once('.')?.1.to_ascii_lowercase().as_str() {
             "m3u8" => Some(Form::Hls),

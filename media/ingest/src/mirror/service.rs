@@ -1,4 +1,4 @@
-//! The route, and the fetch of a film that has no asset yet.
+//! The route, and the fetch of a video that has no asset yet.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -28,7 +28,7 @@ use crate::{
 };
 
 const PREFIX: &str = "/mirror/";
-/// Films that a node looks for at the old server at once. Another waits for its next viewer.
+/// Videos that a node looks for at the old server at once. Another waits for its next viewer.
 const LOOKUPS_MAX: usize = 16;
 const LOOKUP_WITHIN: Duration = Duration::from_secs(10);
 

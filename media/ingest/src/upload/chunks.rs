@@ -10,14 +10,14 @@ use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_machine::{
     blobs as rows,
-    blobs::{Blobs, Command, Upload},
+    blobs::{BlobCommand, Blobs, Upload},
 };
 use storage_io::tus::{self, Chunk, Creation, Metadata, Progress, Writer};
 use storage_peers::{Exchange, Pieces};
 
 use super::metadata::asset_of;
 use crate::{
-    arrival::Arrival,
+    active_upload::ActiveUpload,
     counters::{Outcome, Way, count_end, count_refusal},
     original::{Original, file_name},
     service::{Service, from_tus},
@@ -28,13 +28,13 @@ const RENEWED_AFTER_PART: u32 = 16;
 
 /// A request to another node. Variants are append-only.
 #[derive(Serialize, Deserialize)]
-enum Request {
+enum PeerRequest {
     /// A request of tus.
     Advance { asset: String, chunk: Option<Chunk> },
 }
 
 /// Where an upload stands.
-enum Stage {
+enum UploadStage {
     Incomplete(Upload),
     /// It had so many bytes.
     Complete(u64),
@@ -43,7 +43,7 @@ enum Stage {
 /// Answers other nodes until the mesh ends.
 pub(crate) fn serve_peers(service: &Arc<Service>) {
     let (mesh, service) = (&service.context.mesh, Arc::clone(service));
-    let answer = move |Request::Advance { asset, chunk }, exchange: Exchange| {
+    let answer = move |PeerRequest::Advance { asset, chunk }, exchange: Exchange| {
         let service = Arc::clone(&service);
         exchange.reply_advanced(|mut body| async move {
             service.context.log.linearizable().await?;
@@ -65,8 +65,8 @@ impl Service {
         length.map_or(Ok(()), |length| self.check_length(length))?;
         self.blobs.require_room(0)?;
         let (asset, log) = (id::random("AS"), &self.context.log);
-        let mut arrival = Arrival::new(self.progress.track(&asset));
-        arrival.reserve(&self.blobs, 0, *length)?;
+        let mut active_upload = ActiveUpload::new(self.progress.track(&asset));
+        active_upload.reserve(&self.blobs, 0, *length)?;
         let name = file_name(&metadata.file_name());
         self.create_asset(&asset, scope, new, &name, AssetSource::Upload).await?;
         let upload = Upload {
@@ -77,20 +77,20 @@ impl Service {
             expires_at: log.log_time() + self.config.idle(),
         };
         if let Err(error) =
-            self.context.submit::<Blobs>(&Command::BeginUpload(upload.clone())).await
+            self.context.submit::<Blobs>(&BlobCommand::BeginUpload(upload.clone())).await
         {
             // If this fails too, the asset expires.
             let _ = self.delete_incomplete(&asset).await;
             return Err(error);
         }
-        self.arrivals.lock().insert(asset, arrival);
+        self.active_uploads.lock().insert(asset, active_upload);
         Ok(upload)
     }
 
     /// Deletes an incomplete upload with its asset. Clients also terminate uploads to tidy up,
-    /// which must not take a film out of the library.
+    /// which must not take a video out of the library.
     pub(super) async fn terminate(&self, asset: &str) -> Result<(), Error> {
-        if let Stage::Incomplete(_) = self.stage(asset).await? {
+        if let UploadStage::Incomplete(_) = self.stage(asset).await? {
             self.delete_incomplete(asset).await?;
         }
         Ok(())
@@ -105,14 +105,16 @@ impl Service {
         body: &mut Pieces,
     ) -> Result<Progress, Error> {
         let node = self.context.log.node();
-        if let Stage::Incomplete(upload) = self.stage(asset).await?
+        if let UploadStage::Incomplete(upload) = self.stage(asset).await?
             && upload.node != node
         {
             if !self.blobs.has_lost_uploads(upload.node) {
-                let request = Request::Advance { asset: asset.into(), chunk };
+                let request = PeerRequest::Advance { asset: asset.into(), chunk };
                 return self.peers.advance(upload.node, &request, body).await;
             }
-            let take = Command::ChangeUpload { at: upload.node, upload: Upload { node, ..upload } };
+            // The bytes are lost with their node, so the client starts again at this one's offset.
+            let take =
+                BlobCommand::ChangeUpload { at: upload.node, upload: Upload { node, ..upload } };
             self.context.submit::<Blobs>(&take).await?;
         }
         self.advance_here(asset, chunk, body).await
@@ -127,25 +129,27 @@ impl Service {
     ) -> Result<Progress, Error> {
         let writer = self.uploads.take_over(asset).await.map_err(from_tus)?;
         let upload = match self.stage(asset).await? {
-            Stage::Complete(length) => {
+            UploadStage::Complete(length) => {
                 chunk.map_or(Ok(()), |chunk| chunk.check_at_end(length)).map_err(from_tus)?;
                 return Ok(complete(length));
             }
-            Stage::Incomplete(upload) if upload.node == self.context.log.node() => upload,
-            Stage::Incomplete(_) => return Err(from_tus(tus::Error::Locked)),
+            UploadStage::Incomplete(upload) if upload.node == self.context.log.node() => upload,
+            UploadStage::Incomplete(_) => return Err(from_tus(tus::Error::Locked)),
         };
-        let known = self.arrivals.lock().remove(asset);
-        let mut arrival = known.unwrap_or_else(|| Arrival::new(self.progress.track(asset)));
+        // There is none after a restart, or at a node that has taken the upload over.
+        let known = self.active_uploads.lock().remove(asset);
+        let mut active_upload =
+            known.unwrap_or_else(|| ActiveUpload::new(self.progress.track(asset)));
         let advanced = self
-            .write(upload, &writer, &mut arrival, chunk.as_ref().map(|chunk| (chunk, body)))
+            .write(upload, &writer, &mut active_upload, chunk.as_ref().map(|chunk| (chunk, body)))
             .await;
         if advanced.as_ref().is_ok_and(|progress| progress.expires_at.is_none()) {
             count_end(Way::Upload, Outcome::Stored);
             // Upkeep repeats either if it fails.
-            drop(self.context.log.submit::<Blobs>(&Command::EndUpload { asset: asset.into() }));
+            drop(self.context.log.submit::<Blobs>(&BlobCommand::EndUpload { asset: asset.into() }));
             let _ = writer.remove().await;
         } else {
-            self.arrivals.lock().insert(asset.into(), arrival);
+            self.active_uploads.lock().insert(asset.into(), active_upload);
         }
         advanced
     }
@@ -156,22 +160,23 @@ impl Service {
         &self,
         mut upload: Upload,
         writer: &Writer,
-        arrival: &mut Arrival,
+        active_upload: &mut ActiveUpload,
         chunk: Option<(&Chunk, &mut Pieces)>,
     ) -> Result<Progress, Error> {
         let mut offset = writer.offset().await.map_err(from_tus)?;
         if let Some((chunk, body)) = chunk {
-            let told = chunk.new_length(offset, upload.length).map_err(from_tus)?;
-            told.map_or(Ok(()), |length| self.check_length(length))?;
-            let length = told.or(upload.length);
-            arrival.reserve(&self.blobs, offset, length)?;
+            let declared_length = chunk.new_length(offset, upload.length).map_err(from_tus)?;
+            declared_length.map_or(Ok(()), |length| self.check_length(length))?;
+            let length = declared_length.or(upload.length);
+            active_upload.reserve(&self.blobs, offset, length)?;
             upload = self.renew(upload, length).await?;
-            offset = arrival.append(writer, (chunk, body), length, self.bounds(length)).await?;
+            offset =
+                active_upload.append(writer, (chunk, body), length, self.bounds(length)).await?;
         }
         if upload.length != Some(offset) {
             return Ok(progress(&upload, offset));
         }
-        let sha256 = arrival.sha256(writer.path(), offset).await.map_err(from_tus)?;
+        let sha256 = active_upload.sha256(writer.path(), offset).await.map_err(from_tus)?;
         let name = file_name(&Metadata::parse(&upload.metadata).unwrap_or_default().file_name());
         self.add_original(&upload.asset, Original { path: writer.path(), sha256, name: &name })
             .await?;
@@ -189,12 +194,14 @@ impl Service {
         }
         let upload = Upload { length, expires_at, ..upload };
         self.library.commit(vec![Change::Touch { asset: upload.asset.clone() }]).await?;
-        self.context.submit::<Blobs>(&Command::ChangeUpload { at, upload: upload.clone() }).await?;
+        self.context
+            .submit::<Blobs>(&BlobCommand::ChangeUpload { at, upload: upload.clone() })
+            .await?;
         Ok(upload)
     }
 
     /// As this node knows it.
-    async fn stage(&self, asset: &str) -> Result<Stage, NodeError> {
+    async fn stage(&self, asset: &str) -> Result<UploadStage, NodeError> {
         // The row first: it ends only after the asset has its original.
         let name = asset.to_owned();
         let upload = self.context.log.read(move |view| rows::upload(view, &name)).await?;
@@ -203,13 +210,15 @@ impl Service {
             || NodeError::new(ErrorCode::FileNotFound, "the asset has no resumable upload");
         match (record.asset.source, record.asset.state) {
             (AssetSource::Upload, AssetState::Uploading) => {
-                upload.map(Stage::Incomplete).ok_or_else(unknown)
+                upload.map(UploadStage::Incomplete).ok_or_else(unknown)
             }
             (AssetSource::Upload, _) => {
                 // Without the original, any offset that equals the length tells that all is there.
                 let original =
                     record.files.iter().find(|stored| stored.file.role == FileRole::Original);
-                Ok(Stage::Complete(original.map_or(record.asset.bytes, |stored| stored.file.bytes)))
+                Ok(UploadStage::Complete(
+                    original.map_or(record.asset.bytes, |stored| stored.file.bytes),
+                ))
             }
             _ => Err(unknown()),
         }

@@ -7,7 +7,7 @@ use platform_log::{Subscription, Update};
 use state_library::library::{self, Library, Stage};
 use state_machine::{
     Domain, blobs as rows,
-    blobs::{Blobs, Command, Upload},
+    blobs::{BlobCommand, Blobs, Upload},
 };
 use tokio::time::sleep;
 
@@ -30,9 +30,10 @@ pub(crate) async fn keep_tidy(service: Arc<Service>) {
             tracing::debug!(%error, "uploads were not compared with their rows");
             Some(TICK)
         });
-        let is_deletion = |event: &library::Event| matches!(event, library::Event::Deleted(_));
+        let is_deletion =
+            |event: &library::LibraryEvent| matches!(event, library::LibraryEvent::Deleted(_));
         tokio::select! {
-            () = until(&mut uploads, |event| matches!(event, rows::Event::Upload(_))) => {}
+            () = until(&mut uploads, |event| matches!(event, rows::BlobEvent::Upload(_))) => {}
             () = until(&mut assets, is_deletion), if pause.is_some() => {}
             () = sleep(pause.unwrap_or_default()), if pause.is_some() => {}
         }
@@ -59,7 +60,7 @@ async fn sweep(service: &Service) -> Result<Option<Duration>, Error> {
     // Listed before the rows are read, since a row comes before its bytes.
     let files = storage_store::stems_in(service.uploads.folder().into()).await;
     let mut leftovers: BTreeSet<String> = files.map_err(from_tus)?.into_iter().collect();
-    leftovers.extend(service.arrivals.lock().keys().cloned());
+    leftovers.extend(service.active_uploads.lock().keys().cloned());
     log.linearizable().await?;
     let with_stage = |view: &dyn proto::store::View| -> Vec<(Option<Stage>, Upload)> {
         let stage = |upload: &Upload| library::asset(view, &upload.asset).map(|asset| asset.stage);
@@ -82,7 +83,7 @@ async fn sweep(service: &Service) -> Result<Option<Duration>, Error> {
     }
     for asset in leftovers.iter().filter(|name| name.starts_with("AS_")) {
         let writer = service.uploads.take_over(asset).await.map_err(from_tus)?;
-        service.arrivals.lock().remove(asset);
+        service.active_uploads.lock().remove(asset);
         writer.remove().await.map_err(from_tus)?;
     }
     Ok(pause)
@@ -92,7 +93,10 @@ async fn end(service: &Service, upload: &Upload, stage: Option<Stage>) -> Result
     if stage == Some(Stage::Uploading) {
         service.delete_incomplete(&upload.asset).await?;
     }
-    service.context.submit::<Blobs>(&Command::EndUpload { asset: upload.asset.clone() }).await?;
+    service
+        .context
+        .submit::<Blobs>(&BlobCommand::EndUpload { asset: upload.asset.clone() })
+        .await?;
     if matches!(stage, None | Some(Stage::Uploading)) {
         count_end(Way::Upload, Outcome::Abandoned);
     }

@@ -11,7 +11,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use state_library::{
     library as rows,
-    library::{Event, RecordedEvent},
+    library::{LibraryEvent, RecordedEvent},
 };
 use tokio::time::{Instant, timeout_at};
 
@@ -72,7 +72,7 @@ fn parameter<T: DeserializeOwned>(
 }
 
 async fn until_recorded(changes: &mut Subscription<rows::Library>) {
-    while matches!(changes.next().await, Update::Events { events, .. } if !events.contains(&Event::Recorded))
+    while matches!(changes.next().await, Update::Events { events, .. } if !events.contains(&LibraryEvent::Recorded))
     {
     }
     while changes.try_next().is_some() {}

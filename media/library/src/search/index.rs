@@ -114,18 +114,18 @@ impl Index {
 
 impl Entry {
     fn of(row: &rows::Asset) -> Self {
-        let (about, details) = (&row.about, &row.about.details);
+        let (spec, details) = (&row.spec, &row.spec.details);
         let name = comparable(&details.name);
         let tags = comparable(&format!("\n{}\n", details.tags.join("\n")));
         let (name_end, tags_end) = (name.len(), name.len() + tags.len());
         Self {
-            library: about.library.as_str().into(),
+            library: spec.library.as_str().into(),
             text: [name, tags, comparable(&details.description)].concat().into(),
             name_end,
             tags_end,
             category: details.category.as_deref().map(Into::into),
-            source: about.source.as_str().into(),
-            stream: about.stream.as_str().into(),
+            source: spec.source.as_str().into(),
+            stream: spec.stream.as_str().into(),
             stage: row.stage,
             review: row.review.state(),
             created_ms: row.created_at.0,

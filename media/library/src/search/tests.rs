@@ -5,7 +5,7 @@ use proto::{
     store::{Batch, Memory},
     time::LogTime,
 };
-use state_library::library::{Action, Change, Command, Details, Library, NewAsset};
+use state_library::library::{AssetAction, Change, Details, Library, LibraryCommand, NewAsset};
 use state_machine::Machine;
 use state_registry::DOMAINS;
 
@@ -28,10 +28,10 @@ impl Default for Node {
 }
 
 impl Node {
-    fn change(&mut self, at: u64, id: &str, actions: Vec<Action>) {
+    fn change(&mut self, at: u64, id: &str, actions: Vec<AssetAction>) {
         let changes = actions.into_iter().map(|action| Change { asset: id.into(), action });
         let command =
-            state_machine::encode::<Library>(&Command::Change(changes.collect())).unwrap();
+            state_machine::encode::<Library>(&LibraryCommand::Change(changes.collect())).unwrap();
         let mut batch = Batch::new();
         self.machine.apply(&self.rows, LogTime(at), Level::MAX, &command, &mut batch).unwrap();
         self.rows.write(batch);
@@ -42,8 +42,8 @@ impl Node {
         let tags = tags.iter().copied().map(Into::into).collect();
         let details = Details { name: name.into(), tags, ..Details::default() };
         let new = NewAsset { source: "upload".into(), details, ..NewAsset::default() };
-        let ready = Action::Ready { info: "{}".into(), duration_ms: seconds * 1_000 };
-        self.change(at, name, vec![Action::Create(Box::new(new)), ready]);
+        let ready = AssetAction::Ready { info: "{}".into(), duration_ms: seconds * 1_000 };
+        self.change(at, name, vec![AssetAction::Create(Box::new(new)), ready]);
     }
 
     fn list(&mut self, library: &str, query: &[(&str, &str)]) -> AssetList {
@@ -113,7 +113,7 @@ fn one_of_alternatives_must_hold_and_an_offset_skips_matches() {
 fn a_cursor_goes_on_after_its_asset_is_deleted() {
     let mut node = three();
     let first = node.list("", &[("sort", "-duration"), ("limit", "1")]);
-    node.change(DAY_START, &first.assets[0].id, vec![Action::Delete]);
+    node.change(DAY_START, &first.assets[0].id, vec![AssetAction::Delete]);
     let after = first.next.unwrap();
     let rest = node.names(&[("sort", "-duration"), ("after", &after)]);
     assert_eq!((first.total, rest), (3, vec!["ＣＡＦＥ".into(), "Café Straße".into()]));

@@ -7,7 +7,7 @@ use platform_log::LogClient;
 use proto::error::{ErrorCode, NodeError};
 use state_library::{
     library as rows,
-    library::{Command, PlayReport, Plays},
+    library::{LibraryCommand, PlayReport, Plays},
 };
 use tokio::time::timeout;
 
@@ -25,7 +25,7 @@ pub(crate) struct Reporter {
     log: LogClient,
     tally: Mutex<Tally>,
     /// The last is sent until it is acknowledged, so that the log knows a repetition.
-    unacknowledged: tokio::sync::Mutex<Vec<Command>>,
+    unacknowledged: tokio::sync::Mutex<Vec<LibraryCommand>>,
 }
 
 impl Reporter {
@@ -64,14 +64,14 @@ impl Reporter {
         self.tally.lock()
     }
 
-    fn take_reports(&self) -> Vec<Command> {
+    fn take_reports(&self) -> Vec<LibraryCommand> {
         let reporter = self.log.node().0.to_string();
         let report = |assets| PlayReport { reporter: reporter.clone(), id: rand::random(), assets };
         let parts = self.tally().take();
-        parts.into_iter().map(report).map(Command::CountPlays).collect()
+        parts.into_iter().map(report).map(LibraryCommand::CountPlays).collect()
     }
 
-    async fn submit(&self, reports: &mut Vec<Command>) -> Result<(), NodeError> {
+    async fn submit(&self, reports: &mut Vec<LibraryCommand>) -> Result<(), NodeError> {
         while let Some(report) = reports.last() {
             self.log.submit::<rows::Library>(report).await?;
             reports.pop();

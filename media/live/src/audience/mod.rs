@@ -24,7 +24,7 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
-use state_streams::stream_cards;
+use state_streams::stream_details;
 use tokio::{
     sync::broadcast::{self, error::RecvError},
     time::interval,
@@ -108,7 +108,7 @@ impl Audience {
         recording: &str,
         excerpts: &[Excerpt],
     ) -> Option<AudienceTimeline> {
-        let own = stream_cards::room_of(&StreamName::from(stream));
+        let own = stream_details::room_of(&StreamName::from(stream));
         let rooms = [&own].into_iter().chain(call.filter(|call| **call != own));
         let chats: Vec<LiveChatId> = rooms.filter_map(|it| it.as_str().try_into().ok()).collect();
         self.history.lock().timeline(&chats, recording, excerpts)

@@ -15,7 +15,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
-use state_machine::jobs::{self, Job, JobId, Jobs, Policy};
+use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
 
 use super::{
     job::{FailoverJob, Spec},
@@ -79,7 +79,7 @@ impl Failovers {
         }
 
         let spec = serde_json::to_string(&Spec { scope, settings }).map_err(|_| Error::Internal)?;
-        let command = jobs::put::<FailoverJob>(stream, &spec, Policy::default());
+        let command = jobs::put::<FailoverJob>(stream, &spec, JobPolicy::default());
         self.context.submit::<Jobs>(&command).await?;
         self.switchers.reload();
         self.find(stream)

@@ -10,7 +10,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::id::StreamName;
-use state_machine::jobs::{JobId, JobKind as _, Jobs, Status};
+use state_machine::jobs::{JobId, JobKind as _, JobStatus, Jobs};
 use tokio::{
     sync::watch,
     time::{MissedTickBehavior, interval},
@@ -195,13 +195,13 @@ impl Switchers {
         let has_encoder = self.registry.has_publisher(&stream.into());
         let is_witness = self.entries.lock().get(stream).is_some_and(|entry| entry.is_witness);
         match job.status {
-            Status::Queued { not_before } if !is_witness => {
+            JobStatus::Queued { not_before } if !is_witness => {
                 not_before + WITNESS_HEAD_START <= self.log.log_time()
             }
-            Status::Queued { not_before } if has_encoder => {
+            JobStatus::Queued { not_before } if has_encoder => {
                 not_before + ENCODER_HEAD_START <= self.log.log_time()
             }
-            Status::Queued { .. } | Status::Running(_) | Status::Finished { .. } => true,
+            JobStatus::Queued { .. } | JobStatus::Running(_) | JobStatus::Finished { .. } => true,
         }
     }
 

@@ -26,7 +26,7 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state_machine::jobs::{self, JobId, JobKind, Jobs, Policy, Status};
+use state_machine::jobs::{self, JobId, JobKind, JobPolicy, JobStatus, Jobs};
 
 use crate::{Audience, audience, recorded_assets::rules, withholding};
 
@@ -182,19 +182,19 @@ impl Clips {
         if unfinished >= CLIPS_MAX {
             return Err(Error::TooMany { what: "unfinished clips", limit: CLIPS_MAX });
         }
-        let policy = Policy {
+        let policy = JobPolicy {
             failures_max: FAILURES_MAX,
             deadline: Some(log.log_time() + FINISH_WITHIN),
             keep_for: KEEP_FOR,
             prefer: Some(spec.node),
-            ..Policy::default()
+            ..JobPolicy::default()
         };
         let mut updates = log.subscribe::<Jobs>();
         self.context.submit::<Jobs>(&jobs::create::<ClipJob>(id, spec, policy)).await?;
         loop {
             let job = log.state().jobs.get(&JobId::of::<ClipJob>(id)).cloned();
             let job = job.ok_or(Error::OutcomeUnknown)?;
-            if let Status::Finished { result: Err(cause), .. } = &job.status {
+            if let JobStatus::Finished { result: Err(cause), .. } = &job.status {
                 return Err(NodeError::new(ErrorCode::ProcessingFailed, cause).into());
             }
             if let Some(outcome) = job.output::<ClipJob>() {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::encoding::Container;
 use crate::{location::MediaInput, unit::Seconds};
 
-/// A film made of clips, one after the other.
+/// A video made of clips, one after the other.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(rename = "EditStep")]
@@ -19,17 +19,17 @@ pub struct Edit {
     pub container: Container,
 }
 
-/// A part of a film.
+/// A part of a video.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Clip {
     /// Absent: the task's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub input: Option<MediaInput>,
-    /// Absent: the film's start.
+    /// Absent: the video's start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start: Option<Seconds>,
-    /// Absent: the film's end.
+    /// Absent: the video's end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end: Option<Seconds>,
 }

@@ -28,9 +28,9 @@ pub struct Transcode {
     /// Where in the input it ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end: Option<Seconds>,
-    /// Films to put before it.
+    /// Videos to put before it.
     pub head: Vec<MediaInput>,
-    /// Films to put after it.
+    /// Videos to put after it.
     pub tail: Vec<MediaInput>,
     /// Of HLS.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -15,7 +15,7 @@ pub struct PictureFilters {
     /// Boxes, faces, logos or burnt-in subtitles to hide, in the input's frame.
     #[serde(serialize_with = "with_methods")]
     pub erase: Vec<ErasedBox>,
-    /// Makes a wide film upright.
+    /// Makes a wide video upright.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upright: Option<Upright>,
     /// Corrections.
@@ -252,14 +252,14 @@ pub enum EraseMethod {
     Fill,
 }
 
-/// A wide film in an upright frame.
+/// A wide video in an upright frame.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Upright {
     /// Width to height; absent: `9:16`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ratio: Option<String>,
-    /// How blurred the film behind it is; 0: black bars.
+    /// How blurred the video behind it is; 0: black bars.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blur: Option<u32>,
     /// Shows only the middle, without bars.

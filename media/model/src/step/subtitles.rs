@@ -102,7 +102,7 @@ pub struct Summarize {
     pub slides: bool,
 }
 
-/// Where a step gets the words of a film.
+/// Where a step gets the words of a video.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub enum TranscriptSource {

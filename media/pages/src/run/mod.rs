@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use media_model::{Fault, FaultKind};
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
-use state_machine::jobs::Status;
+use state_machine::jobs::JobStatus;
 use tokio::sync::mpsc;
 
 use self::session::Session;
@@ -35,7 +35,7 @@ impl Worker for Host {
 
     fn can_run(&self, id: &str, _: &String) -> bool {
         let Some(job) = self.job(id) else { return false };
-        let Status::Queued { not_before } = job.status else { return true };
+        let JobStatus::Queued { not_before } = job.status else { return true };
         let has_room = || {
             self.places.available_permits() > 0
                 && Programs::find(&self.config, &self.parts.sandbox).is_ok()

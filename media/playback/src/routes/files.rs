@@ -91,22 +91,22 @@ pub(crate) async fn download(
     let inline = inline_type(&stored.file.media_type);
     let media_type = inline.unwrap_or("application/octet-stream");
     let mut response = match RangeRequest::conditional(headers, bytes, &etag) {
-        Ok(asked) if method == Method::HEAD || asked.range().is_empty() => {
-            asked.answer(media_type, Body::empty())
+        Ok(requested) if method == Method::HEAD || requested.range().is_empty() => {
+            requested.answer(media_type, Body::empty())
         }
-        Ok(asked) => {
+        Ok(requested) => {
             let pieces = match redacted {
-                Some(file) => file.stream(&playback.blobs, &stored.blob, &asked.range()),
+                Some(file) => file.stream(&playback.blobs, &stored.blob, &requested.range()),
                 None => {
-                    playback.blobs.stream(&stored.blob, asked.range()).await.map_err(refusal)?
+                    playback.blobs.stream(&stored.blob, requested.range()).await.map_err(refusal)?
                 }
             };
             let whole = (bytes, selection::played_ms(stored));
-            if whole.1 > 0 && begins_play(&asked.range()) {
+            if whole.1 > 0 && begins_play(&requested.range()) {
                 meter.count_play();
             }
             let pieces = pieces.inspect_ok(move |piece| meter.count_sent(piece.len(), whole));
-            asked.answer(media_type, Body::from_stream(pieces))
+            requested.answer(media_type, Body::from_stream(pieces))
         }
         Err(response) => *response,
     };

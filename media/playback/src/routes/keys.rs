@@ -28,9 +28,10 @@ pub(super) async fn key(
     viewer: Viewer,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Error> {
-    let asked = query.as_deref().and_then(|query| parameter(query, "id"));
+    let requested_id = query.as_deref().and_then(|query| parameter(query, "id"));
     let keys = keys(&playback, &viewer).await?;
-    let key = keys.given_out().find(|key| asked.is_none_or(|id| KeyId::parse(id) == Some(key.id)));
+    let key =
+        keys.given_out().find(|key| requested_id.is_none_or(|id| KeyId::parse(id) == Some(key.id)));
     Ok(key.ok_or_else(unknown)?.secret.to_vec().into_response())
 }
 
@@ -43,7 +44,8 @@ pub(super) async fn licence(
         .map_err(|_| Error::field("kids", "a list of key ids in base64url is expected"))?;
     let entry = |key: &ContentKey| {
         let id = URL_SAFE_NO_PAD.encode(key.id.0);
-        let is_asked = request.kids.iter().any(|asked| asked.trim_end_matches('=') == id);
+        let is_asked =
+            request.kids.iter().any(|requested_id| requested_id.trim_end_matches('=') == id);
         is_asked
             .then(|| json!({ "kty": "oct", "kid": id, "k": URL_SAFE_NO_PAD.encode(key.secret) }))
     };

@@ -141,11 +141,11 @@ fn ranged(
     count_sent: impl FnOnce(usize),
 ) -> Result<Response, Error> {
     let mut response = match RangeRequest::conditional(headers, bytes.len() as u64, etag) {
-        Ok(asked) => {
+        Ok(requested) => {
             let place = |at: u64| usize::try_from(at).map_err(|_| Error::Internal);
-            let part = bytes.slice(place(asked.range().start)?..place(asked.range().end)?);
+            let part = bytes.slice(place(requested.range().start)?..place(requested.range().end)?);
             count_sent(part.len());
-            asked.answer(media_type, Body::from(part))
+            requested.answer(media_type, Body::from(part))
         }
         Err(response) => *response,
     };

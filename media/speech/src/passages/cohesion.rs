@@ -33,7 +33,7 @@ const TOO_LONG_COST_PER_MS: f64 = 1e7;
 pub(super) struct Rules {
     /// Of a topic, in milliseconds. Where both cannot hold, the greatest does.
     pub(super) lengths: RangeInclusive<u32>,
-    /// Of the film.
+    /// Of the video.
     pub(super) end_ms: u32,
     /// The starts of the cues at which a language model begins topics; `None`: the words decide.
     pub(super) proposed: Option<BTreeSet<u32>>,

@@ -13,7 +13,7 @@ const SUMMARY_CHARACTERS_MAX: usize = 400;
 /// Text without punctuation is taken to have a sentence's end after this much.
 const SENTENCE_BYTES_MAX: usize = 200;
 /// What frequency alone counts, beside being more frequent than elsewhere. It decides when the
-/// passage is the whole film.
+/// passage is the whole video.
 const FREQUENCY_WEIGHT: f64 = 0.1;
 
 /// How often each term occurs in some cues.
@@ -40,11 +40,11 @@ impl Frequencies {
         terms::of(text).iter().any(|term| self.terms.contains_key(&term.stem))
     }
 
-    /// The repeated terms, first those that set the passage apart from its film.
-    fn keywords(&self, film: &Self) -> Vec<String> {
+    /// The repeated terms, first those that set the passage apart from its video.
+    fn keywords(&self, whole_video: &Self) -> Vec<String> {
         let mut ranked = Vec::new();
         for (stem, (count, word)) in self.terms.iter().filter(|(_, (count, _))| *count > 1) {
-            let lift = (self.share(stem) / film.share(stem)).ln();
+            let lift = (self.share(stem) / whole_video.share(stem)).ln();
             ranked.push((f64::from(*count) * (lift + FREQUENCY_WEIGHT), word));
         }
         ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
@@ -72,8 +72,12 @@ impl Frequencies {
 }
 
 /// Keywords as the title, and the sentences that have most of them as the summary.
-pub(super) fn describe(cues: &[Cue], passage: &Frequencies, film: &Frequencies) -> Description {
-    let keywords = passage.keywords(film);
+pub(super) fn describe(
+    cues: &[Cue],
+    passage: &Frequencies,
+    whole_video: &Frequencies,
+) -> Description {
+    let keywords = passage.keywords(whole_video);
     let summary = summary(cues, &keywords);
 
     let title = match keywords.get(..TITLE_KEYWORDS) {

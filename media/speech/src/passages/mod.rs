@@ -63,7 +63,7 @@ pub struct Reading<'a> {
 /// How long topics may be.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Lengths {
-    /// `None`: 15 s. It gives way where the film is shorter, or `max` demands it.
+    /// `None`: 15 s. It gives way where the video is shorter, or `max` demands it.
     pub min: Option<Seconds>,
     /// `None`: any.
     pub max: Option<Seconds>,
@@ -80,7 +80,7 @@ pub struct Description {
     pub keywords: Vec<String>,
 }
 
-/// A part of a film that has one subject.
+/// A part of a video that has one subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
     /// In milliseconds.
@@ -113,14 +113,14 @@ impl<'a, M: LanguageModel> Reader<'a, M> {
         let is_translating =
             language::primary(&language) != language::primary(&transcript.language);
 
-        let (cues, end_ms) = transcript.within_film();
+        let (cues, end_ms) = transcript.within_video();
         let cues = sentences::divide(&cues, end_ms);
         let frequencies = Frequencies::of(&cues);
 
         Self { model, wishes, language, is_translating, cues, end_ms, frequencies }
     }
 
-    /// Topics that cover the film; none if nothing is said.
+    /// Topics that cover the video; none if nothing is said.
     pub(crate) async fn topics(
         &self,
         lengths: Lengths,
@@ -249,7 +249,7 @@ impl<'a, M: LanguageModel> Reader<'a, M> {
             chapters.iter().map(|it| summary::note(&it.title, &it.summary)).collect();
         let lines: Vec<_> = notes.iter().map(String::as_str).collect();
 
-        self.description(questions::FILM, &lines, &self.cues).await
+        self.description(questions::VIDEO, &lines, &self.cues).await
     }
 
     /// The model's description of `lines`, or else one in the words of `cues`.
@@ -308,7 +308,7 @@ impl<'a, M: LanguageModel> Reader<'a, M> {
         Some(start - (pause / 2).min(LEAD_MS_MAX))
     }
 
-    /// The parts into which these times cut the film.
+    /// The parts into which these times cut the video.
     fn between(&self, cuts: &[u32]) -> Vec<Range<u32>> {
         let starts = [&0].into_iter().chain(cuts);
 

@@ -30,7 +30,7 @@ pub(super) const PASSAGE: Subject = Subject {
     summary_characters_max: 400,
     keywords_max: super::extract::KEYWORDS_MAX,
 };
-pub(super) const FILM: Subject = Subject {
+pub(super) const VIDEO: Subject = Subject {
     sent: "notes on the parts of a video",
     summary: "one paragraph",
     summary_characters_max: 800,

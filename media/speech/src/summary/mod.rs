@@ -44,7 +44,7 @@ pub(crate) async fn write(
     transcript: &Transcript,
     report: impl Fn(f64),
 ) -> Result<Summary, Fault> {
-    let (cues, end_ms) = transcript.within_film();
+    let (cues, end_ms) = transcript.within_video();
     if cues.is_empty() {
         return Err(nothing_said());
     }
@@ -107,7 +107,7 @@ async fn divide(
     Ok(Some(all))
 }
 
-/// Chapters that cover the film without gap or overlap. None is empty.
+/// Chapters that cover the video without gap or overlap. None is empty.
 fn chapters(mut openings: Vec<Opening>, end_ms: u32) -> Vec<Chapter> {
     openings.dedup_by_key(|opening| opening.start_ms);
     let later: Vec<_> = openings.iter().skip(1).map(|opening| opening.start_ms).collect();

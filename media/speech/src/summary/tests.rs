@@ -94,7 +94,7 @@ proptest! {
     #![proptest_config(proptest::test_runner::Config::with_cases(64))]
 
     #[test]
-    fn chapters_cover_the_film_whatever_lines_a_model_names(
+    fn chapters_cover_the_video_whatever_lines_a_model_names(
         lines in vec(-3..40_i32, 0..30),
         mut starts in vec(0..20_u32, 1..30),
     ) {

@@ -44,7 +44,7 @@ impl Playlist {
                     text += &line.replace(&format!("\"{KEY_URI}\""), &format!("\"{url}\""));
                 }
                 _ if is_uri(line) => text += uris.next().map_or(line, String::as_str),
-                // Players divide by it, and a very short film rounds to it.
+                // Players divide by it, and a very short video rounds to it.
                 _ if line == "#EXT-X-TARGETDURATION:0" => text += "#EXT-X-TARGETDURATION:1",
                 _ => text += line,
             }

@@ -33,7 +33,7 @@ pub(super) const FRAME_RATE_MAX: f64 = 480.0;
 const SIDE_MAX: u32 = 32_768;
 /// The streams of each type that are reported: what a probe finds is stored in the log.
 const STREAMS_MAX: usize = 8;
-/// Films come with subtitles in many more languages than they are dubbed in.
+/// Videos come with subtitles in many more languages than they are dubbed in.
 const SUBTITLE_STREAMS_MAX: usize = 48;
 const LANGUAGE_BYTES_MAX: usize = 16;
 
@@ -123,7 +123,7 @@ pub(super) fn read(json: &[u8], symptoms: Symptoms) -> Result<(MediaInfo, Traits
     info.audio.truncate(STREAMS_MAX);
     info.subtitles.truncate(SUBTITLE_STREAMS_MAX);
     match problem {
-        // A film must not pass for its audio.
+        // A video must not pass for its audio.
         Some((true, fault)) if info.video.is_empty() => Err(fault),
         _ if !info.video.is_empty() || !info.audio.is_empty() => Ok((info, traits)),
         Some((_, fault)) => Err(fault),
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_film_whose_video_cannot_be_read_does_not_pass_for_its_audio() {
+    fn a_video_whose_video_cannot_be_read_does_not_pass_for_its_audio() {
         let audio = json!({"codec_type": "audio", "codec_name": "aac", "sample_rate": "48000",
             "channels": 2});
         let streams = json!([audio, {"codec_type": "video", "codec_name": "png"}]);

@@ -11,7 +11,7 @@ use media_model::{
 use super::{
     audio::AudioPlan,
     colour::{has_alpha, to_video},
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     container::{Format, plays_audio, plays_video},
     frame::Size,
     part::{Opened, Part},
@@ -26,7 +26,7 @@ use crate::{
 
 /// The seconds of a segment unless they are given.
 pub(crate) const SEGMENT_S: f64 = 6.0;
-/// Tags may reveal where and by whom a film was made.
+/// Tags may reveal where and by whom a video was made.
 pub(crate) const NO_METADATA: &str = "-map_metadata -1 -map_chapters -1";
 
 /// What becomes of the video or the audio.
@@ -215,8 +215,12 @@ impl Target {
     }
 
     /// A command that converts one part, and lacks only its muxer.
-    pub(crate) fn convert(&self, part: &Part<'_>, picture: &Picture<'_>) -> Result<Command, Fault> {
-        let mut command = Command::default();
+    pub(crate) fn convert(
+        &self,
+        part: &Part<'_>,
+        picture: &Picture<'_>,
+    ) -> Result<FfmpegCommand, Fault> {
+        let mut command = FfmpegCommand::default();
         let opened = if self.copies() {
             part.open_at_key_frame(&mut command, "-fflags +genpts")
         } else {
@@ -257,7 +261,7 @@ impl Target {
 
     fn add_audio(
         &self,
-        command: &mut Command,
+        command: &mut FfmpegCommand,
         part: &Part<'_>,
         opened: Opened<'_>,
         stream: &AudioStream,
@@ -278,9 +282,10 @@ impl Target {
 
     /// A command that encodes parts one after the other, each exact to a frame, and lacks only its
     /// muxer. Black and silence stand in for what a part does not have.
-    pub(crate) fn join(&self, parts: &[(Part<'_>, &Picture<'_>)]) -> Result<Command, Fault> {
+    pub(crate) fn join(&self, parts: &[(Part<'_>, &Picture<'_>)]) -> Result<FfmpegCommand, Fault> {
         let is_alone = parts.len() == 1;
-        let mut command = if is_alone { Command::default() } else { Command::with_one_graph() };
+        let mut command =
+            if is_alone { FfmpegCommand::default() } else { FfmpegCommand::with_one_graph() };
         let mut videos = Vec::new();
         let mut audios = Vec::new();
         for (part, picture) in parts {
@@ -355,8 +360,8 @@ impl Target {
 
     /// A command that copies the video of the pieces in a [`concat_list`], and lacks only its
     /// muxer.
-    pub(crate) fn concatenate(&self, list: &str) -> Command {
-        let mut command = Command::default();
+    pub(crate) fn concatenate(&self, list: &str) -> FfmpegCommand {
+        let mut command = FfmpegCommand::default();
         let formats = "-format_whitelist concat,mov,matroska";
         let input = command.own_input(&format!("{BOUNDS} {formats} -f concat -i {list}"));
         if let Track::Copy(codec) | Track::Encode(VideoPlan { codec, .. }) = self.video {

@@ -5,7 +5,7 @@ use media_model::{
     step::{AudioCodec, AudioEncoding, Container},
 };
 
-use super::command::{Chain, Command};
+use super::command::{Chain, FfmpegCommand};
 
 /// The sample rates of a codec in a container, the usual one first.
 pub(crate) const fn sample_rates(codec: AudioCodec, container: Container) -> &'static [u32] {
@@ -81,7 +81,7 @@ impl AudioPlan {
     }
 
     /// Gives `audio` to this encoder in the current output.
-    pub(crate) fn encode(&self, command: &mut Command, audio: Chain) {
+    pub(crate) fn encode(&self, command: &mut FfmpegCommand, audio: Chain) {
         let kbps = self.bitrate_kbps.unwrap_or(64 * self.channels);
         command.map(audio);
         // The muxer holds all video until late audio begins. The worker's memory bounds that.

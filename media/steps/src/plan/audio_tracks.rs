@@ -7,10 +7,10 @@ use media_model::{
 };
 
 use super::{
+    assembly::{NO_METADATA, limit},
     audio::AudioPlan,
-    command::Command,
+    command::FfmpegCommand,
     container::Format,
-    film::{NO_METADATA, limit},
     part::Part,
     sound::AudioCorrection,
 };
@@ -37,7 +37,7 @@ impl FurtherAudio {
     /// Adds an output that holds only this track to a command whose first input is `source`.
     pub(crate) fn write_rendition(
         &self,
-        command: &mut Command,
+        command: &mut FfmpegCommand,
         source: &Source,
         encoding: &AudioEncoding,
         file: &str,
@@ -52,7 +52,7 @@ impl FurtherAudio {
     /// chosen track has no samples, so silence fills it to the length of the file.
     fn encode(
         &self,
-        command: &mut Command,
+        command: &mut FfmpegCommand,
         source: &Source,
         encoding: &AudioEncoding,
         position: usize,
@@ -80,7 +80,7 @@ impl FurtherAudio {
 /// Adds the further tracks to an MP4 that a command makes of all of `source`, its first input, and
 /// gives every track its language. `may_copy`: no track has a fault that only encoding mends.
 pub(crate) fn add_to_mp4(
-    command: &mut Command,
+    command: &mut FfmpegCommand,
     source: &Source,
     further: &[FurtherAudio],
     may_copy: bool,
@@ -104,7 +104,11 @@ pub(crate) fn add_to_mp4(
 }
 
 /// Gives the audio tracks of FFmpeg's MPD their languages and roles.
-pub(crate) fn label_in_dash(command: &mut Command, source: &Source, further: &[FurtherAudio]) {
+pub(crate) fn label_in_dash(
+    command: &mut FfmpegCommand,
+    source: &Source,
+    further: &[FurtherAudio],
+) {
     for (position, stream) in all_streams(source, further).enumerate() {
         if let Some(tag) = track_language_tag(&stream.language) {
             command.output(format_args!("-metadata:s:a:{position} language={tag}"));

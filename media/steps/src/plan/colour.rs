@@ -5,7 +5,7 @@
 use media_model::info::VideoStream;
 
 use super::{
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     frame::Size,
     video::VideoPlan,
 };
@@ -93,7 +93,7 @@ pub(crate) fn has_alpha(source: &Source, stream: &VideoStream) -> bool {
 /// Brings frames of `stream` into the colours of a plan. It is costly, so it follows the choice of
 /// frames.
 pub(crate) fn to_video(
-    command: &mut Command,
+    command: &mut FfmpegCommand,
     video: Chain,
     source: &Source,
     stream: &VideoStream,
@@ -105,7 +105,7 @@ pub(crate) fn to_video(
 
 /// Brings frames of `stream` to sRGB, for an image of this size that may hold transparency.
 pub(crate) fn to_image(
-    command: &mut Command,
+    command: &mut FfmpegCommand,
     video: Chain,
     source: &Source,
     stream: &VideoStream,
@@ -127,7 +127,7 @@ pub(crate) fn missing_tag(source: &Source, stream: &VideoStream) -> Option<Strin
 
 /// Frames in SDR and the gamut of BT.709, with a tag for their matrix.
 fn to_sdr(
-    command: &mut Command,
+    command: &mut FfmpegCommand,
     mut video: Chain,
     source: &Source,
     stream: &VideoStream,
@@ -154,7 +154,7 @@ fn to_sdr(
 
 /// Puts transparent frames on a ground. Both black and white logos show on grey; GIFs are drawn for
 /// white pages.
-fn flatten(command: &mut Command, video: Chain, stream: &VideoStream) -> Chain {
+fn flatten(command: &mut FfmpegCommand, video: Chain, stream: &VideoStream) -> Chain {
     let level = if stream.codec == "gif" { 255 } else { 128 };
     let (ground, front) = command.fork(video.then("scale,format=rgba"));
     let ground = ground.then(format_args!("lutrgb=r={level}:g={level}:b={level}:a=255"));

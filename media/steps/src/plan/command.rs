@@ -67,7 +67,7 @@ impl Chain {
 
 /// A command under construction. Options are split at spaces.
 #[derive(Debug, Default)]
-pub(crate) struct Command {
+pub(crate) struct FfmpegCommand {
     inputs: Vec<String>,
     input_count: usize,
     video_graph: Vec<String>,
@@ -79,7 +79,7 @@ pub(crate) struct Command {
     pixels: u64,
 }
 
-impl Command {
+impl FfmpegCommand {
     /// Opens a file with these options, and returns its number.
     pub(crate) fn input(&mut self, source: &Source, options: &str) -> usize {
         self.pixels += source.video().map_or(0, |video| Size::of(video).pixels() / 4);

@@ -7,7 +7,7 @@ use media_model::{
 
 use super::{
     colour::{has_alpha, to_image},
-    command::Command,
+    command::FfmpegCommand,
     frame::{Framing, Size},
     part::Part,
     stills::{Image, frame_at},
@@ -46,11 +46,11 @@ pub(crate) fn candidates(
     source: &Source,
     stream: &VideoStream,
     at_key_frames: bool,
-) -> (Command, usize) {
+) -> (FfmpegCommand, usize) {
     let is_still = source.info.is_image() || source.video().is_none();
     let places = if is_still { &[0.0][..] } else { &PLACES };
     let format = image(source, stream);
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     for (index, share) in places.iter().enumerate() {
         let at = source.duration() * share;
         let video = if at_key_frames {

@@ -6,8 +6,8 @@ use media_model::{Fault, FaultKind, unit::Seconds};
 use media_sandbox::Program;
 
 use super::{
-    command::Command,
-    film::limit,
+    assembly::limit,
+    command::FfmpegCommand,
     part::{Opened, Part},
 };
 use crate::input::Source;
@@ -20,7 +20,7 @@ use crate::input::Source;
 pub struct Decoding<'a> {
     part: Part<'a>,
     opened: Opened<'a>,
-    command: Command,
+    command: FfmpegCommand,
 }
 
 impl<'a> Decoding<'a> {
@@ -43,7 +43,7 @@ impl<'a> Decoding<'a> {
     }
 
     pub(crate) fn of(part: Part<'a>) -> Self {
-        let mut command = Command::default();
+        let mut command = FfmpegCommand::default();
         let opened = part.open(&mut command, "");
         Self { part, opened, command }
     }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use media_model::{info::VideoStream, step::Fit};
 
-use super::command::{Chain, Command};
+use super::command::{Chain, FfmpegCommand};
 use crate::number::even;
 
 /// The longest side of a result.
@@ -74,7 +74,7 @@ impl Framing {
     }
 
     /// Brings frames that are displayed at the size `from` to this one, in square pixels.
-    pub(crate) fn apply(self, command: &mut Command, video: Chain, from: Size) -> Chain {
+    pub(crate) fn apply(self, command: &mut FfmpegCommand, video: Chain, from: Size) -> Chain {
         self.apply_with(command, video, from, "")
     }
 
@@ -90,7 +90,7 @@ impl Framing {
     /// The same as [`Self::apply`], with further options of `scale`.
     pub(crate) fn apply_with(
         self,
-        command: &mut Command,
+        command: &mut FfmpegCommand,
         video: Chain,
         from: Size,
         options: &str,

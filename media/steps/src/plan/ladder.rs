@@ -8,12 +8,12 @@ use media_model::{
 };
 
 use super::{
+    assembly::{NO_METADATA, constant, limit, segmented},
     audio::AudioPlan,
     audio_tracks::{FurtherAudio, further_audio_file, label_in_dash},
     colour::to_video,
-    command::Command,
+    command::FfmpegCommand,
     container::{Format, video_name},
-    film::{NO_METADATA, constant, limit, segmented},
     frame::{Framing, Size},
     part::Part,
     picture::{Picture, natural_framing},
@@ -70,8 +70,12 @@ impl Ladder {
     }
 
     /// Decodes once, and encodes all. The others are scaled from the largest.
-    pub(crate) fn encode(&self, source: &Source, picture: &Picture<'_>) -> Result<Command, Fault> {
-        let (mut command, part) = (Command::default(), Part::whole(source));
+    pub(crate) fn encode(
+        &self,
+        source: &Source,
+        picture: &Picture<'_>,
+    ) -> Result<FfmpegCommand, Fault> {
+        let (mut command, part) = (FfmpegCommand::default(), Part::whole(source));
         let opened = part.open(&mut command, "");
         let muxer =
             format!("{NO_METADATA} -t {:.6} {}", limit(&part), Format::of(Container::Mp4).muxer);
@@ -96,8 +100,8 @@ impl Ladder {
     }
 
     /// Opens the renditions, and then the audio.
-    fn open(&self, options: &str) -> Command {
-        let mut command = Command::default();
+    fn open(&self, options: &str) -> FfmpegCommand {
+        let mut command = FfmpegCommand::default();
         let audio = self.audio.map(|_| AUDIO_FILE.to_owned());
         let audio = audio.into_iter().chain((0..self.further_audio.len()).map(further_audio_file));
         for file in (0..self.renditions.len()).map(rendition_file).chain(audio) {
@@ -113,7 +117,7 @@ impl Ladder {
 
     /// Copies each rendition with the audio, or the audio alone, to an output of its own; and then
     /// each further audio track.
-    pub(crate) fn package_variants(&self, muxer: impl Fn(usize) -> String) -> Command {
+    pub(crate) fn package_variants(&self, muxer: impl Fn(usize) -> String) -> FfmpegCommand {
         let (mut command, count) = (self.open(""), self.renditions.len());
         // FFmpeg moves each output by its own negative times, which would part a further track from
         // the video.
@@ -133,7 +137,7 @@ impl Ladder {
     }
 
     /// Writes an MPD, `streamN.mp4`, and `streamN-M.m4s` from M = 1.
-    pub(crate) fn package_dash(&self, seconds: f64, source: &Source, file: &str) -> Command {
+    pub(crate) fn package_dash(&self, seconds: f64, source: &Source, file: &str) -> FfmpegCommand {
         let mut command = self.open("");
         let count = self.file_count();
         (0..count).for_each(|index| command.output(format_args!("-map {index}")));
@@ -167,7 +171,7 @@ impl Ladder {
     }
 
     /// Lists the key frames of the renditions in `file`.
-    pub(crate) fn list_key_frames(&self, file: &str) -> Command {
+    pub(crate) fn list_key_frames(&self, file: &str) -> FfmpegCommand {
         // With `-discard nokey` instead of the filter, FFmpeg gives key frames the composition
         // offsets of other frames.
         let mut command = self.open("-nofind_stream_info");

@@ -3,11 +3,12 @@
 //! Codemap: `command` arguments and the filter graph; `part` a stretch of an input; `frame` sizes;
 //! `colour` matrices, HDR and transparency;
 //! `picture` what is drawn on frames; `ass` styled text; `container`, `video` and `audio` how they
-//! are written; `film` parts that become one file; `ladder` renditions; `stills`, `sprites` and
+//! are written; `assembly` parts that become one file; `ladder` renditions; `stills`, `sprites` and
 //! `cover` images; `faces` what follows or hides them; `erase` found logos and subtitles; `enhance`
 //! and `sound` corrections; `audio_tracks` further languages; `decoding` for other crates.
 
 pub(crate) mod ass;
+pub(crate) mod assembly;
 pub(crate) mod audio;
 pub(crate) mod audio_tracks;
 pub(crate) mod colour;
@@ -18,7 +19,6 @@ pub(crate) mod decoding;
 pub(crate) mod enhance;
 pub(crate) mod erase;
 pub(crate) mod faces;
-pub(crate) mod film;
 pub(crate) mod frame;
 pub(crate) mod ladder;
 pub(crate) mod part;

@@ -3,7 +3,7 @@
 use media_model::{Fault, info::VideoStream, unit::Seconds};
 
 use super::{
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     frame::Size,
     sound::AudioCorrection,
     unfit,
@@ -80,7 +80,7 @@ impl<'a> Part<'a> {
     }
 
     /// Opens it for decoding. Frames before its start arrive with negative times.
-    pub(crate) fn open(&self, command: &mut Command, options: &str) -> Opened<'a> {
+    pub(crate) fn open(&self, command: &mut FfmpegCommand, options: &str) -> Opened<'a> {
         let skip = match self.source.traits.timeline {
             Timeline::Discontinuous => self.start,
             _ if self.source.has_index() => 0.0,
@@ -91,7 +91,11 @@ impl<'a> Part<'a> {
     }
 
     /// Opens it at the key frame before its start, for copying.
-    pub(crate) fn open_at_key_frame(&self, command: &mut Command, options: &str) -> Opened<'a> {
+    pub(crate) fn open_at_key_frame(
+        &self,
+        command: &mut FfmpegCommand,
+        options: &str,
+    ) -> Opened<'a> {
         let seek = (self.start > 0.0).then(|| format!("-noaccurate_seek -ss {:.6}", self.start));
         // Otherwise all filters start over when the frames change their size. FFmpeg's own filters
         // for rotation come first, and could not follow such a change.
@@ -146,7 +150,7 @@ impl Opened<'_> {
 
     /// Ends a command that only measures one track. In MPEG streams, FFmpeg counts time from the
     /// first of the tracks that it uses, so such a pass must use both, as the encoder does.
-    pub(crate) fn keep_times(self, command: &mut Command) {
+    pub(crate) fn keep_times(self, command: &mut FfmpegCommand) {
         let source = self.part.source;
         if let (Some(video), Some(audio)) = (source.video(), source.audio())
             && ["mpeg", "mpegts"].contains(&source.info.container.as_str())

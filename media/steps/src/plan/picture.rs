@@ -9,7 +9,7 @@ use media_model::{
 
 use super::{
     colour::{ColourSpace, missing_tag},
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     enhance::{UPSCALE_SHARPENING, UPSCALING, denoiser, upscaled},
     erase::Erasure,
     faces::{mask::Mask, pan::Pan},
@@ -72,7 +72,7 @@ impl Picture<'_> {
     /// theirs, if they have been converted for video.
     pub(crate) fn apply(
         &self,
-        command: &mut Command,
+        command: &mut FfmpegCommand,
         mut video: Chain,
         stream: &VideoStream,
         framing: Framing,
@@ -123,7 +123,7 @@ impl Picture<'_> {
     /// Noise goes before the frames are scaled, and the other corrections follow that.
     fn frame_and_enhance(
         &self,
-        command: &mut Command,
+        command: &mut FfmpegCommand,
         mut video: Chain,
         from: Size,
         framing: Framing,
@@ -176,7 +176,12 @@ pub(crate) fn upright(upright: &Upright, from: Size) -> Framing {
 }
 
 /// `None`: the box is outside the frame.
-fn erase(command: &mut Command, video: Chain, erased: &ErasedBox, frame: Size) -> Option<Chain> {
+fn erase(
+    command: &mut FfmpegCommand,
+    video: Chain,
+    erased: &ErasedBox,
+    frame: Size,
+) -> Option<Chain> {
     // The box grows to even pixels. `delogo` needs a border to fill from.
     let border = u32::from(erased.method() == EraseMethod::Fill);
     let span = |start: u32, length: u32, side: u32| {
@@ -209,7 +214,7 @@ fn is_animation(image: &Source) -> bool {
 
 /// Draws a watermark on frames that begin at the time `start`. An animation loops from time 0.
 fn draw(
-    command: &mut Command,
+    command: &mut FfmpegCommand,
     video: Chain,
     image: &Source,
     mark: &Watermark,

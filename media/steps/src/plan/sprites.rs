@@ -6,7 +6,7 @@ use media_model::{Fault, FaultKind, info::VideoStream, step::Sprites, unit::Seco
 
 use super::{
     colour::to_image,
-    command::Command,
+    command::FfmpegCommand,
     frame::{Framing, Size},
     part::Part,
     stills::Image,
@@ -88,9 +88,9 @@ impl<'a> Sheets<'a> {
     }
 
     /// Takes the first frame of each interval, and notes its time.
-    pub(crate) fn command(&self) -> Command {
+    pub(crate) fn command(&self) -> FfmpegCommand {
         let Self { stream, interval_ms, columns, rows, .. } = *self;
-        let mut command = Command::default();
+        let mut command = FfmpegCommand::default();
         let options = if self.takes_key_frames { "-skip_frame nokey" } else { "" };
         let video = Part::whole(self.source).open(&mut command, options).video(stream);
         let video = video.then(format_args!(

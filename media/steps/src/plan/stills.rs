@@ -9,7 +9,7 @@ use media_model::{
 
 use super::{
     colour::{EXACT_SCALING, to_image},
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     frame::{Framing, Size},
     part::Part,
     picture::Picture,
@@ -66,7 +66,7 @@ impl Image {
     }
 
     /// Writes `count` frames to a file, or to the files of a pattern with `%d`.
-    pub(crate) fn write(&self, command: &mut Command, video: Chain, count: u32, file: &str) {
+    pub(crate) fn write(&self, command: &mut FfmpegCommand, video: Chain, count: u32, file: &str) {
         let Self { pixel_format, options, .. } = self;
         // Images are read as BT.601, whatever the video's matrix is.
         let conversion = format!("scale=out_color_matrix=bt601:{EXACT_SCALING}");
@@ -92,7 +92,7 @@ impl Image {
 
 /// The frame that is displayed at a time, with the time 0.
 pub(crate) fn frame_at(
-    command: &mut Command,
+    command: &mut FfmpegCommand,
     source: &Source,
     stream: &VideoStream,
     at: f64,
@@ -163,14 +163,14 @@ impl<'a> Shots<'a> {
     }
 
     /// The commands that take them.
-    pub(crate) fn commands(&self, picture: &Picture<'_>) -> Result<Vec<Command>, Fault> {
+    pub(crate) fn commands(&self, picture: &Picture<'_>) -> Result<Vec<FfmpegCommand>, Fault> {
         let Self { source, stream, framing, image, .. } = *self;
-        let finish = |command: &mut Command, video: Chain, start: f64| {
+        let finish = |command: &mut FfmpegCommand, video: Chain, start: f64| {
             let video = to_image(command, video, source, stream, framing.size, image.holds_alpha());
             picture.apply(command, video, stream, framing, start, None)
         };
         if let Some(interval) = self.dense {
-            let mut command = Command::default();
+            let mut command = FfmpegCommand::default();
             let video = Part::whole(source).open(&mut command, "").video(stream);
             let video = displayed(video, &format!("1000000/{}", whole(interval * 1e6)));
             let video = finish(&mut command, video, 0.0)?;
@@ -180,7 +180,7 @@ impl<'a> Shots<'a> {
         }
         let numbered: Vec<_> = self.times.iter().enumerate().collect();
         let batch = |batch: &[(usize, &f64)]| {
-            let mut command = Command::default();
+            let mut command = FfmpegCommand::default();
             for (index, at) in batch {
                 let video = frame_at(&mut command, source, stream, **at);
                 let video = finish(&mut command, video, **at)?;
@@ -198,7 +198,7 @@ pub(crate) fn preview(
     preview: &Preview,
     source: &Source,
     file: &str,
-) -> Result<(Command, Size, f64), Fault> {
+) -> Result<(FfmpegCommand, Size, f64), Fault> {
     let (stream, all) = (source.require_video()?, Part::whole(source));
     let parts = if preview.start.or(preview.end).is_some() {
         let end = preview.end.or_else(|| preview.start.map(|start| Seconds(start.0 + 3.0)));
@@ -215,7 +215,7 @@ pub(crate) fn preview(
     if u64::from(rate.frames(seconds)) * size.pixels() > PREVIEW_PIXELS_MAX {
         return Err(unfit("end", "so many frames of this size are too much for an animated image"));
     }
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     let mut scene = |part: &Part<'_>| {
         let video = displayed(part.open(&mut command, "").video(stream), &rate.to_string());
         let video = video.then(format_args!("trim=end_frame={}", rate.frames(part.seconds)));

@@ -9,8 +9,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::{
-    ass, cover,
-    film::{Target, Track},
+    ass,
+    assembly::{Target, Track},
+    cover,
     frame::Size,
     ladder::Ladder,
     part::Part,

@@ -9,7 +9,7 @@ use media_model::{
 
 use super::{
     colour::ColourSpace,
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     frame::{Framing, Size},
 };
 use crate::{input::Source, number::whole};
@@ -134,7 +134,7 @@ impl VideoPlan {
     }
 
     /// Gives `video` to this encoder in the current output.
-    pub(crate) fn encode(&self, command: &mut Command, video: Chain, container: Container) {
+    pub(crate) fn encode(&self, command: &mut FfmpegCommand, video: Chain, container: Container) {
         command.reserve(self.framing.size);
         command.map(video.then(format_args!(
             "format={},{}",

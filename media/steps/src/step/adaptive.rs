@@ -24,9 +24,9 @@ use crate::{
         reference,
     },
     plan::{
+        assembly::{SEGMENT_S, limit},
         audio_tracks::{all_streams, further_audio_file},
         container::Format,
-        film::{SEGMENT_S, limit},
         ladder::{Ladder, rendition_file, video_info},
         part::Part,
         picture::Picture,

@@ -7,9 +7,9 @@ use media_model::{Fault, FaultKind};
 use crate::{
     input::{DURATION_S_MAX, SLACK_S, Source, examine, is_far_shorter, name_missing_feature},
     plan::{
-        command::Command,
+        assembly::{Target, Track, concat_list, limit},
+        command::FfmpegCommand,
         container::Format,
-        film::{Target, Track, concat_list, limit},
         part::Part,
         picture::Picture,
     },
@@ -22,10 +22,10 @@ const LIST_FILE: &str = "pieces";
 /// Where the progress stands when the pieces are made.
 const PIECES_SHARE: f64 = 0.8;
 
-/// The last command of a film, which lacks only its muxer.
+/// The last command of a video, which lacks only its muxer.
 #[derive(Debug)]
 pub(super) struct Assembly {
-    pub(super) command: Command,
+    pub(super) command: FfmpegCommand,
     pub(super) seconds: f64,
     pub(super) share: Range<f64>,
     /// Whether a much shorter result means that the input lacks data.
@@ -131,7 +131,7 @@ impl Assembly {
     }
 }
 
-/// FFmpeg takes the end of a cut-off file for the end of the film, and succeeds.
+/// FFmpeg takes the end of a cut-off file for the end of the video, and succeeds.
 pub(super) fn check_length(seconds: f64, expected: f64) -> Result<(), Fault> {
     if is_far_shorter(seconds, expected) {
         let cause = format!("the input ends after {seconds:.1} of {expected:.1} s");

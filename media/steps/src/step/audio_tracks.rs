@@ -10,7 +10,7 @@ use crate::{
     plan::{
         audio::AudioPlan,
         audio_tracks::{FurtherAudio, further_audio_file},
-        command::Command,
+        command::FfmpegCommand,
         ladder::{AUDIO_FILE, Ladder, audio_info},
         sound::AudioCorrection,
     },
@@ -75,7 +75,7 @@ pub(super) async fn undecoded(work: &StepWork<'_>) -> Result<Option<String>, Fau
         return Ok(None);
     }
 
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     command.input(source, "");
     command.output(format_args!(
         "-map 0:{} -ac 1 -ar {MEASURING_RATE} -t {expected:.3} -f u8 {FILE}",
@@ -111,7 +111,7 @@ async fn rendition(
 }
 
 async fn can_be_decoded(stream: &AudioStream, work: &StepWork<'_>) -> Result<bool, Fault> {
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     command.input(work.source, "");
     command.output(format_args!(
         "-map 0:{} -frames:a 1 -abort_on empty_output -f null -",

@@ -11,9 +11,9 @@ use super::{assemble::Assembly, audio_tracks};
 use crate::{
     input::Source,
     plan::{
-        command::Command,
+        assembly::{Target, Track},
+        command::FfmpegCommand,
         container::Format,
-        film::{Target, Track},
         part::Part,
     },
     work::StepWork,
@@ -76,7 +76,7 @@ impl EditedAudio {
     }
 
     /// Adds the further tracks to the command of the edit, and gives every track its language.
-    pub(super) fn add_to(&self, command: &mut Command) {
+    pub(super) fn add_to(&self, command: &mut FfmpegCommand) {
         for (position, (file, _)) in (1..).zip(&self.further) {
             let input = command.input(file, "");
             // Some players mix all tracks that are enabled.

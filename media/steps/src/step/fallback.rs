@@ -11,8 +11,8 @@ use super::assemble::Assembly;
 use crate::{
     input::{Source, examine},
     plan::{
+        assembly::{Target, Track},
         container::Format,
-        film::{Target, Track},
         part::Part,
         picture::Picture,
         video::{FRAME_RATE_MAX, VideoPlan},

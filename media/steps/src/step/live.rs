@@ -9,7 +9,7 @@ use media_sandbox::Program;
 use super::layers;
 use crate::{
     plan::{
-        command::{Chain, Command},
+        command::{Chain, FfmpegCommand},
         frame::{Framing, Size},
         picture::Picture,
     },
@@ -37,7 +37,7 @@ pub async fn watermark_live(
     let stream = work.source.require_video()?;
     let size = Size::of(stream).resized(None, None, false);
     let layers = layers::watermarks(watermarks, "watermarks", size, work).await?;
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     let video = Chain::of(command.own_input(input), stream.index);
     let picture = Picture { layers, ..Picture::default() };
     let mut video = picture.apply(

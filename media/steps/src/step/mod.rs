@@ -5,7 +5,6 @@ mod assemble;
 mod audio_tracks;
 mod edited_audio;
 mod fallback;
-mod film;
 mod images;
 mod layers;
 mod live;
@@ -14,6 +13,7 @@ mod segments;
 mod slate;
 mod sound;
 mod text_tracks;
+mod video;
 
 use std::collections::BTreeSet;
 
@@ -61,8 +61,8 @@ pub async fn run(step: &Step, work: &StepWork<'_>) -> Result<StepOutcome, Fault>
     let outcome = match step {
         Step::Probe => StepOutcome::default(),
         Step::Prepare => return fallback::add(prepare::run(work).await?, work).await,
-        Step::Transcode(transcode) => film::transcode(transcode, work).await?,
-        Step::Edit(edit) => film::edit(edit, work).await?,
+        Step::Transcode(transcode) => video::transcode(transcode, work).await?,
+        Step::Edit(edit) => video::edit(edit, work).await?,
         Step::Adaptive(adaptive) => adaptive::run(adaptive, work).await?,
         Step::Snapshots(snapshots) => plain(images::snapshots(snapshots, work).await?),
         Step::Sprites(sprites) => plain(images::sprites(sprites, work).await?),

@@ -7,10 +7,10 @@ use super::{assemble::Assembly, audio_tracks, text_tracks};
 use crate::{
     input::{Layout, Packaging, SLACK_S, Source, Titles, probe},
     plan::{
+        assembly::{Target, Track},
         audio_tracks::{FurtherAudio, add_to_mp4},
         container::{Format, is_playable},
         cover,
-        film::{Target, Track},
         part::Part,
         picture::Picture,
         video::FRAME_RATE_MAX,
@@ -88,7 +88,7 @@ async fn convert(work: &StepWork<'_>, further_audio: &[FurtherAudio]) -> Result<
     let target = Target::playable(&parts)?;
     let mut main = write_main(target, &parts, further_audio, work).await?;
 
-    // A copy keeps some faults of its original, but no encoding makes a film shorter.
+    // A copy keeps some faults of its original, but no encoding makes a video shorter.
     if let Packaging::Refused(error) = main.traits.packaging
         && target.copies()
         && !matches!(error, PackageError::TooLarge(_))

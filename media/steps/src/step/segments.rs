@@ -17,7 +17,7 @@ use crate::{
     },
     input::examine,
     number::kbps,
-    plan::{container::Format, film::SEGMENT_S, unfit},
+    plan::{assembly::SEGMENT_S, container::Format, unfit},
     work::{MadeFile, StepWork},
 };
 

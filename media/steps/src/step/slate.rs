@@ -12,7 +12,7 @@ use crate::{
     input::Source,
     plan::{
         colour::{ColourSpace, to_image},
-        command::{Chain, Command},
+        command::{Chain, FfmpegCommand},
         frame::{Framing, Size},
     },
 };
@@ -46,7 +46,7 @@ pub fn slate(source: &Source, format: Format) -> Result<Program, Fault> {
     let stream = source.require_video()?;
     let is_still = source.info.is_image();
     let seconds = if is_still { STILL_S } else { source.duration().clamp(0.1, VIDEO_S_MAX) };
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     let input = command.input(source, "");
 
     if let Some(video) = format.video {

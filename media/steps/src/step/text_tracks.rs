@@ -13,7 +13,7 @@ use media_subtitles::{CHAPTERS_MAX, EncodingHints, to_webvtt, write_chapters};
 
 use crate::{
     input::Titles,
-    plan::command::Command,
+    plan::command::FfmpegCommand,
     work::{MadeFile, StepWork},
 };
 
@@ -94,7 +94,7 @@ fn track_file(stream: &SubtitleStream) -> String {
 
 /// Writes tracks to their files, and returns whether they could be read.
 async fn write(streams: &[&SubtitleStream], work: &StepWork<'_>) -> Result<bool, Fault> {
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     command.input(work.source, "");
     for stream in streams {
         let muxer = muxer(stream).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The steps that make one film: `transcode` and `edit`.
+//! The steps that make one video: `transcode` and `edit`.
 
 use std::collections::BTreeMap;
 
@@ -21,9 +21,9 @@ use super::{
 use crate::{
     input::{Source, examine, probe},
     plan::{
+        assembly::{Target, Track},
         audio_tracks::add_to_mp4,
         container::{Format, is_playable},
-        film::{Target, Track},
         part::Part,
         picture::Picture,
     },

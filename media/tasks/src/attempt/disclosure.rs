@@ -8,7 +8,7 @@ use media_model::{Fault, location::MediaInput, step::Step, task::TaskState};
 use super::{Attempt, input::Input};
 use crate::rules::{
     spec::{StepSpec, TaskSpec},
-    status::{Made, TaskStatus},
+    status::{StepProducts, TaskStatus},
 };
 
 /// The files of assets that a step shows outside of those assets.
@@ -50,7 +50,7 @@ impl Disclosure {
     pub(super) async fn warnings(
         &self,
         attempt: &Attempt,
-        made: &Made,
+        made: &StepProducts,
     ) -> Result<BTreeSet<String>, Fault> {
         let early = self.unfinished_play.map(|play| {
             format!(

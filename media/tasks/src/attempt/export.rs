@@ -8,7 +8,7 @@ use media_model::{Fault, FaultKind, location::ObjectPath, task::StepFile};
 use media_steps::{MadeFile, StepOutcome};
 
 use super::Attempt;
-use crate::{rules::status::Made, store::Stored};
+use crate::{rules::status::StepProducts, store::StoredTask};
 
 /// The files of one step that are written at once.
 const WRITES_MAX: usize = 4;
@@ -17,7 +17,7 @@ const READ_BYTES: usize = 256 << 10;
 /// Fails before any work is done if the results could not be written.
 pub(super) async fn check(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     folder: &ObjectPath,
 ) -> Result<(), Fault> {
     check_path(attempt, task, folder)?;
@@ -27,10 +27,10 @@ pub(super) async fn check(
 /// Writes the results so that whatever a playlist or an index names is there before it.
 pub(super) async fn write(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     location: &str,
     outcome: StepOutcome,
-) -> Result<Made, Fault> {
+) -> Result<StepProducts, Fault> {
     let object =
         |file: &MadeFile| ObjectPath { location: location.into(), path: file.name.clone() };
     let objects: Vec<_> = outcome.files.iter().map(object).collect();
@@ -49,7 +49,7 @@ pub(super) async fn write(
         files.extend(written.into_iter().flatten());
     }
     let StepOutcome { report, warnings, erased, found, .. } = outcome;
-    Ok(Made { files, report, warnings, erased, found, ..Made::default() })
+    Ok(StepProducts { files, report, warnings, erased, found, ..StepProducts::default() })
 }
 
 /// Media, then the playlists of renditions, then top playlists and indexes.
@@ -63,7 +63,7 @@ fn wave_of(file: &MadeFile) -> u8 {
     }
 }
 
-fn check_path(attempt: &Attempt, task: &Stored, object: &ObjectPath) -> Result<(), Fault> {
+fn check_path(attempt: &Attempt, task: &StoredTask, object: &ObjectPath) -> Result<(), Fault> {
     let checked = attempt.tasks.parts.sources.check_object(&task.scope, object);
     checked.map_err(|error| Fault::new(FaultKind::OutputRefused, error))
 }

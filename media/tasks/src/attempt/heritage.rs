@@ -27,7 +27,7 @@ use super::{
 };
 use crate::{
     rules::spec::{StepSpec, TaskSpec},
-    store::Stored,
+    store::StoredTask,
 };
 
 /// The files of subtitles and chapters that one step passes on. They share its command of 1 MiB.
@@ -81,7 +81,7 @@ impl Heritage {
     /// input, which holds `info`.
     pub(super) async fn of(
         attempt: &Attempt,
-        task: &Stored,
+        task: &StoredTask,
         (spec, step): (&TaskSpec, &StepSpec),
         (named, info): (&MediaInput, &MediaInfo),
     ) -> Result<Self, Fault> {
@@ -298,7 +298,7 @@ impl Heritage {
 /// `None`: the input is from outside.
 async fn ancestor(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     input: &MediaInput,
 ) -> Result<Option<Ancestor>, Fault> {
     let library = &attempt.tasks.parts.library;

@@ -12,7 +12,7 @@ use crate::{
     arrivals::source_file,
     downloads::{Download, Origin},
     rules::names::InputName,
-    store::Stored,
+    store::StoredTask,
 };
 
 /// An input on this node.
@@ -32,7 +32,7 @@ pub(super) struct Input {
 }
 
 /// What a later step reads of an earlier one's results.
-pub(super) fn result_of(task: &Stored, step: usize) -> Result<MediaInput, Fault> {
+pub(super) fn result_of(task: &StoredTask, step: usize) -> Result<MediaInput, Fault> {
     let result = task.status.steps.get(step).and_then(|step| step.files.first());
     match result.cloned().unwrap_or_default() {
         StepFile { object: Some(object), .. } => Ok(MediaInput::Object(object)),
@@ -48,7 +48,11 @@ pub(super) fn result_of(task: &Stored, step: usize) -> Result<MediaInput, Fault>
 }
 
 impl Attempt {
-    pub(super) async fn input(&self, task: &Stored, input: &MediaInput) -> Result<Input, Fault> {
+    pub(super) async fn input(
+        &self,
+        task: &StoredTask,
+        input: &MediaInput,
+    ) -> Result<Input, Fault> {
         let parts = &self.tasks.parts;
         let mut timeline = Timeline::Asset;
         let (origin, name, stored) = match input {

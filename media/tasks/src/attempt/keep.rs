@@ -26,9 +26,9 @@ use crate::{
     rules::{
         names::InputName,
         spec::StepSpec,
-        status::{Ending, Made},
+        status::{Ending, StepProducts},
     },
-    store::{Effects, Stored},
+    store::{Effects, StoredTask},
 };
 
 /// The files of one step that are stored at once.
@@ -39,7 +39,7 @@ const DESCRIBED_MAX: usize = 200;
 /// What a step made, and what takes effect with its end.
 #[derive(Default)]
 pub(super) struct Results {
-    pub(super) made: Made,
+    pub(super) made: StepProducts,
     pub(super) effects: Effects,
     /// The asset whose earlier files these replace or yield to, if they are of a kind that does.
     replacing: Option<String>,
@@ -52,7 +52,7 @@ pub(super) struct Results {
 }
 
 impl Results {
-    pub(super) fn exported(made: Made) -> Self {
+    pub(super) fn exported(made: StepProducts) -> Self {
         Self { made, ..Self::default() }
     }
 
@@ -231,7 +231,7 @@ impl Results {
     }
 
     /// Makes an asset.
-    pub(super) fn create(&mut self, task: &Stored, id: &str, asset: NewAsset) {
+    pub(super) fn create(&mut self, task: &StoredTask, id: &str, asset: NewAsset) {
         let scope = task.scope.clone();
         let creation =
             Change::Create { id: id.to_owned(), scope, asset, source: AssetSource::Task };
@@ -242,7 +242,7 @@ impl Results {
     pub(super) async fn owner(
         &mut self,
         attempt: &Attempt,
-        task: &Stored,
+        task: &StoredTask,
         step: &StepSpec,
         (input, info): (&Input, &MediaInfo),
     ) -> Result<String, Fault> {
@@ -259,7 +259,7 @@ impl Results {
     async fn adopt(
         &mut self,
         attempt: &Attempt,
-        task: &Stored,
+        task: &StoredTask,
         id: &str,
         (input, info): (&Input, &MediaInfo),
     ) -> Result<(), Fault> {
@@ -332,29 +332,29 @@ pub(super) async fn prepared(
 /// The results of any other step. An edit is a new asset, and so is an input from outside.
 pub(super) async fn made(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     (input, info): (&Input, &MediaInfo),
     outcome: StepOutcome,
 ) -> Result<Results, Fault> {
     let StepOutcome { mut files, report, warnings, erased, found, cuts, .. } = outcome;
-    let made = Made { report, warnings, erased, found, ..Made::default() };
+    let made = StepProducts { report, warnings, erased, found, ..StepProducts::default() };
     let mut results = Results { made, ..Results::default() };
     if let Step::Edit(edit) = &step.step {
         let asset = derived_asset(task, &format!("result {}", attempt.lease.step));
-        let film = files
+        let video = files
             .first_mut()
             .ok_or_else(|| Fault::new(FaultKind::WorkerDied, "the edit made no file"))?;
-        let extension = InputName::of_name(&film.name).extension;
+        let extension = InputName::of_name(&video.name).extension;
         let name = InputName { stem: format!("{}_edit", input.name.stem), extension }.whole();
-        (film.role, film.name) = (FileRole::Original, name.clone());
+        (video.role, video.name) = (FileRole::Original, name.clone());
         let clips = edit.clips.iter().enumerate();
         results.heirs.push(Heir {
             asset: asset.clone(),
             stretches: clips
                 .map(|(at, clip)| (clip.input.clone(), cuts.get(at).copied()))
                 .collect(),
-            audio_tracks: film.info.as_ref().map_or(0, |info| info.audio.len()),
+            audio_tracks: video.info.as_ref().map_or(0, |info| info.audio.len()),
         });
         results.create(task, &asset, NewAsset { name, ..NewAsset::default() });
         results.add(attempt, &asset, &files).await?;
@@ -400,12 +400,12 @@ fn is_unfinished_recording(asset: &Asset) -> bool {
 }
 
 /// The id of an asset that a task makes, which is the same in every attempt.
-pub(super) fn derived_asset(task: &Stored, purpose: &str) -> String {
+pub(super) fn derived_asset(task: &StoredTask, purpose: &str) -> String {
     id::derived("AS", &[task.id.as_bytes(), purpose.as_bytes()])
 }
 
 /// That of the asset for an input from outside: the task's own, or the export of `input_step`.
-pub(super) fn adopted_asset(task: &Stored, input_step: Option<u32>) -> String {
+pub(super) fn adopted_asset(task: &StoredTask, input_step: Option<u32>) -> String {
     derived_asset(task, &format!("input {}", input_step.map_or(-1, i64::from)))
 }
 

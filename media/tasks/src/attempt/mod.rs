@@ -27,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     rules::status::{Ending, StepLease},
     service::Tasks,
-    store::{Effects, Stored},
+    store::{Effects, StoredTask},
 };
 
 /// The pause after a claim or an end that the log did not take.
@@ -90,7 +90,7 @@ impl Attempt {
     }
 
     /// Does the work and commits its results. `info` gets what the task's input holds.
-    async fn work(&self, task: &Stored, info: &mut Option<MediaInfo>) -> Result<(), Fault> {
+    async fn work(&self, task: &StoredTask, info: &mut Option<MediaInfo>) -> Result<(), Fault> {
         let working = AssertUnwindSafe(work::perform(self, task, info)).catch_unwind();
         let performed =
             self.cancel.run_until_cancelled(working).await.ok_or_else(Fault::cancelled)?;

@@ -14,12 +14,12 @@ use super::{
     input::Input,
     keep::{self, Results},
 };
-use crate::{arrivals::review_id, rules::spec::StepSpec, store::Stored};
+use crate::{arrivals::review_id, rules::spec::StepSpec, store::StoredTask};
 
 /// Does the step. Its verdict takes effect with its end. `named` is its input as the task names it.
 pub(super) async fn perform(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     (step, review): (&StepSpec, &Review),
     (named, input): (&MediaInput, &Input),
     work: &StepWork<'_>,
@@ -46,7 +46,7 @@ pub(super) async fn perform(
 /// started by itself, or before that verdict. The other run may have taken more snapshots.
 async fn is_outranked(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     asset: &str,
     verdict: Verdict,
 ) -> Result<bool, Fault> {
@@ -73,7 +73,7 @@ pub(super) struct Ancestry {
 impl Ancestry {
     pub(super) async fn of(
         attempt: &Attempt,
-        task: &Stored,
+        task: &StoredTask,
         (step, input): (&StepSpec, &Input),
         further: BTreeSet<String>,
     ) -> Result<Self, Fault> {

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     rules::{names::InputName, spec::StepSpec},
-    store::Stored,
+    store::StoredTask,
 };
 
 /// The names, tags and descriptions of all the assets that one step makes. They share a command of
@@ -35,7 +35,7 @@ const REPORT: &str = "scenes-report.json";
 /// Does the step, and stores what it made. `named` is its input as the task names it.
 pub(super) async fn perform(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     (named, input): (&MediaInput, &Input),
     work: &StepWork<'_>,
@@ -51,7 +51,7 @@ pub(super) async fn perform(
 
 async fn find(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     named: &MediaInput,
     video: &StepWork<'_>,
@@ -103,7 +103,7 @@ async fn read_audience(
 
 async fn export_scenes(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     location: &str,
     work: &StepWork<'_>,
     made: MadeScenes,
@@ -133,7 +133,7 @@ async fn export_scenes(
 /// Each video becomes an asset. All else becomes files of the input's asset.
 async fn keep_scenes(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     input: &Input,
     work: &StepWork<'_>,
@@ -142,8 +142,13 @@ async fn keep_scenes(
     let mut results = Results::default();
     let owner = results.owner(attempt, task, step, (input, &work.source.info)).await?;
     let videos = made.passages.iter().chain(&made.reel).filter(|it| it.video.is_some()).count();
-    let mut keeper =
-        Keeper { attempt, task, results, owner, texts_bytes_max: TEXTS_BYTES_MAX / videos.max(1) };
+    let mut keeper = PassageWriter {
+        attempt,
+        task,
+        results,
+        owner,
+        texts_bytes_max: TEXTS_BYTES_MAX / videos.max(1),
+    };
 
     let mut passages = Vec::with_capacity(made.passages.len());
     for (index, passage) in made.passages.into_iter().enumerate() {
@@ -155,7 +160,7 @@ async fn keep_scenes(
     };
     let scenes = Scenes { passages, reel, signals: made.signals, abridged: false };
 
-    let Keeper { mut results, owner, .. } = keeper;
+    let PassageWriter { mut results, owner, .. } = keeper;
     let mut files = made.files;
     files.push(report(work, &scenes, made.report_name).await?);
     results.add(attempt, &owner, &files).await?;
@@ -164,9 +169,9 @@ async fn keep_scenes(
 }
 
 /// Stores the passages of one step in the library.
-struct Keeper<'a> {
+struct PassageWriter<'a> {
     attempt: &'a Attempt,
-    task: &'a Stored,
+    task: &'a StoredTask,
     results: Results,
     /// The input's asset.
     owner: String,
@@ -174,7 +179,7 @@ struct Keeper<'a> {
     texts_bytes_max: usize,
 }
 
-impl Keeper<'_> {
+impl PassageWriter<'_> {
     /// Stores a passage's files, and says where they are. `key` tells it from the step's others.
     async fn keep(&mut self, made: MadePassage, key: &str) -> Result<Passage, Fault> {
         let MadePassage { mut passage, video, cover } = made;

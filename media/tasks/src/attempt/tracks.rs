@@ -331,11 +331,11 @@ mod tests {
     fn renditions_of_an_input_without_the_assets_video_or_audio_have_a_warning() {
         let mute = MediaInfo { video: vec![VideoStream::default()], ..MediaInfo::default() };
         let podcast = MediaInfo { audio: vec![AudioStream::default()], ..MediaInfo::default() };
-        let film = MediaInfo { audio: podcast.audio.clone(), ..mute.clone() };
+        let with_both = MediaInfo { audio: podcast.audio.clone(), ..mute.clone() };
 
-        assert!(lacking_stream(&film, &podcast).unwrap().contains("lacks its video"));
-        assert!(lacking_stream(&film, &mute).unwrap().contains("lacks its audio"));
-        for info in [&mute, &podcast, &film] {
+        assert!(lacking_stream(&with_both, &podcast).unwrap().contains("lacks its video"));
+        assert!(lacking_stream(&with_both, &mute).unwrap().contains("lacks its audio"));
+        for info in [&mute, &podcast, &with_both] {
             assert_eq!(lacking_stream(info, info), None);
         }
     }

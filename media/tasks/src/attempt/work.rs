@@ -18,7 +18,7 @@ use media_sources::Outline;
 use media_speech::{TextWork, Words};
 use media_steps::{ExportNames, StepOutcome, StepWork};
 use platform_log::Update;
-use state_library::library::{Event, Library};
+use state_library::library::{Library, LibraryEvent};
 
 use super::{
     Attempt,
@@ -29,13 +29,13 @@ use super::{
     keep::{self, Results},
     review::{self, Ancestry},
     scenes,
-    written::Written,
+    written::SubtitleInput,
 };
 use crate::{
     arrivals::originals,
     downloads::Origin,
     rules::spec::{StepSpec, TaskSpec, for_packager},
-    store::Stored,
+    store::StoredTask,
 };
 
 /// The name of a step's input in its workspace.
@@ -46,7 +46,7 @@ const WORKED: f64 = 0.99;
 /// Does a step. `info` gets what the task's input holds.
 pub(super) async fn perform(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     info: &mut Option<MediaInfo>,
 ) -> Result<Results, Fault> {
     let spec = task.open(&attempt.tasks.context.access.get().secrets)?;
@@ -84,7 +84,7 @@ pub(super) async fn perform(
 }
 
 async fn until_deleted(attempt: &Attempt, asset: Option<&String>) {
-    let Some(deleted) = asset.cloned().map(Event::Deleted) else { return pending().await };
+    let Some(deleted) = asset.cloned().map(LibraryEvent::Deleted) else { return pending().await };
     let mut changes = attempt.tasks.context.log.subscribe::<Library>();
     loop {
         if let Update::Events { events, .. } = changes.next().await
@@ -97,7 +97,7 @@ async fn until_deleted(attempt: &Attempt, asset: Option<&String>) {
 
 async fn prepare(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     asset: &str,
     workspace: &Workspace,
     info: &mut Option<MediaInfo>,
@@ -129,7 +129,7 @@ async fn prepare(
 
 async fn process(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     (spec, step): (&TaskSpec, &StepSpec),
     workspace: &Workspace,
     info: &mut Option<MediaInfo>,
@@ -140,7 +140,7 @@ async fn process(
     let earlier = step.predecessor().map(|index| input::result_of(task, index)).transpose()?;
     let named = earlier.as_ref().unwrap_or(&spec.input);
     if let Some(written) = attempt.written(task, (spec, step), named).await? {
-        *info = written.film.clone().filter(|_| earlier.is_none());
+        *info = written.video_info.clone().filter(|_| earlier.is_none());
         return process_written(attempt, task, (spec, step), workspace, written).await;
     }
     let input = attempt.input(task, named).await?;
@@ -169,7 +169,7 @@ async fn process(
     let heritage = Heritage::of(attempt, task, (spec, step), (named, &source.info)).await?;
 
     let work = StepWork { workspace, source: &source, pieces: &[], inputs: &inputs, export: None };
-    let mut results = process_film(attempt, task, step, (named, &input), work).await?;
+    let mut results = process_video(attempt, task, step, (named, &input), work).await?;
     results.note_source(&input);
     heritage.pass_on(attempt, step, workspace, &mut results).await?;
     let disclosure = Disclosure::of((spec, &task.status), step, &input, &further);
@@ -177,9 +177,9 @@ async fn process(
 }
 
 /// Does a step whose inputs are on this node. `named` is its input as the task names it.
-async fn process_film(
+async fn process_video(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     (named, input): (&MediaInput, &Input),
     work: StepWork<'_>,
@@ -206,22 +206,23 @@ async fn process_film(
     deliver(attempt, task, step, (input, info), made).await
 }
 
-/// Does a step on subtitles. Their film is fetched only for its slides.
+/// Does a step on subtitles. Their video is fetched only for its slides.
 async fn process_written(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     (spec, step): (&TaskSpec, &StepSpec),
     workspace: &Workspace,
-    Written { input, webvtt, language, film }: Written,
+    SubtitleInput { input, webvtt, language, video_info }: SubtitleInput,
 ) -> Result<Results, Fault> {
-    let film = film.unwrap_or_default();
-    let names = export_names(task, step, &input, &film);
-    let words = Words::Written { webvtt: &webvtt, language: &language, duration: film.duration };
+    let video_info = video_info.unwrap_or_default();
+    let names = export_names(task, step, &input, &video_info);
+    let words =
+        Words::Written { webvtt: &webvtt, language: &language, duration: video_info.duration };
     let work = TextWork { workspace, words, export: names.as_ref() };
     let made = match &step.step {
         Step::Summary(summarize) if summarize.slides => {
             let video =
-                attempt.input(task, &film_of_subtitles(task, (spec, step), &input)?).await?;
+                attempt.input(task, &video_of_subtitles(task, (spec, step), &input)?).await?;
             let source = &media_steps::probe(workspace, &video.file.path, SOURCE).await?;
             let inputs = &BTreeMap::new();
             let slides = StepWork { workspace, source, pieces: &[], inputs, export: work.export };
@@ -231,15 +232,15 @@ async fn process_written(
         }
         other => run_on_words(attempt, other, work).await?,
     };
-    let mut results = deliver(attempt, task, step, (&input, &film), made).await?;
+    let mut results = deliver(attempt, task, step, (&input, &video_info), made).await?;
     results.note_source(&input);
     Ok(results)
 }
 
-/// The film whose subtitles a step reads: the input of the steps that made them, the excerpt that
+/// The video whose subtitles a step reads: the input of the steps that made them, the excerpt that
 /// they were made for, or their asset.
-fn film_of_subtitles(
-    task: &Stored,
+fn video_of_subtitles(
+    task: &StoredTask,
     (spec, step): (&TaskSpec, &StepSpec),
     subtitles: &Input,
 ) -> Result<MediaInput, Fault> {
@@ -254,19 +255,19 @@ fn film_of_subtitles(
     }
 
     // A task's own input may be the file of subtitles itself.
-    let reads_film = matches!(
+    let reads_video = matches!(
         spec.transcript_source(first),
         Some(TranscriptSource::Speech | TranscriptSource::Picture)
     );
     let excerpt = subtitles.transcode.clone().map(MediaInput::File);
-    let film = excerpt.or_else(|| subtitles.asset.clone().map(MediaInput::Asset));
-    Ok(film.filter(|_| !reads_film).unwrap_or_else(|| spec.input.clone()))
+    let video = excerpt.or_else(|| subtitles.asset.clone().map(MediaInput::Asset));
+    Ok(video.filter(|_| !reads_video).unwrap_or_else(|| spec.input.clone()))
 }
 
 /// Stores what a step made where its output is.
 async fn deliver(
     attempt: &Attempt,
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     input: (&Input, &MediaInfo),
     (outcome, summary): (StepOutcome, Option<Summary>),
@@ -331,7 +332,7 @@ async fn package(
 
 /// `None`: the step's results are for the library.
 fn export_names(
-    task: &Stored,
+    task: &StoredTask,
     step: &StepSpec,
     input: &Input,
     source: &MediaInfo,

@@ -1,4 +1,4 @@
-//! Subtitles that exist, for the steps that read them instead of the film.
+//! Subtitles that exist, for the steps that read them instead of the video.
 
 use media_library::{AssetRecord, EncodingHints, StoredFile, to_webvtt};
 use media_model::{
@@ -9,30 +9,30 @@ use media_model::{
 use super::{Attempt, input::Input};
 use crate::{
     rules::spec::{StepSpec, TaskSpec},
-    store::Stored,
+    store::StoredTask,
 };
 
 /// A day of speech in two languages has less.
 const SUBTITLES_BYTES_MAX: u64 = 16 << 20;
 
 /// A file of subtitles on this node.
-pub(super) struct Written {
+pub(super) struct SubtitleInput {
     pub(super) input: Input,
     pub(super) webvtt: String,
     /// As a BCP 47 tag; empty: unknown.
     pub(super) language: String,
-    /// What their film holds, if that is known.
-    pub(super) film: Option<MediaInfo>,
+    /// What their video holds, if that is known.
+    pub(super) video_info: Option<MediaInfo>,
 }
 
 impl Attempt {
     /// The subtitles that a step reads for `named`, its input; `None`: it reads the input as media.
     pub(super) async fn written(
         &self,
-        task: &Stored,
+        task: &StoredTask,
         (spec, step): (&TaskSpec, &StepSpec),
         named: &MediaInput,
-    ) -> Result<Option<Written>, Fault> {
+    ) -> Result<Option<SubtitleInput>, Fault> {
         let source = spec.transcript_source(step);
         if matches!(source, Some(TranscriptSource::Speech | TranscriptSource::Picture)) {
             return Ok(None);
@@ -67,7 +67,7 @@ impl Attempt {
         &self,
         record: &AssetRecord,
         step: &StepSpec,
-    ) -> Result<Option<Written>, Fault> {
+    ) -> Result<Option<SubtitleInput>, Fault> {
         match choose(record, step) {
             Some(stored) => self.stored_subtitles(record, stored).await.map(Some),
             None => Ok(None),
@@ -78,26 +78,26 @@ impl Attempt {
         &self,
         record: &AssetRecord,
         stored: &StoredFile,
-    ) -> Result<Written, Fault> {
+    ) -> Result<SubtitleInput, Fault> {
         let input = self.beside(record, stored).await?;
         let webvtt = String::from_utf8_lossy(&read(&input).await?).into_owned();
         let language = stored.file.language.clone();
-        let film = if stored.file.has_own_timeline() {
+        let video_info = if stored.file.has_own_timeline() {
             let excerpt = input.transcode.as_ref().and_then(|id| record.file(id));
             excerpt.and_then(|excerpt| excerpt.file.info.clone())
         } else {
             record.asset.info.clone()
         };
-        Ok(Written { input, webvtt, language, film })
+        Ok(SubtitleInput { input, webvtt, language, video_info })
     }
 
     /// An input that is itself a subtitle file, perhaps as an earlier step exported it.
     async fn outside(
         &self,
-        task: &Stored,
+        task: &StoredTask,
         step: &StepSpec,
         named: &MediaInput,
-    ) -> Result<Written, Fault> {
+    ) -> Result<SubtitleInput, Fault> {
         if step.export().is_none() {
             return Err(invalid("output: a file of subtitles from outside needs an export"));
         }
@@ -109,8 +109,9 @@ impl Attempt {
         let language = file.map(|file| file.language.clone()).unwrap_or_default();
         let is_of_input =
             |index| task.spec.steps.get(index).is_some_and(|it: &StepSpec| it.input_step.is_none());
-        let film = task.status.info.clone().filter(|_| step.predecessor().is_some_and(is_of_input));
-        Ok(Written { input, webvtt, language, film })
+        let video_info =
+            task.status.info.clone().filter(|_| step.predecessor().is_some_and(is_of_input));
+        Ok(SubtitleInput { input, webvtt, language, video_info })
     }
 }
 

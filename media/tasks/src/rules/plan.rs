@@ -63,11 +63,12 @@ pub(crate) fn task(catalog: &dyn Catalog, request: NewTask) -> Result<TaskSpec, 
     let request = with_orchestration(catalog, request)?;
     check_request(&request)?;
     let (output, off_peak) = (output(&request), request.off_peak);
-    let NewTask { input, steps: asked, orchestration, priority, callback, context, labels, .. } =
-        request;
-    let mut steps = Vec::with_capacity(asked.len());
-    for (index, asked) in asked.into_iter().enumerate() {
-        let planned = step(catalog, asked, &output, &steps);
+    let NewTask {
+        input, steps: requested, orchestration, priority, callback, context, labels, ..
+    } = request;
+    let mut steps = Vec::with_capacity(requested.len());
+    for (index, requested) in requested.into_iter().enumerate() {
+        let planned = step(catalog, requested, &output, &steps);
         steps.push(planned.map_err(|refusal| refusal.within(&format!("steps[{index}]")))?);
     }
     Ok(TaskSpec { input, orchestration, priority, off_peak, context, labels, callback, steps })
@@ -212,11 +213,12 @@ fn check_labels(labels: &BTreeMap<String, String>) -> Result<(), FieldError> {
 
 fn step(
     catalog: &dyn Catalog,
-    asked: NewStep,
+    requested: NewStep,
     output: &MediaOutput,
     earlier: &[StepSpec],
 ) -> Result<StepSpec, Refusal> {
-    let NewStep { kind, template, parameters: overrides, input_step, output: own, names } = asked;
+    let NewStep { kind, template, parameters: overrides, input_step, output: own, names } =
+        requested;
     if kind == StepKind::Prepare {
         return Err(FieldError::new("kind", "every new asset is prepared by itself").into());
     }

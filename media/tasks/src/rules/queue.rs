@@ -40,7 +40,7 @@ const BEYOND_SLOTS_MAX: usize = 3;
 
 /// What the queue keeps of an open task.
 #[derive(Clone, Debug)]
-pub(crate) struct Summary {
+pub(crate) struct QueuedTask {
     key: String,
     sequence: u64,
     priority: i8,
@@ -76,7 +76,7 @@ struct Lane {
 
 /// A step in a lane.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
+struct QueuedStep {
     /// When its task began to compete, postponed by [`AGEING`] for each step of priority below the
     /// highest.
     rank: LogTime,
@@ -94,16 +94,16 @@ struct Usage {
 
 /// What a node has room for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Room {
+pub(crate) enum NodeCapacity {
     Any,
     Short,
 }
 
 /// A node that looks for work.
-pub(crate) struct Taker<'a> {
+pub(crate) struct ClaimingNode<'a> {
     pub(crate) node: NodeId,
     pub(crate) now: LogTime,
-    pub(crate) room: Room,
+    pub(crate) room: NodeCapacity,
     /// Whether it runs no step.
     pub(crate) is_idle: bool,
     pub(crate) reachable: &'a BTreeSet<NodeId>,
@@ -117,8 +117,8 @@ pub(crate) struct Taker<'a> {
 /// The open tasks of the cluster.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
-    tasks: BTreeMap<String, Summary>,
-    lanes: BTreeMap<Lane, BTreeSet<Place>>,
+    tasks: BTreeMap<String, QueuedTask>,
+    lanes: BTreeMap<Lane, BTreeSet<QueuedStep>>,
     /// By task and step.
     leases: BTreeMap<(String, usize), StepLease>,
     /// The number of open preparations, by asset.
@@ -127,7 +127,7 @@ pub(crate) struct Queue {
     charged_at: LogTime,
 }
 
-impl Room {
+impl NodeCapacity {
     /// The room of a node whose steps began at these times, and got these kinds of room.
     pub(crate) fn of(slots: usize, running: &[(LogTime, Self)], now: LogTime) -> Option<Self> {
         let is_short =
@@ -140,7 +140,7 @@ impl Room {
     }
 }
 
-impl Summary {
+impl QueuedTask {
     pub(crate) fn new(
         (key, sequence, created_at): (&str, u64, LogTime),
         spec: &TaskSpec,
@@ -173,10 +173,11 @@ impl Summary {
         }
     }
 
-    fn places<'a>(&'a self, task: &'a str) -> impl Iterator<Item = (&'a Lane, Place)> {
+    fn places<'a>(&'a self, task: &'a str) -> impl Iterator<Item = (&'a Lane, QueuedStep)> {
         let rank = self.competes_at + AGEING * u32::from(PRIORITY_MAX.abs_diff(self.priority));
         self.steps.iter().enumerate().filter_map(move |(index, step)| {
-            let place = Place { rank, sequence: self.sequence, step: index, task: task.to_owned() };
+            let place =
+                QueuedStep { rank, sequence: self.sequence, step: index, task: task.to_owned() };
             Some((step.lane.as_ref()?, place))
         })
     }
@@ -194,7 +195,7 @@ impl Summary {
 
     /// Whether other nodes get a head start: those with the input, or after a failure here any.
     /// They also get one to report whether they have an engine that this node lacks.
-    fn has_rival(&self, step: &StepSummary, taker: &Taker<'_>) -> bool {
+    fn has_rival(&self, step: &StepSummary, taker: &ClaimingNode<'_>) -> bool {
         if step.lane.as_ref().is_some_and(|lane| !(taker.can_run)(&lane.wishes)) {
             return taker.reachable.len() > 1;
         }
@@ -208,9 +209,9 @@ impl Summary {
 
 impl Queue {
     /// Follows a task; `None`: it is not open.
-    pub(crate) fn set(&mut self, task: &str, summary: Option<Summary>, now: LogTime) {
+    pub(crate) fn set(&mut self, task: &str, summary: Option<QueuedTask>, now: LogTime) {
         self.charge(now);
-        let attempts = |it: &Summary| it.steps.iter().map(|step| step.attempts).sum::<u32>();
+        let attempts = |it: &QueuedTask| it.steps.iter().map(|step| step.attempts).sum::<u32>();
         let attempts_before = self.remove(task).as_ref().map_or(0, attempts);
         let Some(summary) = summary else { return };
         for (lane, place) in summary.places(task) {
@@ -280,9 +281,9 @@ impl Queue {
     }
 
     /// The lease that a node should claim, with its task.
-    pub(crate) fn next(&mut self, taker: &Taker<'_>) -> Option<(String, StepLease)> {
+    pub(crate) fn next(&mut self, taker: &ClaimingNode<'_>) -> Option<(String, StepLease)> {
         self.charge(taker.now);
-        let competes = |task: &Summary| !task.is_off_peak || task.competes_at <= taker.now;
+        let competes = |task: &QueuedTask| !task.is_off_peak || task.competes_at <= taker.now;
         let off_peak = || taker.is_idle.then(|| self.first(taker, |_| true))?;
         let place = self.first(taker, competes).or_else(off_peak)?;
         let epoch = self.tasks.get(&place.task)?.steps.get(place.step)?.attempts + 1;
@@ -290,13 +291,17 @@ impl Queue {
     }
 
     /// The step whose turn it is, among those of the tasks that count.
-    fn first(&self, taker: &Taker<'_>, counts: impl Fn(&Summary) -> bool) -> Option<&Place> {
-        let is_open = |place: &&Place| {
+    fn first(
+        &self,
+        taker: &ClaimingNode<'_>,
+        counts: impl Fn(&QueuedTask) -> bool,
+    ) -> Option<&QueuedStep> {
+        let is_open = |place: &&QueuedStep| {
             self.tasks.get(&place.task).is_some_and(&counts) && self.is_open_to(place, taker)
         };
-        let mut firsts = BTreeMap::<&str, &Place>::new();
+        let mut firsts = BTreeMap::<&str, &QueuedStep>::new();
         for (lane, places) in &self.lanes {
-            if (lane.is_short || taker.room == Room::Any)
+            if (lane.is_short || taker.room == NodeCapacity::Any)
                 && (taker.can_run)(&lane.needs)
                 && !(taker.is_outdone)(&lane.needs, &lane.wishes)
                 && let Some(place) = places.iter().find(is_open)
@@ -308,7 +313,7 @@ impl Queue {
         firsts.into_values().min_by_key(|place| self.turn(place, taker.now))
     }
 
-    fn is_open_to(&self, place: &Place, taker: &Taker<'_>) -> bool {
+    fn is_open_to(&self, place: &QueuedStep, taker: &ClaimingNode<'_>) -> bool {
         let Some(task) = self.tasks.get(&place.task) else { return false };
         let Some(step) = task.steps.get(place.step) else { return false };
         let awaits_asset = !task.is_preparation
@@ -320,7 +325,7 @@ impl Queue {
     }
 
     /// Orders the first steps of different keys.
-    fn turn(&self, place: &Place, now: LogTime) -> Option<(Reverse<i64>, Duration, u64)> {
+    fn turn(&self, place: &QueuedStep, now: LogTime) -> Option<(Reverse<i64>, Duration, u64)> {
         let task = self.tasks.get(&place.task)?;
         let usage = self.usage.get(&task.key).copied().unwrap_or_default();
         let aged = now.since(task.competes_at.max(usage.began_at)).as_secs() / AGEING.as_secs();
@@ -339,7 +344,7 @@ impl Queue {
         }
     }
 
-    fn remove(&mut self, task: &str) -> Option<Summary> {
+    fn remove(&mut self, task: &str) -> Option<QueuedTask> {
         let summary = self.tasks.remove(task)?;
         for (lane, place) in summary.places(task) {
             if self.lanes.get_mut(lane).is_some_and(|it| it.remove(&place) && it.is_empty()) {

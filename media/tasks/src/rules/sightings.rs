@@ -28,7 +28,7 @@ pub(crate) struct Sighting {
 
 /// What a watch remembers.
 #[derive(Debug, Default)]
-pub(crate) struct Memory {
+pub(crate) struct WatchMemory {
     /// By path, with the time since which the file is missing.
     marks: BTreeMap<String, (Mark, Option<LogTime>)>,
 }
@@ -70,7 +70,7 @@ impl Sighting {
     }
 }
 
-impl Memory {
+impl WatchMemory {
     pub(crate) fn remember(&mut self, marks: impl IntoIterator<Item = Mark>) {
         self.marks.extend(marks.into_iter().map(|mark| (mark.path.clone(), (mark, None))));
     }

@@ -113,7 +113,7 @@ impl TaskSpec {
         further.chain([self.input.clone()]).collect()
     }
 
-    /// Where a step gets the film's words; `None`: from subtitles, if its input has some. Steps
+    /// Where a step gets the video's words; `None`: from subtitles, if its input has some. Steps
     /// that read no words count as reading the speech.
     pub(crate) fn transcript_source(&self, step: &StepSpec) -> Option<TranscriptSource> {
         let follows_subtitles =
@@ -232,7 +232,7 @@ impl StepSpec {
         if reads_words { Needs::from([Need::Speech, Need::Language]) } else { Needs::new() }
     }
 
-    /// Whether it rewrites the whole film.
+    /// Whether it rewrites the whole video.
     pub(crate) const fn is_encoding(&self) -> bool {
         match &self.step {
             Step::Transcode(_) | Step::Adaptive(_) => true,

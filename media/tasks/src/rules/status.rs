@@ -87,7 +87,7 @@ pub(crate) struct StepLease {
 
 /// What a step that succeeded made.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Made {
+pub(crate) struct StepProducts {
     pub(crate) files: Vec<StepFile>,
     pub(crate) report: Option<InspectionReport>,
     pub(crate) summary: Option<Summary>,
@@ -102,7 +102,7 @@ pub(crate) struct Made {
 /// How an attempt ends.
 #[derive(Clone, Debug)]
 pub(crate) enum Ending {
-    Done(Box<Made>),
+    Done(Box<StepProducts>),
     Failed(Fault),
     /// Its node died, or was cut off.
     Lost,
@@ -176,8 +176,17 @@ impl TaskStatus {
         let Some(step) = self.steps.get_mut(lease.step) else { return };
         match ending {
             Ending::Done(made) => {
-                let Made { files, report, summary, scenes, review, erased, found, warnings, asset } =
-                    *made;
+                let StepProducts {
+                    files,
+                    report,
+                    summary,
+                    scenes,
+                    review,
+                    erased,
+                    found,
+                    warnings,
+                    asset,
+                } = *made;
                 (step.files, step.files_omitted) = listed(files, files_bytes_max);
                 (step.report, step.summary) = (report, summary);
                 (step.scenes, step.review, step.erased) = (scenes, review, erased);

@@ -10,7 +10,7 @@ use crate::harness::{
 
 const GIFTS: &str = "/v1/rooms/show/live/gifts";
 const ENVELOPES: &str = "/v1/rooms/show/live/envelopes";
-const RESTRAINTS: &str = "/v1/rooms/show/live/restraints";
+const MUTES_AND_BANS: &str = "/v1/rooms/show/live/restraints";
 
 async fn join(members: &[&ChatSocket]) {
     for member in members {
@@ -90,9 +90,9 @@ fn only_back_ends_give_and_the_words_of_muted_and_banned_senders_reach_nobody() 
 
         backend.post(ENVELOPES, envelope).ok().await;
         assert_eq!(news(&ada).await[0]["envelopes"][0]["text"], "spam");
-        backend.put(RESTRAINTS, json!({ "who": "muted", "forMs": 60_000 })).ok().await;
+        backend.put(MUTES_AND_BANS, json!({ "who": "muted", "forMs": 60_000 })).ok().await;
         backend
-            .put(RESTRAINTS, json!({ "who": "banned", "out": true, "forMs": 60_000 }))
+            .put(MUTES_AND_BANS, json!({ "who": "banned", "out": true, "forMs": 60_000 }))
             .ok()
             .await;
         backend.post(GIFTS, gifts).ok().await;

@@ -187,23 +187,24 @@ fn a_back_end_announces_reads_and_ends_a_live_chat_on_any_node() {
 fn a_back_end_mutes_and_bans_a_user_of_another_node() {
     simulate(async |world| {
         let [first, second, third] = world.cluster(json!({})).await;
-        let restrain = |restraint| second.backend().put(&format!("{LIVE}/restraints"), restraint);
+        let restrict =
+            |restriction| second.backend().put(&format!("{LIVE}/restraints"), restriction);
         let mute = json!({ "who": "eve", "forMs": "600000" });
-        assert_eq!(restrain(mute.clone()).await.status, 404, "nobody is there yet");
+        assert_eq!(restrict(mute.clone()).await.status, 404, "nobody is there yet");
         let [ada] = online(&first, ["ada"]).await;
         let [eve] = online(&third, ["eve"]).await;
         ada.ok(join()).await;
         eve.ok(join()).await;
 
-        restrain(mute).ok().await;
+        restrict(mute).ok().await;
         pass(SECOND).await;
         assert_eq!(eve.refused(say("boo")).await["name"], "Muted");
-        restrain(json!({ "who": "eve", "forMs": "0" })).ok().await;
+        restrict(json!({ "who": "eve", "forMs": "0" })).ok().await;
         pass(SECOND).await;
         eve.ok(say("sorry")).await;
         assert_eq!(texts(&heard(&ada).await), json!(["sorry"]));
 
-        restrain(json!({ "who": "eve", "out": true, "forMs": "600000" })).ok().await;
+        restrict(json!({ "who": "eve", "out": true, "forMs": "600000" })).ok().await;
         assert_eq!(eve.push("liveEnded", |_| true).await, json!({ "room": ROOM, "removed": true }));
         assert_eq!(eve.refused(join()).await["name"], "Banned");
         assert_eq!(counts(&ada).await["audience"], "1");

@@ -1,9 +1,9 @@
-//! The trail: what it tells, what it keeps out, and what it costs.
+//! The audit log: what it tells, what it keeps out, and what it costs.
 
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
-use super::{add_operator, installer, read_trail, sign_in, try_password};
+use super::{add_operator, installer, read_audit_log, sign_in, try_password};
 use crate::harness::{
     API_KEY, Client, MINUTE, Node, SECOND, now_ms, pass, private_conversation, simulate, text,
 };
@@ -25,7 +25,7 @@ async fn night_shift(node: &Node) {
     let app = with_grants("app", json!({ "roomCreate": true }));
     let teacher =
         with_grants("teacher", json!({ "room": "hall", "roomJoin": true, "roomAdmin": true }));
-    // The escaped dot must get past neither roles nor trail.
+    // The escaped dot must get past neither roles nor audit log.
     let call = |caller: &Client, method: &str, fields: Value| {
         caller.post(&format!("/twirp/livekit%2ERoomService/{method}"), fields)
     };
@@ -57,9 +57,9 @@ fn another_node_tells_who_did_what_after_five_seconds_without_looks_or_traffic()
         night_shift(&second).await;
 
         pass(4 * SECOND).await;
-        assert_eq!(lines(&read_trail(&third, &since).await), [""; 0]);
+        assert_eq!(lines(&read_audit_log(&third, &since).await), [""; 0]);
         pass(2 * SECOND).await;
-        let entries = read_trail(&third, &since).await;
+        let entries = read_audit_log(&third, &since).await;
         let expected = [
             "night | operator | POST /v1/console/session |  | done",
             "app | backend | RoomService/CreateRoom | room=hall | done",
@@ -79,14 +79,15 @@ fn another_node_tells_who_did_what_after_five_seconds_without_looks_or_traffic()
 }
 
 #[test]
-fn neither_the_trail_nor_the_log_has_bodies_or_secrets() {
+fn neither_the_audit_log_nor_the_log_has_bodies_or_secrets() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         prepare(&node).await;
         try_password(&node, "a-password-in-the-wrong-field", "night").refused().await;
         night_shift(&node).await;
 
-        let everything = json!(read_trail(&node, "limit=1000").await).to_string() + &world.log();
+        let everything =
+            json!(read_audit_log(&node, "limit=1000").await).to_string() + &world.log();
         assert!(everything.contains("action of an operator"));
         for secret in ["private words", "key=private", "password of", "wrong-field", "stoa_op_"] {
             assert!(!everything.contains(secret), "{secret}");
@@ -95,20 +96,20 @@ fn neither_the_trail_nor_the_log_has_bodies_or_secrets() {
 }
 
 #[test]
-fn the_trail_is_filtered_and_paged_and_a_bad_query_names_its_field() {
+fn the_audit_log_is_filtered_and_paged_and_a_bad_query_names_its_field() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let since = prepare(&node).await;
         night_shift(&node).await;
-        let entries = read_trail(&node, &format!("since={since}")).await;
+        let entries = read_audit_log(&node, &format!("since={since}")).await;
         let newest_at: u64 = entries[0]["at"].as_str().unwrap().parse().unwrap();
 
-        assert_eq!(read_trail(&node, "actor=night&outcome=denied").await, entries[1..=1]);
+        assert_eq!(read_audit_log(&node, "actor=night&outcome=denied").await, entries[1..=1]);
         let by_text = format!("text=USER%3Dpupil-1&until={}", newest_at + 1);
-        assert_eq!(read_trail(&node, &by_text).await, entries[3..=3]);
+        assert_eq!(read_audit_log(&node, &by_text).await, entries[3..=3]);
         let page = installer(&node).get("/v1/trail?actor=night&limit=3").ok().await;
         let rest = format!("actor=night&before={}", page["next"].as_str().unwrap());
-        assert_eq!(read_trail(&node, &rest).await, entries[6..]);
+        assert_eq!(read_audit_log(&node, &rest).await, entries[6..]);
 
         for query in ["kind=robot", "since=today", "limit=0", "before=1", "outcme=done"] {
             let refusal = installer(&node).get(&format!("/v1/trail?{query}")).await;
@@ -120,7 +121,7 @@ fn the_trail_is_filtered_and_paged_and_a_bad_query_names_its_field() {
 }
 
 #[test]
-fn the_host_of_a_stream_is_in_the_trail_as_a_host() {
+fn the_host_of_a_stream_is_in_the_audit_log_as_a_host() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let video = json!({ "room": "stoa.stream.show", "roomAdmin": true });
@@ -129,7 +130,7 @@ fn the_host_of_a_stream_is_in_the_trail_as_a_host() {
         let deletion = json!({ "who": "troll", "guest": true });
         presenter.post("/v1/rooms/stoa.stream.show/live/deletions", deletion).ok().await;
         let expected = "presenter | host | POST /v1/rooms/{room}/live/deletions | room=stoa.stream.show who=troll guest=true | done";
-        assert_eq!(lines(&read_trail(&node, "actor=presenter").await), [expected]);
+        assert_eq!(lines(&read_audit_log(&node, "actor=presenter").await), [expected]);
     });
 }
 
@@ -147,7 +148,7 @@ fn a_hundred_actions_cost_the_log_a_few_entries_and_outlast_their_nodes_stop() {
         let unban = |number| backend.delete(&format!("/v1/streams/never-{number}/ban"));
         join_all((0..100).map(|number| unban(number).into_future())).await;
         third.stop().await;
-        assert_eq!(read_trail(&first, "text=stream%3Dnever-&limit=1000").await.len(), 100);
+        assert_eq!(read_audit_log(&first, "text=stream%3Dnever-&limit=1000").await.len(), 100);
         let cost = applied(&first).await - before;
         assert!(cost < 20, "{cost} entries");
 
@@ -161,7 +162,7 @@ fn a_hundred_actions_cost_the_log_a_few_entries_and_outlast_their_nodes_stop() {
 
 /// The targets of the entries that a query finds, the oldest first.
 async fn targets(node: &Node, query: &str) -> Vec<String> {
-    let entries = read_trail(node, query).await;
+    let entries = read_audit_log(node, query).await;
     entries.iter().rev().map(|entry| entry["target"].as_str().unwrap_or("").to_owned()).collect()
 }
 
@@ -190,7 +191,7 @@ fn an_entry_tells_what_was_decided_and_whom_it_hit() {
 }
 
 #[test]
-fn an_admin_who_reads_messages_is_in_the_trail_once_a_minute_and_a_back_end_is_not() {
+fn an_admin_who_reads_messages_is_in_the_audit_log_once_a_minute_and_a_back_end_is_not() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let [ada, _] = node.enroll(["ada", "bob"]).await;
@@ -260,6 +261,6 @@ fn exports_erasures_and_removals_are_recorded_and_need_their_roles() {
             "day | operator | GET /v1/accounts/{user}/export | user=pupil-1 | done",
             "day | operator | DELETE /v1/accounts/{user} | user=pupil-1 erase=true | done",
         ];
-        assert_eq!(lines(&read_trail(&node, "text=pupil-1&outcome=done").await), expected);
+        assert_eq!(lines(&read_audit_log(&node, "text=pupil-1&outcome=done").await), expected);
     });
 }

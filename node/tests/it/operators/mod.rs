@@ -1,10 +1,10 @@
-//! Operators: their sessions, their roles and the trail.
+//! Operators: their sessions, their roles and the audit log.
 
+mod audit_log;
 mod provider;
 mod refusals;
 mod roles;
 mod sessions;
-mod trail;
 
 use serde_json::{Value, json};
 
@@ -38,8 +38,8 @@ async fn sign_in(node: &Node, name: &str) -> Client {
     node.anonymous().with_token(session["token"].as_str().unwrap())
 }
 
-/// The entries of the trail that a query finds, the newest first.
-async fn read_trail(node: &Node, query: &str) -> Vec<Value> {
+/// The entries of the audit log that a query finds, the newest first.
+async fn read_audit_log(node: &Node, query: &str) -> Vec<Value> {
     let page = installer(node).get(&format!("/v1/trail?{query}")).ok().await;
     page["entries"].as_array().cloned().unwrap_or_default()
 }

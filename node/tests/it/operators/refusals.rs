@@ -7,7 +7,7 @@ use tokio::{
     net::TcpListener,
 };
 
-use super::{add_operator, installer, read_trail, try_password};
+use super::{add_operator, installer, read_audit_log, try_password};
 use crate::harness::{Answer, SECOND, StandIn, World, pass, simulate};
 
 #[test]
@@ -23,7 +23,7 @@ fn wrong_passwords_are_throttled_alike_for_known_and_unknown_names() {
             assert_eq!(statuses, [401, 401, 401, 401, 401, 429, 429]);
         }
 
-        let failed = read_trail(&node, "kind=anonymous").await;
+        let failed = read_audit_log(&node, "kind=anonymous").await;
         let actors: Vec<_> = failed.iter().map(|entry| entry["actor"].as_str()).collect();
         assert_eq!(actors, [[None; 5], [Some("guessed"); 5]].concat());
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{add_operator, installer, read_trail, sign_in};
+use super::{add_operator, installer, read_audit_log, sign_in};
 use crate::harness::{Client, Node, SignalSocket, World, host_token, simulate};
 
 /// The product's lists of what each role may do.
@@ -130,7 +130,7 @@ fn a_moderator_sees_that_there_is_a_file_and_only_an_admin_gets_its_link() {
             for answer in [&list, &file] {
                 assert_eq!(answer.to_string().contains("sig="), gets_link, "{answer}");
             }
-            assert_eq!(read_trail(&node, &format!("actor={role}&text=files")).await.len(), 2);
+            assert_eq!(read_audit_log(&node, &format!("actor={role}&text=files")).await.len(), 2);
         }
     });
 }

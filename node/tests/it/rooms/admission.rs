@@ -168,8 +168,8 @@ fn an_admission_holds_on_every_node_and_after_the_loss_of_the_one_that_gave_it()
         assert_eq!(waiting.knock(&second).await["state"], "waiting");
 
         waiting.request(&third, true).ok().await;
-        let door = manage(&second, "GET", "door", Value::Null).await;
-        assert_eq!(door, json!({ "waitingRoom": true }));
+        let admission = manage(&second, "GET", "door", Value::Null).await;
+        assert_eq!(admission, json!({ "waitingRoom": true }));
         first.cut_off(false);
     });
 }

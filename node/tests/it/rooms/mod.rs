@@ -1,8 +1,8 @@
-//! Rooms without media: their doors, breakout rooms, notes and agents.
+//! Rooms without media: their admission, breakout rooms, notes and agents.
 
+mod admission;
 pub(crate) mod agents;
 mod breakouts;
-mod door;
 mod notes;
 mod shares;
 
@@ -55,7 +55,7 @@ impl LinkBearer {
         names.map(|name| Self { link: string(&link["token"]).to_owned(), name })
     }
 
-    /// Asks to come in, and returns the door's `state`, `identity` and `token`.
+    /// Asks to come in, and returns the verdict's `state`, `identity` and `token`.
     async fn knock(&self, node: &Node) -> Value {
         self.request(node, false).ok().await
     }

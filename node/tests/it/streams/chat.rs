@@ -1,4 +1,4 @@
-//! The chat that a stream's card gives to its viewers, and how its hosts moderate it.
+//! The chat that a stream's details give to its viewers, and how its hosts moderate it.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use live_core::url_signing;
@@ -9,7 +9,7 @@ use crate::harness::{ChatSocket, Client, Node, Request, SECOND, World, pass, sim
 
 const ROOM: &str = "stoa.stream.show";
 const DELETIONS: &str = "/v1/rooms/stoa.stream.show/live/deletions";
-const RESTRAINTS: &str = "/v1/rooms/stoa.stream.show/live/restraints";
+const MUTES_AND_BANS: &str = "/v1/rooms/stoa.stream.show/live/restraints";
 
 /// A node whose viewers need a signature.
 async fn start(world: &World) -> Node {
@@ -77,7 +77,7 @@ async fn read_by_latecomer(node: &Node) -> Value {
 }
 
 #[test]
-fn a_stream_has_a_chat_while_its_card_says_so_and_only_for_its_viewers() {
+fn a_stream_has_a_chat_while_its_details_say_so_and_only_for_its_viewers() {
     simulate(async |world| {
         let node = start(world).await;
         assert_eq!(ask_for_pass(&node, "early").await.status, 404);
@@ -136,18 +136,18 @@ fn only_the_streams_hosts_mute_and_ban_a_viewer_for_as_long_as_they_say() {
         let host = host_of(&node, "show");
         let polite = Viewer::join(&node, "polite").await;
         let rude = Viewer::join(&node, "rude").await;
-        let restraint =
+        let restriction =
             |is_out| json!({ "who": rude.identity, "guest": true, "out": is_out, "forMs": 60_000 });
 
         for other in [&polite.client, &host_of(&node, "other")] {
-            let (status, _) = other.put(RESTRAINTS, restraint(false)).refused().await;
+            let (status, _) = other.put(MUTES_AND_BANS, restriction(false)).refused().await;
             assert!(matches!(status, 401 | 403), "{status}");
         }
 
         for (is_out, request, error) in
             [(false, send(text("again")), "Muted"), (true, join(), "Banned")]
         {
-            host.put(RESTRAINTS, restraint(is_out)).ok().await;
+            host.put(MUTES_AND_BANS, restriction(is_out)).ok().await;
             assert_eq!(rude.socket.refused(request.clone()).await["name"], error);
             pass(59 * SECOND).await;
             assert_eq!(rude.socket.refused(request.clone()).await["name"], error);

@@ -44,9 +44,9 @@ fn a_viewer_chats_in_a_hidden_stream_without_learning_its_name() {
         back_end(&node).put("/v1/streams/hidden/card", json!({ "chat": true })).ok().await;
 
         let path = format!("/v1/streams/ticket-1/card?{}", signature("ticket-1"));
-        let card = node.anonymous().get(&path).ok().await;
+        let details = node.anonymous().get(&path).ok().await;
         let one_pass = get_pass(&node, "ticket-1").await;
-        assert_eq!(card["room"], one_pass["room"]);
+        assert_eq!(details["room"], one_pass["room"]);
         let one = ChatSeat::with_pass(&node, &one_pass).await;
         let other = ChatSeat::with_pass(&node, &get_pass(&node, "ticket-2").await).await;
         one.say("hello").await;
@@ -55,8 +55,9 @@ fn a_viewer_chats_in_a_hidden_stream_without_learning_its_name() {
 
         back_end(&node).delete("/v1/streams/hidden/card").ok().await;
         one.socket.push("liveEnded", |_| true).await;
-        let tokens = [&one_pass["token"], &card["reminderToken"]].map(|it| claims_of(string(it)));
-        let told = json!([card, one_pass, tokens, one.joined, one.socket.unasked_frames()]);
+        let tokens =
+            [&one_pass["token"], &details["reminderToken"]].map(|it| claims_of(string(it)));
+        let told = json!([details, one_pass, tokens, one.joined, one.socket.unasked_frames()]);
         assert!(!told.to_string().contains("hidden"), "{told}");
     });
 }

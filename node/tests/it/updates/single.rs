@@ -39,6 +39,6 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/push/reminder",
     "PUT /v1/rooms/{room}/board/pages/{page}/elements/{id}",
     "PUT /v1/rooms/{room}/live/restraints",
-    // No route shows a visitor's two flags. `rooms::door` tries each of them.
+    // No route shows a visitor's two flags. `rooms::admission` tries each of them.
     "PATCH /v1/rooms/{room}/visitors/{identity}",
 ];

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use platform_log::LogClient;
-use state_machine::callbacks::{Callbacks, Command, PresenceChange};
+use state_machine::callbacks::{CallbackCommand, Callbacks, PresenceChange};
 use tokio::{sync::mpsc, time::sleep};
 
 use super::Outcome;
@@ -39,7 +39,11 @@ async fn submit(log: LogClient, mut unsubmitted: mpsc::Receiver<PresenceChange>)
     let mut batch = Vec::new();
     while let count @ 1.. = unsubmitted.recv_many(&mut batch, BATCH_MAX).await {
         // Not repeated: a second application would be new events, with other ids.
-        if log.submit::<Callbacks>(&Command::Presence(std::mem::take(&mut batch))).await.is_err() {
+        if log
+            .submit::<Callbacks>(&CallbackCommand::Presence(std::mem::take(&mut batch)))
+            .await
+            .is_err()
+        {
             Outcome::Dropped.add(count as u64);
         }
         sleep(PAUSE).await;

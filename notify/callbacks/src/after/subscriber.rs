@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use platform_log::LogClient;
 use proto::level::Level;
-use state_machine::callbacks::{self, Callbacks, Command, Terms};
+use state_machine::callbacks::{self, CallbackCommand, Callbacks, Terms};
 use tokio::time::{Instant, sleep};
 
 use super::{oldest_gauge, receivers::Receivers};
@@ -61,7 +61,7 @@ impl Subscriber<'_> {
             }
             match self
                 .log
-                .submit_until_applied::<Callbacks>(&Command::Subscribe(terms.clone()))
+                .submit_until_applied::<Callbacks>(&CallbackCommand::Subscribe(terms.clone()))
                 .await
             {
                 Ok(_) => drop(self.stated.insert(terms.name.clone(), terms)),
@@ -87,7 +87,10 @@ impl Subscriber<'_> {
             let Some(subscription) = state.callbacks.named(&name) else { continue };
             if state.jobs.get(&subscription.job()).and_then(|job| job.lease()).is_none() {
                 // If this fails, the subscription ends when its events have expired.
-                let _ = self.log.submit::<Callbacks>(&Command::Unsubscribe(subscription.id)).await;
+                let _ = self
+                    .log
+                    .submit::<Callbacks>(&CallbackCommand::Unsubscribe(subscription.id))
+                    .await;
             }
         }
     }

@@ -9,7 +9,8 @@ use platform_log::{
 use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
 use proto::error::NodeError;
 use state_machine::callbacks::{
-    self, Ack, BATCH_EVENTS_MAX, Callbacks, Command, Delivery, Event, SubscriptionId,
+    self, Ack, BATCH_EVENTS_MAX, CallbackCommand, CallbackQueueEvent, Callbacks, Delivery,
+    SubscriptionId,
 };
 use tokio::sync::watch;
 
@@ -95,7 +96,7 @@ impl delivery::Outbox for Sender {
     }
 
     async fn acknowledge(&self, acks: Vec<Ack>) -> bool {
-        let command = Command::Acknowledge(self.id, acks);
+        let command = CallbackCommand::Acknowledge(self.id, acks);
         self.log().submit_until_applied::<Callbacks>(&command).await.is_ok()
     }
 
@@ -123,13 +124,17 @@ impl Sender {
     }
 
     /// Counts what was dropped, and returns the queues that got events.
-    fn on_events(&self, events: Vec<Event>) -> Vec<String> {
+    fn on_events(&self, events: Vec<CallbackQueueEvent>) -> Vec<String> {
         let mut queues = Vec::new();
         for event in events {
             match event {
-                Event::Queued(id, queue) if id == self.id => queues.push(queue),
-                Event::Dropped(id, count) if id == self.id => Outcome::Dropped.add(count as u64),
-                Event::Queued(..) | Event::Dropped(..) | Event::SubscriptionsChanged => {}
+                CallbackQueueEvent::Queued(id, queue) if id == self.id => queues.push(queue),
+                CallbackQueueEvent::Dropped(id, count) if id == self.id => {
+                    Outcome::Dropped.add(count as u64)
+                }
+                CallbackQueueEvent::Queued(..)
+                | CallbackQueueEvent::Dropped(..)
+                | CallbackQueueEvent::SubscriptionsChanged => {}
             }
         }
         queues
@@ -153,7 +158,10 @@ impl Sender {
                     "an after-callback answered 410; paused until it is resumed"
                 );
                 // If this fails, the next 410 repeats it.
-                let _ = self.log().submit::<Callbacks>(&Command::SetPaused(self.id, true)).await;
+                let _ = self
+                    .log()
+                    .submit::<Callbacks>(&CallbackCommand::SetPaused(self.id, true))
+                    .await;
             }
             Refusal::Failed(failure) if turn.failures == WARN_AT_FAILURES => {
                 tracing::warn!(address, queue = turn.queue, %failure, "an after-callback keeps failing; retrying");

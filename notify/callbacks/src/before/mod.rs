@@ -17,12 +17,12 @@ use std::sync::{
 };
 
 use im_core::wire::pb;
-use im_server::review::{Kind, Subject};
+use im_server::review::{ReviewKind, ReviewSubject};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{Action, Command},
+    im::{ChatAction, ChatCommand},
 };
 use tokio::time::Instant;
 
@@ -64,17 +64,17 @@ impl Before {
         self.kinds.store(kinds, Ordering::Release);
     }
 
-    pub(crate) fn reviews(&self, kind: Kind) -> bool {
+    pub(crate) fn reviews(&self, kind: ReviewKind) -> bool {
         self.kinds.load(Ordering::Acquire) & bit(kind) != 0
     }
 
     pub(crate) async fn review(
         &self,
-        subject: Subject<'_>,
+        subject: ReviewSubject<'_>,
         context: &str,
     ) -> Result<(), NodeError> {
         match subject {
-            Subject::Command(command) => self.review_command(command, context).await,
+            ReviewSubject::Command(command) => self.review_command(command, context).await,
             other => self.ask(other, context).await,
         }
     }
@@ -89,9 +89,13 @@ impl Before {
         self.addresses.get().iter().map(|address| address.status(node)).collect()
     }
 
-    async fn review_command(&self, command: &mut Command, context: &str) -> Result<(), NodeError> {
-        let Action::Send(send) = &command.action else {
-            return self.ask(Subject::Command(command), context).await;
+    async fn review_command(
+        &self,
+        command: &mut ChatCommand,
+        context: &str,
+    ) -> Result<(), NodeError> {
+        let ChatAction::Send(send) = &command.action else {
+            return self.ask(ReviewSubject::Command(command), context).await;
         };
         if let Some(repetition) = repeats::repetition(&self.client.log, &command.actor, send).await
         {
@@ -108,16 +112,16 @@ impl Before {
     }
 
     /// Fails if there is none, and a repetition is to ask again.
-    async fn verdict(&self, original: &Command, context: &str) -> Result<Verdict, NodeError> {
+    async fn verdict(&self, original: &ChatCommand, context: &str) -> Result<Verdict, NodeError> {
         let mut command = original.clone();
-        match self.ask(Subject::Command(&mut command), context).await {
+        match self.ask(ReviewSubject::Command(&mut command), context).await {
             Ok(()) => Ok(Ok((command != *original).then_some(command.action))),
             Err(refusal) if refusal.code == ErrorCode::CallbackRefused => Ok(Err(refusal)),
             Err(unavailable) => Err(unavailable),
         }
     }
 
-    async fn ask(&self, mut subject: Subject<'_>, context: &str) -> Result<(), NodeError> {
+    async fn ask(&self, mut subject: ReviewSubject<'_>, context: &str) -> Result<(), NodeError> {
         let Some(kind) = subject.kind() else { return Ok(()) };
         let Some(address) = self.find(|config| config.kinds.contains(&kind)) else { return Ok(()) };
         let fields = question::fields(&subject, context, &self.wire);
@@ -131,6 +135,6 @@ impl Before {
     }
 }
 
-const fn bit(kind: Kind) -> u32 {
+const fn bit(kind: ReviewKind) -> u32 {
     1 << kind as u32
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use im_core::wire::pb;
-use im_server::review::{Caption, LiveMessage, SignUp, Subject, Upload};
+use im_server::review::{Caption, LiveMessage, ReviewSubject, SignUp, Upload};
 use proto::im::{
-    Action, Actor, Command, ConversationId, MessageOptions, Profile, Sequence,
+    Actor, ChatAction, ChatCommand, ConversationId, MessageOptions, Profile, Sequence,
     command::{AccountAction, GroupAction, MessageAction, ProfileChange, RelationAction},
 };
 use serde_json::{Map, Value, json};
@@ -13,27 +13,31 @@ use serde_json::{Map, Value, json};
 use crate::{client::fields_of, wire::Wire};
 
 /// Its fields, but for `id`, `event` and `createdAt`.
-pub(super) fn fields(subject: &Subject<'_>, context: &str, wire: &Wire) -> Map<String, Value> {
+pub(super) fn fields(
+    subject: &ReviewSubject<'_>,
+    context: &str,
+    wire: &Wire,
+) -> Map<String, Value> {
     let mut fields = match subject {
-        Subject::Command(command) => of_command(command, wire),
-        Subject::SignUp(sign_up) => fields_of(of_sign_up(sign_up)),
-        Subject::Upload(upload) => fields_of(of_upload(upload)),
-        Subject::Caption(caption) => fields_of(of_caption(caption)),
-        Subject::LiveMessage(live) => fields_of(of_live_message(live)),
+        ReviewSubject::Command(command) => of_command(command, wire),
+        ReviewSubject::SignUp(sign_up) => fields_of(of_sign_up(sign_up)),
+        ReviewSubject::Upload(upload) => fields_of(of_upload(upload)),
+        ReviewSubject::Caption(caption) => fields_of(of_caption(caption)),
+        ReviewSubject::LiveMessage(live) => fields_of(of_live_message(live)),
     };
     fields.extend(fields_of(json!({ "context": filled(context) })));
     fields
 }
 
-fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
+fn of_command(command: &ChatCommand, wire: &Wire) -> Map<String, Value> {
     let mut fields = fields_of(match &command.actor {
         Actor::User { user, .. } => json!({ "user": user }),
         Actor::Backend { user } => json!({ "user": user, "byBackend": true }),
     });
     fields.extend(fields_of(match &command.action {
-        Action::Send(send) | Action::Schedule { send, .. } => {
+        ChatAction::Send(send) | ChatAction::Schedule { send, .. } => {
             let scheduled_at = match &command.action {
-                Action::Schedule { at, .. } => Some(at.0.to_string()),
+                ChatAction::Schedule { at, .. } => Some(at.0.to_string()),
                 _ => None,
             };
             let pb::Message { content, options, .. } = wire.draft(&send.content, &send.options);
@@ -47,20 +51,20 @@ fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
                 "scheduledAt": scheduled_at,
             })
         }
-        Action::Message { conversation, seq, action } => of_edit(conversation, *seq, action, wire),
-        Action::Group { group, action } => {
+        ChatAction::Message { conversation, seq, action } => of_edit(conversation, *seq, action, wire),
+        ChatAction::Group { group, action } => {
             let mut fields = fields_of(of_group(action));
             fields.insert("group".to_owned(), json!(group));
             Value::Object(fields)
         }
-        Action::Relation { peer, action } => match action {
+        ChatAction::Relation { peer, action } => match action {
             RelationAction::Request { message, source, .. } => {
                 json!({ "action": "request", "peer": peer, "text": message, "source": filled(source) })
             }
             RelationAction::Accept { .. } => json!({ "action": "accept", "peer": peer }),
             _ => json!({ "action": "refuse", "peer": peer }),
         },
-        Action::Account { user, action: AccountAction::UpdateProfile(change) | AccountAction::UpdateProfileKeeping { change, .. } } => {
+        ChatAction::Account { user, action: AccountAction::UpdateProfile(change) | AccountAction::UpdateProfileKeeping { change, .. } } => {
             let ProfileChange { name, avatar, about, custom, .. } = &**change;
             let custom = custom.iter().map(|(key, field)| (key, field.as_ref().map(|field| &field.value)));
             json!({

@@ -10,7 +10,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use platform_log::LogClient;
 use proto::{
     error::NodeError,
-    im::{Action, Actor, Command, Content, Reply, command::Send},
+    im::{Actor, ChatAction, ChatCommand, ChatReply, Content, command::Send},
     store::Batch,
 };
 use tokio::{sync::OnceCell, time::Instant};
@@ -21,7 +21,7 @@ const VERDICTS_MAX: usize = 4_096;
 const VERDICT_FOR: Duration = Duration::from_secs(60);
 
 /// The rewritten action, if it was rewritten, or the refusal.
-pub(super) type Verdict = Result<Option<Action>, NodeError>;
+pub(super) type Verdict = Result<Option<ChatAction>, NodeError>;
 
 /// Verdicts on messages that are not stored: under review, on their way to the log, or refused.
 #[derive(Default)]
@@ -58,20 +58,20 @@ pub(super) fn digest_of(actor: &Actor, send: &Send) -> Vec<u8> {
 
 /// If a message with the same `cmid` is stored: a command that gets its reply. That has no content,
 /// so nothing unreviewed is stored should the `cmid` be forgotten meanwhile.
-pub(super) async fn repetition(log: &LogClient, actor: &Actor, send: &Send) -> Option<Command> {
+pub(super) async fn repetition(log: &LogClient, actor: &Actor, send: &Send) -> Option<ChatCommand> {
     let empty = Send {
         conversation: send.conversation.clone(),
         key: send.key,
         content: Content::Text { text: String::new() },
         options: Default::default(),
     };
-    let command = Command { actor: actor.clone(), action: Action::Send(Box::new(empty)) };
+    let command = ChatCommand { actor: actor.clone(), action: ChatAction::Send(Box::new(empty)) };
     let now = log.log_time();
     let level = log.level();
     let stored = log.read(move |rows| {
         let output =
             state_chat::apply_at_level(rows, now, level, &command, &mut Batch::new()).ok()?;
-        matches!(output.reply, Reply::Sent { duplicate: true, .. }).then_some(command)
+        matches!(output.reply, ChatReply::Sent { duplicate: true, .. }).then_some(command)
     });
     stored.await.ok()?
 }

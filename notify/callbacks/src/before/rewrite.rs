@@ -9,10 +9,10 @@ use im_core::{
     requests,
     wire::{normalise, pb},
 };
-use im_server::review::Subject;
+use im_server::review::ReviewSubject;
 use platform_http::Error;
 use proto::im::{
-    Action, Content, UserId,
+    ChatAction, Content, UserId,
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
 };
 use serde_json::json;
@@ -25,7 +25,7 @@ use crate::{
 
 /// Returns whether anything changed. After a failure nothing did.
 pub(super) fn apply(
-    subject: &mut Subject<'_>,
+    subject: &mut ReviewSubject<'_>,
     changes: Changes,
     wire: &Wire,
 ) -> Result<bool, Failure> {
@@ -33,24 +33,28 @@ pub(super) fn apply(
         return Ok(false);
     }
     match subject {
-        Subject::Command(command) => whole(&mut command.action, changes, |action, changes| {
-            chat_action(action, changes, wire)
-        }),
-        Subject::SignUp(sign_up) => whole(&mut sign_up.profile, changes, |profile, changes| {
-            replace(&mut profile.name, &mut changes.name);
-            replace(&mut profile.avatar, &mut changes.avatar);
-            replace(&mut profile.about, &mut changes.about);
-            Ok(())
-        }),
-        Subject::Upload(upload) => whole(&mut upload.name, changes, |name, changes| {
+        ReviewSubject::Command(command) => {
+            whole(&mut command.action, changes, |action, changes| {
+                chat_action(action, changes, wire)
+            })
+        }
+        ReviewSubject::SignUp(sign_up) => {
+            whole(&mut sign_up.profile, changes, |profile, changes| {
+                replace(&mut profile.name, &mut changes.name);
+                replace(&mut profile.avatar, &mut changes.avatar);
+                replace(&mut profile.about, &mut changes.about);
+                Ok(())
+            })
+        }
+        ReviewSubject::Upload(upload) => whole(&mut upload.name, changes, |name, changes| {
             replace(name, &mut changes.name);
             Ok(())
         }),
-        Subject::Caption(caption) => whole(&mut caption.text, changes, |text, changes| {
+        ReviewSubject::Caption(caption) => whole(&mut caption.text, changes, |text, changes| {
             replace(text, &mut changes.text);
             Ok(())
         }),
-        Subject::LiveMessage(live) => whole(&mut live.message.content, changes, live_content),
+        ReviewSubject::LiveMessage(live) => whole(&mut live.message.content, changes, live_content),
     }
 }
 
@@ -71,16 +75,16 @@ fn whole<T: Clone + PartialEq>(
     }
 }
 
-fn chat_action(action: &mut Action, changes: &mut Changes, wire: &Wire) -> Result<(), Error> {
+fn chat_action(action: &mut ChatAction, changes: &mut Changes, wire: &Wire) -> Result<(), Error> {
     match action {
-        Action::Send(send) | Action::Schedule { send, .. } => {
+        ChatAction::Send(send) | ChatAction::Schedule { send, .. } => {
             content(&mut send.content, changes)?;
             options(send, changes, wire)?;
         }
-        Action::Message { action: MessageAction::Edit { content: new }, .. } => {
+        ChatAction::Message { action: MessageAction::Edit { content: new }, .. } => {
             content(new, changes)?;
         }
-        Action::Message {
+        ChatAction::Message {
             action: MessageAction::EditWithOptions { content: new, options },
             ..
         } => {
@@ -92,11 +96,11 @@ fn chat_action(action: &mut Action, changes: &mut Changes, wire: &Wire) -> Resul
                 **options = requests::read_options_change(fields)?;
             }
         }
-        Action::Group { action, .. } => group(action, changes),
-        Action::Relation { action: RelationAction::Request { message, .. }, .. } => {
+        ChatAction::Group { action, .. } => group(action, changes),
+        ChatAction::Relation { action: RelationAction::Request { message, .. }, .. } => {
             replace(message, &mut changes.text);
         }
-        Action::Account {
+        ChatAction::Account {
             action:
                 AccountAction::UpdateProfile(change)
                 | AccountAction::UpdateProfileKeeping { change, .. },

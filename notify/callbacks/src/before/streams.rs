@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use im_server::review::Kind;
+use im_server::review::ReviewKind;
 use live_core::{
     name_rules::check_targets,
     url_signing::{AccessRequest, Action, is_name},
@@ -62,10 +62,10 @@ impl Answer {
     }
 }
 
-const fn kind_of(action: Action) -> Kind {
+const fn kind_of(action: Action) -> ReviewKind {
     match action {
-        Action::Push => Kind::Publish,
-        Action::Play => Kind::Play,
+        Action::Push => ReviewKind::Publish,
+        Action::Play => ReviewKind::Play,
     }
 }
 

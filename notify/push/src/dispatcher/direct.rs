@@ -7,11 +7,11 @@ use proto::error::NodeError;
 use state_chat_services::push::Kind;
 
 use super::Dispatcher;
-use crate::{direct::Direct, holder::Record};
+use crate::{direct::DirectPush, holder::Record};
 
 impl Dispatcher {
     /// Returns what each device's service answered.
-    pub(crate) async fn send_direct(&self, direct: Direct) -> Result<Vec<Record>, NodeError> {
+    pub(crate) async fn send_direct(&self, direct: DirectPush) -> Result<Vec<Record>, NodeError> {
         let (clients, event) = (self.clients().await?, direct.name());
         let (shared, now, policy) = (Arc::clone(&clients), self.log.now(), self.holder().policy);
         let pushes =

@@ -27,7 +27,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_chat_services::push::{self, Command, Dispatch, HolderAction, Push};
+use state_chat_services::push::{self, Dispatch, HolderAction, Push, PushCommand};
 use state_machine::{chat::Chat, jobs::Job};
 use tokio::{
     sync::Semaphore,
@@ -243,7 +243,7 @@ impl Dispatcher {
 
     /// Ends when the command is applied here, and fails if the lease is lost.
     async fn submit(&self, action: HolderAction) -> Result<LogTime, NodeError> {
-        let command = Command::Holder { epoch: self.epoch, action };
+        let command = PushCommand::Holder { epoch: self.epoch, action };
         Ok(self.log.submit_until_applied::<Push>(&command).await?)
     }
 

@@ -12,9 +12,9 @@ use super::{
     shown::{Entry, Mark, ShownMessage, hash},
 };
 use crate::{
-    compose::{Composed, Obsolete},
+    compose::{ComposedPush, Obsolete},
     counters::Skip,
-    model::{Candidate, Class, Subject, Task, Topic, UnreadMessage, Work},
+    model::{Class, PushCandidate, PushSubject, PushTask, PushWork, Topic, UnreadMessage},
     plan::Plan,
 };
 
@@ -27,7 +27,7 @@ const FAILURES_MAX: usize = 20_000;
 /// [`Holder::handle_answer`].
 #[derive(Clone, Debug)]
 pub(crate) struct Delivery {
-    pub(crate) candidate: Candidate,
+    pub(crate) candidate: PushCandidate,
     pub(crate) is_silent: bool,
     /// Made at once, so that a concurrent round does not send the same.
     marks: Vec<Mark>,
@@ -36,10 +36,12 @@ pub(crate) struct Delivery {
 /// What a claim says of these pushes.
 pub(crate) fn claimed_pages(deliveries: &[Delivery]) -> Vec<ClaimedPage> {
     let mut pages = BTreeMap::<(&ConversationId, _), ClaimedPage>::new();
-    for Candidate { id: TargetId { user, .. }, subject, .. } in
+    for PushCandidate { id: TargetId { user, .. }, subject, .. } in
         deliveries.iter().map(|one| &one.candidate)
     {
-        let Subject::Message(UnreadMessage { conversation, seq, .. }) = subject else { continue };
+        let PushSubject::Message(UnreadMessage { conversation, seq, .. }) = subject else {
+            continue;
+        };
         let page = pages.entry((conversation, *seq)).or_insert_with(|| ClaimedPage {
             conversation: conversation.clone(),
             up_to: *seq,
@@ -58,7 +60,7 @@ impl Holder {
         plan.summaries.into_iter().for_each(|(task, due)| self.schedule.add_summary(task, due));
         plan.groups.into_iter().for_each(|(work, members)| self.schedule.pause(work, members, now));
         let mut deliveries = Vec::new();
-        for Candidate { id, subject, .. } in &plan.inherited {
+        for PushCandidate { id, subject, .. } in &plan.inherited {
             let (topic, seq) = subject.topic();
             if self.shown.get(&topic, id).is_none() {
                 self.shown.mark(&topic, id, Entry { seq, at: now, message: None });
@@ -104,18 +106,18 @@ impl Holder {
         let mut by_user = BTreeMap::<_, Vec<_>>::new();
         connected.iter().for_each(|one| by_user.entry(&one.user).or_default().push(one));
         deliveries.retain(|delivery| {
-            let Candidate { id, subject, since, .. } = &delivery.candidate;
+            let PushCandidate { id, subject, since, .. } = &delivery.candidate;
             let devices = by_user.get(&id.user).map(Vec::as_slice).unwrap_or_default();
             let due = *since + self.policy.active_delay;
             if devices.iter().any(|one| one.device == id.device) {
                 Skip::Connected.count(1);
                 self.badges.set(id, None);
-            } else if let Subject::Message(message) = subject
+            } else if let PushSubject::Message(message) = subject
                 && due > now
                 && devices.iter().any(|one| one.idle_for < ACTIVE_WITHIN)
             {
-                let work = Work::Member(message.conversation.clone(), id.user.clone());
-                self.schedule.add(Task { work, since: *since }, due);
+                let work = PushWork::Member(message.conversation.clone(), id.user.clone());
+                self.schedule.add(PushTask { work, since: *since }, due);
             } else {
                 return true;
             }
@@ -127,11 +129,13 @@ impl Holder {
     /// Asked just before the request. Returns the notifications that the push also removes, or
     /// `None` if the delivery has ended instead.
     pub(crate) fn begin(&mut self, delivery: &Delivery, now: LogTime) -> Option<Vec<Topic>> {
-        let Candidate { id, service, subject, .. } = &delivery.candidate;
+        let PushCandidate { id, service, subject, .. } = &delivery.candidate;
         let is_superseded = match subject {
-            Subject::Withdrawal(topic, _) => self.shown.get(topic, id).is_some(),
-            Subject::Message(_) => delivery.marks.iter().any(|one| self.shown.is_superseded(one)),
-            Subject::Update(_) => {
+            PushSubject::Withdrawal(topic, _) => self.shown.get(topic, id).is_some(),
+            PushSubject::Message(_) => {
+                delivery.marks.iter().any(|one| self.shown.is_superseded(one))
+            }
+            PushSubject::Update(_) => {
                 let (topic, seq) = subject.topic();
                 self.shown.get(&topic, id).is_none_or(|shown| shown.seq != seq)
             }
@@ -153,15 +157,15 @@ impl Holder {
     /// again.
     pub(crate) fn drop_obsolete(&mut self, delivery: &Delivery, why: Obsolete, now: LogTime) {
         self.cancel(delivery);
-        let Candidate { id, subject, since, .. } = &delivery.candidate;
+        let PushCandidate { id, subject, since, .. } = &delivery.candidate;
         match (why, subject) {
-            (Obsolete::Removed, Subject::Message(message)) => {
-                let work = Work::Member(message.conversation.clone(), id.user.clone());
-                self.schedule.add(Task { work, since: *since }, now);
+            (Obsolete::Removed, PushSubject::Message(message)) => {
+                let work = PushWork::Member(message.conversation.clone(), id.user.clone());
+                self.schedule.add(PushTask { work, since: *since }, now);
             }
             _ => Skip::Read.count(1),
         }
-        if *subject == Subject::Badge {
+        if *subject == PushSubject::Badge {
             self.badges.set(id, None);
         }
     }
@@ -173,10 +177,10 @@ impl Holder {
     /// The push cannot be sent now.
     pub(crate) fn put_off(&mut self, delivery: &Delivery, due: LogTime) {
         self.cancel(delivery);
-        let Candidate { id, subject, since, .. } = &delivery.candidate;
+        let PushCandidate { id, subject, since, .. } = &delivery.candidate;
         if subject.is_news() {
             self.retries.add(id, *since, due, false);
-        } else if *subject == Subject::Badge {
+        } else if *subject == PushSubject::Badge {
             self.badges.set(id, None);
         }
     }
@@ -185,11 +189,11 @@ impl Holder {
     pub(crate) fn handle_answer(
         &mut self,
         (delivery, closed): (&Delivery, &[Topic]),
-        push: &Composed,
+        push: &ComposedPush,
         report: &Report,
         now: LogTime,
     ) {
-        let Candidate { id, service, subject, since, .. } = &delivery.candidate;
+        let PushCandidate { id, service, subject, since, .. } = &delivery.candidate;
         self.record(push, subject.name(), report, now);
         self.breakers.note(service, report, now);
         if report.outcome != Outcome::Accepted {
@@ -215,7 +219,7 @@ impl Holder {
     /// Takes the answer to any request, and returns its entry in the journal.
     pub(crate) fn record(
         &mut self,
-        push: &Composed,
+        push: &ComposedPush,
         event: &str,
         report: &Report,
         now: LogTime,
@@ -240,7 +244,7 @@ impl Holder {
         record
     }
 
-    fn fail(&mut self, push: &Composed, report: &Report, gone_since: Option<LogTime>) {
+    fn fail(&mut self, push: &ComposedPush, report: &Report, gone_since: Option<LogTime>) {
         if self.failures.len() >= FAILURES_MAX {
             return Skip::Overflow.count(1);
         }
@@ -248,12 +252,12 @@ impl Holder {
         self.failures.push(Failure { id, kind: push.kind, cause, gone_since });
     }
 
-    fn admit_news(&mut self, candidate: Candidate, now: LogTime) -> Option<Delivery> {
+    fn admit_news(&mut self, candidate: PushCandidate, now: LogTime) -> Option<Delivery> {
         let (topic, _) = candidate.subject.topic();
         let shown = self.shown.get(&topic, &candidate.id);
         let is_silent = match &candidate.subject {
-            Subject::Message(message) => self.admit_message(&candidate, message, shown, now),
-            Subject::Summary(_) => Some(false),
+            PushSubject::Message(message) => self.admit_message(&candidate, message, shown, now),
+            PushSubject::Summary(_) => Some(false),
             _ => shown.is_none().then_some(false),
         };
         let Some(is_silent) = is_silent else {
@@ -262,25 +266,25 @@ impl Holder {
         };
         // Reading any part of a summary changes the badge.
         let parts = match &candidate.subject {
-            Subject::Summary(parts) => parts.as_slice(),
+            PushSubject::Summary(parts) => parts.as_slice(),
             single => std::slice::from_ref(single),
         };
         let message = match candidate.subject {
-            Subject::Message(UnreadMessage { class, thread, edits, .. }) => {
+            PushSubject::Message(UnreadMessage { class, thread, edits, .. }) => {
                 Some(ShownMessage { class, thread, edits, count: 0, staleness: None })
             }
             _ => None,
         };
         let mark =
             |(topic, seq)| self.shown.mark(&topic, &candidate.id, Entry { seq, at: now, message });
-        let marks = parts.iter().map(Subject::topic).map(mark).collect();
+        let marks = parts.iter().map(PushSubject::topic).map(mark).collect();
         Some(Delivery { candidate, is_silent, marks })
     }
 
     /// Whether the message is pushed without sound; `None` if it is not pushed.
     fn admit_message(
         &mut self,
-        candidate: &Candidate,
+        candidate: &PushCandidate,
         message: &UnreadMessage,
         shown: Option<Entry>,
         now: LogTime,
@@ -292,8 +296,8 @@ impl Holder {
             (None, _) | (_, Class::Direct | Class::Mention) => Some(is_silent),
             (Some(shown), _) if shown.at + self.policy.group_interval <= now => Some(true),
             (Some(_), _) => {
-                let work = Work::Refresh(message.conversation.clone());
-                let task = Task { work, since: candidate.since };
+                let work = PushWork::Refresh(message.conversation.clone());
+                let task = PushTask { work, since: candidate.since };
                 self.schedule.add(task, now + self.policy.group_interval);
                 None
             }
@@ -309,21 +313,21 @@ impl Holder {
     /// Recalls, updates and withdrawals go only to devices that show what they are about.
     fn admit_correction(
         &mut self,
-        candidate: Candidate,
+        candidate: PushCandidate,
         now: LogTime,
         admitted: &mut Vec<Delivery>,
     ) {
         let ((topic, seq), id) = (candidate.subject.topic(), candidate.id.clone());
         let delivery = |candidate| Delivery { candidate, is_silent: true, marks: Vec::new() };
-        if candidate.subject == Subject::Badge {
+        if candidate.subject == PushSubject::Badge {
             return admitted.push(delivery(candidate));
         }
 
         let Some(shown) = self.shown.get_mut(&topic, &id) else { return };
-        if matches!(candidate.subject, Subject::Recall(..) | Subject::Update(_)) {
+        if matches!(candidate.subject, PushSubject::Recall(..) | PushSubject::Update(_)) {
             if shown.seq == seq {
                 let kept =
-                    shown.message.filter(|_| matches!(candidate.subject, Subject::Update(_)));
+                    shown.message.filter(|_| matches!(candidate.subject, PushSubject::Update(_)));
                 shown.message =
                     kept.map(|message| ShownMessage { count: 0, staleness: None, ..message });
                 admitted.push(delivery(candidate));
@@ -339,8 +343,8 @@ impl Holder {
             Kind::Apns => {
                 self.shown.close_later(topic, &id, now);
                 let may_wake = self.shown.take_background_push(&id, now);
-                let subject = if may_wake { candidate.subject } else { Subject::Badge };
-                admitted.push(delivery(Candidate { subject, ..candidate }));
+                let subject = if may_wake { candidate.subject } else { PushSubject::Badge };
+                admitted.push(delivery(PushCandidate { subject, ..candidate }));
             }
             Kind::UnifiedPush | Kind::Fcm | Kind::Webhook => admitted.push(delivery(candidate)),
         }

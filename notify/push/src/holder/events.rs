@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use proto::{
-    im::{Body, ConversationId, Entity, Event, Message, Sequence, UserId},
+    im::{Body, ChatEvent, ConversationId, Entity, Message, Sequence, UserId},
     time::LogTime,
 };
 use state_chat_services::push;
 
 use super::{Holder, schedule::WAITING_MAX};
 use crate::{
-    model::{Task, Topic, Work, earlier},
+    model::{PushTask, PushWork, Topic, earlier},
     plan::is_pushed,
 };
 
@@ -19,45 +19,45 @@ const EVENT_AGE_MAX: Duration = Duration::from_mins(1);
 
 impl Holder {
     /// Handles an event of chat. It reads no rows: this runs for every message of the cluster.
-    pub(crate) fn handle_chat(&mut self, event: Event, now: LogTime) {
+    pub(crate) fn handle_chat(&mut self, event: ChatEvent, now: LogTime) {
         self.unread.lock().handle_event(&event);
         match event {
-            Event::Message { conversation, message } => {
+            ChatEvent::Message { conversation, message } => {
                 self.on_message(conversation, &message, now);
             }
-            Event::MessageChanged { conversation, message } => {
+            ChatEvent::MessageChanged { conversation, message } => {
                 self.on_message_changed(conversation, &message, now);
             }
-            Event::MessagesChanged { conversation, messages } => {
+            ChatEvent::MessagesChanged { conversation, messages } => {
                 for message in &messages {
                     self.on_message_changed(conversation.clone(), message, now);
                 }
             }
-            Event::Trimmed { conversation, .. } => self.review_members(conversation, now),
-            Event::Changed { user, entity: Entity::Conversation(conversation), .. } => {
+            ChatEvent::Trimmed { conversation, .. } => self.review_members(conversation, now),
+            ChatEvent::Changed { user, entity: Entity::Conversation(conversation), .. } => {
                 self.review_member(conversation, user, now);
             }
-            Event::Changed { user, entity: Entity::Hidden(conversation, seq), .. } => {
+            ChatEvent::Changed { user, entity: Entity::Hidden(conversation, seq), .. } => {
                 self.shown.note_hidden(&Topic::Conversation(conversation.clone()), &user, seq);
                 self.review_member(conversation, user, now);
             }
-            Event::Receipt { conversation, user, read, delivered } => {
+            ChatEvent::Receipt { conversation, user, read, delivered } => {
                 self.on_read(&conversation, &user, read, now);
                 if read == delivered {
                     self.withdraw_inherited(conversation, user, now);
                 }
             }
-            Event::Changed { user, entity: Entity::RequestIn(asker), .. } => {
-                self.add(Work::FriendRequest { user, asker }, now);
+            ChatEvent::Changed { user, entity: Entity::RequestIn(asker), .. } => {
+                self.add(PushWork::FriendRequest { user, asker }, now);
             }
-            Event::Joined { group, users } => {
+            ChatEvent::Joined { group, users } => {
                 let group = ConversationId::Group(group);
                 for user in users {
                     self.cancel_review(&group, &user);
-                    self.add(Work::Member(group.clone(), user), now);
+                    self.add(PushWork::Member(group.clone(), user), now);
                 }
             }
-            Event::Left { group, users, .. } => {
+            ChatEvent::Left { group, users, .. } => {
                 let group = ConversationId::Group(group);
                 users.iter().for_each(|user| self.on_read(&group, user, Sequence(u64::MAX), now));
             }
@@ -66,10 +66,10 @@ impl Holder {
     }
 
     /// Handles an event of the push domain.
-    pub(crate) fn handle_push(&mut self, event: push::Event, now: LogTime) {
+    pub(crate) fn handle_push(&mut self, event: push::PushEvent, now: LogTime) {
         match event {
-            push::Event::AddressChanged(id) => self.retries.hasten(id, now),
-            push::Event::SettingsChanged(user) => self.schedule.hasten_summary(user, now),
+            push::PushEvent::AddressChanged(id) => self.retries.hasten(id, now),
+            push::PushEvent::SettingsChanged(user) => self.schedule.hasten_summary(user, now),
         }
     }
 
@@ -93,11 +93,11 @@ impl Holder {
         let (since, due) = (message.at, now + self.policy.delay);
         if self.schedule.is_paused(&conversation, due) {
             for user in &message.options.mentions.users {
-                let work = Work::Member(conversation.clone(), user.clone());
-                self.schedule.add(Task { work, since }, due);
+                let work = PushWork::Member(conversation.clone(), user.clone());
+                self.schedule.add(PushTask { work, since }, due);
             }
         }
-        self.schedule.add(Task { work: Work::Round(conversation), since }, due);
+        self.schedule.add(PushTask { work: PushWork::Round(conversation), since }, due);
     }
 
     /// Reactions and pins come as this event too, and change no notification.
@@ -113,7 +113,7 @@ impl Holder {
             Body::Gone { at, .. } if message.thread.as_ref().is_some_and(|it| it.last_at > at) => {}
             Body::Gone { .. } => {
                 if self.shown.has_message(&topic, message.seq) {
-                    self.add(Work::Recall(conversation.clone(), message.seq), now);
+                    self.add(PushWork::Recall(conversation.clone(), message.seq), now);
                 }
                 if message.may_count() {
                     self.review_members(conversation, now);
@@ -121,7 +121,7 @@ impl Holder {
             }
             Body::Content(_) => {
                 if message.edits > 0 && self.shown.note_edits(&topic, message.seq, message.edits) {
-                    self.add(Work::Review(conversation), now);
+                    self.add(PushWork::Review(conversation), now);
                 }
             }
         }
@@ -139,20 +139,20 @@ impl Holder {
             }
         };
         if is_needed {
-            self.add(Work::Review(conversation), now);
+            self.add(PushWork::Review(conversation), now);
         }
     }
 
     fn review_member(&mut self, conversation: ConversationId, user: UserId, now: LogTime) {
         if self.shows(&conversation, &user) {
-            self.add(Work::MemberReview(conversation, user), now);
+            self.add(PushWork::MemberReview(conversation, user), now);
         }
     }
 
     /// The change that put a new conversation into a user's list needs no review. One would raise
     /// the badge ahead of the first message's push, or in spite of `noPush`.
     fn cancel_review(&mut self, conversation: &ConversationId, user: &UserId) {
-        self.schedule.cancel(&Work::MemberReview(conversation.clone(), user.clone()));
+        self.schedule.cancel(&PushWork::MemberReview(conversation.clone(), user.clone()));
     }
 
     /// Whether a device of the user shows anything that a conversation bears on.
@@ -169,7 +169,7 @@ impl Holder {
         now: LogTime,
     ) {
         if self.shown.is_outdated(&Topic::Conversation(conversation.clone()), user, read) {
-            self.add(Work::Withdrawal(conversation.clone(), user.clone()), now);
+            self.add(PushWork::Withdrawal(conversation.clone(), user.clone()), now);
         }
     }
 
@@ -178,14 +178,14 @@ impl Holder {
         if let Some(since) = self.succeeded_at.filter(|at| *at + self.policy.ttl > now)
             && self.schedule.len() < WAITING_MAX / 2
         {
-            let work = Work::InheritedWithdrawal(conversation, user);
-            self.schedule.add(Task { work, since }, now + self.policy.delay);
+            let work = PushWork::InheritedWithdrawal(conversation, user);
+            self.schedule.add(PushTask { work, since }, now + self.policy.delay);
         }
     }
 
     /// These events have no time, but are no older than the last one that had.
-    fn add(&mut self, work: Work, now: LogTime) {
+    fn add(&mut self, work: PushWork, now: LogTime) {
         let since = self.seen.max(earlier(now, EVENT_AGE_MAX));
-        self.schedule.add(Task { work, since }, now + self.policy.delay);
+        self.schedule.add(PushTask { work, since }, now + self.policy.delay);
     }
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use state_chat_services::push::{Kind, TargetId};
 
 use super::shown::make_room;
-use crate::{compose::Composed, counters};
+use crate::{compose::ComposedPush, counters};
 
 /// Most accepted requests that are kept, and most others.
 const RECORDS_MAX: usize = 100;
@@ -57,7 +57,7 @@ pub(crate) struct Journal {
 }
 
 impl Record {
-    pub(crate) fn new(push: &Composed, event: &str, report: &Report, at: LogTime) -> Self {
+    pub(crate) fn new(push: &ComposedPush, event: &str, report: &Report, at: LogTime) -> Self {
         Self {
             at,
             id: push.id.clone(),

@@ -43,7 +43,7 @@ pub(crate) use self::{
 use crate::{
     config::Policy,
     counters,
-    model::{Task, Work, earlier},
+    model::{PushTask, PushWork, earlier},
     unread::UnreadCounts,
 };
 
@@ -62,7 +62,7 @@ const RINGS_MAX: usize = 50_000;
 #[derive(Debug)]
 pub(crate) struct Batch {
     number: u64,
-    pub(crate) tasks: Vec<Task>,
+    pub(crate) tasks: Vec<PushTask>,
 }
 
 /// The holder's part of the cluster's status.
@@ -173,7 +173,7 @@ impl Holder {
     pub(crate) fn finish(&mut self, batch: &Batch) {
         self.schedule.finish(batch.number);
         for task in &batch.tasks {
-            if let Work::Retry(id) = &task.work {
+            if let PushWork::Retry(id) = &task.work {
                 self.retries.finish(id);
             }
         }

@@ -11,7 +11,7 @@ use state_chat_services::push::{Retry, SETTLED_ROWS_MAX, Settlement, TargetId};
 use super::timetable::Timetable;
 use crate::{
     counters::Skip,
-    model::{Task, Work, earlier},
+    model::{PushTask, PushWork, earlier},
 };
 
 /// Most targets that wait. Pushes to further ones are given up.
@@ -40,11 +40,11 @@ impl Retries {
 
     pub(super) fn restore(&mut self, Retry { id, since, not_before }: Retry) {
         self.entries.insert(id.clone(), Entry { since, not_before, failures: 0 });
-        self.timetable.add(Task { work: Work::Retry(id), since }, not_before, usize::MAX);
+        self.timetable.add(PushTask { work: PushWork::Retry(id), since }, not_before, usize::MAX);
     }
 
     pub(super) fn is_waiting(&self, id: &TargetId) -> bool {
-        !self.entries.is_empty() && self.timetable.due(&Work::Retry(id.clone())).is_some()
+        !self.entries.is_empty() && self.timetable.due(&PushWork::Retry(id.clone())).is_some()
     }
 
     /// Counts a failed request of a target, and returns how many there were in a row.
@@ -69,9 +69,9 @@ impl Retries {
             self.changed.insert(id.clone());
         }
         self.entries.insert(id.clone(), entry);
-        let work = Work::Retry(id.clone());
+        let work = PushWork::Retry(id.clone());
         let due = self.timetable.due(&work).map_or(due, |known| known.max(due));
-        self.timetable.add(Task { work: work.clone(), since }, due, usize::MAX);
+        self.timetable.add(PushTask { work: work.clone(), since }, due, usize::MAX);
         self.timetable.reschedule(&work, due);
     }
 
@@ -85,21 +85,21 @@ impl Retries {
     }
 
     pub(super) fn hasten(&mut self, id: TargetId, now: LogTime) {
-        self.timetable.reschedule(&Work::Retry(id), now);
+        self.timetable.reschedule(&PushWork::Retry(id), now);
     }
 
     pub(super) fn hasten_all(&mut self, now: LogTime) {
         for id in self.entries.keys() {
-            self.timetable.reschedule(&Work::Retry(id.clone()), now);
+            self.timetable.reschedule(&PushWork::Retry(id.clone()), now);
         }
     }
 
     /// Takes a retry that is due.
-    pub(super) fn pop(&mut self, now: LogTime) -> Option<Task> {
+    pub(super) fn pop(&mut self, now: LogTime) -> Option<PushTask> {
         let work = self.timetable.pop(now)?.work;
-        let Work::Retry(id) = &work else { return None };
+        let PushWork::Retry(id) = &work else { return None };
         let since = self.entries.get(id)?.since;
-        Some(Task { work, since })
+        Some(PushTask { work, since })
     }
 
     /// Ends a retry, unless it failed again.

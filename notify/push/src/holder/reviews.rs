@@ -14,8 +14,10 @@ use super::{
     shown::{Entry, Staleness},
 };
 use crate::{
-    compose::Composed,
-    model::{Candidate, ReadState, Review, Subject, Task, Topic, UnreadMessage, Work},
+    compose::ComposedPush,
+    model::{
+        PushCandidate, PushSubject, PushTask, PushWork, ReadState, Review, Topic, UnreadMessage,
+    },
     unread::Badge,
 };
 
@@ -26,11 +28,11 @@ const MUTE_AWAITED_FOR: Duration = Duration::from_hours(31 * 24);
 
 impl Holder {
     /// The push that brings a device up to date, if it needs one.
-    pub(super) fn review(&mut self, review: Review, now: LogTime) -> Option<Candidate> {
+    pub(super) fn review(&mut self, review: Review, now: LogTime) -> Option<PushCandidate> {
         let Review { candidate, badge, may_raise, conversation } = review;
         let id = &candidate.id;
         if let Some(subject) = conversation.as_ref().and_then(|state| self.correction(id, state)) {
-            return Some(Candidate { subject, ..candidate });
+            return Some(PushCandidate { subject, ..candidate });
         }
 
         let shown = self.badges.get(id)?;
@@ -51,8 +53,8 @@ impl Holder {
         let user = id.user.clone();
         match conversation {
             Some(state) => {
-                let work = Work::MemberReview(state.id, user);
-                self.schedule.add(Task { work, since: candidate.since }, composed_by);
+                let work = PushWork::MemberReview(state.id, user);
+                self.schedule.add(PushTask { work, since: candidate.since }, composed_by);
             }
             None => self.schedule.add_mute_end(user, composed_by),
         }
@@ -64,11 +66,11 @@ impl Holder {
     pub(crate) fn note_composed(
         &mut self,
         delivery: &Delivery,
-        push: &Composed,
+        push: &ComposedPush,
         badge: Badge,
         now: LogTime,
     ) -> bool {
-        let Candidate { id, subject, .. } = &delivery.candidate;
+        let PushCandidate { id, subject, .. } = &delivery.candidate;
         let action = &push.notification.action;
         let shown = self.badges.get(id).and_then(|shown| shown.count);
         self.badges.set(id, Some(badge.count));
@@ -85,10 +87,10 @@ impl Holder {
     }
 
     /// What corrects a device's notification of a conversation, if it is wrong.
-    fn correction(&self, id: &TargetId, state: &ReadState) -> Option<Subject> {
+    fn correction(&self, id: &TargetId, state: &ReadState) -> Option<PushSubject> {
         let topic = Topic::Conversation(state.id.clone());
         let Entry { seq, message, .. } = self.shown.get(&topic, id)?;
-        let withdrawal = Some(Subject::Withdrawal(topic, seq));
+        let withdrawal = Some(PushSubject::Withdrawal(topic, seq));
         let Some(read) = state.done_up_to else { return withdrawal };
         // An invitation has no sequence. The member's first receipt withdraws it.
         if seq > Sequence(0) && seq <= read {
@@ -106,7 +108,7 @@ impl Holder {
         match message.staleness {
             Some(Staleness::Hidden) => withdrawal,
             None if !counts_too_many => None,
-            Some(Staleness::Edited) | None => Some(Subject::Update(UnreadMessage {
+            Some(Staleness::Edited) | None => Some(PushSubject::Update(UnreadMessage {
                 conversation: state.id.clone(),
                 seq,
                 thread: message.thread,

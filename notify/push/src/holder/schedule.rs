@@ -10,7 +10,7 @@ use proto::{
 use super::timetable::Timetable;
 use crate::{
     counters::{self, Skip},
-    model::{Task, Work, earlier},
+    model::{PushTask, PushWork, earlier},
 };
 
 /// Most waiting tasks. Further ones are left to a recovery.
@@ -31,7 +31,7 @@ pub(super) struct Schedule {
     summaries: Timetable,
     mute_ends: Timetable,
     /// The rounds and reviews of large groups, and the end of their pause.
-    pauses: BTreeMap<Work, LogTime>,
+    pauses: BTreeMap<PushWork, LogTime>,
     /// By batch: the time from which on it is not settled.
     running: BTreeMap<u64, LogTime>,
 }
@@ -41,11 +41,11 @@ impl Schedule {
         self.tasks.len()
     }
 
-    pub(super) fn add(&mut self, task: Task, due: LogTime) {
+    pub(super) fn add(&mut self, task: PushTask, due: LogTime) {
         let (since, is_lost) = (task.since, must_settle(&task.work));
         let due = self.pauses.get(&task.work).map_or(due, |end| due.max(*end));
         // Reviews are many and can be missed, so they leave room for news.
-        let is_review = matches!(task.work, Work::Review(_) | Work::MemberReview(..));
+        let is_review = matches!(task.work, PushWork::Review(_) | PushWork::MemberReview(..));
         let limit = if is_review { WAITING_MAX / 2 } else { WAITING_MAX };
         if !self.tasks.add(task, due, limit) {
             counters::overflows().increment(1);
@@ -56,33 +56,33 @@ impl Schedule {
     }
 
     pub(super) fn recover(&mut self, since: LogTime, due: LogTime) {
-        self.tasks.add(Task { work: Work::Recovery, since }, due, usize::MAX);
+        self.tasks.add(PushTask { work: PushWork::Recovery, since }, due, usize::MAX);
     }
 
-    pub(super) fn add_summary(&mut self, task: Task, due: LogTime) {
+    pub(super) fn add_summary(&mut self, task: PushTask, due: LogTime) {
         if !self.summaries.add(task, due, SUMMARIES_MAX) {
             Skip::Overflow.count(1);
         }
     }
 
     pub(super) fn add_mute_end(&mut self, user: UserId, due: LogTime) {
-        let task = Task { work: Work::MuteEnd(user), since: due };
+        let task = PushTask { work: PushWork::MuteEnd(user), since: due };
         if !self.mute_ends.add(task, due, MUTE_ENDS_MAX) {
             Skip::Overflow.count(1);
         }
     }
 
-    pub(super) fn cancel(&mut self, work: &Work) {
+    pub(super) fn cancel(&mut self, work: &PushWork) {
         self.tasks.remove(work);
     }
 
     /// Has a waiting summary look at its user's quiet hours again.
     pub(super) fn hasten_summary(&mut self, user: UserId, now: LogTime) {
-        self.summaries.reschedule(&Work::Summary(user), now);
+        self.summaries.reschedule(&PushWork::Summary(user), now);
     }
 
     /// Puts off a group's next round or review, so that they cost the same whatever is written.
-    pub(super) fn pause(&mut self, work: Work, members: u32, now: LogTime) {
+    pub(super) fn pause(&mut self, work: PushWork, members: u32, now: LogTime) {
         let end = now + PAUSE_PER_MEMBER * members;
         if self.tasks.due(&work).is_some_and(|due| due < end) {
             self.tasks.reschedule(&work, end);
@@ -92,17 +92,17 @@ impl Schedule {
     }
 
     pub(super) fn is_paused(&self, group: &ConversationId, at: LogTime) -> bool {
-        self.pauses.get(&Work::Round(group.clone())).is_some_and(|end| *end > at)
+        self.pauses.get(&PushWork::Round(group.clone())).is_some_and(|end| *end > at)
     }
 
     /// Takes at most `limit` due tasks for a batch.
-    pub(super) fn take(&mut self, batch: u64, limit: usize, now: LogTime) -> Vec<Task> {
+    pub(super) fn take(&mut self, batch: u64, limit: usize, now: LogTime) -> Vec<PushTask> {
         let summaries_from = self.summaries_from();
         let timetables = [&mut self.tasks, &mut self.summaries, &mut self.mute_ends];
         let due = timetables.into_iter().flat_map(|one| std::iter::from_fn(move || one.pop(now)));
-        let tasks: Vec<Task> = due.take(limit).collect();
+        let tasks: Vec<PushTask> = due.take(limit).collect();
         let unsettled = tasks.iter().filter_map(|task| match task.work {
-            Work::Summary(_) => summaries_from,
+            PushWork::Summary(_) => summaries_from,
             _ => must_settle(&task.work).then_some(task.since),
         });
         self.running.extend(unsettled.min().map(|since| (batch, since)));
@@ -127,6 +127,12 @@ impl Schedule {
 
 /// Whether the next holder must do it if this one does not. The rest depends on this one's memory,
 /// or has rows of its own.
-const fn must_settle(work: &Work) -> bool {
-    matches!(work, Work::Round(_) | Work::Member(..) | Work::FriendRequest { .. } | Work::Recovery)
+const fn must_settle(work: &PushWork) -> bool {
+    matches!(
+        work,
+        PushWork::Round(_)
+            | PushWork::Member(..)
+            | PushWork::FriendRequest { .. }
+            | PushWork::Recovery
+    )
 }

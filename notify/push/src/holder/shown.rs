@@ -189,9 +189,9 @@ impl Shown {
         topics.filter(|topic| self.get(topic, id).is_none()).cloned().collect()
     }
 
-    pub(super) fn forget_closed(&mut self, id: &TargetId, told: &[Topic]) {
+    pub(super) fn forget_closed(&mut self, id: &TargetId, closed_topics: &[Topic]) {
         if let Some(device) = self.withdrawn.get_mut(id) {
-            device.topics.retain(|topic| !told.contains(topic));
+            device.topics.retain(|topic| !closed_topics.contains(topic));
         }
     }
 

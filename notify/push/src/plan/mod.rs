@@ -25,7 +25,7 @@ pub(crate) use self::digest::is_pushed;
 use self::{digest::Digest, recovery::Scan, rules::Recipient};
 use crate::{
     counters::Skip,
-    model::{Candidate, Class, Review, Subject, Task, Topic, UnreadMessage, Work},
+    model::{Class, PushCandidate, PushSubject, PushTask, PushWork, Review, Topic, UnreadMessage},
     quiet,
     unread::UnreadCounts,
 };
@@ -38,14 +38,14 @@ const DIGESTS_MAX: usize = 64;
 /// The result of one step.
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
-    pub(crate) candidates: Vec<Candidate>,
+    pub(crate) candidates: Vec<PushCandidate>,
     /// Withdrawals of what the devices probably show, although this holder has not pushed it.
-    pub(crate) inherited: Vec<Candidate>,
+    pub(crate) inherited: Vec<PushCandidate>,
     pub(crate) reviews: Vec<Review>,
     /// Summaries of quiet hours, and when they are due.
-    pub(crate) summaries: Vec<(Task, LogTime)>,
+    pub(crate) summaries: Vec<(PushTask, LogTime)>,
     /// The rounds and reviews of large groups, and their numbers of members.
-    pub(crate) groups: Vec<(Work, u32)>,
+    pub(crate) groups: Vec<(PushWork, u32)>,
 }
 
 /// Plans one batch.
@@ -58,12 +58,12 @@ pub(crate) struct Planner {
 
 enum Step {
     /// A task; if it is about all members, from the one after this.
-    Task(Task, Option<UserId>),
+    Task(PushTask, Option<UserId>),
     Scan(Scan, LogTime),
 }
 
 impl Planner {
-    pub(crate) fn new(mut tasks: Vec<Task>, unread: Arc<Mutex<UnreadCounts>>) -> Self {
+    pub(crate) fn new(mut tasks: Vec<PushTask>, unread: Arc<Mutex<UnreadCounts>>) -> Self {
         // A digest also serves tasks that look back less far.
         tasks.sort_by_key(|task| task.since);
         let steps = tasks.into_iter().map(|task| Step::Task(task, None)).collect();
@@ -101,41 +101,46 @@ struct Pass<'a> {
 }
 
 impl<'a> Pass<'a> {
-    fn task(&mut self, task: &Task, after: Option<&UserId>) {
+    fn task(&mut self, task: &PushTask, after: Option<&UserId>) {
         let since = task.since;
         match &task.work {
-            Work::Round(conversation) | Work::Refresh(conversation) => {
+            PushWork::Round(conversation) | PushWork::Refresh(conversation) => {
                 let targets = self.page_of_targets(task, conversation, after);
                 self.round(task, conversation, &targets);
             }
-            Work::Member(conversation, user) => {
+            PushWork::Member(conversation, user) => {
                 self.round(task, conversation, &push::targets(self.rows, user));
             }
-            Work::Recall(conversation, seq) => {
+            PushWork::Recall(conversation, seq) => {
                 let targets = self.page_of_targets(task, conversation, after);
-                self.tell(&targets, &Subject::Recall(conversation.clone(), *seq), since);
+                self.tell(&targets, &PushSubject::Recall(conversation.clone(), *seq), since);
             }
-            Work::Withdrawal(conversation, user) => {
+            PushWork::Withdrawal(conversation, user) => {
                 let member = self.chat().member(conversation, user);
                 let read = member.map_or(Sequence(u64::MAX), |member| member.read);
-                let subject = Subject::Withdrawal(Topic::Conversation(conversation.clone()), read);
+                let subject =
+                    PushSubject::Withdrawal(Topic::Conversation(conversation.clone()), read);
                 self.tell(&push::targets(self.rows, user), &subject, since);
             }
-            Work::InheritedWithdrawal(conversation, user) => {
+            PushWork::InheritedWithdrawal(conversation, user) => {
                 self.inherited_withdrawal(conversation, user, since);
             }
-            Work::Review(conversation) => {
+            PushWork::Review(conversation) => {
                 let targets = self.page_of_targets(task, conversation, after);
                 self.review_members(task, conversation, &targets);
             }
-            Work::MemberReview(conversation, user) => self.review_member(task, conversation, user),
-            Work::MuteEnd(user) => self.review(task, &push::targets(self.rows, user), None, true),
-            Work::FriendRequest { user, asker } => self.friend_request(user, asker, since),
-            Work::Summary(user) => self.catch_up(user, &push::targets(self.rows, user), since),
-            Work::Retry(id) => {
+            PushWork::MemberReview(conversation, user) => {
+                self.review_member(task, conversation, user)
+            }
+            PushWork::MuteEnd(user) => {
+                self.review(task, &push::targets(self.rows, user), None, true)
+            }
+            PushWork::FriendRequest { user, asker } => self.friend_request(user, asker, since),
+            PushWork::Summary(user) => self.catch_up(user, &push::targets(self.rows, user), since),
+            PushWork::Retry(id) => {
                 self.catch_up(&id.user, push::target(self.rows, id).as_slice(), since);
             }
-            Work::Recovery => self.begin_recovery(since),
+            PushWork::Recovery => self.begin_recovery(since),
         }
     }
 
@@ -146,7 +151,7 @@ impl<'a> Pass<'a> {
     /// The targets of the next members. The task goes on with those after them.
     fn page_of_targets(
         &mut self,
-        task: &Task,
+        task: &PushTask,
         conversation: &ConversationId,
         after: Option<&UserId>,
     ) -> Vec<Target> {
@@ -154,7 +159,7 @@ impl<'a> Pass<'a> {
         self.cost += members.len();
         if members.len() == PAGE_ROWS {
             self.planner.steps.push_front(Step::Task(task.clone(), members.last().cloned()));
-            if after.is_none() && matches!(task.work, Work::Round(_) | Work::Review(_)) {
+            if after.is_none() && matches!(task.work, PushWork::Round(_) | PushWork::Review(_)) {
                 let head = self.chat().head(conversation);
                 self.plan.groups.extend(head.map(|head| (task.work.clone(), head.members)));
             }
@@ -165,7 +170,7 @@ impl<'a> Pass<'a> {
         members.iter().flat_map(|user| push::targets(self.rows, user)).collect()
     }
 
-    fn round(&mut self, task: &Task, conversation: &ConversationId, targets: &[Target]) {
+    fn round(&mut self, task: &PushTask, conversation: &ConversationId, targets: &[Target]) {
         let Some(head) = targets.first().and_then(|_| self.chat().head(conversation)) else {
             return;
         };
@@ -174,12 +179,12 @@ impl<'a> Pass<'a> {
             let Some(first) = targets.first() else { continue };
             let recipient = self.recipient(&first.id.user, task.since);
             match (recipient.news(conversation, &digest), &task.work) {
-                (Ok(Subject::Message(message)), Work::Refresh(_)) => {
+                (Ok(PushSubject::Message(message)), PushWork::Refresh(_)) => {
                     let subject =
-                        Subject::Message(UnreadMessage { class: Class::Refresh, ..message });
+                        PushSubject::Message(UnreadMessage { class: Class::Refresh, ..message });
                     self.offer(&recipient, targets, subject);
                 }
-                (_, Work::Refresh(_)) => {}
+                (_, PushWork::Refresh(_)) => {}
                 (Ok(subject), _) => self.offer(&recipient, targets, subject),
                 (Err(skip), _) => skip.count(targets.len()),
             }
@@ -201,8 +206,9 @@ impl<'a> Pass<'a> {
         let recipient = self.recipient(user, since);
         if is_read && head.counts && recipient.settings.enabled && !recipient.is_muted(conversation)
         {
-            let subject = Subject::Withdrawal(Topic::Conversation(conversation.clone()), head.head);
-            let candidate = |target| Candidate::new(target, subject.clone(), since);
+            let subject =
+                PushSubject::Withdrawal(Topic::Conversation(conversation.clone()), head.head);
+            let candidate = |target| PushCandidate::new(target, subject.clone(), since);
             self.plan.inherited.extend(push::targets(self.rows, user).iter().map(candidate));
         }
     }
@@ -213,11 +219,11 @@ impl<'a> Pass<'a> {
             self.offer(
                 &self.recipient(user, since),
                 &targets,
-                Subject::FriendRequest(asker.clone()),
+                PushSubject::FriendRequest(asker.clone()),
             );
         } else {
             let topic = Topic::FriendRequest(asker.clone());
-            self.tell(&targets, &Subject::Withdrawal(topic, Sequence(0)), since);
+            self.tell(&targets, &PushSubject::Withdrawal(topic, Sequence(0)), since);
         }
     }
 
@@ -228,7 +234,8 @@ impl<'a> Pass<'a> {
         }
         let (recipient, chat) = (self.recipient(user, since), self.chat());
         let requests = chat.friend_requests(user).into_iter().filter(|(_, one)| one.at >= since);
-        let mut news: Vec<_> = requests.map(|(asker, _)| Subject::FriendRequest(asker)).collect();
+        let mut news: Vec<_> =
+            requests.map(|(asker, _)| PushSubject::FriendRequest(asker)).collect();
         for conversation in chat.conversations(user) {
             self.cost += 2;
             if let Some(head) = chat.head(&conversation).filter(|head| head.at >= since) {
@@ -239,7 +246,7 @@ impl<'a> Pass<'a> {
         match news.as_slice() {
             [] => {}
             [only] => self.offer(&recipient, targets, only.clone()),
-            [..] => self.offer(&recipient, targets, Subject::Summary(news)),
+            [..] => self.offer(&recipient, targets, PushSubject::Summary(news)),
         }
     }
 
@@ -252,22 +259,22 @@ impl<'a> Pass<'a> {
     }
 
     /// Tells news, as far as the user's settings allow.
-    fn offer(&mut self, recipient: &Recipient<'_>, targets: &[Target], subject: Subject) {
+    fn offer(&mut self, recipient: &Recipient<'_>, targets: &[Target], subject: PushSubject) {
         if !recipient.settings.enabled {
             return Skip::Disabled.count(targets.len());
         }
         match quiet::interval(&recipient.settings.quiet_hours, self.now) {
             Some(quiet) if !recipient.breaks_quiet(&subject) => {
                 Skip::Quiet.count(targets.len());
-                let work = Work::Summary(recipient.user.clone());
-                self.plan.summaries.push((Task { work, since: recipient.since }, quiet.end));
+                let work = PushWork::Summary(recipient.user.clone());
+                self.plan.summaries.push((PushTask { work, since: recipient.since }, quiet.end));
             }
             Some(_) | None => self.tell(targets, &subject, recipient.since),
         }
     }
 
-    fn tell(&mut self, targets: &[Target], subject: &Subject, since: LogTime) {
-        let candidate = |target| Candidate::new(target, subject.clone(), since);
+    fn tell(&mut self, targets: &[Target], subject: &PushSubject, since: LogTime) {
+        let candidate = |target| PushCandidate::new(target, subject.clone(), since);
         self.plan.candidates.extend(targets.iter().map(candidate));
     }
 

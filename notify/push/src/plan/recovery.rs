@@ -10,7 +10,7 @@ use state_chat_services::push;
 
 use super::{PAGE_ROWS, Pass, Step};
 use crate::{
-    model::{Task, Work, earlier},
+    model::{PushTask, PushWork, earlier},
     quiet,
 };
 
@@ -38,18 +38,21 @@ impl Pass<'_> {
                 let page = self.chat().all_heads(after.as_ref(), PAGE_ROWS);
                 let next = page.last().map(|(last, _)| Scan::Conversations(Some(last.clone())));
                 let moved = page.into_iter().filter(|(_, head)| head.at >= since);
-                (next, moved.map(|(conversation, _)| Work::Round(conversation)).collect())
+                (next, moved.map(|(conversation, _)| PushWork::Round(conversation)).collect())
             }
             Scan::FriendRequests(after) => {
                 let page = self.chat().all_friend_requests(after.as_ref(), PAGE_ROWS);
                 let next = page.last().map(|(last, _)| Scan::FriendRequests(Some(last.clone())));
                 let new = page.into_iter().filter(|(_, request)| request.at >= since);
-                (next, new.map(|((user, asker), _)| Work::FriendRequest { user, asker }).collect())
+                (
+                    next,
+                    new.map(|((user, asker), _)| PushWork::FriendRequest { user, asker }).collect(),
+                )
             }
             Scan::Settings(after) => (self.scan_settings(after.as_ref(), since), Vec::new()),
         };
         let steps = next.map(|next| Step::Scan(next, since)).into_iter();
-        let tasks = found.into_iter().map(|work| Step::Task(Task { work, since }, None));
+        let tasks = found.into_iter().map(|work| Step::Task(PushTask { work, since }, None));
         steps.chain(tasks).for_each(|step| self.planner.steps.push_front(step));
     }
 
@@ -62,7 +65,7 @@ impl Pass<'_> {
                 let since = earlier(quiet.start, QUIET_MARGIN);
                 self.plan
                     .summaries
-                    .push((Task { work: Work::Summary(user.clone()), since }, quiet.end));
+                    .push((PushTask { work: PushWork::Summary(user.clone()), since }, quiet.end));
             }
         }
         page.last().map(|(last, _)| Scan::Settings(Some(last.clone())))

@@ -5,7 +5,7 @@ use state_chat_services::push::{self, Target};
 
 use super::Pass;
 use crate::{
-    model::{Candidate, ReadState, Review, Subject, Task},
+    model::{PushCandidate, PushSubject, PushTask, ReadState, Review},
     quiet,
 };
 
@@ -16,7 +16,7 @@ impl Pass<'_> {
     /// Reviews those members of a page who have not read a conversation to its end.
     pub(super) fn review_members(
         &mut self,
-        task: &Task,
+        task: &PushTask,
         conversation: &ConversationId,
         targets: &[Target],
     ) {
@@ -34,7 +34,7 @@ impl Pass<'_> {
     /// Reviews a conversation that a user has changed. If it counts, it may have been unmuted.
     pub(super) fn review_member(
         &mut self,
-        task: &Task,
+        task: &PushTask,
         conversation: &ConversationId,
         user: &UserId,
     ) {
@@ -47,7 +47,7 @@ impl Pass<'_> {
     /// `targets` are those of one user.
     pub(super) fn review(
         &mut self,
-        task: &Task,
+        task: &PushTask,
         targets: &[Target],
         conversation: Option<&ReadState>,
         may_raise: bool,
@@ -62,7 +62,7 @@ impl Pass<'_> {
         let badge = self.planner.unread.lock().badge(self.chat(), user, self.now);
         let may_raise = may_raise && quiet::interval(&settings.quiet_hours, self.now).is_none();
         self.plan.reviews.extend(targets.iter().map(|target| Review {
-            candidate: Candidate::new(target, Subject::Badge, task.since),
+            candidate: PushCandidate::new(target, PushSubject::Badge, task.since),
             badge,
             may_raise,
             conversation: conversation.cloned(),

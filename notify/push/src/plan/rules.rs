@@ -10,7 +10,7 @@ use state_chat_services::push::Settings;
 use super::digest::{Digest, Item};
 use crate::{
     counters::Skip,
-    model::{Class, Subject, UnreadMessage},
+    model::{Class, PushSubject, UnreadMessage},
 };
 
 /// A user with targets, for whom something is decided.
@@ -29,7 +29,7 @@ impl Recipient<'_> {
         &self,
         conversation: &ConversationId,
         digest: &Digest,
-    ) -> Result<Subject, Skip> {
+    ) -> Result<PushSubject, Skip> {
         let member = self.chat.member(conversation, self.user).ok_or(Skip::Read)?;
         let is_unread = |item: &&Item| self.is_new(item, &member, member.read);
         let is_heard = |item: &&Item| !self.chat.has_blocked(self.user, &item.sender);
@@ -58,7 +58,7 @@ impl Recipient<'_> {
             return Err(Skip::Muted);
         }
         let Item { seq, thread, edits, is_silent, .. } = *item;
-        Ok(Subject::Message(UnreadMessage {
+        Ok(PushSubject::Message(UnreadMessage {
             conversation: conversation.clone(),
             seq,
             thread,
@@ -100,9 +100,9 @@ impl Recipient<'_> {
     }
 
     /// Whether it is told even in quiet hours.
-    pub(super) const fn breaks_quiet(&self, subject: &Subject) -> bool {
+    pub(super) const fn breaks_quiet(&self, subject: &PushSubject) -> bool {
         self.settings.mentions_when_quiet
-            && matches!(subject, Subject::Message(UnreadMessage { class: Class::Mention, .. }))
+            && matches!(subject, PushSubject::Message(UnreadMessage { class: Class::Mention, .. }))
     }
 
     pub(super) fn is_muted(&self, conversation: &ConversationId) -> bool {
@@ -111,12 +111,12 @@ impl Recipient<'_> {
     }
 
     /// An invitation is new until the user has read something that came with or after it.
-    fn invitation(&self, group: &ConversationId, member: &Member) -> Option<Subject> {
+    fn invitation(&self, group: &ConversationId, member: &Member) -> Option<PushSubject> {
         member.inviter.as_ref().filter(|by| *by != self.user && member.joined_at >= self.since)?;
         let last_read = self.chat.message(group, member.read);
         // The tip of the group's creation has the same time, and counts as read from the start.
         let has_looked = last_read.is_some_and(|message| message.at > member.joined_at);
-        (!has_looked && !self.is_muted(group)).then(|| Subject::Invitation(group.clone()))
+        (!has_looked && !self.is_muted(group)).then(|| PushSubject::Invitation(group.clone()))
     }
 }
 

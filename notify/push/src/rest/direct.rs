@@ -15,7 +15,7 @@ use state_chat_services::push;
 
 use super::{acting_user, check_length, read, status::delivery};
 use crate::{
-    direct::{Call, Direct, Purpose},
+    direct::{Call, DirectPush, Purpose},
     dispatcher::DispatchWorker,
     remote,
 };
@@ -41,7 +41,7 @@ pub(super) async fn test(
     if !targets.iter().any(|one| device.as_ref().is_none_or(|device| *device == one.id.device)) {
         return Err(NodeError::from(ErrorCode::PushTargetNotFound).into());
     }
-    let direct = Direct { user, purpose: Purpose::Test { device, text } };
+    let direct = DirectPush { user, purpose: Purpose::Test { device, text } };
     let records = remote::send(&worker, direct, limited(caller)).await?;
     Ok(Json(pb::PushDeliveries { deliveries: records.into_iter().map(delivery).collect() }))
 }
@@ -63,7 +63,8 @@ pub(super) async fn call(
         return Ok(Json(pb::PushCallSent::default()));
     }
     let purpose = Purpose::Call(Call { caller, id, is_video: video, data, is_cancelled: cancel });
-    let records = remote::send(&worker, Direct { user, purpose }, limited(&request.caller)).await?;
+    let records =
+        remote::send(&worker, DirectPush { user, purpose }, limited(&request.caller)).await?;
     let accepted = records.iter().filter(|record| record.outcome == Outcome::Accepted.name());
     Ok(Json(pb::PushCallSent { devices: accepted.map(|_| 1).sum() }))
 }

@@ -1,5 +1,5 @@
 //! The reminder of a stream's viewer, who has no account. The stream is that of the token, which
-//! comes with the stream's card.
+//! comes with the stream's details.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -13,7 +13,7 @@ use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
 use platform_http::{Error, client_address, has_claim, rate_limit::network_of, rest::object};
 use proto::{error::ErrorCode, id::StreamName};
 use state_chat_services::push::Address;
-use state_streams::stream_cards::{self, Command, Reminder, StreamCards};
+use state_streams::stream_details::{self, Reminder, StreamDetailsCommand, StreamDetailsDomain};
 use tokio::time::Instant;
 
 use super::{check_length, targets::validate};
@@ -51,8 +51,9 @@ pub(super) async fn put(
         return Err(Error::field("kind", "reminders are sent by Web Push only"));
     };
 
-    let command = Command::Remind { stream, reminder: Reminder { subscription, source } };
-    let submitted = service.context.submit::<StreamCards>(&command).await;
+    let command =
+        StreamDetailsCommand::Remind { stream, reminder: Reminder { subscription, source } };
+    let submitted = service.context.submit::<StreamDetailsDomain>(&command).await;
     submitted.inspect_err(|_| counters::refused_reminders().increment(1))?;
     Ok(Json(pb::Done {}))
 }
@@ -64,7 +65,11 @@ pub(super) async fn withdraw(
     let endpoint = spec.endpoint;
     check_length("endpoint", &endpoint, 1, ENDPOINT_BYTES_MAX)?;
 
-    match service.context.submit::<StreamCards>(&Command::Forget { stream, endpoint }).await {
+    match service
+        .context
+        .submit::<StreamDetailsDomain>(&StreamDetailsCommand::Forget { stream, endpoint })
+        .await
+    {
         // It was sent or has expired, which the viewer cannot know.
         Err(Error::Refused(error)) if error.code == ErrorCode::NotFound => Ok(Json(pb::Done {})),
         submitted => submitted.map(|_| Json(pb::Done {})),
@@ -79,7 +84,7 @@ impl FromRequest<DispatchWorker> for ViewerRequest {
         let api = worker.service.context.api();
         let caller = api.authenticator.authenticate(&parts)?;
         let room = caller.grant.room.as_ref().filter(|_| has_claim(&caller, REMINDS_CLAIM));
-        let stream = room.and_then(|room| stream_cards::stream_of(room.as_str()));
+        let stream = room.and_then(|room| stream_details::stream_of(room.as_str()));
         let asked_for = stream.ok_or(Error::GrantMissing(REMINDS_CLAIM))?;
         // The back end may have given this viewer another stream.
         let stream = Viewing::of(&api.keys, &caller).map_or(asked_for, |viewing| viewing.stream);

@@ -6,7 +6,7 @@ use im_server::rest::ChatRestRequest;
 use jiff::tz::TimeZone;
 use platform_http::Error;
 use state_chat_services::push::{
-    self, Command, Preview, Push, QuietHours, QuietPeriod, Settings, SettingsChange,
+    self, Preview, Push, PushCommand, QuietHours, QuietPeriod, Settings, SettingsChange,
 };
 
 use super::{acting_user, read};
@@ -45,7 +45,7 @@ pub(super) async fn change(
              mentionsWhenQuiet, callsWhenQuiet, smsLastResort",
         ));
     }
-    service.context.submit::<Push>(&Command::ChangeSettings(user.clone(), change)).await?;
+    service.context.submit::<Push>(&PushCommand::ChangeSettings(user.clone(), change)).await?;
     Ok(Json(to_wire(service.context.log.read(move |rows| push::settings(rows, &user)).await?)))
 }
 

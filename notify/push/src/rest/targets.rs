@@ -11,7 +11,7 @@ use proto::{
     store::View,
 };
 use state_chat_services::push::{
-    self, Address, ApnsAddress, Command, Kind, Push, Target, TargetId,
+    self, Address, ApnsAddress, Kind, Push, PushCommand, Target, TargetId,
 };
 
 use super::{acting_user, read, wire_kind};
@@ -60,7 +60,7 @@ pub(super) async fn put(
     }
 
     let address = Box::new(validate(&service.clients().await?.providers, &spec)?);
-    let command = Command::PutTarget { actor: request.caller.actor(), id: id.clone(), address };
+    let command = PushCommand::PutTarget { actor: request.caller.actor(), id: id.clone(), address };
     service.context.submit::<Push>(&command).await?;
     Ok(Json(service.context.log.read(move |rows| find(rows, &id)).await??))
 }
@@ -80,7 +80,7 @@ pub(super) async fn delete(
     request: ChatRestRequest,
 ) -> Result<Json<pb::PushTarget>, Error> {
     let id = target_id(&request, &device)?;
-    let command = Command::RemoveTarget(id.clone());
+    let command = PushCommand::RemoveTarget(id.clone());
     let target = read(&service, move |rows| find(rows, &id)).await??;
     service.context.submit::<Push>(&command).await?;
     Ok(Json(target))

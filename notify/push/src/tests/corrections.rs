@@ -4,8 +4,8 @@ use std::{cell::Cell, time::Duration};
 
 use proto::{
     im::{
-        Action, Actor, Answer, Command, Content, GroupKind, MessageOptions, Query, QueryKind,
-        Sequence,
+        Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, MessageOptions, Query,
+        QueryKind, Sequence,
         account::Settings,
         command::{ConversationAction, GroupAction, MessageAction, SettingsChange},
         message::RemovalReason,
@@ -25,13 +25,13 @@ use super::{
 
 const RECALL: MessageAction = MessageAction::Withdraw { how: RemovalReason::Recalled };
 
-fn by_backend(world: &mut World, action: Action) {
-    world.apply::<Chat>(&Command { actor: Actor::Backend { user: None }, action });
+fn by_backend(world: &mut World, action: ChatAction) {
+    world.apply::<Chat>(&ChatCommand { actor: Actor::Backend { user: None }, action });
 }
 
 fn on_message(world: &mut World, conversation: &str, seq: u64, action: MessageAction) {
     let conversation = conversation.parse().unwrap();
-    by_backend(world, Action::Message { conversation, seq: Sequence(seq), action });
+    by_backend(world, ChatAction::Message { conversation, seq: Sequence(seq), action });
 }
 
 fn edit(text: &str) -> MessageAction {
@@ -153,8 +153,8 @@ fn a_dismissed_group_loses_its_notification() {
     world.send("ada", TEAM, "last words");
     assert_eq!(pushes(&mut world, 5), ["alert Message last words 1/4"]);
     let action = GroupAction::Dismiss;
-    by_backend(&mut world, Action::Group { group: "team".parse().unwrap(), action });
-    by_backend(&mut world, Action::Expire { rows: 1_000 });
+    by_backend(&mut world, ChatAction::Group { group: "team".parse().unwrap(), action });
+    by_backend(&mut world, ChatAction::Expire { rows: 1_000 });
     assert_eq!(pushes(&mut world, 10), ["withdraw 0/3"]);
 }
 
@@ -162,10 +162,10 @@ fn a_dismissed_group_loses_its_notification() {
 fn messages_that_retention_removes_lose_their_notification() {
     let mut world = with_three_messages(Kind::Fcm);
     let retention = Some(Duration::from_mins(1));
-    by_backend(&mut world, Action::Configure(Settings { retention, ..Settings::default() }));
-    by_backend(&mut world, Action::Expire { rows: 1_000 });
+    by_backend(&mut world, ChatAction::Configure(Settings { retention, ..Settings::default() }));
+    by_backend(&mut world, ChatAction::Expire { rows: 1_000 });
     world.pass(120);
-    by_backend(&mut world, Action::Expire { rows: 1_000 });
+    by_backend(&mut world, ChatAction::Expire { rows: 1_000 });
     assert_eq!(pushes(&mut world, 10), ["withdraw 0/0"]);
 }
 

@@ -1,6 +1,6 @@
 //! Services that are down, changes of holder, and overload.
 
-use proto::im::{Event, GroupKind};
+use proto::im::{ChatEvent, GroupKind};
 use state_chat_services::push::{self, Kind};
 
 use super::{
@@ -92,7 +92,9 @@ fn a_round_beyond_the_limit_is_found_by_a_scan() {
     let mut world = World::new();
     world.pass(1);
     let users = (0..WAITING_MAX).map(|number| user(&format!("m{number}"))).collect();
-    world.holder.handle_chat(Event::Joined { group: "team".parse().unwrap(), users }, world.now);
+    world
+        .holder
+        .handle_chat(ChatEvent::Joined { group: "team".parse().unwrap(), users }, world.now);
     world.send("ada", PRIVATE, "late");
     assert_eq!(world.holder.status().rounds_waiting, WAITING_MAX + 1);
     assert_eq!(world.pass(5), NONE);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use im_server::ConnectedDevice;
 use proto::{
     im::{
-        Action, Actor, ClientKey, Command, Content, GroupKind, MessageOptions, Sequence,
+        Actor, ChatAction, ChatCommand, ClientKey, Content, GroupKind, MessageOptions, Sequence,
         command::{self, ConversationAction, GroupAction, MessageAction, RelationAction},
         message::{Mentions, Priority, RemovalReason},
     },
@@ -97,7 +97,7 @@ fn a_reply_does_not_repeat_the_recall_of_its_root() {
     assert_eq!(world.pass(5), ["alert Message root"]);
     let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
     let conversation = PRIVATE.parse().unwrap();
-    world.act("ada", Action::Message { conversation, seq: Sequence(1), action });
+    world.act("ada", ChatAction::Message { conversation, seq: Sequence(1), action });
     assert_ne!(world.pass(5), NONE);
 
     world.send_with("ada", PRIVATE, "second", reply);
@@ -114,9 +114,9 @@ fn a_scheduled_message_does_not_hide_the_one_before_it_from_its_sender() {
         content: Content::Text { text: "scheduled".into() },
         options: MessageOptions::default(),
     });
-    world.act("bob", Action::Schedule { send, at: LogTime(1) });
+    world.act("bob", ChatAction::Schedule { send, at: LogTime(1) });
     let actor = Actor::Backend { user: None };
-    world.apply::<Chat>(&Command { actor, action: Action::Expire { rows: 100 } });
+    world.apply::<Chat>(&ChatCommand { actor, action: ChatAction::Expire { rows: 100 } });
 
     assert_eq!(world.pass(5), ["alert Message unread"]);
 }
@@ -210,7 +210,7 @@ fn a_muted_or_blocked_person_does_not_get_through_by_a_mention() {
     world.send("bob", PRIVATE, "hello");
     [TEAM, PRIVATE].iter().for_each(|conversation| mute(&mut world, conversation));
     world.send_with("ada", PRIVATE, "you", mentioning("bob"));
-    world.act("bob", Action::Relation { peer: user("ada"), action: RelationAction::Block });
+    world.act("bob", ChatAction::Relation { peer: user("ada"), action: RelationAction::Block });
     world.send_with("ada", TEAM, "you", mentioning("bob"));
     assert_eq!(world.pass(5), NONE);
 }
@@ -228,14 +228,14 @@ fn a_meeting_pushes_only_to_who_is_mentioned() {
 fn a_friend_request_is_pushed_and_withdrawn_and_an_invitation_is_pushed() {
     let mut world = World::new();
     let (message, source, remark) = ("it is me".into(), String::new(), String::new());
-    let relation = |action| Action::Relation { peer: user("bob"), action };
+    let relation = |action| ChatAction::Relation { peer: user("bob"), action };
     world.act("ada", relation(RelationAction::Request { message, source, remark }));
     assert_eq!(world.pass(5), ["alert FriendRequest it is me"]);
     world.act("ada", relation(RelationAction::Cancel));
     assert_eq!(world.pass(5), ["withdraw"]);
     world.create_group(GroupKind::Private, &[]);
     let action = GroupAction::Invite { users: [user("bob")].into() };
-    world.act("ada", Action::Group { group: "team".parse().unwrap(), action });
+    world.act("ada", ChatAction::Group { group: "team".parse().unwrap(), action });
     assert_eq!(world.pass(5), ["alert Invitation"]);
     world.send("ada", TEAM, "welcome");
     assert_eq!(world.pass(5), ["alert Message welcome"]);
@@ -246,7 +246,7 @@ fn a_recall_replaces_the_notification_that_shows_the_message_and_a_deletion_remo
     let mut world = World::new();
     let withdraw = |world: &mut World, seq, how| {
         let (conversation, action) = (PRIVATE.parse().unwrap(), MessageAction::Withdraw { how });
-        world.act("ada", Action::Message { conversation, seq: Sequence(seq), action });
+        world.act("ada", ChatAction::Message { conversation, seq: Sequence(seq), action });
         world.pass(5)
     };
     world.send("ada", PRIVATE, "one");
@@ -268,7 +268,7 @@ fn a_recall_while_the_push_is_under_way_leaves_the_earlier_message_to_be_pushed(
     world.after_claim = Some(|world| {
         let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
         let (conversation, seq) = (PRIVATE.parse().unwrap(), Sequence(2));
-        world.act("ada", Action::Message { conversation, seq, action });
+        world.act("ada", ChatAction::Message { conversation, seq, action });
     });
     assert_eq!(world.pass(5), ["alert Message one"]);
 }
@@ -312,7 +312,7 @@ fn a_busy_large_group_costs_one_push_a_device_and_few_commands_and_mentions_do_n
     assert_eq!(pushes, 200);
     assert!(world.commands <= 6, "{} commands", world.commands);
     world.pass(1);
-    let groups = vec![(crate::model::Work::Round(TEAM.parse().unwrap()), 100_000)];
+    let groups = vec![(crate::model::PushWork::Round(TEAM.parse().unwrap()), 100_000)];
     world.holder.admit(crate::plan::Plan { groups, ..Default::default() }, world.now);
     world.send_with("ada", TEAM, "you", mentioning("m20"));
     assert_eq!(world.pass(3), ["alert Mention you"]);

@@ -8,7 +8,7 @@ use platform_auth::secret::Secret;
 use proto::{
     id::NodeId,
     im::{
-        self as chat, Action, Actor, ClientKey, Content, Credential, GroupKind, MessageOptions,
+        self as chat, Actor, ChatAction, ClientKey, Content, Credential, GroupKind, MessageOptions,
         Sequence, UserId,
         account::ContactRules,
         command::{AccountAction, ConversationAction, GroupAction, NewGroup, Send},
@@ -19,7 +19,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat_services::push::{
-    self, Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
+    self, Address, ApnsAddress, Dispatch, HolderAction, Kind, Push, PushCommand, SettingsChange,
     Subscription, TargetId,
 };
 use state_machine::{
@@ -105,10 +105,10 @@ impl World {
             panic!("{:?}", reject.into());
         }
         for state_machine::Events { events, .. } in applied.events {
-            for event in events.downcast_ref::<Vec<chat::Event>>().into_iter().flatten() {
+            for event in events.downcast_ref::<Vec<chat::ChatEvent>>().into_iter().flatten() {
                 self.holder.handle_chat(event.clone(), self.now);
             }
-            for event in events.downcast_ref::<Vec<push::Event>>().into_iter().flatten() {
+            for event in events.downcast_ref::<Vec<push::PushEvent>>().into_iter().flatten() {
                 self.holder.handle_push(event.clone(), self.now);
             }
         }
@@ -127,18 +127,18 @@ impl World {
         self.is_cut_off = false;
     }
 
-    pub(super) fn act(&mut self, name: &str, action: Action) {
+    pub(super) fn act(&mut self, name: &str, action: ChatAction) {
         self.now.0 += 2;
         let actor = Actor::User { user: user(name), session: None, epoch: None };
-        self.apply::<Chat>(&chat::Command { actor, action });
+        self.apply::<Chat>(&chat::ChatCommand { actor, action });
     }
 
     pub(super) fn enroll(&mut self, name: &str) {
         let (key, rules) = (ClientKey::default(), ContactRules::default());
         let (credential, profile) = (Credential::External, Box::default());
         let action = AccountAction::Create { key, credential, profile, rules };
-        let action = Action::Account { user: user(name), action };
-        self.apply::<Chat>(&chat::Command { actor: Actor::Backend { user: None }, action });
+        let action = ChatAction::Account { user: user(name), action };
+        self.apply::<Chat>(&chat::ChatCommand { actor: Actor::Backend { user: None }, action });
     }
 
     pub(super) fn register(&mut self, name: &str, device: &str, kind: Kind) {
@@ -156,24 +156,24 @@ impl World {
         };
         let id = TargetId { user: user(name), device: device.parse().unwrap() };
         let actor = Actor::Backend { user: None };
-        self.apply::<Push>(&Command::PutTarget { actor, id, address: Box::new(address) });
+        self.apply::<Push>(&PushCommand::PutTarget { actor, id, address: Box::new(address) });
     }
 
     pub(super) fn set(&mut self, name: &str, change: SettingsChange) {
-        self.apply::<Push>(&Command::ChangeSettings(user(name), change));
+        self.apply::<Push>(&PushCommand::ChangeSettings(user(name), change));
     }
 
     /// Ada makes `g:team`, and invites these.
     pub(super) fn create_group(&mut self, kind: GroupKind, members: &[String]) {
         let (key, info) = (ClientKey::default(), GroupInfo::default());
         let new = NewGroup { key, kind, info, rules: None, members: BTreeSet::new() };
-        let group = |action| Action::Group { group: "team".parse().unwrap(), action };
+        let group = |action| ChatAction::Group { group: "team".parse().unwrap(), action };
         self.act("ada", group(GroupAction::Create(Box::new(new))));
         for members in members.chunks(100) {
             let users = members.iter().map(|name| user(name)).collect();
             let (actor, action) =
                 (Actor::Backend { user: None }, group(GroupAction::Invite { users }));
-            self.apply::<Chat>(&chat::Command { actor, action });
+            self.apply::<Chat>(&chat::ChatCommand { actor, action });
         }
     }
 
@@ -182,7 +182,7 @@ impl World {
         let (key, content) =
             (ClientKey(self.messages.to_be_bytes()), Content::Text { text: text.into() });
         let send = Send { conversation: to.parse().unwrap(), key, content, options };
-        self.act(from, Action::Send(Box::new(send)));
+        self.act(from, ChatAction::Send(Box::new(send)));
     }
 
     pub(super) fn send(&mut self, from: &str, to: &str, text: &str) {
@@ -192,7 +192,7 @@ impl World {
     pub(super) fn change(&mut self, name: &str, conversation: &str, action: ConversationAction) {
         self.act(
             name,
-            Action::Conversation { conversation: conversation.parse().unwrap(), action },
+            ChatAction::Conversation { conversation: conversation.parse().unwrap(), action },
         );
     }
 
@@ -248,7 +248,7 @@ impl World {
 
     fn submit(&mut self, action: HolderAction) {
         self.commands += 1;
-        self.apply::<Push>(&Command::Holder { epoch: self.epoch, action });
+        self.apply::<Push>(&PushCommand::Holder { epoch: self.epoch, action });
     }
 
     fn deliver(&mut self, delivery: &Delivery) {

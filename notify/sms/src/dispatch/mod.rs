@@ -16,7 +16,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::{error::NodeError, time::LogTime};
-use state_chat_services::sms::{Command, Dispatch, Event, Output, Sms as Domain, Status};
+use state_chat_services::sms::{Dispatch, Output, Sms as Domain, SmsCommand, SmsEvent, Status};
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
@@ -129,17 +129,17 @@ impl Holder<'_> {
             Update::Events { events, .. } => events.contains(&event),
             Update::Gap | Update::Done(..) => true,
         };
-        if has(Event::Changed(Status::Waiting)) {
+        if has(SmsEvent::Changed(Status::Waiting)) {
             self.queue_due_at = Some(LogTime(0));
         }
-        if has(Event::Unread) {
+        if has(SmsEvent::Unread) {
             self.unread_due_at.get_or_insert(LogTime(0));
         }
     }
 
     async fn publish_links(&mut self) -> Result<(), NodeError> {
         for (carrier, link) in self.links.take_changes() {
-            self.submit(&Command::SetLink { epoch: self.epoch, carrier, link }).await?;
+            self.submit(&SmsCommand::SetLink { epoch: self.epoch, carrier, link }).await?;
             self.queue_due_at = Some(LogTime(0));
         }
         Ok(())
@@ -158,7 +158,7 @@ impl Holder<'_> {
             return Ok(());
         }
         let (decisions, submissions): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
-        let command = Command::Decide { epoch: self.epoch, decisions };
+        let command = SmsCommand::Decide { epoch: self.epoch, decisions };
         let Output::Claimed(grants) = self.submit(&command).await? else { return Ok(()) };
         let granted = submissions.into_iter().zip(grants).filter(|(_, is_granted)| *is_granted);
         granted.filter_map(|(outgoing, _)| outgoing).for_each(|it| self.links.submit(it));
@@ -173,7 +173,7 @@ impl Holder<'_> {
         let Ok((verdicts, due_at)) = read.await else { return Ok(()) };
         self.unread_due_at = due_at;
         if !verdicts.is_empty() {
-            self.submit(&Command::Remind(verdicts)).await?;
+            self.submit(&SmsCommand::Remind(verdicts)).await?;
             self.unread_due_at = Some(LogTime(0));
         }
         Ok(())
@@ -183,7 +183,7 @@ impl Holder<'_> {
         Now { log: self.log.log_time(), wall: self.log.now() }
     }
 
-    fn submit(&self, command: &Command) -> impl Future<Output = Result<Output, NodeError>> {
+    fn submit(&self, command: &SmsCommand) -> impl Future<Output = Result<Output, NodeError>> {
         let log = self.log.clone();
         async move { Ok(log.submit_until_applied::<Domain>(command).await?) }
     }

@@ -215,7 +215,7 @@ mod tests {
     };
     use serde_json::json;
     use state_chat_services::sms::{
-        Category, Cause, Command, Decision, Kind, MessageId, Sms, queue::Batch,
+        Category, Cause, Decision, Kind, MessageId, Sms, SmsCommand, queue::Batch,
     };
     use state_machine::Machine;
     use state_registry::DOMAINS;
@@ -244,7 +244,7 @@ mod tests {
         let messages = messages.iter().flat_map(copies).collect();
         let batch =
             Batch { key: None, messages, repeat_after: Duration::ZERO, code_windows: Vec::new() };
-        let command = state_machine::encode::<Sms>(&Command::Send(batch)).unwrap();
+        let command = state_machine::encode::<Sms>(&SmsCommand::Send(batch)).unwrap();
         let (mut rows, mut changes) = (Memory::default(), store::Batch::new());
         Machine::new(DOMAINS).apply(&rows, MORNING, Level::MAX, &command, &mut changes).unwrap();
         rows.write(changes);
@@ -300,7 +300,8 @@ mod tests {
         let setup = setup(&json!({}));
         let mut rows = queued(&setup, &[(Kind::Notice, "+541123456789", 1)]);
         let number = setup.keys.number(&PhoneNumber::parse("+5491123456789").unwrap());
-        let opt_out = state_machine::encode::<Sms>(&Command::OptOut { number, sealed: Vec::new() });
+        let opt_out =
+            state_machine::encode::<Sms>(&SmsCommand::OptOut { number, sealed: Vec::new() });
         let mut changes = store::Batch::new();
         Machine::new(DOMAINS)
             .apply(&rows, MORNING, Level::MAX, &opt_out.unwrap(), &mut changes)

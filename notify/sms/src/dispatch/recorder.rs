@@ -2,7 +2,7 @@
 
 use notify_carriers::Ack;
 use platform_log::LogClient;
-use state_chat_services::sms::{Command, Report, Sms};
+use state_chat_services::sms::{Report, Sms, SmsCommand};
 use tokio::sync::mpsc;
 
 /// Most reports in one command. Their senders wait when as many are queued.
@@ -18,7 +18,7 @@ pub(super) fn start(log: LogClient) -> (Recorder, impl Future<Output = ()>) {
         let mut batch = Vec::new();
         while pending.recv_many(&mut batch, REPORTS_MAX).await > 0 {
             let (reports, acks): (Vec<_>, Vec<_>) = batch.drain(..).unzip();
-            if log.submit_until_applied::<Sms>(&Command::Record(reports)).await.is_ok() {
+            if log.submit_until_applied::<Sms>(&SmsCommand::Record(reports)).await.is_ok() {
                 acks.into_iter().flatten().for_each(Ack::confirm);
             }
         }

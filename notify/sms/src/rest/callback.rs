@@ -14,7 +14,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::sms::Command;
+use state_chat_services::sms::SmsCommand;
 
 use super::open;
 use crate::{Sms, reports};
@@ -48,7 +48,7 @@ async fn receive(
     let reports: Vec<_> =
         received.into_iter().flat_map(|it| reports::of_carrier(&setup, &name, it)).collect();
     for reports in reports.chunks(REPORTS_MAX) {
-        sms.submit(&Command::Record(reports.to_vec())).await?;
+        sms.submit(&SmsCommand::Record(reports.to_vec())).await?;
     }
 
     // These two pass the response on to the phone, so it must say that there is nothing to send.

@@ -12,7 +12,7 @@ use platform_http::{
 use proto::error::NodeError;
 use serde::{Deserialize, Serialize};
 use state_chat_services::sms::{
-    Category, Channel, Command, Kind,
+    Category, Channel, Kind, SmsCommand,
     catalog::{self, Catalog, Edit, Entry, Review, Spec, Usage},
 };
 
@@ -286,7 +286,7 @@ async fn remove<L: Listed>(
 }
 
 async fn edit(sms: &Sms, catalog: Catalog, id: &str, edit: Edit) -> Result<(), Error> {
-    sms.submit(&Command::Edit { catalog, id: id.to_owned(), edit }).await.map(drop)
+    sms.submit(&SmsCommand::Edit { catalog, id: id.to_owned(), edit }).await.map(drop)
 }
 
 async fn get<L: Listed>(sms: &Sms, id: String) -> Answer<L> {

@@ -31,7 +31,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat_services::sms::{
-    Channel, Command, Output,
+    Channel, Output, SmsCommand,
     calls::CodeCall,
     codes::{CodeRequest, LogIn, Proof, Purpose, SignUp},
     phones,
@@ -124,8 +124,8 @@ async fn request_code(
 
     let channel = write_channel(code.message.category.channel);
     let command = match call {
-        Some(call) => Command::RequestCodeWithCall(Box::new(code), call),
-        None => Command::RequestCode(Box::new(code)),
+        Some(call) => SmsCommand::RequestCodeWithCall(Box::new(code), call),
+        None => SmsCommand::RequestCode(Box::new(code)),
     };
     let output = sms.submit(&command).await.map_err(counted)?;
     let valid_for =
@@ -303,7 +303,7 @@ impl<'a> CodeLogin<'a> {
             chat.new_login(&user, self.device.clone(), platform, self.asked.name.clone());
         let (phone, proof) = (self.setup.keys.new_phone(&self.number)?, self.proof);
         let log_in = LogIn { phone, proof, user: user.clone(), login: login.clone(), sign_up };
-        match self.sms.submit(&Command::LogIn(Box::new(log_in))).await? {
+        match self.sms.submit(&SmsCommand::LogIn(Box::new(log_in))).await? {
             Output::LoggedIn { epoch } => {
                 chat.token_pair(user, login, epoch, refresh_token).map(LoginOutcome::LoggedIn)
             }

@@ -16,8 +16,8 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat_services::sms::{
-    Attempt, Category, Channel, Command, Digest, Kind, Message, MessageId, Output, Status, calls,
-    messages,
+    Attempt, Category, Channel, Digest, Kind, Message, MessageId, Output, SmsCommand, Status,
+    calls, messages,
     queue::{BATCH_MAX, Batch},
 };
 
@@ -198,8 +198,11 @@ async fn queue(
     if !messages.is_empty() {
         let batch = Batch { key, messages, repeat_after, code_windows };
         let has_calls = calls.iter().any(Option::is_some);
-        let command =
-            if has_calls { Command::SendWithCalls(batch, calls) } else { Command::Send(batch) };
+        let command = if has_calls {
+            SmsCommand::SendWithCalls(batch, calls)
+        } else {
+            SmsCommand::Send(batch)
+        };
         let Output::Queued(results) = sms.submit(&command).await? else {
             return Err(Error::Internal);
         };
@@ -265,7 +268,7 @@ async fn cancel(
 ) -> Answer<pb::SmsMessage> {
     request.caller.backend_only()?;
     let (setup, id) = (sms.setup()?, id.parse().map_err(|()| Error::NotFound)?);
-    sms.submit(&Command::Cancel(id)).await?;
+    sms.submit(&SmsCommand::Cancel(id)).await?;
     get(&sms, &setup, id).await
 }
 

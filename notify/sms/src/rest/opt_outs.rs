@@ -10,7 +10,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use state_chat_services::sms::{
-    Command,
+    SmsCommand,
     opt_outs::{self, OptOut},
 };
 
@@ -64,7 +64,7 @@ async fn add(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sms
     let reader = Arc::clone(&setup);
     let phone = sms.read(move |rows| stored_number::of_opt_out(rows, &reader.keys, typed)).await?;
     let (number, sealed) = (setup.keys.number(&phone), setup.keys.seal_number(&phone)?);
-    sms.submit(&Command::OptOut { number, sealed }).await?;
+    sms.submit(&SmsCommand::OptOut { number, sealed }).await?;
     let opt_out = sms.read(move |rows| opt_outs::get(rows, number)).await?;
     Ok(Json(write(&setup, &opt_out.ok_or(Error::NotFound)?)))
 }
@@ -75,7 +75,7 @@ async fn remove(
     request: ChatRestRequest,
 ) -> Answer<pb::Done> {
     request.caller.backend_only()?;
-    sms.submit(&Command::OptIn(id.parse().map_err(|_| Error::NotFound)?)).await?;
+    sms.submit(&SmsCommand::OptIn(id.parse().map_err(|_| Error::NotFound)?)).await?;
     Ok(Json(pb::Done {}))
 }
 

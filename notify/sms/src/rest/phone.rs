@@ -9,7 +9,7 @@ use platform_http::{
 };
 use proto::im::UserId;
 use state_chat_services::sms::{
-    Command, Digest,
+    Digest, SmsCommand,
     codes::{Proof, Purpose},
     phones::{self, Authority, Binding, Phone},
 };
@@ -45,7 +45,8 @@ async fn bind(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sm
         let new = Some(proof(&setup, phone.number, Purpose::Bind, &user, ("code", &asked.code))?);
         Authority::Codes { new, old: old_proof(&sms, &setup, &user, &asked.old_code).await? }
     };
-    sms.submit(&Command::Bind(Box::new(Binding { user: user.clone(), phone, authority }))).await?;
+    sms.submit(&SmsCommand::Bind(Box::new(Binding { user: user.clone(), phone, authority })))
+        .await?;
     get(&sms, &setup, &user).await
 }
 
@@ -57,7 +58,7 @@ async fn unbind(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::
         let old = old_proof(&sms, &*sms.setup()?, &user, &asked.old_code).await?;
         Authority::Codes { new: None, old }
     };
-    sms.submit(&Command::Unbind { user, authority }).await?;
+    sms.submit(&SmsCommand::Unbind { user, authority }).await?;
     Ok(Json(pb::Done {}))
 }
 

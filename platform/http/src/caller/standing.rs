@@ -23,10 +23,10 @@ use super::{Authenticator, grants};
 use crate::Error;
 
 impl Authenticator {
-    /// The same for a knock, to which the door itself answers that somebody is kept out.
+    /// The same for a knock, whose own answer says that somebody is kept out.
     #[must_use]
-    pub fn at_door(&self) -> Self {
-        Self { is_at_door: true, ..self.clone() }
+    pub fn for_knock(&self) -> Self {
+        Self { is_for_knock: true, ..self.clone() }
     }
 
     /// What the bearer of a token may do in its room now. If Stoa has signed it, a host may have
@@ -139,7 +139,7 @@ impl Authenticator {
             Ok(()) => Ok(()),
             // A viewer remains a viewer when it is removed from the call.
             Err(_) if grants::is_viewer_pass(claims) => Ok(()),
-            Err(Lapse::KeptOut) if self.is_at_door => Ok(()),
+            Err(Lapse::KeptOut) if self.is_for_knock => Ok(()),
             Err(Lapse::KeptOut) => Err(Error::Refused(ErrorCode::AdmissionDenied.into())),
             Err(Lapse::Removed) if Role::of(claims).is_none() => Err(AuthError::Revoked.into()),
             Err(Lapse::Removed | Lapse::SourceEnded) => Err(AuthError::LinkEnded.into()),

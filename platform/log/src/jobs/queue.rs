@@ -6,7 +6,7 @@ use proto::{
     error::{ErrorCode, NodeError, Retry},
     level::Level,
 };
-use state_machine::jobs::{self, Command, Job, JobId, JobKind, Jobs, Policy};
+use state_machine::jobs::{self, Job, JobCommand, JobId, JobKind, JobPolicy, Jobs};
 use tokio::sync::{RwLock, watch};
 use tokio_util::task::TaskTracker;
 
@@ -33,7 +33,7 @@ pub struct JobQueue {
 
 impl JobQueue {
     /// Starts a worker. `kept` are commands of [`jobs::create`] for the jobs on this node's disk.
-    pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>, kept: &[Command]) -> Self {
+    pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>, kept: &[JobCommand]) -> Self {
         let is_replicated = log.level() >= Level::JOBS && kept.is_empty();
         let first = if is_replicated { log.clone() } else { log.node_local() };
         for command in kept {
@@ -59,7 +59,7 @@ impl JobQueue {
     ///
     /// # Errors
     /// A limit is reached, or the log refused it.
-    pub async fn submit(&self, command: &Command) -> Result<Option<Box<Job>>, NodeError> {
+    pub async fn submit(&self, command: &JobCommand) -> Result<Option<Box<Job>>, NodeError> {
         // From the raise on, an acknowledgement means that the cluster has the job.
         if self.cluster.level() >= Level::JOBS {
             let moved = tokio::time::timeout(MOVE_WITHIN, self.mover.wait()).await;
@@ -114,7 +114,7 @@ impl JobQueue {
         self.runner().stop().await;
         for job in self.jobs().iter().filter(|job| !job.is_finished()) {
             let Some(spec) = job.spec::<W::Kind>() else { continue };
-            let policy = Policy { prefer: Some(log.node()), ..job.policy };
+            let policy = JobPolicy { prefer: Some(log.node()), ..job.policy };
             let command = jobs::create::<W::Kind>(&job.id.name, &spec, policy);
             if let Err(error) = log.submit_until_applied::<Jobs>(&command).await {
                 tracing::error!(kind = self.kind, %error, "jobs stay on this node until it restarts");

@@ -10,7 +10,7 @@ use std::{
 use futures_util::FutureExt as _;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{
-    Action, Command, Job, JobId, JobKind, Jobs, Leased as _, Report, Status,
+    AttemptReport, Job, JobAction, JobCommand, JobId, JobKind, JobStatus, Jobs, Leased as _,
 };
 use tokio::{sync::Notify, task::JoinSet};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -63,9 +63,9 @@ impl<K: JobKind> Attempt<K> {
     /// # Errors
     /// It is too large, or the lease is lost.
     pub async fn save(&self, checkpoint: &K::Checkpoint) -> Result<(), NodeError> {
-        let report = Report::checkpoint::<K>(checkpoint);
-        let action = Action::Report { epoch: self.epoch, report };
-        let command = Command { job: JobId::of::<K>(&self.name), action };
+        let report = AttemptReport::checkpoint::<K>(checkpoint);
+        let action = JobAction::Report { epoch: self.epoch, report };
+        let command = JobCommand { job: JobId::of::<K>(&self.name), action };
         let job = self.log.submit_until_applied::<Jobs>(&command).await?;
         let held = job.and_then(|job| job.lease()).filter(|lease| lease.epoch == self.epoch);
         held.map(drop).ok_or_else(|| NodeError::new(ErrorCode::NotFound, "the job's lease is lost"))
@@ -204,7 +204,7 @@ impl<W: Worker> Attempts<W> {
         }
     }
 
-    fn submit(&mut self, command: &Command) {
+    fn submit(&mut self, command: &JobCommand) {
         self.claiming.insert(command.job.clone());
         self.changes.submitter().submit::<Jobs>(command, command.job.clone());
     }
@@ -218,7 +218,7 @@ impl<W: Worker> Attempts<W> {
     }
 
     fn may_claim(&self, job: &Job) -> bool {
-        let Status::Queued { not_before } = job.status else { return false };
+        let JobStatus::Queued { not_before } = job.status else { return false };
         if !self.keeper.is_active() || self.runnable(job).is_none() {
             return false;
         }
@@ -256,21 +256,21 @@ async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>
     span.set("stoa.job.kind", kind);
     span.set_number("stoa.job.epoch", epoch);
     let (outcome, report) = match AssertUnwindSafe(worker.run(attempt)).catch_unwind().await {
-        Ok(AttemptEnd::Done(output)) => ("done", Report::done::<W::Kind>(&output)),
-        Ok(AttemptEnd::Retry(error)) => ("failed", Report::Failed(error)),
-        Ok(AttemptEnd::GiveUp(error)) => ("failed", Report::Finished(Err(error))),
-        Ok(AttemptEnd::Release) => ("released", Report::Released),
-        Err(_) => ("failed", Report::Failed("the worker panicked".to_owned())),
+        Ok(AttemptEnd::Done(output)) => ("done", AttemptReport::done::<W::Kind>(&output)),
+        Ok(AttemptEnd::Retry(error)) => ("failed", AttemptReport::Failed(error)),
+        Ok(AttemptEnd::GiveUp(error)) => ("failed", AttemptReport::Finished(Err(error))),
+        Ok(AttemptEnd::Release) => ("released", AttemptReport::Released),
+        Err(_) => ("failed", AttemptReport::Failed("the worker panicked".to_owned())),
     };
     attempts_total(kind, outcome).increment(1);
     span.set("stoa.job.outcome", outcome);
-    if let Report::Failed(error) | Report::Finished(Err(error)) = &report {
+    if let AttemptReport::Failed(error) | AttemptReport::Finished(Err(error)) = &report {
         tracing::warn!(kind, name = job.name, error, "job attempt failed");
         span.fail(outcome);
     }
     // The lease of a cancelled attempt is gone, or is the keeper's to renew or release.
-    if report != Report::Released || !cancel.is_cancelled() {
-        let command = Command { job, action: Action::Report { epoch, report } };
+    if report != AttemptReport::Released || !cancel.is_cancelled() {
+        let command = JobCommand { job, action: JobAction::Report { epoch, report } };
         let _ = span.as_parent().scope(log.submit_until_applied::<Jobs>(&command)).await;
     }
 }

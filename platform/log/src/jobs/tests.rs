@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use proto::{id::NodeId, level::Level};
-use state_machine::jobs::{self, Job, JobId, JobKind, Jobs, Leased as _, Policy};
+use state_machine::jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs, Leased as _};
 use tokio::sync::{mpsc, oneshot};
 
 use super::{Attempt, AttemptEnd, JobQueue, Runner, Worker};
@@ -43,7 +43,7 @@ async fn soon<T>(future: impl Future<Output = T>) -> T {
 }
 
 fn put(log: &LogClient, name: &str) {
-    drop(log.submit::<Jobs>(&jobs::put::<Count>(name, &7, Policy::default())));
+    drop(log.submit::<Jobs>(&jobs::put::<Count>(name, &7, JobPolicy::default())));
 }
 
 fn job(log: &LogClient, name: &str) -> Job {
@@ -119,13 +119,13 @@ async fn leases_of_a_dead_node_and_of_an_earlier_process_are_claimed_again() {
 async fn jobs_of_level_0_run_here_and_enter_the_log_at_the_raise() {
     let ((memory, log), (sender, mut attempts)) = (start(), mpsc::channel(8));
     memory.set_level(Level::BASE);
-    let kept = jobs::create::<Count>("sheep", &7, Policy::default());
+    let kept = jobs::create::<Count>("sheep", &7, JobPolicy::default());
     let queue = JobQueue::start(&log, Arc::new(Count(sender)), &[kept]);
     let (local, _end) = soon(attempts.recv()).await.unwrap();
-    queue.submit(&jobs::put::<Count>("goats", &1, Policy::default())).await.unwrap();
+    queue.submit(&jobs::put::<Count>("goats", &1, JobPolicy::default())).await.unwrap();
     assert_eq!((queue.jobs().len(), log.state().jobs.all().count()), (2, 0));
     memory.set_level(Level::JOBS);
-    queue.submit(&jobs::put::<Count>("cows", &1, Policy::default())).await.unwrap();
+    queue.submit(&jobs::put::<Count>("cows", &1, JobPolicy::default())).await.unwrap();
     assert_eq!(log.state().jobs.all().count(), 3);
     let _replicated = soon(attempts.recv()).await.unwrap();
     assert!(local.cancel.is_cancelled() && *queue.is_replicated().borrow());

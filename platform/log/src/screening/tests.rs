@@ -16,7 +16,7 @@ use proto::{
     id::NodeId,
     im,
     level::Level,
-    room::{Command, Reject, RoomSettings, command::Action, model::METADATA_BYTES_MAX},
+    room::{Reject, RoomCommand, RoomSettings, command::RoomAction, model::METADATA_BYTES_MAX},
     store::{Batch, Direction, Memory, ScanControl, View},
     time::LogTime,
 };
@@ -160,13 +160,16 @@ impl Log for LaggingLog {
     }
 }
 
-fn create() -> Command {
-    let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
-    Command { room: "hall".into(), action }
+fn create() -> RoomCommand {
+    let action = RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+    RoomCommand { room: "hall".into(), action }
 }
 
-fn set_metadata(bytes: usize) -> Command {
-    Command { room: "hall".into(), action: Action::SetMetadata { metadata: "m".repeat(bytes) } }
+fn set_metadata(bytes: usize) -> RoomCommand {
+    RoomCommand {
+        room: "hall".into(),
+        action: RoomAction::SetMetadata { metadata: "m".repeat(bytes) },
+    }
 }
 
 fn user(name: &str) -> CommandSender {
@@ -255,7 +258,7 @@ async fn a_sender_fills_only_its_own_queue() {
     let (node, log) = LaggingLog::start();
     let mut flood = Subscription::<Rooms, ()>::new(&log);
     let anonymous = |name: &str| CommandSender::new(name, Screening::Always);
-    let close = Command { room: "yard".into(), action: Action::Close };
+    let close = RoomCommand { room: "yard".into(), action: RoomAction::Close };
     for _ in 0..=QUEUE_COMMANDS_MAX {
         flood.submitter().submit_from::<Rooms>(anonymous("eve"), &close, ());
     }
@@ -272,7 +275,7 @@ async fn a_command_that_panics_is_not_proposed() {
     let (node, log) = LaggingLog::start();
     node.is_damaged.store(true, Relaxed);
     let actor = im::Actor::Backend { user: Some("ada".parse().unwrap()) };
-    let command = im::Command { actor, action: im::Action::Expire { rows: 1 } };
+    let command = im::ChatCommand { actor, action: im::ChatAction::Expire { rows: 1 } };
     for refused in [log.submit::<Chat>(&command).await, log.submit_screened::<Chat>(&command).await]
     {
         assert_eq!(NodeError::from(refused.unwrap_err()).code, ErrorCode::Internal);

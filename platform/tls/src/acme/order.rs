@@ -12,7 +12,7 @@ use instant_acme::{
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use state_cluster::certificates::{
-    self, AcmeOrder, Certificate, Certificates, Challenge, Command, KeyId, Progress,
+    self, AcmeOrder, Certificate, CertificateCommand, Certificates, Challenge, KeyId, Progress,
 };
 use tokio::{sync::watch, time::timeout};
 
@@ -88,7 +88,7 @@ impl Run<'_> {
             issued_at: log.now(),
             expires_at: leaf.expires_at,
         };
-        let store = Command::Store { certificate, replaces: *replaces };
+        let store = CertificateCommand::Store { certificate, replaces: *replaces };
         log.submit_until_applied::<Certificates>(&store).await?;
         let what = if current.is_some() { "renewed" } else { "issued" };
         tracing::info!(names = leaf.names.join(","), expires = leaf.expires, "certificate {what}");

@@ -4,7 +4,7 @@ use std::{cmp::Reverse, time::Duration};
 
 use proto::time::LogTime;
 use state_cluster::certificates::{Certificate, KeyId, Subject};
-use state_machine::jobs::Policy;
+use state_machine::jobs::JobPolicy;
 
 /// Bounds of the CA's polling interval (RFC 9773 section 4.3).
 const ASK_AFTER_MIN: Duration = Duration::from_mins(1);
@@ -53,9 +53,9 @@ pub(super) fn earliest(stored: &Certificate, retry: Duration) -> LogTime {
     Renewal::of(stored).due_at.min(stored.issued_at + retry * AGE_RETRIES_MIN)
 }
 
-pub(super) fn policy(retry: Duration, now: LogTime) -> Policy {
+pub(super) fn policy(retry: Duration, now: LogTime) -> JobPolicy {
     let deadline = Some(now + ORDER_WITHIN);
-    Policy { backoff: retry, backoff_max: BACKOFF_MAX, deadline, ..Policy::default() }
+    JobPolicy { backoff: retry, backoff_max: BACKOFF_MAX, deadline, ..JobPolicy::default() }
 }
 
 /// The subject's certificate, then those with most of its domains.

@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 
 use serde::{Deserialize, Serialize};
 
-use super::Action;
+use super::ChatAction;
 use crate::{
     im::id::{ClientKey, Sequence},
     time::LogTime,
@@ -40,7 +40,7 @@ pub enum Seen {
     Until(LogTime),
 }
 
-impl Action {
+impl ChatAction {
     /// The action under a guard. One without conditions leaves it as it is.
     #[must_use]
     pub fn with_guard(self, guard: Guard) -> Self {

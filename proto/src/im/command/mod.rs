@@ -35,11 +35,11 @@ use crate::{level::Level, time::LogTime};
 
 /// A request to the replicated state. Variants below are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct ChatCommand {
     /// The caller.
     pub actor: Actor,
     /// The request.
-    pub action: Action,
+    pub action: ChatAction,
 }
 
 /// The caller.
@@ -64,7 +64,7 @@ pub enum Actor {
 
 /// The request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum ChatAction {
     /// About an account.
     Account {
         /// The user.
@@ -175,7 +175,7 @@ pub enum Action {
     },
 }
 
-impl Action {
+impl ChatAction {
     /// The feature level below which it must not enter the log.
     #[must_use]
     pub fn level(&self) -> Level {

@@ -6,7 +6,7 @@ use platform_auth::Reloadable;
 use platform_log::{LogClient, Update};
 use proto::level::Level;
 use rooms_signal::node_api::{HistoryPolicy, RoomPolicy};
-use state_calls::call_history::{self, CallHistory, Command, Report, Settings};
+use state_calls::call_history::{self, CallHistory, CallHistoryCommand, Report, Settings};
 use tokio::sync::mpsc;
 
 /// How soon a new leader or a reloaded configuration changes the cluster's settings.
@@ -48,7 +48,9 @@ pub(super) fn count_dropped_report() {
 
 /// The samples around a leader's death are those that somebody will look for, so this waits.
 async fn submit(log: &LogClient, report: Report) {
-    if let Err(error) = log.submit_until_applied::<CallHistory>(&Command::Report(report)).await {
+    if let Err(error) =
+        log.submit_until_applied::<CallHistory>(&CallHistoryCommand::Report(report)).await
+    {
         tracing::debug!(%error, "a report for the history of calls was not applied");
         count_dropped_report();
     }
@@ -65,7 +67,7 @@ async fn configure(
         return None;
     }
     if confirmed != Some(wanted) && log.read(call_history::settings).await.ok()? != wanted {
-        log.submit::<CallHistory>(&Command::Configure(wanted)).await.ok()?;
+        log.submit::<CallHistory>(&CallHistoryCommand::Configure(wanted)).await.ok()?;
     }
     Some(wanted)
 }

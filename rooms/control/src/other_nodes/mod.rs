@@ -9,7 +9,7 @@ use mesh::Peers;
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName},
     media::Delivery,
-    room::{Command, LeaveReason, Participant, command::Action},
+    room::{LeaveReason, Participant, RoomCommand, command::RoomAction},
 };
 use serde::{Deserialize, Serialize};
 use sfu_shard::Flow;
@@ -162,8 +162,8 @@ impl Control {
                 if self.orphans.contains(&orphan.sid) && !self.drain.keeps(&orphan.sid, reason) {
                     let action = self.leave_action(reason);
                     let (identity, sid) = (orphan.identity.clone(), Some(orphan.sid.clone()));
-                    let action = Action::Participant { identity, sid, action };
-                    self.submit(&Command { room: room.clone(), action }, Continuation::None);
+                    let action = RoomAction::Participant { identity, sid, action };
+                    self.submit(&RoomCommand { room: room.clone(), action }, Continuation::None);
                 }
             }
         }
@@ -172,7 +172,7 @@ impl Control {
 
     /// Proposes removing all participants of a node.
     pub(super) fn remove_lost_participants(&self, node: NodeId) {
-        let losses: Vec<Command> = self.rooms().node_loss_commands(node).collect();
+        let losses: Vec<RoomCommand> = self.rooms().node_loss_commands(node).collect();
         if losses.is_empty() {
             return;
         }

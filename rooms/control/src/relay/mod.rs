@@ -17,7 +17,7 @@ use std::{
 };
 
 use proto::id::{NodeId, ShardId, TrackSid};
-use sfu_shard::api::{Command, LinkStats, RelayCommand, RelayConfig, RelayEvent};
+use sfu_shard::api::{LinkStats, RelayCommand, RelayConfig, RelayEvent, ShardCommand};
 use tokio::sync::{mpsc::error::TrySendError, watch};
 
 pub use self::{
@@ -186,7 +186,7 @@ impl Control {
 
     fn command_links(&self, node: NodeId, command: &RelayCommand) {
         for handle in &self.shards {
-            self.shard(handle.shard, Command::Relay { node, command: command.clone() });
+            self.shard(handle.shard, ShardCommand::Relay { node, command: command.clone() });
         }
     }
 

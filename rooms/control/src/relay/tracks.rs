@@ -6,7 +6,7 @@ use proto::{
     id::{NodeId, RoomName, ShardId, TrackKey, TrackSid},
     room::Participant,
 };
-use sfu_shard::api::{Command, RelayCommand};
+use sfu_shard::api::{RelayCommand, ShardCommand};
 
 use super::wire::{Message, TrackRequest};
 use crate::{Control, Track, media::spec_of};
@@ -23,7 +23,7 @@ impl Control {
         let node = Some(owner.node).filter(|node| self.relay.links.contains_key(node))?;
         let key = self.ids.next_track();
         let home = self.home_for(room, key);
-        self.shard(home, Command::RelayTrack { track: key, node, spec: spec_of(publication) });
+        self.shard(home, ShardCommand::RelayTrack { track: key, node, spec: spec_of(publication) });
         self.index.tracks.insert(key, Track::new(sid, source, &owner.sid, home));
         self.index.keys.insert(sid.clone(), key);
         self.index.origins.insert(key, node);
@@ -58,7 +58,7 @@ impl Control {
                 track.is_subscription_reported = false;
                 let (home, spec) = (track.home, spec_of(publication));
                 self.index.origins.insert(key, node);
-                self.shard(home, Command::RelayTrack { track: key, node, spec });
+                self.shard(home, ShardCommand::RelayTrack { track: key, node, spec });
                 self.end_speech(key);
             }
             self.refresh_remote_track(room, sid);
@@ -73,7 +73,7 @@ impl Control {
         let Some(track) = self.index.tracks.get_mut(&key) else { return };
         if std::mem::replace(&mut track.home, home) != home {
             for handle in &self.shards {
-                self.shard(handle.shard, Command::MoveTrack { track: key, home });
+                self.shard(handle.shard, ShardCommand::MoveTrack { track: key, home });
             }
             self.repeat_taps(key);
         }
@@ -123,7 +123,7 @@ impl Control {
         let Some(track) = track.filter(|track| track.room.as_str() == room) else { return };
         track.audience.insert(node);
         let (home, command) = (track.home, RelayCommand::Request { track: key, request });
-        self.shard(home, Command::Relay { node, command });
+        self.shard(home, ShardCommand::Relay { node, command });
         self.send_statuses([node].into(), &[key]);
     }
 

@@ -1,14 +1,14 @@
 //! Tests of forwarding participants to further rooms.
 
 use proto::{error::ErrorCode, grant::Permission, level::Level, room::command::RevokedTokens};
-use rooms_signal::node_api::{Call, SessionEvent};
+use rooms_signal::node_api::{AdminCall, SessionEvent};
 use state_rooms::DESTINATIONS_MAX;
 
 use super::{house, room};
 
-fn forward_ada(destination: &str) -> Call {
+fn forward_ada(destination: &str) -> AdminCall {
     let destination = destination.into();
-    Call::ForwardParticipant { room: room(), identity: "ada".into(), destination }
+    AdminCall::ForwardParticipant { room: room(), identity: "ada".into(), destination }
 }
 
 #[tokio::test]
@@ -18,14 +18,15 @@ async fn removal_from_the_destination_leaves_the_session_and_the_tokens_alone() 
     house.call(forward_ada("lounge")).await.unwrap();
 
     let identity = "ada".into();
-    let remove = Call::RemoveParticipant { room: "lounge".into(), identity, revoke_before_s: None };
+    let remove =
+        AdminCall::RemoveParticipant { room: "lounge".into(), identity, revoke_before_s: None };
     house.call(remove).await.unwrap();
     let state = house.log.state();
     assert_eq!(state.rooms.participants(&"lounge".into()).count(), 0);
     let revoked = state.rooms.revoked_tokens(&"lounge".into(), &"ada".into());
     assert_eq!(revoked, RevokedTokens::default());
 
-    let update = Call::UpdateParticipant {
+    let update = AdminCall::UpdateParticipant {
         room: room(),
         identity: "ada".into(),
         name: None,

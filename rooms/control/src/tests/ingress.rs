@@ -3,11 +3,11 @@
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::ParticipantSid,
-    ingress::{self, Action, Ingress, IngressParticipant, Input, State},
+    ingress::{self, Ingress, IngressAction, IngressParticipant, Input, State},
     media::{Codec, MediaKind, Source},
     room::{ParticipantState, Publication},
 };
-use rooms_signal::node_api::{Join, Joined, Message, PublishIntent, SessionEvent};
+use rooms_signal::node_api::{Join, JoinedSession, PublishIntent, SessionEvent, SessionMessage};
 use state_machine::ingress::Ingresses;
 use tokio::{
     sync::{mpsc, oneshot},
@@ -29,14 +29,14 @@ fn guest(identity: &str) -> IngressParticipant {
 }
 
 struct Carrier {
-    joined: Joined,
+    joined: JoinedSession,
     events: mpsc::Receiver<SessionEvent>,
     feeds: mpsc::Receiver<InjectedTrack>,
 }
 
 impl House {
-    async fn ingress(&self, action: Action) -> Option<Ingress> {
-        let command = ingress::Command { ingress: "IN_1".into(), action };
+    async fn ingress(&self, action: IngressAction) -> Option<Ingress> {
+        let command = ingress::IngressCommand { ingress: "IN_1".into(), action };
         self.log.submit::<Ingresses>(&command).await.unwrap().map(|ingress| *ingress)
     }
 
@@ -70,7 +70,7 @@ impl House {
             Publication { codec: Some(Codec::Opus), ..Publication::new("".into(), kind, source) };
         let cid = track_name(kind).to_owned();
         let message =
-            Message::Publish(Box::new(PublishIntent { cid, publication, backup_of: None }));
+            SessionMessage::Publish(Box::new(PublishIntent { cid, publication, backup_of: None }));
         self.brings
             .send(IngressRequest::Message { session: session.clone(), message })
             .await
@@ -83,7 +83,7 @@ async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
     let house = house();
     let mut ada = house.join("ada").await;
     let input = Input::Stream { name: "film".into() };
-    house.ingress(Action::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
+    house.ingress(IngressAction::Create { input, guest: Box::new(guest("stage")) }).await.unwrap();
     let mut carrier = house.enter("stage").await;
     let session = carrier.joined.participant.sid.clone();
     assert_eq!(
@@ -105,10 +105,10 @@ async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
         .await;
     assert_eq!((seen.kind, seen.state), (ParticipantKind::Ingress, ParticipantState::Active));
 
-    house.ingress(Action::Update { guest: Box::new(guest("hall")) }).await.unwrap();
+    house.ingress(IngressAction::Update { guest: Box::new(guest("hall")) }).await.unwrap();
     let left = async {
         while !matches!(carrier.events.recv().await.expect("it is told"), SessionEvent::Leave(_)) {}
     };
     timeout(WITHIN, left).await.expect("it leaves");
-    assert_eq!(house.ingress(Action::Delete).await, None);
+    assert_eq!(house.ingress(IngressAction::Delete).await, None);
 }

@@ -53,9 +53,9 @@ async fn a_message_to_one_participant_queues_the_entry_of_its_sender_ahead_of_th
     let delivery = Delivery::Reliable;
     let packet = data::from_server("greeting", b"hello");
     let payload = data::rewrite(&packet, delivery, sender).unwrap().payload;
-    house.say(&newcomer, Message::Data { delivery, to, to_sids: Vec::new(), payload }).await;
+    house.say(&newcomer, SessionMessage::Data { delivery, to, to_sids: Vec::new(), payload }).await;
     // Requests are handled in order.
-    house.call(Call::Ready).await.unwrap();
+    house.call(AdminCall::Ready).await.unwrap();
 
     let events = std::iter::from_fn(|| guests[7].events.try_recv().ok());
     let mut updates = events.filter_map(|event| roster_of(&event));

@@ -20,26 +20,26 @@ use proto::{
     level::Level,
     media::{Codec, Delivery, MediaKind, Source},
     room::{
-        Command, LeaveReason, Participant, Publication, RoomSettings,
-        command::{Action, TokenDates},
+        LeaveReason, Participant, Publication, RoomCommand, RoomSettings,
+        command::{RoomAction, TokenDates},
     },
     time::LogTime,
 };
 use rooms_signal::{
     node_api::{
-        Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request,
-        RosterUpdate, SessionEvent,
+        AdminAnswer, AdminCall, ControlLoopRequest, Join, JoinedSession, Leave, NodeError,
+        PublishIntent, RosterUpdate, SessionEvent, SessionMessage,
     },
     open_rooms::OpenRooms,
 };
 use rooms_webhooks::Webhooks;
-use sfu_shard::api::{Event, ShardConfig, Timeouts};
+use sfu_shard::api::{ShardConfig, ShardEvent, Timeouts};
 use state_machine::rooms::Rooms;
 use state_registry::DOMAINS;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
-    IngressRequest, NodeChannels, NodeGauges, Parts, RelayChannels, TapRequest,
+    ControlParts, IngressRequest, NodeChannels, NodeGauges, RelayChannels, TapRequest,
     other_nodes::DataMessage,
 };
 
@@ -52,7 +52,7 @@ const HERE: NodeId = NodeId(0);
 struct House {
     log: LogClient,
     memory: Arc<MemoryLog>,
-    requests: mpsc::Sender<Request>,
+    requests: mpsc::Sender<ControlLoopRequest>,
     /// The linked nodes.
     peers: watch::Sender<Peers>,
     /// Frames from other nodes, and to them.
@@ -62,7 +62,7 @@ struct House {
     asks: mpsc::Sender<TapRequest>,
     brings: mpsc::Sender<IngressRequest>,
     /// Lets tests inject media thread events.
-    media: mpsc::Sender<(ShardId, Event)>,
+    media: mpsc::Sender<(ShardId, ShardEvent)>,
     shards: Vec<sfu_shard::ShardHandle>,
     threads: Option<sfu_shard::Threads>,
 }
@@ -70,7 +70,7 @@ struct House {
 impl Drop for House {
     fn drop(&mut self) {
         for shard in &self.shards {
-            let _ = shard.send(sfu_shard::api::Command::Stop);
+            let _ = shard.send(sfu_shard::api::ShardCommand::Stop);
         }
         if let Some(threads) = self.threads.take() {
             threads.join();
@@ -81,7 +81,7 @@ impl Drop for House {
 #[derive(Debug)]
 struct Guest {
     sid: ParticipantSid,
-    joined: Joined,
+    joined: JoinedSession,
     events: mpsc::Receiver<SessionEvent>,
 }
 
@@ -128,7 +128,7 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
     let (frames, incoming) = mpsc::channel(64);
     let webhooks =
         Webhooks::start(rooms_webhooks::Config::default(), Keys::default(), &log).unwrap();
-    drop(super::start(Parts {
+    drop(super::start(ControlParts {
         log: log.clone(),
         shards: shards.handles,
         shard_events,
@@ -189,7 +189,7 @@ impl House {
             events: events_out,
         };
         let (reply, answer) = oneshot::channel();
-        let request = Request::Join { join: Box::new(join), reply };
+        let request = ControlLoopRequest::Join { join: Box::new(join), reply };
         self.requests.send(request).await.unwrap();
         let joined = tokio::time::timeout(WITHIN, answer).await.unwrap().unwrap()?;
         Ok(Guest { sid: joined.participant.sid.clone(), joined, events })
@@ -199,14 +199,14 @@ impl House {
         self.try_join(identity, Permission::default()).await.unwrap()
     }
 
-    async fn say(&self, guest: &Guest, message: Message) {
-        let request = Request::Session { session: guest.sid.clone(), message };
+    async fn say(&self, guest: &Guest, message: SessionMessage) {
+        let request = ControlLoopRequest::Session { session: guest.sid.clone(), message };
         self.requests.send(request).await.unwrap();
     }
 
-    async fn call(&self, call: Call) -> Result<Answer, NodeError> {
+    async fn call(&self, call: AdminCall) -> Result<AdminAnswer, NodeError> {
         let (reply, answer) = oneshot::channel();
-        self.requests.send(Request::Api { call, reply }).await.unwrap();
+        self.requests.send(ControlLoopRequest::Api { call, reply }).await.unwrap();
         tokio::time::timeout(WITHIN, answer).await.unwrap().unwrap()
     }
 }
@@ -273,7 +273,8 @@ async fn a_second_join_with_the_same_identity_replaces_the_first() {
     let new = house.join("ada").await;
     let leave = old.leaves().await;
     assert_eq!(leave, Leave { reason: LeaveReason::DuplicateIdentity, rejoin: false });
-    let Ok(Answer::Participants(list)) = house.call(Call::ListParticipants { room: room() }).await
+    let Ok(AdminAnswer::Participants(list)) =
+        house.call(AdminCall::ListParticipants { room: room() }).await
     else {
         panic!("the room is there");
     };
@@ -301,7 +302,7 @@ async fn a_hidden_participant_is_told_to_nobody() {
 async fn a_track_is_announced_with_a_sid_and_refused_without_the_right() {
     let house = house();
     let mut ada = house.join("ada").await;
-    house.say(&ada, Message::Publish(Box::new(camera("cid-1")))).await;
+    house.say(&ada, SessionMessage::Publish(Box::new(camera("cid-1")))).await;
     let publication = ada
         .hears(|event| match event {
             SessionEvent::Published { cid, publication } if cid == "cid-1" => {
@@ -314,7 +315,7 @@ async fn a_track_is_announced_with_a_sid_and_refused_without_the_right() {
 
     let mute = Permission { can_publish: false, ..Permission::default() };
     let mut bob = house.try_join("bob", mute).await.unwrap();
-    house.say(&bob, Message::Publish(Box::new(camera("cid-2")))).await;
+    house.say(&bob, SessionMessage::Publish(Box::new(camera("cid-2")))).await;
     let refusal = bob
         .hears(|event| match event {
             SessionEvent::PublishRefused { refusal, .. } => Some(refusal.clone()),
@@ -334,8 +335,8 @@ async fn a_moderator_removes_a_participant_and_an_unknown_one_is_refused() {
     assert_eq!(again.code, ErrorCode::ParticipantNotFound);
 }
 
-fn remove(who: &str, revoke_before_s: Option<u64>) -> Call {
-    Call::RemoveParticipant { room: room(), identity: who.into(), revoke_before_s }
+fn remove(who: &str, revoke_before_s: Option<u64>) -> AdminCall {
+    AdminCall::RemoveParticipant { room: room(), identity: who.into(), revoke_before_s }
 }
 
 #[tokio::test]
@@ -357,7 +358,7 @@ async fn who_was_removed_comes_back_with_a_newer_token_alone() {
         let refusal = join(refused.0, refused.1).await.unwrap_err();
         assert_eq!(refusal.code, ErrorCode::TokenExpired, "{refusal}");
         join(welcome.0, welcome.1).await.unwrap();
-        house.call(Call::DeleteRoom { room: room() }).await.unwrap();
+        house.call(AdminCall::DeleteRoom { room: room() }).await.unwrap();
         assert!(join(refused.0, refused.1).await.is_err(), "nor does the next room let her in");
     }
 }
@@ -408,12 +409,12 @@ async fn a_revocation_beyond_the_limit_is_refused_and_a_participant_is_still_rem
 async fn a_full_room_is_known_before_the_join() {
     let house = house();
     let settings = RoomSettings { participants_max: 1, ..RoomSettings::default() };
-    house.call(Call::CreateRoom { room: room(), settings }).await.unwrap();
+    house.call(AdminCall::CreateRoom { room: room(), settings }).await.unwrap();
     let validate = async |identity: &str| {
         let (reply, answer) = oneshot::channel();
         let token = TokenDates { issued_at_s: None, expires_at_s: 0 };
         let (grant, identity) = (Box::default(), identity.into());
-        let request = Request::Validate { room: room(), identity, grant, token, reply };
+        let request = ControlLoopRequest::Validate { room: room(), identity, grant, token, reply };
         house.requests.send(request).await.unwrap();
         tokio::time::timeout(WITHIN, answer).await.unwrap().unwrap()
     };
@@ -428,7 +429,7 @@ async fn changed_rights_are_told_to_the_one_they_concern() {
     let house = house();
     let mut ada = house.join("ada").await;
     let permission = Permission { can_publish: false, ..Permission::default() };
-    let update = Call::UpdateParticipant {
+    let update = AdminCall::UpdateParticipant {
         room: room(),
         identity: "ada".into(),
         name: Some("Ada L.".to_owned()),
@@ -436,7 +437,7 @@ async fn changed_rights_are_told_to_the_one_they_concern() {
         attributes: BTreeMap::new(),
         permission: Some(permission.clone()),
     };
-    let Ok(Answer::Participant(updated)) = house.call(update).await else {
+    let Ok(AdminAnswer::Participant(updated)) = house.call(update).await else {
         panic!("the participant is there");
     };
     assert_eq!((updated.name.as_str(), &updated.permission), ("Ada L.", &permission));
@@ -467,7 +468,7 @@ async fn a_leave_that_found_no_leader_is_made_up_for() {
     let house = house();
     let (mut ada, mut bob) = (house.join("ada").await, house.join("bob").await);
     house.memory.set_has_leader(false);
-    house.say(&bob, Message::Leave { reason: LeaveReason::SignalLost }).await;
+    house.say(&bob, SessionMessage::Leave { reason: LeaveReason::SignalLost }).await;
     bob.leaves().await;
     assert_eq!(house.log.state().rooms.participants(&room()).count(), 2);
     house.memory.set_has_leader(true);
@@ -479,7 +480,7 @@ async fn a_leave_that_found_no_leader_is_made_up_for() {
 #[tokio::test]
 async fn data_for_a_room_that_is_not_open_is_refused() {
     let house = house();
-    let call = Call::SendData {
+    let call = AdminCall::SendData {
         room: "nowhere".into(),
         delivery: Delivery::Reliable,
         to: Vec::new(),
@@ -503,11 +504,11 @@ async fn a_session_that_does_not_drain_its_events_is_ended_and_others_go_on() {
     let slow = house.join("slow").await;
     let mut ada = house.join("ada").await;
     for turn in 0..200 {
-        let call = Call::UpdateRoomMetadata { room: room(), metadata: format!("turn {turn}") };
+        let call = AdminCall::UpdateRoomMetadata { room: room(), metadata: format!("turn {turn}") };
         house.call(call).await.unwrap();
         ada.hears(|event| matches!(event, SessionEvent::Room(_)).then_some(())).await;
     }
-    let found = house.call(Call::Participant { room: room(), identity: "slow".into() }).await;
+    let found = house.call(AdminCall::Participant { room: room(), identity: "slow".into() }).await;
     assert_eq!(found.unwrap_err().code, ErrorCode::ParticipantNotFound);
     drop(slow);
 }
@@ -523,20 +524,20 @@ async fn a_session_whose_gateway_task_is_gone_is_ended() {
         _ => None,
     })
     .await;
-    let found = house.call(Call::Participant { room: room(), identity: "gone".into() }).await;
+    let found = house.call(AdminCall::Participant { room: room(), identity: "gone".into() }).await;
     assert_eq!(found.unwrap_err().code, ErrorCode::ParticipantNotFound);
 }
 
 /// A log in which another node carries a participant.
 fn with_somebody_elsewhere(node: NodeId) -> (Arc<MemoryLog>, LogClient) {
     let participant = Participant { node, ..Participant::new("PA_eve".into(), "eve".into()) };
-    let action = Action::Join {
+    let action = RoomAction::Join {
         room_sid: "RM_1".into(),
         create: Some(RoomSettings::default()),
         participant: Box::new(participant),
     };
     let (memory, log) = new_log();
-    drop(log.submit::<Rooms>(&Command { room: room(), action }));
+    drop(log.submit::<Rooms>(&RoomCommand { room: room(), action }));
     (memory, log)
 }
 
@@ -552,12 +553,8 @@ async fn data_reaches_those_whom_another_node_carries() {
         to_sids: Vec::new(),
         payload: Bytes::from_static(b"hello"),
     };
-    let send = |DataMessage { room, delivery, to, to_sids, payload }: DataMessage| Call::SendData {
-        room,
-        delivery,
-        to,
-        to_sids,
-        payload,
+    let send = |DataMessage { room, delivery, to, to_sids, payload }: DataMessage| {
+        AdminCall::SendData { room, delivery, to, to_sids, payload }
     };
     let _ada = house.join("ada").await;
     house.call(send(data("ada"))).await.unwrap();
@@ -573,7 +570,7 @@ async fn a_frame_that_does_not_read_does_no_harm() {
     let house = house();
     let _ada = house.join("ada").await;
     house.frames.send((ELSEWHERE, Bytes::from_static(b"\xff\xff\xff\xff"))).await.unwrap();
-    assert!(house.call(Call::ListParticipants { room: room() }).await.is_ok());
+    assert!(house.call(AdminCall::ListParticipants { room: room() }).await.is_ok());
 }
 
 #[tokio::test]
@@ -590,9 +587,9 @@ async fn those_whom_a_lost_node_carried_leave_and_those_of_a_linked_one_stay() {
 #[tokio::test]
 async fn a_node_is_ready_when_somebody_leads() {
     let led = house();
-    assert!(matches!(led.call(Call::Ready).await, Ok(Answer::Done)));
+    assert!(matches!(led.call(AdminCall::Ready).await, Ok(AdminAnswer::Done)));
     let (memory, log) = new_log();
     memory.set_has_leader(false);
     let leaderless = house_with((memory, log));
-    assert_eq!(leaderless.call(Call::Ready).await.unwrap_err().code, ErrorCode::NoLeader);
+    assert_eq!(leaderless.call(AdminCall::Ready).await.unwrap_err().code, ErrorCode::NoLeader);
 }

@@ -1,12 +1,16 @@
 //! Tests of moving participants between rooms.
 
 use proto::{error::ErrorCode, level::Level, room::RoomSettings};
-use rooms_signal::node_api::{Call, SessionEvent};
+use rooms_signal::node_api::{AdminCall, SessionEvent};
 
 use super::{ELSEWHERE, house, house_with, room, with_somebody_elsewhere};
 
-fn to_lounge(identity: &str) -> Call {
-    Call::MoveParticipant { room: room(), identity: identity.into(), destination: "lounge".into() }
+fn to_lounge(identity: &str) -> AdminCall {
+    AdminCall::MoveParticipant {
+        room: room(),
+        identity: identity.into(),
+        destination: "lounge".into(),
+    }
 }
 
 #[tokio::test]
@@ -32,7 +36,7 @@ async fn a_moved_participant_is_in_the_other_room_under_a_new_sid() {
 async fn any_node_moves_a_participant_and_a_full_room_leaves_it_where_it_was() {
     let house = house_with(with_somebody_elsewhere(ELSEWHERE));
     let settings = RoomSettings { participants_max: 1, ..RoomSettings::default() };
-    house.call(Call::CreateRoom { room: "lounge".into(), settings }).await.unwrap();
+    house.call(AdminCall::CreateRoom { room: "lounge".into(), settings }).await.unwrap();
     let ada = house.join("ada").await;
     house.call(to_lounge("eve")).await.unwrap();
     assert_eq!(house.call(to_lounge("ada")).await.unwrap_err().code, ErrorCode::RoomFull);

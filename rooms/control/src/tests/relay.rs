@@ -34,18 +34,21 @@ impl Span {
         near.peers.send_replace([(ELSEWHERE, 1)].into());
         let mut ada = far.join("ada").await;
         let publication = Publication::new("".into(), MediaKind::Audio, Source::Microphone);
-        far.say(&ada, Message::Publish(Box::new(PublishIntent { publication, ..camera("mic") })))
-            .await;
+        far.say(
+            &ada,
+            SessionMessage::Publish(Box::new(PublishIntent { publication, ..camera("mic") })),
+        )
+        .await;
         let sending = vec![(Mid::new("0").unwrap(), "mic".to_owned(), MediaKind::Audio)];
         far.say(
             &ada,
-            Message::Offer { request: 1, sdp: String::new(), sending, codecs: Vec::new() },
+            SessionMessage::Offer { request: 1, sdp: String::new(), sending, codecs: Vec::new() },
         )
         .await;
         let publication = Box::new(ada.hears(first_publication).await);
         let participant = Box::new(ada.joined.participant.clone());
         let create = Some(RoomSettings::default());
-        apply(&near, Action::Join { room_sid: "RM_1".into(), create, participant });
+        apply(&near, RoomAction::Join { room_sid: "RM_1".into(), create, participant });
         apply(&near, of_ada(ParticipantAction::Publish { publication }));
         let ((out, scene), (packets, _)) = (watch::channel(Scene::default()), mpsc::channel(1));
         let attach = TapRequest::Attach { tap: TapId(1), room: room(), scene: out, packets };
@@ -63,17 +66,17 @@ impl Span {
         timeout(WITHIN, self.scene.wait_for(is_shown)).await.unwrap().unwrap();
     }
 
-    async fn at_origin(&self, event: Event) {
+    async fn at_origin(&self, event: ShardEvent) {
         self.far.media.send((ShardId(0), event)).await.unwrap();
     }
 }
 
-fn apply(house: &House, action: Action) {
-    drop(house.log.submit::<Rooms>(&Command { room: room(), action }));
+fn apply(house: &House, action: RoomAction) {
+    drop(house.log.submit::<Rooms>(&RoomCommand { room: room(), action }));
 }
 
-fn of_ada(action: ParticipantAction) -> Action {
-    Action::Participant { identity: "ada".into(), sid: None, action }
+fn of_ada(action: ParticipantAction) -> RoomAction {
+    RoomAction::Participant { identity: "ada".into(), sid: None, action }
 }
 
 fn first_publication(event: &SessionEvent) -> Option<Publication> {
@@ -86,7 +89,7 @@ async fn a_remote_track_is_muted_while_it_has_timed_out_or_its_node_is_unreachab
     let mut span = Span::start().await;
     span.link().await;
     for is_silent in [true, false] {
-        span.at_origin(Event::TrackTimeout { track: TRACK, is_silent }).await;
+        span.at_origin(ShardEvent::TrackTimeout { track: TRACK, is_silent }).await;
         span.shows_muted(is_silent).await;
     }
     let mut bob = span.near.join("bob").await;
@@ -102,7 +105,7 @@ async fn speakers_quality_and_the_first_subscriber_cross_a_link_that_comes_after
     let mut bob = span.near.join("bob").await;
     span.far.peers.send_replace([(HERE, 1)].into());
     let participant = Box::new(bob.joined.participant.clone());
-    apply(&span.far, Action::Join { room_sid: "RM_1".into(), create: None, participant });
+    apply(&span.far, RoomAction::Join { room_sid: "RM_1".into(), create: None, participant });
     span.link().await;
     // Bob has no media connection, so a tap makes the demand.
     let ((scene, _shown), (packets, _taken)) = (watch::channel(Scene::default()), mpsc::channel(1));
@@ -110,17 +113,21 @@ async fn speakers_quality_and_the_first_subscriber_cross_a_link_that_comes_after
     span.near.asks.send(attach).await.unwrap();
     for active in [true, false] {
         let changes = vec![SpeakerChange { track: TRACK, level: 0.5, active }];
-        span.at_origin(Event::Speakers { changes }).await;
+        span.at_origin(ShardEvent::Speakers { changes }).await;
         bob.hears(|e| {
             matches!(e, SessionEvent::Speakers(s) if s[0].active == active).then_some(())
         })
         .await;
     }
     let (peer, quality) = (PeerId(0), ConnectionQuality::Poor);
-    span.at_origin(Event::Quality { peer, quality, score: 2.0 }).await;
+    span.at_origin(ShardEvent::Quality { peer, quality, score: 2.0 }).await;
     let expected = [(span.ada.sid.clone(), quality, 2.0)];
     bob.hears(|e| matches!(e, SessionEvent::Quality(all) if *all == expected).then_some(())).await;
-    span.near.media.send((ShardId(0), Event::Subscribed { peer, track: TRACK })).await.unwrap();
+    span.near
+        .media
+        .send((ShardId(0), ShardEvent::Subscribed { peer, track: TRACK }))
+        .await
+        .unwrap();
     span.ada.hears(|e| matches!(e, SessionEvent::FirstSubscriber { .. }).then_some(())).await;
 }
 
@@ -145,7 +152,7 @@ async fn is_offered_a_track(house: &House, guest: &mut Guest) -> bool {
          a=fingerprint:sha-256 {}\r\na=rtpmap:111 opus/48000/2\r\n",
         ["AA"; 32].join(":")
     );
-    let offer = Message::Offer { request: 1, sdp, sending: Vec::new(), codecs: Vec::new() };
+    let offer = SessionMessage::Offer { request: 1, sdp, sending: Vec::new(), codecs: Vec::new() };
     house.say(guest, offer).await;
     let names_track = |event: &SessionEvent| match event {
         SessionEvent::Answer { sdp, .. } => Some(sdp.contains("TR_")),

@@ -12,39 +12,39 @@ use proto::{
 
 /// A call of an administrator or back end.
 #[derive(Debug)]
-pub enum Call {
-    /// Opens a room, or finds the open one. Answer: [`Answer::Room`].
+pub enum AdminCall {
+    /// Opens a room, or finds the open one. Answer: [`AdminAnswer::Room`].
     CreateRoom {
         /// Its name.
         room: RoomName,
         /// What to open it with.
         settings: RoomSettings,
     },
-    /// Whether the node can take new sessions; refused if not. Answer: [`Answer::Done`].
+    /// Whether the node can take new sessions; refused if not. Answer: [`AdminAnswer::Done`].
     Ready,
-    /// Lists open rooms; empty: all. Answer: [`Answer::Rooms`].
+    /// Lists open rooms; empty: all. Answer: [`AdminAnswer::Rooms`].
     ListRooms {
         /// The room names.
         names: Vec<RoomName>,
     },
-    /// Closes a room. Answer: [`Answer::Done`].
+    /// Closes a room. Answer: [`AdminAnswer::Done`].
     DeleteRoom {
         /// The room.
         room: RoomName,
     },
-    /// Lists a room's participants. Answer: [`Answer::Participants`].
+    /// Lists a room's participants. Answer: [`AdminAnswer::Participants`].
     ListParticipants {
         /// The room.
         room: RoomName,
     },
-    /// Finds one participant. Answer: [`Answer::Participant`].
+    /// Finds one participant. Answer: [`AdminAnswer::Participant`].
     Participant {
         /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
     },
-    /// Removes a participant and refuses its tokens from then on. Answer: [`Answer::Done`].
+    /// Removes a participant and refuses its tokens from then on. Answer: [`AdminAnswer::Done`].
     RemoveParticipant {
         /// The room.
         room: RoomName,
@@ -54,7 +54,7 @@ pub enum Call {
         /// that is not in the room; `None`: those that were issued until now.
         revoke_before_s: Option<u64>,
     },
-    /// Mutes or unmutes a participant's track. Answer: [`Answer::Track`].
+    /// Mutes or unmutes a participant's track. Answer: [`AdminAnswer::Track`].
     MuteTrack {
         /// The room.
         room: RoomName,
@@ -65,7 +65,7 @@ pub enum Call {
         /// The new state.
         muted: bool,
     },
-    /// Changes a participant. Answer: [`Answer::Participant`].
+    /// Changes a participant. Answer: [`AdminAnswer::Participant`].
     UpdateParticipant {
         /// The room.
         room: RoomName,
@@ -80,7 +80,7 @@ pub enum Call {
         /// New rights, if any.
         permission: Option<Permission>,
     },
-    /// Subscribes a participant to tracks or takes them away. Answer: [`Answer::Done`].
+    /// Subscribes a participant to tracks or takes them away. Answer: [`AdminAnswer::Done`].
     UpdateSubscriptions {
         /// The room.
         room: RoomName,
@@ -91,14 +91,14 @@ pub enum Call {
         /// The new state.
         subscribed: bool,
     },
-    /// Replaces a room's metadata. Answer: [`Answer::Room`].
+    /// Replaces a room's metadata. Answer: [`AdminAnswer::Room`].
     UpdateRoomMetadata {
         /// The room.
         room: RoomName,
         /// The new metadata.
         metadata: String,
     },
-    /// Sends data to participants. Answer: [`Answer::Done`].
+    /// Sends data to participants. Answer: [`AdminAnswer::Done`].
     SendData {
         /// The room.
         room: RoomName,
@@ -112,7 +112,7 @@ pub enum Call {
         payload: Bytes,
     },
     /// Shows a participant in another room too, which is opened if need be. Answer:
-    /// [`Answer::Done`].
+    /// [`AdminAnswer::Done`].
     ForwardParticipant {
         /// The room that it is connected to.
         room: RoomName,
@@ -121,7 +121,8 @@ pub enum Call {
         /// The destination room.
         destination: RoomName,
     },
-    /// Moves a participant to another room, which is opened if need be. Answer: [`Answer::Done`].
+    /// Moves a participant to another room, which is opened if need be. Answer:
+    /// [`AdminAnswer::Done`].
     MoveParticipant {
         /// The room.
         room: RoomName,
@@ -132,9 +133,9 @@ pub enum Call {
     },
 }
 
-/// The answer to a [`Call`].
+/// The answer to an [`AdminCall`].
 #[derive(Debug)]
-pub enum Answer {
+pub enum AdminAnswer {
     /// Done.
     Done,
     /// A room.

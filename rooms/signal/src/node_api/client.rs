@@ -6,7 +6,7 @@ use platform_http::overloaded;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio::sync::oneshot;
 
-use super::{Answer, Call, Reply, Request, Requests};
+use super::{AdminAnswer, AdminCall, ControlLoopRequest, Reply, Requests};
 
 /// The way to this node's rooms. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -26,15 +26,18 @@ impl RoomsClient {
     ///
     /// # Errors
     /// The node refuses, is stopping, or does not answer in time.
-    pub async fn call(&self, call: Call) -> Result<Answer, NodeError> {
-        self.ask(|reply| Request::Api { call, reply }).await
+    pub async fn call(&self, call: AdminCall) -> Result<AdminAnswer, NodeError> {
+        self.ask(|reply| ControlLoopRequest::Api { call, reply }).await
     }
 
     /// Asks the node and waits for its answer.
     ///
     /// # Errors
     /// The node refuses, is stopping, or does not answer in time.
-    pub async fn ask<T>(&self, request: impl FnOnce(Reply<T>) -> Request) -> Result<T, NodeError> {
+    pub async fn ask<T>(
+        &self,
+        request: impl FnOnce(Reply<T>) -> ControlLoopRequest,
+    ) -> Result<T, NodeError> {
         let (reply, answer) = oneshot::channel();
         let patience = self.answer_after_max;
         let sent = self.requests.send_timeout(request(reply).in_current_trace(), patience).await;

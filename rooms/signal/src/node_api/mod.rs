@@ -1,8 +1,9 @@
 //! Interface between the gateway and the node: requests, replies and session events.
 //!
-//! The gateway holds no room state. It sends [`Request`]s over one bounded queue and receives each
-//! session's [`SessionEvent`]s over a bounded queue of its own; a session that does not drain its
-//! queue is ended by the node with [`Leave`] and a counter, never buffered without bound.
+//! The gateway holds no room state. It sends [`ControlLoopRequest`]s over one bounded queue and
+//! receives each session's [`SessionEvent`]s over a bounded queue of its own; a session that does
+//! not drain its queue is ended by the node with [`Leave`] and a counter, never buffered without
+//! bound.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -32,7 +33,7 @@ mod roster;
 mod viewer;
 
 pub use self::{
-    call::{Answer, Call},
+    call::{AdminAnswer, AdminCall},
     client::RoomsClient,
     data_tracks::{DataTrackMessage, ReceivedDataTrack},
     migration::{ClientState, Migration},
@@ -42,27 +43,27 @@ pub use self::{
 };
 
 /// The queue towards the node.
-pub type Requests = mpsc::Sender<Request>;
+pub type Requests = mpsc::Sender<ControlLoopRequest>;
 
 /// Reply channel. Dropped without a reply if the node is stopping.
 pub type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 
 /// A request from the gateway to the node.
 #[derive(Debug)]
-pub enum Request {
+pub enum ControlLoopRequest {
     /// A participant joins.
     Join {
         /// The join parameters.
         join: Box<Join>,
         /// Answered when the participant is in the room.
-        reply: Reply<Joined>,
+        reply: Reply<JoinedSession>,
     },
     /// A participant of another node goes on here.
     Migrate {
         /// The session and its state.
         migration: Box<Migration>,
         /// Answered when this node is the host.
-        reply: Reply<Joined>,
+        reply: Reply<JoinedSession>,
     },
     /// The node stops: its participants are to go to other nodes.
     Drain {
@@ -85,7 +86,7 @@ pub enum Request {
         /// The session.
         session: ParticipantSid,
         /// Answered at once; `None` if the session has ended.
-        reply: Reply<Option<Joined>>,
+        reply: Reply<Option<JoinedSession>>,
     },
     /// Whether a join would be admitted; nothing changes.
     Validate {
@@ -105,14 +106,14 @@ pub enum Request {
         /// The session.
         session: ParticipantSid,
         /// The message.
-        message: Message,
+        message: SessionMessage,
     },
     /// A call of an administrator or back end; rights were already checked.
     Api {
         /// The call.
-        call: Call,
+        call: AdminCall,
         /// Answered when done.
-        reply: Reply<Answer>,
+        reply: Reply<AdminAnswer>,
     },
     /// A request that is part of a sampled trace.
     Traced {
@@ -123,7 +124,7 @@ pub enum Request {
     },
 }
 
-impl Request {
+impl ControlLoopRequest {
     /// Carries the caller's trace through the queue, if it is sampled.
     #[must_use]
     pub fn in_current_trace(self) -> Self {
@@ -164,7 +165,7 @@ pub struct Join {
 
 /// The result of a successful join.
 #[derive(Debug)]
-pub struct Joined {
+pub struct JoinedSession {
     /// The joined participant.
     pub participant: Participant,
     /// Its room.
@@ -195,7 +196,7 @@ pub struct PublishIntent {
 
 /// A message of a session.
 #[derive(Debug)]
-pub enum Message {
+pub enum SessionMessage {
     /// The client's offer; `sending` maps its sending sections to the client's track ids.
     Offer {
         /// Echoed in [`SessionEvent::Answer`].
@@ -441,7 +442,7 @@ pub enum SessionEvent {
         /// The error.
         refusal: NodeError,
     },
-    /// The answer to [`Message::Update`].
+    /// The answer to [`SessionMessage::Update`].
     Updated {
         /// The request id.
         request: u32,
@@ -449,7 +450,7 @@ pub enum SessionEvent {
         result: Result<(), NodeError>,
     },
     /// A data message of this session's own client, to be rewritten and sent back as
-    /// [`Message::Data`].
+    /// [`SessionMessage::Data`].
     DataFromClient {
         /// How it came.
         delivery: Delivery,

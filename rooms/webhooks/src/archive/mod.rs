@@ -11,7 +11,7 @@ mod objects;
 use std::{pin::Pin, sync::OnceLock, time::Duration};
 
 use platform_log::{LogClient, jobs::Attempt};
-use state_machine::outbox::{self, Ack, Command, Delivery, Entry, Outbox, ReceiverId};
+use state_machine::outbox::{self, Ack, Delivery, Entry, Outbox, OutboxCommand, ReceiverId};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -124,7 +124,7 @@ impl Archive {
 
 async fn acknowledge(log: &LogClient, receiver: ReceiverId, acks: &[Ack]) -> Result<(), String> {
     for acks in acks.chunks(ACKS_MAX) {
-        let command = Command::Acknowledge { receiver, acks: acks.to_vec() };
+        let command = OutboxCommand::Acknowledge { receiver, acks: acks.to_vec() };
         log.submit_until_applied::<Outbox>(&command).await.map_err(|error| error.to_string())?;
     }
     Ok(())

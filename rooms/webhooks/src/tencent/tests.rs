@@ -11,7 +11,7 @@ use serde_json::json;
 use state_machine::outbox::{Payload, Subject};
 use state_registry::DOMAINS;
 use state_streams::stream_sessions::{
-    Change, ChangeKind, Command, Feed, ReportId, Source, StreamSessions, Video,
+    Change, ChangeKind, Feed, ReportId, Source, StreamSessionCommand, StreamSessions, Video,
 };
 
 use super::*;
@@ -106,7 +106,7 @@ async fn a_file_has_the_size_and_query_of_its_own_session_and_of_no_later_one() 
     let kind = ChangeKind::Live(feed);
     let changes = vec![Change { stream: "show".into(), age_ms: 0, peak_viewers: 0, kind }];
     let id = ReportId { node: NodeId(1), incarnation: 1, sequence: 1 };
-    log.submit::<StreamSessions>(&Command::Report { id, changes }).await.unwrap();
+    log.submit::<StreamSessions>(&StreamSessionCommand::Report { id, changes }).await.unwrap();
 
     let own = body(&log, &template(&[]), &screenshot(NOW_S)).await.unwrap().unwrap();
     let older = body(&log, &template(&[]), &screenshot(NOW_S - 60)).await.unwrap().unwrap();

@@ -12,7 +12,7 @@ use sdk_client::{
 };
 use serde_json::{Value, json};
 
-use crate::command::{Command, Open, Send, Target};
+use crate::command::{AdapterCommand, Open, Send, Target};
 
 const PAGE: u32 = 50;
 
@@ -61,26 +61,26 @@ impl App {
     }
 
     /// Runs the commands that have a result, and passes the others on.
-    pub(crate) async fn run(&mut self, command: Command) -> Result<Value> {
+    pub(crate) async fn run(&mut self, command: AdapterCommand) -> Result<Value> {
         let client = &self.client;
         let options = SendOptions::default();
         Ok(match command {
-            Command::State => self.state(),
-            Command::Send(send) => json!({ "cmid": self.send(send).await? }),
-            Command::SendFile { conversation, path, name } => {
+            AdapterCommand::State => self.state(),
+            AdapterCommand::Send(send) => json!({ "cmid": self.send(send).await? }),
+            AdapterCommand::SendFile { conversation, path, name } => {
                 let id = client.send_file(&conversation, Path::new(&path), &name, options).await?;
                 json!({ "cmid": id })
             }
-            Command::Schedule { conversation, text, at } => {
+            AdapterCommand::Schedule { conversation, text, at } => {
                 let id =
                     client.schedule(&conversation, Content::Text { text }, options, at).await?;
                 json!({ "cmid": id })
             }
-            Command::CreateGroup { name, members } => {
+            AdapterCommand::CreateGroup { name, members } => {
                 let group = client.create_group(GroupKind::Private, &name, members).await?;
                 json!({ "conversation": group.conversation })
             }
-            Command::Search { words, conversation } => {
+            AdapterCommand::Search { words, conversation } => {
                 let messages = client.search(&words, conversation.as_deref(), PAGE).await?;
                 let found = messages
                     .iter()
@@ -92,24 +92,26 @@ impl App {
     }
 
     /// Runs the commands that concern the screens, and passes the others on.
-    async fn navigate(&mut self, command: Command) -> Result<()> {
+    async fn navigate(&mut self, command: AdapterCommand) -> Result<()> {
         let client = &self.client;
         match command {
-            Command::Watch(target) => {
+            AdapterCommand::Watch(target) => {
                 let view = client.timeline(&target.conversation, target.thread, PAGE).await?;
                 self.timelines.insert(target, view);
             }
-            Command::Unwatch(target) => drop(self.timelines.remove(&target)),
-            Command::Older(target) => self.timeline(&target)?.load_more(PAGE).await?,
-            Command::WatchThreads { conversation } => {
+            AdapterCommand::Unwatch(target) => drop(self.timelines.remove(&target)),
+            AdapterCommand::Older(target) => self.timeline(&target)?.load_more(PAGE).await?,
+            AdapterCommand::WatchThreads { conversation } => {
                 self.threads = Some(client.threads(&conversation, PAGE).await?);
             }
-            Command::WatchPresence { users } => self.presence.push(client.presence(users).await?),
-            Command::JoinLive { room } => {
+            AdapterCommand::WatchPresence { users } => {
+                self.presence.push(client.presence(users).await?)
+            }
+            AdapterCommand::JoinLive { room } => {
                 let view = client.live_chat(&room, None).await?;
                 self.live_chats.insert(room, view);
             }
-            Command::FetchFile { conversation, seq, path } => {
+            AdapterCommand::FetchFile { conversation, seq, path } => {
                 let messages =
                     self.timeline(&Target { conversation, thread: None })?.current().messages;
                 let message = messages.iter().find(|message| message.seq == Some(seq));
@@ -138,40 +140,44 @@ impl App {
     }
 }
 
-async fn act(client: &Client, command: Command) -> Result<()> {
+async fn act(client: &Client, command: AdapterCommand) -> Result<()> {
     let unchanged = SettingsChange::default();
     let outcome = match command {
-        Command::Suspend => client.suspend().await,
-        Command::Resume => client.resume().await,
-        Command::NetworkChanged => client.network_changed().await,
-        Command::Resend { cmid } => client.resend(&cmid).await,
-        Command::Discard { cmid } => client.discard(&cmid).await,
-        Command::Edit { conversation, seq, text } => {
+        AdapterCommand::Suspend => client.suspend().await,
+        AdapterCommand::Resume => client.resume().await,
+        AdapterCommand::NetworkChanged => client.network_changed().await,
+        AdapterCommand::Resend { cmid } => client.resend(&cmid).await,
+        AdapterCommand::Discard { cmid } => client.discard(&cmid).await,
+        AdapterCommand::Edit { conversation, seq, text } => {
             client.edit(&conversation, seq, Content::Text { text }).await
         }
-        Command::Recall { conversation, seq } => client.recall(&conversation, seq).await,
-        Command::Hide { conversation, seq } => client.hide(&conversation, seq).await,
-        Command::React { conversation, seq, reaction, remove } => {
+        AdapterCommand::Recall { conversation, seq } => client.recall(&conversation, seq).await,
+        AdapterCommand::Hide { conversation, seq } => client.hide(&conversation, seq).await,
+        AdapterCommand::React { conversation, seq, reaction, remove } => {
             client.react(&conversation, seq, &reaction, remove != Some(true)).await
         }
-        Command::MarkRead(target) => {
+        AdapterCommand::MarkRead(target) => {
             client.mark_read(&target.conversation, target.thread, None).await
         }
-        Command::Pin { conversation, on } => {
+        AdapterCommand::Pin { conversation, on } => {
             let change = SettingsChange { pinned: Some(on), ..unchanged };
             client.change_settings(&conversation, change).await
         }
-        Command::Mute { conversation, on } => {
+        AdapterCommand::Mute { conversation, on } => {
             let mute = Some(if on { Mute::Forever } else { Mute::Off });
             client.change_settings(&conversation, SettingsChange { mute, ..unchanged }).await
         }
-        Command::Draft { conversation, text } => client.set_draft(&conversation, &text).await,
-        Command::CancelScheduled { cmid } => client.cancel_scheduled(&cmid).await,
-        Command::RequestFriend { user } => client.request_friend(&user, "").await.map(drop),
-        Command::AnswerFriend { user, accept } => client.answer_friend(&user, accept).await,
-        Command::SetPresence { status } => client.set_presence(presence(&status)?, "").await,
-        Command::SendLive { room, text } => client.send_live(&room, Content::Text { text }).await,
-        Command::SetPushToken { provider, token } => {
+        AdapterCommand::Draft { conversation, text } => {
+            client.set_draft(&conversation, &text).await
+        }
+        AdapterCommand::CancelScheduled { cmid } => client.cancel_scheduled(&cmid).await,
+        AdapterCommand::RequestFriend { user } => client.request_friend(&user, "").await.map(drop),
+        AdapterCommand::AnswerFriend { user, accept } => client.answer_friend(&user, accept).await,
+        AdapterCommand::SetPresence { status } => client.set_presence(presence(&status)?, "").await,
+        AdapterCommand::SendLive { room, text } => {
+            client.send_live(&room, Content::Text { text }).await
+        }
+        AdapterCommand::SetPushToken { provider, token } => {
             client.set_push_target(push_target(&provider, token)?).await
         }
         _ => bail!("the command is no action"),

@@ -5,7 +5,7 @@ use serde::Deserialize;
 /// One line of the input.
 #[derive(Deserialize)]
 #[serde(tag = "do", rename_all = "camelCase")]
-pub(crate) enum Command {
+pub(crate) enum AdapterCommand {
     Open(Open),
     Close,
     LogOut,

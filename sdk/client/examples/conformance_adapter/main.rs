@@ -16,7 +16,7 @@ use tokio::{
     time::Instant,
 };
 
-use crate::{app::App, command::Command};
+use crate::{app::App, command::AdapterCommand};
 
 /// The runner, as the application's back end.
 struct Runner {
@@ -69,9 +69,9 @@ fn read_input(commands: &mpsc::Sender<Value>, tokens: &mpsc::Sender<String>) -> 
 
 async fn run(app: &mut Option<App>, runner: &Arc<Runner>, command: Value) -> Result<Value> {
     match serde_json::from_value(command)? {
-        Command::Open(open) => *app = Some(App::open(open, Arc::clone(runner) as _).await?),
-        Command::Close => app.take().context("no client is open")?.client.close().await,
-        Command::LogOut => app.take().context("no client is open")?.client.log_out().await?,
+        AdapterCommand::Open(open) => *app = Some(App::open(open, Arc::clone(runner) as _).await?),
+        AdapterCommand::Close => app.take().context("no client is open")?.client.close().await,
+        AdapterCommand::LogOut => app.take().context("no client is open")?.client.log_out().await?,
         command => return app.as_mut().context("no client is open")?.run(command).await,
     }
     Ok(json!({}))

@@ -216,8 +216,8 @@ impl Link {
                 self.handle_closed(timer, closing, out);
                 None
             }
-            (State::Greeting { rid: asked, .. }, Some(Response::Connected(connected)))
-                if rid == *asked =>
+            (State::Greeting { rid: sent_rid, .. }, Some(Response::Connected(connected)))
+                if rid == *sent_rid =>
             {
                 self.on_connected(timer, connected, out)
             }
@@ -389,14 +389,14 @@ impl Link {
         let is_of_other_login =
             matches!(&body, Some(Response::Error(error)) if error.code == code::MALFORMED_REQUEST);
         match session.renewal {
-            Renewal::Sent { rid: asked, expires_at_s } if asked == rid && is_success => {
+            Renewal::Sent { rid: sent_rid, expires_at_s } if sent_rid == rid && is_success => {
                 session.plan_renewal(timer, expires_at_s);
             }
             // Only a handshake tells whether the token is still this user's.
-            Renewal::Sent { rid: asked, .. } if asked == rid && is_of_other_login => {
+            Renewal::Sent { rid: sent_rid, .. } if sent_rid == rid && is_of_other_login => {
                 self.retry(timer, None, out);
             }
-            Renewal::Sent { rid: asked, .. } if asked == rid => session.retry_renewal(timer),
+            Renewal::Sent { rid: sent_rid, .. } if sent_rid == rid => session.retry_renewal(timer),
             _ if session.ping == Some(rid) => session.ping = None,
             _ => return Some(Incoming::Response { rid, body }),
         }

@@ -6,7 +6,8 @@ use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
 use platform_http::Error;
 use proto::{
     im::{
-        Action, Actor, Answer, ClientKey, Command, Credential, Event, Query, QueryKind, UserId,
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ClientKey, Credential, Query, QueryKind,
+        UserId,
         account::{ContactRules, Settings},
         command::AccountAction,
     },
@@ -25,7 +26,7 @@ use crate::Violation;
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) batch: Batch,
-    pub(super) events: Vec<Event>,
+    pub(super) events: Vec<ChatEvent>,
 }
 
 /// All commands so far.
@@ -48,7 +49,7 @@ impl Log {
                 profile: Box::default(),
                 rules: ContactRules::default(),
             };
-            log.append_as_backend(now, Action::Account { user: user.parse()?, action })?;
+            log.append_as_backend(now, ChatAction::Account { user: user.parse()?, action })?;
         }
 
         for (id, kind) in [("team", pb::GroupKind::Private), ("open", pb::GroupKind::Community)] {
@@ -74,7 +75,7 @@ impl Log {
     /// Every message that was ever stored, as it was sent, with its conversation.
     pub(crate) fn messages(&self) -> impl Iterator<Item = (String, pb::Message)> {
         self.entries.iter().flat_map(|entry| &entry.events).filter_map(|event| match event {
-            Event::Message { conversation, message } => {
+            ChatEvent::Message { conversation, message } => {
                 Some((conversation.to_string(), output::message(message)))
             }
             _ => None,
@@ -101,15 +102,16 @@ impl Log {
     ) -> Result<Response, Error> {
         // The server keeps no key of a read mark, which only moves forward.
         let counted_key = guard.key.filter(|_| !matches!(body, Request::Read(_)));
-        let ChatRequest { action, about, .. } = parse(user, body)?.guarded(guard);
+        let ChatRequest { action, subject, .. } = parse(user, body)?.guarded(guard);
         let actor = Actor::User { user: user.clone(), session: None, epoch: None };
-        let reply = self.append(now, &Command { actor, action: action.ok_or(Error::Internal)? });
+        let reply =
+            self.append(now, &ChatCommand { actor, action: action.ok_or(Error::Internal)? });
 
         if let Some(key) = counted_key {
             let has_events = self.entries.last().is_some_and(|entry| !entry.events.is_empty());
             *self.effects.entry(key.0).or_default() += u32::from(reply.is_ok() && has_events);
         }
-        Ok(output::reply(reply?, &about))
+        Ok(output::reply(reply?, &subject))
     }
 
     /// When housekeeping has work, in Unix milliseconds.
@@ -123,21 +125,21 @@ impl Log {
 
     pub(super) fn keep_house(&mut self, now: Now) -> Result<(), Error> {
         while self.next_due(now).is_some_and(|due| due <= now.unix_ms) {
-            self.append_as_backend(now, Action::Expire { rows: u32::MAX })?;
+            self.append_as_backend(now, ChatAction::Expire { rows: u32::MAX })?;
         }
         Ok(())
     }
 
     pub(super) fn configure(&mut self, now: Now, settings: Settings) -> Result<(), Error> {
-        self.append_as_backend(now, Action::Configure(settings))?;
+        self.append_as_backend(now, ChatAction::Configure(settings))?;
         self.keep_house(now)
     }
 
-    fn append_as_backend(&mut self, now: Now, action: Action) -> Result<(), Error> {
-        self.append(now, &Command { actor: Actor::Backend { user: None }, action }).map(drop)
+    fn append_as_backend(&mut self, now: Now, action: ChatAction) -> Result<(), Error> {
+        self.append(now, &ChatCommand { actor: Actor::Backend { user: None }, action }).map(drop)
     }
 
-    fn append(&mut self, now: Now, command: &Command) -> Result<proto::im::Reply, Error> {
+    fn append(&mut self, now: Now, command: &ChatCommand) -> Result<proto::im::ChatReply, Error> {
         let mut batch = Batch::new();
         let output = state_chat::apply(&self.rows, LogTime(now.unix_ms), command, &mut batch)?;
         self.rows.write(batch.clone());
@@ -159,7 +161,7 @@ pub(super) fn query(
 ) -> Result<Response, Error> {
     let query = Query { viewer: Some(user.clone()), kind: request.ask.ok_or(Error::Internal)? };
     let answer = state_chat::query(rows, LogTime(now.unix_ms), &query)?;
-    output::answer(&answer, &request.about, Level::MAX).ok_or(Error::Internal)
+    output::answer(&answer, &request.subject, Level::MAX).ok_or(Error::Internal)
 }
 
 pub(super) fn refusal(error: &Error) -> Response {

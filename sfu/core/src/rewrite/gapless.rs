@@ -20,7 +20,7 @@ struct Skip {
 
 /// The map. Numbers are extended, so that order needs no wrap rules.
 #[derive(Clone, Debug)]
-pub(crate) struct Gapless {
+pub(crate) struct GaplessSequence {
     /// Below this no number is mapped.
     floor: u64,
     /// Highest number that came in.
@@ -32,7 +32,7 @@ pub(crate) struct Gapless {
     skips: VecDeque<Skip>,
 }
 
-impl Gapless {
+impl GaplessSequence {
     /// A map whose first number out is `first`, which must not be 0.
     pub(crate) const fn starting_at(first: u64) -> Self {
         Self { floor: 0, newest: 0, shift: 0, last: first - 1, skips: VecDeque::new() }

@@ -18,7 +18,7 @@ use crate::{
     input::{FrameInfo, Packet, PictureId, SenderClock},
     output::Rewrite,
     rewrite::{
-        gapless::Gapless,
+        gapless::GaplessSequence,
         layer_filter::LayerFilter,
         picture_id::{PictureIdMap, Wrapping},
     },
@@ -58,7 +58,7 @@ pub(crate) struct RewrittenFields {
 pub(crate) struct Rewriter {
     /// Where packets come from; `None` until the first.
     origin: Option<Origin>,
-    seq: Gapless,
+    seq: GaplessSequence,
     time: TimeMap,
     layers: LayerFilter,
     picture_ids: PictureIdMap,
@@ -72,7 +72,7 @@ impl Rewriter {
         let first = if first == 0 { 1 } else { first };
         Self {
             origin: None,
-            seq: Gapless::starting_at(first as u64),
+            seq: GaplessSequence::starting_at(first as u64),
             time: TimeMap { shift: 0, last: RtpTime(0), last_at: Instant(0), slip: 0 },
             layers: LayerFilter::new(),
             picture_ids: PictureIdMap::new(),

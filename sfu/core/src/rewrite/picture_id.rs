@@ -2,7 +2,7 @@
 //!
 //! Hot path: constant work per packet.
 
-use crate::{input::PictureId, rewrite::gapless::Gapless};
+use crate::{input::PictureId, rewrite::gapless::GaplessSequence};
 
 /// Extended picture ids start here, so that reordering around the first never goes below zero. A
 /// multiple of 2^15.
@@ -11,14 +11,14 @@ const EXTENDED_FROM: u64 = 1 << 20;
 /// Maps picture ids of 7 or 15 bits.
 #[derive(Clone, Debug)]
 pub(crate) struct PictureIdMap {
-    map: Gapless,
+    map: GaplessSequence,
     /// Whether the current source has shown a picture id.
     begun: bool,
 }
 
 impl PictureIdMap {
     pub(crate) const fn new() -> Self {
-        Self { map: Gapless::starting_at(1), begun: false }
+        Self { map: GaplessSequence::starting_at(1), begun: false }
     }
 
     /// The next picture id is of another source.

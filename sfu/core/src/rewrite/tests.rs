@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn left_out_numbers_close_up_and_lost_ones_do_not() {
-    let mut map = Gapless::starting_at(100);
+    let mut map = GaplessSequence::starting_at(100);
     map.rebase(50);
     assert_eq!(map.pass(50), Some(100));
     map.skip(51);
@@ -19,7 +19,7 @@ fn left_out_numbers_close_up_and_lost_ones_do_not() {
 
 #[test]
 fn numbers_older_than_what_is_remembered_are_refused() {
-    let mut map = Gapless::starting_at(1);
+    let mut map = GaplessSequence::starting_at(1);
     map.rebase(1_000);
     for nth in 0..100 {
         map.skip(1_000 + 2 * nth);

@@ -7,8 +7,8 @@ use core::time::Duration;
 use proto::time::Instant;
 
 use crate::{
-    engine::{Config, Core},
-    output::Output,
+    engine::{Core, CoreConfig},
+    output::CoreOutput,
     track::TrackState,
 };
 
@@ -115,7 +115,7 @@ impl Core {
     pub(crate) fn detect_speakers(&mut self) {
         for (_, track) in self.tracks.iter_mut() {
             if let Some((eighths, active)) = track.audio_level.end_window() {
-                self.events.push_back(Output::Speaker { track: track.key, eighths, active });
+                self.events.push_back(CoreOutput::Speaker { track: track.key, eighths, active });
             }
         }
         let pending = self.tracks.iter().any(|(_, track)| track.audio_level.is_pending());
@@ -124,7 +124,7 @@ impl Core {
 }
 
 /// Takes an audio packet's level into account; returns whether a window must end some time.
-pub(crate) fn on_level(track: &mut TrackState, config: &Config, level: Option<u8>) -> bool {
+pub(crate) fn on_level(track: &mut TrackState, config: &CoreConfig, level: Option<u8>) -> bool {
     let Some(level) = level.filter(|_| track.home) else {
         return false;
     };

@@ -6,16 +6,16 @@ use Quality::{High, Low};
 
 use super::*;
 
-fn states(outputs: &[Output]) -> Vec<(u32, bool)> {
-    let state = |output: &Output| match output {
-        Output::StreamState { slot, paused } => Some((slot.0, *paused)),
+fn states(outputs: &[CoreOutput]) -> Vec<(u32, bool)> {
+    let state = |output: &CoreOutput| match output {
+        CoreOutput::StreamState { slot, paused } => Some((slot.0, *paused)),
         _ => None,
     };
     outputs.iter().filter_map(state).collect()
 }
 
 /// Plays three encodings, all key frames, so that every switch happens at once.
-fn play(world: &mut World, senders: &mut [Sender], time: Duration) -> Vec<Output> {
+fn play(world: &mut World, senders: &mut [Sender], time: Duration) -> Vec<CoreOutput> {
     let end = world.now + time;
     let mut outputs = vec![];
     while world.now < end {
@@ -30,7 +30,7 @@ fn play(world: &mut World, senders: &mut [Sender], time: Duration) -> Vec<Output
 }
 
 /// Packets of a frame identify the encoding: 1, 2 or 3.
-fn per_frame(outputs: &[Output], slot: u32, time: Duration) -> f64 {
+fn per_frame(outputs: &[CoreOutput], slot: u32, time: Duration) -> f64 {
     let sent = forwards(outputs).iter().filter(|f| f.slot.0 == slot).count();
     sent as f64 / (time.as_secs_f64() * 30.0)
 }
@@ -70,7 +70,7 @@ fn the_way_up_waits_for_lasting_headroom() {
 #[test]
 fn who_would_rather_have_videos_late_than_none_keeps_the_smallest() {
     let mut world = World::with_camera();
-    world.put(Input::NeverPauseVideo { subscriber: ADA });
+    world.put(CoreInput::NeverPauseVideo { subscriber: ADA });
     let mut senders = Sender::simulcast(CAMERA);
     play(&mut world, &mut senders, Duration::from_secs(3));
     world.estimate(ADA, 40);
@@ -140,7 +140,7 @@ fn the_estimator_hears_what_is_wanted() {
     let mut outputs = world.estimate(ADA, 150);
     outputs.extend(play(&mut world, &mut senders, Duration::from_secs(1)));
     let said = outputs.iter().rev().find_map(|output| match output {
-        Output::Bitrates { minimum, desired, .. } => Some((*minimum, *desired)),
+        CoreOutput::Bitrates { minimum, desired, .. } => Some((*minimum, *desired)),
         _ => None,
     });
     let (minimum, desired) = said.unwrap();
@@ -196,7 +196,7 @@ fn who_stays_short_has_the_estimator_look_for_more_ever_more_rarely() {
         let reported: Vec<Bitrate> = outputs
             .iter()
             .filter_map(|output| match output {
-                Output::Bitrates { desired, .. } => Some(*desired),
+                CoreOutput::Bitrates { desired, .. } => Some(*desired),
                 _ => None,
             })
             .collect();

@@ -2,9 +2,9 @@
 
 use super::*;
 
-fn fillers(outputs: &[Output]) -> Vec<SubscriberId> {
-    let subscriber = |output: &Output| match output {
-        Output::Filler { subscriber, .. } => Some(*subscriber),
+fn fillers(outputs: &[CoreOutput]) -> Vec<SubscriberId> {
+    let subscriber = |output: &CoreOutput| match output {
+        CoreOutput::Filler { subscriber, .. } => Some(*subscriber),
         _ => None,
     };
     outputs.iter().filter_map(subscriber).collect()
@@ -14,12 +14,12 @@ fn fillers(outputs: &[Output]) -> Vec<SubscriberId> {
 fn bob_comes_late() -> World {
     let mut world = World::new();
     world.add_voice();
-    world.put(Input::AddSubscriber { subscriber: ADA });
-    world.put(Input::AddSubscriber { subscriber: BOB });
+    world.put(CoreInput::AddSubscriber { subscriber: ADA });
+    world.put(CoreInput::AddSubscriber { subscriber: BOB });
     world.subscribe(ADA, 0, VOICE);
     assert_eq!(forwards(&world.burst(&[voice(world.now, 1, 127)])).len(), 1);
 
-    world.put(Input::Mute { track: VOICE, muted: true });
+    world.put(CoreInput::Mute { track: VOICE, muted: true });
     world.subscribe(BOB, 1, VOICE);
     world
 }
@@ -36,6 +36,6 @@ fn filler_ends_when_the_track_is_unmuted() {
     let mut world = bob_comes_late();
     assert!(!fillers(&world.pass(Duration::from_secs(1))).is_empty());
 
-    world.put(Input::Mute { track: VOICE, muted: false });
+    world.put(CoreInput::Mute { track: VOICE, muted: false });
     assert_eq!(fillers(&world.pass(Duration::from_secs(5))), []);
 }

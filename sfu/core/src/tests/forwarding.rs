@@ -15,10 +15,10 @@ fn secs(secs: u64) -> Duration {
 fn outputs_come_subscriber_by_subscriber_in_burst_order_then_relays() {
     let mut world = World::with_camera();
     world.add_camera(TrackKey(8), Source::Camera);
-    world.put(Input::AddSubscriber { subscriber: BOB });
+    world.put(CoreInput::AddSubscriber { subscriber: BOB });
     world.subscribe(BOB, 1, CAMERA);
     world.subscribe(BOB, 2, TrackKey(8));
-    world.put(Input::Link { link: LinkId(0), track: CAMERA, quality_max: Some(Low) });
+    world.put(CoreInput::Link { link: LinkId(0), track: CAMERA, quality_max: Some(Low) });
     let (mut a, mut b) = (Sender::new(CAMERA, Low), Sender::new(TrackKey(8), Low));
     let mut packets = vec![];
     for _ in 0..2 {
@@ -29,7 +29,7 @@ fn outputs_come_subscriber_by_subscriber_in_burst_order_then_relays() {
     let order: Vec<_> = forwards(&outputs).iter().map(|f| (f.subscriber.0, f.packet)).collect();
     assert_eq!(order, [(1, 0), (1, 1), (1, 2), (1, 3), (0, 1), (0, 3)]);
     let relays: Vec<_> = outputs.iter().skip(6).take(2).copied().collect();
-    let relay = |packet| Output::Relay { link: LinkId(0), packet };
+    let relay = |packet| CoreOutput::Relay { link: LinkId(0), packet };
     assert_eq!(relays, [relay(1), relay(3)]);
 }
 
@@ -76,8 +76,8 @@ fn a_key_frame_is_asked_for_at_once_and_again_every_half_second_until_it_comes()
     let mut sender = Sender::new(CAMERA, High);
     let packets = sender.frame(world.now, false);
     world.burst(&packets);
-    world.put(Input::AddSubscriber { subscriber: ADA });
-    world.put(Input::AddSubscriber { subscriber: BOB });
+    world.put(CoreInput::AddSubscriber { subscriber: ADA });
+    world.put(CoreInput::AddSubscriber { subscriber: BOB });
     assert_eq!(keyframe_requests(&world.subscribe(ADA, 0, CAMERA)), [High]);
     assert_eq!(keyframe_requests(&world.subscribe(BOB, 1, CAMERA)), []);
     assert_eq!(keyframe_requests(&world.play(&mut [sender.clone()], secs(1))), [High, High]);
@@ -90,13 +90,16 @@ fn a_key_frame_is_asked_for_at_once_and_again_every_half_second_until_it_comes()
 #[test]
 fn requests_of_viewers_and_links_are_merged() {
     let mut world = World::with_camera();
-    world.put(Input::Link { link: LinkId(0), track: CAMERA, quality_max: Some(High) });
+    world.put(CoreInput::Link { link: LinkId(0), track: CAMERA, quality_max: Some(High) });
     let mut sender = Sender::new(CAMERA, High);
     let packets = sender.frame(world.now, true);
     world.burst(&packets);
     world.play(&mut [sender], secs(1));
-    assert_eq!(keyframe_requests(&world.put(Input::KeyframeRequest { slot: SlotId(0) })), [High]);
-    let link = Input::LinkKeyframeRequest { track: CAMERA, quality: High };
+    assert_eq!(
+        keyframe_requests(&world.put(CoreInput::KeyframeRequest { slot: SlotId(0) })),
+        [High]
+    );
+    let link = CoreInput::LinkKeyframeRequest { track: CAMERA, quality: High };
     assert_eq!(keyframe_requests(&world.put(link.clone())), []);
     assert_eq!(keyframe_requests(&world.put(link)), []);
     assert_eq!(keyframe_requests(&world.pass(secs(2))), [High]);
@@ -225,11 +228,11 @@ fn a_muted_track_is_silent_and_starts_again_with_a_key_frame() {
     let mut sender = Sender::new(CAMERA, Low);
     let packets = sender.frame(world.now, true);
     let before = forwards(&world.burst(&packets))[0];
-    world.put(Input::Mute { track: CAMERA, muted: true });
+    world.put(CoreInput::Mute { track: CAMERA, muted: true });
     let packets = sender.frame(world.now, true);
     assert_eq!(forwards(&world.burst(&packets)), []);
     world.pass(secs(20));
-    let outputs = world.put(Input::Mute { track: CAMERA, muted: false });
+    let outputs = world.put(CoreInput::Mute { track: CAMERA, muted: false });
     assert_eq!(keyframe_requests(&outputs).len(), 1);
     let packets = sender.frame(world.now, false);
     assert_eq!(forwards(&world.burst(&packets)), []);
@@ -298,15 +301,15 @@ fn picture_id(forward: &Forward) -> u16 {
 fn audio_flows_at_once_and_asks_for_no_key_frame() {
     let mut world = World::new();
     world.add_voice();
-    world.put(Input::AddSubscriber { subscriber: ADA });
+    world.put(CoreInput::AddSubscriber { subscriber: ADA });
     assert_eq!(keyframe_requests(&world.subscribe(ADA, 0, VOICE)), []);
     let packet = voice(world.now, 5, 127);
     assert_eq!(forwards(&world.burst(&[packet])).len(), 1);
 }
 
-fn speakers(outputs: &[Output]) -> Vec<(u8, bool)> {
-    let change = |output: &Output| match output {
-        Output::Speaker { eighths, active, .. } => Some((*eighths, *active)),
+fn speakers(outputs: &[CoreOutput]) -> Vec<(u8, bool)> {
+    let change = |output: &CoreOutput| match output {
+        CoreOutput::Speaker { eighths, active, .. } => Some((*eighths, *active)),
         _ => None,
     };
     outputs.iter().filter_map(change).collect()
@@ -344,7 +347,9 @@ fn a_click_is_not_speech() {
 
 #[test]
 fn muting_or_removing_a_speaker_ends_its_speech() {
-    for input in [Input::Mute { track: VOICE, muted: true }, Input::RemoveTrack { track: VOICE }] {
+    for input in
+        [CoreInput::Mute { track: VOICE, muted: true }, CoreInput::RemoveTrack { track: VOICE }]
+    {
         let mut world = World::new();
         world.add_voice();
         talk(&mut world, &mut 0, 20, 40);
@@ -361,9 +366,9 @@ fn a_speaker_who_sends_nothing_any_more_is_ended() {
     assert_eq!(speakers(&world.pass(secs(3))), [(0, false)]);
 }
 
-fn wanted(outputs: &[Output]) -> Vec<Option<Quality>> {
-    let change = |output: &Output| match output {
-        Output::WantedLayers { quality_max, .. } => Some(*quality_max),
+fn wanted(outputs: &[CoreOutput]) -> Vec<Option<Quality>> {
+    let change = |output: &CoreOutput| match output {
+        CoreOutput::WantedLayers { quality_max, .. } => Some(*quality_max),
         _ => None,
     };
     outputs.iter().filter_map(change).collect()
@@ -373,16 +378,16 @@ fn wanted(outputs: &[Output]) -> Vec<Option<Quality>> {
 fn more_is_wanted_at_once_and_less_after_three_seconds() {
     let mut world = World::new();
     world.add_camera(CAMERA, Source::Camera);
-    world.put(Input::AddSubscriber { subscriber: ADA });
+    world.put(CoreInput::AddSubscriber { subscriber: ADA });
     assert_eq!(wanted(&world.subscribe(ADA, 0, CAMERA)), [Some(High)]);
     let small = ViewSettings { size: Some((300, 170)), ..ViewSettings::default() };
     assert_eq!(wanted(&world.view(0, small)), []);
     assert_eq!(wanted(&world.pass(Duration::from_millis(2_900))), []);
     assert_eq!(wanted(&world.pass(secs(1))), [Some(Low)]);
-    let link = Input::Link { link: LinkId(1), track: CAMERA, quality_max: Some(Medium) };
+    let link = CoreInput::Link { link: LinkId(1), track: CAMERA, quality_max: Some(Medium) };
     assert_eq!(wanted(&world.put(link)), [Some(Medium)]);
-    world.put(Input::Link { link: LinkId(1), track: CAMERA, quality_max: None });
-    world.put(Input::Unsubscribe { slot: SlotId(0) });
+    world.put(CoreInput::Link { link: LinkId(1), track: CAMERA, quality_max: None });
+    world.put(CoreInput::Unsubscribe { slot: SlotId(0) });
     assert_eq!(wanted(&world.pass(secs(4))), [None]);
 }
 
@@ -399,8 +404,8 @@ fn ids_out_of_range_and_unknown_names_are_counted_not_followed() {
     world.subscribe(ADA, u32::MAX, CAMERA);
     world.subscribe(BOB, 3, CAMERA);
     world.subscribe(ADA, 4, TrackKey(12_345));
-    world.put(Input::Unsubscribe { slot: SlotId(77) });
-    world.put(Input::AddSubscriber { subscriber: SubscriberId(u32::MAX) });
+    world.put(CoreInput::Unsubscribe { slot: SlotId(77) });
+    world.put(CoreInput::AddSubscriber { subscriber: SubscriberId(u32::MAX) });
     assert_eq!(world.core.take_stats().unknown, 5);
 }
 
@@ -410,11 +415,12 @@ fn nothing_is_left_of_what_was_removed() {
     let mut sender = Sender::new(CAMERA, Low);
     let packets = sender.frame(world.now, true);
     world.burst(&packets);
-    world.put(Input::RemoveSubscriber { subscriber: ADA });
-    world.put(Input::RemoveTrack { track: CAMERA });
+    world.put(CoreInput::RemoveSubscriber { subscriber: ADA });
+    world.put(CoreInput::RemoveTrack { track: CAMERA });
     let packets = sender.frame(world.now, true);
     assert_eq!(world.burst(&packets), []);
     world.pass(secs(2));
-    let idle = matches!(world.core.poll_output(), Output::Timeout(Instant(_), Reason::Idle));
+    let idle =
+        matches!(world.core.poll_output(), CoreOutput::Timeout(Instant(_), WakeReason::Idle));
     assert!(idle);
 }

@@ -12,7 +12,7 @@ struct GopCache(BTreeMap<Quality, Vec<Packet>>);
 
 impl GopCache {
     /// Has the camera send a key frame and `frames` more on each encoding, and keeps all.
-    fn film(&mut self, world: &mut World, senders: &mut [Sender], frames: usize) {
+    fn capture(&mut self, world: &mut World, senders: &mut [Sender], frames: usize) {
         for frame in 0..=frames {
             let send = |sender: &mut Sender| sender.frame(world.now, frame == 0);
             let packets: Vec<_> = senders.iter_mut().flat_map(send).collect();
@@ -25,24 +25,24 @@ impl GopCache {
     }
 
     /// Hands in what Bob's slot is to be given.
-    fn hand(&self, world: &mut World, quality: Quality) -> Vec<Output> {
+    fn hand(&self, world: &mut World, quality: Quality) -> Vec<CoreOutput> {
         let now = world.now;
         let packet = |packet: &Packet| Packet { arrived_at: now, ..*packet };
         let packets: Vec<Packet> = self.0[&quality].iter().map(packet).collect();
-        world.put(Input::CachedGop { slot: SlotId(1), quality, packets: &packets })
+        world.put(CoreInput::CachedGop { slot: SlotId(1), quality, packets: &packets })
     }
 }
 
 fn world() -> World {
     let mut world = World::with_camera();
     world.recalls = true;
-    world.put(Input::AddSubscriber { subscriber: BOB });
+    world.put(CoreInput::AddSubscriber { subscriber: BOB });
     world
 }
 
-fn recalled(outputs: &[Output]) -> Vec<Quality> {
-    let recall = |output: &Output| match output {
-        Output::ReplayGop { slot: SlotId(1), quality, .. } => Some(*quality),
+fn recalled(outputs: &[CoreOutput]) -> Vec<Quality> {
+    let recall = |output: &CoreOutput| match output {
+        CoreOutput::ReplayGop { slot: SlotId(1), quality, .. } => Some(*quality),
         _ => None,
     };
     outputs.iter().filter_map(recall).collect()
@@ -52,7 +52,7 @@ fn recalled(outputs: &[Output]) -> Vec<Quality> {
 fn who_comes_soon_after_a_key_frame_gets_it_at_once_and_asks_for_none() {
     let (mut world, mut shelf) = (world(), GopCache::default());
     let mut camera = [Sender::new(CAMERA, Low)];
-    shelf.film(&mut world, &mut camera, 30);
+    shelf.capture(&mut world, &mut camera, 30);
     let outputs = world.subscribe(BOB, 1, CAMERA);
     assert_eq!((recalled(&outputs), keyframe_requests(&outputs)), (vec![Low], vec![]));
     let mut sent = forwards(&shelf.hand(&mut world, Low));
@@ -74,7 +74,7 @@ fn who_comes_soon_after_a_key_frame_gets_it_at_once_and_asks_for_none() {
 fn what_is_old_or_torn_or_too_much_for_the_path_is_not_recalled() {
     let ask = |frames: usize, loses: bool, kbps: Option<u64>| {
         let (mut world, mut camera) = (world(), [Sender::new(CAMERA, Low)]);
-        GopCache::default().film(&mut world, &mut camera, frames);
+        GopCache::default().capture(&mut world, &mut camera, frames);
         camera[0].seq += u64::from(loses);
         let packets = camera[0].frame(world.now, false);
         world.burst(&packets);
@@ -96,7 +96,7 @@ fn a_smaller_picture_is_shown_at_once_while_the_wanted_one_is_asked_for() {
     let (mut world, mut shelf) = (world(), GopCache::default());
     let mut camera = Sender::simulcast(CAMERA);
     camera[2].bytes = 4_000;
-    shelf.film(&mut world, &mut camera, 20);
+    shelf.capture(&mut world, &mut camera, 20);
     let outputs = world.subscribe(BOB, 1, CAMERA);
     assert_eq!((recalled(&outputs), keyframe_requests(&outputs)), (vec![Medium], vec![High]));
     assert_eq!(forwards(&shelf.hand(&mut world, Medium)).len(), 42);
@@ -108,9 +108,9 @@ fn a_smaller_picture_is_shown_at_once_while_the_wanted_one_is_asked_for() {
 #[test]
 fn a_key_frame_is_asked_for_when_nothing_was_kept_after_all() {
     let mut world = world();
-    GopCache::default().film(&mut world, &mut [Sender::new(CAMERA, Low)], 10);
+    GopCache::default().capture(&mut world, &mut [Sender::new(CAMERA, Low)], 10);
     assert_eq!(recalled(&world.subscribe(BOB, 1, CAMERA)), [Low]);
-    let nothing = Input::CachedGop { slot: SlotId(1), quality: Low, packets: &[] };
+    let nothing = CoreInput::CachedGop { slot: SlotId(1), quality: Low, packets: &[] };
     assert_eq!(keyframe_requests(&world.put(nothing)), [Low]);
 }
 
@@ -118,7 +118,7 @@ fn a_key_frame_is_asked_for_when_nothing_was_kept_after_all() {
 fn numbers_that_start_over_are_no_part_of_what_was_kept() {
     let (mut world, mut camera) = (world(), [Sender::new(CAMERA, Low)]);
     camera[0].seq = 10_000;
-    GopCache::default().film(&mut world, &mut camera, 0);
+    GopCache::default().capture(&mut world, &mut camera, 0);
     for seq in [60_000, 9_999] {
         camera[0].seq = seq;
         let packets = camera[0].frame(world.now, false);
@@ -134,9 +134,9 @@ fn who_comes_to_many_cameras_gets_as_much_at_once_as_the_path_takes() {
     world.add_camera(OTHER, Source::Camera);
     world.estimate(BOB, 350);
     let mut cameras = [Sender::new(CAMERA, Low), Sender::new(OTHER, Low)];
-    GopCache::default().film(&mut world, &mut cameras, 30);
-    let recalls = |outputs: &[Output]| {
-        outputs.iter().filter(|output| matches!(output, Output::ReplayGop { .. })).count()
+    GopCache::default().capture(&mut world, &mut cameras, 30);
+    let recalls = |outputs: &[CoreOutput]| {
+        outputs.iter().filter(|output| matches!(output, CoreOutput::ReplayGop { .. })).count()
     };
     assert_eq!(recalls(&world.subscribe(BOB, 1, CAMERA)), 1);
     let second = world.subscribe(BOB, 2, OTHER);
@@ -148,8 +148,8 @@ fn a_key_frame_is_requested_for_a_connecting_viewer_if_it_will_be_replayed() {
     let expect = |frames: usize, bytes: u16| {
         let (mut world, mut camera) = (world(), [Sender::new(CAMERA, Low)]);
         camera[0].bytes = bytes;
-        GopCache::default().film(&mut world, &mut camera, frames);
-        keyframe_requests(&world.put(Input::ExpectViewer { track: CAMERA }))
+        GopCache::default().capture(&mut world, &mut camera, frames);
+        keyframe_requests(&world.put(CoreInput::ExpectViewer { track: CAMERA }))
     };
     assert_eq!(expect(30, 400), [], "one is cached");
     assert_eq!(expect(55, 400), [Low], "it expires while the viewer connects");

@@ -36,34 +36,36 @@ pub(crate) struct World {
 
 impl World {
     pub(crate) fn new() -> Self {
-        Self { core: Core::new(Config::default()), now: Instant(1_000_000), recalls: false }
+        Self { core: Core::new(CoreConfig::default()), now: Instant(1_000_000), recalls: false }
     }
 
     /// One camera with three encodings, watched by Ada on slot 0.
     pub(crate) fn with_camera() -> Self {
         let mut world = Self::new();
         world.add_camera(CAMERA, Source::Camera);
-        world.put(Input::AddSubscriber { subscriber: ADA });
+        world.put(CoreInput::AddSubscriber { subscriber: ADA });
         world.subscribe(ADA, 0, CAMERA);
         world
     }
 
-    pub(crate) fn put(&mut self, input: Input<'_>) -> Vec<Output> {
+    pub(crate) fn put(&mut self, input: CoreInput<'_>) -> Vec<CoreOutput> {
         self.core.handle_input(self.now, input);
         self.drain()
     }
 
     /// Drains all outputs. The GOP cache is empty here; see `gop_cache` for tests that fill it.
-    pub(crate) fn drain(&mut self) -> Vec<Output> {
+    pub(crate) fn drain(&mut self) -> Vec<CoreOutput> {
         let mut outputs = Vec::new();
         loop {
             match self.core.poll_output() {
-                Output::Timeout(..) => return outputs,
-                Output::ReplayGop { slot, quality, .. } if !self.recalls => {
+                CoreOutput::Timeout(..) => return outputs,
+                CoreOutput::ReplayGop { slot, quality, .. } if !self.recalls => {
                     // The core must be drained before it takes this input.
                     outputs.extend(self.drain());
-                    self.core
-                        .handle_input(self.now, Input::CachedGop { slot, quality, packets: &[] });
+                    self.core.handle_input(
+                        self.now,
+                        CoreInput::CachedGop { slot, quality, packets: &[] },
+                    );
                 }
                 output => outputs.push(output),
             }
@@ -80,7 +82,7 @@ impl World {
             encoding(Quality::High, 1280, 720, 900),
         ];
         let spec = Track { kind: MediaKind::Video, source, encodings, muted: false, home: true };
-        self.put(Input::AddTrack { track, spec });
+        self.put(CoreInput::AddTrack { track, spec });
     }
 
     pub(crate) fn add_voice(&mut self) {
@@ -91,7 +93,7 @@ impl World {
             muted: false,
             home: true,
         };
-        self.put(Input::AddTrack { track: VOICE, spec });
+        self.put(CoreInput::AddTrack { track: VOICE, spec });
     }
 
     pub(crate) fn subscribe(
@@ -99,44 +101,46 @@ impl World {
         subscriber: SubscriberId,
         slot: u32,
         track: TrackKey,
-    ) -> Vec<Output> {
-        self.put(Input::Subscribe { subscriber, slot: SlotId(slot), track })
+    ) -> Vec<CoreOutput> {
+        self.put(CoreInput::Subscribe { subscriber, slot: SlotId(slot), track })
     }
 
-    pub(crate) fn view(&mut self, slot: u32, settings: ViewSettings) -> Vec<Output> {
-        self.put(Input::View { slot: SlotId(slot), settings })
+    pub(crate) fn view(&mut self, slot: u32, settings: ViewSettings) -> Vec<CoreOutput> {
+        self.put(CoreInput::View { slot: SlotId(slot), settings })
     }
 
-    pub(crate) fn estimate(&mut self, subscriber: SubscriberId, kbps: u64) -> Vec<Output> {
-        self.put(Input::Estimate { subscriber, estimate: Some(Bitrate::from_kbps(kbps)) })
+    pub(crate) fn estimate(&mut self, subscriber: SubscriberId, kbps: u64) -> Vec<CoreOutput> {
+        self.put(CoreInput::Estimate { subscriber, estimate: Some(Bitrate::from_kbps(kbps)) })
     }
 
-    pub(crate) fn burst(&mut self, packets: &[(TrackKey, Quality, Packet)]) -> Vec<Output> {
+    pub(crate) fn burst(&mut self, packets: &[(TrackKey, Quality, Packet)]) -> Vec<CoreOutput> {
         for (track, quality, packet) in packets {
-            self.core
-                .handle_input(self.now, Input::Rtp { track: *track, quality: *quality, packet });
+            self.core.handle_input(
+                self.now,
+                CoreInput::Rtp { track: *track, quality: *quality, packet },
+            );
         }
         self.drain()
     }
 
     /// Lets time pass, waking the core whenever it asks.
-    pub(crate) fn pass(&mut self, time: Duration) -> Vec<Output> {
+    pub(crate) fn pass(&mut self, time: Duration) -> Vec<CoreOutput> {
         let end = self.now + time;
         let mut outputs = Vec::new();
         loop {
             outputs.extend(self.drain());
-            let Output::Timeout(at, _) = self.core.poll_output() else { unreachable!() };
+            let CoreOutput::Timeout(at, _) = self.core.poll_output() else { unreachable!() };
             if at > end {
                 self.now = end;
                 return outputs;
             }
             self.now = self.now.max(at);
-            outputs.extend(self.put(Input::Timeout));
+            outputs.extend(self.put(CoreInput::Timeout));
         }
     }
 
     /// Sends a frame on every sender each 33 ms for a while, waking the core in between.
-    pub(crate) fn play(&mut self, senders: &mut [Sender], time: Duration) -> Vec<Output> {
+    pub(crate) fn play(&mut self, senders: &mut [Sender], time: Duration) -> Vec<CoreOutput> {
         let end = self.now + time;
         let mut outputs = Vec::new();
         while self.now < end {
@@ -257,17 +261,17 @@ pub(crate) fn voice(at: Instant, seq: u64, level: u8) -> (TrackKey, Quality, Pac
     (VOICE, Quality::Low, packet)
 }
 
-pub(crate) fn forwards(outputs: &[Output]) -> Vec<Forward> {
-    let forward = |output: &Output| match output {
-        Output::Forward(forward) => Some(*forward),
+pub(crate) fn forwards(outputs: &[CoreOutput]) -> Vec<Forward> {
+    let forward = |output: &CoreOutput| match output {
+        CoreOutput::Forward(forward) => Some(*forward),
         _ => None,
     };
     outputs.iter().filter_map(forward).collect()
 }
 
-pub(crate) fn keyframe_requests(outputs: &[Output]) -> Vec<Quality> {
-    let request = |output: &Output| match output {
-        Output::RequestKeyframe { quality, .. } => Some(*quality),
+pub(crate) fn keyframe_requests(outputs: &[CoreOutput]) -> Vec<Quality> {
+    let request = |output: &CoreOutput| match output {
+        CoreOutput::RequestKeyframe { quality, .. } => Some(*quality),
         _ => None,
     };
     outputs.iter().filter_map(request).collect()

@@ -42,7 +42,7 @@ fn step(lossy: bool) -> impl Strategy<Value = Step> {
 }
 
 struct Run {
-    outputs: Vec<Vec<Output>>,
+    outputs: Vec<Vec<CoreOutput>>,
     /// Forwards with the packets they carry, in the order they went out.
     sent: Vec<(Forward, Quality, Packet)>,
 }
@@ -86,7 +86,7 @@ fn run(steps: &[Step], temporal: bool, reports: bool) -> Run {
                 .push(world.view(0, ViewSettings { quality_max, ..ViewSettings::default() }));
         }
         if let Some(muted) = step.mute {
-            run.outputs.push(world.put(Input::Mute { track: CAMERA, muted }));
+            run.outputs.push(world.put(CoreInput::Mute { track: CAMERA, muted }));
         }
         if let Some(kbps) = step.estimate_kbps {
             run.outputs.push(world.estimate(ADA, kbps));

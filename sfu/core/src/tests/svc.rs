@@ -90,7 +90,7 @@ impl Camera {
         sent
     }
 
-    fn hear(&mut self, outputs: &[Output]) {
+    fn hear(&mut self, outputs: &[CoreOutput]) {
         self.wants_key |= !keyframe_requests(outputs).is_empty();
     }
 }

@@ -6,20 +6,20 @@ use super::*;
 
 /// Lets time pass while the publisher is there and sends what `senders` have; returns the reported
 /// timeout changes.
-fn live(world: &mut World, senders: &mut [Sender], seconds: u32) -> Vec<Output> {
+fn live(world: &mut World, senders: &mut [Sender], seconds: u32) -> Vec<CoreOutput> {
     let mut reported = vec![];
     for _ in 0..seconds {
-        reported.extend(world.put(Input::PublisherActivity { track: CAMERA, at: world.now }));
+        reported.extend(world.put(CoreInput::PublisherActivity { track: CAMERA, at: world.now }));
         reported.extend(world.play(senders, Duration::from_secs(1)));
     }
     reported.retain(|output| {
-        matches!(output, Output::TrackTimeout { .. } | Output::WantedLayers { .. })
+        matches!(output, CoreOutput::TrackTimeout { .. } | CoreOutput::WantedLayers { .. })
     });
     reported
 }
 
-fn silence(is_silent: bool) -> Output {
-    Output::TrackTimeout { track: CAMERA, is_silent }
+fn silence(is_silent: bool) -> CoreOutput {
+    CoreOutput::TrackTimeout { track: CAMERA, is_silent }
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn a_camera_that_stops_is_told_once_and_asked_for_until_it_is_back() {
     assert_eq!(live(&mut world, &mut [], 20), [silence(true)]);
     // Its viewer hides what is gone.
     world.view(0, ViewSettings { disabled: true, ..ViewSettings::default() });
-    let wanted = Output::WantedLayers { track: CAMERA, quality_max: Some(Quality::Low) };
+    let wanted = CoreOutput::WantedLayers { track: CAMERA, quality_max: Some(Quality::Low) };
     assert_eq!(live(&mut world, &mut [], 5), [wanted]);
     assert_eq!(live(&mut world, &mut camera, 1), [silence(false)]);
 }
@@ -40,7 +40,7 @@ fn a_camera_that_stops_is_told_once_and_asked_for_until_it_is_back() {
 fn a_shared_screen_on_which_nothing_moves_is_not_told() {
     let mut world = World::new();
     world.add_camera(CAMERA, Source::ScreenShare);
-    world.put(Input::AddSubscriber { subscriber: ADA });
+    world.put(CoreInput::AddSubscriber { subscriber: ADA });
     world.subscribe(ADA, 0, CAMERA);
     live(&mut world, &mut Sender::simulcast(CAMERA), 2);
     assert_eq!(live(&mut world, &mut [], 40), []);
@@ -55,7 +55,7 @@ fn a_track_whose_publisher_nobody_tells_of_is_not_watched() {
     world.play(&mut Sender::simulcast(CAMERA), Duration::from_secs(1));
     let reported = world.pass(Duration::from_secs(60));
     assert!(
-        !reported.iter().any(|output| matches!(output, Output::TrackTimeout { .. })),
+        !reported.iter().any(|output| matches!(output, CoreOutput::TrackTimeout { .. })),
         "{reported:?}"
     );
 }

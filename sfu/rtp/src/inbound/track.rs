@@ -131,7 +131,7 @@ impl ReceiveTrack {
     pub(super) fn want_keyframe(&mut self) {
         if self.kind == MediaKind::Video && self.keyframe.due.is_none() {
             self.keyframe.due = Some(Instant(0));
-            self.keyframe.asked = 0;
+            self.keyframe.copies_sent = 0;
         }
     }
 }
@@ -141,20 +141,20 @@ impl ReceiveTrack {
 pub(super) struct PendingKeyframeRequest {
     due: Option<Instant>,
     /// Copies that went out.
-    asked: u32,
+    copies_sent: u32,
     last_at: Option<Instant>,
 }
 
 impl PendingKeyframeRequest {
     pub(super) fn due_at(&self) -> Option<Instant> {
-        let free_at = self.last_at.filter(|_| self.asked == 0).map(|at| at + KEYFRAME_EVERY);
+        let free_at = self.last_at.filter(|_| self.copies_sent == 0).map(|at| at + KEYFRAME_EVERY);
         self.due.map(|due| due.max(free_at.unwrap_or(due)))
     }
 
     /// Notes that one of `copies` requests went out.
     pub(super) fn on_request_sent(&mut self, now: Instant, copies: u32) {
-        self.asked += 1;
+        self.copies_sent += 1;
         self.last_at = Some(now);
-        self.due = (self.asked < copies).then(|| now + COPY_AFTER);
+        self.due = (self.copies_sent < copies).then(|| now + COPY_AFTER);
     }
 }

@@ -8,7 +8,7 @@ use proto::{
 };
 
 use super::{
-    Content, Packet, Patch,
+    OutboundPacket, Patch, SharedContent,
     chunked_ring::{ChunkedRing, HeapSize},
     compact_instant::CompactInstant,
 };
@@ -30,7 +30,7 @@ pub(super) struct StoredPacket {
     pub(super) time: RtpTime,
     /// When it was last sent.
     pub(super) sent_at: CompactInstant,
-    pub(super) content: Arc<Content>,
+    pub(super) content: Arc<SharedContent>,
     pub(super) patch: Patch,
     pub(super) payload_type: u8,
     pub(super) rtx_type: Option<NonZeroU8>,
@@ -46,7 +46,7 @@ pub(super) struct StoredPacket {
 }
 
 impl StoredPacket {
-    pub(super) fn of(now: Instant, packet: &Packet<'_>) -> Self {
+    pub(super) fn of(now: Instant, packet: &OutboundPacket<'_>) -> Self {
         Self {
             time: packet.time,
             sent_at: CompactInstant::of(now),

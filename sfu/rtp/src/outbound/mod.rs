@@ -61,7 +61,7 @@ pub struct StreamId(pub u16);
 
 /// Send parameters of a stream.
 #[derive(Clone, Debug)]
-pub struct Spec {
+pub struct SendSpec {
     /// Its SSRC.
     pub ssrc: Ssrc,
     /// Its RTX SSRC (RFC 4588), if negotiated.
@@ -78,7 +78,7 @@ pub struct Spec {
 
 /// The part of a packet that all its subscribers share.
 #[derive(Clone, Debug)]
-pub struct Content {
+pub struct SharedContent {
     /// The payload as it came.
     pub payload: Arc<[u8]>,
     /// Forwarded header extensions.
@@ -124,7 +124,7 @@ impl CaptureTime {
 
 /// A packet to be sent, with the numbers the client is to see.
 #[derive(Clone, Copy, Debug)]
-pub struct Packet<'a> {
+pub struct OutboundPacket<'a> {
     /// Payload type of its codec on this stream.
     pub payload_type: u8,
     /// RTX payload type.
@@ -144,7 +144,7 @@ pub struct Packet<'a> {
     /// When this was live, by our clock.
     pub live_at: Instant,
     /// The publisher's payload and extensions.
-    pub content: &'a Arc<Content>,
+    pub content: &'a Arc<SharedContent>,
     /// What is written over the first bytes of its payload.
     pub patch: Patch,
 }
@@ -228,7 +228,7 @@ pub struct Outbound {
 
 impl Outbound {
     /// Opens a stream, or renews what was agreed about it. Under another SSRC it starts over.
-    pub fn open(&mut self, id: StreamId, spec: Spec) {
+    pub fn open(&mut self, id: StreamId, spec: SendSpec) {
         let index = usize::from(id.0);
         if index >= STREAMS_MAX {
             return;
@@ -327,7 +327,7 @@ impl Outbound {
         &mut self,
         exit: &mut SendContext<'_, D>,
         id: StreamId,
-        packet: &Packet<'_>,
+        packet: &OutboundPacket<'_>,
     ) -> Result<(), SendError> {
         let place = self.streams.get_mut(usize::from(id.0));
         let stream = place.and_then(Option::as_mut).ok_or(SendError::NoStream)?;

@@ -8,7 +8,7 @@ use proto::{
     time::Instant,
 };
 
-use super::{Outbound, Packet};
+use super::{Outbound, OutboundPacket};
 use crate::rtcp::{SenderInfo, Writer};
 
 /// The first report follows the first packet this soon: without one nothing can be played in step.
@@ -69,7 +69,7 @@ pub(super) struct Report {
 
 impl Report {
     /// Records a packet; returns by how many microseconds it is later than the fastest.
-    pub(super) fn on_packet(&mut self, now: Instant, packet: &Packet<'_>) -> i64 {
+    pub(super) fn on_packet(&mut self, now: Instant, packet: &OutboundPacket<'_>) -> i64 {
         self.packets = self.packets.wrapping_add(1);
         let len = u32::try_from(packet.content.payload.len()).unwrap_or(0);
         self.bytes = self.bytes.wrapping_add(len);

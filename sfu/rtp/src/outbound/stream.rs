@@ -11,7 +11,7 @@ use proto::{
 };
 
 use super::{
-    Datagrams, ForwardedExtensions, Packet, SendContext, SendError, Spec, StreamId,
+    Datagrams, ForwardedExtensions, OutboundPacket, SendContext, SendError, SendSpec, StreamId,
     compact_instant::CompactInstant,
     fec::FecStage,
     flight::{InFlightContent, InFlightPackets},
@@ -52,7 +52,7 @@ struct SentAudio {
 /// A stream and what is remembered of it.
 #[derive(Debug)]
 pub(super) struct Stream {
-    pub(super) spec: Spec,
+    pub(super) spec: SendSpec,
     pub(super) history: PacketHistory,
     pub(super) report: Report,
     /// Next RTX sequence number.
@@ -71,7 +71,7 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    pub(super) fn new(spec: Spec) -> Self {
+    pub(super) fn new(spec: SendSpec) -> Self {
         Self {
             spec,
             history: PacketHistory::default(),
@@ -114,7 +114,7 @@ impl Stream {
         black_box(self.latest.front().map(|(_, payload)| Arc::strong_count(payload)));
     }
 
-    pub(super) fn observe(&mut self, now: Instant, packet: &Packet<'_>) {
+    pub(super) fn observe(&mut self, now: Instant, packet: &OutboundPacket<'_>) {
         let late_us = self.report.on_packet(now, packet);
         if self.spec.kind == MediaKind::Video {
             self.upstream_delay.note(packet.time, late_us);
@@ -142,7 +142,7 @@ impl Stream {
         exit: &mut SendContext<'_, D>,
         flights: &mut InFlightPackets,
         id: StreamId,
-        packet: &Packet<'_>,
+        packet: &OutboundPacket<'_>,
         repeated: usize,
     ) -> Result<(), SendError> {
         let repeats = packet.red_type.filter(|_| repeated > 0 && !self.latest.is_empty());
@@ -182,7 +182,7 @@ impl Stream {
         Ok(())
     }
 
-    fn write_red(&self, out: &mut Vec<u8>, packet: &Packet<'_>, repeated: usize) {
+    fn write_red(&self, out: &mut Vec<u8>, packet: &OutboundPacket<'_>, repeated: usize) {
         let payload = &packet.content.payload;
         let mut room = RED_BYTES_MAX.saturating_sub(payload.len());
         let newest = self.latest.iter().rev().take(repeated);
@@ -205,7 +205,7 @@ impl Stream {
         &mut self,
         exit: &mut SendContext<'_, D>,
         start: usize,
-        packet: &Packet<'_>,
+        packet: &OutboundPacket<'_>,
         number: Option<u64>,
     ) {
         if self.latest.len() >= RED_DEPTH_MAX {

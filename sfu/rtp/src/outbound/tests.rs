@@ -18,12 +18,15 @@ use crate::{
     srtp::{Profile, derive},
 };
 
-fn content(len: usize) -> Arc<Content> {
-    Arc::new(Content { payload: vec![7; len].into(), extensions: ForwardedExtensions::default() })
+fn content(len: usize) -> Arc<SharedContent> {
+    Arc::new(SharedContent {
+        payload: vec![7; len].into(),
+        extensions: ForwardedExtensions::default(),
+    })
 }
 
-fn packet(seq: u64, at: Instant, content: &Arc<Content>) -> Packet<'_> {
-    Packet {
+fn packet(seq: u64, at: Instant, content: &Arc<SharedContent>) -> OutboundPacket<'_> {
+    OutboundPacket {
         payload_type: 96,
         rtx_type: Some(97),
         red_type: None,
@@ -89,7 +92,7 @@ fn reports_follow_the_packet_that_was_least_delayed() {
     let mut outbound = Outbound::default();
     let ids = ExtensionIds::default();
     let mid = Mid::new("0").unwrap();
-    let spec = Spec { ssrc: Ssrc(5), rtx: None, fec: None, kind: MediaKind::Video, mid, ids };
+    let spec = SendSpec { ssrc: Ssrc(5), rtx: None, fec: None, kind: MediaKind::Video, mid, ids };
     outbound.open(StreamId(0), spec);
     let (_, sealer) = derive(Profile::AeadAes128Gcm, &[1; 56], false).unwrap();
     let mut wire = Wire::default();
@@ -292,8 +295,10 @@ fn a_probe_goes_on_with_padding_where_nothing_else_is_to_be_sent() {
     let (kind, mid) = (MediaKind::Video, Mid::new("0").unwrap());
     let ids = ExtensionIds { transport_seq: 3, ..ExtensionIds::default() };
     let mut outbound = Outbound::default();
-    outbound
-        .open(StreamId(0), Spec { ssrc: Ssrc(5), rtx: Some(Ssrc(6)), fec: None, kind, mid, ids });
+    outbound.open(
+        StreamId(0),
+        SendSpec { ssrc: Ssrc(5), rtx: Some(Ssrc(6)), fec: None, kind, mid, ids },
+    );
     let mut now = Instant(1_000_000);
     let [min, start, max] = [100, 1_000, 20_000].map(Bitrate::from_kbps);
     let mut control = CongestionControl {
@@ -323,7 +328,7 @@ fn what_was_repaired_is_sent_again_until_somebody_says_that_it_came() {
     let (_, sealer) = derive(Profile::AeadAes128Gcm, &[1; 56], false).unwrap();
     let (kind, mid) = (MediaKind::Video, Mid::new("0").unwrap());
     let ids = ExtensionIds { transport_seq: 3, ..ExtensionIds::default() };
-    let spec = Spec { ssrc: Ssrc(5), rtx: Some(Ssrc(6)), fec: None, kind, mid, ids };
+    let spec = SendSpec { ssrc: Ssrc(5), rtx: Some(Ssrc(6)), fec: None, kind, mid, ids };
     let mut outbound = Outbound::default();
     outbound.open(StreamId(0), spec);
     let path = Path { round_trip: Duration::from_millis(100), loss: 0.4, ..Path::default() };
@@ -364,7 +369,7 @@ fn audio_is_sent_in_copies_to_who_takes_no_earlier_audio_while_frames_show_the_l
         let mut outbound = Outbound::default();
         for (id, kind) in [(0, MediaKind::Video), (1, MediaKind::Audio)] {
             let ssrc = Ssrc(u32::from(id) + 5);
-            outbound.open(StreamId(id), Spec { ssrc, rtx: None, fec: None, kind, mid, ids });
+            outbound.open(StreamId(id), SendSpec { ssrc, rtx: None, fec: None, kind, mid, ids });
         }
         let mut now = Instant(1_000_000);
         let mut wire = Wire::default();
@@ -375,7 +380,7 @@ fn audio_is_sent_in_copies_to_who_takes_no_earlier_audio_while_frames_show_the_l
         let round_trip = Duration::from_millis(100);
         outbound.adapt(now, &Path { round_trip, loss: 0.4, is_congested: false });
         let before = exit.out.1.len();
-        let audio = Packet { red_type, ..packet(1, now, &content) };
+        let audio = OutboundPacket { red_type, ..packet(1, now, &content) };
         outbound.send(&mut exit, StreamId(1), &audio).unwrap();
         while let Some(due) = outbound.due_at(now, None) {
             now = now.max(due);

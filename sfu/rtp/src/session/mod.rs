@@ -21,7 +21,8 @@ use crate::{
     deadline::earlier,
     inbound::{Inbound, MediaPacket, ReceiveError, RecoveryCounts, SsrcResolver},
     outbound::{
-        CongestionControl, Datagrams, Outbound, Packet, Path, SendContext, SendError, StreamId,
+        CongestionControl, Datagrams, Outbound, OutboundPacket, Path, SendContext, SendError,
+        StreamId,
     },
     packet,
     rtcp::{self, Block, Writer},
@@ -41,7 +42,7 @@ const RATE_MAX: Bitrate = Bitrate::from_kbps(100_000);
 
 /// Configuration of a session.
 #[derive(Clone, Copy, Debug)]
-pub struct Config {
+pub struct RtpSessionConfig {
     /// Our SSRC in RTCP that concerns none of our streams.
     pub ssrc: Ssrc,
     /// The wall clock at moment 0, as an NTP timestamp (RFC 3550 section 4).
@@ -52,7 +53,7 @@ pub struct Config {
 
 /// An event for the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum RtpSessionEvent {
     /// The client cannot go on without a key frame of a stream.
     Keyframe(StreamId),
     /// Bandwidth available for media, excluding repair overhead.
@@ -100,7 +101,7 @@ pub struct Traffic {
 /// RTP and RTCP of one connection.
 #[derive(Debug)]
 pub struct RtpSession {
-    config: Config,
+    config: RtpSessionConfig,
     keys: Option<(Opener, Sealer)>,
     /// What the client sends.
     pub inbound: Inbound,
@@ -114,7 +115,7 @@ pub struct RtpSession {
     share: MediaShare,
     /// See [`Traffic::is_keyframe_requested`].
     is_keyframe_requested: bool,
-    events: VecDeque<Event>,
+    events: VecDeque<RtpSessionEvent>,
     scratch: ReusedBuffers,
 }
 
@@ -129,7 +130,7 @@ struct ReusedBuffers {
 impl RtpSession {
     /// A session without keys: nothing is understood or sent yet.
     #[must_use]
-    pub fn new(config: Config, now: Instant) -> Self {
+    pub fn new(config: RtpSessionConfig, now: Instant) -> Self {
         let control = config.start.map(|start| {
             let rates = CongestionConfig { start, min: RATE_MIN, max: RATE_MAX };
             CongestionControl {
@@ -229,11 +230,11 @@ impl RtpSession {
     fn on_keyframe(&mut self, media: Ssrc) {
         if let Some(stream) = self.outbound.find(media) {
             self.is_keyframe_requested = true;
-            self.push(Event::Keyframe(stream));
+            self.push(RtpSessionEvent::Keyframe(stream));
         }
     }
 
-    fn push(&mut self, event: Event) {
+    fn push(&mut self, event: RtpSessionEvent) {
         if self.events.len() < EVENTS_MAX && !self.events.contains(&event) {
             self.events.push_back(event);
         }
@@ -291,7 +292,7 @@ impl RtpSession {
         &mut self,
         now: Instant,
         stream: StreamId,
-        packet: &Packet<'_>,
+        packet: &OutboundPacket<'_>,
         out: &mut D,
     ) -> Result<(), SendError> {
         let (_, sealer) = self.keys.as_ref().ok_or(SendError::Sealing)?;
@@ -384,13 +385,13 @@ impl RtpSession {
         }
         let rate = self.share.media_in(control.estimator.estimate()).max(RATE_MIN);
         if self.meter.is_significant(rate) {
-            self.events.retain(|event| !matches!(event, Event::Estimate(_)));
-            self.push(Event::Estimate(rate));
+            self.events.retain(|event| !matches!(event, RtpSessionEvent::Estimate(_)));
+            self.push(RtpSessionEvent::Estimate(rate));
         }
     }
 
     /// The next event, if there is one.
-    pub fn poll_event(&mut self) -> Option<Event> {
+    pub fn poll_event(&mut self) -> Option<RtpSessionEvent> {
         self.events.pop_front()
     }
 

@@ -10,7 +10,7 @@ use proto::{
 use super::*;
 use crate::{
     inbound::{EncodingId, NackSupport, Payload, PayloadTypes, Role, SsrcRoute},
-    outbound::{Content, FecConfig, ForwardedExtensions, Patch, Spec},
+    outbound::{FecConfig, ForwardedExtensions, Patch, SendSpec, SharedContent},
     packet::{ExtensionIds, Extensions, Header},
     srtp::{Profile, derive},
 };
@@ -80,8 +80,11 @@ struct World {
 
 fn session(is_client: bool) -> RtpSession {
     let material: Vec<u8> = (0..88).collect();
-    let config =
-        Config { ssrc: Ssrc(1), ntp_at_zero: 5 << 32, start: Some(Bitrate::from_kbps(3000)) };
+    let config = RtpSessionConfig {
+        ssrc: Ssrc(1),
+        ntp_at_zero: 5 << 32,
+        start: Some(Bitrate::from_kbps(3000)),
+    };
     let mut session = RtpSession::new(config, Instant(0));
     let (opener, sealer) = derive(Profile::AeadAes256Gcm, &material, is_client).unwrap();
     session.set_keys(opener, sealer);
@@ -115,9 +118,9 @@ impl World {
         let mid = Mid::new("0").unwrap();
         let (ssrc, rtx, kind) = (VIDEO, Some(REPAIR), MediaKind::Video);
         let fec = Some(FecConfig { ssrc: FEC, payload_type: 49 });
-        let video = Spec { ssrc, rtx, fec, kind, mid, ids: IDS };
+        let video = SendSpec { ssrc, rtx, fec, kind, mid, ids: IDS };
         ours.outbound.open(StreamId(0), video.clone());
-        let audio = Spec { ssrc: AUDIO, rtx: None, fec: None, kind: MediaKind::Audio, ..video };
+        let audio = SendSpec { ssrc: AUDIO, rtx: None, fec: None, kind: MediaKind::Audio, ..video };
         ours.outbound.open(StreamId(1), audio);
         Self {
             now: Instant(1_000_000),
@@ -134,7 +137,7 @@ impl World {
         let is_video = stream == 0;
         let payload = vec![u8::try_from(seq % 256).unwrap(); if is_video { 1100 } else { 80 }];
         let extensions = ForwardedExtensions::default();
-        let packet = Packet {
+        let packet = OutboundPacket {
             payload_type: if is_video { 96 } else { 111 },
             rtx_type: is_video.then_some(97),
             red_type: (!is_video).then_some(63),
@@ -144,7 +147,7 @@ impl World {
             is_base: true,
             clock_hz: if is_video { 90_000 } else { 48_000 },
             live_at: self.now,
-            content: &Arc::new(Content { payload: payload.into(), extensions }),
+            content: &Arc::new(SharedContent { payload: payload.into(), extensions }),
             patch: Patch::NONE.with(0, 0xaa).unwrap(),
         };
         let mut wire = Wire::default();

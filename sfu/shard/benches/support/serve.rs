@@ -17,7 +17,10 @@ use proto::{
 };
 use sfu_shard::{
     Events, ShardHandle,
-    api::{Command, Event, PeerConfig, PeerMode, ShardConfig, Timeouts, TrackNames, TrackSpec},
+    api::{
+        PeerConfig, PeerMode, ShardCommand, ShardConfig, ShardEvent, Timeouts, TrackNames,
+        TrackSpec,
+    },
     memory_socket::MemorySocket,
     metrics::{Counter, DropReason, LATENCY_BOUNDS_US},
 };
@@ -168,13 +171,15 @@ impl Engine {
                 let codecs = vec![Codec::Vp8, Codec::Opus];
                 let config = PeerConfig { mode: PeerMode::Single, codecs, data: false };
                 let mid = sfu_shard::sdp::lines(&sdp)[0].mid;
-                handle.send(Command::Open { peer, config }).unwrap();
+                handle.send(ShardCommand::Open { peer, config }).unwrap();
                 if index == 0 {
                     publish(handle, peer, mid, *content);
                 } else {
                     subscribe(handle, peer, *content);
                 }
-                handle.send(Command::Offer { peer, request: 1, sdp, codecs: Vec::new() }).unwrap();
+                handle
+                    .send(ShardCommand::Offer { peer, request: 1, sdp, codecs: Vec::new() })
+                    .unwrap();
                 answer(events, peer)
             }
         }
@@ -185,7 +190,8 @@ impl Engine {
         match self {
             Self::Shard { handle, events, paused, .. } => {
                 while let Ok((_, event)) = events.try_recv() {
-                    *paused += u64::from(matches!(event, Event::StreamState { paused: true, .. }));
+                    *paused +=
+                        u64::from(matches!(event, ShardEvent::StreamState { paused: true, .. }));
                 }
                 stats.paused = *paused;
                 let counters = &handle.counters;
@@ -216,13 +222,15 @@ impl Engine {
 
 fn publish(handle: &ShardHandle, peer: PeerId, mid: Mid, content: Content) {
     let spec = spec(content);
-    handle.send(Command::Publish { peer, mid, track: TRACK, spec }).unwrap();
+    handle.send(ShardCommand::Publish { peer, mid, track: TRACK, spec }).unwrap();
 }
 
 fn subscribe(handle: &ShardHandle, peer: PeerId, content: Content) {
     let msid = TrackNames { stream: Arc::from("stream"), track: Arc::from("track") };
     let (home, spec) = (ShardId(0), spec(content));
-    handle.send(Command::Subscribe { peer, track: TRACK, home, spec, msid, codec: None }).unwrap();
+    handle
+        .send(ShardCommand::Subscribe { peer, track: TRACK, home, spec, msid, codec: None })
+        .unwrap();
 }
 
 fn spec(content: Content) -> TrackSpec {
@@ -245,8 +253,8 @@ fn spec(content: Content) -> TrackSpec {
 fn answer(events: &mut Events, peer: PeerId) -> String {
     loop {
         match events.blocking_recv().unwrap().1 {
-            Event::Answer { peer: for_peer, sdp, .. } if for_peer == peer => return sdp,
-            Event::Refused { error, .. } | Event::Failed { error, .. } => {
+            ShardEvent::Answer { peer: for_peer, sdp, .. } if for_peer == peer => return sdp,
+            ShardEvent::Refused { error, .. } | ShardEvent::Failed { error, .. } => {
                 say(&format!("failed {error:?}"));
                 std::process::exit(1);
             }

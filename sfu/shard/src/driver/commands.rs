@@ -5,11 +5,11 @@ use proto::{
     media::{Delivery, MediaKind, Mid, PlayoutDelay, Quality, ViewSettings},
     unit::Bitrate,
 };
-use sfu_core::input::{Input, SubscriberId};
+use sfu_core::input::{CoreInput, SubscriberId};
 
 use super::state::{Origin, Shard};
 use crate::{
-    api::{Command, Event, Pc, PeerConfig, PeerMode, TrackNames, TrackSpec},
+    api::{Pc, PeerConfig, PeerMode, ShardCommand, ShardEvent, TrackNames, TrackSpec},
     error::Error,
     metrics::DropReason,
     peer::{
@@ -27,65 +27,71 @@ const PREFETCHED_MAX: usize = 4;
 
 impl Shard {
     /// Executes a command of the node.
-    pub(super) fn on_command(&mut self, command: Command) {
+    pub(super) fn on_command(&mut self, command: ShardCommand) {
         match command {
-            Command::Open { peer, config } => self.open_peer(peer, config),
-            Command::Close { peer } => self.close_peer(peer),
-            Command::Offer { peer, request, sdp, codecs } => {
+            ShardCommand::Open { peer, config } => self.open_peer(peer, config),
+            ShardCommand::Close { peer } => self.close_peer(peer),
+            ShardCommand::Offer { peer, request, sdp, codecs } => {
                 self.on_offer(peer, request, (&sdp, &codecs));
             }
-            Command::Answer { peer, sdp } => self.on_answer(peer, &sdp),
-            Command::Candidate { peer, pc, candidate } => self.on_candidate(peer, pc, &candidate),
-            Command::Restart { peer } => self.restart(peer),
-            Command::Restore { peer, sections, channels, ssrcs } => {
+            ShardCommand::Answer { peer, sdp } => self.on_answer(peer, &sdp),
+            ShardCommand::Candidate { peer, pc, candidate } => {
+                self.on_candidate(peer, pc, &candidate)
+            }
+            ShardCommand::Restart { peer } => self.restart(peer),
+            ShardCommand::Restore { peer, sections, channels, ssrcs } => {
                 if let Some(connection) = self.publisher_connection(peer) {
                     connection.restore(sections, &channels, &ssrcs);
                 }
             }
-            Command::Abandon { peer } => self.abandon(peer),
-            Command::Publish { peer, mid, track, spec } => self.publish(peer, mid, track, spec),
-            Command::Unpublish { track } => self.end_track(track),
-            Command::Mute { track, muted } => self.mute(track, muted),
-            Command::Subscribe { peer, track, home, spec, msid, codec } => {
+            ShardCommand::Abandon { peer } => self.abandon(peer),
+            ShardCommand::Publish { peer, mid, track, spec } => {
+                self.publish(peer, mid, track, spec)
+            }
+            ShardCommand::Unpublish { track } => self.end_track(track),
+            ShardCommand::Mute { track, muted } => self.mute(track, muted),
+            ShardCommand::Subscribe { peer, track, home, spec, msid, codec } => {
                 self.subscribe(peer, track, home, (spec, msid));
                 if let Some(codec) = codec {
                     self.on_codec(track, codec);
                 }
             }
-            Command::Unsubscribe { peer, track } => self.unsubscribe(peer, track),
-            Command::Codec { track, codec } => self.on_codec(track, codec),
-            Command::Encodings { track, encodings } => self.set_encodings(track, encodings),
-            Command::View { peer, track, settings } => self.view(peer, track, settings),
-            Command::NeverPauseVideo { peer } => self.never_pause_video(peer),
-            Command::PlayoutDelay { peer, delay } => self.bound_playout_delay(peer, delay),
-            Command::Send { peers, delivery, payload, may_miss } => {
+            ShardCommand::Unsubscribe { peer, track } => self.unsubscribe(peer, track),
+            ShardCommand::Codec { track, codec } => self.on_codec(track, codec),
+            ShardCommand::Encodings { track, encodings } => self.set_encodings(track, encodings),
+            ShardCommand::View { peer, track, settings } => self.view(peer, track, settings),
+            ShardCommand::NeverPauseVideo { peer } => self.never_pause_video(peer),
+            ShardCommand::PlayoutDelay { peer, delay } => self.bound_playout_delay(peer, delay),
+            ShardCommand::Send { peers, delivery, payload, may_miss } => {
                 for peer in peers {
                     self.send_data(peer, delivery, &payload, may_miss);
                 }
             }
-            Command::RouteDataTrack { track, route } => self.data_routes.set(track, route),
-            Command::NegotiateChannels { peer, channels } => {
+            ShardCommand::RouteDataTrack { track, route } => self.data_routes.set(track, route),
+            ShardCommand::NegotiateChannels { peer, channels } => {
                 self.negotiate_channels(peer, &channels);
             }
-            Command::KeepPacketTrailers { peer } => self.keep_packet_trailers(peer),
-            Command::Tap { tap, out } => self.open_tap(tap, out),
-            Command::TapTrack { tap, track, quality_max } => {
+            ShardCommand::KeepPacketTrailers { peer } => self.keep_packet_trailers(peer),
+            ShardCommand::Tap { tap, out } => self.open_tap(tap, out),
+            ShardCommand::TapTrack { tap, track, quality_max } => {
                 self.tap_track(tap, track, quality_max);
             }
-            Command::TapKeyframe { track, quality } => {
-                self.drive_core(Input::LinkKeyframeRequest { track, quality });
+            ShardCommand::TapKeyframe { track, quality } => {
+                self.drive_core(CoreInput::LinkKeyframeRequest { track, quality });
             }
-            Command::Untap { tap } => self.untap(tap),
-            Command::InjectTrack { track, spec } => self.begin_track(track, spec, Origin::Injected),
-            Command::InjectPackets { track, packets } => self.inject_packets(track, packets),
-            Command::Relay { node, command } => self.on_relay_command(node, command),
-            Command::RelayTrack { track, node, spec } => {
+            ShardCommand::Untap { tap } => self.untap(tap),
+            ShardCommand::InjectTrack { track, spec } => {
+                self.begin_track(track, spec, Origin::Injected)
+            }
+            ShardCommand::InjectPackets { track, packets } => self.inject_packets(track, packets),
+            ShardCommand::Relay { node, command } => self.on_relay_command(node, command),
+            ShardCommand::RelayTrack { track, node, spec } => {
                 self.begin_track(track, spec, Origin::Node(node));
             }
-            Command::MoveTrack { track, home } => self.move_track(track, home),
-            Command::LimitBandwidth { peer, limit } => self.limit_bandwidth(peer, limit),
+            ShardCommand::MoveTrack { track, home } => self.move_track(track, home),
+            ShardCommand::LimitBandwidth { peer, limit } => self.limit_bandwidth(peer, limit),
             // The loop ends on it before it comes here.
-            Command::Stop => {}
+            ShardCommand::Stop => {}
         }
         self.on_connection_events();
     }
@@ -133,7 +139,7 @@ impl Shard {
         self.close_peer(id);
         if self.peers.len() >= PEERS_MAX {
             let error = Error::Full { what: "peers", max: PEERS_MAX };
-            return self.event(Event::Failed { peer: id, error });
+            return self.event(ShardEvent::Failed { peer: id, error });
         }
         let index = self.peers.vacant_key();
         let publisher = self.open_connection(index, Pc::Publisher, &config);
@@ -159,7 +165,7 @@ impl Shard {
         self.by_id.insert(id, index);
         self.counters.peers.set(self.peers.len() as u64);
         if let Ok(subscriber) = u32::try_from(subscriber.unwrap_or(publisher)).map(SubscriberId) {
-            self.drive_core(Input::AddSubscriber { subscriber });
+            self.drive_core(CoreInput::AddSubscriber { subscriber });
         }
         self.mark_stale(index);
     }
@@ -183,7 +189,7 @@ impl Shard {
             self.drop_slot(subscription.track, subscription.state);
         }
         if let Ok(subscriber) = u32::try_from(peer.downlink()).map(SubscriberId) {
-            self.drive_core(Input::RemoveSubscriber { subscriber });
+            self.drive_core(CoreInput::RemoveSubscriber { subscriber });
         }
         for slot in peer.connections() {
             let published = self.connections.get(slot).map(Connection::published);
@@ -268,7 +274,7 @@ impl Shard {
             known.subscriptions += 1;
         }
         if is_prefetched {
-            self.drive_core(Input::ExpectViewer { track });
+            self.drive_core(CoreInput::ExpectViewer { track });
         }
         self.mark_stale(index);
     }
@@ -299,7 +305,7 @@ impl Shard {
     /// Ends a subscription's slot; a track of another shard ends here with its last subscription.
     fn drop_slot(&mut self, track: TrackKey, place: SubscriptionState) {
         if let SubscriptionState::Active(slot) = place {
-            self.drive_core(Input::Unsubscribe { slot });
+            self.drive_core(CoreInput::Unsubscribe { slot });
             self.media.slots.try_remove(slot.0 as usize);
         }
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
@@ -317,7 +323,7 @@ impl Shard {
         let Some(subscription) = peer.and_then(|peer| peer.subscription(track)) else { return };
         subscription.view = settings;
         if let SubscriptionState::Active(slot) = subscription.state {
-            self.drive_core(Input::View { slot, settings });
+            self.drive_core(CoreInput::View { slot, settings });
         }
     }
 
@@ -332,7 +338,7 @@ impl Shard {
     fn never_pause_video(&mut self, peer: PeerId) {
         let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
         if let Some(Ok(subscriber)) = peer.map(|peer| u32::try_from(peer.downlink())) {
-            self.drive_core(Input::NeverPauseVideo { subscriber: SubscriberId(subscriber) });
+            self.drive_core(CoreInput::NeverPauseVideo { subscriber: SubscriberId(subscriber) });
         }
     }
 
@@ -363,11 +369,11 @@ impl Shard {
         };
         let Some(slot) = slot else {
             let error = Error::NoConnection;
-            return self.event(Event::Refused { peer: id, request: None, error });
+            return self.event(ShardEvent::Refused { peer: id, request: None, error });
         };
         if !candidate.starts_with("candidate:") {
             let error = Error::Candidate;
-            return self.event(Event::Refused { peer: id, request: None, error });
+            return self.event(ShardEvent::Refused { peer: id, request: None, error });
         }
         self.with(slot, |connection, sink| {
             // An address this side cannot use (a local name, another component) is no fault: the

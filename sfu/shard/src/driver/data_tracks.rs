@@ -12,7 +12,7 @@ use proto::id::{DataTrackId, PeerId};
 use super::state::Shard;
 use crate::{
     data_track::{self, DataRoute, DataSource, DataTrackHeader},
-    link::Message,
+    link::ShardMessage,
     metrics::DropReason,
     peer::Peer,
 };
@@ -70,7 +70,7 @@ impl Shard {
     pub(super) fn on_data_entered(&mut self, track: DataTrackId, packet: &Bytes) {
         for shard in self.data_routes.routes.get(&track).iter().flat_map(|route| &route.shards) {
             let ring = self.links.iter_mut().find(|ring| ring.shard == *shard);
-            let message = Message::Data { track, packet: packet.clone() };
+            let message = ShardMessage::Data { track, packet: packet.clone() };
             if ring.is_none_or(|ring| ring.send_if_spare(message).is_err()) {
                 self.counters.drop_one(DropReason::DataTrackUndelivered);
             }

@@ -5,8 +5,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use proto::time::Instant;
 use sfu_core::{
-    input::{Input, SlotId, SubscriberId},
-    output::{Forward, Output},
+    input::{CoreInput, SlotId, SubscriberId},
+    output::{CoreOutput, Forward},
 };
 
 use super::{
@@ -14,9 +14,9 @@ use super::{
     state::{Origin, Shard},
 };
 use crate::{
-    api::{Event, SpeakerChange},
+    api::{ShardEvent, SpeakerChange},
     error::Error,
-    link::Message,
+    link::ShardMessage,
     metrics::DropReason,
 };
 
@@ -42,7 +42,7 @@ impl Shard {
             for packet in &self.media.burst.packets {
                 self.media.gop_cache.store(packet);
                 let (track, quality) = (packet.track, packet.quality);
-                let input = Input::Rtp { track, quality, packet: &packet.packet };
+                let input = CoreInput::Rtp { track, quality, packet: &packet.packet };
                 self.media.core.handle_input(self.now.us, input);
             }
             self.process_outputs();
@@ -65,7 +65,7 @@ impl Shard {
         let mut written = PendingWrites::default();
         loop {
             let output = self.media.core.poll_output();
-            if let Output::Forward(forward) = output {
+            if let CoreOutput::Forward(forward) = output {
                 let connection = forward.subscriber.0 as usize;
                 if written.connection != Some(connection) {
                     self.end_subscriber(&mut written);
@@ -78,7 +78,7 @@ impl Shard {
             }
             self.end_subscriber(&mut written);
             self.send_written(&mut written);
-            if let Output::Timeout(at, _) = output {
+            if let CoreOutput::Timeout(at, _) = output {
                 self.media.due = at;
                 break;
             }
@@ -136,11 +136,11 @@ impl Shard {
     }
 
     #[inline(never)]
-    fn on_output(&mut self, output: Output) {
+    fn on_output(&mut self, output: CoreOutput) {
         match output {
-            Output::Forward(_) | Output::Timeout(..) => {}
-            Output::Filler { subscriber, slot } => self.send_filler(subscriber, slot),
-            Output::Relay { link, packet } => {
+            CoreOutput::Forward(_) | CoreOutput::Timeout(..) => {}
+            CoreOutput::Filler { subscriber, slot } => self.send_filler(subscriber, slot),
+            CoreOutput::Relay { link, packet } => {
                 let Some(source) = self.media.burst.packets.get(usize::from(packet)) else {
                     return;
                 };
@@ -150,33 +150,33 @@ impl Shard {
                     None => self.media.taps.take(link, source),
                 }
             }
-            Output::ReplayGop { slot, track, quality } => {
+            CoreOutput::ReplayGop { slot, track, quality } => {
                 self.work.gop_replays.push((slot, track, quality));
             }
-            Output::RequestKeyframe { track, quality } => match self.origin(track) {
+            CoreOutput::RequestKeyframe { track, quality } => match self.origin(track) {
                 Some(Origin::Connection(slot)) => {
                     self.with(slot, |c, sink| c.request_keyframe(track, quality, sink));
                 }
                 Some(Origin::Shard(home)) => {
-                    self.send_to_home(home, Message::Keyframe { track, quality });
+                    self.send_to_home(home, ShardMessage::Keyframe { track, quality });
                 }
                 Some(Origin::Node(_)) => self.request_keyframe_of_node(track, quality),
-                Some(Origin::Injected) => self.event(Event::InjectedKeyframeRequest { track }),
+                Some(Origin::Injected) => self.event(ShardEvent::InjectedKeyframeRequest { track }),
                 None => {}
             },
-            Output::StreamState { slot, paused } => self.on_stream_state(slot, paused),
-            Output::WantedLayers { track, quality_max } => {
-                self.event(Event::WantedLayers { track, quality_max });
+            CoreOutput::StreamState { slot, paused } => self.on_stream_state(slot, paused),
+            CoreOutput::WantedLayers { track, quality_max } => {
+                self.event(ShardEvent::WantedLayers { track, quality_max });
             }
-            Output::Demand { track, demand } => match self.origin(track) {
+            CoreOutput::Demand { track, demand } => match self.origin(track) {
                 Some(Origin::Shard(home)) => {
-                    self.send_to_home(home, Message::Want { track, demand });
+                    self.send_to_home(home, ShardMessage::Want { track, demand });
                 }
                 Some(Origin::Node(_)) => self.demand_of_node(track, demand),
                 Some(Origin::Connection(_) | Origin::Injected) | None => {}
             },
-            Output::EncodingsChanged { track } => self.relay.on_encodings_changed(track),
-            Output::Bitrates { subscriber, minimum, desired } => {
+            CoreOutput::EncodingsChanged { track } => self.relay.on_encodings_changed(track),
+            CoreOutput::Bitrates { subscriber, minimum, desired } => {
                 if self.defaults.bwe_start.is_some() {
                     let slot = subscriber.0 as usize;
                     self.with(slot, |c, sink| {
@@ -185,10 +185,10 @@ impl Shard {
                     });
                 }
             }
-            Output::TrackTimeout { track, is_silent } => {
-                self.event(Event::TrackTimeout { track, is_silent });
+            CoreOutput::TrackTimeout { track, is_silent } => {
+                self.event(ShardEvent::TrackTimeout { track, is_silent });
             }
-            Output::Speaker { track, eighths, active } => {
+            CoreOutput::Speaker { track, eighths, active } => {
                 let level = f32::from(eighths) / 8.0;
                 self.work.speakers.push(SpeakerChange { track, level, active });
             }
@@ -213,7 +213,7 @@ impl Shard {
         }
 
         let peer = peer.id;
-        self.event(Event::StreamState { peer, track, paused });
+        self.event(ShardEvent::StreamState { peer, track, paused });
     }
 
     fn send_relays(&mut self) {
@@ -225,7 +225,7 @@ impl Shard {
             let burst = std::mem::take(relay);
             let packets = burst.packets.len() as u64;
             let sent = self.links.get_mut(index).map(|link| {
-                let sent = link.send(Message::Packets(Box::new(burst)));
+                let sent = link.send(ShardMessage::Packets(Box::new(burst)));
                 link.wake();
                 sent
             });
@@ -236,7 +236,7 @@ impl Shard {
         }
     }
 
-    pub(super) fn send_to_home(&mut self, home: proto::id::ShardId, message: Message) {
+    pub(super) fn send_to_home(&mut self, home: proto::id::ShardId, message: ShardMessage) {
         match self.link_to(home) {
             Some(index) => self.send_to_shard(index, message),
             None => self.counters.drop_one(DropReason::LinkFull),

@@ -10,7 +10,7 @@ use proto::{
 };
 use sfu_core::{
     BURST_MAX, GOP_AGE_MAX,
-    input::{Input, Packet, SlotId},
+    input::{CoreInput, Packet, SlotId},
 };
 
 use super::state::Shard;
@@ -97,7 +97,7 @@ impl Shard {
         let recalled = self.media.gop_cache.take(track, quality, self.now.us);
         let packets: Vec<Packet> = recalled.packets.iter().map(|packet| packet.packet).collect();
         let current = std::mem::replace(&mut self.media.burst, recalled);
-        let input = Input::CachedGop { slot, quality, packets: &packets };
+        let input = CoreInput::CachedGop { slot, quality, packets: &packets };
         self.media.core.handle_input(self.now.us, input);
         self.drain();
         self.media.burst = current;

@@ -6,14 +6,14 @@ use mio::Poll;
 use proto::time::Instant;
 use sfu_core::{
     BURST_MAX, LinkDemand,
-    input::{Input, LinkId},
+    input::{CoreInput, LinkId},
 };
 
 use super::{
     BATCHES_MAX, Inbox, TCP_FIRST, UDP,
     state::{Origin, Shard},
 };
-use crate::{link::Message, metrics::DropReason, stun, udp::READ_EVERY, ufrag};
+use crate::{link::ShardMessage, metrics::DropReason, stun, udp::READ_EVERY, ufrag};
 
 /// Messages taken from one link in one turn.
 const LINK_MESSAGES_MAX: usize = 256;
@@ -161,9 +161,9 @@ impl Shard {
         more
     }
 
-    fn on_message(&mut self, index: usize, from: proto::id::ShardId, message: Message) {
+    fn on_message(&mut self, index: usize, from: proto::id::ShardId, message: ShardMessage) {
         match message {
-            Message::Packets(mut burst) => {
+            ShardMessage::Packets(mut burst) => {
                 if self.now.us < self.media.unsettled_until {
                     burst
                         .packets
@@ -177,23 +177,23 @@ impl Shard {
                 }
                 self.pump();
             }
-            Message::Want { track, demand } => self.on_want(index, from, track, demand),
-            Message::Keyframe { track, quality } => {
-                self.drive_core(Input::LinkKeyframeRequest { track, quality });
+            ShardMessage::Want { track, demand } => self.on_want(index, from, track, demand),
+            ShardMessage::Keyframe { track, quality } => {
+                self.drive_core(CoreInput::LinkKeyframeRequest { track, quality });
             }
             // From a former home.
-            Message::Muted { track, .. }
-            | Message::Available { track, .. }
-            | Message::Restart { track }
-            | Message::Gone { track }
+            ShardMessage::Muted { track, .. }
+            | ShardMessage::Available { track, .. }
+            | ShardMessage::Restart { track }
+            | ShardMessage::Gone { track }
                 if self.origin(track) != Some(Origin::Shard(from)) => {}
-            Message::Muted { track, muted } => self.mute(track, muted),
-            Message::Available { track, available } => {
-                self.drive_core(Input::Available { track, available });
+            ShardMessage::Muted { track, muted } => self.mute(track, muted),
+            ShardMessage::Available { track, available } => {
+                self.drive_core(CoreInput::Available { track, available });
             }
-            Message::Restart { track } => self.restart_track(track),
-            Message::Gone { track } => self.end_track(track),
-            Message::Data { track, packet } => self.on_data_of_shard(track, &packet),
+            ShardMessage::Restart { track } => self.restart_track(track),
+            ShardMessage::Gone { track } => self.end_track(track),
+            ShardMessage::Data { track, packet } => self.on_data_of_shard(track, &packet),
         }
     }
 
@@ -219,9 +219,9 @@ impl Shard {
         };
         let (muted, available) = (known.spec.muted, known.available);
         if fresh && demand.is_some() {
-            self.send_to_shard(index, Message::Muted { track, muted });
+            self.send_to_shard(index, ShardMessage::Muted { track, muted });
             if let Some(available) = available {
-                self.send_to_shard(index, Message::Available { track, available });
+                self.send_to_shard(index, ShardMessage::Available { track, available });
             }
         }
         self.link_shard(from, track, demand);
@@ -229,7 +229,7 @@ impl Shard {
     }
 
     /// Sends a message to another shard.
-    pub(super) fn send_to_shard(&mut self, index: usize, message: Message) {
+    pub(super) fn send_to_shard(&mut self, index: usize, message: ShardMessage) {
         let sent = self.links.get_mut(index).map(|link| link.send(message));
         if !matches!(sent, Some(Ok(()))) {
             self.counters.drop_one(DropReason::LinkFull);

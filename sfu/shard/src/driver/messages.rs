@@ -1,7 +1,7 @@
 //! Hand-over of data channel messages to the node, with backpressure from their receivers.
 
 use super::state::Shard;
-use crate::api::Event;
+use crate::api::ShardEvent;
 
 impl Shard {
     /// Lists a connection that has queued messages.
@@ -32,7 +32,7 @@ impl Shard {
         let Some(peer) = self.peers.get(connection.owner).map(|peer| peer.id) else { return false };
         while self.events.has_room() {
             let Some((delivery, payload, flow)) = connection.intake().next() else { break };
-            let event = Event::Data { peer, delivery, payload, flow };
+            let event = ShardEvent::Data { peer, delivery, payload, flow };
             self.events.send(event, &self.counters);
         }
         let is_busy = !connection.intake().is_idle();

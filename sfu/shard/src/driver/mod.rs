@@ -35,7 +35,7 @@ pub(crate) use state::Shard;
 use tokio::sync::mpsc::Sender;
 
 use crate::{
-    api::{Command, Event, ShardConfig},
+    api::{ShardCommand, ShardConfig, ShardEvent},
     clock::Clock,
     error::Error,
     link::ShardRing,
@@ -78,7 +78,7 @@ pub(crate) struct ShardInit {
     pub(crate) counters: Arc<ShardMetrics>,
     pub(crate) commands: queue::Receiver,
     pub(crate) accepted: Receiver<AcceptedConnection>,
-    pub(crate) events: Sender<(ShardId, Event)>,
+    pub(crate) events: Sender<(ShardId, ShardEvent)>,
     pub(crate) links: Vec<ShardRing>,
     pub(crate) clock: Clock,
     pub(crate) crypto: ProcessCrypto,
@@ -94,7 +94,7 @@ struct Inbox {
 
 /// Whether the loop goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Turn {
+enum LoopControl {
     Again,
     /// More waits: do not sleep.
     AtOnce,
@@ -110,12 +110,12 @@ pub(crate) fn run(mut seed: ShardInit) {
     }
     let (mut poll, inbox, mut shard) = Shard::open(seed);
     let mut ready = mio::Events::with_capacity(READY_MAX);
-    let mut turn = Turn::Again;
-    while turn != Turn::Stop {
+    let mut turn = LoopControl::Again;
+    while turn != LoopControl::Stop {
         let sleep = match turn {
-            Turn::AtOnce => Duration::ZERO,
-            Turn::Again | Turn::Stop if shard.is_idle() => shard.sleep(),
-            Turn::Again | Turn::Stop => shard.sleep().min(SLEEP_MAX),
+            LoopControl::AtOnce => Duration::ZERO,
+            LoopControl::Again | LoopControl::Stop if shard.is_idle() => shard.sleep(),
+            LoopControl::Again | LoopControl::Stop => shard.sleep().min(SLEEP_MAX),
         };
         // An interrupted sleep is a short one.
         let _ = poll.poll(&mut ready, Some(sleep));
@@ -126,7 +126,7 @@ pub(crate) fn run(mut seed: ShardInit) {
 
 impl Shard {
     /// One turn of the loop.
-    fn turn(&mut self, poll: &Poll, inbox: &Inbox, ready: &mio::Events) -> Turn {
+    fn turn(&mut self, poll: &Poll, inbox: &Inbox, ready: &mio::Events) -> LoopControl {
         self.tick();
         let began_at = self.now.us;
         self.counters.turns.add(1);
@@ -136,9 +136,9 @@ impl Shard {
         let is_woken = ready.iter().any(|event| event.token() != UDP);
         if is_woken || self.work.inbox_at <= began_at {
             match self.on_inbox(poll, inbox, ready) {
-                Turn::Stop => return Turn::Stop,
-                Turn::AtOnce => more = true,
-                Turn::Again => {}
+                LoopControl::Stop => return LoopControl::Stop,
+                LoopControl::AtOnce => more = true,
+                LoopControl::Again => {}
             }
             self.work.inbox_at = if more { began_at } else { began_at + SLEEP_MAX };
         }
@@ -154,16 +154,18 @@ impl Shard {
         self.sweep();
         self.finish();
         more |= self.moderate(poll, began_at);
-        if more { Turn::AtOnce } else { Turn::Again }
+        if more { LoopControl::AtOnce } else { LoopControl::Again }
     }
 
     /// Takes what comes from the node, from other shards and over TCP.
     #[inline(never)]
-    fn on_inbox(&mut self, poll: &Poll, inbox: &Inbox, ready: &mio::Events) -> Turn {
+    fn on_inbox(&mut self, poll: &Poll, inbox: &Inbox, ready: &mio::Events) -> LoopControl {
         let mut more = true;
         for _ in 0..COMMANDS_EACH_MAX {
             match inbox.commands.next() {
-                Ok(Command::Stop) | Err(TryRecvError::Disconnected) => return Turn::Stop,
+                Ok(ShardCommand::Stop) | Err(TryRecvError::Disconnected) => {
+                    return LoopControl::Stop;
+                }
                 Ok(command) => self.on_command(command),
                 Err(TryRecvError::Empty) => {
                     more = false;
@@ -174,7 +176,7 @@ impl Shard {
         self.renegotiate();
         more |= self.on_links();
         more |= self.on_tcp(poll, inbox, ready);
-        if more { Turn::AtOnce } else { Turn::Again }
+        if more { LoopControl::AtOnce } else { LoopControl::Again }
     }
 }
 

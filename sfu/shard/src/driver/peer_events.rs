@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use proto::unit::Bitrate;
-use sfu_core::input::{Input, SubscriberId};
+use sfu_core::input::{CoreInput, SubscriberId};
 
 use super::state::Shard;
 use crate::{
-    api::Event,
+    api::ShardEvent,
     error::Error,
     measurement::Sampler,
     peer::{ConnectionEvent, SubscriptionState},
@@ -46,16 +46,16 @@ impl Shard {
                 if peer.downlink() == slot {
                     peer.starts_until.get_or_insert(self.now.us + START_TRUSTED);
                 }
-                self.event(Event::Connected { peer: id, pc });
+                self.event(ShardEvent::Connected { peer: id, pc });
                 self.mark_stale(index);
             }
-            ConnectionEvent::Down => self.event(Event::Disconnected { peer: id, pc }),
+            ConnectionEvent::Down => self.event(ShardEvent::Disconnected { peer: id, pc }),
             ConnectionEvent::Closed => self.fail(slot, Error::Closed),
             ConnectionEvent::Keyframe(track) => {
                 if let Some(SubscriptionState::Active(slot)) =
                     peer.subscription(track).map(|s| s.state)
                 {
-                    self.drive_core(Input::KeyframeRequest { slot });
+                    self.drive_core(CoreInput::KeyframeRequest { slot });
                 }
             }
             ConnectionEvent::Estimate(rate) => {
@@ -65,12 +65,12 @@ impl Shard {
                 }
             }
             ConnectionEvent::SimulcastSsrcs(ssrcs) => {
-                self.event(Event::SimulcastSsrcs { peer: id, ssrcs });
+                self.event(ShardEvent::SimulcastSsrcs { peer: id, ssrcs });
             }
             ConnectionEvent::Message => self.list_sender(slot),
             ConnectionEvent::DataTrackPacket(packet) => self.on_data_of_peer(id, packet),
             ConnectionEvent::Started(track, quality, codec) => {
-                self.event(Event::MediaStarted { track, quality, codec });
+                self.event(ShardEvent::MediaStarted { track, quality, codec });
             }
         }
     }
@@ -85,7 +85,7 @@ impl Shard {
         });
         let estimate: Option<Bitrate> = [measured, peer.limit].into_iter().flatten().min();
         let Ok(subscriber) = u32::try_from(peer.downlink()).map(SubscriberId) else { return };
-        self.drive_core(Input::Estimate { subscriber, estimate });
+        self.drive_core(CoreInput::Estimate { subscriber, estimate });
     }
 
     /// Ends the peer of a connection that failed.
@@ -95,7 +95,7 @@ impl Shard {
         };
         let Some(peer) = self.peers.get(index).map(|peer| peer.id) else { return };
         tracing::debug!(%peer, %error, "a peer's transport failed");
-        self.event(Event::Failed { peer, error });
+        self.event(ShardEvent::Failed { peer, error });
         self.close(index);
     }
 }

@@ -5,11 +5,11 @@ use proto::{
     id::{PeerId, TrackKey},
     media::{Codec, MediaKind, Mid},
 };
-use sfu_core::input::{Input, SlotId, SubscriberId};
+use sfu_core::input::{CoreInput, SlotId, SubscriberId};
 
 use super::state::{Shard, Slot};
 use crate::{
-    api::Event,
+    api::ShardEvent,
     error::Error,
     peer::{SectionTrack, Subscription, SubscriptionState},
 };
@@ -72,7 +72,7 @@ impl Shard {
             Ok(offer)
         });
         if let Some(Some(offer)) = offer {
-            self.event(Event::Offer { peer: id, sdp: offer.sdp, sections: offer.sections });
+            self.event(ShardEvent::Offer { peer: id, sdp: offer.sdp, sections: offer.sections });
         }
     }
 
@@ -94,7 +94,7 @@ impl Shard {
             (peer.sections_requested.0 + audio, peer.sections_requested.1 + video);
         peer.reoffer_requested = true;
         let peer = peer.id;
-        self.event(Event::SectionsNeeded { peer, audio, video });
+        self.event(ShardEvent::SectionsNeeded { peer, audio, video });
     }
 
     /// Starts subscriptions whose section the client knows, when the path is up.
@@ -123,9 +123,11 @@ impl Shard {
             }
             let subscriber = SubscriberId(subscriber);
             // Drained together, so that nothing larger than the view is demanded of the origin.
-            self.media.core.handle_input(self.now.us, Input::Subscribe { subscriber, slot, track });
-            self.drive_core(Input::View { slot, settings });
-            self.event(Event::Subscribed { peer: id, track });
+            self.media
+                .core
+                .handle_input(self.now.us, CoreInput::Subscribe { subscriber, slot, track });
+            self.drive_core(CoreInput::View { slot, settings });
+            self.event(ShardEvent::Subscribed { peer: id, track });
         }
         self.report_missing_codecs(index);
     }
@@ -162,7 +164,7 @@ impl Shard {
         }
         let peer = peer.id;
         for (track, codec) in missing {
-            self.event(Event::CodecMissing { peer, track, codec });
+            self.event(ShardEvent::CodecMissing { peer, track, codec });
         }
     }
 
@@ -170,7 +172,7 @@ impl Shard {
     pub(super) fn on_offer(&mut self, id: PeerId, request: u32, offer: (&str, &[(Mid, Codec)])) {
         let Some(index) = self.peer_index(id) else {
             let (request, error) = (Some(request), Error::NoConnection);
-            return self.event(Event::Refused { peer: id, request, error });
+            return self.event(ShardEvent::Refused { peer: id, request, error });
         };
         self.report_missing_codecs(index);
         let Some(peer) = self.peers.get_mut(index) else { return };
@@ -190,10 +192,10 @@ impl Shard {
             Ok(described) => {
                 self.update_assignments(index, &waiting, &described.displaced);
                 let (sdp, sections) = (described.sdp, described.sections);
-                self.event(Event::Answer { peer: id, request, sdp, sections });
+                self.event(ShardEvent::Answer { peer: id, request, sdp, sections });
             }
             Err(error) => {
-                self.event(Event::Refused { peer: id, request: Some(request), error });
+                self.event(ShardEvent::Refused { peer: id, request: Some(request), error });
                 if self.connections.get(slot).is_some_and(|connection| !connection.is_alive()) {
                     self.fail(slot, Error::Closed);
                 }
@@ -229,7 +231,7 @@ impl Shard {
             if let Some(known) = self.media.tracks.get_mut(&track) {
                 known.slots.retain(|other| *other != slot);
             }
-            self.drive_core(Input::Unsubscribe { slot });
+            self.drive_core(CoreInput::Unsubscribe { slot });
         }
     }
 
@@ -239,7 +241,7 @@ impl Shard {
         let slot = self.peers.get(index).and_then(|peer| peer.subscriber);
         let Some(slot) = slot else {
             let error = Error::NoConnection;
-            return self.event(Event::Refused { peer: id, request: None, error });
+            return self.event(ShardEvent::Refused { peer: id, request: None, error });
         };
         let now = self.now.us;
         let taken =
@@ -251,7 +253,7 @@ impl Shard {
                     self.on_datagram(held.tcp, held.source, local_ip, &mut held.bytes);
                 }
             }
-            Some(Err(error)) => self.event(Event::Refused { peer: id, request: None, error }),
+            Some(Err(error)) => self.event(ShardEvent::Refused { peer: id, request: None, error }),
             None => {}
         }
         self.mark_stale(index);

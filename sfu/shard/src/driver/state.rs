@@ -14,7 +14,7 @@ use proto::{
     media::{Codec, Quality},
     time::Instant,
 };
-use sfu_core::{Availability, Input, LinkDemand, SlotId};
+use sfu_core::{Availability, CoreInput, LinkDemand, SlotId};
 use slab::Slab;
 
 use super::{
@@ -22,7 +22,7 @@ use super::{
     taps::Taps,
 };
 use crate::{
-    api::{Event, SpeakerChange, TrackSpec},
+    api::{ShardEvent, SpeakerChange, TrackSpec},
     clock::{Clock, Now},
     demux::Demux,
     error::Error,
@@ -32,7 +32,7 @@ use crate::{
     peer::{Burst, Connection, ConnectionDefaults, ConnectionEvent, Incoming, Peer, Sink},
     tcp::Streams,
     timers::Timers,
-    udp::{Batch, Moderation, READ_EVERY, SendBuffer, Udp},
+    udp::{Moderation, READ_EVERY, ReceiveBatch, SendBuffer, Udp},
 };
 
 /// A media thread's whole state.
@@ -52,7 +52,7 @@ pub(crate) struct Shard {
     pub(super) data_routes: DataRoutes,
     pub(super) links: Vec<ShardRing>,
     pub(super) relay: Relay,
-    pub(super) work: Work,
+    pub(super) work: ShardWork,
     pub(super) events: EventSender,
 }
 
@@ -133,9 +133,9 @@ impl Origin {
 
 /// Things to do, kept for their memory.
 #[derive(Default)]
-pub(super) struct Work {
+pub(super) struct ShardWork {
     pub(super) outbox: SendBuffer,
-    pub(super) batch: Batch,
+    pub(super) batch: ReceiveBatch,
     pub(super) moderation: Moderation,
     pub(super) incoming: Incoming,
     pub(super) connection_events: Vec<(usize, ConnectionEvent)>,
@@ -179,9 +179,9 @@ impl Shard {
         let now = seed.clock.now();
         let links = seed.links;
         let media = Media {
-            core: sfu_core::Core::new(sfu_core::Config {
+            core: sfu_core::Core::new(sfu_core::CoreConfig {
                 silent_after: seed.config.timeouts.track_timeout,
-                ..sfu_core::Config::default()
+                ..sfu_core::CoreConfig::default()
             }),
             due: now.us,
             burst: Burst::default(),
@@ -209,7 +209,7 @@ impl Shard {
             data_routes: DataRoutes::default(),
             links,
             relay: Relay::default(),
-            work: Work { batch: Batch::new(), ..Work::default() },
+            work: ShardWork { batch: ReceiveBatch::new(), ..ShardWork::default() },
             events: EventSender::new(shard, seed.events),
         };
         (seed.poll, Inbox { commands: seed.commands, handed: seed.accepted }, opened)
@@ -248,7 +248,7 @@ impl Shard {
         [core, sweep].into_iter().chain(others).chain(read).chain(timers).min().unwrap_or_default()
     }
 
-    pub(super) fn event(&mut self, event: Event) {
+    pub(super) fn event(&mut self, event: ShardEvent) {
         self.events.send(event, &self.counters);
     }
 
@@ -304,7 +304,7 @@ impl Shard {
     }
 
     /// Passes an input to the core and executes its outputs.
-    pub(super) fn drive_core(&mut self, input: Input<'_>) {
+    pub(super) fn drive_core(&mut self, input: CoreInput<'_>) {
         self.media.core.handle_input(self.now.us, input);
         self.process_outputs();
     }

@@ -2,7 +2,7 @@
 //! like those to other shards. Hot path: costs nothing without taps, and never blocks.
 
 use proto::{id::TrackKey, media::Quality};
-use sfu_core::input::{Input, LinkId};
+use sfu_core::input::{CoreInput, LinkId};
 use slab::Slab;
 use tokio::sync::mpsc::{Sender, error::TrySendError};
 
@@ -117,10 +117,10 @@ impl Shard {
         if !self.is_home(track) {
             return;
         }
-        self.drive_core(Input::Link { link, track, quality_max });
+        self.drive_core(CoreInput::Link { link, track, quality_max });
         if let Some(quality) = quality_max.filter(|_| quality_max > before) {
             // Nothing can be decoded before a key frame.
-            self.drive_core(Input::LinkKeyframeRequest { track, quality });
+            self.drive_core(CoreInput::LinkKeyframeRequest { track, quality });
         }
     }
 
@@ -128,9 +128,9 @@ impl Shard {
     /// key frame.
     pub(super) fn link_taps(&mut self, track: TrackKey, is_mid_stream: bool) {
         for (link, quality) in self.media.taps.of(track) {
-            self.drive_core(Input::Link { link, track, quality_max: Some(quality) });
+            self.drive_core(CoreInput::Link { link, track, quality_max: Some(quality) });
             if is_mid_stream {
-                self.drive_core(Input::LinkKeyframeRequest { track, quality });
+                self.drive_core(CoreInput::LinkKeyframeRequest { track, quality });
             }
         }
     }
@@ -138,7 +138,7 @@ impl Shard {
     /// Takes a track whose home moves away from its taps.
     pub(super) fn unlink_taps(&mut self, track: TrackKey) {
         for (link, _) in self.media.taps.of(track) {
-            self.drive_core(Input::Link { link, track, quality_max: None });
+            self.drive_core(CoreInput::Link { link, track, quality_max: None });
         }
         self.media.taps.forget(track);
     }
@@ -149,7 +149,7 @@ impl Shard {
         self.media.taps.open.retain(|_, tap| tap.id != id);
         for (track, _) in tracks {
             if self.is_home(track) {
-                self.drive_core(Input::Link { link, track, quality_max: None });
+                self.drive_core(CoreInput::Link { link, track, quality_max: None });
             }
         }
     }

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use proto::time::Instant;
-use sfu_core::input::Input;
+use sfu_core::input::CoreInput;
 
 use super::state::Shard;
-use crate::{api::Event, error::Error};
+use crate::{api::ShardEvent, error::Error};
 
 /// How often peers are looked over and metrics are written.
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
@@ -30,7 +30,7 @@ impl Shard {
             self.with(slot, |connection, sink| connection.flush_due(sink));
         }
         if self.media.due <= self.now.us {
-            self.drive_core(Input::Timeout);
+            self.drive_core(CoreInput::Timeout);
         }
     }
 
@@ -79,7 +79,7 @@ impl Shard {
             verdicts.extend(verdict.map(|(quality, score)| (peer.id, quality, score)));
         }
         for (peer, quality, score) in verdicts {
-            self.event(Event::Quality { peer, quality, score });
+            self.event(ShardEvent::Quality { peer, quality, score });
         }
         self.report_measurements();
         started.into_iter().for_each(|index| self.report_estimate(index));
@@ -107,7 +107,7 @@ impl Shard {
 
         let measurements: Vec<_> = complete.collect();
         if !measurements.is_empty() {
-            self.event(Event::Measured(measurements));
+            self.event(ShardEvent::Measured(measurements));
         }
     }
 
@@ -119,7 +119,7 @@ impl Shard {
             connection.published().into_iter().map(move |track| (track, at))
         });
         for (track, at) in heard.collect::<Vec<_>>() {
-            self.drive_core(Input::PublisherActivity { track, at });
+            self.drive_core(CoreInput::PublisherActivity { track, at });
         }
     }
 
@@ -127,7 +127,7 @@ impl Shard {
     pub(super) fn finish(&mut self) {
         if !self.work.speakers.is_empty() {
             let changes = std::mem::take(&mut self.work.speakers);
-            self.event(Event::Speakers { changes });
+            self.event(ShardEvent::Speakers { changes });
         }
         self.tcp.flush();
         self.links.iter_mut().for_each(crate::link::ShardRing::wake);

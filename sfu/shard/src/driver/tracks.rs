@@ -6,13 +6,13 @@ use proto::{
     id::{ShardId, TrackKey},
     media::Encoding,
 };
-use sfu_core::{Input, LinkDemand};
+use sfu_core::{CoreInput, LinkDemand};
 
 use super::{
     ingest::link_id,
     state::{Origin, Shard, Track},
 };
-use crate::{api::TrackSpec, link::Message};
+use crate::{api::TrackSpec, link::ShardMessage};
 
 /// After a change of origin, a track's former home may send packets for at most this long.
 const SETTLED_AFTER: Duration = Duration::from_secs(5);
@@ -36,12 +36,12 @@ impl Shard {
         let known = self.media.tracks.entry(track).or_insert(fresh);
         (known.spec, known.origin) = (spec, origin);
         // Outputs are drained once, so that the new origin hears only of the new state.
-        self.media.core.handle_input(self.now.us, Input::AddTrack { track, spec: announced });
+        self.media.core.handle_input(self.now.us, CoreInput::AddTrack { track, spec: announced });
         if origin.is_home() {
             for (shard, demand) in self.media.wants.get(&track).cloned().unwrap_or_default() {
                 self.link_shard(shard, track, Some(demand));
             }
-            self.tell_wanting_shards(track, || Message::Muted { track, muted });
+            self.tell_wanting_shards(track, || ShardMessage::Muted { track, muted });
         }
         if former.is_some() {
             self.restart_track(track);
@@ -75,11 +75,11 @@ impl Shard {
         known.available = None;
         if known.origin.is_home() {
             for index in 0..self.links.len() {
-                self.send_to_shard(index, Message::Restart { track });
+                self.send_to_shard(index, ShardMessage::Restart { track });
             }
         }
         self.media.gop_cache.forget(track);
-        self.drive_core(Input::Restart { track });
+        self.drive_core(CoreInput::Restart { track });
     }
 
     /// Ends a track here and notifies the shards that receive it.
@@ -90,7 +90,7 @@ impl Shard {
         for slot in &known.slots {
             self.media.slots.try_remove(slot.0 as usize);
         }
-        self.drive_core(Input::RemoveTrack { track });
+        self.drive_core(CoreInput::RemoveTrack { track });
         if known.subscriptions > 0 {
             let peers: Vec<usize> = self.peers.iter().map(|(index, _)| index).collect();
             for index in peers {
@@ -99,7 +99,7 @@ impl Shard {
         }
         if known.origin.is_home() {
             self.media.taps.forget(track);
-            self.tell_wanting_shards(track, || Message::Gone { track });
+            self.tell_wanting_shards(track, || ShardMessage::Gone { track });
             self.media.wants.remove(&track);
         }
     }
@@ -113,7 +113,9 @@ impl Shard {
                     connection.unbind(track);
                 }
             }
-            Origin::Shard(home) => self.send_to_home(home, Message::Want { track, demand: None }),
+            Origin::Shard(home) => {
+                self.send_to_home(home, ShardMessage::Want { track, demand: None })
+            }
             Origin::Node(_) => self.relay.end_import(track),
             Origin::Injected => {}
         }
@@ -123,14 +125,14 @@ impl Shard {
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
         known.spec.encodings = encodings;
         let spec = core_track(&known.spec, known.origin.is_local());
-        self.drive_core(Input::AddTrack { track, spec });
+        self.drive_core(CoreInput::AddTrack { track, spec });
     }
 
     pub(super) fn mute(&mut self, track: TrackKey, muted: bool) {
         let Some(known) = self.media.tracks.get_mut(&track) else { return };
         known.spec.muted = muted;
-        self.drive_core(Input::Mute { track, muted });
-        self.tell_wanting_shards(track, || Message::Muted { track, muted });
+        self.drive_core(CoreInput::Mute { track, muted });
+        self.tell_wanting_shards(track, || ShardMessage::Muted { track, muted });
     }
 
     /// Hands the core another shard's demand; the caller drains its outputs. A local track's
@@ -144,15 +146,19 @@ impl Shard {
     ) {
         let Some(link) = self.link_to(shard).map(link_id) else { return };
         let input = if self.origin(track).is_some_and(Origin::is_local) {
-            Input::Link { link, track, quality_max: demand.map(|demand| demand.quality_max) }
+            CoreInput::Link { link, track, quality_max: demand.map(|demand| demand.quality_max) }
         } else {
-            Input::LinkDemand { link, track, demand }
+            CoreInput::LinkDemand { link, track, demand }
         };
         self.media.core.handle_input(self.now.us, input);
     }
 
     /// Sends a message to each shard that wants a track.
-    pub(super) fn tell_wanting_shards(&mut self, track: TrackKey, message: impl Fn() -> Message) {
+    pub(super) fn tell_wanting_shards(
+        &mut self,
+        track: TrackKey,
+        message: impl Fn() -> ShardMessage,
+    ) {
         for (shard, _) in self.media.wants.get(&track).cloned().unwrap_or_default() {
             if let Some(index) = self.link_to(shard) {
                 self.send_to_shard(index, message());

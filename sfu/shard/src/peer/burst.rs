@@ -10,7 +10,7 @@ use proto::{
 use sfu_core::input::{FrameInfo, Packet, SenderClock};
 use sfu_rtp::{
     inbound::{EncodingId, MediaPacket},
-    outbound::{Content, ForwardedExtensions},
+    outbound::{ForwardedExtensions, SharedContent},
     packet::Templates,
 };
 
@@ -35,9 +35,9 @@ pub(crate) struct BurstPacket {
     pub(crate) packet: Packet,
     /// When it was live: its arrival at the socket, except for injected tracks.
     pub(crate) live_at: Instant,
-    pub(crate) content: Arc<Content>,
+    pub(crate) content: Arc<SharedContent>,
     /// The content without its packet trailer, if it has one.
-    stripped: Option<Arc<Content>>,
+    stripped: Option<Arc<SharedContent>>,
     pub(crate) descriptor_fields: DescriptorFields,
 }
 
@@ -46,11 +46,12 @@ impl BurstPacket {
         (track, quality): (TrackKey, Quality),
         packet: Packet,
         live_at: Instant,
-        content: Arc<Content>,
+        content: Arc<SharedContent>,
         descriptor_fields: DescriptorFields,
     ) -> Self {
-        let stripped = packet_trailer::strip(packet.codec, &content.payload)
-            .map(|payload| Arc::new(Content { payload, extensions: content.extensions.clone() }));
+        let stripped = packet_trailer::strip(packet.codec, &content.payload).map(|payload| {
+            Arc::new(SharedContent { payload, extensions: content.extensions.clone() })
+        });
         Self { track, quality, packet, live_at, content, stripped, descriptor_fields }
     }
 
@@ -85,7 +86,7 @@ impl BurstPacket {
             sender_clock,
         };
         let extensions = extension::forwarded(codec, &media.extensions);
-        let content = Arc::new(Content { payload: Arc::from(media.payload), extensions });
+        let content = Arc::new(SharedContent { payload: Arc::from(media.payload), extensions });
         Self::new((track, quality), packet, arrived_at, content, descriptor_fields)
     }
 
@@ -108,13 +109,15 @@ impl BurstPacket {
             audio_level: None,
             sender_clock: Some(SenderClock { wallclock_us: live_at.0, time: fed.time }),
         };
-        let content =
-            Arc::new(Content { payload: fed.payload, extensions: ForwardedExtensions::default() });
+        let content = Arc::new(SharedContent {
+            payload: fed.payload,
+            extensions: ForwardedExtensions::default(),
+        });
         Self::new((track, quality), packet, live_at, content, descriptor_fields)
     }
 
     /// The content for a receiver that does not read packet trailers.
-    pub(super) fn content_without_trailer(&self) -> &Arc<Content> {
+    pub(super) fn content_without_trailer(&self) -> &Arc<SharedContent> {
         self.stripped.as_ref().unwrap_or(&self.content)
     }
 

@@ -151,7 +151,7 @@ impl Connection {
     ) -> Self {
         let credentials = seat.credentials(slot, 0);
         let (mut rtc, keys) = seat.build(&config.codecs, &credentials, now.std);
-        let media = session::Config {
+        let media = session::RtpSessionConfig {
             ssrc: Ssrc(*rtc.direct_api().new_ssrc()),
             ntp_at_zero: seat.ntp_at_zero,
             start: seat.bwe_start,

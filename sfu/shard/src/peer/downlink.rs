@@ -14,8 +14,8 @@ use sfu_core::{
 };
 use sfu_rtp::{
     outbound::{
-        Content, Datagrams, FecConfig, ForwardedExtensions, Packet, Patch, SendError, Spec,
-        StreamId,
+        Datagrams, FecConfig, ForwardedExtensions, OutboundPacket, Patch, SendError, SendSpec,
+        SharedContent, StreamId,
     },
     session::RtpSession,
 };
@@ -322,7 +322,7 @@ impl Downlink {
                 .patch(picture_id, tl0, key_index)
                 .ok_or(DropReason::Rewrite)?,
         };
-        let packet = Packet {
+        let packet = OutboundPacket {
             payload_type: types.media,
             rtx_type: types.repair,
             red_type: types.red.filter(|_| !is_encrypted),
@@ -373,7 +373,7 @@ impl Downlink {
         let clock_hz = Codec::Opus.clock_hz();
         let (seq, time) = wire.timeline.insert(now, clock_hz);
         let payload = Arc::from(OPUS_SILENCE);
-        let packet = Packet {
+        let packet = OutboundPacket {
             payload_type: types.media,
             rtx_type: None,
             red_type: types.red,
@@ -383,7 +383,10 @@ impl Downlink {
             is_base: true,
             clock_hz,
             live_at: now,
-            content: &Arc::new(Content { payload, extensions: ForwardedExtensions::default() }),
+            content: &Arc::new(SharedContent {
+                payload,
+                extensions: ForwardedExtensions::default(),
+            }),
             patch: Patch::NONE,
         };
         session.send(now, id, &packet, out).ok()
@@ -411,7 +414,7 @@ fn stream_id(section: usize) -> Option<StreamId> {
 }
 
 /// Send parameters of a section's stream, if it can send.
-fn spec(rtc: &mut Rtc, section: &Section) -> Option<Spec> {
+fn spec(rtc: &mut Rtc, section: &Section) -> Option<SendSpec> {
     let ids = extension::negotiated(rtc.media(section.mid)?.remote_extmap());
     let mut direct = rtc.direct_api();
     let stream = direct.stream_tx_by_mid(section.mid, None)?;
@@ -419,7 +422,7 @@ fn spec(rtc: &mut Rtc, section: &Section) -> Option<Spec> {
     let rtx = stream.rtx().map(|ssrc| Ssrc(*ssrc));
     let of = |payload_type| FecConfig { ssrc: sdp::fec_ssrc(ssrc), payload_type };
     let fec = section.fec.filter(|_| rtx.is_some()).map(of);
-    Some(Spec { ssrc, rtx, fec, kind: section.kind, mid: section.name, ids })
+    Some(SendSpec { ssrc, rtx, fec, kind: section.kind, mid: section.name, ids })
 }
 
 const fn index(codec: Codec) -> usize {

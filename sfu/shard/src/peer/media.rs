@@ -107,13 +107,13 @@ impl Connection {
     fn on_session(&mut self, sink: &mut Sink<'_>) {
         while let Some(event) = self.session.poll_event() {
             match event {
-                session::Event::Keyframe(stream) => {
+                session::RtpSessionEvent::Keyframe(stream) => {
                     sink.counters.feedback.plis_in.add(1);
                     if let Some(track) = self.downlink.track_of(stream) {
                         sink.events.push((self.slot, ConnectionEvent::Keyframe(track)));
                     }
                 }
-                session::Event::Estimate(rate) => {
+                session::RtpSessionEvent::Estimate(rate) => {
                     sink.events.push((self.slot, ConnectionEvent::Estimate(rate)));
                 }
             }

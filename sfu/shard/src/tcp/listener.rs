@@ -60,7 +60,7 @@ struct HalfOpen {
 }
 
 /// Result of parsing a connection's first bytes.
-enum First {
+enum FirstBytes {
     Wait,
     For(usize),
     Nobody,
@@ -151,9 +151,9 @@ impl Listener {
 fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, inboxes: &[ShardInbox]) {
     let Some(connection) = half_open.get_mut(key) else { return };
     let inbox = match connection.read(inboxes.len()) {
-        First::Wait => return,
-        First::For(shard) => inboxes.get(shard),
-        First::Nobody => None,
+        FirstBytes::Wait => return,
+        FirstBytes::For(shard) => inboxes.get(shard),
+        FirstBytes::Nobody => None,
     };
     let mut connection = half_open.remove(key);
     // Deregistering can only fail when the connection is gone, which its new owner will see.
@@ -169,25 +169,25 @@ fn advance(poll: &Poll, half_open: &mut Slab<HalfOpen>, key: usize, inboxes: &[S
 }
 
 impl HalfOpen {
-    fn read(&mut self, shards: usize) -> First {
+    fn read(&mut self, shards: usize) -> FirstBytes {
         let mut buffer = [0; 2048];
         loop {
             match self.stream.read(&mut buffer) {
-                Ok(0) => return First::Nobody,
+                Ok(0) => return FirstBytes::Nobody,
                 Ok(len) => self.bytes.extend_from_slice(buffer.get(..len).unwrap_or(&[])),
-                Err(error) if error.kind() == ErrorKind::WouldBlock => return First::Wait,
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return FirstBytes::Wait,
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
-                Err(_) => return First::Nobody,
+                Err(_) => return FirstBytes::Nobody,
             }
             match framing::split(&self.bytes) {
                 Ok(None) => {}
                 Ok(Some((frame, _))) => {
                     return match shard_of(frame) {
-                        Some(shard) if shard < shards => First::For(shard),
-                        Some(_) | None => First::Nobody,
+                        Some(shard) if shard < shards => FirstBytes::For(shard),
+                        Some(_) | None => FirstBytes::Nobody,
                     };
                 }
-                Err(_) => return First::Nobody,
+                Err(_) => return FirstBytes::Nobody,
             }
         }
     }

@@ -106,7 +106,7 @@ impl SendBuffer {
     }
 
     /// Hands each run that goes over UDP to `send`, in order.
-    fn each_run(&self, segments_max: usize, mut send: impl FnMut(Run, &[u8])) {
+    fn each_run(&self, segments_max: usize, mut send: impl FnMut(GsoRun, &[u8])) {
         let (mut first, mut at) = (0, 0);
         while let Some(run) = self.run(first, segments_max) {
             let contents = self.bytes.get(at..at + run.bytes).unwrap_or(&[]);
@@ -119,9 +119,9 @@ impl SendBuffer {
 
     /// The longest run from a segment on: its end, its bytes, and the size of its datagrams. All
     /// have the same 5-tuple and are of equal size, but the last may be shorter.
-    fn run(&self, first: usize, segments_max: usize) -> Option<Run> {
+    fn run(&self, first: usize, segments_max: usize) -> Option<GsoRun> {
         let head = *self.segments.get(first)?;
-        let mut run = Run { first, end: first + 1, bytes: head.len, head };
+        let mut run = GsoRun { first, end: first + 1, bytes: head.len, head };
         if head.way.tcp {
             return Some(run);
         }
@@ -159,7 +159,7 @@ impl Datagrams for DatagramWriter<'_> {
     }
 }
 
-struct Run {
+struct GsoRun {
     first: usize,
     end: usize,
     bytes: usize,
@@ -178,13 +178,13 @@ pub(crate) struct Datagram {
 
 /// What one receiving call brought, and the memory for it.
 #[derive(Default)]
-pub(crate) struct Batch {
+pub(crate) struct ReceiveBatch {
     buffers: Vec<Box<[u8]>>,
     metas: Vec<RecvMeta>,
     datagrams: Vec<Datagram>,
 }
 
-impl Batch {
+impl ReceiveBatch {
     /// A batch with its memory.
     pub(crate) fn new() -> Self {
         Self {
@@ -250,7 +250,7 @@ impl Udp {
     }
 
     /// Receives one batch, which may be empty; `false` when no more waits.
-    pub(crate) fn receive(&mut self, batch: &mut Batch) -> bool {
+    pub(crate) fn receive(&mut self, batch: &mut ReceiveBatch) -> bool {
         match self {
             Self::Socket(socket) => socket.receive(batch),
             Self::Memory(wire) => receive_wire(wire, batch),
@@ -266,7 +266,7 @@ impl Udp {
     }
 }
 
-fn receive_wire(wire: &mut MemorySocket, batch: &mut Batch) -> bool {
+fn receive_wire(wire: &mut MemorySocket, batch: &mut ReceiveBatch) -> bool {
     batch.datagrams.clear();
     for (index, buffer) in batch.buffers.iter_mut().enumerate() {
         let Some((run, bytes)) = wire.receive(buffer) else { break };

@@ -9,7 +9,7 @@ use std::{
 use mio::{Interest, Registry, Token, net::UdpSocket};
 use quinn_udp::{BATCH_SIZE, Transmit, UdpSocketState};
 
-use super::{Batch, RUN_SEGMENTS_MAX, Run, SendBuffer, cut};
+use super::{GsoRun, RUN_SEGMENTS_MAX, ReceiveBatch, SendBuffer, cut};
 use crate::metrics::{DropReason, ShardMetrics};
 
 /// Kernel buffers asked for. A burst of a key frame to hundreds of subscribers must fit the one for
@@ -69,7 +69,7 @@ impl Socket {
     }
 
     /// Receives one batch; `false` when no more waits.
-    pub(super) fn receive(&mut self, batch: &mut Batch) -> bool {
+    pub(super) fn receive(&mut self, batch: &mut ReceiveBatch) -> bool {
         batch.datagrams.clear();
         let mut buffers = batch.buffers.iter_mut().map(|buffer| &mut **buffer);
         let mut slices: [IoSliceMut<'_>; BATCH_SIZE] =
@@ -111,7 +111,7 @@ impl Socket {
         outbox.each_run(segments_max, |run, contents| self.send_run(&run, contents, counters));
     }
 
-    fn send_run(&self, run: &Run, contents: &[u8], counters: &ShardMetrics) {
+    fn send_run(&self, run: &GsoRun, contents: &[u8], counters: &ShardMetrics) {
         let count = run.end - run.first;
         let source = Some(run.head.way.source.ip()).filter(|ip| self.local_ips.contains(ip));
         let transmit = Transmit {
@@ -142,7 +142,7 @@ impl Socket {
         self.state.try_send((&self.socket).into(), transmit)
     }
 
-    fn send_singly(&self, run: &Run, contents: &[u8], counters: &ShardMetrics) {
+    fn send_singly(&self, run: &GsoRun, contents: &[u8], counters: &ShardMetrics) {
         for datagram in contents.chunks(run.head.len.max(1)) {
             let transmit = Transmit {
                 destination: self.reachable(run.head.way.destination),

@@ -97,7 +97,7 @@ fn runs_over_a_wire_are_counted_and_come_back_as_single_datagrams() {
     let (run, bytes) = other.receive(&mut buffer).unwrap();
     assert_eq!((run.destination, run.stride, bytes.len()), (address(2), 700, 1460));
     other.send(run, &[1; 1460]).unwrap();
-    let mut batch = Batch::new();
+    let mut batch = ReceiveBatch::new();
     assert!(udp.receive(&mut batch));
     let mut lens = Vec::new();
     batch.each(|_, bytes| lens.push(bytes.len()));

@@ -6,7 +6,7 @@ use proto::{
     media::{Codec, Delivery},
 };
 use sfu_shard::{
-    api::{Command, Event, PeerMode},
+    api::{PeerMode, ShardCommand, ShardEvent},
     metrics::DropReason,
 };
 use str0m::media::{
@@ -16,8 +16,8 @@ use str0m::media::{
 
 use crate::world::World;
 
-fn to(peer: PeerId, delivery: Delivery, payload: Bytes) -> Command {
-    Command::Send { peers: vec![peer], delivery, payload, may_miss: false }
+fn to(peer: PeerId, delivery: Delivery, payload: Bytes) -> ShardCommand {
+    ShardCommand::Send { peers: vec![peer], delivery, payload, may_miss: false }
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn messages_travel_both_ways_in_both_modes() {
         for (text, how) in [(&b"up"[..], Delivery::Reliable), (b"lo", Delivery::Lossy)] {
             world.until("the message arrives at the node", |w| {
                 w.has(|e| {
-                    matches!(e, Event::Data { delivery, payload, .. }
+                    matches!(e, ShardEvent::Data { delivery, payload, .. }
                     if *delivery == how && payload == text)
                 })
             });
@@ -59,9 +59,9 @@ fn messages_travel_both_ways_in_both_modes() {
 
 /// Passes on what clients have sent, as the node does: under new bytes.
 fn pass_on(world: &mut World, receiver: PeerId) {
-    let is_data = |(_, event): &mut (_, Event)| matches!(event, Event::Data { .. });
+    let is_data = |(_, event): &mut (_, ShardEvent)| matches!(event, ShardEvent::Data { .. });
     for (_, event) in world.events.extract_if(.., is_data).collect::<Vec<_>>() {
-        let Event::Data { delivery, payload, flow, .. } = event else { continue };
+        let ShardEvent::Data { delivery, payload, flow, .. } = event else { continue };
         let payload = flow.count(Bytes::copy_from_slice(&payload));
         world.send(0, to(receiver, delivery, payload));
     }
@@ -125,7 +125,7 @@ fn what_a_client_may_miss_does_not_wait_for_it_for_ever() {
     for may_miss in [true, false] {
         for _ in 0..20 {
             let (delivery, payload) = (Delivery::Reliable, Bytes::from(vec![0; 10_000]));
-            world.send(0, Command::Send { peers: vec![id], delivery, payload, may_miss });
+            world.send(0, ShardCommand::Send { peers: vec![id], delivery, payload, may_miss });
         }
     }
     let missed = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
@@ -144,7 +144,7 @@ fn a_client_that_never_connects_does_not_hoard_messages() {
     world.clients[client].is_frozen = true;
     for _ in 0..200 {
         let (delivery, payload) = (Delivery::Reliable, Bytes::from(vec![0; 1000]));
-        world.send(0, Command::Send { peers: vec![id], delivery, payload, may_miss: true });
+        world.send(0, ShardCommand::Send { peers: vec![id], delivery, payload, may_miss: true });
     }
     let missed = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
     world.until("messages beyond the limit are dropped", |w| missed(w) == 135);
@@ -156,18 +156,18 @@ fn a_codec_that_a_viewer_has_not_offered_is_told_once() {
     let publisher = world.join(0, PeerMode::Single, &[(Video, SendOnly, &[])]);
     let track = world.publish(publisher, 0, &[]);
     let viewer = world.join(0, PeerMode::Dual, &[(Audio, RecvOnly, &[])]);
-    world.send(0, Command::Codec { track, codec: Codec::H264 });
+    world.send(0, ShardCommand::Codec { track, codec: Codec::H264 });
     world.subscribe(viewer, track);
     let reported = |w: &World| {
-        let is_reported = |event: &&(_, Event)| matches!(event.1, Event::CodecMissing { track: t, codec: Codec::H264, .. } if t == track);
+        let is_reported = |event: &&(_, ShardEvent)| matches!(event.1, ShardEvent::CodecMissing { track: t, codec: Codec::H264, .. } if t == track);
         w.events.iter().filter(is_reported).count()
     };
     world.until("it is told", |w| reported(w) == 1);
-    world.send(0, Command::Codec { track, codec: Codec::H264 });
-    world.send(0, Command::Codec { track, codec: Codec::Vp8 });
+    world.send(0, ShardCommand::Codec { track, codec: Codec::H264 });
+    world.send(0, ShardCommand::Codec { track, codec: Codec::Vp8 });
     world.until("pictures arrive", |w| w.clients[viewer].downlink().arrived.len() > 20);
     assert_eq!(reported(&world), 1);
-    assert!(!world.has(|e| matches!(e, Event::CodecMissing { codec: Codec::Vp8, .. })));
+    assert!(!world.has(|e| matches!(e, ShardEvent::CodecMissing { codec: Codec::Vp8, .. })));
 }
 
 #[test]
@@ -180,14 +180,16 @@ fn a_track_gets_no_section_while_the_subscriber_is_known_to_lack_its_codec() {
     let viewer = world.join(0, PeerMode::Dual, &[(Audio, RecvOnly, &[])]);
     world.subscribe(viewer, first);
     world.until("video arrives", |w| w.clients[viewer].downlink().arrived.len() > 20);
-    world.send(0, Command::Codec { track: second, codec: Codec::H264 });
+    world.send(0, ShardCommand::Codec { track: second, codec: Codec::H264 });
     world.subscribe(viewer, second);
-    world.until("the codec is reported", |w| w.has(|e| matches!(e, Event::CodecMissing { .. })));
-    let offers_it = |event: &Event| {
-        let Event::Offer { sections, .. } = event else { return false };
+    world.until("the codec is reported", |w| {
+        w.has(|e| matches!(e, ShardEvent::CodecMissing { .. }))
+    });
+    let offers_it = |event: &ShardEvent| {
+        let ShardEvent::Offer { sections, .. } = event else { return false };
         sections.iter().flat_map(|section| &section.outbound).any(|(track, _)| *track == second)
     };
     assert!(!world.has(offers_it));
-    world.send(0, Command::Codec { track: second, codec: Codec::Vp8 });
+    world.send(0, ShardCommand::Codec { track: second, codec: Codec::Vp8 });
     world.until("it is offered in a codec that fits", |w| w.has(offers_it));
 }

@@ -3,7 +3,7 @@
 use std::net::UdpSocket;
 
 use sfu_shard::{
-    api::{Command, Event, PeerMode},
+    api::{PeerMode, ShardCommand, ShardEvent},
     metrics::DropReason,
 };
 use str0m::media::{
@@ -74,10 +74,11 @@ fn descriptions_that_cannot_be_used_are_refused() {
     let peer = world.clients[client].id;
     world.until("the good offer is answered", |w| w.clients[client].answers == 1);
     for sdp in ["", "v=0", "hello", "m=audio 9 x 1\r\n"] {
-        world.send(0, Command::Offer { peer, request: 7, sdp: sdp.into(), codecs: Vec::new() });
+        world
+            .send(0, ShardCommand::Offer { peer, request: 7, sdp: sdp.into(), codecs: Vec::new() });
     }
-    world.send(0, Command::Answer { peer, sdp: "v=0".into() });
+    world.send(0, ShardCommand::Answer { peer, sdp: "v=0".into() });
     world.until("all are refused", |w| {
-        w.events.iter().filter(|(_, e)| matches!(e, Event::Refused { .. })).count() == 5
+        w.events.iter().filter(|(_, e)| matches!(e, ShardEvent::Refused { .. })).count() == 5
     });
 }

@@ -3,7 +3,7 @@
 use std::{sync::mpsc::sync_channel, thread};
 
 use proto::id::ShardId;
-use sfu_shard::api::{Command, ShardConfig, Timeouts};
+use sfu_shard::api::{ShardCommand, ShardConfig, Timeouts};
 
 use crate::world::{PATIENCE, loopback};
 
@@ -20,7 +20,7 @@ fn the_listener_ends_with_the_last_shard_although_no_connection_wakes_it() {
     };
     let shards = sfu_shard::start(vec![config(0), config(1)], Some(loopback())).unwrap();
     for shard in &shards.handles {
-        shard.send(Command::Stop).unwrap();
+        shard.send(ShardCommand::Stop).unwrap();
     }
 
     let (ended, end) = sync_channel(1);

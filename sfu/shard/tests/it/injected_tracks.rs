@@ -6,7 +6,7 @@ use proto::{
     id::TrackKey,
     media::{Codec, MediaKind, RtpTime, SeqNo},
 };
-use sfu_shard::api::{Command, Event, InjectedPacket, PeerMode};
+use sfu_shard::api::{InjectedPacket, PeerMode, ShardCommand, ShardEvent};
 use str0m::media::{Direction::RecvOnly, MediaKind::Video};
 
 use crate::{client::now, world::World};
@@ -29,7 +29,7 @@ impl Feeder {
         }
         self.next_at = now() + std::time::Duration::from_millis(10);
         let asked = world.events.iter().filter(
-            |(_, event)| matches!(event, Event::InjectedKeyframeRequest { track } if *track == self.track),
+            |(_, event)| matches!(event, ShardEvent::InjectedKeyframeRequest { track } if *track == self.track),
         );
         let asked = asked.count();
         let key = asked > std::mem::replace(&mut self.keyframes, asked);
@@ -50,7 +50,7 @@ impl Feeder {
         };
         let packets = vec![packet(0), packet(1)];
         self.frame += 1;
-        world.send(self.shard, Command::InjectPackets { track: self.track, packets });
+        world.send(self.shard, ShardCommand::InjectPackets { track: self.track, packets });
     }
 }
 
@@ -79,9 +79,9 @@ fn a_fed_track_reaches_viewers_of_all_shards_from_a_key_frame_on() {
         assert!(arrived.windows(2).all(|pair| pair[0].time <= pair[1].time));
     }
     assert!(world.has(
-        |e| matches!(e, Event::WantedLayers { track: t, quality_max: Some(_) } if *t == track)
+        |e| matches!(e, ShardEvent::WantedLayers { track: t, quality_max: Some(_) } if *t == track)
     ));
-    world.send(0, Command::Unpublish { track });
+    world.send(0, ShardCommand::Unpublish { track });
     world.until("packets of an ended track are refused", |w| {
         feeder.step(w);
         w.shards.handles[0].counters.dropped(sfu_shard::metrics::DropReason::UnboundMid) > 2
@@ -96,7 +96,7 @@ fn only_a_viewer_that_reads_packet_trailers_gets_them() {
     let mut feeder = Feeder { track, shard: 0, frame: 0, keyframes: 0, next_at: now(), trailer };
     let reader = world.join(0, PeerMode::Dual, &[(Video, RecvOnly, &[])]);
     let other = world.join(1, PeerMode::Single, &[(Video, RecvOnly, &[])]);
-    world.send(0, Command::KeepPacketTrailers { peer: world.clients[reader].id });
+    world.send(0, ShardCommand::KeepPacketTrailers { peer: world.clients[reader].id });
     for viewer in [reader, other] {
         world.subscribe(viewer, track);
     }

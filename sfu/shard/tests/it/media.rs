@@ -3,7 +3,7 @@
 use std::net::UdpSocket;
 
 use proto::media::Quality;
-use sfu_shard::api::{Event, PeerMode};
+use sfu_shard::api::{PeerMode, ShardEvent};
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
     MediaKind::{Audio, Video},
@@ -33,10 +33,11 @@ fn simulcast_pictures_reach_a_subscriber_with_continuous_numbers() {
     let arrived = &world.clients[viewer].publisher.arrived;
     assert!(arrived[0].keyframe, "it starts with a key frame");
     assert_continuous(arrived);
-    assert!(world.has(|e| matches!(e, Event::Subscribed { track: t, .. } if *t == track)));
+    assert!(world.has(|e| matches!(e, ShardEvent::Subscribed { track: t, .. } if *t == track)));
     for quality in Quality::ALL {
         assert!(
-            world.has(|e| matches!(e, Event::MediaStarted { quality: q, .. } if *q == quality))
+            world
+                .has(|e| matches!(e, ShardEvent::MediaStarted { quality: q, .. } if *q == quality))
         );
     }
 }
@@ -129,7 +130,7 @@ fn a_track_crosses_to_another_shard() {
     world.unsubscribe(viewers[0], video);
     world.unsubscribe(viewers[1], video);
     world.until("nobody wants it any more", |w| {
-        w.has(|e| matches!(e, Event::WantedLayers { track, quality_max: None } if *track == video))
+        w.has(|e| matches!(e, ShardEvent::WantedLayers { track, quality_max: None } if *track == video))
     });
 }
 
@@ -147,7 +148,7 @@ fn a_track_that_ends_is_unsubscribed_and_its_section_serves_another() {
         world.unsubscribe(viewer, first);
         world.subscribe(viewer, second);
         world.until("the second arrives", |w| {
-            w.has(|e| matches!(e, Event::Subscribed { track, .. } if *track == second))
+            w.has(|e| matches!(e, ShardEvent::Subscribed { track, .. } if *track == second))
         });
         let seen = world.clients[viewer].downlink().arrived.len();
         world.until("more of it arrives", |w| {
@@ -174,11 +175,13 @@ fn a_speaker_is_told_and_a_muted_track_is_silent() {
     let listener = world.join(0, PeerMode::Single, &[(Audio, RecvOnly, &[])]);
     world.subscribe(listener, track);
     world.until("somebody speaks", |w| {
-        w.has(|e| matches!(e, Event::Speakers { changes } if changes.iter().any(|c| c.active)))
+        w.has(|e| matches!(e, ShardEvent::Speakers { changes } if changes.iter().any(|c| c.active)))
     });
     world.until("sound arrives", |w| w.clients[listener].publisher.arrived.len() > 10);
-    world.send(0, sfu_shard::api::Command::Mute { track, muted: true });
+    world.send(0, sfu_shard::api::ShardCommand::Mute { track, muted: true });
     world.until("speech ends", |w| {
-        w.has(|e| matches!(e, Event::Speakers { changes } if changes.iter().any(|c| !c.active)))
+        w.has(
+            |e| matches!(e, ShardEvent::Speakers { changes } if changes.iter().any(|c| !c.active)),
+        )
     });
 }

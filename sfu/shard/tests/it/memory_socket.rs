@@ -2,7 +2,7 @@
 
 use proto::id::ShardId;
 use sfu_shard::{
-    api::{Command, ShardConfig, Timeouts},
+    api::{ShardCommand, ShardConfig, Timeouts},
     memory_socket::{self, Run},
     metrics::DropReason,
     start_in_memory,
@@ -33,6 +33,6 @@ fn a_shard_on_a_wire_judges_what_comes_over_it_and_ends_when_told() {
         std::thread::yield_now();
     }
     assert_eq!(shard.counters.received.bytes.get(), 250);
-    shard.send(Command::Stop).unwrap();
+    shard.send(ShardCommand::Stop).unwrap();
     shards.join();
 }

@@ -1,6 +1,6 @@
 //! Tests of connection modes: single and dual, ICE restarts, ICE-TCP.
 
-use sfu_shard::api::{Command, Event, Pc as Which, PeerMode};
+use sfu_shard::api::{Pc as Which, PeerMode, ShardCommand, ShardEvent};
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
     MediaKind::{Audio, Video},
@@ -19,7 +19,7 @@ fn a_dual_client_is_offered_what_it_subscribes_to() {
     let text = &world.clients[viewer].last_description;
     assert!(text.contains(&format!("a=msid:PA_x|TR_{0} TR_{0}", track.0)), "{text}");
     for pc in [Which::Publisher, Which::Subscriber] {
-        assert!(world.has(|e| matches!(e, Event::Connected { pc: p, .. } if *p == pc)));
+        assert!(world.has(|e| matches!(e, ShardEvent::Connected { pc: p, .. } if *p == pc)));
     }
 }
 
@@ -36,7 +36,7 @@ fn a_single_client_is_asked_for_sections_it_lacks() {
     world.until("pictures arrive", |w| w.clients[viewer].publisher.arrived.len() > 20);
     let (audio, video) = (0, 1);
     assert!(world.has(
-        |e| matches!(e, Event::SectionsNeeded { audio: a, video: v, .. } if (*a, *v) == (audio, video))
+        |e| matches!(e, ShardEvent::SectionsNeeded { audio: a, video: v, .. } if (*a, *v) == (audio, video))
     ));
 }
 
@@ -48,13 +48,13 @@ fn packets_that_come_before_the_answer_are_not_lost() {
     world.unanswered.insert(id);
     let begun = crate::client::now();
     world.until("the offer came and checks were sent", |w| {
-        w.has(|e| matches!(e, Event::Offer { .. })) && begun.elapsed().as_millis() > 300
+        w.has(|e| matches!(e, ShardEvent::Offer { .. })) && begun.elapsed().as_millis() > 300
     });
     assert!(!world.clients[viewer].downlink().connected);
     // The answer was made when the offer came; its text is the client's current description.
     let sdp = world.clients[viewer].answer.clone();
     let late = crate::client::now();
-    world.send(0, Command::Answer { peer: id, sdp });
+    world.send(0, ShardCommand::Answer { peer: id, sdp });
     world.until("it is connected", |w| w.clients[viewer].downlink().connected);
     assert!(late.elapsed().as_millis() < 2000);
 }
@@ -75,7 +75,7 @@ fn a_client_that_restarts_ice_goes_on() {
     let (publisher, viewer) = call(&mut world);
     let sdp = world.clients[publisher].publisher.restart();
     let peer = world.clients[publisher].id;
-    world.send(0, Command::Offer { peer, request: 9, sdp, codecs: Vec::new() });
+    world.send(0, ShardCommand::Offer { peer, request: 9, sdp, codecs: Vec::new() });
     let answers = world.clients[publisher].answers;
     world.until("the restart is answered", |w| w.clients[publisher].answers > answers);
     let text = &world.clients[publisher].last_description;
@@ -98,7 +98,7 @@ fn a_dual_client_that_asks_for_it_is_offered_a_restart() {
         sfu_shard::ufrag::parse(line.unwrap()).unwrap()
     };
     let before = ufrag(&world.clients[viewer].last_description);
-    world.send(0, Command::Restart { peer: world.clients[viewer].id });
+    world.send(0, ShardCommand::Restart { peer: world.clients[viewer].id });
     world.until("a restart is offered", |w| {
         ufrag(&w.clients[viewer].last_description).generation == before.generation + 1
     });
@@ -143,7 +143,7 @@ fn a_peer_that_is_closed_leaves_nothing_behind() {
     world.until("pictures arrive", |w| w.clients[viewer].downlink().arrived.len() > 20);
     for client in [publisher, viewer] {
         let peer = world.clients[client].id;
-        world.send(0, Command::Close { peer });
+        world.send(0, ShardCommand::Close { peer });
     }
     world.until("nobody is left", |w| w.shards.handles[0].counters.peers.get() == 0);
 }

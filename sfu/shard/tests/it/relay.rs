@@ -9,11 +9,11 @@ use proto::{
     id::{NodeId, ShardId, TrackKey},
     media::{Mid, Quality},
 };
-use sfu_relay::{Alias, Request, RequestKind};
+use sfu_relay::{Alias, RequestKind, TrackRequest};
 use sfu_shard::{
     api::{
-        Command, Event, PeerMode, RELAY_VERSION, RelayCommand, RelayConfig, RelayEvent,
-        RelaySecret, TapId,
+        PeerMode, RELAY_VERSION, RelayCommand, RelayConfig, RelayEvent, RelaySecret, ShardCommand,
+        ShardEvent, TapId,
     },
     metrics::DropReason,
 };
@@ -66,7 +66,7 @@ impl Cluster {
             };
             for shard in 0..if via.is_some() { 1 } else { 2 } {
                 let command = RelayCommand::Open(config.clone());
-                self.nodes[node].send(shard, Command::Relay { node: id(other), command });
+                self.nodes[node].send(shard, ShardCommand::Relay { node: id(other), command });
             }
         }
     }
@@ -79,7 +79,8 @@ impl Cluster {
     fn import(&mut self, (node, shard): (usize, u8), track: TrackKey, from: usize) {
         let spec = self.nodes[from].homes[&track].1.clone();
         self.nodes[node].homes.insert(track, (ShardId(shard), spec.clone()));
-        self.nodes[node].send(shard.into(), Command::RelayTrack { track, node: id(from), spec });
+        self.nodes[node]
+            .send(shard.into(), ShardCommand::RelayTrack { track, node: id(from), spec });
     }
 
     fn viewer(&mut self, node: usize, shard: usize, track: TrackKey) -> Who {
@@ -111,20 +112,22 @@ impl Cluster {
 
     fn step(&mut self, from: usize) {
         self.nodes[from].step();
-        let events = self.nodes[from].events.extract_if(.., |(_, e)| matches!(e, Event::Relay(_)));
+        let events =
+            self.nodes[from].events.extract_if(.., |(_, e)| matches!(e, ShardEvent::Relay(_)));
         for (shard, event) in events.collect::<Vec<_>>() {
-            if let Event::Relay(RelayEvent::Stats { stats, .. }) = event {
+            if let ShardEvent::Relay(RelayEvent::Stats { stats, .. }) = event {
                 self.retransmitted += stats.retransmitted;
                 self.up.extend((shard.0 == 0 && stats.up > 0).then_some(from));
-            } else if let Event::Relay(RelayEvent::Request { node, track, request }) = event {
-                if let RequestKind::Demand(_, demand) = Request::decode(&request).unwrap().kind {
+            } else if let ShardEvent::Relay(RelayEvent::Request { node, track, request }) = event {
+                if let RequestKind::Demand(_, demand) = TrackRequest::decode(&request).unwrap().kind
+                {
                     self.demanded = demand.encodings.bits();
                 }
                 let origin = &self.nodes[usize::from(node.0)];
                 let command = RelayCommand::Request { track, request };
                 origin.send(
                     origin.homes[&track].0.0.into(),
-                    Command::Relay { node: id(from), command },
+                    ShardCommand::Relay { node: id(from), command },
                 );
             }
         }
@@ -133,7 +136,7 @@ impl Cluster {
     /// What the publisher at the first node was last told to send.
     fn wanted(&self, of: TrackKey) -> Option<Quality> {
         self.nodes[0].events.iter().rev().find_map(|(_, event)| match event {
-            Event::WantedLayers { track, quality_max } if *track == of => Some(*quality_max),
+            ShardEvent::WantedLayers { track, quality_max } if *track == of => Some(*quality_max),
             _ => None,
         })?
     }
@@ -192,15 +195,16 @@ fn audio_reaches_a_listener_and_a_tap_and_outlives_a_new_introduction() {
     let track = cluster.nodes[0].publish_audio(publisher, 0);
     cluster.import((1, 0), track, 0);
     let (tap, (out, mut tapped)) = (TapId(1), tokio::sync::mpsc::channel(4_096));
-    cluster.nodes[1].send(0, Command::Tap { tap, out });
-    cluster.nodes[1].send(0, Command::TapTrack { tap, track, quality_max: Some(Quality::High) });
+    cluster.nodes[1].send(0, ShardCommand::Tap { tap, out });
+    cluster.nodes[1]
+        .send(0, ShardCommand::TapTrack { tap, track, quality_max: Some(Quality::High) });
     cluster.until(|_| tapped.try_recv().is_ok_and(|burst| burst.packets[0].sender_clock.is_some()));
     let listener = cluster.viewer(1, 1, track);
     cluster.receives(listener, 80);
     cluster.introduce(0, 1, None);
     cluster.receives(listener, 80);
     assert!(cluster.wanted(track).is_some());
-    cluster.nodes[1].send(0, Command::Unpublish { track });
+    cluster.nodes[1].send(0, ShardCommand::Unpublish { track });
     cluster.until(|c| c.wanted(track).is_none());
 }
 
@@ -212,8 +216,9 @@ fn a_node_starts_from_the_gop_cache_of_the_origin() {
     let track = cluster.nodes[0].feed(0, proto::media::MediaKind::Video);
     cluster.import((1, 0), track, 0);
     let (tap, (out, mut tapped)) = (TapId(1), tokio::sync::mpsc::channel(64));
-    cluster.nodes[1].send(0, Command::Tap { tap, out });
-    cluster.nodes[1].send(0, Command::TapTrack { tap, track, quality_max: Some(Quality::Low) });
+    cluster.nodes[1].send(0, ShardCommand::Tap { tap, out });
+    cluster.nodes[1]
+        .send(0, ShardCommand::TapTrack { tap, track, quality_max: Some(Quality::Low) });
     let frame = |n: u32| sfu_shard::api::InjectedPacket {
         seq: proto::media::SeqNo(n.into()),
         time: proto::media::RtpTime(n * 3_200),
@@ -224,7 +229,7 @@ fn a_node_starts_from_the_gop_cache_of_the_origin() {
     };
     // The demand crosses with the next step, after these frames, and no others follow.
     cluster.nodes[0]
-        .send(0, Command::InjectPackets { track, packets: (1..4).map(frame).collect() });
+        .send(0, ShardCommand::InjectPackets { track, packets: (1..4).map(frame).collect() });
     let mut times = Vec::new();
     cluster.until(|_| {
         times.extend(tapped.try_recv().unwrap_or_default().packets.iter().map(|p| p.time.0));
@@ -276,9 +281,9 @@ fn forged_replayed_and_foreign_packets_are_refused_and_counted() {
         refused() == expected && c.arrived(viewer).len() > 20
     });
     let kind = RequestKind::Demand(1, sfu_core::LinkDemand::up_to(Quality::Low));
-    let request = Request { shard: ShardId(0), alias: Alias(999), kind }.encode();
+    let request = TrackRequest { shard: ShardId(0), alias: Alias(999), kind }.encode();
     let command = RelayCommand::Request { track, request };
-    cluster.nodes[0].send(0, Command::Relay { node: id(1), command });
+    cluster.nodes[0].send(0, ShardCommand::Relay { node: id(1), command });
     cluster.until(|c| {
         middle.step(c, |datagram| vec![datagram]);
         counters.dropped(DropReason::RelayUnknownAlias) > 0
@@ -303,8 +308,8 @@ fn viewers_keep_their_stream_while_the_publisher_migrates() {
         let (peer, mid) = (client.id, Mid::new(&client.mids[0]).unwrap());
         let (home, spec) = (ShardId(shard), world.homes[&track].1.clone());
         world.homes.insert(track, (home, spec.clone()));
-        world.send(shard.into(), Command::Publish { peer, mid, track, spec });
-        (0..2).for_each(|shard| world.send(shard, Command::MoveTrack { track, home }));
+        world.send(shard.into(), ShardCommand::Publish { peer, mid, track, spec });
+        (0..2).for_each(|shard| world.send(shard, ShardCommand::MoveTrack { track, home }));
         for other in (0..3).filter(|other| *other != node) {
             cluster.import((other, cluster.nodes[other].homes[&track].0.0), track, node);
         }
@@ -312,7 +317,7 @@ fn viewers_keep_their_stream_while_the_publisher_migrates() {
         world.clients[former.1].is_frozen = true;
         world.send(
             world.clients[former.1].shard,
-            Command::Close { peer: world.clients[former.1].id },
+            ShardCommand::Close { peer: world.clients[former.1].id },
         );
         former = (node, publisher);
         let seen: Vec<usize> = viewers.iter().map(|who| cluster.arrived(*who).len()).collect();
@@ -337,7 +342,7 @@ fn a_track_crosses_to_the_last_of_a_hundred_nodes() {
             version: RELAY_VERSION,
             addresses: vec![Vec::new()],
         });
-        cluster.nodes[0].send(0, Command::Relay { node: id(absent.into()), command });
+        cluster.nodes[0].send(0, ShardCommand::Relay { node: id(absent.into()), command });
     }
     cluster.introduce(0, 1, None);
 

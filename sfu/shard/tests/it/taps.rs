@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{id::TrackKey, media::Quality};
 use sfu_shard::{
-    api::{Command, Event, PeerMode, TapBurst, TapId, TapPacket},
+    api::{PeerMode, ShardCommand, ShardEvent, TapBurst, TapId, TapPacket},
     metrics::DropReason,
 };
 use str0m::media::{
@@ -28,7 +28,7 @@ impl Tapped {
     fn open(world: &World) -> Self {
         let (sender, out) = channel(4096);
         for shard in 0..world.shards.handles.len() {
-            world.send(shard, Command::Tap { tap: TAP, out: sender.clone() });
+            world.send(shard, ShardCommand::Tap { tap: TAP, out: sender.clone() });
         }
         Self { out, packets: Vec::new() }
     }
@@ -52,8 +52,8 @@ impl Tapped {
     }
 }
 
-fn track(track: TrackKey, quality_max: Option<Quality>) -> Command {
-    Command::TapTrack { tap: TAP, track, quality_max }
+fn track(track: TrackKey, quality_max: Option<Quality>) -> ShardCommand {
+    ShardCommand::TapTrack { tap: TAP, track, quality_max }
 }
 
 #[test]
@@ -110,16 +110,17 @@ fn a_muted_track_is_silent_at_the_tap_and_an_ended_one_is_gone() {
     };
     more_of(&mut world, tracks[0]);
     more_of(&mut world, tracks[1]);
-    for stop in
-        [Command::Mute { track: tracks[0], muted: true }, Command::Unpublish { track: tracks[0] }]
-    {
+    for stop in [
+        ShardCommand::Mute { track: tracks[0], muted: true },
+        ShardCommand::Unpublish { track: tracks[0] },
+    ] {
         world.send(0, stop);
         // What was in flight when the command came arrives with what comes of the other.
         let before = more_of(&mut world, tracks[1]);
         let after = more_of(&mut world, tracks[1]);
         assert_eq!(before[0], after[0], "nothing comes of a track that is muted or ended");
-        world.send(0, Command::Mute { track: tracks[0], muted: false });
-        if world.events.iter().any(|(_, e)| matches!(e, Event::Failed { .. })) {
+        world.send(0, ShardCommand::Mute { track: tracks[0], muted: false });
+        if world.events.iter().any(|(_, e)| matches!(e, ShardEvent::Failed { .. })) {
             panic!("the publisher failed");
         }
     }
@@ -129,7 +130,7 @@ fn a_muted_track_is_silent_at_the_tap_and_an_ended_one_is_gone() {
 fn a_tap_that_does_not_read_loses_packets_and_holds_up_nobody() {
     let mut world = World::new(1, false);
     let (sender, out) = channel(1);
-    world.send(0, Command::Tap { tap: TAP, out: sender });
+    world.send(0, ShardCommand::Tap { tap: TAP, out: sender });
     let publisher = world.join(0, PeerMode::Single, &[(Video, SendOnly, &[])]);
     let video = world.publish(publisher, 0, &[]);
     world.send(0, track(video, Some(Quality::High)));
@@ -140,10 +141,10 @@ fn a_tap_that_does_not_read_loses_packets_and_holds_up_nobody() {
         w.clients[viewer].publisher.arrived.len() > 30 && lost > 30
     });
     world.unsubscribe(viewer, video);
-    assert!(!world.has(|e| matches!(e, Event::WantedLayers { quality_max: None, .. })));
+    assert!(!world.has(|e| matches!(e, ShardEvent::WantedLayers { quality_max: None, .. })));
     drop(out);
     world.until("nobody wants it when the tap's reader is gone", |w| {
-        w.has(|e| matches!(e, Event::WantedLayers { track, quality_max: None } if *track == video))
+        w.has(|e| matches!(e, ShardEvent::WantedLayers { track, quality_max: None } if *track == video))
     });
 }
 
@@ -163,7 +164,7 @@ fn a_tap_asks_for_key_frames_of_one_encoding() {
     let key = |packet: &TapPacket| packet.payload[6] & 1 == 0;
     let keys = |tapped: &Tapped| tapped.packets.iter().filter(|packet| key(packet)).count();
     let before = keys(&tapped);
-    world.send(0, Command::TapKeyframe { track: video, quality: Quality::Low });
+    world.send(0, ShardCommand::TapKeyframe { track: video, quality: Quality::Low });
     world.until("another key frame comes", |_| {
         tapped.read();
         keys(&tapped) > before

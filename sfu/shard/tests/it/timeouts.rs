@@ -5,7 +5,7 @@ use std::time::Duration;
 use proto::{id::TrackKey, unit::Bitrate};
 use sfu_shard::{
     Error,
-    api::{Event, PeerMode, Timeouts},
+    api::{PeerMode, ShardEvent, Timeouts},
 };
 use str0m::media::{
     Direction::{RecvOnly, SendOnly},
@@ -22,8 +22,8 @@ const PATIENCE: Timeouts = Timeouts {
 };
 
 fn reported(world: &World, of: TrackKey) -> Vec<bool> {
-    let silence = |event: &Event| match event {
-        Event::TrackTimeout { track, is_silent } if *track == of => Some(*is_silent),
+    let silence = |event: &ShardEvent| match event {
+        ShardEvent::TrackTimeout { track, is_silent } if *track == of => Some(*is_silent),
         _ => None,
     };
     world.events.iter().filter_map(|(_, event)| silence(event)).collect()
@@ -51,13 +51,12 @@ fn a_client_that_stops_altogether_is_silent_at_first_and_then_given_up() {
     let publisher = world.join(0, PeerMode::Single, &[(Audio, SendOnly, &[])]);
     let voice = world.publish_audio(publisher, 0);
     world.until("sound arrives", |w| {
-        w.has(|e| matches!(e, Event::MediaStarted { track, .. } if *track == voice))
+        w.has(|e| matches!(e, ShardEvent::MediaStarted { track, .. } if *track == voice))
     });
     let peer = world.clients[publisher].id;
     world.clients[publisher].is_frozen = true;
     world.until("it is missed", |w| reported(w, voice) == [true]);
-    let gone =
-        |e: &Event| matches!(e, Event::Failed { peer: p, error: Error::Timeout } if *p == peer);
+    let gone = |e: &ShardEvent| matches!(e, ShardEvent::Failed { peer: p, error: Error::Timeout } if *p == peer);
     assert!(!world.has(gone));
     world.until("it is given up", |w| w.has(gone));
 }

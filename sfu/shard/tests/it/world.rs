@@ -14,7 +14,10 @@ use proto::{
 };
 use sfu_shard::{
     Shards,
-    api::{Command, Event, PeerConfig, PeerMode, ShardConfig, Timeouts, TrackNames, TrackSpec},
+    api::{
+        PeerConfig, PeerMode, ShardCommand, ShardConfig, ShardEvent, Timeouts, TrackNames,
+        TrackSpec,
+    },
 };
 use str0m::media::Direction;
 
@@ -50,7 +53,7 @@ impl Client {
 pub(crate) struct World {
     pub(crate) shards: Shards,
     pub(crate) clients: Vec<Client>,
-    pub(crate) events: Vec<(ShardId, Event)>,
+    pub(crate) events: Vec<(ShardId, ShardEvent)>,
     pub(crate) unanswered: HashSet<PeerId>,
     pub(crate) homes: HashMap<TrackKey, (ShardId, TrackSpec)>,
 }
@@ -84,7 +87,7 @@ impl World {
         }
     }
 
-    pub(crate) fn send(&self, shard: usize, command: Command) {
+    pub(crate) fn send(&self, shard: usize, command: ShardCommand) {
         self.shards.handles[shard].send(command).unwrap();
     }
 
@@ -108,9 +111,9 @@ impl World {
         let id = PeerId(self.clients.len() as u64 + 1);
         let codecs = vec![Codec::Opus, Codec::Vp8];
         let config = PeerConfig { mode, codecs, data: mode == PeerMode::Dual };
-        self.send(shard, Command::Open { peer: id, config });
+        self.send(shard, ShardCommand::Open { peer: id, config });
         let (sdp, mids) = publisher.offer(sections, true);
-        self.send(shard, Command::Offer { peer: id, request: 1, sdp, codecs: Vec::new() });
+        self.send(shard, ShardCommand::Offer { peer: id, request: 1, sdp, codecs: Vec::new() });
         self.clients.push(Client {
             id,
             shard,
@@ -143,7 +146,7 @@ impl World {
         };
         client.requests += 1;
         let (peer, request, shard) = (client.id, client.requests, client.shard);
-        self.send(shard, Command::Offer { peer, request, sdp, codecs: Vec::new() });
+        self.send(shard, ShardCommand::Offer { peer, request, sdp, codecs: Vec::new() });
     }
 
     /// Publishes the client's section as a track, and starts sending.
@@ -161,7 +164,7 @@ impl World {
         let (peer, shard) = (client.id, client.shard);
         let mid = Mid::new(&mid).unwrap();
         self.homes.insert(track, (ShardId(u8::try_from(shard).unwrap()), spec.clone()));
-        self.send(shard, Command::Publish { peer, mid, track, spec });
+        self.send(shard, ShardCommand::Publish { peer, mid, track, spec });
         track
     }
 
@@ -174,7 +177,7 @@ impl World {
         let (peer, shard) = (client.id, client.shard);
         let mid = Mid::new(&mid).unwrap();
         self.homes.insert(track, (ShardId(u8::try_from(shard).unwrap()), spec.clone()));
-        self.send(shard, Command::Publish { peer, mid, track, spec });
+        self.send(shard, ShardCommand::Publish { peer, mid, track, spec });
         track
     }
 
@@ -183,7 +186,7 @@ impl World {
         let track = TrackKey(u64::try_from(self.homes.len()).unwrap() + 100);
         let spec = TrackSpec { kind, ..video_spec(0) };
         self.homes.insert(track, (ShardId(shard), spec.clone()));
-        self.send(usize::from(shard), Command::InjectTrack { track, spec });
+        self.send(usize::from(shard), ShardCommand::InjectTrack { track, spec });
         track
     }
 
@@ -196,19 +199,19 @@ impl World {
         };
         self.send(
             client.shard,
-            Command::Subscribe { peer: client.id, track, home, spec, msid, codec: None },
+            ShardCommand::Subscribe { peer: client.id, track, home, spec, msid, codec: None },
         );
     }
 
     pub(crate) fn unsubscribe(&self, client: usize, track: TrackKey) {
         let client = &self.clients[client];
-        self.send(client.shard, Command::Unsubscribe { peer: client.id, track });
+        self.send(client.shard, ShardCommand::Unsubscribe { peer: client.id, track });
     }
 
     pub(crate) fn view(&self, client: usize, track: TrackKey, quality_max: Quality) {
         let client = &self.clients[client];
         let settings = ViewSettings { quality_max, ..ViewSettings::default() };
-        self.send(client.shard, Command::View { peer: client.id, track, settings });
+        self.send(client.shard, ShardCommand::View { peer: client.id, track, settings });
     }
 
     /// Lets everything run until the condition holds.
@@ -237,19 +240,19 @@ impl World {
         std::thread::yield_now();
     }
 
-    fn on_event(&mut self, shard: ShardId, event: Event) {
+    fn on_event(&mut self, shard: ShardId, event: ShardEvent) {
         let find = |clients: &mut Vec<Client>, peer: &PeerId| {
             clients.iter().position(|client| client.id == *peer).unwrap()
         };
         match &event {
-            Event::Answer { peer, sdp, .. } => {
+            ShardEvent::Answer { peer, sdp, .. } => {
                 let index = find(&mut self.clients, peer);
                 let client = &mut self.clients[index];
                 client.publisher.on_answer(sdp);
                 client.answers += 1;
                 client.last_description = sdp.clone();
             }
-            Event::Offer { peer, sdp, .. } => {
+            ShardEvent::Offer { peer, sdp, .. } => {
                 let index = find(&mut self.clients, peer);
                 let client = &mut self.clients[index];
                 client.last_description = sdp.clone();
@@ -257,10 +260,10 @@ impl World {
                 client.answer = answer.clone();
                 let (peer, shard) = (client.id, client.shard);
                 if !self.unanswered.contains(&peer) {
-                    self.send(shard, Command::Answer { peer, sdp: answer });
+                    self.send(shard, ShardCommand::Answer { peer, sdp: answer });
                 }
             }
-            Event::SectionsNeeded { peer, audio, video } => {
+            ShardEvent::SectionsNeeded { peer, audio, video } => {
                 let index = find(&mut self.clients, peer);
                 let mut sections: Vec<(str0m::media::MediaKind, Direction, &[&str])> = Vec::new();
                 for _ in 0..*audio {
@@ -276,7 +279,7 @@ impl World {
         self.events.push((shard, event));
     }
 
-    pub(crate) fn has(&self, mut matches: impl FnMut(&Event) -> bool) -> bool {
+    pub(crate) fn has(&self, mut matches: impl FnMut(&ShardEvent) -> bool) -> bool {
         self.events.iter().any(|(_, event)| matches(event))
     }
 }
@@ -303,7 +306,7 @@ pub(crate) fn video_spec(encodings: usize) -> TrackSpec {
 impl Drop for World {
     fn drop(&mut self) {
         for shard in &self.shards.handles {
-            let _ = shard.send(Command::Stop);
+            let _ = shard.send(ShardCommand::Stop);
         }
     }
 }

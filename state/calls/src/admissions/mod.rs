@@ -1,11 +1,12 @@
-//! The door of a room: its lock, its waiting room, what hosts have decided about people, and its
+//! Admission to a room: its lock, its waiting room, what hosts have decided about people, and its
 //! breakout rooms.
 //!
-//! Most rooms have no door, and cost nothing here. The gateway asks [`verdict`] before it lets
-//! anybody join. A breakout room has the door of the room that it belongs to.
+//! Most rooms have no admission record, and cost nothing here. The gateway asks [`verdict`] before
+//! it lets anybody join. A breakout room has the admission record of the room that it belongs to.
 //!
-//! A door outlives its room by [`MEETING_KEPT_FOR`], because a room also closes when the node of
-//! all its participants dies. After that only the waiting room stays, for the next meeting.
+//! An admission record outlives its room by [`MEETING_KEPT_FOR`], because a room also closes when
+//! the node of all its participants dies. After that only the waiting room stays, for the next
+//! meeting.
 
 mod breakouts;
 mod room_events;
@@ -24,16 +25,16 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use state_machine::{
-    Domain, Growth, Tick, Transaction, door_table, outbox,
-    rooms::{RoomEvent, Rooms},
+    Domain, Growth, Tick, Transaction, admission_table, outbox,
+    rooms::{RoomDomainEvent, Rooms},
     standing_table,
 };
 pub use state_machine::{
-    door_model::{
-        Admission, Breakout, Door, MEETING_KEPT_FOR, Verdict, Visitor, Waiting, with_sound,
-        without_sound,
+    admission_model::{
+        AdmissionVerdict, Breakout, MEETING_KEPT_FOR, RoomAdmission, Visitor, VisitorStatus,
+        WaitingVisitor, with_sound, without_sound,
     },
-    door_table::DoorTable,
+    admission_table::AdmissionTable,
 };
 
 pub use self::{
@@ -41,26 +42,26 @@ pub use self::{
     visitors::{KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, verdict, visitor, visitors, waiting},
 };
 
-/// Most doors of all rooms.
-pub const DOORS_MAX: usize = 100_000;
-/// Most breakout rooms of one meeting that get a door of their own after their end. A host keeps a
-/// token for each that it has visited.
-pub const STRAY_DOORS_OF_MEETING_MAX: usize = 8;
-/// Doors that expire in one tick at most.
+/// Most admission records of all rooms.
+pub const ADMISSIONS_MAX: usize = 100_000;
+/// Most breakout rooms of one meeting that get an admission record of their own after their end. A
+/// host keeps a token for each that it has visited.
+pub const STRAY_ADMISSIONS_MAX: usize = 8;
+/// Admission records that expire in one tick at most.
 const EXPIRIES_MAX: usize = 16;
 
-/// A command about the door of a room.
+/// A command about admission to a room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct AdmissionCommand {
     /// The room, or one of its breakout rooms. It need not be open.
     pub room: RoomName,
     /// The change.
-    pub action: Action,
+    pub action: AdmissionAction,
 }
 
-/// A change of a door. Each is harmless when it is repeated.
+/// A change of a room's admission. Each is harmless when it is repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum AdmissionAction {
     /// Changes the settings that are given. Only an open room can be locked.
     Set {
         /// Whether newcomers are refused.
@@ -101,64 +102,69 @@ pub enum Action {
     Expire,
 }
 
-/// The door domain.
-pub struct Doors;
+/// The admission domain.
+pub struct Admissions;
 
-impl Domain for Doors {
-    const TAG: u8 = door_table::TAG;
+impl Domain for Admissions {
+    const TAG: u8 = admission_table::TAG;
     const TRACE_NAME: &'static str = "state::doors::Doors";
-    type Command = Command;
+    type Command = AdmissionCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &AdmissionCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-        let Command { room, action } = command;
+    fn apply(tx: &mut Transaction<'_>, command: AdmissionCommand) -> Result<(), NodeError> {
+        let AdmissionCommand { room, action } = command;
         check_length("room", room.as_str(), 1)?;
-        let mut door = match tx.state().doors.of(&room) {
-            Some(door) => door.clone(),
-            None if tx.state().doors.count() >= DOORS_MAX => {
-                let message = format!("{DOORS_MAX} rooms have a lock or a waiting room already");
+        let mut admission = match tx.state().admissions.of(&room) {
+            Some(admission) => admission.clone(),
+            None if tx.state().admissions.count() >= ADMISSIONS_MAX => {
+                let message =
+                    format!("{ADMISSIONS_MAX} rooms have a lock or a waiting room already");
                 return Err(NodeError::new(ErrorCode::TooMany, message));
             }
-            None => new_door(tx, room)?,
+            None => new_admission(tx, room)?,
         };
 
         let mut ended = Vec::new();
         match action {
-            Action::Knock { identity, name } => return visitors::knock(tx, &door, identity, name),
-            Action::Withdraw(identity) => {
-                visitors::withdraw(tx, &door, &identity);
+            AdmissionAction::Knock { identity, name } => {
+                return visitors::knock(tx, &admission, identity, name);
+            }
+            AdmissionAction::Withdraw(identity) => {
+                visitors::withdraw(tx, &admission, &identity);
                 return Ok(());
             }
-            Action::Expire => {
-                expire(tx, door);
+            AdmissionAction::Expire => {
+                expire(tx, admission);
                 return Ok(());
             }
-            Action::Set { locked, waiting_room } => set(tx, &mut door, locked, waiting_room)?,
-            Action::Decide { identity, admitted, muted } => {
-                visitors::decide(tx, &mut door, &identity, admitted, muted)?;
+            AdmissionAction::Set { locked, waiting_room } => {
+                set(tx, &mut admission, locked, waiting_room)?
             }
-            Action::OpenBreakouts(rooms) => breakouts::open(tx, &mut door, rooms)?,
-            Action::Assign { identity, destination } => {
-                breakouts::assign(tx, &mut door, &identity, &destination)?;
+            AdmissionAction::Decide { identity, admitted, muted } => {
+                visitors::decide(tx, &mut admission, &identity, admitted, muted)?;
             }
-            Action::CloseBreakouts => ended = breakouts::close(tx, &mut door),
+            AdmissionAction::OpenBreakouts(rooms) => breakouts::open(tx, &mut admission, rooms)?,
+            AdmissionAction::Assign { identity, destination } => {
+                breakouts::assign(tx, &mut admission, &identity, &destination)?;
+            }
+            AdmissionAction::CloseBreakouts => ended = breakouts::close(tx, &mut admission),
         }
 
         // What a host does to a closed room counts as its latest use.
-        door.closed_at = tx.state().rooms.room(&door.room).is_none().then_some(tx.at);
-        announce_change(tx, &door);
-        door_table::save(tx, door);
+        admission.closed_at = tx.state().rooms.room(&admission.room).is_none().then_some(tx.at);
+        announce_change(tx, &admission);
+        admission_table::save(tx, admission);
         breakouts::wind_up(tx, &ended);
         Ok(())
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         for event in events {
             let is_of_interest = matches!(
                 event.kind,
@@ -166,8 +172,10 @@ impl Domain for Doors {
                     | EventKind::RoomOpened(_)
                     | EventKind::RoomClosed(..)
             );
-            if is_of_interest && let Some(door) = tx.state().doors.of(&event.room).cloned() {
-                follow_event(tx, door, event);
+            if is_of_interest
+                && let Some(admission) = tx.state().admissions.of(&event.room).cloned()
+            {
+                follow_event(tx, admission, event);
             }
             if tx.level >= Level::RELEASE_0_4 {
                 room_events::update_standings(tx, event);
@@ -175,119 +183,127 @@ impl Domain for Doors {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
-        let due = tick.state.doors.due(tick.now).take(EXPIRIES_MAX);
-        due.map(|room| Command { room: room.clone(), action: Action::Expire }).collect()
+    fn due(tick: &Tick<'_>) -> Vec<AdmissionCommand> {
+        let due = tick.state.admissions.due(tick.now).take(EXPIRIES_MAX);
+        due.map(|room| AdmissionCommand { room: room.clone(), action: AdmissionAction::Expire })
+            .collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for AdmissionCommand {
     fn adds_data(&self) -> bool {
         false
     }
 }
 
-fn new_door(tx: &Transaction<'_>, room: RoomName) -> Result<Door, NodeError> {
+fn new_admission(tx: &Transaction<'_>, room: RoomName) -> Result<RoomAdmission, NodeError> {
     let is_stray = room.main_room() != room.as_str();
     if is_stray
         && tx.level >= Level::RELEASE_0_4
-        && tx.state().doors.count_strays(&room) >= STRAY_DOORS_OF_MEETING_MAX
+        && tx.state().admissions.count_strays(&room) >= STRAY_ADMISSIONS_MAX
     {
         let message = format!(
-            "this breakout room has ended, and {STRAY_DOORS_OF_MEETING_MAX} such rooms of its \
+            "this breakout room has ended, and {STRAY_ADMISSIONS_MAX} such rooms of its \
              meeting have a lock or a waiting room already"
         );
         return Err(NodeError::new(ErrorCode::TooMany, message));
     }
-    Ok(Door::new(room))
+    Ok(RoomAdmission::new(room))
 }
 
 fn set(
     tx: &mut Transaction<'_>,
-    door: &mut Door,
+    admission: &mut RoomAdmission,
     locked: Option<bool>,
     waiting_room: Option<bool>,
 ) -> Result<(), NodeError> {
     if locked == Some(true) {
-        check_open(tx, door)?;
+        check_open(tx, admission)?;
     }
 
-    let before = (door.locked, door.waiting_room);
-    door.locked = locked.unwrap_or(door.locked);
-    door.waiting_room = waiting_room.unwrap_or(door.waiting_room);
-    if !door.waiting_room {
-        visitors::clear_waiting(tx, &door.room);
+    let before = (admission.locked, admission.waiting_room);
+    admission.locked = locked.unwrap_or(admission.locked);
+    admission.waiting_room = waiting_room.unwrap_or(admission.waiting_room);
+    if !admission.waiting_room {
+        visitors::clear_waiting(tx, &admission.room);
     }
-    if before != (door.locked, door.waiting_room) {
-        let settings = json!({ "locked": door.locked, "waitingRoom": door.waiting_room });
-        outbox::on_announcement(tx, &door.room, "door_changed", "door", &format!("{settings}"));
+    if before != (admission.locked, admission.waiting_room) {
+        let settings = json!({ "locked": admission.locked, "waitingRoom": admission.waiting_room });
+        outbox::on_announcement(
+            tx,
+            &admission.room,
+            "door_changed",
+            "door",
+            &format!("{settings}"),
+        );
     }
     Ok(())
 }
 
-fn follow_event(tx: &mut Transaction<'_>, mut door: Door, event: &room::Event) {
-    let is_main_room = event.room == door.room;
+fn follow_event(tx: &mut Transaction<'_>, mut admission: RoomAdmission, event: &room::RoomEvent) {
+    let is_main_room = event.room == admission.room;
     match &event.kind {
         EventKind::ParticipantLeft(participant, reason) if !participant.kind.is_forwarded() => {
-            visitors::note_departure(tx, &mut door, participant, *reason);
+            visitors::note_departure(tx, &mut admission, participant, *reason);
         }
-        EventKind::RoomOpened(_) if is_main_room => door.closed_at = None,
+        EventKind::RoomOpened(_) if is_main_room => admission.closed_at = None,
         EventKind::RoomClosed(_, reason) if is_main_room => {
-            return follow_closure(tx, door, *reason);
+            return follow_closure(tx, admission, *reason);
         }
         _ => return,
     }
-    door_table::save(tx, door);
+    admission_table::save(tx, admission);
 }
 
-fn follow_closure(tx: &mut Transaction<'_>, mut door: Door, reason: LeaveReason) {
-    door.closed_at = Some(tx.at);
-    let ended = breakouts::end(tx, &mut door);
+fn follow_closure(tx: &mut Transaction<'_>, mut admission: RoomAdmission, reason: LeaveReason) {
+    admission.closed_at = Some(tx.at);
+    let ended = breakouts::end(tx, &mut admission);
     if reason == LeaveReason::RoomDeleted {
-        end_meeting(tx, &mut door);
-        door_table::save(tx, door);
+        end_meeting(tx, &mut admission);
+        admission_table::save(tx, admission);
         breakouts::delete_rooms(tx, &ended);
     } else {
-        door_table::save(tx, door);
+        admission_table::save(tx, admission);
     }
     breakouts::wind_up(tx, &ended);
 }
 
-fn expire(tx: &mut Transaction<'_>, mut door: Door) {
-    if door.expires_at().is_none_or(|at| at > tx.at) {
+fn expire(tx: &mut Transaction<'_>, mut admission: RoomAdmission) {
+    if admission.expires_at().is_none_or(|at| at > tx.at) {
         return;
     }
 
-    if door.has_meeting() {
-        end_meeting(tx, &mut door);
+    if admission.has_meeting() {
+        end_meeting(tx, &mut admission);
     } else {
-        door.waiting_room = false;
-        visitors::clear_waiting(tx, &door.room);
+        admission.waiting_room = false;
+        visitors::clear_waiting(tx, &admission.room);
     }
-    door_table::save(tx, door);
+    admission_table::save(tx, admission);
 }
 
 /// Forgets all but the waiting room.
-fn end_meeting(tx: &mut Transaction<'_>, door: &mut Door) {
-    door.locked = false;
-    visitors::clear(tx, door);
-    standing_table::forget_decisions(tx, &door.room);
+fn end_meeting(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) {
+    admission.locked = false;
+    visitors::clear(tx, admission);
+    standing_table::forget_decisions(tx, &admission.room);
 }
 
-/// Tells the participants of a room and of its breakout rooms to look at the door again. All of
+/// Tells the participants of a room and of its breakout rooms to read the admission again. All of
 /// them get the message, so it names nobody.
-fn announce_change(tx: &mut Transaction<'_>, door: &Door) {
-    let json = format!("{}", json!({ "locked": door.locked, "waitingRoom": door.waiting_room }));
-    for room in door.rooms() {
+fn announce_change(tx: &mut Transaction<'_>, admission: &RoomAdmission) {
+    let json =
+        format!("{}", json!({ "locked": admission.locked, "waitingRoom": admission.waiting_room }));
+    for room in admission.rooms() {
         let (room, json) = (room.clone(), json.clone());
-        tx.emit::<Rooms>(vec![RoomEvent::Announced { room, event: "door_changed", json }]);
+        tx.emit::<Rooms>(vec![RoomDomainEvent::Announced { room, event: "door_changed", json }]);
     }
 }
 
-fn check_open(tx: &Transaction<'_>, door: &Door) -> Result<(), NodeError> {
-    match tx.state().rooms.room(&door.room) {
+fn check_open(tx: &Transaction<'_>, admission: &RoomAdmission) -> Result<(), NodeError> {
+    match tx.state().rooms.room(&admission.room) {
         Some(_) => Ok(()),
-        None => Err(Reject::RoomNotFound { room: door.room.clone() }.into()),
+        None => Err(Reject::RoomNotFound { room: admission.room.clone() }.into()),
     }
 }
 

@@ -6,19 +6,19 @@ use proto::{
     id::{Identity, RoomName},
     room::{
         self, LeaveReason, Participant,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
     },
 };
 use state_machine::{
-    Domain as _, Transaction, door_table, ingress,
+    Domain as _, Transaction, admission_table, ingress,
     rooms::Rooms,
     standing_table::{self, Share},
 };
 
-use super::{Admission, Door, breakouts::is_person, visitors};
+use super::{RoomAdmission, VisitorStatus, breakouts::is_person, visitors};
 
-pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
+pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::RoomEvent) {
     let room = &event.room;
     match &event.kind {
         EventKind::TokensRevoked(identity) => put_out(tx, room, identity),
@@ -49,14 +49,14 @@ fn put_out(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity) {
     let meeting = tx.state().meeting_of(room).clone();
     standing_table::end(tx, &meeting, identity);
     ingress::end_with_makers(tx, &meeting);
-    let Some(mut door) = tx.state().doors.of(room).cloned() else { return };
+    let Some(mut admission) = tx.state().admissions.of(room).cloned() else { return };
 
-    let mut visitor = visitors::visitor(tx, &door, identity);
-    if visitor.admission == Admission::Admitted {
-        visitor.admission = Admission::Undecided;
-        let _has_a_row_already = visitors::remember(tx, &mut door, &visitor);
+    let mut visitor = visitors::visitor(tx, &admission, identity);
+    if visitor.status == VisitorStatus::Admitted {
+        visitor.status = VisitorStatus::Undecided;
+        let _has_a_row_already = visitors::remember(tx, &mut admission, &visitor);
     }
-    if door.breakouts.is_empty() {
+    if admission.breakouts.is_empty() {
         return;
     }
 
@@ -67,27 +67,30 @@ fn put_out(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity) {
     // After the revocation for somebody present comes their removal, which must still find them.
     if tx.state().rooms.participant(room, identity).is_none() {
         let leave = ParticipantAction::Leave { reason: LeaveReason::Removed };
-        act_in_other_rooms(tx, &door, room, identity, &leave);
+        act_in_other_rooms(tx, &admission, room, identity, &leave);
     }
 }
 
 /// With two tabs or devices, a person can be in several rooms of a meeting.
 fn act_in_other_rooms(
     tx: &mut Transaction<'_>,
-    door: &Door,
+    admission: &RoomAdmission,
     room: &RoomName,
     identity: &Identity,
     action: &ParticipantAction,
 ) {
-    let rooms = door.appearances(tx.state(), identity).map(|(other, _)| other.clone());
+    let rooms = admission.appearances(tx.state(), identity).map(|(other, _)| other.clone());
     let others: Vec<RoomName> = rooms.filter(|other| other != room).collect();
 
     // Other domains have yet to follow the event.
     let connecting = core::mem::take(&mut tx.connecting);
     for room in others {
-        let action =
-            Action::Participant { identity: identity.clone(), sid: None, action: action.clone() };
-        let _has_left_already = Rooms::apply(tx, room::Command { room, action });
+        let action = RoomAction::Participant {
+            identity: identity.clone(),
+            sid: None,
+            action: action.clone(),
+        };
+        let _has_left_already = Rooms::apply(tx, room::RoomCommand { room, action });
     }
     tx.connecting = connecting;
 }
@@ -119,23 +122,25 @@ fn note_join(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant) {
 }
 
 /// Changes both records of where somebody belongs: the standing, by which their tokens are judged,
-/// and the door's, by which they find back after a reload.
+/// and the admission record's, by which they find back after a reload.
 fn change_assignment(
     tx: &mut Transaction<'_>,
     room: &RoomName,
     identity: &Identity,
     edit: impl Fn(&mut Option<RoomName>),
 ) {
-    let Some(mut door) = tx.state().doors.of(room).cloned() else { return };
-    standing_table::change(tx, &door.room, identity, Share::Visit, |own| edit(&mut own.breakout));
+    let Some(mut admission) = tx.state().admissions.of(room).cloned() else { return };
+    standing_table::change(tx, &admission.room, identity, Share::Visit, |own| {
+        edit(&mut own.breakout)
+    });
 
-    let mut visitor = visitors::visitor(tx, &door, identity);
+    let mut visitor = visitors::visitor(tx, &admission, identity);
     let before = visitor.breakout.clone();
     edit(&mut visitor.breakout);
-    // A full door has no row about them that could be out of date.
-    if visitor.breakout != before && visitors::remember(tx, &mut door, &visitor).is_ok() {
-        standing_table::announce_change(tx, &door.room, Some(identity));
-        door_table::save(tx, door);
+    // A full admission record has no row about them that could be out of date.
+    if visitor.breakout != before && visitors::remember(tx, &mut admission, &visitor).is_ok() {
+        standing_table::announce_change(tx, &admission.room, Some(identity));
+        admission_table::save(tx, admission);
     }
 }
 
@@ -174,32 +179,35 @@ fn note_permission(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant)
         return;
     }
 
-    // As a decision of the door, it ends with the meeting.
-    let mut door = tx.state().doors.of(room).cloned().unwrap_or_else(|| Door::new(room.clone()));
-    let visitor = visitors::visitor(tx, &door, &who.identity);
-    if !tx.state().standings.has_room(&door.room, &who.identity, Share::Decision)
-        || visitors::remember(tx, &mut door, &visitor).is_err()
+    // As a decision about admission, it ends with the meeting.
+    let mut admission =
+        tx.state().admissions.of(room).cloned().unwrap_or_else(|| RoomAdmission::new(room.clone()));
+    let visitor = visitors::visitor(tx, &admission, &who.identity);
+    if !tx.state().standings.has_room(&admission.room, &who.identity, Share::Decision)
+        || visitors::remember(tx, &mut admission, &visitor).is_err()
     {
         return;
     }
-    standing_table::change(tx, &door.room, &who.identity, Share::Decision, |standing| {
+    standing_table::change(tx, &admission.room, &who.identity, Share::Decision, |standing| {
         standing.permission = Some(who.permission.clone());
     });
-    door_table::save(tx, door.clone());
+    admission_table::save(tx, admission.clone());
 
     let change = ParticipantAction::SetPermission { permission: who.permission.clone() };
-    act_in_other_rooms(tx, &door, room, &who.identity, &change);
+    act_in_other_rooms(tx, &admission, room, &who.identity, &change);
 }
 
 /// A guest who may not change their name gets it again at a knock. A host may have changed it.
 fn note_fixed_name(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant) {
     let kept = tx.state().standing(room, &who.identity).and_then(|own| own.permission.as_ref());
     let is_fixed = kept.is_some_and(|permission| !permission.can_update_metadata);
-    let Some(mut door) = tx.state().doors.of(room).filter(|_| is_fixed).cloned() else { return };
+    let Some(mut admission) = tx.state().admissions.of(room).filter(|_| is_fixed).cloned() else {
+        return;
+    };
 
-    let mut visitor = visitors::visitor(tx, &door, &who.identity);
+    let mut visitor = visitors::visitor(tx, &admission, &who.identity);
     if visitor.name != who.name {
         visitor.name.clone_from(&who.name);
-        let _has_a_row_already = visitors::remember(tx, &mut door, &visitor);
+        let _has_a_row_already = visitors::remember(tx, &mut admission, &visitor);
     }
 }

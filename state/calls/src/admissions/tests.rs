@@ -1,4 +1,4 @@
-//! Tests of doors.
+//! Tests of admission.
 
 use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use core::time::Duration;
@@ -11,13 +11,13 @@ use proto::{
     media::Source,
     room::{
         self, LeaveReason, Participant, RoomSettings,
-        command::{Action as RoomAction, ParticipantAction, RevokedTokens},
+        command::{ParticipantAction, RevokedTokens, RoomAction},
     },
     time::LogTime,
 };
 use state_machine::{
     Machine,
-    door_model::WAITING_ROOM_KEPT_FOR,
+    admission_model::WAITING_ROOM_KEPT_FOR,
     rooms::RoomTransactions,
     standings::{Derivation, Lapse},
     testing::Replica,
@@ -25,8 +25,8 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    Action, Breakout, Command, Doors, KNOCK_LASTS, MEETING_KEPT_FOR, Verdict, WAITING_MAX, verdict,
-    visitor, waiting, with_sound, without_sound,
+    AdmissionAction, AdmissionCommand, AdmissionVerdict, Admissions, Breakout, KNOCK_LASTS,
+    MEETING_KEPT_FOR, WAITING_MAX, verdict, visitor, waiting, with_sound, without_sound,
 };
 
 /// Identities of the form that links give.
@@ -34,36 +34,44 @@ const GUEST: &str = "guest-01234567890123456789";
 const HOST: &str = "host-01234567890123456789";
 const HOSTS_LINK: &str = "stoa:host-link";
 
-const NEWCOMER: Verdict = Verdict::Wait { until: None };
-const LOCK: Action = Action::Set { locked: Some(true), waiting_room: None };
-const WAITING_ROOM: Action = Action::Set { locked: None, waiting_room: Some(true) };
+const NEWCOMER: AdmissionVerdict = AdmissionVerdict::Wait { until: None };
+const LOCK: AdmissionAction = AdmissionAction::Set { locked: Some(true), waiting_room: None };
+const WAITING_ROOM: AdmissionAction =
+    AdmissionAction::Set { locked: None, waiting_room: Some(true) };
 
 /// Applies a command for the room "class", and checks that a restart would change nothing.
-fn act(replica: &mut Replica, action: Action) -> Result<(), ErrorCode> {
-    let outcome = replica.apply::<Doors>(&Command { room: "class".into(), action });
+fn act(replica: &mut Replica, action: AdmissionAction) -> Result<(), ErrorCode> {
+    let outcome = replica.apply::<Admissions>(&AdmissionCommand { room: "class".into(), action });
     let restored = Machine::restore(DOMAINS, &replica.rows).unwrap();
-    assert_eq!(restored.state().doors, replica.machine.state().doors);
+    assert_eq!(restored.state().admissions, replica.machine.state().admissions);
     outcome.map_err(|error| error.code)
 }
 
-fn knock(identity: &str) -> Action {
-    Action::Knock { identity: identity.into(), name: identity.into() }
+fn knock(identity: &str) -> AdmissionAction {
+    AdmissionAction::Knock { identity: identity.into(), name: identity.into() }
 }
 
-fn decide(identity: &str, admitted: bool) -> Action {
-    Action::Decide { identity: identity.into(), admitted: Some(admitted), muted: None }
+fn decide(identity: &str, admitted: bool) -> AdmissionAction {
+    AdmissionAction::Decide { identity: identity.into(), admitted: Some(admitted), muted: None }
 }
 
-fn answer(replica: &Replica, room: &str, identity: &str) -> Verdict {
+fn answer(replica: &Replica, room: &str, identity: &str) -> AdmissionVerdict {
     let state = replica.machine.state();
-    state.doors.of(&room.into()).map_or(Verdict::Enter, |door| {
-        verdict(state, &replica.rows, replica.at, door, &identity.into(), identity == "teacher")
+    state.admissions.of(&room.into()).map_or(AdmissionVerdict::Enter, |admission| {
+        verdict(
+            state,
+            &replica.rows,
+            replica.at,
+            admission,
+            &identity.into(),
+            identity == "teacher",
+        )
     })
 }
 
 fn waiting_names(replica: &Replica) -> Vec<String> {
-    let door = replica.machine.state().doors.of(&"class".into()).unwrap();
-    waiting(&replica.rows, replica.at, door).into_iter().map(|waiting| waiting.name).collect()
+    let admission = replica.machine.state().admissions.of(&"class".into()).unwrap();
+    waiting(&replica.rows, replica.at, admission).into_iter().map(|waiting| waiting.name).collect()
 }
 
 fn join(replica: &mut Replica, room: &str, identity: &str) {
@@ -89,7 +97,7 @@ fn transfer(replica: &mut Replica, from: &str, identity: &str, to: &str) {
     let join = RoomAction::Join { room_sid: "RM_2".into(), create, participant };
 
     let commands = [(from, leave), (to, join)];
-    let commands = commands.map(|(room, action)| room::Command { room: room.into(), action });
+    let commands = commands.map(|(room, action)| room::RoomCommand { room: room.into(), action });
     replica.apply::<RoomTransactions>(&commands.into()).unwrap();
 }
 
@@ -98,7 +106,7 @@ fn open_breakouts(replica: &mut Replica) -> [RoomName; 2] {
     let rooms = [7, 8].map(|number| RoomName::from("class").breakout(number));
     let breakouts = rooms.clone().map(|room| Breakout { room, title: "Group".into() });
     join(replica, "class", "teacher");
-    act(replica, Action::OpenBreakouts(breakouts.into())).unwrap();
+    act(replica, AdmissionAction::OpenBreakouts(breakouts.into())).unwrap();
     rooms
 }
 
@@ -140,18 +148,18 @@ fn a_lock_outlasts_the_loss_of_a_node_and_ends_with_the_meeting() {
     assert_eq!(act(&mut replica, LOCK), Err(ErrorCode::RoomNotFound));
     join(&mut replica, "class", "pupil-1");
     act(&mut replica, LOCK).unwrap();
-    assert_eq!(answer(&replica, "class", "pupil-1"), Verdict::Enter);
-    assert_eq!(answer(&replica, "class", "teacher"), Verdict::Enter);
+    assert_eq!(answer(&replica, "class", "pupil-1"), AdmissionVerdict::Enter);
+    assert_eq!(answer(&replica, "class", "teacher"), AdmissionVerdict::Enter);
 
     let until = replica.at;
     replica.room("class", RoomAction::Lose { node: NodeId(0), until }).unwrap();
     pass(&mut replica, Duration::from_secs(60));
     assert_eq!(replica.machine.state().rooms.count(), 0);
-    assert_eq!(answer(&replica, "class", "pupil-1"), Verdict::Enter);
-    assert_eq!(answer(&replica, "class", "pupil-2"), Verdict::Locked);
+    assert_eq!(answer(&replica, "class", "pupil-1"), AdmissionVerdict::Enter);
+    assert_eq!(answer(&replica, "class", "pupil-2"), AdmissionVerdict::Locked);
 
     pass(&mut replica, MEETING_KEPT_FOR);
-    assert_eq!(replica.machine.state().doors.count(), 0);
+    assert_eq!(replica.machine.state().admissions.count(), 0);
 }
 
 #[test]
@@ -168,16 +176,16 @@ fn a_waiting_room_is_there_before_its_meeting_and_for_the_next() {
     act(&mut replica, decide("pupil-1", true)).unwrap();
     act(&mut replica, decide("pupil-2", false)).unwrap();
     act(&mut replica, knock("pupil-2")).unwrap();
-    act(&mut replica, Action::Withdraw("pupil-3".into())).unwrap();
+    act(&mut replica, AdmissionAction::Withdraw("pupil-3".into())).unwrap();
     assert!(waiting_names(&replica).is_empty());
-    assert_eq!(answer(&replica, "class", "pupil-1"), Verdict::Enter);
-    assert_eq!(answer(&replica, "class", "pupil-2"), Verdict::Denied);
+    assert_eq!(answer(&replica, "class", "pupil-1"), AdmissionVerdict::Enter);
+    assert_eq!(answer(&replica, "class", "pupil-2"), AdmissionVerdict::Denied);
 
     replica.room("class", RoomAction::Close).unwrap();
     assert_eq!(answer(&replica, "class", "pupil-1"), NEWCOMER);
     assert_eq!(answer(&replica, "class", "pupil-2"), NEWCOMER);
     pass(&mut replica, WAITING_ROOM_KEPT_FOR);
-    assert_eq!(replica.machine.state().doors.count(), 0);
+    assert_eq!(replica.machine.state().admissions.count(), 0);
 }
 
 #[test]
@@ -209,20 +217,20 @@ fn a_removal_ends_an_admission_and_a_host_keeps_the_person_out() {
         leave(&mut replica, "class", pupil, LeaveReason::Removed);
     }
     assert_eq!(answer(&replica, "class", "pupil-1"), NEWCOMER);
-    assert_eq!(answer(&replica, "class", "pupil-2"), Verdict::Removed);
+    assert_eq!(answer(&replica, "class", "pupil-2"), AdmissionVerdict::Removed);
 
     act(&mut replica, decide("pupil-2", true)).unwrap();
-    assert_eq!(answer(&replica, "class", "pupil-2"), Verdict::Enter);
+    assert_eq!(answer(&replica, "class", "pupil-2"), AdmissionVerdict::Enter);
 }
 
 #[test]
-fn a_breakout_room_shares_the_door_and_keeps_the_main_room_open() {
+fn a_breakout_room_shares_the_admission_and_keeps_the_main_room_open() {
     let mut replica = Replica::new(DOMAINS);
     let room = RoomName::from("class").breakout(7);
     let open = |title: &str| {
-        Action::OpenBreakouts(vec![Breakout { room: room.clone(), title: title.into() }])
+        AdmissionAction::OpenBreakouts(vec![Breakout { room: room.clone(), title: title.into() }])
     };
-    let assign = |destination| Action::Assign { identity: "pupil-1".into(), destination };
+    let assign = |destination| AdmissionAction::Assign { identity: "pupil-1".into(), destination };
     join(&mut replica, "class", "pupil-1");
     act(&mut replica, open("Red")).unwrap();
     act(&mut replica, open("Red")).unwrap();
@@ -234,10 +242,10 @@ fn a_breakout_room_shares_the_door_and_keeps_the_main_room_open() {
     act(&mut replica, LOCK).unwrap();
     pass(&mut replica, Duration::from_secs(3_600));
     assert_eq!(replica.machine.state().rooms.count(), 2);
-    assert_eq!(answer(&replica, "class", "pupil-1"), Verdict::Enter);
-    assert_eq!(answer(&replica, room.as_str(), "pupil-2"), Verdict::Locked);
+    assert_eq!(answer(&replica, "class", "pupil-1"), AdmissionVerdict::Enter);
+    assert_eq!(answer(&replica, room.as_str(), "pupil-2"), AdmissionVerdict::Locked);
 
-    act(&mut replica, Action::CloseBreakouts).unwrap();
+    act(&mut replica, AdmissionAction::CloseBreakouts).unwrap();
     pass(&mut replica, Duration::from_secs(1));
     assert_eq!(replica.machine.state().rooms.room(&"class".into()), None);
 }
@@ -278,7 +286,7 @@ fn closing_breakout_rooms_ends_the_forwarding_into_them_and_closes_those_without
     forward_teacher(&mut replica, &blue);
     join(&mut replica, blue.as_str(), "latecomer");
 
-    act(&mut replica, Action::CloseBreakouts).unwrap();
+    act(&mut replica, AdmissionAction::CloseBreakouts).unwrap();
     let rooms = &replica.machine.state().rooms;
     assert_eq!(rooms.room(&red), None);
     let in_blue: Vec<&str> = rooms.participants(&blue).map(|who| who.identity.as_str()).collect();
@@ -293,8 +301,8 @@ fn a_breakout_room_outlasts_its_end_at_the_level_of_the_last_release() {
     let [red, _] = open_breakouts(&mut replica);
     forward_teacher(&mut replica, &red);
 
-    let close = Command { room: "class".into(), action: Action::CloseBreakouts };
-    replica.apply_at::<Doors>(Level::STORE, &close).unwrap();
+    let close = AdmissionCommand { room: "class".into(), action: AdmissionAction::CloseBreakouts };
+    replica.apply_at::<Admissions>(Level::STORE, &close).unwrap();
     assert_eq!(replica.machine.state().rooms.participants(&red).count(), 1);
 }
 
@@ -348,8 +356,11 @@ fn the_assignment_follows_every_move() {
     let [red, blue] = open_breakouts(&mut replica);
     let pupil = Identity::from("pupil-1");
     join(&mut replica, "class", "pupil-1");
-    act(&mut replica, Action::Assign { identity: pupil.clone(), destination: red.clone() })
-        .unwrap();
+    act(
+        &mut replica,
+        AdmissionAction::Assign { identity: pupil.clone(), destination: red.clone() },
+    )
+    .unwrap();
 
     for (from, to, expected) in [
         ("class", red.as_str(), Some(&red)),
@@ -360,8 +371,8 @@ fn the_assignment_follows_every_move() {
     ] {
         transfer(&mut replica, from, "pupil-1", to);
         let state = replica.machine.state();
-        let door = state.doors.of(&red).unwrap();
-        assert_eq!(visitor(&replica.rows, door, &pupil).breakout.as_ref(), expected, "{to}");
+        let admission = state.admissions.of(&red).unwrap();
+        assert_eq!(visitor(&replica.rows, admission, &pupil).breakout.as_ref(), expected, "{to}");
         assert_eq!(state.standing(&red, &pupil).and_then(|own| own.breakout.as_ref()), expected);
     }
 }

@@ -1,4 +1,4 @@
-//! Who waits at a door, and what was decided about whom.
+//! Who waits for admission, and what was decided about whom.
 
 use alloc::{format, string::String, vec::Vec};
 use core::time::Duration;
@@ -17,74 +17,75 @@ use state_machine::{
 };
 
 use super::{
-    Admission, Door, Doors, Verdict, Visitor, Waiting, announce_change, check_length, with_sound,
+    AdmissionVerdict, Admissions, RoomAdmission, Visitor, VisitorStatus, WaitingVisitor,
+    announce_change, check_length, with_sound,
 };
 
 /// Most people in one waiting room.
 pub const WAITING_MAX: usize = 500;
-/// Most people whom one door remembers.
+/// Most people whom one room remembers.
 pub const VISITORS_MAX: usize = 10_000;
 /// Whoever has not knocked for this long has gone. Browsers run a hidden tab's timers once a
 /// minute.
 pub const KNOCK_LASTS: Duration = Duration::from_secs(90);
 
 /// By main room and identity.
-const VISITORS: Table<Visitor> = Table::of::<Doors>(1);
+const VISITORS: Table<Visitor> = Table::of::<Admissions>(1);
 /// By main room and identity. Rows that have run out stay until the next knock.
-const WAITING: Table<Waiting> = Table::of::<Doors>(2);
+const WAITING: Table<WaitingVisitor> = Table::of::<Admissions>(2);
 
-/// What a door says to somebody. `is_host` passes lock and waiting room, but not a refusal.
+/// The verdict on somebody. `is_host` passes lock and waiting room, but not a refusal.
 #[must_use]
 pub fn verdict(
     state: &State,
     rows: &dyn View,
     now: LogTime,
-    door: &Door,
+    admission: &RoomAdmission,
     identity: &Identity,
     is_host: bool,
-) -> Verdict {
-    match visitor(rows, door, identity).admission {
-        Admission::Denied => return Verdict::Denied,
-        Admission::Removed => return Verdict::Removed,
-        Admission::Admitted => return Verdict::Enter,
-        Admission::Undecided => {}
+) -> AdmissionVerdict {
+    match visitor(rows, admission, identity).status {
+        VisitorStatus::Denied => return AdmissionVerdict::Denied,
+        VisitorStatus::Removed => return AdmissionVerdict::Removed,
+        VisitorStatus::Admitted => return AdmissionVerdict::Enter,
+        VisitorStatus::Undecided => {}
     }
-    if is_host || door.participant(state, identity).is_some() {
-        return Verdict::Enter;
+    if is_host || admission.participant(state, identity).is_some() {
+        return AdmissionVerdict::Enter;
     }
 
-    let until = WAITING.get(rows, &row_key(&door.room, identity)).map(|waiting| waiting.until);
+    let until = WAITING.get(rows, &row_key(&admission.room, identity)).map(|waiting| waiting.until);
     match until.filter(|until| *until > now) {
         // Those who waited before the room was locked can still be admitted.
-        until @ Some(_) => Verdict::Wait { until },
-        None if door.locked => Verdict::Locked,
-        None if door.waiting_room => Verdict::Wait { until: None },
-        None => Verdict::Enter,
+        until @ Some(_) => AdmissionVerdict::Wait { until },
+        None if admission.locked => AdmissionVerdict::Locked,
+        None if admission.waiting_room => AdmissionVerdict::Wait { until: None },
+        None => AdmissionVerdict::Enter,
     }
 }
 
-/// What a door remembers about somebody, which may be nothing.
+/// What a room remembers about somebody, which may be nothing.
 #[must_use]
-pub fn visitor(rows: &dyn View, door: &Door, identity: &Identity) -> Visitor {
-    VISITORS.get(rows, &row_key(&door.room, identity)).unwrap_or_else(|| Visitor {
+pub fn visitor(rows: &dyn View, admission: &RoomAdmission, identity: &Identity) -> Visitor {
+    VISITORS.get(rows, &row_key(&admission.room, identity)).unwrap_or_else(|| Visitor {
         identity: identity.clone(),
         name: String::new(),
-        admission: Admission::Undecided,
+        status: VisitorStatus::Undecided,
         muted: false,
         breakout: None,
     })
 }
 
-/// All whom a door remembers.
+/// All whom a room remembers.
 #[must_use]
-pub fn visitors(rows: &dyn View, door: &Door) -> Vec<Visitor> {
-    VISITORS.list(rows, &key(&[door.room.as_str()]), VISITORS_MAX)
+pub fn visitors(rows: &dyn View, admission: &RoomAdmission) -> Vec<Visitor> {
+    VISITORS.list(rows, &key(&[admission.room.as_str()]), VISITORS_MAX)
 }
 
 /// Those who wait, the first to knock first.
 #[must_use]
-pub fn waiting(rows: &dyn View, now: LogTime, door: &Door) -> Vec<Waiting> {
-    let mut waiting = waiting_rows(rows, &door.room);
+pub fn waiting(rows: &dyn View, now: LogTime, admission: &RoomAdmission) -> Vec<WaitingVisitor> {
+    let mut waiting = waiting_rows(rows, &admission.room);
     waiting.retain(|waiting| waiting.until > now);
     waiting.sort_by_key(|waiting| waiting.since);
     waiting
@@ -92,95 +93,99 @@ pub fn waiting(rows: &dyn View, now: LogTime, door: &Door) -> Vec<Waiting> {
 
 pub(super) fn knock(
     tx: &mut Transaction<'_>,
-    door: &Door,
+    admission: &RoomAdmission,
     identity: Identity,
     name: String,
 ) -> Result<(), NodeError> {
     check_length("identity", identity.as_str(), 1)?;
     check_length("name", &name, 0)?;
     // A host may have decided while the command was under way.
-    let Verdict::Wait { until } = verdict(tx.state(), tx, tx.at, door, &identity, false) else {
+    let AdmissionVerdict::Wait { until } =
+        verdict(tx.state(), tx, tx.at, admission, &identity, false)
+    else {
         return Ok(());
     };
 
-    let key = row_key(&door.room, &identity);
+    let key = row_key(&admission.room, &identity);
     if let Some(known) = WAITING.get(tx, &key).filter(|_| until.is_some()) {
         let until = tx.at + KNOCK_LASTS;
-        WAITING.put(tx, &key, &Waiting { until, ..known });
+        WAITING.put(tx, &key, &WaitingVisitor { until, ..known });
         return Ok(());
     }
 
     let now = tx.at;
     let (present, gone): (Vec<_>, Vec<_>) =
-        waiting_rows(tx, &door.room).into_iter().partition(|waiting| waiting.until > now);
+        waiting_rows(tx, &admission.room).into_iter().partition(|waiting| waiting.until > now);
     if present.len() >= WAITING_MAX {
         let message = format!("the waiting room is full: {WAITING_MAX} people wait");
         return Err(NodeError::new(ErrorCode::RoomFull, message));
     }
     for waiting in gone {
-        WAITING.remove(tx, &row_key(&door.room, &waiting.identity));
+        WAITING.remove(tx, &row_key(&admission.room, &waiting.identity));
     }
 
     let json = format!("{}", json!({ "identity": identity, "name": name }));
-    WAITING.put(tx, &key, &Waiting { identity, name, since: now, until: now + KNOCK_LASTS });
-    outbox::on_announcement(tx, &door.room, "visitor_waiting", "visitor", &json);
-    announce_change(tx, door);
+    WAITING.put(tx, &key, &WaitingVisitor { identity, name, since: now, until: now + KNOCK_LASTS });
+    outbox::on_announcement(tx, &admission.room, "visitor_waiting", "visitor", &json);
+    announce_change(tx, admission);
     Ok(())
 }
 
-pub(super) fn withdraw(tx: &mut Transaction<'_>, door: &Door, identity: &Identity) {
-    let key = row_key(&door.room, identity);
+pub(super) fn withdraw(tx: &mut Transaction<'_>, admission: &RoomAdmission, identity: &Identity) {
+    let key = row_key(&admission.room, identity);
     if WAITING.get(tx, &key).is_some() {
         WAITING.remove(tx, &key);
-        announce_change(tx, door);
+        announce_change(tx, admission);
     }
 }
 
 pub(super) fn decide(
     tx: &mut Transaction<'_>,
-    door: &mut Door,
+    admission: &mut RoomAdmission,
     identity: &Identity,
     admitted: Option<bool>,
     muted: Option<bool>,
 ) -> Result<(), NodeError> {
     check_length("identity", identity.as_str(), 1)?;
-    let key = row_key(&door.room, identity);
-    let present = door.participant(tx.state(), identity).map(|(_, who)| who.name.clone());
+    let key = row_key(&admission.room, identity);
+    let present = admission.participant(tx.state(), identity).map(|(_, who)| who.name.clone());
     let waiting = WAITING.get(tx, &key).map(|waiting| waiting.name);
 
-    let mut visitor = visitor(tx, door, identity);
-    let before = visitor.admission;
-    visitor.admission = match admitted {
+    let mut visitor = visitor(tx, admission, identity);
+    let before = visitor.status;
+    visitor.status = match admitted {
         None => before,
-        Some(true) => Admission::Admitted,
-        Some(false) if present.is_some() || before == Admission::Removed => Admission::Removed,
-        Some(false) => Admission::Denied,
+        Some(true) => VisitorStatus::Admitted,
+        Some(false) if present.is_some() || before == VisitorStatus::Removed => {
+            VisitorStatus::Removed
+        }
+        Some(false) => VisitorStatus::Denied,
     };
     visitor.muted = muted.unwrap_or(visitor.muted);
     if let Some(name) = present.or(waiting) {
         visitor.name = name;
     }
     if admitted == Some(false) {
-        check_room_for_standing(tx, door, identity)?;
+        check_room_for_standing(tx, admission, identity)?;
     }
-    remember(tx, door, &visitor)?;
+    remember(tx, admission, &visitor)?;
 
     if admitted == Some(false) {
-        standing_table::end(tx, &door.room, identity);
-        ingress::end_with_makers(tx, &door.room);
+        standing_table::end(tx, &admission.room, identity);
+        ingress::end_with_makers(tx, &admission.room);
     }
-    standing_table::change(tx, &door.room, identity, Share::Removal, |standing| {
+    standing_table::change(tx, &admission.room, identity, Share::Removal, |standing| {
         standing.is_kept_out = admitted.map_or(standing.is_kept_out, |admitted| !admitted);
         if muted == Some(false) {
             standing.permission = standing.permission.as_ref().map(with_sound);
         }
     });
 
-    if visitor.admission != before {
+    if visitor.status != before {
         WAITING.remove(tx, &key);
         let event = if admitted == Some(true) { "visitor_admitted" } else { "visitor_denied" };
         let json = format!("{}", json!({ "identity": identity, "name": visitor.name }));
-        outbox::on_announcement(tx, &door.room, event, "visitor", &json);
+        outbox::on_announcement(tx, &admission.room, event, "visitor", &json);
     }
     Ok(())
 }
@@ -188,12 +193,12 @@ pub(super) fn decide(
 /// Refuses a decision that would not reach somebody's tokens.
 pub(super) fn check_room_for_standing(
     tx: &Transaction<'_>,
-    door: &Door,
+    admission: &RoomAdmission,
     identity: &Identity,
 ) -> Result<(), NodeError> {
-    let is_present = door.participant(tx.state(), identity).is_some();
+    let is_present = admission.participant(tx.state(), identity).is_some();
     let share = if is_present { Share::Removal } else { Share::Decision };
-    if tx.state().standings.has_room(&door.room, identity, share) {
+    if tx.state().standings.has_room(&admission.room, identity, share) {
         return Ok(());
     }
     let message = format!(
@@ -202,49 +207,49 @@ pub(super) fn check_room_for_standing(
     Err(NodeError::new(ErrorCode::TooMany, message))
 }
 
-/// Whoever is inside passes the door. When they leave, they are noted so that they can come back.
+/// Whoever is inside is admitted. When they leave, they are noted so that they can come back.
 pub(super) fn note_departure(
     tx: &mut Transaction<'_>,
-    door: &mut Door,
+    admission: &mut RoomAdmission,
     participant: &Participant,
     reason: LeaveReason,
 ) {
-    let mut visitor = visitor(tx, door, &participant.identity);
-    let is_guarded = door.locked || door.waiting_room;
-    visitor.admission = match (visitor.admission, reason == LeaveReason::Removed) {
-        (Admission::Admitted, true) => Admission::Undecided,
-        (Admission::Undecided, false) if is_guarded => Admission::Admitted,
+    let mut visitor = visitor(tx, admission, &participant.identity);
+    let is_guarded = admission.locked || admission.waiting_room;
+    visitor.status = match (visitor.status, reason == LeaveReason::Removed) {
+        (VisitorStatus::Admitted, true) => VisitorStatus::Undecided,
+        (VisitorStatus::Undecided, false) if is_guarded => VisitorStatus::Admitted,
         _ => return,
     };
     visitor.name.clone_from(&participant.name);
     // Somebody for whom there is no place comes back as a newcomer.
-    remember(tx, door, &visitor).ok();
+    remember(tx, admission, &visitor).ok();
 }
 
-/// Stores a visitor, and counts a new one in `door`.
+/// Stores a visitor, and counts a new one in `admission`.
 pub(super) fn remember(
     tx: &mut Transaction<'_>,
-    door: &mut Door,
+    admission: &mut RoomAdmission,
     visitor: &Visitor,
 ) -> Result<(), NodeError> {
-    let key = row_key(&door.room, &visitor.identity);
+    let key = row_key(&admission.room, &visitor.identity);
     if VISITORS.get(tx, &key).is_none() {
-        if door.visitors >= VISITORS_MAX {
+        if admission.visitors >= VISITORS_MAX {
             let message = format!("the room remembers {VISITORS_MAX} people already");
             return Err(NodeError::new(ErrorCode::TooMany, message));
         }
-        door.visitors += 1;
+        admission.visitors += 1;
     }
     VISITORS.put(tx, &key, visitor);
     Ok(())
 }
 
 /// Forgets every decision.
-pub(super) fn clear(tx: &mut Transaction<'_>, door: &mut Door) {
-    for visitor in visitors(tx, door) {
-        VISITORS.remove(tx, &row_key(&door.room, &visitor.identity));
+pub(super) fn clear(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) {
+    for visitor in visitors(tx, admission) {
+        VISITORS.remove(tx, &row_key(&admission.room, &visitor.identity));
     }
-    door.visitors = 0;
+    admission.visitors = 0;
 }
 
 pub(super) fn clear_waiting(tx: &mut Transaction<'_>, room: &RoomName) {
@@ -253,7 +258,7 @@ pub(super) fn clear_waiting(tx: &mut Transaction<'_>, room: &RoomName) {
     }
 }
 
-fn waiting_rows(rows: &dyn View, room: &RoomName) -> Vec<Waiting> {
+fn waiting_rows(rows: &dyn View, room: &RoomName) -> Vec<WaitingVisitor> {
     WAITING.list(rows, &key(&[room.as_str()]), WAITING_MAX)
 }
 

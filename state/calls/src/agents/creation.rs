@@ -14,8 +14,8 @@ use state_machine::{
 };
 
 use super::{
-    Agents, Dispatch, DispatchSpec, Event, JOBS_MAX, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX, Job,
-    JobKey, JobType, Pool, Status, put_job,
+    AgentEvent, Agents, Dispatch, DispatchSpec, JOBS_MAX, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX,
+    Job, JobKey, JobType, Pool, Status, put_job,
 };
 
 /// The alphabet of sids.
@@ -72,7 +72,7 @@ pub(super) fn create_missing(tx: &mut Transaction<'_>, room: &RoomName, only: Op
                 }
                 let free = free.get_or_insert_with(|| free_jobs(&state, tx.level, room));
                 if *free == 0 {
-                    tx.emit::<Agents>(vec![Event::JobsRefused(room.clone())]);
+                    tx.emit::<Agents>(vec![AgentEvent::JobsRefused(room.clone())]);
                     return;
                 }
                 *free -= 1;

@@ -9,7 +9,7 @@ use proto::{
     level::Level,
     room::{
         self,
-        command::Action,
+        command::RoomAction,
         model::{ATTRIBUTES_BYTES_MAX, METADATA_BYTES_MAX, NAME_BYTES_MAX},
     },
 };
@@ -18,9 +18,9 @@ use state_machine::{
 };
 
 use super::{
-    AgentTable, Agents, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCH_BYTES_OF_ROOM_MAX,
-    DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec, Event, Opening, check_agent, check_length,
-    creation, lifecycle, select_jobs,
+    AgentEvent, AgentTable, Agents, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCH_BYTES_OF_ROOM_MAX,
+    DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec, Opening, check_agent, check_length, creation,
+    lifecycle, select_jobs,
 };
 
 /// The agent of a deleted dispatch has this long to leave by itself.
@@ -108,7 +108,7 @@ fn check_opening(
     tx: &Transaction<'_>,
     room: &RoomName,
     opening: Option<Opening>,
-) -> Result<Vec<room::Command>, NodeError> {
+) -> Result<Vec<room::RoomCommand>, NodeError> {
     let rooms = &tx.state().rooms;
     if rooms.room(room).is_some() {
         return Ok(Vec::new());
@@ -117,10 +117,10 @@ fn check_opening(
         return Err(room::Reject::RoomNotFound { room: room.clone() }.into());
     };
 
-    let command = |action| room::Command { room: room.clone(), action };
-    let create = command(Action::Create { sid: sid.clone(), settings });
+    let command = |action| room::RoomCommand { room: room.clone(), action };
+    let create = command(RoomAction::Create { sid: sid.clone(), settings });
     rooms.clone().apply_at_level(tx.at, tx.level, &create)?;
-    let set_delay = playout_delay.map(|delay| command(Action::SetPlayoutDelay { sid, delay }));
+    let set_delay = playout_delay.map(|delay| command(RoomAction::SetPlayoutDelay { sid, delay }));
     Ok([create].into_iter().chain(set_delay).collect())
 }
 
@@ -172,11 +172,11 @@ fn attribute_bytes(spec: &DispatchSpec) -> usize {
 fn commit(
     tx: &mut Transaction<'_>,
     row: RoomDispatches,
-    open: Vec<room::Command>,
+    open: Vec<room::RoomCommand>,
 ) -> Result<(), NodeError> {
     let room = row.room.clone();
     agent_table::put_dispatches(tx, row);
-    tx.emit::<Agents>(vec![Event::DispatchesChanged]);
+    tx.emit::<Agents>(vec![AgentEvent::DispatchesChanged]);
     for command in open {
         Rooms::apply(tx, command)?;
     }

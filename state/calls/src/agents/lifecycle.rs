@@ -9,7 +9,7 @@ use proto::{
     id::{Identity, NodeId, RoomName},
     room::{
         self, LeaveReason,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
         model::NAME_BYTES_MAX,
     },
 };
@@ -230,11 +230,11 @@ fn restart(tx: &mut Transaction<'_>, job: Job, failures: u32, last_error: String
 /// Removes the participant of an assignment from its room.
 fn remove_agent(tx: &mut Transaction<'_>, room: RoomName, assignment: Assignment) {
     let Presence::Present(sid) = assignment.presence else { return };
-    let action = Action::Participant {
+    let action = RoomAction::Participant {
         identity: assignment.identity,
         sid: Some(sid),
         action: ParticipantAction::Leave { reason: LeaveReason::Removed },
     };
     // It is rejected if the agent has left already.
-    let _ = Rooms::apply(tx, room::Command { room, action });
+    let _ = Rooms::apply(tx, room::RoomCommand { room, action });
 }

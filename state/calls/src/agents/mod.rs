@@ -64,7 +64,7 @@ const DUE_MAX: usize = 256;
 
 /// A command about agents. Applied twice in a row, each has the effect of one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum AgentCommand {
     /// Adds a dispatch to a room.
     CreateDispatch {
         /// The room.
@@ -156,7 +156,7 @@ pub enum JobAction {
 
 /// What the nodes' agent services act on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum AgentEvent {
     /// A job was made, changed or removed.
     JobChanged(JobKey),
     /// The dispatches of a room changed.
@@ -171,56 +171,56 @@ pub struct Agents;
 impl Domain for Agents {
     const TAG: u8 = agent_table::TAG;
     const TRACE_NAME: &'static str = "state::agents::Agents";
-    type Command = Command;
+    type Command = AgentCommand;
     type Output = ();
     type Reject = NodeError;
-    type Event = Event;
+    type Event = AgentEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &AgentCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: AgentCommand) -> Result<(), NodeError> {
         match command {
-            Command::CreateDispatch { room, opening, id, spec } => {
+            AgentCommand::CreateDispatch { room, opening, id, spec } => {
                 dispatches::create(tx, &room, opening, id, spec)
             }
-            Command::EnsureDispatches { room, opening, specs } => {
+            AgentCommand::EnsureDispatches { room, opening, specs } => {
                 dispatches::ensure(tx, &room, opening, specs)
             }
-            Command::DeleteDispatch { room, id } => dispatches::delete(tx, &room, &id),
-            Command::AddPool(pool) => add_pool(tx, pool),
-            Command::RemovePool(pool) => {
+            AgentCommand::DeleteDispatch { room, id } => dispatches::delete(tx, &room, &id),
+            AgentCommand::AddPool(pool) => add_pool(tx, pool),
+            AgentCommand::RemovePool(pool) => {
                 remove_pool(tx, &pool);
                 Ok(())
             }
-            Command::Job(key, action) => lifecycle::apply(tx, &key, action),
+            AgentCommand::Job(key, action) => lifecycle::apply(tx, &key, action),
         }
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         if !tx.state().agents.is_empty() {
             room_events::follow(tx, events);
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<AgentCommand> {
         let due = |job: &Job| {
             if job.is_expired(tick.now) {
-                return Some(Command::Job(job.key.clone(), JobAction::Expire));
+                return Some(AgentCommand::Job(job.key.clone(), JobAction::Expire));
             }
             let lost = job.running().filter(|assignment| {
                 assignment.socket == WorkerSocket::Open
                     && !tick.reachable.contains(&assignment.node)
             })?;
             let detach = JobAction::Detach { worker: lost.worker.clone(), by_worker: false };
-            Some(Command::Job(job.key.clone(), detach))
+            Some(AgentCommand::Job(job.key.clone(), detach))
         };
         tick.state.agents.jobs().filter_map(due).take(DUE_MAX).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for AgentCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -264,7 +264,7 @@ fn remove_pool(tx: &mut Transaction<'_>, pool: &Pool) {
 }
 
 fn put_job(tx: &mut Transaction<'_>, job: Job) {
-    tx.emit::<Agents>(vec![Event::JobChanged(job.key.clone())]);
+    tx.emit::<Agents>(vec![AgentEvent::JobChanged(job.key.clone())]);
     if !matches!(job.status, Status::Waiting { .. } | Status::Running(_)) {
         standing_table::announce_change(tx, &job.key.room, None);
     }
@@ -272,7 +272,7 @@ fn put_job(tx: &mut Transaction<'_>, job: Job) {
 }
 
 fn remove_job(tx: &mut Transaction<'_>, key: &JobKey) {
-    tx.emit::<Agents>(vec![Event::JobChanged(key.clone())]);
+    tx.emit::<Agents>(vec![AgentEvent::JobChanged(key.clone())]);
     standing_table::announce_change(tx, &key.room, None);
     agent_table::remove_job(tx, key);
 }

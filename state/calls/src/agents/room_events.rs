@@ -25,13 +25,13 @@ const SESSION_ATTRIBUTE: &str = "lk.agent.state";
 const STAYS_ATTRIBUTE: &str = "stoa.agent.stays";
 
 /// Reacts to the events of one command, which are all of one room.
-pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
     let closed = events.iter().find(|event| matches!(event.kind, EventKind::RoomClosed(..)));
     if let Some(closed) = closed {
         return on_room_closed(tx, &closed.room);
     }
 
-    for room::Event { room, kind } in events {
+    for room::RoomEvent { room, kind } in events {
         match kind {
             EventKind::RoomOpened(_) => creation::create_missing(tx, room, None),
             EventKind::TrackPublished(identity, _) => {

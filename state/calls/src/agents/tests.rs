@@ -10,7 +10,7 @@ use proto::{
     media::{MediaKind, Source},
     room::{
         LeaveReason, Participant, Publication, RoomSettings,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
     },
     store::{Direction, ScanControl, View as _, space},
 };
@@ -18,7 +18,7 @@ use state_machine::{Domain as _, Machine, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    ATTEMPTS_MAX, Agents, Command, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCHES_OF_ROOM_MAX,
+    ATTEMPTS_MAX, AgentCommand, Agents, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCHES_OF_ROOM_MAX,
     DispatchSpec, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX, Job, JobAction, JobType, Opening, Outcome,
     Pool, RestartPolicy, Status, WorkerSocket,
 };
@@ -51,7 +51,7 @@ impl Hall {
     }
 
     /// Applies a command, and checks that a restart of the node would lose nothing.
-    fn apply(&mut self, command: &Command) -> Result<(), NodeError> {
+    fn apply(&mut self, command: &AgentCommand) -> Result<(), NodeError> {
         let result = self.replica.apply::<Agents>(command);
         let restored = Machine::restore(DOMAINS, &self.replica.rows).unwrap();
         assert_eq!(restored.state().agents, self.replica.machine.state().agents);
@@ -59,13 +59,13 @@ impl Hall {
     }
 
     fn add_pool(&mut self, name: &str, job_type: JobType) {
-        self.apply(&Command::AddPool(pool(name, job_type))).unwrap();
+        self.apply(&AgentCommand::AddPool(pool(name, job_type))).unwrap();
     }
 
     fn ensure(&mut self, specs: Vec<DispatchSpec>) -> Result<(), NodeError> {
         let settings = RoomSettings::default();
         let opening = Some(Opening { sid: "RM_1".into(), settings, playout_delay: None });
-        self.apply(&Command::EnsureDispatches { room: ROOM.into(), opening, specs })
+        self.apply(&AgentCommand::EnsureDispatches { room: ROOM.into(), opening, specs })
     }
 
     fn join(&mut self, identity: &str) {
@@ -76,13 +76,16 @@ impl Hall {
             participant.kind = ParticipantKind::Agent;
         }
         let create = Some(RoomSettings::default());
-        let join =
-            Action::Join { room_sid: "RM_1".into(), create, participant: Box::new(participant) };
+        let join = RoomAction::Join {
+            room_sid: "RM_1".into(),
+            create,
+            participant: Box::new(participant),
+        };
         self.replica.room(ROOM, join).unwrap();
     }
 
     fn act(&mut self, identity: &str, action: ParticipantAction) {
-        let action = Action::Participant { identity: identity.into(), sid: None, action };
+        let action = RoomAction::Participant { identity: identity.into(), sid: None, action };
         self.replica.room(ROOM, action).unwrap();
     }
 
@@ -91,7 +94,7 @@ impl Hall {
     }
 
     fn change(&mut self, action: JobAction) {
-        self.apply(&Command::Job(self.job().key, action)).unwrap();
+        self.apply(&AgentCommand::Job(self.job().key, action)).unwrap();
     }
 
     fn assign(&mut self) {
@@ -173,7 +176,7 @@ fn a_late_worker_finds_the_open_room_once_for_each_namespace() {
     assert!(hall.job().is_waiting());
 
     let other = Pool { namespace: "other".into(), ..pool("", JobType::Room) };
-    hall.apply(&Command::AddPool(other)).unwrap();
+    hall.apply(&AgentCommand::AddPool(other)).unwrap();
     assert_eq!(hall.jobs().len(), 2);
 }
 
@@ -196,7 +199,7 @@ fn a_dispatch_outlasts_its_pool() {
     let mut hall = Hall::default();
     hall.add_pool("tutor", JobType::Room);
     hall.ensure(vec![named("tutor")]).unwrap();
-    hall.apply(&Command::RemovePool(pool("tutor", JobType::Room))).unwrap();
+    hall.apply(&AgentCommand::RemovePool(pool("tutor", JobType::Room))).unwrap();
     assert_eq!(hall.jobs(), []);
     assert_eq!(hall.replica.machine.state().agents.unserved().count(), 1);
 
@@ -255,7 +258,7 @@ fn a_room_has_a_limit_of_jobs() {
 fn dispatch_to(hall: &mut Hall, room: RoomName, specs: Vec<DispatchSpec>) -> Result<(), ErrorCode> {
     let settings = RoomSettings::default();
     let opening = Some(Opening { sid: "RM_1".into(), settings, playout_delay: None });
-    let command = Command::EnsureDispatches { room, opening, specs };
+    let command = AgentCommand::EnsureDispatches { room, opening, specs };
     hall.replica.apply::<Agents>(&command).map_err(|error| error.code)
 }
 
@@ -268,7 +271,7 @@ fn a_meeting_has_a_limit_of_jobs_and_leaves_others_theirs() {
     let mut hall = Hall::default();
     for number in 0..JOBS_OF_ROOM_MAX / DISPATCHES_OF_ROOM_MAX {
         let namespace = format!("{number}");
-        hall.apply(&Command::AddPool(Pool { namespace, ..pool("", JobType::Room) })).unwrap();
+        hall.apply(&AgentCommand::AddPool(Pool { namespace, ..pool("", JobType::Room) })).unwrap();
     }
     let specs = || vec![named(""); DISPATCHES_OF_ROOM_MAX];
     for number in 0..=JOBS_OF_MEETING_MAX / JOBS_OF_ROOM_MAX {
@@ -450,7 +453,7 @@ fn an_agent_that_hangs_up_stays_away() {
 #[test]
 fn the_agent_of_a_deleted_dispatch_is_removed_and_not_replaced() {
     let mut hall = Hall::talking(RestartPolicy::OnFailure);
-    let delete = Command::DeleteDispatch { room: ROOM.into(), id: hall.job().dispatch };
+    let delete = AgentCommand::DeleteDispatch { room: ROOM.into(), id: hall.job().dispatch };
     hall.apply(&delete).unwrap();
     assert_eq!(hall.apply(&delete).unwrap_err().code, ErrorCode::DispatchNotFound);
     assert!(hall.has("bot"));
@@ -465,8 +468,8 @@ fn the_agent_of_a_deleted_dispatch_is_removed_and_not_replaced() {
 #[test]
 fn dispatches_and_jobs_end_with_their_room() {
     let mut hall = Hall::talking(RestartPolicy::OnFailure);
-    hall.replica.room(ROOM, Action::Close).unwrap();
-    hall.apply(&Command::RemovePool(pool("", JobType::Room))).unwrap();
+    hall.replica.room(ROOM, RoomAction::Close).unwrap();
+    hall.apply(&AgentCommand::RemovePool(pool("", JobType::Room))).unwrap();
     assert_eq!(hall.jobs(), []);
     assert!(hall.replica.machine.state().agents.is_empty());
 }

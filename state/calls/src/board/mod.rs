@@ -30,7 +30,7 @@ pub use self::{
         AUTHOR_BYTES_MAX, BOARD_BYTES_MAX, DRAWERS_MAX, HOST_RESERVE_BYTES, ID_BYTES_MAX,
         PAGES_MAX, POINTS_MAX, TEXT_BYTES_MAX, check_page_fits, check_reader,
     },
-    model::{Action, Actor, Board, Command, Element, Kind, Page, Shape, Update},
+    model::{Actor, Board, BoardAction, BoardCommand, Element, Kind, Page, Shape, Update},
     rows::{elements, of_room, version},
     shares::{
         MEETING_ELEMENT_BYTES_MAX, MEETING_SLIDE_BYTES_MAX, MEETING_SLIDES_MAX, check_slide_fits,
@@ -43,43 +43,45 @@ pub struct Boards;
 impl Domain for Boards {
     const TAG: u8 = 28;
     const TRACE_NAME: &'static str = "state::board::Boards";
-    type Command = Command;
+    type Command = BoardCommand;
     /// The version of the board after the command.
     type Output = u32;
     type Reject = NodeError;
     type Event = ();
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &BoardCommand) -> Level {
         match command.action {
-            Action::SetPageWithinShare(_) => Level::RELEASE_0_4,
+            BoardAction::SetPageWithinShare(_) => Level::RELEASE_0_4,
             _ => Level::STORE,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<u32, NodeError> {
-        let Command { room, actor, action } = command;
+    fn apply(tx: &mut Transaction<'_>, command: BoardCommand) -> Result<u32, NodeError> {
+        let BoardCommand { room, actor, action } = command;
         if tx.state().rooms.room(&room).is_none() {
             return Err(room::Reject::RoomNotFound { room }.into());
         }
         checks::check_identity("identity", &actor.identity)?;
 
         match action {
-            Action::Update(change) => update(tx, &room, &actor, change),
-            Action::SetPage(page) => set_page(tx, &room, &actor, page),
-            Action::SetPageWithinShare(page) => {
+            BoardAction::Update(change) => update(tx, &room, &actor, change),
+            BoardAction::SetPage(page) => set_page(tx, &room, &actor, page),
+            BoardAction::SetPageWithinShare(page) => {
                 let bytes = blobs::require(tx, &page.slide)?.bytes;
                 check_slide_fits(tx.state(), tx, &room, &page.id, bytes)?;
                 set_page(tx, &room, &actor, page)
             }
-            Action::RemovePage { page } => remove_page(tx, &room, &actor, &page),
-            Action::Draw { page, id, shape } => drawing::draw(tx, &room, &actor, page, id, shape),
-            Action::Erase { page, id } => drawing::erase(tx, &room, &actor, &page, &id),
-            Action::Clear { page } => clear_page(tx, &room, &actor, &page),
+            BoardAction::RemovePage { page } => remove_page(tx, &room, &actor, &page),
+            BoardAction::Draw { page, id, shape } => {
+                drawing::draw(tx, &room, &actor, page, id, shape)
+            }
+            BoardAction::Erase { page, id } => drawing::erase(tx, &room, &actor, &page, &id),
+            BoardAction::Clear { page } => clear_page(tx, &room, &actor, &page),
         }?;
         Ok(version(tx, &room))
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         if tx.level < Level::STORE {
             return;
         }
@@ -96,9 +98,9 @@ impl Domain for Boards {
     }
 }
 
-impl Growth for Command {
+impl Growth for BoardCommand {
     fn adds_data(&self) -> bool {
-        use Action::{Clear, Draw, Erase, RemovePage, SetPage, SetPageWithinShare, Update};
+        use BoardAction::{Clear, Draw, Erase, RemovePage, SetPage, SetPageWithinShare, Update};
         match self.action {
             SetPage(_) | SetPageWithinShare(_) | Draw { .. } => true,
             Update(_) | RemovePage { .. } | Erase { .. } | Clear { .. } => false,

@@ -126,18 +126,18 @@ pub struct Actor {
 
 /// A command about a board.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct BoardCommand {
     /// Its room, which must be open.
     pub room: RoomName,
     /// Who asks.
     pub actor: Actor,
     /// The change.
-    pub action: Action,
+    pub action: BoardAction,
 }
 
 /// A change of a board. Applied twice in a row, each has the effect of one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum BoardAction {
     /// Changes settings.
     Update(Update),
     /// Adds a page at the end. Of a page that exists, it replaces the slide if it has one.

@@ -6,7 +6,7 @@ use proto::{id::RoomName, store::View};
 use serde::{Deserialize, Serialize};
 use state_machine::{
     Table, Transaction, key,
-    rooms::{RoomEvent, Rooms},
+    rooms::{RoomDomainEvent, Rooms},
 };
 
 use super::{Board, Boards, Element};
@@ -120,7 +120,7 @@ pub(super) fn announce(tx: &mut Transaction<'_>, room: &RoomName, change: Change
     let announcement = Announcement { version: version(tx, room), change };
     // Only a map with keys that are no texts fails, on every node alike.
     let json = serde_json::to_string(&announcement).unwrap_or_else(|_| "null".into());
-    tx.emit::<Rooms>(vec![RoomEvent::Announced { room: room.clone(), event: "board", json }]);
+    tx.emit::<Rooms>(vec![RoomDomainEvent::Announced { room: room.clone(), event: "board", json }]);
 }
 
 /// Changes the bytes of a room and of an author alike.

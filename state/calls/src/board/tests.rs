@@ -7,7 +7,7 @@ use proto::{
     error::ErrorCode,
     grant::Permission,
     id::RoomName,
-    room::{Participant, command::Action as RoomAction},
+    room::{Participant, command::RoomAction},
     store::{Direction, View as _, space},
 };
 use state_machine::{
@@ -18,7 +18,7 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    Action, Actor, BOARD_BYTES_MAX, Boards, Command, HOST_RESERVE_BYTES, Kind,
+    Actor, BOARD_BYTES_MAX, BoardAction, BoardCommand, Boards, HOST_RESERVE_BYTES, Kind,
     MEETING_ELEMENT_BYTES_MAX, MEETING_SLIDE_BYTES_MAX, MEETING_SLIDES_MAX, PAGES_MAX, POINTS_MAX,
     Page, Shape, Update, elements, of_room, rows,
 };
@@ -37,29 +37,29 @@ fn class() -> Replica {
     replica
 }
 
-fn act(replica: &mut Replica, identity: &str, action: Action) -> Result<u32, ErrorCode> {
+fn act(replica: &mut Replica, identity: &str, action: BoardAction) -> Result<u32, ErrorCode> {
     let actor = Actor { identity: identity.into(), is_host: identity == "teacher" };
-    let command = Command { room: "class".into(), actor, action };
+    let command = BoardCommand { room: "class".into(), actor, action };
     replica.apply::<Boards>(&command).map_err(|error| error.code)
 }
 
-fn stroke(page: &str, id: &str, points: usize) -> Action {
+fn stroke(page: &str, id: &str, points: usize) -> BoardAction {
     let points = vec![7; 2 * points];
     let shape =
         Shape { kind: Kind::Pen, color: "#102030".into(), size: 4, points, text: String::new() };
-    Action::Draw { page: page.into(), id: id.into(), shape }
+    BoardAction::Draw { page: page.into(), id: id.into(), shape }
 }
 
-fn erase(id: &str) -> Action {
-    Action::Erase { page: "1".into(), id: id.into() }
+fn erase(id: &str) -> BoardAction {
+    BoardAction::Erase { page: "1".into(), id: id.into() }
 }
 
-fn page(id: &str, slide: &str) -> Action {
-    Action::SetPage(Page { id: id.into(), slide: slide.into() })
+fn page(id: &str, slide: &str) -> BoardAction {
+    BoardAction::SetPage(Page { id: id.into(), slide: slide.into() })
 }
 
-fn open(open: bool) -> Action {
-    Action::Update(Update { open: Some(open), ..Update::default() })
+fn open(open: bool) -> BoardAction {
+    BoardAction::Update(Update { open: Some(open), ..Update::default() })
 }
 
 fn ids(replica: &Replica) -> Vec<String> {
@@ -71,7 +71,7 @@ fn store_blob(replica: &mut Replica, id: &str) {
 }
 
 fn store_blob_of(replica: &mut Replica, id: &str, bytes: u64) {
-    let create = blobs::Command::Create {
+    let create = blobs::BlobCommand::Create {
         id: id.into(),
         bytes,
         sha256: [0; 32],
@@ -79,7 +79,9 @@ fn store_blob_of(replica: &mut Replica, id: &str, bytes: u64) {
         unused_for: Duration::from_hours(24),
     };
     replica.apply::<Blobs>(&create).unwrap();
-    replica.apply::<Blobs>(&blobs::Command::Store { id: id.into(), nodes: Vec::new() }).unwrap();
+    replica
+        .apply::<Blobs>(&blobs::BlobCommand::Store { id: id.into(), nodes: Vec::new() })
+        .unwrap();
 }
 
 fn references(replica: &Replica, id: &str) -> u64 {
@@ -117,9 +119,10 @@ fn only_hosts_touch_the_work_of_others_and_decide_who_draws() {
     act(&mut replica, "teacher", open(true)).unwrap();
     act(&mut replica, "pupil-1", stroke("1", "a", 2)).unwrap();
     let drawers = Some(vec!["pupil-2".into()]);
-    let restrict = Action::Update(Update { restricted: Some(true), drawers, ..Update::default() });
+    let restrict =
+        BoardAction::Update(Update { restricted: Some(true), drawers, ..Update::default() });
 
-    let clear = Action::Clear { page: "1".into() };
+    let clear = BoardAction::Clear { page: "1".into() };
     for action in [erase("a"), stroke("1", "a", 3), restrict.clone(), open(false), clear] {
         assert_eq!(act(&mut replica, "pupil-2", action), Err(ErrorCode::NotPermitted));
     }
@@ -151,14 +154,14 @@ fn a_pupil_fills_only_a_share_and_the_last_part_is_for_hosts() {
     assert_eq!(fill(&mut replica, "pupil-2"), 0);
     assert!(fill(&mut replica, "teacher") > 400);
 
-    act(&mut replica, "teacher", Action::Clear { page: "1".into() }).unwrap();
+    act(&mut replica, "teacher", BoardAction::Clear { page: "1".into() }).unwrap();
     assert_eq!(fill(&mut replica, "pupil-1"), 120);
 }
 
 #[test]
 fn pages_are_bounded_and_the_shown_one_always_exists() {
     let mut replica = class();
-    let remove = |id: &str| Action::RemovePage { page: id.into() };
+    let remove = |id: &str| BoardAction::RemovePage { page: id.into() };
     assert_eq!(act(&mut replica, "teacher", remove("1")), Err(ErrorCode::NotPermitted));
     assert_eq!(act(&mut replica, "teacher", stroke("2", "a", 1)), Err(ErrorCode::NotFound));
 
@@ -198,15 +201,22 @@ fn a_closed_room_leaves_no_row_and_releases_its_slides() {
 }
 
 /// The teacher's action in the breakout room of this number, which is opened for it.
-fn act_in_breakout(replica: &mut Replica, number: usize, action: Action) -> Result<(), ErrorCode> {
+fn act_in_breakout(
+    replica: &mut Replica,
+    number: usize,
+    action: BoardAction,
+) -> Result<(), ErrorCode> {
     let room = RoomName::from("class").breakout(number as u64);
     replica.open(room.as_str());
     let actor = Actor { identity: "teacher".into(), is_host: true };
-    replica.apply::<Boards>(&Command { room, actor, action }).map(drop).map_err(|error| error.code)
+    replica
+        .apply::<Boards>(&BoardCommand { room, actor, action })
+        .map(drop)
+        .map_err(|error| error.code)
 }
 
-fn participants_slide(id: &str, slide: &str) -> Action {
-    Action::SetPageWithinShare(Page { id: id.into(), slide: slide.into() })
+fn participants_slide(id: &str, slide: &str) -> BoardAction {
+    BoardAction::SetPageWithinShare(Page { id: id.into(), slide: slide.into() })
 }
 
 #[test]
@@ -248,6 +258,6 @@ fn the_boards_of_a_meeting_share_the_bytes_of_their_elements() {
     });
     assert_eq!(taken.count(), MEETING_ELEMENT_BYTES_MAX / (128 + 4 * POINTS_MAX));
 
-    act_in_breakout(&mut replica, 0, Action::Clear { page: "1".into() }).unwrap();
+    act_in_breakout(&mut replica, 0, BoardAction::Clear { page: "1".into() }).unwrap();
     act(&mut replica, "pupil-1", stroke("1", "a", POINTS_MAX)).unwrap();
 }

@@ -32,7 +32,8 @@ use state_machine::{Domain, Growth, Tick, Transaction};
 pub use self::{
     findings::{Finding, FindingKind, findings},
     model::{
-        Call, Command, Departure, Evicted, NodeFate, Report, Session, SessionReport, Settings, Stay,
+        Call, CallHistoryCommand, Departure, Evicted, NodeFate, Report, Session, SessionReport,
+        Settings, Stay,
     },
     queries::{CallFilter, Page, call, calls, session, sessions, settings},
     samples::{SAMPLES_MAX, Sample},
@@ -49,25 +50,27 @@ pub struct CallHistory;
 impl Domain for CallHistory {
     const TAG: u8 = 29;
     const TRACE_NAME: &'static str = "state::call_history::CallHistory";
-    type Command = Command;
+    type Command = CallHistoryCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = Evicted;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &CallHistoryCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: CallHistoryCommand) -> Result<(), NodeError> {
         match command {
-            Command::Configure(settings) => rows::change_head(tx, |head| head.settings = settings),
-            Command::Report(report) => apply_report(tx, report),
-            Command::Sweep { lost_nodes } => sweep::apply(tx, &lost_nodes),
+            CallHistoryCommand::Configure(settings) => {
+                rows::change_head(tx, |head| head.settings = settings)
+            }
+            CallHistoryCommand::Report(report) => apply_report(tx, report),
+            CallHistoryCommand::Sweep { lost_nodes } => sweep::apply(tx, &lost_nodes),
         }
         Ok(())
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         if tx.level >= Level::STORE {
             events.iter().for_each(|event| room_events::follow(tx, event));
         }
@@ -77,12 +80,12 @@ impl Domain for CallHistory {
         erasure::erase(tx, people, from)
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<CallHistoryCommand> {
         sweep::due(tick).into_iter().collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for CallHistoryCommand {
     fn adds_data(&self) -> bool {
         false
     }

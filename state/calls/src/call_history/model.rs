@@ -211,7 +211,7 @@ impl NodeFate {
 
 /// A change of the history. Each is harmless when it is applied twice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum CallHistoryCommand {
     /// Replaces the settings.
     Configure(Settings),
     /// Adds what a node knows of its sessions.

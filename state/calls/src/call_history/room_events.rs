@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use proto::{
     id::{Identity, NodeId, RoomName},
-    room::{Device, Event, LeaveReason, Participant, event::EventKind},
+    room::{Device, LeaveReason, Participant, RoomEvent, event::EventKind},
 };
 use state_machine::Transaction;
 
@@ -24,7 +24,7 @@ const SUMMARY_AFTER: Duration = Duration::from_secs(3);
 /// The most stays of a session; the oldest gives way.
 const STAYS_MAX: usize = 16;
 
-pub(super) fn follow(tx: &mut Transaction<'_>, event: &Event) {
+pub(super) fn follow(tx: &mut Transaction<'_>, event: &RoomEvent) {
     let room = &event.room;
     match &event.kind {
         EventKind::ParticipantJoined(participant) => on_joined(tx, room, participant),

@@ -7,7 +7,7 @@ use proto::{id::NodeId, level::Level, store::View, time::LogTime};
 use state_machine::{Tick, Transaction};
 
 use super::{
-    CallHistory, Command, Evicted,
+    CallHistory, CallHistoryCommand, Evicted,
     model::SessionKey,
     room_events,
     rows::{self, ENDED, SUMMARIES, SUSPECTS},
@@ -31,7 +31,7 @@ enum Removal {
     Limit,
 }
 
-pub(super) fn due(tick: &Tick<'_>) -> Option<Command> {
+pub(super) fn due(tick: &Tick<'_>) -> Option<CallHistoryCommand> {
     if tick.level < Level::STORE {
         return None;
     }
@@ -45,7 +45,7 @@ pub(super) fn due(tick: &Tick<'_>) -> Option<Command> {
         || suspects.first().is_some_and(|suspect| suspect.until <= tick.now)
         || SUMMARIES.list(tick.rows, &[], 1).first().is_some_and(|(at, _)| *at <= tick.now)
         || is_removal_due(tick.rows, tick.now);
-    is_due.then_some(Command::Sweep { lost_nodes })
+    is_due.then_some(CallHistoryCommand::Sweep { lost_nodes })
 }
 
 pub(super) fn apply(tx: &mut Transaction<'_>, lost_nodes: &BTreeSet<NodeId>) {

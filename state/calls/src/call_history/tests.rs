@@ -7,7 +7,7 @@ use proto::{
     id::NodeId,
     room::{
         LeaveReason, Participant, RoomSettings,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
     },
     store::space,
     time::LogTime,
@@ -23,7 +23,7 @@ const DAY: Duration = Duration::from_hours(24);
 fn join(replica: &mut Replica, room: &str, session: &str, node: u16) {
     let identity = session.split('.').next().unwrap();
     let participant = Participant::new(format!("PA_{session}").into(), identity.into());
-    let action = Action::Join {
+    let action = RoomAction::Join {
         room_sid: format!("RM_{room}_{session}").into(),
         create: Some(RoomSettings::default()),
         participant: Box::new(Participant { node: NodeId(node), ..participant }),
@@ -32,7 +32,7 @@ fn join(replica: &mut Replica, room: &str, session: &str, node: u16) {
 }
 
 fn act(replica: &mut Replica, room: &str, identity: &str, action: ParticipantAction) {
-    let action = Action::Participant { identity: identity.into(), sid: None, action };
+    let action = RoomAction::Participant { identity: identity.into(), sid: None, action };
     replica.room(room, action).unwrap();
 }
 
@@ -44,11 +44,11 @@ fn report(replica: &mut Replica, session: &str, is_stopping: bool, samples: Vec<
     let session = format!("PA_{session}").into();
     let sessions = vec![SessionReport { session, device: None, samples }];
     let report = Report { node: NodeId(2), is_stopping, sessions };
-    replica.apply::<CallHistory>(&Command::Report(report)).unwrap();
+    replica.apply::<CallHistory>(&CallHistoryCommand::Report(report)).unwrap();
 }
 
 fn configure(replica: &mut Replica, settings: Settings) {
-    replica.apply::<CallHistory>(&Command::Configure(settings)).unwrap();
+    replica.apply::<CallHistory>(&CallHistoryCommand::Configure(settings)).unwrap();
 }
 
 fn all_calls(replica: &Replica) -> Vec<Call> {
@@ -97,7 +97,7 @@ fn a_call_lasts_from_the_first_join_to_the_last_departure() {
     leave(&mut replica, "hall", "pupil", LeaveReason::MediaFailed);
     leave(&mut replica, "hall", "teacher", LeaveReason::ClientInitiated);
     replica.at = LogTime(9_000);
-    replica.room("hall", Action::Close).unwrap();
+    replica.room("hall", RoomAction::Close).unwrap();
 
     let call = call(&replica.rows, "RM_1").unwrap();
     assert_eq!((call.started_at, call.ended_at), (LogTime(1_000), Some(LogTime(2_000))));
@@ -157,7 +157,7 @@ fn a_short_incident_keeps_its_edges_in_a_series_of_eight_hours() {
 fn a_repeated_report_changes_nothing_and_a_late_one_counts() {
     let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "pupil", 2);
-    replica.room("hall", Action::Close).unwrap();
+    replica.room("hall", RoomAction::Close).unwrap();
 
     report(&mut replica, "pupil", false, vec![sample(0, 0), sample(1, 300)]);
     let once = replica.rows.clone();
@@ -183,7 +183,7 @@ fn retention_counts_for_each_session_and_leaves_no_row_behind() {
     replica.tick(&[1]);
     assert_eq!(story(&replica), ["teacher present []"]);
 
-    replica.room("hall", Action::Close).unwrap();
+    replica.room("hall", RoomAction::Close).unwrap();
     replica.at = LogTime(0) + DAY * 16;
     replica.tick(&[1]);
     assert_eq!((row_count(&replica), replica.tick(&[1])), (1, 0), "only the head stays");
@@ -196,7 +196,7 @@ fn beyond_the_limit_the_sessions_that_ended_first_give_way() {
     join(&mut replica, "open", "teacher", 1);
     for room in ["first", "second"] {
         join(&mut replica, room, room, 1);
-        replica.room(room, Action::Close).unwrap();
+        replica.room(room, RoomAction::Close).unwrap();
     }
     replica.tick(&[1]);
 
@@ -281,7 +281,7 @@ fn calls_are_found_by_room_and_identity_page_by_page() {
     {
         join(&mut replica, room, session, 1);
         join(&mut replica, room, &format!("{session}.again"), 1);
-        replica.room(room, Action::Close).unwrap();
+        replica.room(room, RoomAction::Close).unwrap();
     }
 
     let pages = |room: Option<&str>, identity: Option<&str>| {

@@ -40,7 +40,7 @@ pub struct Requester {
 
 /// A command about a data blob.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum DataBlobCommand {
     /// Stores a blob of a participant, in place of one with the same key.
     Store(Requester, DataBlob),
 }
@@ -51,17 +51,17 @@ pub struct DataBlobs;
 impl Domain for DataBlobs {
     const TAG: u8 = 20;
     const TRACE_NAME: &'static str = "state::data_blobs::DataBlobs";
-    type Command = Command;
+    type Command = DataBlobCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &DataBlobCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-        let Command::Store(owner, blob) = command;
+    fn apply(tx: &mut Transaction<'_>, command: DataBlobCommand) -> Result<(), NodeError> {
+        let DataBlobCommand::Store(owner, blob) = command;
         check_permission(tx.state(), &owner)?;
         let bytes = check_limits(tx, &owner.sid, &blob)?;
         shares::check(tx, &owner.room, &owner.sid, bytes)?;
@@ -71,7 +71,7 @@ impl Domain for DataBlobs {
         Ok(())
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         if tx.level < Level::STORE {
             return;
         }
@@ -103,7 +103,7 @@ impl Domain for DataBlobs {
     }
 }
 
-impl Growth for Command {
+impl Growth for DataBlobCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Store(..) => true,

@@ -8,7 +8,7 @@ use proto::{
     id::RoomName,
     room::{
         self, LeaveReason, Participant, RoomSettings,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
         data_blob::{DATA_BLOB_BYTES_MAX, DATA_BLOBS_MAX, DataBlob},
     },
 };
@@ -19,7 +19,7 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    BLOBS, Command, DataBlobs, Requester, contents,
+    BLOBS, DataBlobCommand, DataBlobs, Requester, contents,
     shares::{ALLOWANCE_BYTES, BY_MEETING, BY_OWNER, MEETING_SHARED_BYTES_MAX},
 };
 
@@ -28,14 +28,14 @@ fn requester(room: &str, identity: &str) -> Requester {
     Requester { room: room.into(), identity: identity.into(), sid }
 }
 
-fn join(who: &Requester, permission: Permission) -> room::Command {
+fn join(who: &Requester, permission: Permission) -> room::RoomCommand {
     let participant = Participant::new(who.sid.clone(), who.identity.clone());
-    let action = Action::Join {
+    let action = RoomAction::Join {
         room_sid: format!("RM_{}", who.room).into(),
         create: Some(RoomSettings::default()),
         participant: Box::new(Participant { permission, ..participant }),
     };
-    room::Command { room: who.room.clone(), action }
+    room::RoomCommand { room: who.room.clone(), action }
 }
 
 fn enter(replica: &mut Replica, identity: &str, permission: Permission) -> Requester {
@@ -46,7 +46,9 @@ fn enter(replica: &mut Replica, identity: &str, permission: Permission) -> Reque
 
 fn store(replica: &mut Replica, who: &Requester, key: &str, bytes: usize) -> Result<(), ErrorCode> {
     let blob = DataBlob { key: key.into(), contents: vec![7; bytes] };
-    replica.apply::<DataBlobs>(&Command::Store(who.clone(), blob)).map_err(|error| error.code)
+    replica
+        .apply::<DataBlobs>(&DataBlobCommand::Store(who.clone(), blob))
+        .map_err(|error| error.code)
 }
 
 fn fetch(replica: &Replica, who: &Requester, owner: &str, key: &str) -> Result<Vec<u8>, ErrorCode> {
@@ -110,7 +112,7 @@ fn blobs_end_with_their_session_and_with_the_room() {
     assert_eq!(rows(&replica), 0);
 
     store(&mut replica, &again, "a", 1).unwrap();
-    replica.room("hall", Action::Close).unwrap();
+    replica.room("hall", RoomAction::Close).unwrap();
     assert_eq!(rows(&replica), 0);
 }
 
@@ -121,8 +123,8 @@ fn blobs_move_with_their_participant() {
     store(&mut replica, &ada, "a", 1).unwrap();
 
     let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
-    let action = Action::Participant { identity: "ada".into(), sid: None, action };
-    let leave = room::Command { room: "hall".into(), action };
+    let action = RoomAction::Participant { identity: "ada".into(), sid: None, action };
+    let leave = room::RoomCommand { room: "hall".into(), action };
     let moved = requester("yard", "ada");
     replica.apply::<RoomTransactions>(&vec![leave, join(&moved, Permission::default())]).unwrap();
 
@@ -137,7 +139,7 @@ fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
     let ada = enter(&mut replica, "ada", Permission::default());
     store(&mut replica, &ada, "a", 1).unwrap();
 
-    let forward = Action::Forward {
+    let forward = RoomAction::Forward {
         source: "hall".into(),
         identity: "ada".into(),
         room_sid: "RM_yard".into(),
@@ -146,7 +148,7 @@ fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
     replica.room("yard", forward).unwrap();
     assert_eq!(fetch(&replica, &requester("yard", "ben"), "ada", "a"), Err(ErrorCode::NotFound));
 
-    replica.room("yard", Action::Close).unwrap();
+    replica.room("yard", RoomAction::Close).unwrap();
     assert_eq!(fetch(&replica, &ada, "ada", "a"), Ok(vec![7]));
 }
 
@@ -165,10 +167,10 @@ fn large_blobs_share_the_bytes_of_their_meeting_until_their_owners_leave() {
     assert_eq!(store(&mut replica, &ada, "a", ALLOWANCE_BYTES - 1), Ok(()));
 
     for room in &rooms {
-        replica.room(room.as_str(), Action::Close).unwrap();
+        replica.room(room.as_str(), RoomAction::Close).unwrap();
     }
     assert_eq!(store(&mut replica, &ada, "a", largest), Ok(()));
-    replica.room("hall", Action::Close).unwrap();
+    replica.room("hall", RoomAction::Close).unwrap();
     for table in [BY_MEETING, BY_OWNER] {
         assert_eq!(table.list(&replica.rows, &[], 1), Vec::<usize>::new());
     }

@@ -44,18 +44,18 @@ pub struct Note {
 
 /// A command about a note.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct NoteCommand {
     /// Its room, which must be open.
     pub room: RoomName,
     /// Its id.
     pub id: String,
     /// The change.
-    pub action: Action,
+    pub action: NoteAction,
 }
 
 /// A change of a note.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum NoteAction {
     /// Pins it, or replaces its text. The same text again changes nothing.
     Pin {
         /// The text.
@@ -73,31 +73,31 @@ pub struct Notes;
 impl Domain for Notes {
     const TAG: u8 = 7;
     const TRACE_NAME: &'static str = "state::notes::Notes";
-    type Command = Command;
+    type Command = NoteCommand;
     /// The note that was pinned or unpinned.
     type Output = Note;
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &NoteCommand) -> Level {
         Level::JOBS
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Note, NodeError> {
-        let Command { room, id, action } = command;
+    fn apply(tx: &mut Transaction<'_>, command: NoteCommand) -> Result<Note, NodeError> {
+        let NoteCommand { room, id, action } = command;
         if tx.state().rooms.room(&room).is_none() {
             return Err(room::Reject::RoomNotFound { room }.into());
         }
         check_length("id", &id, 1, ID_BYTES_MAX)?;
         match action {
-            Action::Pin { text, author } => {
+            NoteAction::Pin { text, author } => {
                 pin(tx, &room, Note { id, text, author, updated_at: tx.at })
             }
-            Action::Unpin => unpin(tx, &room, &id),
+            NoteAction::Unpin => unpin(tx, &room, &id),
         }
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         for event in events.iter().filter(|event| matches!(event.kind, EventKind::RoomClosed(..))) {
             for note in of_room(tx, &event.room) {
                 NOTES.remove(tx, &key(&[event.room.as_str(), &note.id]));
@@ -106,11 +106,11 @@ impl Domain for Notes {
     }
 }
 
-impl Growth for Command {
+impl Growth for NoteCommand {
     fn adds_data(&self) -> bool {
         match self.action {
-            Action::Pin { .. } => true,
-            Action::Unpin => false,
+            NoteAction::Pin { .. } => true,
+            NoteAction::Unpin => false,
         }
     }
 }

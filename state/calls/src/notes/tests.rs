@@ -2,15 +2,15 @@
 
 use alloc::{format, string::ToString as _};
 
-use proto::{error::ErrorCode, room::command::Action as RoomAction, time::LogTime};
+use proto::{error::ErrorCode, room::command::RoomAction, time::LogTime};
 use state_machine::testing::Replica;
 use state_registry::DOMAINS;
 
-use super::{Action, Command, NOTES_MAX, Notes, TEXT_BYTES_MAX, of_room};
+use super::{NOTES_MAX, NoteAction, NoteCommand, Notes, TEXT_BYTES_MAX, of_room};
 
-fn pin(room: &str, id: &str, text: &str) -> Command {
-    let action = Action::Pin { text: text.into(), author: "host".into() };
-    Command { room: room.into(), id: id.into(), action }
+fn pin(room: &str, id: &str, text: &str) -> NoteCommand {
+    let action = NoteAction::Pin { text: text.into(), author: "host".into() };
+    NoteCommand { room: room.into(), id: id.into(), action }
 }
 
 #[test]

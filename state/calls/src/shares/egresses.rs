@@ -4,8 +4,8 @@ use alloc::{boxed::Box, format, vec::Vec};
 
 use proto::{
     egress::{
-        Command, Egress,
-        command::{Action, Start},
+        Egress, EgressCommand,
+        command::{EgressAction, Start},
     },
     error::{ErrorCode, NodeError},
     id::EgressId,
@@ -31,7 +31,7 @@ pub struct ParticipantEgresses;
 impl Domain for ParticipantEgresses {
     const TAG: u8 = EGRESSES_TAG;
     const TRACE_NAME: &'static str = "state::shares::egresses::ParticipantEgresses";
-    type Command = ByUser<Command>;
+    type Command = ByUser<EgressCommand>;
     type Output = Option<Box<Egress>>;
     type Reject = NodeError;
     type Event = ();
@@ -45,13 +45,13 @@ impl Domain for ParticipantEgresses {
         let id = command.egress.clone();
         let is_repeated = tx.state().egresses.egress(&id).is_some();
         let start = match &command.action {
-            Action::Start(start) if !is_repeated => start,
+            EgressAction::Start(start) if !is_repeated => start,
             _ => return Ok(Egresses::apply(tx, command)?),
         };
 
         check_user(&user)?;
         // The meeting's hosts could not stop it.
-        if tx.state().doors.is_ended_breakout(&start.room) {
+        if tx.state().admissions.is_ended_breakout(&start.room) {
             return Err(room::Reject::RoomNotFound { room: start.room.clone() }.into());
         }
         check_shares(tx, &user, &command, start)?;
@@ -71,7 +71,7 @@ impl Domain for ParticipantEgresses {
 fn check_shares(
     tx: &Transaction<'_>,
     user: &User,
-    command: &Command,
+    command: &EgressCommand,
     start: &Start,
 ) -> Result<(), NodeError> {
     let state = tx.state();

@@ -6,8 +6,8 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::IngressId,
     ingress::{
-        Action, Command, INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress, IngressParticipant,
-        METADATA_ALLOWANCE_BYTES, SHARED_BYTES_MAX,
+        INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress, IngressAction, IngressCommand,
+        IngressParticipant, METADATA_ALLOWANCE_BYTES, SHARED_BYTES_MAX,
     },
     level::Level,
     room,
@@ -47,7 +47,7 @@ pub struct ParticipantIngresses;
 impl Domain for ParticipantIngresses {
     const TAG: u8 = INGRESSES_TAG;
     const TRACE_NAME: &'static str = "state::shares::ingresses::ParticipantIngresses";
-    type Command = ByUser<Command>;
+    type Command = ByUser<IngressCommand>;
     type Output = Option<Box<Ingress>>;
     type Reject = NodeError;
     type Event = ();
@@ -90,11 +90,14 @@ impl Domain for ParticipantIngresses {
 ///
 /// # Errors
 /// A share is used up, or the room is a breakout room that has ended.
-pub fn check_ingress_of_participant(state: &State, command: &Command) -> Result<(), NodeError> {
+pub fn check_ingress_of_participant(
+    state: &State,
+    command: &IngressCommand,
+) -> Result<(), NodeError> {
     let Some(addition) = Addition::of(state, command) else { return Ok(()) };
     let room = &addition.guest.room;
     // Its ingress would never be deleted, and the meeting's hosts would not see it.
-    if addition.is_new && state.doors.is_ended_breakout(room) {
+    if addition.is_new && state.admissions.is_ended_breakout(room) {
         return Err(room::Reject::RoomNotFound { room: room.clone() }.into());
     }
 
@@ -114,11 +117,11 @@ struct Addition<'a> {
 
 impl<'a> Addition<'a> {
     /// `None` for other commands, which are never refused for a share.
-    fn of(state: &State, command: &'a Command) -> Option<Self> {
+    fn of(state: &State, command: &'a IngressCommand) -> Option<Self> {
         let id = &command.ingress;
         let before = state.ingresses.ingress(id);
-        let ((Action::Create { guest, .. }, None) | (Action::Update { guest }, Some(_))) =
-            (&command.action, before)
+        let ((IngressAction::Create { guest, .. }, None)
+        | (IngressAction::Update { guest }, Some(_))) = (&command.action, before)
         else {
             return None;
         };

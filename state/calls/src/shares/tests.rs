@@ -5,7 +5,7 @@ use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use proto::{
     egress::{
         self, AutoEgress, EgressSpec,
-        command::{Action as EgressAction, Quota, Start, StreamNaming},
+        command::{EgressAction, Quota, Start, StreamNaming},
         model::NAME_RESERVED_FOR,
     },
     error::ErrorCode,
@@ -14,7 +14,7 @@ use proto::{
         self, IngressParticipant, Input, METADATA_ALLOWANCE_BYTES, Reject, SHARED_BYTES_MAX,
     },
     level::Level,
-    room::{command::Action as RoomAction, model::METADATA_BYTES_MAX},
+    room::{command::RoomAction, model::METADATA_BYTES_MAX},
     store::space,
 };
 use state_machine::{
@@ -26,7 +26,7 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::*;
-use crate::doors::{self, Breakout, Doors};
+use crate::admissions::{self, Admissions, Breakout};
 
 const QUOTA: Quota = Quota { egresses: 4, minutes: 0 };
 const NO_EGRESS: Result<(), ErrorCode> = Err(ErrorCode::TooManyMixes);
@@ -42,13 +42,18 @@ fn school() -> Replica {
         replica.open(room);
     }
     let breakouts = vec![Breakout { room: RED.into(), title: "Red".into() }];
-    change_door(&mut replica, "hall", doors::Action::OpenBreakouts(breakouts)).unwrap();
+    change_admission(&mut replica, "hall", admissions::AdmissionAction::OpenBreakouts(breakouts))
+        .unwrap();
     replica
 }
 
-fn change_door(replica: &mut Replica, room: &str, action: doors::Action) -> Result<(), ErrorCode> {
+fn change_admission(
+    replica: &mut Replica,
+    room: &str,
+    action: admissions::AdmissionAction,
+) -> Result<(), ErrorCode> {
     replica
-        .apply::<Doors>(&doors::Command { room: room.into(), action })
+        .apply::<Admissions>(&admissions::AdmissionCommand { room: room.into(), action })
         .map_err(|error| error.code)
 }
 
@@ -75,12 +80,12 @@ fn start(replica: &mut Replica, identity: &str, room: &str, id: &str) -> Result<
         spec: EgressSpec::default(),
         quota: QUOTA,
     }));
-    let command = egress::Command { egress: id.into(), action };
+    let command = egress::EgressCommand { egress: id.into(), action };
     submit::<ParticipantEgresses, _>(replica, identity, command)
 }
 
 fn stop(replica: &mut Replica, id: &str) {
-    let stop = egress::Command { egress: id.into(), action: EgressAction::Stop };
+    let stop = egress::EgressCommand { egress: id.into(), action: EgressAction::Stop };
     replica.apply::<Egresses>(&stop).unwrap();
 }
 
@@ -95,18 +100,22 @@ fn guest(room: &str, id: &str, metadata_bytes: usize) -> Box<IngressParticipant>
     })
 }
 
-fn create(room: &str, id: &str, metadata_bytes: usize) -> ingress::Command {
+fn create(room: &str, id: &str, metadata_bytes: usize) -> ingress::IngressCommand {
     let input = Input::Stream { name: "show".into() };
-    let action = ingress::Action::Create { input, guest: guest(room, id, metadata_bytes) };
-    ingress::Command { ingress: id.into(), action }
+    let action = ingress::IngressAction::Create { input, guest: guest(room, id, metadata_bytes) };
+    ingress::IngressCommand { ingress: id.into(), action }
 }
 
-fn update(room: &str, id: &str, metadata_bytes: usize) -> ingress::Command {
-    let action = ingress::Action::Update { guest: guest(room, id, metadata_bytes) };
-    ingress::Command { ingress: id.into(), action }
+fn update(room: &str, id: &str, metadata_bytes: usize) -> ingress::IngressCommand {
+    let action = ingress::IngressAction::Update { guest: guest(room, id, metadata_bytes) };
+    ingress::IngressCommand { ingress: id.into(), action }
 }
 
-fn ask(replica: &mut Replica, identity: &str, command: ingress::Command) -> Result<(), ErrorCode> {
+fn ask(
+    replica: &mut Replica,
+    identity: &str,
+    command: ingress::IngressCommand,
+) -> Result<(), ErrorCode> {
     submit::<ParticipantIngresses, _>(replica, identity, command)
 }
 
@@ -183,7 +192,8 @@ fn automatic_egresses_count_for_their_meeting() {
             participant: None,
             track: None,
         }));
-        let started = replica.apply::<Egresses>(&egress::Command { egress: id.into(), action });
+        let started =
+            replica.apply::<Egresses>(&egress::EgressCommand { egress: id.into(), action });
         assert_eq!(started.unwrap().is_some(), starts, "{room}");
     }
 }
@@ -251,7 +261,9 @@ fn participants_leave_bytes_to_back_ends_and_those_do_not_fill_the_memory() {
 #[test]
 fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
     let ends: [fn(&mut Replica); 2] = [
-        |replica| change_door(replica, "hall", doors::Action::CloseBreakouts).unwrap(),
+        |replica| {
+            change_admission(replica, "hall", admissions::AdmissionAction::CloseBreakouts).unwrap()
+        },
         |replica| replica.room("hall", RoomAction::Close).unwrap(),
     ];
     for end in ends {
@@ -264,7 +276,10 @@ fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
         assert_eq!(ingress_ids(&replica), ["backend", "main"]);
         assert_eq!(ask(&mut replica, "ada", create(RED, "late", 0)), Err(ErrorCode::RoomNotFound));
 
-        let delete = ingress::Command { ingress: "main".into(), action: ingress::Action::Delete };
+        let delete = ingress::IngressCommand {
+            ingress: "main".into(),
+            action: ingress::IngressAction::Delete,
+        };
         replica.apply::<Ingresses>(&delete).unwrap();
         assert!(!has_rows::<ParticipantIngresses>(&replica));
     }
@@ -273,7 +288,9 @@ fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
 #[test]
 fn the_egresses_of_breakout_rooms_end_with_those() {
     let ends: [fn(&mut Replica); 2] = [
-        |replica| change_door(replica, "hall", doors::Action::CloseBreakouts).unwrap(),
+        |replica| {
+            change_admission(replica, "hall", admissions::AdmissionAction::CloseBreakouts).unwrap()
+        },
         |replica| replica.room("hall", RoomAction::Close).unwrap(),
     ];
     for end in ends {
@@ -297,13 +314,14 @@ fn a_room_that_only_looks_like_a_breakout_room_has_not_ended() {
 }
 
 #[test]
-fn breakout_rooms_that_have_ended_get_few_doors_of_their_own() {
+fn breakout_rooms_that_have_ended_get_few_admission_records_of_their_own() {
     let mut replica = school();
-    let waiting_room = || doors::Action::Set { locked: None, waiting_room: Some(true) };
+    let waiting_room =
+        || admissions::AdmissionAction::Set { locked: None, waiting_room: Some(true) };
     for number in 0..100 {
         let ended = RoomName::from("hall").breakout(number);
-        change_door(&mut replica, ended.as_str(), waiting_room()).ok();
+        change_admission(&mut replica, ended.as_str(), waiting_room()).ok();
     }
-    assert!(replica.machine.state().doors.count() <= 1 + doors::STRAY_DOORS_OF_MEETING_MAX);
-    change_door(&mut replica, "yard", waiting_room()).unwrap();
+    assert!(replica.machine.state().admissions.count() <= 1 + admissions::STRAY_ADMISSIONS_MAX);
+    change_admission(&mut replica, "yard", waiting_room()).unwrap();
 }

@@ -8,12 +8,13 @@ use proto::{
     grant::Permission,
     id::{Identity, RoomName},
     im::{
-        AccountState, ConversationId, Entity, Event, Role, UserId, event::GroupPart, id::SessionId,
+        AccountState, ChatEvent, ConversationId, Entity, Role, UserId, event::GroupPart,
+        id::SessionId,
     },
     level::Level,
     room::{
         self, LeaveReason,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
     },
     store::View,
     time::LogTime,
@@ -122,28 +123,32 @@ pub(super) fn clear(tx: &mut Transaction<'_>, conversation: &ConversationId) {
     }
 }
 
-pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[Event]) {
+pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
     for event in events {
         match event {
             // Its tokens are revoked. A login that is spared, as by a new password, stays.
-            Event::AccountChanged { user, state, .. } => {
+            ChatEvent::AccountChanged { user, state, .. } => {
                 let is_active = *state == AccountState::Active;
                 put_out_of_calls(tx, user, |caller| !is_active || caller.logins.contains(&None));
             }
-            Event::SessionEnded { user, session, .. } => {
+            ChatEvent::SessionEnded { user, session, .. } => {
                 put_out_of_calls(tx, user, |caller| caller.logins.contains(&Some(*session)));
             }
-            Event::Changed { entity: Entity::Block(blocked), .. } => {
+            ChatEvent::Changed { entity: Entity::Block(blocked), .. } => {
                 let callers = BY_USER.list(tx, &key(&[blocked.as_str()]), usize::MAX);
                 review(tx, &callers);
             }
-            Event::GroupChanged { group, part: GroupPart::Members, user: Some(user), .. } => {
+            ChatEvent::GroupChanged {
+                group, part: GroupPart::Members, user: Some(user), ..
+            } => {
                 let caller = find(tx, &ConversationId::Group(group.clone()), user);
                 review(tx, caller.as_slice());
             }
-            Event::Left { group, .. }
-            | Event::Dismissed { group }
-            | Event::GroupChanged { group, part: GroupPart::Info | GroupPart::Members, .. } => {
+            ChatEvent::Left { group, .. }
+            | ChatEvent::Dismissed { group }
+            | ChatEvent::GroupChanged {
+                group, part: GroupPart::Info | GroupPart::Members, ..
+            } => {
                 let callers = of_conversation(tx, &ConversationId::Group(group.clone()));
                 review(tx, &callers);
             }
@@ -221,8 +226,8 @@ impl Caller {
     fn act(&self, tx: &mut Transaction<'_>, action: ParticipantAction) {
         let identity = self.identity();
         if tx.state().rooms.participant(&self.room, &identity).is_some() {
-            let action = Action::Participant { identity, sid: None, action };
-            let _is_there = Rooms::apply(tx, room::Command { room: self.room.clone(), action });
+            let action = RoomAction::Participant { identity, sid: None, action };
+            let _is_there = Rooms::apply(tx, room::RoomCommand { room: self.room.clone(), action });
         }
     }
 }

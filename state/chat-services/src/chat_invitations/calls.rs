@@ -76,16 +76,16 @@ pub struct Call {
 
 /// A change of a conversation's call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct ChatCallCommand {
     /// The conversation.
     pub conversation: ConversationId,
     /// The change.
-    pub action: Action,
+    pub action: ChatCallAction,
 }
 
 /// What a user, or time, does to a call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum ChatCallAction {
     /// Begins a call, or joins the one that began meanwhile.
     Start {
         /// The caller.
@@ -114,7 +114,7 @@ pub enum Action {
 
 /// A call began, changed or ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Event {
+pub struct ChatCallEvent {
     /// The call now.
     pub call: Call,
     /// For whom it began to ring.
@@ -139,18 +139,20 @@ pub fn ringing_for(rows: &dyn View, user: &UserId) -> Vec<Call> {
     calls.filter(|call| check_member(rows, &call.conversation, user).is_ok()).collect()
 }
 
-pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, NodeError> {
-    let Command { conversation, action } = command;
+pub(super) fn apply(tx: &mut Transaction<'_>, command: ChatCallCommand) -> Result<Call, NodeError> {
+    let ChatCallCommand { conversation, action } = command;
     match &action {
-        Action::Start { user, .. } | Action::Answer { user, .. } | Action::Join(user) => {
+        ChatCallAction::Start { user, .. }
+        | ChatCallAction::Answer { user, .. }
+        | ChatCallAction::Join(user) => {
             check_may_enter(tx, &conversation, user)?;
         }
-        Action::Decline(user) => check_member(tx, &conversation, user)?,
-        Action::Check => {}
+        ChatCallAction::Decline(user) => check_member(tx, &conversation, user)?,
+        ChatCallAction::Check => {}
     }
 
     let Some(before) = of_conversation(tx, &conversation) else {
-        let Action::Start { user, seq, room, is_video } = action else {
+        let ChatCallAction::Start { user, seq, room, is_video } = action else {
             return Err(NodeError::new(ErrorCode::NotFound, "the conversation has no call"));
         };
         let call = Call {
@@ -168,12 +170,13 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
         insert(tx, &call);
         callers::add(tx, &call.conversation, &call.room, &call.caller);
         let rung = call.ringing.iter().cloned().collect();
-        let event = Event { call: call.clone(), rung, settled: Vec::new(), missed: Vec::new() };
+        let event =
+            ChatCallEvent { call: call.clone(), rung, settled: Vec::new(), missed: Vec::new() };
         tx.emit::<ChatInvitations>(vec![event]);
         return Ok(call);
     };
 
-    if let Action::Start { seq, .. } = action
+    if let ChatCallAction::Start { seq, .. } = action
         && seq != before.seq
     {
         // Two users called at once, and the call has the first one's message.
@@ -183,18 +186,18 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
 
     let mut call = before.clone();
     match &action {
-        Action::Answer { user, device } => call.answer(user, device, tx.at)?,
-        Action::Start { user, .. } | Action::Join(user) => call.join(user, tx.at),
-        Action::Decline(user) => call.decline(user),
-        Action::Check => call.check(tx.at, is_occupied(tx, &before.room)),
+        ChatCallAction::Answer { user, device } => call.answer(user, device, tx.at)?,
+        ChatCallAction::Start { user, .. } | ChatCallAction::Join(user) => call.join(user, tx.at),
+        ChatCallAction::Decline(user) => call.decline(user),
+        ChatCallAction::Check => call.check(tx.at, is_occupied(tx, &before.room)),
     }
     let actor = match &action {
-        Action::Start { user, .. } | Action::Answer { user, .. } => Some(user),
-        Action::Join(user) | Action::Decline(user) => Some(user),
-        Action::Check => None,
+        ChatCallAction::Start { user, .. } | ChatCallAction::Answer { user, .. } => Some(user),
+        ChatCallAction::Join(user) | ChatCallAction::Decline(user) => Some(user),
+        ChatCallAction::Check => None,
     };
     replace(tx, &before, &call, actor);
-    if let Some(user) = actor.filter(|_| !matches!(action, Action::Decline(_))) {
+    if let Some(user) = actor.filter(|_| !matches!(action, ChatCallAction::Decline(_))) {
         callers::add(tx, &call.conversation, &call.room, user);
     }
     Ok(call)
@@ -202,7 +205,7 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
 
 /// Ends the calls whose last participant has hung up. One who was cut off may come back, so that
 /// room waits for its next check.
-pub(super) fn follow_rooms(tx: &mut Transaction<'_>, events: &[room::Event]) {
+pub(super) fn follow_rooms(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
     for event in events {
         let is_departure = matches!(
             event.kind,
@@ -222,11 +225,11 @@ pub(super) fn follow_rooms(tx: &mut Transaction<'_>, events: &[room::Event]) {
     }
 }
 
-pub(super) fn due(tick: &Tick<'_>) -> impl Iterator<Item = Command> {
+pub(super) fn due(tick: &Tick<'_>) -> impl Iterator<Item = ChatCallCommand> {
     let now = tick.now;
     let checks = CHECKS.list(tick.rows, &[], LISTED_MAX).into_iter();
     let due = checks.take_while(move |(at, _)| *at <= now);
-    due.map(|(_, conversation)| Command { conversation, action: Action::Check })
+    due.map(|(_, conversation)| ChatCallCommand { conversation, action: ChatCallAction::Check })
 }
 
 impl Call {
@@ -345,7 +348,7 @@ fn replace(tx: &mut Transaction<'_>, before: &Call, call: &Call, actor: Option<&
     let (settled, missed): (Vec<_>, Vec<_>) = silenced.partition(|user| Some(user) == actor);
     let is_news = call.outcome.is_some() || before.answered_at != call.answered_at;
     if is_news || before.ringing != call.ringing {
-        let event = Event { call: call.clone(), rung: Vec::new(), settled, missed };
+        let event = ChatCallEvent { call: call.clone(), rung: Vec::new(), settled, missed };
         tx.emit::<ChatInvitations>(vec![event]);
     }
 }
@@ -382,7 +385,7 @@ fn change_message(
     seq: Sequence,
     action: MessageAction,
 ) {
-    let action = im::Action::Message { conversation, seq, action };
+    let action = im::ChatAction::Message { conversation, seq, action };
     // The message may have been deleted meanwhile.
-    let _ = Chat::apply(tx, im::Command { actor: Actor::Backend { user: None }, action });
+    let _ = Chat::apply(tx, im::ChatCommand { actor: Actor::Backend { user: None }, action });
 }

@@ -9,7 +9,7 @@ use core::time::Duration;
 use proto::{
     error::NodeError,
     im::{
-        AccountState, Action, ConversationId, Event, GroupId, Reject, Role, UserId,
+        AccountState, ChatAction, ChatEvent, ConversationId, GroupId, Reject, Role, UserId,
         command::GroupAction, event::GroupPart, group::InviteRule, limit::GROUPS_MAX,
     },
     level::Level,
@@ -45,7 +45,7 @@ pub struct Link {
 
 /// Replaces or removes a group's link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct GroupLinkCommand {
     /// The group.
     pub group: GroupId,
     /// Who does it; `None`: the back end.
@@ -81,8 +81,8 @@ pub fn group_of(rows: &dyn View, code: &str, now: LogTime) -> Option<GroupId> {
     of_group(rows, &group, None, now).ok()?.map(|_| group)
 }
 
-pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-    let Command { group, by, code } = command;
+pub(super) fn apply(tx: &mut Transaction<'_>, command: GroupLinkCommand) -> Result<(), NodeError> {
+    let GroupLinkCommand { group, by, code } = command;
     check_inviter(tx, &group, by.as_ref())?;
     let keeps_maker = tx.level >= Level::RELEASE_0_4;
     if let Some(user) = by.as_ref().filter(|user| keeps_maker && !is_active(tx, user)) {
@@ -109,26 +109,30 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         return;
     }
 
-    if let Action::Group { group, action } = &change.command.action
+    if let ChatAction::Group { group, action } = &change.command.action
         && takes_right_of_reader(tx, group, action, change.events)
     {
         remove(tx, group);
     }
-    let is_removal =
-        matches!(change.command.action, Action::Group { action: GroupAction::Remove { .. }, .. });
+    let is_removal = matches!(
+        change.command.action,
+        ChatAction::Group { action: GroupAction::Remove { .. }, .. }
+    );
     for event in change.events {
         match event {
-            Event::Dismissed { group } => remove(tx, group),
+            ChatEvent::Dismissed { group } => remove(tx, group),
             // A removal from a community is one from its channels too.
-            Event::Left { group, .. } if is_removal => remove(tx, group),
-            Event::Left { group, .. }
-            | Event::GroupChanged { group, part: GroupPart::Info | GroupPart::Members, .. } => {
+            ChatEvent::Left { group, .. } if is_removal => remove(tx, group),
+            ChatEvent::Left { group, .. }
+            | ChatEvent::GroupChanged {
+                group, part: GroupPart::Info | GroupPart::Members, ..
+            } => {
                 let maker = maker(tx, group);
                 if maker.is_some_and(|maker| check_inviter(tx, group, Some(&maker)).is_err()) {
                     remove(tx, group);
                 }
             }
-            Event::AccountChanged { user, state, .. } if *state != AccountState::Active => {
+            ChatEvent::AccountChanged { user, state, .. } if *state != AccountState::Active => {
                 for group in MADE_BY.list(tx, &key(&[user.as_str()]), GROUPS_MAX as usize) {
                     remove(tx, &group);
                 }
@@ -143,7 +147,7 @@ fn takes_right_of_reader(
     tx: &Transaction<'_>,
     group: &GroupId,
     action: &GroupAction,
-    events: &[Event],
+    events: &[ChatEvent],
 ) -> bool {
     let is_for_members =
         || ChatRows(tx).group(group).is_some_and(|one| one.rules.invite == InviteRule::Members);

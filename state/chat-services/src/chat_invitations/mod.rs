@@ -23,15 +23,15 @@ use state_machine::{
 
 /// A change of a call or a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum ChatInvitationCommand {
     /// About a conversation's call.
-    Call(calls::Command),
+    Call(calls::ChatCallCommand),
     /// About a group's link.
-    Link(links::Command),
+    Link(links::GroupLinkCommand),
     /// As `Call`, for a user who enters, and stays only while their login lasts.
     CallByLogin {
         /// Starts, answers or joins.
-        command: calls::Command,
+        command: calls::ChatCallCommand,
         /// The user.
         user: UserId,
         /// The login; `None` with a token of the back end.
@@ -47,33 +47,38 @@ pub struct ChatInvitations;
 impl Domain for ChatInvitations {
     const TAG: u8 = 33;
     const TRACE_NAME: &'static str = "state::chat_invitations::ChatInvitations";
-    type Command = Command;
+    type Command = ChatInvitationCommand;
     /// The call after the command, if it is about one.
     type Output = Option<calls::Call>;
     type Reject = NodeError;
-    type Event = calls::Event;
+    type Event = calls::ChatCallEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &ChatInvitationCommand) -> Level {
         match command {
-            Command::Call(_) | Command::Link(_) => Level::STORE,
-            Command::CallByLogin { .. } | Command::Once(..) => Level::RELEASE_0_4,
+            ChatInvitationCommand::Call(_) | ChatInvitationCommand::Link(_) => Level::STORE,
+            ChatInvitationCommand::CallByLogin { .. } | ChatInvitationCommand::Once(..) => {
+                Level::RELEASE_0_4
+            }
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, NodeError> {
+    fn apply(
+        tx: &mut Transaction<'_>,
+        command: ChatInvitationCommand,
+    ) -> Result<Self::Output, NodeError> {
         match command {
-            Command::Call(command) => calls::apply(tx, command).map(Some),
-            Command::Link(command) => links::apply(tx, command).map(|()| None),
-            Command::CallByLogin { command, user, login } => {
+            ChatInvitationCommand::Call(command) => calls::apply(tx, command).map(Some),
+            ChatInvitationCommand::Link(command) => links::apply(tx, command).map(|()| None),
+            ChatInvitationCommand::CallByLogin { command, user, login } => {
                 let call = calls::apply(tx, command)?;
                 callers::note_login(tx, &call.conversation, &user, login);
                 Ok(Some(call))
             }
-            Command::Once(request, command) => apply_keyed(tx, &request, *command),
+            ChatInvitationCommand::Once(request, command) => apply_keyed(tx, &request, *command),
         }
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         calls::follow_rooms(tx, events);
     }
 
@@ -84,12 +89,12 @@ impl Domain for ChatInvitations {
         links::follow_chat(tx, change);
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
-        calls::due(tick).map(Command::Call).collect()
+    fn due(tick: &Tick<'_>) -> Vec<ChatInvitationCommand> {
+        calls::due(tick).map(ChatInvitationCommand::Call).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for ChatInvitationCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Link(link) => link.code.is_some(),
@@ -102,11 +107,11 @@ impl Growth for Command {
 fn apply_keyed(
     tx: &mut Transaction<'_>,
     request: &KeyedRequest,
-    command: Command,
+    command: ChatInvitationCommand,
 ) -> Result<Option<calls::Call>, NodeError> {
     // Who enters a call gets a token for its room. So a repetition joins that same call again, with
     // the rights and the login that the user has now.
-    if let Command::CallByLogin { user, login, .. } = &command
+    if let ChatInvitationCommand::CallByLogin { user, login, .. } = &command
         && let Some(Some(first)) = request.first_output::<Option<calls::Call>>(tx)?
     {
         let present = calls::of_conversation(tx, &first.conversation);
@@ -114,9 +119,10 @@ fn apply_keyed(
             return Err(NodeError::new(ErrorCode::NotFound, "the call has ended"));
         }
 
-        let action = calls::Action::Join(user.clone());
-        let command = calls::Command { conversation: first.conversation, action };
-        let join = Command::CallByLogin { command, user: user.clone(), login: *login };
+        let action = calls::ChatCallAction::Join(user.clone());
+        let command = calls::ChatCallCommand { conversation: first.conversation, action };
+        let join =
+            ChatInvitationCommand::CallByLogin { command, user: user.clone(), login: *login };
         return ChatInvitations::apply(tx, join);
     }
 

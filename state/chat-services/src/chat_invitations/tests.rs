@@ -5,7 +5,7 @@ use alloc::{boxed::Box, string::String};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
-        self, Actor, Body, ClientKey, Content, ConversationId, Credential, GroupKind, Reply,
+        self, Actor, Body, ChatReply, ClientKey, Content, ConversationId, Credential, GroupKind,
         Sequence, UserId,
         command::{AccountAction, GroupAction, NewChannel, NewGroup, RelationAction, Send},
     },
@@ -15,8 +15,8 @@ use state_machine::{chat::Chat, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    ChatInvitations, Command,
-    calls::{self, Action, Call, Outcome, RINGS_FOR},
+    ChatInvitationCommand, ChatInvitations,
+    calls::{self, Call, ChatCallAction, Outcome, RINGS_FOR},
     links,
 };
 
@@ -27,13 +27,13 @@ pub(crate) fn user(name: &str) -> UserId {
     name.parse().unwrap()
 }
 
-pub(crate) fn act(replica: &mut Replica, name: &str, action: im::Action) -> Reply {
+pub(crate) fn act(replica: &mut Replica, name: &str, action: im::ChatAction) -> ChatReply {
     let actor = Actor::User { user: user(name), session: None, epoch: None };
-    replica.apply::<Chat>(&im::Command { actor, action }).unwrap()
+    replica.apply::<Chat>(&im::ChatCommand { actor, action }).unwrap()
 }
 
 fn in_class(replica: &mut Replica, action: GroupAction) {
-    act(replica, "teacher", im::Action::Group { group: "class".parse().unwrap(), action });
+    act(replica, "teacher", im::ChatAction::Group { group: "class".parse().unwrap(), action });
 }
 
 /// A teacher's group with a pupil and a parent, and a stranger.
@@ -46,8 +46,8 @@ pub(crate) fn school() -> Replica {
             profile: Box::default(),
             rules: im::account::ContactRules::default(),
         };
-        let action = im::Action::Account { user: user(name), action };
-        let command = im::Command { actor: Actor::Backend { user: None }, action };
+        let action = im::ChatAction::Account { user: user(name), action };
+        let command = im::ChatCommand { actor: Actor::Backend { user: None }, action };
         replica.apply::<Chat>(&command).unwrap();
     }
     let group = NewGroup {
@@ -67,21 +67,29 @@ pub(crate) fn send(replica: &mut Replica, conversation: &str, content: Content) 
     let head = ChatRows(&replica.rows).head(&conversation).map_or(0, |head| head.head.0);
     let key = ClientKey((u128::from(head) + 2).to_be_bytes());
     let send = Send { conversation, key, content, options: im::MessageOptions::default() };
-    match act(replica, "teacher", im::Action::Send(Box::new(send))) {
-        Reply::Sent { seq, .. } => seq,
+    match act(replica, "teacher", im::ChatAction::Send(Box::new(send))) {
+        ChatReply::Sent { seq, .. } => seq,
         other => panic!("{other:?}"),
     }
 }
 
-fn call(replica: &mut Replica, conversation: &str, action: Action) -> Result<Call, NodeError> {
-    let command = calls::Command { conversation: conversation.parse().unwrap(), action };
-    replica.apply::<ChatInvitations>(&Command::Call(command)).map(Option::unwrap)
+fn call(
+    replica: &mut Replica,
+    conversation: &str,
+    action: ChatCallAction,
+) -> Result<Call, NodeError> {
+    let command = calls::ChatCallCommand { conversation: conversation.parse().unwrap(), action };
+    replica.apply::<ChatInvitations>(&ChatInvitationCommand::Call(command)).map(Option::unwrap)
 }
 
 fn start(replica: &mut Replica, conversation: &str) -> Call {
     let seq = send(replica, conversation, calls::message_content(false, None));
-    let start =
-        Action::Start { user: user("teacher"), seq, room: "call-1".into(), is_video: false };
+    let start = ChatCallAction::Start {
+        user: user("teacher"),
+        seq,
+        room: "call-1".into(),
+        is_video: false,
+    };
     call(replica, conversation, start).unwrap()
 }
 
@@ -94,8 +102,11 @@ fn summary(replica: &Replica, call: &Call) -> String {
 
 fn set_link(replica: &mut Replica, by: &str, code: &str) -> Result<(), ErrorCode> {
     let group = "class".parse().unwrap();
-    let command = links::Command { group, by: Some(user(by)), code: Some(code.into()) };
-    replica.apply::<ChatInvitations>(&Command::Link(command)).map(drop).map_err(|error| error.code)
+    let command = links::GroupLinkCommand { group, by: Some(user(by)), code: Some(code.into()) };
+    replica
+        .apply::<ChatInvitations>(&ChatInvitationCommand::Link(command))
+        .map(drop)
+        .map_err(|error| error.code)
 }
 
 fn admits(replica: &Replica, code: &str) -> bool {
@@ -106,15 +117,17 @@ fn admits(replica: &Replica, code: &str) -> bool {
 fn only_the_first_device_answers_and_may_repeat_its_answer() {
     let mut replica = school();
     start(&mut replica, PRIVATE);
-    let answer =
-        |device: &str| Action::Answer { user: user("pupil"), device: device.parse().unwrap() };
+    let answer = |device: &str| ChatCallAction::Answer {
+        user: user("pupil"),
+        device: device.parse().unwrap(),
+    };
 
     assert!(call(&mut replica, PRIVATE, answer("phone")).is_ok());
     assert!(call(&mut replica, PRIVATE, answer("phone")).is_ok());
     let late = call(&mut replica, PRIVATE, answer("laptop"));
     assert_eq!(late.unwrap_err().code, ErrorCode::RequestNotFound);
 
-    let declined = call(&mut replica, PRIVATE, Action::Decline(user("pupil"))).unwrap();
+    let declined = call(&mut replica, PRIVATE, ChatCallAction::Decline(user("pupil"))).unwrap();
     assert_eq!(declined.outcome, None);
 }
 
@@ -136,7 +149,7 @@ fn declining_ends_a_private_call_but_not_that_of_a_group() {
     let mut replica = school();
     for (conversation, outcome) in [(PRIVATE, Some(Outcome::Declined)), (CLASS, None)] {
         start(&mut replica, conversation);
-        let declined = call(&mut replica, conversation, Action::Decline(user("pupil")));
+        let declined = call(&mut replica, conversation, ChatCallAction::Decline(user("pupil")));
         assert_eq!(declined.unwrap().outcome, outcome);
     }
 }
@@ -144,11 +157,11 @@ fn declining_ends_a_private_call_but_not_that_of_a_group() {
 #[test]
 fn a_group_call_is_for_members_and_spares_who_has_blocked_the_caller() {
     let mut replica = school();
-    let block = im::Action::Relation { peer: user("teacher"), action: RelationAction::Block };
+    let block = im::ChatAction::Relation { peer: user("teacher"), action: RelationAction::Block };
     act(&mut replica, "parent", block);
 
     assert_eq!(start(&mut replica, CLASS).ringing, [user("pupil")].into());
-    let refused = call(&mut replica, CLASS, Action::Join(user("stranger")));
+    let refused = call(&mut replica, CLASS, ChatCallAction::Join(user("stranger")));
     assert_eq!(refused.unwrap_err().code, ErrorCode::ConversationNotFound);
 }
 
@@ -167,9 +180,9 @@ fn a_call_ends_with_its_room() {
     let mut replica = school();
     let started = start(&mut replica, CLASS);
     replica.open("call-1");
-    call(&mut replica, CLASS, Action::Join(user("pupil"))).unwrap();
+    call(&mut replica, CLASS, ChatCallAction::Join(user("pupil"))).unwrap();
 
-    replica.room("call-1", proto::room::command::Action::Close).unwrap();
+    replica.room("call-1", proto::room::command::RoomAction::Close).unwrap();
     assert_eq!(summary(&replica, &started), "Call ended");
     assert_eq!(calls::of_conversation(&replica.rows, &started.conversation), None);
 }
@@ -200,7 +213,7 @@ fn a_link_ends_when_a_member_is_removed() {
 fn the_link_of_a_private_channel_ends_when_a_member_is_removed_from_its_community() {
     let mut replica = school();
     let in_group = |replica: &mut Replica, id: &str, action| {
-        act(replica, "teacher", im::Action::Group { group: id.parse().unwrap(), action });
+        act(replica, "teacher", im::ChatAction::Group { group: id.parse().unwrap(), action });
     };
     let town = NewGroup {
         key: ClientKey([2; 16]),
@@ -218,8 +231,12 @@ fn the_link_of_a_private_channel_ends_when_a_member_is_removed_from_its_communit
     };
     in_group(&mut replica, "town", GroupAction::Create(Box::new(town)));
     in_group(&mut replica, "staff", GroupAction::CreateChannel(Box::new(staff)));
-    let link = links::Command { group: "staff".parse().unwrap(), by: None, code: Some("a".into()) };
-    replica.apply::<ChatInvitations>(&Command::Link(link)).unwrap();
+    let link = links::GroupLinkCommand {
+        group: "staff".parse().unwrap(),
+        by: None,
+        code: Some("a".into()),
+    };
+    replica.apply::<ChatInvitations>(&ChatInvitationCommand::Link(link)).unwrap();
 
     let remove = |name| GroupAction::Remove { users: [user(name)].into(), ban_until: None };
     in_group(&mut replica, "town", remove("pupil"));
@@ -242,8 +259,8 @@ fn a_repeated_demotion_spares_a_link_that_was_made_since() {
 
 #[test]
 fn a_link_ends_for_good_however_its_maker_loses_the_right_to_invite() {
-    let class = |action| im::Action::Group { group: "class".parse().unwrap(), action };
-    let account = |action| im::Action::Account { user: user("pupil"), action };
+    let class = |action| im::ChatAction::Group { group: "class".parse().unwrap(), action };
+    let account = |action| im::ChatAction::Account { user: user("pupil"), action };
     let disable = AccountAction::SetState { state: im::AccountState::Disabled };
     let demote = GroupAction::SetRole { user: user("pupil"), role: im::Role::Member };
     let pupil = Actor::User { user: user("pupil"), session: None, epoch: None };
@@ -261,7 +278,7 @@ fn a_link_ends_for_good_however_its_maker_loses_the_right_to_invite() {
         act(&mut replica, "parent", class(GroupAction::Leave));
         assert!(admits(&replica, "a"));
 
-        let command = im::Command { actor: actor.clone(), action };
+        let command = im::ChatCommand { actor: actor.clone(), action };
         replica.apply::<Chat>(&command).unwrap();
         assert!(!admits(&replica, "a"), "{command:?}");
     }

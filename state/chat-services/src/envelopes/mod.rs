@@ -24,7 +24,7 @@ use state_machine::{
     key,
 };
 
-pub use self::model::{Command, Envelope, EnvelopeId, Output, Share, Terms};
+pub use self::model::{Envelope, EnvelopeCommand, EnvelopeId, Output, Share, Terms};
 use crate::audience::{Person, Restrictions, Words, check_id, check_range};
 
 /// Most open envelopes of a live chat.
@@ -57,27 +57,27 @@ pub struct Envelopes;
 impl Domain for Envelopes {
     const TAG: u8 = 51;
     const TRACE_NAME: &'static str = "state::envelopes::Envelopes";
-    type Command = Command;
+    type Command = EnvelopeCommand;
     type Output = Output;
     type Reject = NodeError;
     /// An envelope that has opened or ended.
     type Event = Envelope;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &EnvelopeCommand) -> Level {
         Level::RELEASE_0_4
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Output, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: EnvelopeCommand) -> Result<Output, NodeError> {
         let envelope = match command {
-            Command::Create(id, terms, words) => create(tx, id, *terms, words)?,
-            Command::Claim { id, claimer, luck } => {
+            EnvelopeCommand::Create(id, terms, words) => create(tx, id, *terms, words)?,
+            EnvelopeCommand::Claim { id, claimer, luck } => {
                 return claim(tx, &id, claimer, luck).map(Output::Share);
             }
-            Command::Close(id) => {
+            EnvelopeCommand::Close(id) => {
                 let envelope = existing(tx, &id)?;
                 if envelope.ended_at.is_some() { envelope } else { end(tx, envelope) }
             }
-            Command::Expire => {
+            EnvelopeCommand::Expire => {
                 expire(tx);
                 return Ok(Output::Done);
             }
@@ -85,8 +85,8 @@ impl Domain for Envelopes {
         Ok(Output::Envelope(Box::new(envelope)))
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
-        next_due(tick.rows, tick.now).map_or_else(Vec::new, |_| vec![Command::Expire])
+    fn due(tick: &Tick<'_>) -> Vec<EnvelopeCommand> {
+        next_due(tick.rows, tick.now).map_or_else(Vec::new, |_| vec![EnvelopeCommand::Expire])
     }
 
     /// The ids in shares stay, since the back end owes them money.
@@ -99,7 +99,7 @@ impl Domain for Envelopes {
     }
 }
 
-impl Growth for Command {
+impl Growth for EnvelopeCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Create(..) => true,

@@ -68,7 +68,7 @@ pub struct Share {
 
 /// A change of an envelope. Each may be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum EnvelopeCommand {
     /// Opens an envelope, unless one has this id and these terms.
     Create(EnvelopeId, Box<Terms>, Words),
     /// Gives a person a share, unless they have one.

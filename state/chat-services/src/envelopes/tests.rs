@@ -12,8 +12,8 @@ use state_machine::{Domain as _, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    AMOUNT_MAX, Command, EXPIRED_MAX, Envelope, EnvelopeId, Envelopes, KEPT_FOR, OPEN_MAX, Output,
-    Share, Terms, existing, open_in,
+    AMOUNT_MAX, EXPIRED_MAX, Envelope, EnvelopeCommand, EnvelopeId, Envelopes, KEPT_FOR, OPEN_MAX,
+    Output, Share, Terms, existing, open_in,
 };
 use crate::audience::{Person, Words};
 
@@ -28,13 +28,13 @@ fn terms(amount: u64, shares: u32) -> Terms {
 }
 
 fn create(replica: &mut Replica, name: &str, terms: Terms) -> Result<(), ErrorCode> {
-    let command = Command::Create(id(name), Box::new(terms), Words::default());
+    let command = EnvelopeCommand::Create(id(name), Box::new(terms), Words::default());
     replica.apply::<Envelopes>(&command).map(drop).map_err(|error| error.code)
 }
 
 fn claim(replica: &mut Replica, guest: usize, luck: u64) -> Result<Share, ErrorCode> {
     let command =
-        Command::Claim { id: id("red"), claimer: Person::Guest(format!("{guest}")), luck };
+        EnvelopeCommand::Claim { id: id("red"), claimer: Person::Guest(format!("{guest}")), luck };
     match replica.apply::<Envelopes>(&command).map_err(|error| error.code)? {
         Output::Share(share) => Ok(share),
         other => panic!("{other:?}"),
@@ -105,7 +105,7 @@ fn terms_that_cannot_be_kept_and_too_many_open_envelopes_are_refused() {
         create(&mut replica, &format!("{number}"), terms(5, 1)).unwrap();
     }
     assert_eq!(create(&mut replica, "red", terms(5, 1)), Err(ErrorCode::TooMany));
-    replica.apply::<Envelopes>(&Command::Close(id("0"))).unwrap();
+    replica.apply::<Envelopes>(&EnvelopeCommand::Close(id("0"))).unwrap();
     create(&mut replica, "red", terms(5, 1)).unwrap();
 }
 

@@ -27,7 +27,7 @@ pub use state_machine::{
 };
 
 pub use self::{
-    model::{Command, Cursor, Output, Removal, RemoveMessages},
+    model::{Cursor, ErasureCommand, Output, Removal, RemoveMessages},
     purges::{can_settle, is_purge_pending, last_erased, nodes_awaited},
     removals::GROUP_REMOVALS_MAX,
     restore::erase_again,
@@ -41,33 +41,33 @@ pub struct Erasures;
 impl Domain for Erasures {
     const TAG: u8 = erasure_table::TAG;
     const TRACE_NAME: &'static str = "state::erasures::Erasures";
-    type Command = Command;
+    type Command = ErasureCommand;
     type Output = Output;
     type Reject = NodeError;
     /// Somebody was erased, so the nodes owe a purge.
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &ErasureCommand) -> Level {
         Level::RELEASE_0_4
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Output, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: ErasureCommand) -> Result<Output, NodeError> {
         match command {
-            Command::Erase { actor, user } => {
+            ErasureCommand::Erase { actor, user } => {
                 return removals::erase(tx, actor, &user).map(Output::Erasure);
             }
-            Command::RemoveMessages { actor, user, group } => {
+            ErasureCommand::RemoveMessages { actor, user, group } => {
                 return removals::request(tx, &actor, user, group).map(Output::Removal);
             }
-            Command::RemoveTraces { group, traces } => {
+            ErasureCommand::RemoveTraces { group, traces } => {
                 removals::remove_traces(tx, group.as_ref(), traces);
             }
-            Command::Finish { removals, from } => {
+            ErasureCommand::Finish { removals, from } => {
                 return Ok(removals::finish(tx, removals, from).map_or(Output::Done, Output::GoOn));
             }
-            Command::Purged { node, up_to } => purges::record(tx, node, up_to),
-            Command::Settle { members } => purges::settle(tx, &members),
-            Command::Once(request, command) => {
+            ErasureCommand::Purged { node, up_to } => purges::record(tx, node, up_to),
+            ErasureCommand::Settle { members } => purges::settle(tx, &members),
+            ErasureCommand::Once(request, command) => {
                 return apply_once(tx, &request, |tx| Self::apply(tx, *command));
             }
         }
@@ -75,7 +75,7 @@ impl Domain for Erasures {
     }
 }
 
-impl Growth for Command {
+impl Growth for ErasureCommand {
     fn adds_data(&self) -> bool {
         // It only deletes.
         false

@@ -55,7 +55,7 @@ pub struct Cursor {
 
 /// A change. Each is harmless when it is applied twice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum ErasureCommand {
     /// Deletes an account unless it is deleted, and begins to erase the person.
     Erase {
         /// The user, or a back end.
@@ -102,7 +102,7 @@ pub enum Command {
     Once(KeyedRequest, Box<Self>),
 }
 
-/// The answer to a [`Command`].
+/// The answer to an [`ErasureCommand`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Output {
     /// It is so.
@@ -111,6 +111,6 @@ pub enum Output {
     Erasure(Erasure),
     /// The removal that waits now.
     Removal(Removal),
-    /// [`Command::Finish`] is to be repeated from here.
+    /// [`ErasureCommand::Finish`] is to be repeated from here.
     GoOn(Cursor),
 }

@@ -17,7 +17,8 @@ use super::{Erasure, Erasures, ROWS_MAX};
 /// The number of the last erasure that has ended, under the empty key.
 const LAST_ERASED: Table<u64> = Table::of::<Erasures>(2);
 
-/// What a compaction that begins now reports in [`Command::Purged`](super::Command::Purged).
+/// What a compaction that begins now reports in
+/// [`ErasureCommand::Purged`](super::ErasureCommand::Purged).
 #[must_use]
 pub fn last_erased(rows: &dyn View) -> u64 {
     LAST_ERASED.get(rows, &[]).unwrap_or(0)
@@ -40,7 +41,7 @@ pub fn nodes_awaited(
     members.iter().copied().filter(|node| purged_by(rows, *node) < number).collect()
 }
 
-/// Whether [`Command::Settle`](super::Command::Settle) would change anything.
+/// Whether [`ErasureCommand::Settle`](super::ErasureCommand::Settle) would change anything.
 #[must_use]
 pub fn can_settle(rows: &dyn View, members: &BTreeSet<NodeId>) -> bool {
     let oldest = UNPURGED.list(rows, &[], 1).pop();

@@ -11,7 +11,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
-        self, AccountState, Actor, ConversationId, Event, GroupId, Message, UserId,
+        self, AccountState, Actor, ChatEvent, ConversationId, GroupId, Message, UserId,
         command::AccountAction,
     },
 };
@@ -22,7 +22,7 @@ use state_machine::{
     callbacks::{self, Kind},
     chat::{self, Chat},
     erasure_table::{ERASURES, of_user},
-    jobs::{self, JobKind as _, Jobs, Policy},
+    jobs::{self, JobKind as _, JobPolicy, Jobs},
 };
 
 use super::{
@@ -46,8 +46,8 @@ pub(super) fn erase(
     if !is_deleted || !matches!(actor, Actor::Backend { .. }) {
         // The deletion forgets the number.
         let phone = sms::phones::of_user(tx, user);
-        let action = im::Action::Account { user: user.clone(), action: AccountAction::Delete };
-        Chat::apply(tx, im::Command { actor, action })?;
+        let action = im::ChatAction::Account { user: user.clone(), action: AccountAction::Delete };
+        Chat::apply(tx, im::ChatCommand { actor, action })?;
         if let Some(phone) = phone {
             sms::phones::erase_messages(tx, &phone);
         }
@@ -147,7 +147,7 @@ pub(super) fn finish(
 
 fn queue(tx: &mut Transaction<'_>, removal: &Removal) -> Result<(), NodeError> {
     let group = removal.group.as_ref();
-    let policy = Policy { keep_for: Duration::ZERO, ..Policy::default() };
+    let policy = JobPolicy { keep_for: Duration::ZERO, ..JobPolicy::default() };
     Jobs::apply(tx, jobs::create::<RemoveMessages>(&job_name(group), &removal.group, policy))?;
     REMOVALS.put(tx, &removal_key(group, &removal.user), removal);
     Ok(())
@@ -189,17 +189,17 @@ fn erase_in_domains(
 }
 
 /// Makes one event of the changed messages of each conversation, so that clients get one hint.
-fn bundled(events: Vec<Event>) -> Vec<Event> {
+fn bundled(events: Vec<ChatEvent>) -> Vec<ChatEvent> {
     let mut revised: BTreeMap<ConversationId, Vec<Message>> = BTreeMap::new();
     let mut others = Vec::new();
     for event in events {
-        if let Event::MessageChanged { conversation, message } = event {
+        if let ChatEvent::MessageChanged { conversation, message } = event {
             revised.entry(conversation).or_default().push(*message);
         } else {
             others.push(event);
         }
     }
 
-    let bundle = |(conversation, messages)| Event::MessagesChanged { conversation, messages };
+    let bundle = |(conversation, messages)| ChatEvent::MessagesChanged { conversation, messages };
     revised.into_iter().map(bundle).chain(others).collect()
 }

@@ -12,7 +12,7 @@ use proto::{
 use state_chat::ChatRows;
 use state_machine::{Domain as _, Registry, State, Transaction};
 
-use super::{Command, Erasures, Round};
+use super::{ErasureCommand, Erasures, Round};
 
 /// Adds to `batch` the changes that erase `people` in the rows of a backup, whose log time is `at`.
 /// An id that the backup does not know yet is kept from being given out.
@@ -41,7 +41,7 @@ pub fn erase_again(
             state_chat::retire_id(user, at, tx.batch);
         }
         let actor = Actor::Backend { user: None };
-        Erasures::apply(&mut tx, Command::Erase { actor, user: user.clone() })?;
+        Erasures::apply(&mut tx, ErasureCommand::Erase { actor, user: user.clone() })?;
     }
 
     let mut next = None;

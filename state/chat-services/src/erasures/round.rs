@@ -8,7 +8,7 @@ use proto::{im::GroupId, store::View};
 use serde::{Deserialize, Serialize};
 use state_chat::Trace;
 
-use super::{Command, Cursor, Output, Removal, rows};
+use super::{Cursor, ErasureCommand, Output, Removal, rows};
 
 /// Most removals that share one scan.
 const REMOVALS_MAX: usize = 256;
@@ -44,12 +44,12 @@ impl Round {
     }
 
     /// Reads at most one page of rows. A command must be applied before the round goes on.
-    pub fn step(&mut self, rows: &dyn View) -> Option<Command> {
+    pub fn step(&mut self, rows: &dyn View) -> Option<ErasureCommand> {
         let (from, found) = match &mut self.stage {
             Stage::Scanning { from, found } => (from, found),
             Stage::Finishing(from) => {
                 let removals = self.removals.clone();
-                return Some(Command::Finish { removals, from: from.clone() });
+                return Some(ErasureCommand::Finish { removals, from: from.clone() });
             }
         };
 
@@ -65,17 +65,18 @@ impl Round {
             Some(next) => *from = next,
             None => self.stage = Stage::Finishing(None),
         }
-        (!traces.is_empty()).then(|| Command::RemoveTraces { group: self.group.clone(), traces })
+        (!traces.is_empty())
+            .then(|| ErasureCommand::RemoveTraces { group: self.group.clone(), traces })
     }
 
     /// Takes the output of a step's command. `None`: the round is over.
     #[must_use]
-    pub fn on_applied(self, command: &Command, output: Output) -> Option<Self> {
+    pub fn on_applied(self, command: &ErasureCommand, output: Output) -> Option<Self> {
         match (command, output) {
             (_, Output::GoOn(cursor)) => {
                 Some(Self { stage: Stage::Finishing(Some(cursor)), ..self })
             }
-            (Command::Finish { .. }, _) => None,
+            (ErasureCommand::Finish { .. }, _) => None,
             _ => Some(self),
         }
     }

@@ -7,7 +7,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
     im::{
-        self, Action, Actor, Body, ClientKey, Content, ConversationId, Credential, GroupId,
+        self, Actor, Body, ChatAction, ClientKey, Content, ConversationId, Credential, GroupId,
         GroupKind, MessageOptions, Profile, Reject, Role, Sequence, UserId,
         command::{AccountAction, GroupAction, GroupChange, MessageAction, NewGroup, Send},
         message::RemovalReason,
@@ -70,7 +70,7 @@ impl World {
         let keep_for = Duration::from_hours(24);
         let terms =
             Terms { name: "all".into(), url_digest: 1, kinds, keep_for, events_max: 10_000 };
-        world.replica.apply::<Callbacks>(&callbacks::Command::Subscribe(terms)).unwrap();
+        world.replica.apply::<Callbacks>(&callbacks::CallbackCommand::Subscribe(terms)).unwrap();
 
         for (id, name) in [("ada", "Ada"), ("bob", "Bob"), ("zoe", MARK)] {
             world.create_account(id, name).unwrap();
@@ -81,19 +81,19 @@ impl World {
         world
     }
 
-    fn chat(&mut self, actor: Actor, action: Action) -> Result<im::Reply, Reject> {
+    fn chat(&mut self, actor: Actor, action: ChatAction) -> Result<im::ChatReply, Reject> {
         self.replica.at = self.replica.at + Duration::from_millis(1);
-        self.replica.apply::<Chat>(&im::Command { actor, action })
+        self.replica.apply::<Chat>(&im::ChatCommand { actor, action })
     }
 
-    fn create_account(&mut self, id: &str, name: &str) -> Result<im::Reply, Reject> {
+    fn create_account(&mut self, id: &str, name: &str) -> Result<im::ChatReply, Reject> {
         let action = AccountAction::Create {
             key: ClientKey::default(),
             credential: Credential::External,
             profile: Box::new(Profile { name: name.into(), ..Profile::default() }),
             rules: Default::default(),
         };
-        self.chat(BACKEND, Action::Account { user: user(id), action })
+        self.chat(BACKEND, ChatAction::Account { user: user(id), action })
     }
 
     fn create_group(&mut self, id: &str, members: &[&str]) {
@@ -108,7 +108,7 @@ impl World {
     }
 
     fn in_group(&mut self, name: &str, id: &str, action: GroupAction) {
-        self.chat(by(name), Action::Group { group: group(id), action }).unwrap();
+        self.chat(by(name), ChatAction::Group { group: group(id), action }).unwrap();
     }
 
     /// The words are in the content and in the application's data.
@@ -120,14 +120,14 @@ impl World {
             content: text(words),
             options: MessageOptions { data: words.into(), ..MessageOptions::default() },
         };
-        match self.chat(by(name), Action::Send(Box::new(send))) {
-            Ok(im::Reply::Sent { seq, .. }) => seq,
+        match self.chat(by(name), ChatAction::Send(Box::new(send))) {
+            Ok(im::ChatReply::Sent { seq, .. }) => seq,
             other => panic!("{other:?}"),
         }
     }
 
     fn change(&mut self, name: &str, to: &str, seq: Sequence, action: MessageAction) {
-        self.chat(by(name), Action::Message { conversation: conversation(to), seq, action })
+        self.chat(by(name), ChatAction::Message { conversation: conversation(to), seq, action })
             .unwrap();
     }
 
@@ -140,11 +140,12 @@ impl World {
     }
 
     fn erase(&mut self, actor: Actor, name: &str) -> Result<Output, NodeError> {
-        self.replica.apply::<Erasures>(&Command::Erase { actor, user: user(name) })
+        self.replica.apply::<Erasures>(&ErasureCommand::Erase { actor, user: user(name) })
     }
 
     fn remove(&mut self, actor: Actor, name: &str, id: Option<&str>) -> Result<(), ErrorCode> {
-        let command = Command::RemoveMessages { actor, user: user(name), group: id.map(group) };
+        let command =
+            ErasureCommand::RemoveMessages { actor, user: user(name), group: id.map(group) };
         self.replica.apply::<Erasures>(&command).map(drop).map_err(|error| error.code)
     }
 
@@ -168,7 +169,7 @@ impl World {
 
     fn join_call(&mut self, room: &str) {
         let participant = Participant::new(format!("PA_{room}").into(), "zoe".into());
-        let action = room::command::Action::Join {
+        let action = room::command::RoomAction::Join {
             room_sid: format!("RM_{room}").into(),
             create: Some(RoomSettings::default()),
             participant: Box::new(Participant { name: MARK.into(), ..participant }),
@@ -179,7 +180,7 @@ impl World {
     fn leave_call(&mut self, room: &str) {
         let action = ParticipantAction::Leave { reason: LeaveReason::ClientInitiated };
         let action =
-            room::command::Action::Participant { identity: "zoe".into(), sid: None, action };
+            room::command::RoomAction::Participant { identity: "zoe".into(), sid: None, action };
         self.replica.room(room, action).unwrap();
     }
 
@@ -202,7 +203,7 @@ impl World {
 /// Zoe leaves her words wherever chat and calls keep any.
 fn world_with_traces() -> World {
     let mut world = World::new();
-    let register = outbox::Command::Register { receivers: vec![ReceiverId(1)], seed: 1 };
+    let register = outbox::OutboxCommand::Register { receivers: vec![ReceiverId(1)], seed: 1 };
     world.replica.apply::<Outbox>(&register).unwrap();
 
     let edited = world.say("zoe", "c:ada:zoe", MARK);
@@ -217,10 +218,10 @@ fn world_with_traces() -> World {
     // Below the level, a recalled message kept its data.
     let seq = world.say("zoe", "g:club", MARK);
     let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
-    let action = Action::Message { conversation: conversation("g:club"), seq, action };
+    let action = ChatAction::Message { conversation: conversation("g:club"), seq, action };
     world
         .replica
-        .apply_at::<Chat>(Level::STORE, &im::Command { actor: by("zoe"), action })
+        .apply_at::<Chat>(Level::STORE, &im::ChatCommand { actor: by("zoe"), action })
         .unwrap();
 
     world.in_group("ada", "club", GroupAction::SetRole { user: user("zoe"), role: Role::Admin });
@@ -274,11 +275,11 @@ fn give(world: &mut World, id: &str) {
         lasts: Duration::from_hours(1),
     };
     let envelope = EnvelopeId { room: room.clone(), name: id.into() };
-    let create = envelopes::Command::Create(envelope, Box::new(terms), words.clone());
+    let create = envelopes::EnvelopeCommand::Create(envelope, Box::new(terms), words.clone());
     world.replica.apply::<Envelopes>(&create).unwrap();
 
     let gift = Gift { id: id.into(), sender, kind: "rose".into(), price: 5, count: 1, words };
-    world.replica.apply::<Gifts>(&gifts::Command::Add(room, vec![gift])).unwrap();
+    world.replica.apply::<Gifts>(&gifts::GiftCommand::Add(room, vec![gift])).unwrap();
 }
 
 #[test]
@@ -336,7 +337,7 @@ fn only_the_person_and_the_back_end_erase_and_a_repetition_changes_nothing() {
 
     world.say("zoe", "g:club", MARK);
     world
-        .chat(by("zoe"), Action::Account { user: user("zoe"), action: AccountAction::Delete })
+        .chat(by("zoe"), ChatAction::Account { user: user("zoe"), action: AccountAction::Delete })
         .unwrap();
     assert!(world.erase(by("ada"), "zoe").is_err() && world.erase(by("zoe"), "zoe").is_err());
     assert!(!world.has_jobs());
@@ -376,8 +377,8 @@ fn clients_get_one_event_for_many_messages_and_a_command_names_no_others() {
     let Replica { machine, rows, at } = &mut world.replica;
     let applied = machine.apply(rows, *at, Level::MAX, &command, &mut Batch::new()).unwrap();
     let events =
-        applied.events.iter().find_map(|them| them.events.downcast_ref::<Vec<im::Event>>());
-    let [im::Event::MessagesChanged { messages, .. }] = events.unwrap().as_slice() else {
+        applied.events.iter().find_map(|them| them.events.downcast_ref::<Vec<im::ChatEvent>>());
+    let [im::ChatEvent::MessagesChanged { messages, .. }] = events.unwrap().as_slice() else {
         panic!("{events:?}");
     };
     assert_eq!(messages.len(), 100);
@@ -385,7 +386,8 @@ fn clients_get_one_event_for_many_messages_and_a_command_names_no_others() {
     let kind = state_chat::TraceKind::Message(of_ada);
     let trace =
         |name| state_chat::Trace { user: user(name), conversation: conversation("g:club"), kind };
-    let wrong = Command::RemoveTraces { group: None, traces: vec![trace("zoe"), trace("ada")] };
+    let wrong =
+        ErasureCommand::RemoveTraces { group: None, traces: vec![trace("zoe"), trace("ada")] };
     world.replica.apply::<Erasures>(&wrong).unwrap();
     world.run_job(None);
     assert!(!world.is_gone("g:club", of_ada));
@@ -445,13 +447,16 @@ fn a_person_is_purged_when_every_member_has_compacted_since() {
     }
     let members = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let settle = |world: &mut World, ids: &[u16]| {
-        world.replica.apply::<Erasures>(&Command::Settle { members: members(ids) }).unwrap();
+        world.replica.apply::<Erasures>(&ErasureCommand::Settle { members: members(ids) }).unwrap();
         assert!(!can_settle(&world.replica.rows, &members(ids)));
         [world.state_of("zoe"), world.state_of("bob")]
     };
 
     for (node, up_to) in [(1, 2), (2, 1), (1, 1)] {
-        world.replica.apply::<Erasures>(&Command::Purged { node: NodeId(node), up_to }).unwrap();
+        world
+            .replica
+            .apply::<Erasures>(&ErasureCommand::Purged { node: NodeId(node), up_to })
+            .unwrap();
     }
     let rows = &world.replica.rows;
     let of_bob = of_user(rows, &user("bob")).unwrap();
@@ -487,7 +492,7 @@ fn a_subscription_to_the_new_events_waits_for_the_level() {
         let keep_for = Duration::ZERO;
         let kinds = [kind].into();
         let terms = Terms { name: "one".into(), url_digest: 1, kinds, keep_for, events_max: 1 };
-        Callbacks::level(&callbacks::Command::Subscribe(terms))
+        Callbacks::level(&callbacks::CallbackCommand::Subscribe(terms))
     };
     assert_eq!(level_of(Kind::SmsReport), Level::NOTIFY);
     assert_eq!(level_of(Kind::AccountErased), Level::RELEASE_0_4);

@@ -20,7 +20,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
-    im::{AccountState, Event, UserId},
+    im::{AccountState, ChatEvent, UserId},
     level::Level,
     store::View,
     time::LogTime,
@@ -31,7 +31,7 @@ use state_machine::{
     Domain, Growth, State, Table, Tick, Transaction,
     chat::ChatChange,
     files::{self, File, FileId, Stored, archives},
-    jobs::{self, Job, JobId, JobKind, Jobs, Policy},
+    jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs},
     key, losses,
 };
 
@@ -93,7 +93,7 @@ pub enum Stage {
 
 /// A change of an export. Each may be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum ExportCommand {
     /// Starts an export instead of the last one, unless that is still being prepared.
     Request(ExportId),
     /// Announces the file of an attempt, and deletes that of the one before.
@@ -136,25 +136,25 @@ pub struct Exports;
 impl Domain for Exports {
     const TAG: u8 = 47;
     const TRACE_NAME: &'static str = "state::exports::Exports";
-    type Command = Command;
+    type Command = ExportCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &ExportCommand) -> Level {
         Level::RELEASE_0_4
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: ExportCommand) -> Result<(), NodeError> {
         match command {
-            Command::Request(id) => request(tx, &id),
-            Command::Begin { id, epoch, file, uses_bucket } => {
+            ExportCommand::Request(id) => request(tx, &id),
+            ExportCommand::Begin { id, epoch, file, uses_bucket } => {
                 let lease = id.job(tx.state()).and_then(Job::lease);
                 let lease = lease.filter(|lease| lease.epoch == epoch).ok_or_else(superseded)?;
                 begin(tx, &id, file, lease.node, uses_bucket)
             }
-            Command::Finish { id, file, stored } => finish(tx, &id, file, stored),
-            Command::Expire => {
+            ExportCommand::Finish { id, file, stored } => finish(tx, &id, file, stored),
+            ExportCommand::Expire => {
                 for (at, id) in EXPIRIES.list(tx, &[], EXPIRED_MAX) {
                     if at <= tx.at {
                         delete(tx, &id);
@@ -167,7 +167,7 @@ impl Domain for Exports {
 
     fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         for event in change.events {
-            if let Event::AccountChanged { user, state: AccountState::Deleted, .. } = event {
+            if let ChatEvent::AccountChanged { user, state: AccountState::Deleted, .. } = event {
                 delete_both(tx, user);
             }
         }
@@ -178,13 +178,13 @@ impl Domain for Exports {
         None
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<ExportCommand> {
         let has_expired = EXPIRIES.list(tick.rows, &[], 1).iter().any(|(at, _)| *at <= tick.now);
-        if has_expired { vec![Command::Expire] } else { Vec::new() }
+        if has_expired { vec![ExportCommand::Expire] } else { Vec::new() }
     }
 }
 
-impl Growth for Command {
+impl Growth for ExportCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Request(_) => true,
@@ -268,11 +268,11 @@ fn check_interval(now: LogTime, id: &ExportId, last: &Export) -> Result<(), Node
 }
 
 fn queue_job(tx: &mut Transaction<'_>, id: &ExportId) -> Result<(), NodeError> {
-    let policy = Policy {
+    let policy = JobPolicy {
         failures_max: FAILURES_MAX,
         backoff: Duration::from_secs(10),
         backoff_max: Duration::from_mins(3),
-        ..Policy::default()
+        ..JobPolicy::default()
     };
     Jobs::apply(tx, jobs::create::<WriteExport>(&id.job_name(), id, policy)).map(drop)
 }

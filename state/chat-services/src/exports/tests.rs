@@ -1,12 +1,12 @@
 //! Tests of who may ask, of attempts that follow each other, and of an export's end.
 
 use proto::im::{
-    self, Action, Actor, ClientKey, Credential, account::ContactRules, command::AccountAction,
+    self, Actor, ChatAction, ClientKey, Credential, account::ContactRules, command::AccountAction,
 };
 use state_machine::{
     chat::Chat,
     files::{self, Media, Tombstone},
-    jobs::{Leased as _, Report},
+    jobs::{AttemptReport, Leased as _},
     testing::Replica,
 };
 use state_registry::DOMAINS;
@@ -53,17 +53,17 @@ impl World {
     }
 
     fn change_account(&mut self, action: AccountAction) {
-        let action = Action::Account { user: self.id.user.clone(), action };
-        let command = im::Command { actor: Actor::Backend { user: None }, action };
+        let action = ChatAction::Account { user: self.id.user.clone(), action };
+        let command = im::ChatCommand { actor: Actor::Backend { user: None }, action };
         self.replica.apply::<Chat>(&command).unwrap();
     }
 
-    fn apply(&mut self, command: &Command) -> Result<(), ErrorCode> {
+    fn apply(&mut self, command: &ExportCommand) -> Result<(), ErrorCode> {
         self.replica.apply::<Exports>(command).map_err(|error| error.code)
     }
 
     fn request(&mut self) -> Result<(), ErrorCode> {
-        self.apply(&Command::Request(self.id.clone()))
+        self.apply(&ExportCommand::Request(self.id.clone()))
     }
 
     fn job(&self) -> Option<&Job> {
@@ -79,14 +79,14 @@ impl World {
     }
 
     fn begin(&mut self, epoch: u64, file: FileId) -> Result<(), ErrorCode> {
-        self.apply(&Command::Begin { id: self.id.clone(), epoch, file, uses_bucket: false })
+        self.apply(&ExportCommand::Begin { id: self.id.clone(), epoch, file, uses_bucket: false })
     }
 
     fn finish(&mut self, file: FileId) -> Result<(), ErrorCode> {
         let nodes = vec![NodeId(1)];
         let stored =
             Stored { uploaded_bytes: 9, parts: Vec::new(), media: Media::default(), nodes };
-        self.apply(&Command::Finish { id: self.id.clone(), file, stored: Box::new(stored) })
+        self.apply(&ExportCommand::Finish { id: self.id.clone(), file, stored: Box::new(stored) })
     }
 
     fn pass(&mut self, time: Duration) {
@@ -114,10 +114,11 @@ impl World {
 #[test]
 fn a_user_asks_once_a_day_and_a_back_end_at_any_time() {
     let mut world = World::ready(Requester::User);
-    let refusal = world.replica.apply::<Exports>(&Command::Request(world.id.clone())).unwrap_err();
+    let refusal =
+        world.replica.apply::<Exports>(&ExportCommand::Request(world.id.clone())).unwrap_err();
     assert_eq!((refusal.code, refusal.retry), (ErrorCode::RateLimited, Retry::After(23 * HOUR)));
 
-    world.apply(&Command::Request(of_ada(Requester::Backend))).unwrap();
+    world.apply(&ExportCommand::Request(of_ada(Requester::Backend))).unwrap();
     assert_eq!(world.stage(), Some(Stage::Ready(FIRST)));
     world.pass(23 * HOUR);
     world.request().unwrap();
@@ -138,8 +139,9 @@ fn a_request_is_repeated_without_effect_until_its_job_has_failed() {
     world.request().unwrap();
     assert_eq!(world.stage(), Some(Stage::Writing(FIRST)));
 
-    let action = jobs::Action::Report { epoch, report: Report::Finished(Err("no room".into())) };
-    let failure = jobs::Command { job: world.job().unwrap().id.clone(), action };
+    let action =
+        jobs::JobAction::Report { epoch, report: AttemptReport::Finished(Err("no room".into())) };
+    let failure = jobs::JobCommand { job: world.job().unwrap().id.clone(), action };
     world.replica.apply::<Jobs>(&failure).unwrap();
     world.request().unwrap();
     assert_eq!(world.stage(), Some(Stage::Requested));

@@ -67,7 +67,7 @@ pub struct Gift {
 
 /// A change of a ranking.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum GiftCommand {
     /// Counts what is new in these gifts, or refuses them all.
     Add(LiveChatId, Vec<Gift>),
     /// Starts a ranking anew. The ids of its gifts stay known.
@@ -78,7 +78,7 @@ pub enum Command {
 
 /// A ranking has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Event {
+pub struct GiftEvent {
     /// Its live chat.
     pub room: LiveChatId,
     /// The gifts whose count has risen. None: it was reset.
@@ -114,28 +114,28 @@ pub struct Gifts;
 impl Domain for Gifts {
     const TAG: u8 = 50;
     const TRACE_NAME: &'static str = "state::gifts::Gifts";
-    type Command = Command;
-    /// The sum of the live chat after [`Command::Add`].
+    type Command = GiftCommand;
+    /// The sum of the live chat after [`GiftCommand::Add`].
     type Output = Sum;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = GiftEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &GiftCommand) -> Level {
         Level::RELEASE_0_4
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Sum, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: GiftCommand) -> Result<Sum, NodeError> {
         match command {
-            Command::Add(room, gifts) => return add(tx, room, gifts),
-            Command::Reset(room) => reset(tx, room),
-            Command::Expire => expire(tx),
+            GiftCommand::Add(room, gifts) => return add(tx, room, gifts),
+            GiftCommand::Reset(room) => reset(tx, room),
+            GiftCommand::Expire => expire(tx),
         }
         Ok(Sum::default())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<GiftCommand> {
         let is_due = EXPIRIES.list(tick.rows, &[], 1).iter().any(|expiry| expiry.at <= tick.now);
-        if is_due { vec![Command::Expire] } else { Vec::new() }
+        if is_due { vec![GiftCommand::Expire] } else { Vec::new() }
     }
 
     fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
@@ -143,7 +143,7 @@ impl Domain for Gifts {
     }
 }
 
-impl Growth for Command {
+impl Growth for GiftCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Add(..) => true,
@@ -203,7 +203,7 @@ fn add(tx: &mut Transaction<'_>, room: LiveChatId, gifts: Vec<Gift>) -> Result<S
     let Some(ranking) = ranking else { return Ok(Sum::default()) };
     if !risen.is_empty() {
         ranking.save(tx, &room);
-        tx.emit::<Gifts>(vec![Event { room, gifts: risen }]);
+        tx.emit::<Gifts>(vec![GiftEvent { room, gifts: risen }]);
     }
     Ok(ranking.sum)
 }
@@ -241,7 +241,7 @@ fn reset(tx: &mut Transaction<'_>, room: LiveChatId) {
     let Some(ranking) = Ranking::of(tx, &room) else { return };
     ranking::remove(tx, &room);
     schedule(tx, tx.at, &room, Expiring::Ranking(ranking.number));
-    tx.emit::<Gifts>(vec![Event { room, gifts: Vec::new() }]);
+    tx.emit::<Gifts>(vec![GiftEvent { room, gifts: Vec::new() }]);
 }
 
 fn schedule(tx: &mut Transaction<'_>, at: LogTime, room: &LiveChatId, of: Expiring) {

@@ -9,7 +9,7 @@ use proto::{
 };
 use state_machine::{Domain as _, testing::Replica};
 
-use super::{Command, EXPIRED_MAX, Gift, Gifts, RANKING_KEPT_FOR, Ranking, Sum};
+use super::{EXPIRED_MAX, Gift, GiftCommand, Gifts, RANKING_KEPT_FOR, Ranking, Sum};
 use crate::{
     audience::{Person, Words},
     chat_invitations::tests::{school, user},
@@ -25,7 +25,7 @@ fn rose(id: &str, sender: &str, count: u32) -> Gift {
 }
 
 fn add(replica: &mut Replica, gifts: Vec<Gift>) -> Result<Sum, ErrorCode> {
-    replica.apply::<Gifts>(&Command::Add(show(), gifts)).map_err(|error| error.code)
+    replica.apply::<Gifts>(&GiftCommand::Add(show(), gifts)).map_err(|error| error.code)
 }
 
 /// Senders and values, read one by one.
@@ -92,7 +92,7 @@ fn one_wrong_gift_refuses_all() {
 fn a_reset_ranking_is_empty_at_once_and_a_late_repetition_stays_out_of_it() {
     let mut replica = school();
     add(&mut replica, vec![rose("old", "pupil", 1)]).unwrap();
-    replica.apply::<Gifts>(&Command::Reset(show())).unwrap();
+    replica.apply::<Gifts>(&GiftCommand::Reset(show())).unwrap();
 
     add(&mut replica, vec![rose("old", "pupil", 1), rose("new", "parent", 1)]).unwrap();
     assert_eq!(ranks(&replica), [("parent".into(), 5)]);

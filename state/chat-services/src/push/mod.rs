@@ -67,7 +67,7 @@ impl JobKind for Dispatch {
 
 /// A change of push.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum PushCommand {
     /// Registers a device's target, in place of its former one. Another device loses the address.
     PutTarget {
         /// Who asks: the target's user, whose login must live, or the back end.
@@ -106,7 +106,7 @@ pub enum HolderAction {
 
 /// What the holder of [`Dispatch`] must learn at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum PushEvent {
     /// A device that waited for a retry has another address.
     AddressChanged(TargetId),
     /// A user's settings changed.
@@ -119,23 +119,25 @@ pub struct Push;
 impl Domain for Push {
     const TAG: u8 = 10;
     const TRACE_NAME: &'static str = "state::push::Push";
-    type Command = Command;
+    type Command = PushCommand;
     /// When it was applied.
     type Output = LogTime;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = PushEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &PushCommand) -> Level {
         Level::NOTIFY
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<LogTime, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: PushCommand) -> Result<LogTime, NodeError> {
         match command {
-            Command::PutTarget { actor, id, address } => targets::put(tx, &actor, id, *address)?,
-            Command::RemoveTarget(id) => targets::remove(tx, &id),
-            Command::ChangeSettings(user, change) => settings::change(tx, user, change)?,
-            Command::Seed(seed) => credentials::set_seed(tx, seed),
-            Command::Holder { epoch, action } => {
+            PushCommand::PutTarget { actor, id, address } => {
+                targets::put(tx, &actor, id, *address)?
+            }
+            PushCommand::RemoveTarget(id) => targets::remove(tx, &id),
+            PushCommand::ChangeSettings(user, change) => settings::change(tx, user, change)?,
+            PushCommand::Seed(seed) => credentials::set_seed(tx, seed),
+            PushCommand::Holder { epoch, action } => {
                 check_epoch(tx, epoch)?;
                 match action {
                     HolderAction::Claim(pages) => progress::claim(tx, pages),
@@ -149,9 +151,9 @@ impl Domain for Push {
 
     fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         for event in change.events {
-            if let chat::Event::SessionEnded { user, device, .. } = event {
+            if let chat::ChatEvent::SessionEnded { user, device, .. } = event {
                 targets::remove(tx, &TargetId { user: user.clone(), device: device.clone() });
-            } else if let chat::Event::AccountChanged { user, state, .. } = event {
+            } else if let chat::ChatEvent::AccountChanged { user, state, .. } = event {
                 targets::remove_without_login(tx, user);
                 if *state == AccountState::Deleted {
                     settings::remove(tx, user);
@@ -161,7 +163,7 @@ impl Domain for Push {
     }
 }
 
-impl Growth for Command {
+impl Growth for PushCommand {
     fn adds_data(&self) -> bool {
         // A target comes with signing in.
         false

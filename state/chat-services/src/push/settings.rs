@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
 use state_machine::{Table, Transaction};
 
-use super::{Event, Push, id_key, key_after};
+use super::{Push, PushEvent, id_key, key_after};
 
 /// Most periods of a user's quiet hours.
 pub const PERIODS_MAX: usize = 7;
@@ -139,7 +139,7 @@ pub(super) fn change(
     } else {
         SETTINGS.put(tx, &id_key(&[user.as_str()]), &(user.clone(), new));
     }
-    tx.emit::<Push>(vec![Event::SettingsChanged(user)]);
+    tx.emit::<Push>(vec![PushEvent::SettingsChanged(user)]);
     Ok(())
 }
 

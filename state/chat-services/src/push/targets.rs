@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
 use state_machine::{
     Domain as _, Table, Transaction,
-    jobs::{self, Jobs, Policy},
+    jobs::{self, JobPolicy, Jobs},
     key,
     web_push::Subscription,
 };
 
-use super::{Dispatch, Event, Push, id_key, progress, settings};
+use super::{Dispatch, Push, PushEvent, id_key, progress, settings};
 
 /// Most targets of a user, as many as logins. One more replaces the one registered first.
 pub const TARGETS_MAX: usize = SESSIONS_MAX;
@@ -221,7 +221,7 @@ pub(super) fn put(
     start_dispatch(tx)?;
     if target(tx, &id).is_none_or(|old| old.address != address) {
         if progress::retry(tx, &id).is_some() {
-            tx.emit::<Push>(vec![Event::AddressChanged(id.clone())]);
+            tx.emit::<Push>(vec![PushEvent::AddressChanged(id.clone())]);
         }
         make_room(tx, &id, &address);
         OWNERS.put(tx, &address.owner_key(), &id);
@@ -248,7 +248,7 @@ fn check_access(tx: &Transaction<'_>, actor: &Actor, user: &UserId) -> Result<()
 
 fn start_dispatch(tx: &mut Transaction<'_>) -> Result<(), NodeError> {
     if Dispatch::job(tx.state()).is_none() {
-        Jobs::apply(tx, jobs::create::<Dispatch>(Dispatch::NAME, &(), Policy::default()))?;
+        Jobs::apply(tx, jobs::create::<Dispatch>(Dispatch::NAME, &(), JobPolicy::default()))?;
         progress::begin(tx);
     }
     Ok(())

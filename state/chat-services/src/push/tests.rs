@@ -6,7 +6,7 @@ use proto::{
     error::ErrorCode,
     id::NodeId,
     im::{
-        self as chat, Action, ClientKey, Credential, Platform, Sequence, SessionId,
+        self as chat, ChatAction, ClientKey, Credential, Platform, Sequence, SessionId,
         account::{ContactRules, RefreshHash},
         command::{AccountAction, Keep, Login},
     },
@@ -31,8 +31,8 @@ fn id(name: &str, device: &str) -> TargetId {
 }
 
 fn account(replica: &mut Replica, name: &str, action: AccountAction) {
-    let action = Action::Account { user: user(name), action };
-    replica.apply::<Chat>(&chat::Command { actor: BACKEND, action }).unwrap();
+    let action = ChatAction::Account { user: user(name), action };
+    replica.apply::<Chat>(&chat::ChatCommand { actor: BACKEND, action }).unwrap();
 }
 
 fn with_accounts(names: &[&str]) -> Replica {
@@ -59,7 +59,7 @@ fn log_in(replica: &mut Replica, name: &str, device: &str, session: u64) {
 
 fn put_as(replica: &mut Replica, actor: Actor, id: TargetId, token: &str) -> Result<(), ErrorCode> {
     let address = Box::new(Address::Fcm(token.into()));
-    let put = replica.apply::<Push>(&Command::PutTarget { actor, id, address });
+    let put = replica.apply::<Push>(&PushCommand::PutTarget { actor, id, address });
     put.map(drop).map_err(|error| error.code)
 }
 
@@ -78,7 +78,7 @@ fn take_lease(replica: &mut Replica, instead_of: Option<u64>) -> u64 {
 }
 
 fn hold(replica: &mut Replica, epoch: u64, action: HolderAction) -> bool {
-    replica.apply::<Push>(&Command::Holder { epoch, action }).is_ok()
+    replica.apply::<Push>(&PushCommand::Holder { epoch, action }).is_ok()
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn a_change_of_settings_keeps_the_other_fields_and_they_end_with_the_account() {
     let sms = SettingsChange { sms_last_resort: Some(true), ..SettingsChange::default() };
     let off = SettingsChange { enabled: Some(false), ..SettingsChange::default() };
     for change in [sms, off] {
-        replica.apply::<Push>(&Command::ChangeSettings(user("ada"), change)).unwrap();
+        replica.apply::<Push>(&PushCommand::ChangeSettings(user("ada"), change)).unwrap();
     }
     let changed = Settings { sms_last_resort: true, enabled: false, ..Settings::default() };
     assert_eq!(settings(&replica.rows, &user("ada")), changed);
@@ -198,7 +198,7 @@ fn a_dead_target_is_removed_with_its_retry_unless_it_was_registered_again() {
 fn the_first_seed_stays() {
     let mut replica = Replica::new(DOMAINS);
     for byte in [1, 2] {
-        replica.apply::<Push>(&Command::Seed([byte; 32])).unwrap();
+        replica.apply::<Push>(&PushCommand::Seed([byte; 32])).unwrap();
     }
     assert_eq!(seed(&replica.rows), Some([1; 32]));
 }

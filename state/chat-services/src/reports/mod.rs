@@ -32,7 +32,9 @@ use state_machine::{
 
 pub use self::{
     forms::earlier_forms,
-    model::{Command, Complaint, Reason, Report, ReportedMessage, Scope, Subject, UserComplaint},
+    model::{
+        Complaint, Reason, Report, ReportCommand, ReportedMessage, Scope, Subject, UserComplaint,
+    },
     rows::{page, waiting},
 };
 use crate::erasures::{self, Erasures};
@@ -59,35 +61,37 @@ pub struct Reports;
 impl Domain for Reports {
     const TAG: u8 = 34;
     const TRACE_NAME: &'static str = "state::reports::Reports";
-    type Command = Command;
+    type Command = ReportCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = ();
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &ReportCommand) -> Level {
         match command {
-            Command::Report(_) | Command::Review { .. } | Command::Expire => Level::STORE,
-            Command::ReportUser(_) | Command::RemoveMessages { .. } | Command::Once(..) => {
-                Level::RELEASE_0_4
+            ReportCommand::Report(_) | ReportCommand::Review { .. } | ReportCommand::Expire => {
+                Level::STORE
             }
+            ReportCommand::ReportUser(_)
+            | ReportCommand::RemoveMessages { .. }
+            | ReportCommand::Once(..) => Level::RELEASE_0_4,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: ReportCommand) -> Result<(), NodeError> {
         match command {
-            Command::Report(complaint) => filing::report_message(tx, complaint),
-            Command::ReportUser(complaint) => filing::report_user(tx, complaint),
-            Command::Review { id, deletes_message: false } => {
+            ReportCommand::Report(complaint) => filing::report_message(tx, complaint),
+            ReportCommand::ReportUser(complaint) => filing::report_user(tx, complaint),
+            ReportCommand::Review { id, deletes_message: false } => {
                 existing(tx, id).map(|_| close(tx, id, "dismissed"))
             }
-            Command::Review { id, deletes_message: true } => {
+            ReportCommand::Review { id, deletes_message: true } => {
                 existing(tx, id).and_then(|report| delete_message(tx, &report, "message_deleted"))
             }
-            Command::RemoveMessages { id, scope } => remove_messages(tx, id, scope),
-            Command::Once(request, command) => {
+            ReportCommand::RemoveMessages { id, scope } => remove_messages(tx, id, scope),
+            ReportCommand::Once(request, command) => {
                 apply_once(tx, &request, |tx| Self::apply(tx, *command))
             }
-            Command::Expire => {
+            ReportCommand::Expire => {
                 for report in page(tx, 0, EXPIRED_MAX) {
                     if report.reported_at + KEPT_FOR <= tx.at {
                         close(tx, report.id, "expired");
@@ -98,10 +102,10 @@ impl Domain for Reports {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<ReportCommand> {
         let oldest = page(tick.rows, 0, 1);
         let has_expired = oldest.iter().any(|report| report.reported_at + KEPT_FOR <= tick.now);
-        if has_expired { vec![Command::Expire] } else { Vec::new() }
+        if has_expired { vec![ReportCommand::Expire] } else { Vec::new() }
     }
 
     fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
@@ -120,7 +124,7 @@ impl Domain for Reports {
     }
 }
 
-impl Growth for Command {
+impl Growth for ReportCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Report(_) | Self::ReportUser(_) => true,
@@ -156,9 +160,10 @@ fn delete_message(
     let is_other = ChatRows(tx).message(conversation, *seq).is_some_and(|now| now.at != *sent_at);
     if !is_other {
         let action = MessageAction::Withdraw { how: RemovalReason::Deleted };
-        let action = im::Action::Message { conversation: conversation.clone(), seq: *seq, action };
+        let action =
+            im::ChatAction::Message { conversation: conversation.clone(), seq: *seq, action };
         // A back end is refused only if the message or its conversation is gone already.
-        let _ = Chat::apply(tx, im::Command { actor: Actor::Backend { user: None }, action });
+        let _ = Chat::apply(tx, im::ChatCommand { actor: Actor::Backend { user: None }, action });
     }
     Ok(())
 }
@@ -176,7 +181,7 @@ fn remove_messages(tx: &mut Transaction<'_>, id: u64, scope: Scope) -> Result<()
             Some(of_group.ok_or_else(elsewhere)?)
         }
     };
-    let removal = erasures::Command::RemoveMessages {
+    let removal = erasures::ErasureCommand::RemoveMessages {
         actor: Actor::Backend { user: None },
         user: report.accused.clone(),
         group: conversation.and_then(|conversation| conversation.group()).cloned(),

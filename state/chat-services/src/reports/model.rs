@@ -109,7 +109,7 @@ pub enum Scope {
 
 /// A change of the queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum ReportCommand {
     /// Adds a report. The same user's report of the same content again changes nothing.
     Report(Complaint),
     /// Closes a report.

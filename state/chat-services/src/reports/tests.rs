@@ -16,8 +16,8 @@ use state_chat::ChatRows;
 use state_machine::{chat::Chat, testing::Replica};
 
 use super::{
-    Command, Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, Reports, Scope, UserComplaint,
-    earlier_forms, existing, page, waiting,
+    Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, ReportCommand, Reports, Scope,
+    UserComplaint, earlier_forms, existing, page, waiting,
 };
 use crate::chat_invitations::tests::{CLASS, act, school, send, user};
 
@@ -28,8 +28,8 @@ fn say(replica: &mut Replica) -> Sequence {
 /// Changes a message, as its sender or else as a back end.
 fn change(replica: &mut Replica, by_sender: bool, seq: Sequence, action: MessageAction) {
     let actor = Actor::Backend { user: by_sender.then(|| user("teacher")) };
-    let action = im::Action::Message { conversation: CLASS.parse().unwrap(), seq, action };
-    replica.apply::<Chat>(&im::Command { actor, action }).unwrap();
+    let action = im::ChatAction::Message { conversation: CLASS.parse().unwrap(), seq, action };
+    replica.apply::<Chat>(&im::ChatCommand { actor, action }).unwrap();
 }
 
 fn edit(replica: &mut Replica, seq: Sequence, text: &str) {
@@ -70,7 +70,9 @@ fn report_at(
         reason: Reason::Spam,
         comment: String::new(),
     };
-    replica.apply_at::<Reports>(level, &Command::Report(complaint)).map_err(|error| error.code)
+    replica
+        .apply_at::<Reports>(level, &ReportCommand::Report(complaint))
+        .map_err(|error| error.code)
 }
 
 #[test]
@@ -92,7 +94,7 @@ fn deleting_a_message_closes_all_of_its_reports() {
     report(&mut replica, "pupil", seq).unwrap();
     report(&mut replica, "parent", seq).unwrap();
 
-    replica.apply::<Reports>(&Command::Review { id: 2, deletes_message: true }).unwrap();
+    replica.apply::<Reports>(&ReportCommand::Review { id: 2, deletes_message: true }).unwrap();
     assert_eq!(waiting(&replica.rows), 0);
     let message = ChatRows(&replica.rows).message(&CLASS.parse().unwrap(), seq).unwrap();
     assert!(matches!(message.body, Body::Gone { .. }));
@@ -129,9 +131,9 @@ fn each_report_shows_the_forms_up_to_its_own_whatever_the_sender_does_next() {
     assert_eq!(forms(&replica, 1), texts(["Buy now", "second"]));
 
     let last = existing(&replica.rows, 2).unwrap();
-    replica.apply::<Reports>(&Command::Review { id: 1, deletes_message: false }).unwrap();
+    replica.apply::<Reports>(&ReportCommand::Review { id: 1, deletes_message: false }).unwrap();
     assert_eq!(forms(&replica, 2), texts(["Buy now", "second", "third"]));
-    replica.apply::<Reports>(&Command::Review { id: 2, deletes_message: false }).unwrap();
+    replica.apply::<Reports>(&ReportCommand::Review { id: 2, deletes_message: false }).unwrap();
     assert_eq!(earlier_forms(&replica.rows, last.message().unwrap()), []);
 }
 
@@ -168,7 +170,7 @@ fn below_level_5_a_report_has_only_the_content_and_later_it_is_listed_and_closed
     assert_eq!(forms(&replica, 1), texts(["second"]));
     assert_eq!(page(&replica.rows, 0, 5).iter().map(|one| one.id).collect::<Vec<_>>(), [1, 2]);
 
-    replica.apply::<Reports>(&Command::Review { id: 2, deletes_message: true }).unwrap();
+    replica.apply::<Reports>(&ReportCommand::Review { id: 2, deletes_message: true }).unwrap();
     assert_eq!(page(&replica.rows, 0, 5), []);
 }
 
@@ -181,7 +183,7 @@ fn a_user_reports_another_existing_one_and_only_once() {
         ("stranger", Ok(())),
         ("stranger", Ok(())),
     ] {
-        let command = Command::ReportUser(UserComplaint {
+        let command = ReportCommand::ReportUser(UserComplaint {
             reporter: user("pupil"),
             accused: user(accused),
             reason: Reason::Abuse,
@@ -210,7 +212,7 @@ fn a_removal_in_a_community_closes_the_reports_in_its_channels_and_no_others() {
         members: [].into(),
     }));
     for (id, action) in [("town", town), ("news", news)] {
-        act(&mut replica, "teacher", im::Action::Group { group: id.parse().unwrap(), action });
+        act(&mut replica, "teacher", im::ChatAction::Group { group: id.parse().unwrap(), action });
     }
     for conversation in ["g:town", "g:news", CLASS] {
         let complaint = Complaint {
@@ -220,9 +222,11 @@ fn a_removal_in_a_community_closes_the_reports_in_its_channels_and_no_others() {
             reason: Reason::Spam,
             comment: String::new(),
         };
-        replica.apply::<Reports>(&Command::Report(complaint)).unwrap();
+        replica.apply::<Reports>(&ReportCommand::Report(complaint)).unwrap();
     }
 
-    replica.apply::<Reports>(&Command::RemoveMessages { id: 1, scope: Scope::Group }).unwrap();
+    replica
+        .apply::<Reports>(&ReportCommand::RemoveMessages { id: 1, scope: Scope::Group })
+        .unwrap();
     assert_eq!(page(&replica.rows, 0, 5).iter().map(|one| one.id).collect::<Vec<_>>(), [3]);
 }

@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 use state_machine::{Table, Transaction};
 
 use super::{
-    Cause, Digest, Event, Message, MessageId, NewMessage, Origin, Progress, Refusal, Sms, Status,
+    Cause, Digest, Message, MessageId, NewMessage, Origin, Progress, Refusal, Sms, SmsEvent,
+    Status,
     limits::{self, Limit, Scope, Window},
     messages,
     queue::{self, Planned},
@@ -188,7 +189,7 @@ const fn may_mend(cause: Cause) -> bool {
 fn fall_back(tx: &mut Transaction<'_>, sms: &Message, standby: Standby) {
     match standby.limits.check(tx, tx.at) {
         Ok(()) => standby.queue(tx, sms.origin, sms.id),
-        Err(_) => tx.emit::<Sms>(vec![Event::CallLimited]),
+        Err(_) => tx.emit::<Sms>(vec![SmsEvent::CallLimited]),
     }
 }
 

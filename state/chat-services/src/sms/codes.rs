@@ -6,7 +6,7 @@ use alloc::{boxed::Box, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
-        self, Action, Actor, Credential, Reply, UserId,
+        self, Actor, ChatAction, ChatReply, Credential, UserId,
         account::{ContactRules, Profile},
         command::{AccountAction, Login},
         id::ClientKey,
@@ -256,7 +256,7 @@ pub(super) fn log_in(tx: &mut Transaction<'_>, log_in: LogIn) -> Result<Output, 
         }
     }
     let reply = change_account(tx, &user, AccountAction::Login(Box::new(login)))?;
-    let Reply::LoggedIn { epoch, .. } = reply else { return Err(ErrorCode::Internal.into()) };
+    let ChatReply::LoggedIn { epoch, .. } = reply else { return Err(ErrorCode::Internal.into()) };
     verified.consume(tx);
     Ok(Output::LoggedIn { epoch })
 }
@@ -278,9 +278,9 @@ fn change_account(
     tx: &mut Transaction<'_>,
     user: &UserId,
     action: AccountAction,
-) -> Result<Reply, NodeError> {
-    let action = Action::Account { user: user.clone(), action };
-    Ok(Chat::apply(tx, im::Command { actor: Actor::Backend { user: None }, action })?)
+) -> Result<ChatReply, NodeError> {
+    let action = ChatAction::Account { user: user.clone(), action };
+    Ok(Chat::apply(tx, im::ChatCommand { actor: Actor::Backend { user: None }, action })?)
 }
 
 /// Voids every code of a number.

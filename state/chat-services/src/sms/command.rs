@@ -24,7 +24,7 @@ use super::{
 
 /// A change. Applied twice, none sends a text twice, except a batch without a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum SmsCommand {
     /// Queues a back end's messages.
     Send(Batch),
     /// Takes a message out of the queue.
@@ -89,7 +89,7 @@ pub enum Command {
     RequestCodeWithCall(Box<CodeRequest>, CodeCall),
 }
 
-impl Command {
+impl SmsCommand {
     /// Whether it holds anything that nodes without voice messages cannot read.
     pub(super) fn concerns_calls(&self) -> bool {
         match self {
@@ -318,7 +318,7 @@ impl From<Refusal> for NodeError {
 
 /// What subscribers learn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum SmsEvent {
     /// A message has a new status.
     Changed(Status),
     /// A chat message may need an SMS later.

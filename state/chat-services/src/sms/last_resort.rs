@@ -16,7 +16,7 @@ use state_chat::ChatRows;
 use state_machine::{Transaction, key};
 
 use super::{
-    Dispatch, Event, NewMessage, Origin, Sms,
+    Dispatch, NewMessage, Origin, Sms, SmsEvent,
     limits::{self, Scope, Window},
     phones::{self, Phone},
     queue::{self, Planned},
@@ -129,7 +129,7 @@ fn note(tx: &mut Transaction<'_>, user: &UserId, conversation: &ConversationId, 
         unread.waits_since = earlier.waits_since;
     }
     put(tx, unread);
-    tx.emit::<Sms>(vec![Event::Unread]);
+    tx.emit::<Sms>(vec![SmsEvent::Unread]);
 }
 
 pub(super) fn judge(tx: &mut Transaction<'_>, seen: &Unread, verdict: Verdict) {

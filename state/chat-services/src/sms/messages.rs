@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use state_machine::{Table, Transaction, callbacks};
 
 use super::{
-    AttemptId, Digest, Event, Message, MessageId, Origin, Progress, Sms, Status, calls, queue,
+    AttemptId, Digest, Message, MessageId, Origin, Progress, Sms, SmsEvent, Status, calls, queue,
     receipts,
     rows::{self, Number, Timer, table},
 };
@@ -97,7 +97,7 @@ fn unindex(tx: &mut Transaction<'_>, message: &Message) {
 
 fn on_new_status(tx: &mut Transaction<'_>, message: &Message) {
     let status = message.status();
-    tx.emit::<Sms>(vec![Event::Changed(status)]);
+    tx.emit::<Sms>(vec![SmsEvent::Changed(status)]);
     let is_at_rest = !matches!(status, Status::Waiting | Status::Claimed);
     if is_at_rest && message.origin == Origin::Backend {
         let duration_s = calls::duration_s(tx, message.id);

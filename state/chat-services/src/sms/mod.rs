@@ -42,14 +42,14 @@ use proto::{
 use state_machine::{
     Domain, Growth, State, Tick, Transaction,
     chat::ChatChange,
-    jobs::{self, Job, JobId, JobKind, Jobs, Policy},
+    jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs},
 };
 
 pub use self::{
     category::{Category, Channel},
     command::{
-        Answer, Charge, Claim, Command, Decision, Delivery, Event, NewMessage, Outcome, Output,
-        Receipt, Refusal, Report,
+        Answer, Charge, Claim, Decision, Delivery, NewMessage, Outcome, Output, Receipt, Refusal,
+        Report, SmsCommand, SmsEvent,
     },
     model::{
         Attempt, AttemptId, Cause, Country, Digest, Fallback, Kind, Message, MessageId, Origin,
@@ -72,8 +72,8 @@ impl Dispatch {
 
     /// The command that creates the job unless it exists.
     #[must_use]
-    pub fn create() -> jobs::Command {
-        jobs::create::<Self>(Self::NAME, &(), Policy::default())
+    pub fn create() -> jobs::JobCommand {
+        jobs::create::<Self>(Self::NAME, &(), JobPolicy::default())
     }
 
     /// The job, once SMS has been used.
@@ -107,48 +107,52 @@ pub struct Sms;
 impl Domain for Sms {
     const TAG: u8 = 13;
     const TRACE_NAME: &'static str = "state::sms::Sms";
-    type Command = Command;
+    type Command = SmsCommand;
     type Output = Output;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = SmsEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &SmsCommand) -> Level {
         if command.concerns_calls() { Level::STORE } else { Level::NOTIFY }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Output, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: SmsCommand) -> Result<Output, NodeError> {
         match command {
-            Command::Send(batch) => return queue::send(tx, batch, Vec::new()).map(Output::Queued),
-            Command::SendWithCalls(batch, calls) => {
+            SmsCommand::Send(batch) => {
+                return queue::send(tx, batch, Vec::new()).map(Output::Queued);
+            }
+            SmsCommand::SendWithCalls(batch, calls) => {
                 return queue::send(tx, batch, calls).map(Output::Queued);
             }
-            Command::RequestCode(request) => return codes::request(tx, *request, None),
-            Command::RequestCodeWithCall(request, call) => {
+            SmsCommand::RequestCode(request) => return codes::request(tx, *request, None),
+            SmsCommand::RequestCodeWithCall(request, call) => {
                 return codes::request(tx, *request, Some(call));
             }
-            Command::Decide { epoch, decisions } => {
+            SmsCommand::Decide { epoch, decisions } => {
                 Dispatch::check_epoch(tx, epoch)?;
                 let decide = |decision| attempts::decide(tx, epoch, decision);
                 return Ok(Output::Claimed(decisions.into_iter().map(decide).collect()));
             }
-            Command::LogIn(log_in) => return codes::log_in(tx, *log_in),
-            Command::Cancel(id) => queue::cancel(tx, id)?,
-            Command::Record(reports) => reports.into_iter().for_each(|report| record(tx, report)),
-            Command::SetLink { epoch, carrier, link } => {
+            SmsCommand::LogIn(log_in) => return codes::log_in(tx, *log_in),
+            SmsCommand::Cancel(id) => queue::cancel(tx, id)?,
+            SmsCommand::Record(reports) => {
+                reports.into_iter().for_each(|report| record(tx, report))
+            }
+            SmsCommand::SetLink { epoch, carrier, link } => {
                 Dispatch::check_epoch(tx, epoch)?;
                 carriers::set_link(tx, &carrier, link);
             }
-            Command::Edit { catalog, id, edit } => catalog::edit(tx, catalog, &id, edit)?,
-            Command::Bind(binding) => phones::bind(tx, *binding)?,
-            Command::Unbind { user, authority } => phones::unbind(tx, &user, &authority)?,
-            Command::OptOut { number, sealed } => {
+            SmsCommand::Edit { catalog, id, edit } => catalog::edit(tx, catalog, &id, edit)?,
+            SmsCommand::Bind(binding) => phones::bind(tx, *binding)?,
+            SmsCommand::Unbind { user, authority } => phones::unbind(tx, &user, &authority)?,
+            SmsCommand::OptOut { number, sealed } => {
                 opt_outs::add(tx, number, sealed, opt_outs::Source::Backend)?;
             }
-            Command::OptIn(number) => opt_outs::remove(tx, number)?,
-            Command::Remind(verdicts) => {
+            SmsCommand::OptIn(number) => opt_outs::remove(tx, number)?,
+            SmsCommand::Remind(verdicts) => {
                 verdicts.into_iter().for_each(|(seen, it)| last_resort::judge(tx, &seen, it));
             }
-            Command::Expire => expire(tx),
+            SmsCommand::Expire => expire(tx),
         }
         Ok(Output::Done)
     }
@@ -156,10 +160,10 @@ impl Domain for Sms {
     fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         for event in change.events {
             match event {
-                im::Event::Message { conversation, message } => {
+                im::ChatEvent::Message { conversation, message } => {
                     last_resort::on_message(tx, conversation, message);
                 }
-                im::Event::AccountChanged { user, state: AccountState::Deleted, .. } => {
+                im::ChatEvent::AccountChanged { user, state: AccountState::Deleted, .. } => {
                     phones::forget_account(tx, user);
                 }
                 _ => {}
@@ -167,16 +171,16 @@ impl Domain for Sms {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<SmsCommand> {
         let is_due = rows::has_due_timer(tick.rows, tick.now)
             || Dispatch::job(tick.state).is_some()
                 && (!attempts::orphans(tick.rows, tick.state, 1).is_empty()
                     || receipts::wait_in_vain(tick.rows));
-        if is_due { vec![Command::Expire] } else { Vec::new() }
+        if is_due { vec![SmsCommand::Expire] } else { Vec::new() }
     }
 }
 
-impl Growth for Command {
+impl Growth for SmsCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Send(_) | Self::SendWithCalls(..) => true,
@@ -204,7 +208,7 @@ fn record(tx: &mut Transaction<'_>, report: Report) {
         Report::Receipt(receipt) => receipts::on_receipt(tx, receipt),
         Report::Stop { number, sealed } => {
             if opt_outs::add(tx, number, sealed, opt_outs::Source::Reply).is_err() {
-                tx.emit::<Sms>(vec![Event::OptOutLost]);
+                tx.emit::<Sms>(vec![SmsEvent::OptOutLost]);
             }
         }
         Report::Start(number) => opt_outs::on_start(tx, number),

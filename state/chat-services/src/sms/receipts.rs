@@ -16,7 +16,7 @@ use proto::{store::View, time::LogTime};
 use state_machine::{Table, Transaction, key};
 
 use super::{
-    Attempt, AttemptId, Delivery, Event, Message, Part, Progress, Receipt, Sms, attempts, calls,
+    Attempt, AttemptId, Delivery, Message, Part, Progress, Receipt, Sms, SmsEvent, attempts, calls,
     carriers,
     messages::{self, CLAIMS},
     rows::{self, EXPIRE_MAX, Number, Timer, table},
@@ -167,7 +167,7 @@ fn settle(tx: &mut Transaction<'_>, receipt: &Receipt) {
             carriers::update(tx, &receipt.carrier, |state| {
                 state.receipts_unmatched = state.receipts_unmatched.saturating_add(1);
             });
-            tx.emit::<Sms>(vec![Event::ReceiptUnmatched]);
+            tx.emit::<Sms>(vec![SmsEvent::ReceiptUnmatched]);
         }
     }
 }

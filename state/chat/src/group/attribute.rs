@@ -3,7 +3,7 @@
 use alloc::{borrow::ToOwned, string::String};
 
 use proto::im::{
-    ClientKey, Reject, Reply, Role,
+    ChatReply, ClientKey, Reject, Role,
     event::GroupPart,
     group::Attribute,
     limit::{
@@ -27,7 +27,7 @@ pub(crate) fn set(
     name: &String,
     value: Option<&String>,
     expected: Option<u64>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.editors_only()?;
     check::filled(Part::Attribute, name.len(), KEY_BYTES_MAX)?;
     let row = key::attributes(open.id);
@@ -35,7 +35,7 @@ pub(crate) fn set(
     let before = attributes.get(name);
     let version = before.map_or(0, |attribute| attribute.version);
     if before.map(|attribute| &attribute.value) == value {
-        return Ok(Reply::Attribute { version });
+        return Ok(ChatReply::Attribute { version });
     }
     if expected.is_some_and(|expected| expected != version) {
         return Err(Reject::AttributeChanged { version });
@@ -57,7 +57,7 @@ pub(crate) fn set(
     let bytes = attributes.iter().map(|(key, attribute)| key.len() + attribute.value.len()).sum();
     check::within(Part::Attribute, bytes, ATTRIBUTES_BYTES_MAX)?;
     tx.put(row, &attributes);
-    Ok(Reply::Attribute { version })
+    Ok(ChatReply::Attribute { version })
 }
 
 /// Adds to a counter, once for each key.
@@ -67,13 +67,13 @@ pub(crate) fn count(
     name: &str,
     add: i64,
     client_key: ClientKey,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let user = open.actor.user()?;
     open.members_only()?;
     check::filled(Part::Attribute, name.len(), KEY_BYTES_MAX)?;
     match idempotency::find(tx, &open.conversation, user, client_key) {
         None => {}
-        Some(CompletedRequest::Counted { value }) => return Ok(Reply::Counter { value }),
+        Some(CompletedRequest::Counted { value }) => return Ok(ChatReply::Counter { value }),
         Some(CompletedRequest::Sent { .. }) => return Err(Reject::KeyUsed),
     }
     let row = key::counters(open.id);
@@ -91,7 +91,7 @@ pub(crate) fn count(
         &CompletedRequest::Counted { value },
     );
     open.changed_key(tx, GroupPart::Counters, None, Some(name));
-    Ok(Reply::Counter { value })
+    Ok(ChatReply::Counter { value })
 }
 
 /// Removes a counter. Administrators.
@@ -99,7 +99,7 @@ pub(crate) fn remove_counter(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     name: &String,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Admin)?;
     let row = key::counters(open.id);
     let mut counters: Counters = tx.read(&row).unwrap_or_default();
@@ -107,5 +107,5 @@ pub(crate) fn remove_counter(
         tx.put(row, &counters);
         open.changed_key(tx, GroupPart::Counters, None, Some(name));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }

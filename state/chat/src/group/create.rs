@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        ConversationId, Group, GroupId, Member, Reject, Reply, Role, Sequence,
+        ChatReply, ConversationId, Group, GroupId, Member, Reject, Role, Sequence,
         command::NewGroup,
         group::{Announcement, GroupInfo},
         limit::PAGE_MAX,
@@ -18,23 +18,23 @@ use crate::{actor::VerifiedActor, check, key, message, tx::Tx};
 /// Makes a group of the acting user's. The same request again is answered as done.
 pub(crate) fn create(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     id: &GroupId,
     new: &NewGroup,
-) -> Result<Reply, Reject> {
-    let owner = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let owner = actor.user()?;
     if let Some(group) = tx.read(&key::group(id)) {
         let same = group.key == new.key && group.dismissed_at.is_none();
         return match (same, &group.owner) {
             (true, Some(known)) if known == owner => {
-                Ok(Reply::Members { done: 0, failed: alloc::vec::Vec::new() })
+                Ok(ChatReply::Members { done: 0, failed: alloc::vec::Vec::new() })
             }
             _ => Err(Reject::GroupExists { group: id.clone() }),
         };
     }
     check::within(Part::List, new.members.len(), PAGE_MAX)?;
     let now = tx.at;
-    let mut open = create_with_owner(tx, asker, id, new, now)?;
+    let mut open = create_with_owner(tx, actor, id, new, now)?;
     if open.policy.tips {
         let created = SystemMessage::Created { by: open.group.owner.clone() };
         message::append_system_message(tx, &open.conversation, &mut open.head, created);

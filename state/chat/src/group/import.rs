@@ -4,7 +4,8 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
-        ConversationId, Event, Group, GroupId, Member, Reject, Reply, Role, Sequence, UserId,
+        ChatEvent, ChatReply, ConversationId, Group, GroupId, Member, Reject, Role, Sequence,
+        UserId,
         command::{NewMember, OldGroup},
         event::ImportResult,
         limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
@@ -26,11 +27,11 @@ pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResu
         let is_repeated = tx.level >= Level::RELEASE_0_4 && is_unused_import(tx, &group, old);
         return if is_repeated { complete(tx, old) } else { Ok(ImportResult::Exists) };
     }
-    let asker = VerifiedActor::backend_for(tx, &old.owner)?;
+    let actor = VerifiedActor::backend_for(tx, &old.owner)?;
     let created_at = tx.past(old.created_at);
     // The time of the owner's membership and of the announcement.
     let owned_since = if tx.level >= Level::JOBS { created_at } else { tx.at };
-    let mut open = create::create_with_owner(tx, &asker, &old.group, &old.new, owned_since)?;
+    let mut open = create::create_with_owner(tx, &actor, &old.group, &old.new, owned_since)?;
     open.group.created_at = created_at;
     open.head.said_at = created_at;
     let failed = admit_first_members(tx, &mut open, old);
@@ -75,8 +76,8 @@ pub(super) fn close(tx: &mut Tx<'_>, group: &GroupId) {
 
 /// Adds the members that an earlier import of the group could not.
 fn complete(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
-    let asker = VerifiedActor::backend();
-    let mut open = GroupContext::new(tx, &asker, &old.group)?;
+    let actor = VerifiedActor::backend();
+    let mut open = GroupContext::new(tx, &actor, &old.group)?;
     // They see all messages, as they would have if the first import had added them.
     let open_history = core::mem::replace(&mut open.group.rules.open_history, true);
     let failed = admit_first_members(tx, &mut open, old);
@@ -116,10 +117,10 @@ pub(crate) fn members(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     members: &[NewMember],
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.actor.backend_only()?;
     check::within(Part::List, members.len(), IMPORT_MAX)?;
-    Ok(Reply::Imported(admit(tx, open, members)))
+    Ok(ChatReply::Imported(admit(tx, open, members)))
 }
 
 fn admit(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, members: &[NewMember]) -> Vec<ImportResult> {
@@ -138,7 +139,7 @@ fn admit(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, members: &[NewMember]) ->
     if !came.is_empty() {
         open.head.version += 1;
         open.head.at = tx.at;
-        tx.emit(Event::Joined { group: open.id.clone(), users: came });
+        tx.emit(ChatEvent::Joined { group: open.id.clone(), users: came });
     }
     outcomes
 }

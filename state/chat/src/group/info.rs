@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        Event, Reject, Reply, Role,
+        ChatEvent, ChatReply, Reject, Role,
         command::GroupChange,
         event::GroupPart,
         group::{Announcement, GroupInfo, GroupRules},
@@ -38,7 +38,7 @@ pub(crate) fn update(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     change: &GroupChange,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.editors_only()?;
     let by = open.actor.by().cloned();
     let mut info = open.group.info.clone();
@@ -52,7 +52,7 @@ pub(crate) fn update(
     check::change_fields(&mut info.custom, &change.custom, CUSTOM_FIELDS_MAX)?;
     check(&info)?;
     if info == open.group.info {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     let renamed = info.name != open.group.info.name;
     open.group.info = info;
@@ -69,7 +69,7 @@ pub(crate) fn update(
             SystemMessage::NoticeChanged { by },
         );
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Changes the rules.
@@ -77,7 +77,7 @@ pub(crate) fn set_rules(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     rules: &GroupRules,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Owner)?;
     let rules = open.policy.check_rules(rules)?;
     if rules != open.group.rules {
@@ -85,7 +85,7 @@ pub(crate) fn set_rules(
         apply_retention(tx, open);
         open.changed(tx, GroupPart::Info, None);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Lets the head know how long messages are kept.
@@ -101,7 +101,7 @@ pub(crate) fn mute_all(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     on: bool,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Admin)?;
     if open.head.muted != on {
         open.head.muted = on;
@@ -116,17 +116,17 @@ pub(crate) fn mute_all(
             );
         }
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Dismisses the group at once; housekeeping purges its remaining rows.
-pub(crate) fn dismiss(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
+pub(crate) fn dismiss(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<ChatReply, Reject> {
     open.at_least(Role::Owner)?;
     if !open.policy.owner_dismisses {
         open.actor.backend_only()?;
     }
     end(tx, open);
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Ends the group.
@@ -140,5 +140,5 @@ pub(crate) fn end(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) {
     }
     tx.remove(key::head(&open.conversation));
     expiry::schedule(tx, now, &ExpiryTask::ForgetGroup(open.id.clone()));
-    tx.emit(Event::Dismissed { group: open.id.clone() });
+    tx.emit(ChatEvent::Dismissed { group: open.id.clone() });
 }

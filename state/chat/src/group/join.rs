@@ -4,7 +4,8 @@ use alloc::{collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        Entity, Event, GroupId, Member, Reject, Reply, Role, Sequence, UserConversation, UserId,
+        ChatEvent, ChatReply, Entity, GroupId, Member, Reject, Role, Sequence, UserConversation,
+        UserId,
         account::Allowed,
         event::{GroupPart, RequestOutcome},
         group::{InviteRule, JoinRequest, JoinRule},
@@ -38,10 +39,10 @@ pub(crate) fn join(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     words: &str,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let user = open.actor.user()?;
     check::within(Part::Request, words.len(), REQUEST_BYTES_MAX)?;
-    let is_in = Reply::Request(RequestOutcome::Accepted);
+    let is_in = ChatReply::Request(RequestOutcome::Accepted);
     if open.member.is_some() {
         return Ok(is_in);
     }
@@ -62,7 +63,7 @@ pub(crate) fn join_by_link(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     maker: Option<&UserId>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.actor.backend_only()?;
     let user = open.actor.user()?;
     active(tx, user)?;
@@ -101,7 +102,7 @@ fn ask(
     open: &mut GroupContext<'_>,
     user: &UserId,
     words: &str,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let row = key::join_request(open.id, user);
     let task = ExpiryTask::JoinRequest { group: open.id.clone(), user: user.clone() };
     match tx.read(&row) {
@@ -116,7 +117,7 @@ fn ask(
     expiry::schedule(tx, expires_at, &task);
     tx.changed(user, Entity::JoinRequest(open.id.clone()));
     open.changed(tx, GroupPart::Requests, Some(user));
-    Ok(Reply::Request(RequestOutcome::Waits))
+    Ok(ChatReply::Request(RequestOutcome::Waits))
 }
 
 /// Removes a request to join, if there is one, and emits an event; returns whether there was.
@@ -136,17 +137,17 @@ pub(super) fn remove_request(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user:
 
 /// A request to join ends without an answer.
 pub(crate) fn drop_request(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
-    let asker = VerifiedActor::backend();
-    if let Ok(mut open) = GroupContext::new(tx, &asker, group) {
+    let actor = VerifiedActor::backend();
+    if let Ok(mut open) = GroupContext::new(tx, &actor, group) {
         remove_request(tx, &mut open, user);
         open.save(tx);
     }
 }
 
 /// The acting user takes its request back.
-pub(crate) fn cancel(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
+pub(crate) fn cancel(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<ChatReply, Reject> {
     let user = open.actor.user()?;
-    if remove_request(tx, open, user) { Ok(Reply::Done) } else { Err(Reject::RequestNotFound) }
+    if remove_request(tx, open, user) { Ok(ChatReply::Done) } else { Err(Reject::RequestNotFound) }
 }
 
 /// An administrator accepts or rejects a join request.
@@ -155,7 +156,7 @@ pub(crate) fn answer(
     open: &mut GroupContext<'_>,
     user: &UserId,
     accept: bool,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Admin)?;
     let request = tx.read(&key::join_request(open.id, user));
     let live = request.is_some_and(|request| request.expires_at > tx.at);
@@ -170,7 +171,7 @@ pub(crate) fn answer(
     } else {
         remove_request(tx, open, user);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// A member brings users in.
@@ -178,7 +179,7 @@ pub(crate) fn invite(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     users: &BTreeSet<UserId>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.members_only()?;
     let limit = if open.actor.backend { IMPORT_MAX } else { PAGE_MAX };
     check::within(Part::List, users.len(), limit)?;
@@ -196,7 +197,7 @@ pub(crate) fn admit_each(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     users: &BTreeSet<UserId>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let mut failed = Vec::new();
     let mut admitted = Vec::new();
     let before = open.head.members;
@@ -215,7 +216,7 @@ pub(crate) fn admit_each(
     let done = u32::try_from(admitted.len()).unwrap_or(u32::MAX);
     let inviter = open.actor.by().cloned();
     admit(tx, open, admitted, inviter.as_ref());
-    Ok(Reply::Members { done, failed })
+    Ok(ChatReply::Members { done, failed })
 }
 
 pub(super) fn check_invited(
@@ -251,7 +252,7 @@ pub(crate) fn admit_owner(
     check_capacity(tx, open, owner)?;
     let member = Member { role: Role::Owner, joined_at, ..Member::default() };
     write_member(tx, open, owner, &Member { visible_from: Sequence(1), ..member });
-    tx.emit(Event::Joined { group: open.id.clone(), users: vec![owner.clone()] });
+    tx.emit(ChatEvent::Joined { group: open.id.clone(), users: vec![owner.clone()] });
     Ok(())
 }
 
@@ -282,7 +283,7 @@ fn admit(
     }
     open.head.version += 1;
     open.head.at = tx.at;
-    tx.emit(Event::Joined { group: open.id.clone(), users: users.clone() });
+    tx.emit(ChatEvent::Joined { group: open.id.clone(), users: users.clone() });
     if open.policy.tips {
         let count = u32::try_from(users.len()).unwrap_or(u32::MAX);
         let named = users.into_iter().take(NAMED_MAX).collect();

@@ -9,7 +9,7 @@ use alloc::{
 
 use proto::{
     im::{
-        Entity, Event, GroupId, Member, Reject, Reply, Role, UserId,
+        ChatEvent, ChatReply, Entity, GroupId, Member, Reject, Role, UserId,
         event::GroupPart,
         group::Ban,
         limit::{ADMINS_MAX, LABEL_BYTES_MAX, MEMBER_FIELDS_MAX, PAGE_MAX},
@@ -27,7 +27,7 @@ use crate::{check, conversation, key, message, thread_cursor, tx::Tx};
 const NAMED_MAX: usize = 20;
 
 /// The acting user leaves.
-pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
+pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<ChatReply, Reject> {
     let user = open.actor.user()?.clone();
     let member = open.member_of(tx, &user)?;
     if member.role == Role::Owner && !open.policy.owner_may_leave {
@@ -39,7 +39,7 @@ pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Repl
     }
     remove_membership(tx, open, &user, &member);
     emit_left(tx, open, vec![user], None);
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Announces departed members; a group left empty is dismissed.
@@ -51,7 +51,7 @@ pub(crate) fn emit_left(
 ) {
     open.head.version += 1;
     open.head.at = tx.at;
-    tx.emit(Event::Left { group: open.id.clone(), users, by });
+    tx.emit(ChatEvent::Left { group: open.id.clone(), users, by });
     import::close(tx, open.id);
     if open.head.members == 0 {
         info::end(tx, open);
@@ -100,7 +100,7 @@ pub(crate) fn remove(
     open: &mut GroupContext<'_>,
     users: &BTreeSet<UserId>,
     ban_until: Option<LogTime>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Admin)?;
     check::within(Part::List, users.len(), PAGE_MAX)?;
     channel::check_removal(tx, open.id, users.len())?;
@@ -133,7 +133,7 @@ pub(crate) fn remove(
         }
         emit_left(tx, open, removed, by);
     }
-    Ok(Reply::Members { done, failed })
+    Ok(ChatReply::Members { done, failed })
 }
 
 /// Whether the group would have no owner without this member, and must have one.
@@ -147,7 +147,7 @@ pub(crate) fn ban(
     open: &mut GroupContext<'_>,
     user: &UserId,
     until: Option<LogTime>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Admin)?;
     if tx.has(&key::member(&open.conversation, user)) {
         return Err(Reject::AlreadyMember { user: user.clone() });
@@ -160,7 +160,7 @@ pub(crate) fn ban(
         tx.put(row, &ban);
         open.changed(tx, GroupPart::Bans, Some(user));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Lifts a ban.
@@ -168,14 +168,14 @@ pub(crate) fn unban(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     user: &UserId,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Admin)?;
     let row = key::ban(open.id, user);
     if tx.has(&row) {
         tx.remove(row);
         open.changed(tx, GroupPart::Bans, Some(user));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Makes a member an administrator, or no longer.
@@ -184,7 +184,7 @@ pub(crate) fn set_role(
     open: &mut GroupContext<'_>,
     user: &UserId,
     role: Role,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Owner)?;
     if !open.policy.has_admins {
         return Err(Reject::KindForbids);
@@ -194,7 +194,7 @@ pub(crate) fn set_role(
         return Err(Reject::NotPermitted);
     }
     if member.role == role {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     if role == Role::Admin {
         check::room(LimitKind::Admins, open.head.admins, ADMINS_MAX)?;
@@ -209,7 +209,7 @@ pub(crate) fn set_role(
         let tip = SystemMessage::RoleChanged { user: user.clone(), role };
         message::append_system_message(tx, &open.conversation, &mut open.head, tip);
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Gives the group to a member; the old owner stays as a member.
@@ -217,15 +217,15 @@ pub(crate) fn transfer(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     to: &UserId,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.at_least(Role::Owner)?;
     open.member_of(tx, to)?;
     if open.group.owner.as_ref() == Some(to) {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     channel::check_new_owner(tx, open.id, to)?;
     set_owner(tx, open, to);
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Makes a member the owner.
@@ -257,7 +257,7 @@ pub(crate) fn mute(
     open: &mut GroupContext<'_>,
     user: &UserId,
     until: LogTime,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let left = key::mute(open.id, user);
     if tx.has(&left) {
         open.at_least(Role::Admin)?;
@@ -266,7 +266,7 @@ pub(crate) fn mute(
         } else {
             tx.remove(left);
         }
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     let mut member = open.subordinate(tx, user)?;
     if member.muted_until != until {
@@ -275,7 +275,7 @@ pub(crate) fn mute(
         open.changed(tx, GroupPart::Members, Some(user));
         tx.changed(user, Entity::Conversation(open.conversation.clone()));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Changes a member's card and fields.
@@ -285,7 +285,7 @@ pub(crate) fn update(
     user: &UserId,
     card: Option<&String>,
     custom: &BTreeMap<String, Option<String>>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     open.members_only()?;
     let is_own = open.actor.by() == Some(user) && open.rank() != Some(Rank::Backend);
     let before = if is_own { open.member_of(tx, user)? } else { open.subordinate(tx, user)? };
@@ -299,5 +299,5 @@ pub(crate) fn update(
         tx.put(key::member(&open.conversation, user), &member);
         open.changed(tx, GroupPart::Members, Some(user));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }

@@ -13,7 +13,7 @@ pub(crate) mod purge;
 use alloc::string::String;
 
 use proto::im::{
-    ConversationId, Event, Group, GroupId, Head, Member, Reject, Reply, Role, UserId,
+    ChatEvent, ChatReply, ConversationId, Group, GroupId, Head, Member, Reject, Role, UserId,
     command::GroupAction, event::GroupPart,
 };
 
@@ -39,16 +39,16 @@ pub(crate) struct GroupContext<'a> {
 /// Applies an action to a group.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    actor: &VerifiedActor,
     id: &GroupId,
     action: &GroupAction,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     match action {
-        GroupAction::Create(new) => return create::create(tx, asker, id, new),
-        GroupAction::CreateChannel(new) => return channel::create(tx, asker, id, new),
+        GroupAction::Create(new) => return create::create(tx, actor, id, new),
+        GroupAction::CreateChannel(new) => return channel::create(tx, actor, id, new),
         _ => {}
     }
-    let mut open = GroupContext::new(tx, asker, id)?;
+    let mut open = GroupContext::new(tx, actor, id)?;
     let reply = match tx.read(&key::channel(id)) {
         Some(channel) => channel::act(tx, &mut open, channel, action)?,
         None => on_open(tx, &mut open, action)?,
@@ -61,7 +61,7 @@ fn on_open(
     tx: &mut Tx<'_>,
     open: &mut GroupContext<'_>,
     action: &GroupAction,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     match action {
         GroupAction::Create(_) | GroupAction::CreateChannel(_) => {
             Err(Reject::GroupExists { group: open.id.clone() })
@@ -139,7 +139,7 @@ impl<'a> GroupContext<'a> {
     ) {
         self.head.version += 1;
         self.head.at = tx.at;
-        tx.emit(Event::GroupChanged {
+        tx.emit(ChatEvent::GroupChanged {
             group: self.id.clone(),
             part,
             version: self.head.version,

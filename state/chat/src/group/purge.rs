@@ -171,8 +171,8 @@ fn end_membership(tx: &mut Tx<'_>, user: &UserId, id: &GroupId) {
     if !tx.has(&key::own(user, &ConversationId::Group(id.clone()))) {
         return;
     }
-    let asker = VerifiedActor::backend();
-    let Ok(mut open) = GroupContext::new(tx, &asker, id) else {
+    let actor = VerifiedActor::backend();
+    let Ok(mut open) = GroupContext::new(tx, &actor, id) else {
         remove_rows(tx, id, user);
         return;
     };

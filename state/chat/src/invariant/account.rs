@@ -32,9 +32,9 @@ pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
             other.is_some_and(|other| other.since == friend.since && other.source == friend.source);
         hold(Rule::Friends, agree && owner != peer, || key::friend(owner, peer).into_bytes())?;
     }
-    let asked: Pairs<FriendRequest> = pairs(view, table::REQUEST_OUT)?;
+    let outgoing: Pairs<FriendRequest> = pairs(view, table::REQUEST_OUT)?;
     let waiting: Pairs<FriendRequest> = pairs(view, table::REQUEST_IN)?;
-    check_requests(view, &asked, &waiting)?;
+    check_requests(view, &outgoing, &waiting)?;
     let following: Pairs<Follow> = pairs(view, table::FOLLOWING)?;
     let followers: Pairs<Follow> = pairs(view, table::FOLLOWER)?;
     check_mirror(&following, &followers, Rule::Follows, table::FOLLOWING)?;
@@ -45,7 +45,7 @@ pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
         add(counted.entry(user.clone()).or_default());
     };
     friends.keys().for_each(|(user, _)| count(user, |counts| counts.friends += 1));
-    asked.keys().for_each(|(user, _)| count(user, |counts| counts.requests_out += 1));
+    outgoing.keys().for_each(|(user, _)| count(user, |counts| counts.requests_out += 1));
     waiting.keys().for_each(|(user, _)| count(user, |counts| counts.requests_in += 1));
     following.keys().for_each(|(user, _)| count(user, |counts| counts.following += 1));
     followers.keys().for_each(|(user, _)| count(user, |counts| counts.followers += 1));
@@ -95,23 +95,26 @@ fn check_sessions(view: &dyn View, accounts: &BTreeMap<UserId, Account>) -> Resu
 
 fn check_requests(
     view: &dyn View,
-    asked: &Pairs<FriendRequest>,
+    outgoing: &Pairs<FriendRequest>,
     waiting: &Pairs<FriendRequest>,
 ) -> Result<(), Violation> {
-    for ((asker, peer), request) in asked {
-        let other = waiting.get(&(peer.clone(), asker.clone()));
+    for ((requester, peer), request) in outgoing {
+        let other = waiting.get(&(peer.clone(), requester.clone()));
         let agree = other.is_some_and(|other| {
             let same = FriendRequest { remark: request.remark.clone(), ..other.clone() };
             same == *request
         });
-        let task = ExpiryTask::FriendRequest { asker: asker.clone(), asked: peer.clone() };
+        let task =
+            ExpiryTask::FriendRequest { requester: requester.clone(), recipient: peer.clone() };
         let is_filed = view.get(key::expiry_task(request.expires_at, &task).bytes()).is_some();
-        let friends = view.get(key::friend(asker, peer).bytes()).is_some();
+        let friends = view.get(key::friend(requester, peer).bytes()).is_some();
         hold(Rule::Requests, agree && is_filed && !friends, || {
-            key::request_out(asker, peer).into_bytes()
+            key::request_out(requester, peer).into_bytes()
         })?;
     }
-    hold(Rule::Requests, asked.len() == waiting.len(), || key::Key::of(table::REQUEST_IN).bytes())
+    hold(Rule::Requests, outgoing.len() == waiting.len(), || {
+        key::Key::of(table::REQUEST_IN).bytes()
+    })
 }
 
 /// Every row of one table has its like in the other, the other way round.

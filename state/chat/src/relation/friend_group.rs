@@ -2,7 +2,7 @@
 
 use proto::{
     im::{
-        Entity, Reject, Reply, UserId,
+        ChatReply, Entity, Reject, UserId,
         command::FriendGroupAction,
         limit::{FRIEND_GROUPS_MAX, LABEL_BYTES_MAX},
         reject::{LimitKind, Part},
@@ -16,10 +16,10 @@ use crate::{actor::VerifiedActor, check, key, tx::Tx};
 /// Applies an action to friend groups.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    requester: &VerifiedActor,
     action: &FriendGroupAction,
-) -> Result<Reply, Reject> {
-    let user = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let user = requester.user()?;
     let before: FriendGroups = tx.read(&key::friend_groups(user)).unwrap_or_default();
     let mut groups = before.clone();
     let number = match action {
@@ -36,7 +36,7 @@ pub(crate) fn act(
         }
     };
     keep(tx, user, &before, &groups);
-    Ok(Reply::FriendGroup(number))
+    Ok(ChatReply::FriendGroup(number))
 }
 
 fn create(groups: &mut FriendGroups, name: &str, level: Level) -> Result<u16, Reject> {

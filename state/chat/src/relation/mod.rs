@@ -6,7 +6,7 @@ use alloc::{collections::BTreeSet, string::String};
 
 use proto::{
     im::{
-        Block, Entity, Follow, Friend, FriendRequest, Reject, Reply, UserId,
+        Block, ChatReply, Entity, Follow, Friend, FriendRequest, Reject, UserId,
         account::FriendRule,
         command::RelationAction,
         event::RequestOutcome,
@@ -31,11 +31,11 @@ use crate::{
 /// Does what a user asks about another.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
-    asker: &VerifiedActor,
+    requester: &VerifiedActor,
     peer: &UserId,
     action: &RelationAction,
-) -> Result<Reply, Reject> {
-    let user = asker.user()?;
+) -> Result<ChatReply, Reject> {
+    let user = requester.user()?;
     if user == peer {
         return Err(Reject::Oneself);
     }
@@ -53,7 +53,7 @@ pub(crate) fn act(
         RelationAction::Accept { remark } => accept(tx, user, peer, remark),
         RelationAction::Refuse => withdraw(tx, peer, user),
         RelationAction::Befriend { source } => {
-            asker.backend_only()?;
+            requester.backend_only()?;
             existing(tx, peer)?;
             check::within(Part::Name, source.len(), LABEL_BYTES_MAX)?;
             befriend(tx, (user, ""), (peer, ""), source)
@@ -67,7 +67,7 @@ pub(crate) fn act(
         RelationAction::Follow => follow(tx, user, peer),
         RelationAction::Unfollow => {
             unfollow(tx, user, peer);
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         }
     }
 }
@@ -90,13 +90,13 @@ fn request(
     user: &UserId,
     peer: &UserId,
     words: FriendRequest,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     check::within(Part::Request, words.message.len(), REQUEST_BYTES_MAX)?;
     check::within(Part::Name, words.source.len(), LABEL_BYTES_MAX)?;
     check::within(Part::Name, words.remark.len(), LABEL_BYTES_MAX)?;
     let rules = existing(tx, peer)?.rules;
     if are_friends(tx, user, peer) {
-        return Ok(Reply::Request(RequestOutcome::Accepted));
+        return Ok(ChatReply::Request(RequestOutcome::Accepted));
     }
     check_blocks(tx, user, peer)?;
     if let Some(theirs) = waiting(tx, peer, user) {
@@ -110,8 +110,8 @@ fn request(
 }
 
 /// The request of `asker` that `asked` has not answered, if its time is not over.
-fn waiting(tx: &Tx<'_>, asker: &UserId, asked: &UserId) -> Option<FriendRequest> {
-    tx.read(&key::request_out(asker, asked)).filter(|request| request.expires_at > tx.at)
+fn waiting(tx: &Tx<'_>, requester: &UserId, recipient: &UserId) -> Option<FriendRequest> {
+    tx.read(&key::request_out(requester, recipient)).filter(|request| request.expires_at > tx.at)
 }
 
 /// Files a request with both, in place of an earlier one.
@@ -120,7 +120,7 @@ fn ask(
     user: &UserId,
     peer: &UserId,
     words: FriendRequest,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     if !tx.has(&key::request_out(user, peer)) {
         check::room(LimitKind::Requests, tx.account_counts(user).requests_out, REQUESTS_MAX)?;
         check::room(LimitKind::Requests, tx.account_counts(peer).requests_in, REQUESTS_MAX)?;
@@ -133,50 +133,60 @@ fn ask(
     expiry::schedule(
         tx,
         expires_at,
-        &ExpiryTask::FriendRequest { asker: user.clone(), asked: peer.clone() },
+        &ExpiryTask::FriendRequest { requester: user.clone(), recipient: peer.clone() },
     );
     tx.count(user, |counts| counts.requests_out += 1);
     tx.count(peer, |counts| counts.requests_in += 1);
     emit_request(tx, user, peer);
-    Ok(Reply::Request(RequestOutcome::Waits))
+    Ok(ChatReply::Request(RequestOutcome::Waits))
 }
 
 /// Removes a request from both, if there is one; returns whether there was.
-fn remove_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> bool {
-    let Some(request) = tx.read(&key::request_out(asker, asked)) else {
+fn remove_request(tx: &mut Tx<'_>, requester: &UserId, recipient: &UserId) -> bool {
+    let Some(request) = tx.read(&key::request_out(requester, recipient)) else {
         return false;
     };
-    let task = ExpiryTask::FriendRequest { asker: asker.clone(), asked: asked.clone() };
+    let task =
+        ExpiryTask::FriendRequest { requester: requester.clone(), recipient: recipient.clone() };
     expiry::unschedule(tx, request.expires_at, &task);
-    tx.remove(key::request_out(asker, asked));
-    tx.remove(key::request_in(asked, asker));
-    tx.count(asker, |counts| counts.requests_out -= 1);
-    tx.count(asked, |counts| counts.requests_in -= 1);
+    tx.remove(key::request_out(requester, recipient));
+    tx.remove(key::request_in(recipient, requester));
+    tx.count(requester, |counts| counts.requests_out -= 1);
+    tx.count(recipient, |counts| counts.requests_in -= 1);
     true
 }
 
-fn emit_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) {
-    tx.changed(asker, Entity::RequestOut(asked.clone()));
-    tx.changed(asked, Entity::RequestIn(asker.clone()));
+fn emit_request(tx: &mut Tx<'_>, requester: &UserId, recipient: &UserId) {
+    tx.changed(requester, Entity::RequestOut(recipient.clone()));
+    tx.changed(recipient, Entity::RequestIn(requester.clone()));
 }
 
 /// Ends a request without an answer that makes friends.
-pub(crate) fn drop_request(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> bool {
-    let was = remove_request(tx, asker, asked);
+pub(crate) fn drop_request(tx: &mut Tx<'_>, requester: &UserId, recipient: &UserId) -> bool {
+    let was = remove_request(tx, requester, recipient);
     if was {
-        emit_request(tx, asker, asked);
+        emit_request(tx, requester, recipient);
     }
     was
 }
 
-fn withdraw(tx: &mut Tx<'_>, asker: &UserId, asked: &UserId) -> Result<Reply, Reject> {
-    if drop_request(tx, asker, asked) { Ok(Reply::Done) } else { Err(Reject::RequestNotFound) }
+fn withdraw(tx: &mut Tx<'_>, requester: &UserId, recipient: &UserId) -> Result<ChatReply, Reject> {
+    if drop_request(tx, requester, recipient) {
+        Ok(ChatReply::Done)
+    } else {
+        Err(Reject::RequestNotFound)
+    }
 }
 
-fn accept(tx: &mut Tx<'_>, user: &UserId, peer: &UserId, remark: &str) -> Result<Reply, Reject> {
+fn accept(
+    tx: &mut Tx<'_>,
+    user: &UserId,
+    peer: &UserId,
+    remark: &str,
+) -> Result<ChatReply, Reject> {
     check::within(Part::Name, remark.len(), LABEL_BYTES_MAX)?;
     if are_friends(tx, user, peer) {
-        return Ok(Reply::Request(RequestOutcome::Accepted));
+        return Ok(ChatReply::Request(RequestOutcome::Accepted));
     }
     let theirs = waiting(tx, peer, user).ok_or(Reject::RequestNotFound)?;
     existing(tx, peer)?;
@@ -189,10 +199,10 @@ fn befriend(
     one: (&UserId, &str),
     other: (&UserId, &str),
     source: &str,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let now = tx.at;
     import_friendship(tx, one, other, source, now)?;
-    Ok(Reply::Request(RequestOutcome::Accepted))
+    Ok(ChatReply::Request(RequestOutcome::Accepted))
 }
 
 /// Makes them friends since then; `false` if they are friends already.
@@ -221,9 +231,9 @@ pub(crate) fn import_friendship(
     Ok(true)
 }
 
-fn unfriend(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject> {
+fn unfriend(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<ChatReply, Reject> {
     if end_friendship(tx, user, peer) {
-        Ok(Reply::Done)
+        Ok(ChatReply::Done)
     } else {
         Err(Reject::NotFriends { user: peer.clone() })
     }
@@ -248,7 +258,7 @@ fn set_friend(
     peer: &UserId,
     remark: Option<&String>,
     groups: Option<&BTreeSet<u16>>,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let row = key::friend(user, peer);
     let before = tx.read(&row).ok_or_else(|| Reject::NotFriends { user: peer.clone() })?;
     let mut friend = before.clone();
@@ -267,15 +277,15 @@ fn set_friend(
         tx.put(row, &friend);
         tx.changed(user, Entity::Friend(peer.clone()));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// The friendship stays, for the day it is taken back; requests and follows end.
-fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject> {
+fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<ChatReply, Reject> {
     existing(tx, peer)?;
     let row = key::block(user, peer);
     if tx.has(&row) {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     check::room(LimitKind::Blocks, tx.account_counts(user).blocks, BLOCKS_MAX)?;
     tx.put(row, &Block { since: tx.at });
@@ -285,23 +295,23 @@ fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject>
     drop_request(tx, peer, user);
     unfollow(tx, user, peer);
     unfollow(tx, peer, user);
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
-fn unblock(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject> {
+fn unblock(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<ChatReply, Reject> {
     let row = key::block(user, peer);
     if tx.has(&row) {
         tx.remove(row);
         tx.count(user, |counts| counts.blocks -= 1);
         tx.changed(user, Entity::Block(peer.clone()));
     }
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
-fn follow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject> {
+fn follow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<ChatReply, Reject> {
     existing(tx, peer)?;
     if tx.has(&key::following(user, peer)) {
-        return Ok(Reply::Done);
+        return Ok(ChatReply::Done);
     }
     check_blocks(tx, user, peer)?;
     check::room(LimitKind::Follows, tx.account_counts(user).following, FOLLOWING_MAX)?;
@@ -311,7 +321,7 @@ fn follow(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<Reply, Reject
     tx.count(user, |counts| counts.following += 1);
     tx.count(peer, |counts| counts.followers += 1);
     tx.changed(user, Entity::Following(peer.clone()));
-    Ok(Reply::Done)
+    Ok(ChatReply::Done)
 }
 
 /// Ends a follow on both sides, if there is one. Followers are not in the change log of whom they

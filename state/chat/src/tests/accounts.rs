@@ -5,8 +5,8 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Actor, Answer, Command, Credential, DeviceId, Entity, Event, Platform, Profile,
-        QueryKind, Reject, Reply, SessionId, Settings,
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, Credential, DeviceId, Entity,
+        Platform, Profile, QueryKind, Reject, SessionId, Settings,
         account::{
             AccountState, ContactRules, CustomField, DevicePolicy, NewAccount, RefreshHash,
             Visibility,
@@ -66,7 +66,7 @@ fn an_account_is_made_once_and_its_id_never_again() {
     world.run(&create("ada")).unwrap();
     assert!(world.run(&create("ada")).unwrap().events.is_empty(), "the same request again");
     let mut other = create("ada");
-    if let Action::Account { action: AccountAction::Create { key: number, .. }, .. } =
+    if let ChatAction::Account { action: AccountAction::Create { key: number, .. }, .. } =
         &mut other.action
     {
         *number = key(9);
@@ -90,7 +90,8 @@ fn an_import_says_what_became_of_each() {
     };
     let long = "x".repeat(200);
     let accounts = vec![new("ada", ""), new("bob", ""), new("cyd", &long)];
-    let Ok(Reply::Imported(each)) = world.act(BACKEND, Action::ImportAccounts { accounts }) else {
+    let Ok(ChatReply::Imported(each)) = world.act(BACKEND, ChatAction::ImportAccounts { accounts })
+    else {
         panic!("no reply");
     };
     assert!(matches!(
@@ -98,7 +99,7 @@ fn an_import_says_what_became_of_each() {
         [ImportResult::Exists, ImportResult::Created, ImportResult::Refused(Reject::Length { .. })]
     ));
     let accounts = vec![new("dan", ""); IMPORT_MAX + 1];
-    let result = world.act(BACKEND, Action::ImportAccounts { accounts });
+    let result = world.act(BACKEND, ChatAction::ImportAccounts { accounts });
     assert!(matches!(result, Err(Reject::Length { .. })));
 }
 
@@ -110,10 +111,10 @@ fn only_the_back_end_makes_and_disables_accounts() {
     assert_eq!(world.run(&command).map(|_| ()), Err(Reject::AccountNotFound { user: user("cyd") }));
     for state in [AccountState::Disabled, AccountState::Active] {
         let action = AccountAction::SetState { state };
-        let action = Action::Account { user: user("ada"), action };
+        let action = ChatAction::Account { user: user("ada"), action };
         assert_eq!(world.act(by("ada"), action), Err(Reject::NotPermitted));
     }
-    let action = Action::Account { user: user("bob"), action: AccountAction::Delete };
+    let action = ChatAction::Account { user: user("bob"), action: AccountAction::Delete };
     assert_eq!(world.act(by("ada"), action), Err(Reject::NotPermitted));
 }
 
@@ -129,15 +130,15 @@ fn each_policy_keeps_its_log_ins_side_by_side() {
     for (policy, platforms, left) in rows {
         let mut world = World::of(["ada"]);
         let settings = Settings { devices: policy, ..Settings::default() };
-        world.act(BACKEND, Action::Configure(settings)).unwrap();
+        world.act(BACKEND, ChatAction::Configure(settings)).unwrap();
         for (index, platform) in platforms.iter().enumerate() {
             let name = std::format!("device{index}");
             world.account("ada", login(&name, index as u64, *platform)).unwrap();
             world.later(1);
         }
         assert_eq!(sessions(&world), left, "{policy:?}");
-        let is_replaced = |event: &&Event| {
-            matches!(event, Event::SessionEnded { reason: SessionEnd::Replaced, .. })
+        let is_replaced = |event: &&ChatEvent| {
+            matches!(event, ChatEvent::SessionEnded { reason: SessionEnd::Replaced, .. })
         };
         let ended = world.events.iter().filter(is_replaced).count();
         assert_eq!(ended, platforms.len() - left.len(), "{policy:?}");
@@ -163,18 +164,18 @@ fn a_device_that_logs_in_again_replaces_itself_and_the_oldest_makes_room() {
 fn a_refresh_token_is_good_once_and_a_copied_one_ends_the_log_in() {
     let mut world = World::of(["ada"]);
     world.account("ada", login("phone", 1, Platform::Ios)).unwrap();
-    let done = Ok(Reply::Refreshed { epoch: 0 });
+    let done = Ok(ChatReply::Refreshed { epoch: 0 });
     assert_eq!(world.account("ada", refresh(1, 2)), done);
     assert_eq!(world.account("ada", refresh(1, 2)), done, "the same request again");
     assert_eq!(world.account("ada", refresh(1, 3)), done, "its answer was lost");
     assert_eq!(world.account("ada", refresh(9, 4)), Err(Reject::RefreshInvalid), "a guess");
     world.later(60_000);
     assert_eq!(world.account("ada", refresh(3, 5)), done);
-    assert_eq!(world.account("ada", refresh(1, 6)), Ok(Reply::Reused));
+    assert_eq!(world.account("ada", refresh(1, 6)), Ok(ChatReply::Reused));
     assert_eq!(sessions(&world), []);
     assert_eq!(world.account("ada", refresh(5, 7)), Err(Reject::SessionEnded));
     let last = world.events.iter().rev().find_map(|event| match event {
-        Event::SessionEnded { reason, .. } => Some(*reason),
+        ChatEvent::SessionEnded { reason, .. } => Some(*reason),
         _ => None,
     });
     assert_eq!(last, Some(SessionEnd::Reused));
@@ -191,7 +192,7 @@ fn a_token_of_an_ended_log_in_or_an_earlier_epoch_can_do_nothing() {
         epoch: Some(epoch),
     };
     let act =
-        Action::FriendGroup(proto::im::command::FriendGroupAction::Create { name: "x".into() });
+        ChatAction::FriendGroup(proto::im::command::FriendGroupAction::Create { name: "x".into() });
     let good = |world: &World, session, epoch| {
         let (session, epoch) = (Some(SessionId(session)), Some(epoch));
         match world
@@ -259,12 +260,12 @@ fn a_deleted_account_leaves_nothing_behind_with_others() {
         panic!("no friends");
     };
     assert!(friends.rows.is_empty());
-    let gone = |event: &Event| {
-        matches!(event, Event::Changed { user: who, entity: Entity::Friend(peer), .. }
+    let gone = |event: &ChatEvent| {
+        matches!(event, ChatEvent::Changed { user: who, entity: Entity::Friend(peer), .. }
             if *who == user("bob") && *peer == user("ada"))
     };
     assert!(world.events.iter().any(gone));
-    let command = Command { actor: by("ada"), action: Action::Expire { rows: 1 } };
+    let command = ChatCommand { actor: by("ada"), action: ChatAction::Expire { rows: 1 } };
     assert_eq!(world.run(&command).map(|_| ()), Err(Reject::AccountNotFound { user: user("ada") }));
     assert_eq!(Settings::default().recall_within, Duration::from_secs(120));
 }

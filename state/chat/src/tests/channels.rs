@@ -5,8 +5,8 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Actor, Answer, Command, GroupKind, MessageOptions, QueryKind, Reject, Reply, Role,
-        UserId,
+        Actor, Answer, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind,
+        Reject, Role, UserId,
         command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, Send},
         group::GroupInfo,
         limit::{CHANNELS_MAX, GROUPS_MAX},
@@ -46,7 +46,7 @@ fn town() -> World {
 }
 
 fn in_town(world: &mut World, action: GroupAction) {
-    world.act(BACKEND, Action::Group { group: group("town"), action }).unwrap();
+    world.act(BACKEND, ChatAction::Group { group: group("town"), action }).unwrap();
 }
 
 /// The members of a group, an owner with `*` and an administrator with `+`.
@@ -89,7 +89,7 @@ fn bans_and_mutes_of_the_community_hold_in_its_channels_also_for_bots() {
         let options = MessageOptions::default();
         let send =
             Send { conversation: of_group("news"), key: key(9), content: text("x"), options };
-        world.act(Actor::Backend { user: Some(user(id)) }, Action::Send(Box::new(send)))
+        world.act(Actor::Backend { user: Some(user(id)) }, ChatAction::Send(Box::new(send)))
     };
 
     in_town(&mut world, GroupAction::Mute { user: user("cyd"), until: FOR_EVER });
@@ -170,7 +170,7 @@ fn only_administrators_of_a_community_make_channels_and_only_so_many() {
     let mut world = town();
     assert_eq!(world.on_group("cyd", "x", new_channel("town", None)), Err(Reject::NotPermitted));
     assert_eq!(world.on_group("ada", "x", new_channel("news", None)), Err(Reject::KindForbids));
-    assert_eq!(world.on_group("bob", "news", new_channel("town", None)), Ok(Reply::Done));
+    assert_eq!(world.on_group("bob", "news", new_channel("town", None)), Ok(ChatReply::Done));
     in_town(&mut world, GroupAction::Mute { user: user("bob"), until: FOR_EVER });
     let muted = Err(Reject::Muted { until: FOR_EVER });
     assert_eq!(world.on_group("bob", "x", new_channel("town", None)), muted);
@@ -234,14 +234,16 @@ fn a_community_is_not_given_to_a_member_without_room_for_its_private_channels() 
         batch.put(crate::key::account_counts(&user(id)).into_bytes(), crate::tx::encode(&counts));
 
         let action = GroupAction::Transfer { to: user(id) };
-        let command =
-            Command { actor: BACKEND, action: Action::Group { group: group("town"), action } };
+        let command = ChatCommand {
+            actor: BACKEND,
+            action: ChatAction::Group { group: group("town"), action },
+        };
         crate::apply(&world.rows, world.at, &command, &mut batch).map(|output| output.reply)
     };
 
     let full = Err(Reject::TooMany { what: LimitKind::Groups, limit: GROUPS_MAX });
     assert_eq!(transfer_to_full("dan"), full);
-    assert_eq!(transfer_to_full("cyd"), Ok(Reply::Done), "Cyd is in all channels");
+    assert_eq!(transfer_to_full("cyd"), Ok(ChatReply::Done), "Cyd is in all channels");
 }
 
 #[test]
@@ -256,7 +258,7 @@ fn housekeeping_counts_the_channels_that_a_deleted_account_leaves() {
     }
 
     world.account("bob", AccountAction::Delete).unwrap();
-    world.act(BACKEND, Action::Expire { rows: 50 }).unwrap();
+    world.act(BACKEND, ChatAction::Expire { rows: 50 }).unwrap();
     assert_eq!([members(&world, "za0"), members(&world, "zb0")], ["ada*", "ada* bob"]);
     world.keep_house();
     assert_eq!(members(&world, "zb0"), "ada*");
@@ -265,15 +267,15 @@ fn housekeeping_counts_the_channels_that_a_deleted_account_leaves() {
 #[test]
 fn many_members_come_in_by_housekeeping_and_leave_at_once() {
     // Checking all rows after each command would take too long.
-    fn run(world: &mut World, command: &Command) -> Reply {
+    fn run(world: &mut World, command: &ChatCommand) -> ChatReply {
         let mut batch = Batch::new();
         let output = crate::apply(&world.rows, world.at, command, &mut batch).unwrap();
         world.rows.write(batch);
         output.reply
     }
-    let by_backend = |id: &str, action| Command {
+    let by_backend = |id: &str, action| ChatCommand {
         actor: BACKEND,
-        action: Action::Group { group: group(id), action },
+        action: ChatAction::Group { group: group(id), action },
     };
     let sizes = |world: &World| {
         listed(world, "ada").iter().map(|view| view.head.members).collect::<Vec<_>>()
@@ -288,8 +290,8 @@ fn many_members_come_in_by_housekeeping_and_leave_at_once() {
     world.later(1);
     run(&mut world, &by_backend("more", new_channel("town", None)));
     assert_eq!(sizes(&world), [254, 3, 83]);
-    let expire = Command { actor: BACKEND, action: Action::Expire { rows: 1_000 } };
-    while run(&mut world, &expire) != (Reply::Expired { rows: 0 }) {}
+    let expire = ChatCommand { actor: BACKEND, action: ChatAction::Expire { rows: 1_000 } };
+    while run(&mut world, &expire) != (ChatReply::Expired { rows: 0 }) {}
     assert_eq!(sizes(&world), [304, 3, 304]);
 
     let users = crowd.into_iter().take(100).collect();

@@ -4,7 +4,7 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Action, Actor, Answer, Event, GroupKind, QueryKind, Reject, Reply, Role,
+        Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind, Reject, Role,
         account::{Allowed, ContactRules},
         command::{AccountAction, GroupAction, GroupChange},
         event::RequestOutcome,
@@ -59,8 +59,8 @@ fn members(world: &World) -> BTreeMap<alloc::string::String, Role> {
 #[test]
 fn each_kind_lets_users_in_its_own_way() {
     let closed = Err(Reject::JoinClosed);
-    let waits = Ok(Reply::Request(RequestOutcome::Waits));
-    let is_in = Ok(Reply::Request(RequestOutcome::Accepted));
+    let waits = Ok(ChatReply::Request(RequestOutcome::Waits));
+    let is_in = Ok(ChatReply::Request(RequestOutcome::Accepted));
     let expected = [closed, waits, is_in.clone(), is_in];
     for (kind, expected) in KINDS.into_iter().zip(expected) {
         let mut world = club(kind);
@@ -153,7 +153,7 @@ fn invitations_name_those_who_cannot_come() {
     let rules = ContactRules { invitations, ..ContactRules::default() };
     world.account("dan", AccountAction::SetRules { rules }).unwrap();
     let invite = GroupAction::Invite { users: users(["bob", "dan", "eve", "nobody"]) };
-    let Ok(Reply::Members { done, failed }) = world.on_group("cyd", "club", invite) else {
+    let Ok(ChatReply::Members { done, failed }) = world.on_group("cyd", "club", invite) else {
         panic!("no reply");
     };
     let why: BTreeMap<_, _> = failed.into_iter().collect();
@@ -163,9 +163,9 @@ fn invitations_name_those_who_cannot_come() {
     assert_eq!(why[&user("nobody")], Reject::AccountNotFound { user: user("nobody") });
     // The back end needs no consent.
     let action = GroupAction::Invite { users: users(["dan"]) };
-    let action = Action::Group { group: group("club"), action };
+    let action = ChatAction::Group { group: group("club"), action };
     let actor = Actor::Backend { user: None };
-    assert!(matches!(world.act(actor, action), Ok(Reply::Members { done: 1, .. })));
+    assert!(matches!(world.act(actor, action), Ok(ChatReply::Members { done: 1, .. })));
 }
 
 #[test]
@@ -220,7 +220,7 @@ fn a_mute_holds_until_it_ends_whoever_leaves_meanwhile() {
 #[test]
 fn nobody_removes_who_stands_as_high() {
     let mut world = club(GroupKind::Public);
-    let Ok(Reply::Members { done, failed }) =
+    let Ok(ChatReply::Members { done, failed }) =
         world.on_group("bob", "club", remove(["ada", "bob", "cyd", "dan"]))
     else {
         panic!("no reply");
@@ -230,7 +230,7 @@ fn nobody_removes_who_stands_as_high() {
     let member = world.on_group("cyd", "club", remove(["bob"]));
     assert_eq!(member, Err(Reject::NotMember { user: user("cyd") }));
     let left = world.events.iter().any(|event| {
-        matches!(event, Event::Left { users, by: Some(by), .. }
+        matches!(event, ChatEvent::Left { users, by: Some(by), .. }
             if *users == [user("cyd")] && *by == user("bob"))
     });
     assert!(left);
@@ -297,7 +297,7 @@ fn rules_stay_within_the_kind() {
     let mut set = |rules| world.on_group("ada", "club", GroupAction::SetRules(Box::new(rules)));
     assert_eq!(set(open), Err(Reject::KindForbids));
     assert!(matches!(set(big), Err(Reject::TooMany { .. })));
-    assert_eq!(set(shut), Ok(Reply::Done));
+    assert_eq!(set(shut), Ok(ChatReply::Done));
     let invite = GroupAction::Invite { users: users(["eve"]) };
     assert_eq!(world.on_group("ada", "club", invite), Err(Reject::JoinClosed));
 }
@@ -310,15 +310,15 @@ fn an_attribute_changes_only_if_nobody_else_changed_it() {
         let action = GroupAction::SetAttribute { key, value, expected };
         world.on_group("ada", "club", action)
     };
-    let Ok(Reply::Attribute { version }) = set(Some("red"), Some(0)) else {
+    let Ok(ChatReply::Attribute { version }) = set(Some("red"), Some(0)) else {
         panic!("no version");
     };
     let changed = Err(Reject::AttributeChanged { version });
     assert_eq!(set(Some("blue"), Some(0)), changed);
-    assert_eq!(set(Some("red"), Some(0)), Ok(Reply::Attribute { version }), "it is so");
+    assert_eq!(set(Some("red"), Some(0)), Ok(ChatReply::Attribute { version }), "it is so");
     assert!(set(Some("blue"), Some(version)).is_ok());
-    assert_eq!(set(None, None), Ok(Reply::Attribute { version: 0 }));
-    let Ok(Reply::Attribute { version: later }) = set(Some("red"), Some(0)) else {
+    assert_eq!(set(None, None), Ok(ChatReply::Attribute { version: 0 }));
+    let Ok(ChatReply::Attribute { version: later }) = set(Some("red"), Some(0)) else {
         panic!("no version");
     };
     assert!(later > version, "a version does not come again");
@@ -331,9 +331,9 @@ fn a_counter_counts_each_key_once() {
         let action = GroupAction::Count { name: "likes".into(), add, key: key(number) };
         world.on_group("cyd", "club", action)
     };
-    assert_eq!(count(2, 1), Ok(Reply::Counter { value: 2 }));
-    assert_eq!(count(2, 1), Ok(Reply::Counter { value: 2 }));
-    assert_eq!(count(3, 2), Ok(Reply::Counter { value: 5 }));
+    assert_eq!(count(2, 1), Ok(ChatReply::Counter { value: 2 }));
+    assert_eq!(count(2, 1), Ok(ChatReply::Counter { value: 2 }));
+    assert_eq!(count(3, 2), Ok(ChatReply::Counter { value: 5 }));
     assert_eq!(count(i64::MAX, 3), Err(Reject::CounterOverflow));
 }
 

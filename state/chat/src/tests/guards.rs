@@ -5,8 +5,8 @@ use core::cell::Cell;
 
 use proto::{
     im::{
-        Action, Answer, ClientKey, Command, ConversationId, Event, GroupKind, MessageOptions,
-        QueryKind, Reject, Reply, Sequence,
+        Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey, ConversationId,
+        GroupKind, MessageOptions, QueryKind, Reject, Sequence,
         command::{
             AccountAction, ConversationAction, GroupAction, Guard, MessageAction, RequestKey, Seen,
             Send,
@@ -25,23 +25,28 @@ fn talk() -> ConversationId {
     between("ada", "bob")
 }
 
-fn keyed(number: u64, action: Action) -> Action {
+fn keyed(number: u64, action: ChatAction) -> ChatAction {
     let key = RequestKey { key: ClientKey(u128::from(number).to_be_bytes()), digest: [1; 8] };
     action.with_guard(Guard { key: Some(key), ..Guard::default() })
 }
 
-fn as_of(time: LogTime, action: Action) -> Action {
+fn as_of(time: LogTime, action: ChatAction) -> ChatAction {
     let (guard, action) = action.split_guard();
     action.with_guard(Guard { as_of: Some(time), ..guard })
 }
 
 /// A send with a key that no earlier one had.
-fn send(world: &mut World, to: &ConversationId, thread: Option<Sequence>, seen: Seen) -> Action {
+fn send(
+    world: &mut World,
+    to: &ConversationId,
+    thread: Option<Sequence>,
+    seen: Seen,
+) -> ChatAction {
     world.later(1);
     let key = ClientKey(u128::from(world.at.0).to_be_bytes());
     let options = MessageOptions { thread, ..MessageOptions::default() };
     let send = Send { conversation: to.clone(), key, content: text("late"), options };
-    Action::Send(Box::new(send)).having_seen(seen)
+    ChatAction::Send(Box::new(send)).having_seen(seen)
 }
 
 /// Ada sends. Returns her cursor as the message's event has it.
@@ -55,7 +60,7 @@ fn ada_sends(
     world.events.clear();
     world.act(by("ada"), action).unwrap();
     let sent = world.events.iter().find_map(|event| match event {
-        Event::Message { message, .. } => Some(message.sender_read),
+        ChatEvent::Message { message, .. } => Some(message.sender_read),
         _ => None,
     });
     sent.unwrap()
@@ -76,8 +81,8 @@ fn key_rows(world: &World) -> usize {
     world.rows.iter().filter(|(key, _)| tables.contains(&key[1])).count()
 }
 
-fn clear() -> Action {
-    Action::Conversation { conversation: talk(), action: ConversationAction::Clear }
+fn clear() -> ChatAction {
+    ChatAction::Conversation { conversation: talk(), action: ConversationAction::Clear }
 }
 
 /// Rows that count how often they are asked.
@@ -105,10 +110,10 @@ impl View for Counted<'_> {
 }
 
 /// How many rows an action of Ada reads, and how many it writes.
-fn cost(world: &World, action: Action) -> (usize, usize) {
+fn cost(world: &World, action: ChatAction) -> (usize, usize) {
     let rows = Counted { rows: &world.rows, reads: Cell::new(0) };
     let mut batch = Batch::new();
-    crate::apply(&rows, world.at, &Command { actor: by("ada"), action }, &mut batch).unwrap();
+    crate::apply(&rows, world.at, &ChatCommand { actor: by("ada"), action }, &mut batch).unwrap();
     (rows.reads.get(), batch.len())
 }
 
@@ -190,7 +195,7 @@ fn own_messages_after_the_cursor_are_taken_off_once_even_if_gone_or_hidden() {
 
         // Hers have the odd numbers.
         let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
-        let recall = Action::Message { conversation: talk(), seq: Sequence(5), action };
+        let recall = ChatAction::Message { conversation: talk(), seq: Sequence(5), action };
         world.act(by("ada"), recall).unwrap();
         let hide = ConversationAction::HideMessages { seqs: [7, 8].map(Sequence).into() };
         world.on_conversation("ada", &talk(), hide).unwrap();
@@ -209,7 +214,7 @@ fn own_messages_after_the_cursor_are_taken_off_once_even_if_gone_or_hidden() {
 fn a_late_clearing_spares_later_messages_and_brings_none_back() {
     for action in [ConversationAction::Clear, ConversationAction::Hide { clear: true }] {
         let mut world = bob_wrote(3);
-        let action = Action::Conversation { conversation: talk(), action };
+        let action = ChatAction::Conversation { conversation: talk(), action };
         for known in [2, 1] {
             let known_at = world.message(&talk(), known).at;
             world.act(by("ada"), as_of(known_at, action.clone())).unwrap();
@@ -228,12 +233,12 @@ fn after_a_restore_a_request_misses_the_messages_that_got_its_numbers() {
     world.later(5);
     let reused = world.say("bob", &talk(), "another third").unwrap();
 
-    let pin = |seq| Action::Message {
+    let pin = |seq| ChatAction::Message {
         conversation: talk(),
         seq,
         action: MessageAction::Pin { on: true },
     };
-    let on_talk = |action| Action::Conversation { conversation: talk(), action };
+    let on_talk = |action| ChatAction::Conversation { conversation: talk(), action };
     for action in [
         pin(reused),
         on_talk(ConversationAction::HideMessages { seqs: [Sequence(1), reused].into() }),
@@ -258,7 +263,7 @@ fn an_outsider_learns_nothing_of_the_times_of_messages() {
     let mut world = World::of(["ada", "bob"]);
     world.on_group("bob", "club", new_group(GroupKind::Public, users([]))).unwrap();
     let action = MessageAction::Pin { on: true };
-    let pin = Action::Message { conversation: of_group("club"), seq: Sequence(1), action };
+    let pin = ChatAction::Message { conversation: of_group("club"), seq: Sequence(1), action };
 
     assert_eq!(world.act(by("ada"), as_of(LogTime(1), pin)), Err(Reject::ConversationNotFound));
 }
@@ -266,14 +271,14 @@ fn an_outsider_learns_nothing_of_the_times_of_messages() {
 #[test]
 fn a_repetition_gets_the_first_reply_and_a_refusal_is_judged_anew() {
     let mut world = World::of(["ada", "bob"]);
-    let leave = keyed(1, Action::Group { group: group("club"), action: GroupAction::Leave });
+    let leave = keyed(1, ChatAction::Group { group: group("club"), action: GroupAction::Leave });
     world.act(by("ada"), leave.clone()).unwrap_err();
     world.on_group("bob", "club", new_group(GroupKind::Private, users(["ada"]))).unwrap();
-    assert_eq!(world.act(by("ada"), leave.clone()), Ok(Reply::Done));
+    assert_eq!(world.act(by("ada"), leave.clone()), Ok(ChatReply::Done));
 
     world.on_group("bob", "club", GroupAction::Invite { users: users(["ada"]) }).unwrap();
     let before = world.rows.clone();
-    assert_eq!(world.act(by("ada"), leave.clone()), Ok(Reply::Done));
+    assert_eq!(world.act(by("ada"), leave.clone()), Ok(ChatReply::Done));
     assert_eq!(world.rows, before);
 
     let (mut guard, action) = leave.split_guard();
@@ -288,7 +293,7 @@ fn keys_are_limited_and_end_with_their_time_or_their_account() {
         world.act(by("ada"), keyed(number, clear())).unwrap();
     }
     assert_eq!(key_rows(&world) as u64, 2 * REQUEST_KEYS_MAX + 1);
-    assert!(world.events.contains(&Event::RequestKeyEvicted));
+    assert!(world.events.contains(&ChatEvent::RequestKeyEvicted));
 
     let mut deleted = world.clone();
     deleted.account("ada", AccountAction::Delete).unwrap();

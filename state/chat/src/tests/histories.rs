@@ -4,8 +4,8 @@ use alloc::{boxed::Box, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        Action, Answer, Body, ClientKey, Content, ConversationId, Event, GroupKind, MessageOptions,
-        QueryKind, Reject, Reply, Sequence, Settings,
+        Answer, Body, ChatAction, ChatEvent, ChatReply, ClientKey, Content, ConversationId,
+        GroupKind, MessageOptions, QueryKind, Reject, Sequence, Settings,
         command::{
             AccountAction, GroupAction, HistoryRow, ImportedMessage, MessageAction, MessageExtras,
             NewGroup, OldGroup,
@@ -64,8 +64,8 @@ fn import_club_as(world: &mut World, kind: GroupKind) -> ImportResult {
     };
     let groups =
         vec![OldGroup { group: group("club"), owner: user("ada"), new, created_at: day(0) }];
-    match world.act(BACKEND, Action::ImportGroups { groups }) {
-        Ok(Reply::Imported(mut results)) => results.remove(0),
+    match world.act(BACKEND, ChatAction::ImportGroups { groups }) {
+        Ok(ChatReply::Imported(mut results)) => results.remove(0),
         other => panic!("{other:?}"),
     }
 }
@@ -79,8 +79,9 @@ fn club() -> (World, ConversationId) {
 
 /// Each result as a sign and a number: `+` created, `=` exists, `?` has its place, `!` has none.
 fn import(world: &mut World, conversation: &ConversationId, rows: &[HistoryRow]) -> String {
-    let action = Action::ImportHistory { conversation: conversation.clone(), rows: rows.to_vec() };
-    let Ok(Reply::Imported(results)) = world.act(BACKEND, action) else { panic!("refused") };
+    let action =
+        ChatAction::ImportHistory { conversation: conversation.clone(), rows: rows.to_vec() };
+    let Ok(ChatReply::Imported(results)) = world.act(BACKEND, action) else { panic!("refused") };
     let sign = |result: &ImportResult| match result {
         ImportResult::Placed { seq, known: false } => alloc::format!("+{}", seq.0),
         ImportResult::Placed { seq, known: true } => alloc::format!("={}", seq.0),
@@ -189,7 +190,7 @@ fn edits_reactions_and_pins_come_with_their_message_or_not_at_all_and_tell_nobod
     );
     let edits = world.ask(None, QueryKind::Edits(talk, Sequence(1)));
     assert_eq!(edits, Ok(Answer::Edits(vec![form])));
-    assert!(world.events.iter().all(|event| matches!(event, Event::Changed { .. })));
+    assert!(world.events.iter().all(|event| matches!(event, ChatEvent::Changed { .. })));
 }
 
 #[test]
@@ -219,7 +220,9 @@ fn an_import_brings_back_neither_a_removed_message_nor_an_erased_person() {
 fn a_reply_whose_root_is_past_retention_is_an_ordinary_message() {
     let (mut world, talk) = club();
     let retention = Some(core::time::Duration::from_millis(200 * DAY_MS));
-    world.act(BACKEND, Action::Configure(Settings { retention, ..Settings::default() })).unwrap();
+    world
+        .act(BACKEND, ChatAction::Configure(Settings { retention, ..Settings::default() }))
+        .unwrap();
     assert_eq!(import(&mut world, &talk, &[row(1, "ada"), row(2, "bot")]), "+1 ?2");
     world.keep_house();
 

@@ -5,8 +5,8 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Answer, Body, Event, GroupKind, MessageOptions, QueryKind, Reject, Reply, Sequence,
-        Settings,
+        Answer, Body, ChatAction, ChatEvent, ChatReply, GroupKind, MessageOptions, QueryKind,
+        Reject, Sequence, Settings,
         command::{AccountAction, GroupAction, MessageAction},
         group::GroupRules,
         limit::EXPIRE_ROWS_MAX,
@@ -68,7 +68,8 @@ fn a_group_that_keeps_messages_for_a_day_forgets_older_ones_and_nothing_else() {
     world.keep_house();
     assert_eq!(seqs(&world), []);
     assert_eq!(world.say("ada", &talk, "five"), Ok(Sequence(5)));
-    let trimmed = |event: &Event| matches!(event, Event::Trimmed { first: Sequence(3), .. });
+    let trimmed =
+        |event: &ChatEvent| matches!(event, ChatEvent::Trimmed { first: Sequence(3), .. });
     assert!(world.events.iter().any(trimmed));
     let rows = world.rows.iter().filter(|(key, _)| [b't', b'r'].contains(&key[1]));
     assert_eq!(rows.count(), 0, "nothing is left of what is gone");
@@ -83,7 +84,7 @@ fn the_installations_retention_reaches_conversations_that_have_none() {
     world.later(2 * DAY);
     let retention = Some(Duration::from_hours(24));
     let settings = Settings { retention, ..Settings::default() };
-    world.act(BACKEND, Action::Configure(settings)).unwrap();
+    world.act(BACKEND, ChatAction::Configure(settings)).unwrap();
     world.keep_house();
     for peer in ["bob", "cyd"] {
         assert!(world.history(Some(peer), &between("ada", peer)).is_empty());
@@ -101,17 +102,17 @@ fn housekeeping_does_a_bounded_piece_and_is_the_back_ends() {
         world.say("ada", &of_group("club"), "x").unwrap();
     }
     world.on_group("ada", "club", GroupAction::Dismiss).unwrap();
-    let expire = |rows| Action::Expire { rows };
+    let expire = |rows| ChatAction::Expire { rows };
     assert_eq!(world.act(by("ada"), expire(10)), Err(Reject::NotPermitted));
     let mut rounds = 0;
-    while world.act(BACKEND, expire(50)) != Ok(Reply::Expired { rows: 0 }) {
+    while world.act(BACKEND, expire(50)) != Ok(ChatReply::Expired { rows: 0 }) {
         rounds += 1;
         assert!(rounds < 20, "it ends");
     }
     assert!(rounds >= 4, "it was not done at once");
     let most = world.act(BACKEND, expire(u32::MAX)).unwrap();
     let most_allowed = u32::try_from(EXPIRE_ROWS_MAX).unwrap();
-    assert!(matches!(most, Reply::Expired { rows } if rows <= most_allowed));
+    assert!(matches!(most, ChatReply::Expired { rows } if rows <= most_allowed));
 }
 
 #[test]

@@ -4,8 +4,8 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        Action, Answer, Content, ConversationId, Credential, Event, GroupKind, MessageOptions,
-        QueryKind, Reject, Reply, Role,
+        Answer, ChatAction, ChatEvent, ChatReply, Content, ConversationId, Credential, GroupKind,
+        MessageOptions, QueryKind, Reject, Role,
         account::{ContactRules, NewAccount, Profile},
         command::{
             AccountAction, GroupAction, GroupChange, ImportedMessage, NewFriendship, NewGroup,
@@ -26,9 +26,9 @@ use super::make::{BACKEND, START, World, between, by, group, key, of_group, text
 /// A year before the world began.
 const LONG_AGO: LogTime = LogTime(START.0 - 31_536_000_000);
 
-fn bring(world: &mut World, action: Action) -> Vec<ImportResult> {
+fn bring(world: &mut World, action: ChatAction) -> Vec<ImportResult> {
     match world.act(BACKEND, action).unwrap() {
-        Reply::Imported(outcomes) => outcomes,
+        ChatReply::Imported(outcomes) => outcomes,
         reply => panic!("{reply:?}"),
     }
 }
@@ -70,8 +70,8 @@ fn old_group(
     OldGroup { group: group(id), owner: user(owner), new, created_at: LONG_AGO }
 }
 
-fn messages(conversation: &ConversationId, messages: Vec<ImportedMessage>) -> Action {
-    Action::ImportMessages { conversation: conversation.clone(), messages }
+fn messages(conversation: &ConversationId, messages: Vec<ImportedMessage>) -> ChatAction {
+    ChatAction::ImportMessages { conversation: conversation.clone(), messages }
 }
 
 fn member(id: &str, role: Role) -> NewMember {
@@ -93,7 +93,7 @@ fn friends_come_with_their_remarks_and_since_when() {
         friends("ada", "ada"),
         friends("ada", "nobody"),
     ];
-    let outcomes = bring(&mut world, Action::ImportFriends { friends: rows });
+    let outcomes = bring(&mut world, ChatAction::ImportFriends { friends: rows });
     let unknown = Reject::AccountNotFound { user: user("nobody") };
     assert_eq!(outcomes, [Created, Exists, Refused(Reject::Oneself), Refused(unknown)]);
     for (one, other, remark) in [("ada", "bob", "the other"), ("bob", "ada", "the one")] {
@@ -107,16 +107,16 @@ fn friends_come_with_their_remarks_and_since_when() {
 #[test]
 fn only_back_ends_import() {
     let mut world = World::of(["ada", "bob"]);
-    let friends = Action::ImportFriends { friends: vec![friends("ada", "bob")] };
+    let friends = ChatAction::ImportFriends { friends: vec![friends("ada", "bob")] };
     let said = messages(&between("ada", "bob"), vec![old("bob", 1, 0, "I owe you")]);
-    let groups = Action::ImportGroups { groups: vec![] };
+    let groups = ChatAction::ImportGroups { groups: vec![] };
     for action in [friends, said, groups] {
         assert_eq!(world.act(by("ada"), action), Err(Reject::NotPermitted));
     }
     world
         .act(
             BACKEND,
-            Action::ImportGroups {
+            ChatAction::ImportGroups {
                 groups: vec![old_group("club", "ada", GroupKind::Public, users([]))],
             },
         )
@@ -132,7 +132,7 @@ fn messages_keep_their_time_and_sender_and_nobody_is_told() {
     let rows = vec![old("ada", 1, 0, "once"), old("bob", 2, 5, "upon"), old("ada", 1, 9, "again")];
     let outcomes = bring(&mut world, messages(&talk, rows.clone()));
     assert_eq!(outcomes, [placed(1, false), placed(2, false), placed(1, true)]);
-    assert!(!world.events.iter().any(|event| matches!(event, Event::Message { .. })));
+    assert!(!world.events.iter().any(|event| matches!(event, ChatEvent::Message { .. })));
     let history = world.history(Some("bob"), &talk);
     let reported: Vec<_> = history.iter().map(|m| (m.seq.0, m.at.0 - LONG_AGO.0)).collect();
     assert_eq!(reported, [(1, 0), (2, 5)]);
@@ -201,7 +201,7 @@ fn imported_messages_that_are_too_old_are_trimmed_like_others() {
         retention: Some(core::time::Duration::from_hours(24)),
         ..proto::im::Settings::default()
     };
-    world.act(BACKEND, Action::Configure(settings)).unwrap();
+    world.act(BACKEND, ChatAction::Configure(settings)).unwrap();
     let talk = between("ada", "bob");
     world.say("ada", &talk, "new").unwrap();
     let old_talk = between("ada", "cyd");
@@ -217,7 +217,7 @@ fn groups_come_with_owner_members_roles_and_time_and_say_nothing() {
         let mut world = World::of(["ada", "bob", "cyd", "dan"]);
         let club = old_group("club", "ada", kind, users(["bob"]));
         let rows = vec![club.clone(), club, old_group("other", "nobody", kind, users([]))];
-        let outcomes = bring(&mut world, Action::ImportGroups { groups: rows });
+        let outcomes = bring(&mut world, ChatAction::ImportGroups { groups: rows });
         let unknown = Reject::AccountNotFound { user: user("nobody") };
         assert_eq!(outcomes, [Created, Exists, Refused(unknown)], "{kind:?}");
         let rows = vec![
@@ -225,8 +225,10 @@ fn groups_come_with_owner_members_roles_and_time_and_say_nothing() {
             member("cyd", Role::Admin),
             member("dan", Role::Owner),
         ];
-        let action =
-            Action::Group { group: group("club"), action: GroupAction::Import { members: rows } };
+        let action = ChatAction::Group {
+            group: group("club"),
+            action: GroupAction::Import { members: rows },
+        };
         let outcomes = bring(&mut world, action);
         let admin = if kind == GroupKind::Private { Refused(Reject::KindForbids) } else { Created };
         assert_eq!(outcomes, [Exists, admin, Refused(Reject::NotPermitted)], "{kind:?}");
@@ -246,7 +248,7 @@ fn groups_come_with_owner_members_roles_and_time_and_say_nothing() {
 fn a_group_says_whom_it_was_made_without() {
     let mut world = World::of(["ada", "bob"]);
     let club = old_group("club", "ada", GroupKind::Public, users(["ada", "bob", "late"]));
-    let outcomes = bring(&mut world, Action::ImportGroups { groups: vec![club] });
+    let outcomes = bring(&mut world, ChatAction::ImportGroups { groups: vec![club] });
     let unknown = Reject::AccountNotFound { user: user("late") };
     assert_eq!(outcomes, [ImportResult::Without { failed: vec![(user("late"), unknown)] }]);
     let owner = world.view("ada", &of_group("club")).member;
@@ -257,9 +259,9 @@ fn a_group_says_whom_it_was_made_without() {
 fn an_id_that_is_gone_is_refused_and_does_not_pass_for_what_was_there() {
     let mut world = World::of(["ada", "bob"]);
     let club = || old_group("club", "ada", GroupKind::Public, users([]));
-    bring(&mut world, Action::ImportGroups { groups: vec![club()] });
+    bring(&mut world, ChatAction::ImportGroups { groups: vec![club()] });
     world.on_group("ada", "club", GroupAction::Dismiss).unwrap();
-    let outcomes = bring(&mut world, Action::ImportGroups { groups: vec![club()] });
+    let outcomes = bring(&mut world, ChatAction::ImportGroups { groups: vec![club()] });
     assert_eq!(outcomes, [Refused(Reject::GroupExists { group: group("club") })]);
     world.account("bob", AccountAction::Delete).unwrap();
     let rows = ["ada", "bob"].map(|id| NewAccount {
@@ -268,7 +270,7 @@ fn an_id_that_is_gone_is_refused_and_does_not_pass_for_what_was_there() {
         profile: Profile::default(),
         rules: ContactRules::default(),
     });
-    let outcomes = bring(&mut world, Action::ImportAccounts { accounts: rows.into() });
+    let outcomes = bring(&mut world, ChatAction::ImportAccounts { accounts: rows.into() });
     assert_eq!(outcomes, [Exists, Refused(Reject::AccountExists { user: user("bob") })]);
 }
 
@@ -282,7 +284,7 @@ fn conversations_stand_in_the_order_in_which_they_were_used() {
     }
     bring(
         &mut world,
-        Action::ImportGroups {
+        ChatAction::ImportGroups {
             groups: vec![old_group("club", "ada", GroupKind::Public, users([]))],
         },
     );
@@ -319,7 +321,7 @@ fn one_command_brings_a_bounded_number() {
     let crowd: BTreeSet<_> = (0..IMPORT_MAX).map(|n| user(&alloc::format!("u{n}"))).collect();
     let groups = vec![old_group("club", "ada", GroupKind::Community, crowd)];
     assert!(matches!(
-        world.act(BACKEND, Action::ImportGroups { groups }),
+        world.act(BACKEND, ChatAction::ImportGroups { groups }),
         Err(Reject::Length { .. })
     ));
 }
@@ -436,7 +438,7 @@ fn a_search_looks_at_a_bounded_number_and_goes_on() {
         });
         // Not by `run`, whose look at all rows after each command is not what this is about.
         let action = messages(&talk, rows.collect());
-        let command = proto::im::Command { actor: BACKEND, action };
+        let command = proto::im::ChatCommand { actor: BACKEND, action };
         let mut batch = proto::store::Batch::new();
         crate::apply(&world.rows, world.at, &command, &mut batch).unwrap();
         world.rows.write(batch);

@@ -4,7 +4,7 @@ use alloc::vec;
 
 use proto::{
     im::{
-        Action, Credential, GroupKind, MessageOptions, Reject, Reply,
+        ChatAction, ChatReply, Credential, GroupKind, MessageOptions, Reject,
         account::{ContactRules, NewAccount, Profile},
         command::{AccountAction, GroupAction, ImportedMessage, MessageAction, OldGroup},
         event::ImportResult,
@@ -78,24 +78,27 @@ fn imports_of_used_ids_are_refused_only_after_the_raise() {
     };
     for (action, reject) in [
         (
-            Action::ImportAccounts { accounts: vec![account] },
+            ChatAction::ImportAccounts { accounts: vec![account] },
             Reject::AccountExists { user: user("cyd") },
         ),
-        (Action::ImportGroups { groups: vec![past] }, Reject::GroupExists { group: group("past") }),
         (
-            Action::ImportMessages { conversation: of_group("club"), messages: vec![message] },
+            ChatAction::ImportGroups { groups: vec![past] },
+            Reject::GroupExists { group: group("past") },
+        ),
+        (
+            ChatAction::ImportMessages { conversation: of_group("club"), messages: vec![message] },
             Reject::KeyUsed,
         ),
     ] {
         let mut world = world.clone();
         assert_eq!(
             world.act(BACKEND, action.clone()),
-            Ok(Reply::Imported(vec![ImportResult::Exists]))
+            Ok(ChatReply::Imported(vec![ImportResult::Exists]))
         );
         world.level = Level::JOBS;
         assert_eq!(
             world.act(BACKEND, action),
-            Ok(Reply::Imported(vec![ImportResult::Refused(reject)]))
+            Ok(ChatReply::Imported(vec![ImportResult::Refused(reject)]))
         );
     }
 }
@@ -120,6 +123,6 @@ fn a_mute_covers_reactions_and_a_back_end_in_the_users_name_only_from_level_5() 
             options: MessageOptions::default(),
         };
         let as_bob = proto::im::Actor::Backend { user: Some(user("bob")) };
-        assert_eq!(world.act(as_bob, Action::Send(send.into())).err(), refusal);
+        assert_eq!(world.act(as_bob, ChatAction::Send(send.into())).err(), refusal);
     }
 }

@@ -5,7 +5,8 @@ use alloc::{format, vec};
 use proto::{
     id::NodeId,
     im::{
-        Action, Event, LiveChatAction, LiveChatId, LiveChatLease, Reject, Reply, Restriction,
+        ChatAction, ChatEvent, ChatReply, LiveChatAction, LiveChatId, LiveChatLease, Reject,
+        Restriction,
         limit::{LIVE_LEASE_KEPT, LIVE_RESTRICTIONS_MAX},
     },
     time::LogTime,
@@ -21,8 +22,8 @@ fn room(name: &str) -> LiveChatId {
 }
 
 fn ask(world: &mut World, name: &str, action: LiveChatAction) -> Option<LiveChatLease> {
-    match world.act(BACKEND, Action::Live { room: room(name), action }) {
-        Ok(Reply::Live(lease)) => lease,
+    match world.act(BACKEND, ChatAction::Live { room: room(name), action }) {
+        Ok(ChatReply::Live(lease)) => lease,
         other => panic!("{other:?}"),
     }
 }
@@ -41,7 +42,8 @@ fn the_first_who_asks_has_it_and_the_others_are_told() {
     let first = take(&mut world, ONE, None);
     assert_eq!(take(&mut world, TWO, None), first);
     assert_eq!(take(&mut world, TWO, Some(first.epoch - 1)), first);
-    let held = |event: &&Event| matches!(event, Event::LiveHeld { lease, .. } if *lease == first);
+    let held =
+        |event: &&ChatEvent| matches!(event, ChatEvent::LiveHeld { lease, .. } if *lease == first);
     assert_eq!(world.events.iter().filter(held).count(), 1);
 }
 
@@ -75,7 +77,7 @@ fn it_ends_when_it_is_not_renewed_or_when_it_is_ended() {
     world.later(kept_ms());
     world.keep_house();
     let (room_name, epoch) = (room("the show"), lease.epoch);
-    let ended = Event::LiveEnded { room: room_name, epoch, closed: false };
+    let ended = ChatEvent::LiveEnded { room: room_name, epoch, closed: false };
     assert!(world.events.contains(&ended));
     assert_eq!(ask(&mut world, "the show", renew(ONE, lease.epoch)), None);
     let next = take(&mut world, ONE, None);
@@ -92,38 +94,38 @@ fn it_ends_when_it_is_not_renewed_or_when_it_is_ended() {
 fn users_do_not_decide_who_orders() {
     let mut world = World::of(["ada"]);
     let action = LiveChatAction::Take { holder: ONE, instead_of: None };
-    let refused = world.act(by("ada"), Action::Live { room: room("the show"), action });
+    let refused = world.act(by("ada"), ChatAction::Live { room: room("the show"), action });
     assert_eq!(refused, Err(Reject::NotPermitted));
     assert!(LiveChatId::try_from("").is_err() && LiveChatId::try_from("a\0b").is_err());
     assert!(LiveChatId::try_from("x".repeat(257).as_str()).is_err());
 }
 
 #[test]
-fn restraints_are_kept_over_a_take_over_and_end_with_their_time() {
+fn mutes_and_bans_are_kept_over_a_take_over_and_end_with_their_time() {
     let mut world = World::of([]);
-    let restraint = |who: &str, millis: u64, at: LogTime| Restriction {
+    let restriction = |who: &str, millis: u64, at: LogTime| Restriction {
         who: who.into(),
         guest: false,
         out: false,
         until: LogTime(at.0 + millis),
     };
     let at = world.at;
-    let eve = restraint("eve", 60_000, at);
+    let eve = restriction("eve", 60_000, at);
     assert_eq!(ask(&mut world, "the show", LiveChatAction::Restrict(eve.clone())), None);
     let first = take(&mut world, ONE, None);
     let lease = ask(&mut world, "the show", LiveChatAction::Restrict(eve.clone())).unwrap();
     assert_eq!((lease.epoch, &lease.restrictions), (first.epoch, &vec![eve.clone()]));
     assert_eq!(take(&mut world, TWO, Some(first.epoch)).restrictions, [eve]);
-    let bob = restraint("bob", 120_000, at);
+    let bob = restriction("bob", 120_000, at);
     ask(&mut world, "the show", LiveChatAction::Restrict(bob.clone()));
     world.later(60_000);
-    let lifted = restraint("nobody", 0, at);
+    let lifted = restriction("nobody", 0, at);
     let lease = ask(&mut world, "the show", LiveChatAction::Restrict(lifted)).unwrap();
     assert_eq!(lease.restrictions, [bob]);
     for count in 0..LIVE_RESTRICTIONS_MAX {
         let who = format!("u{count}");
-        let more = LiveChatAction::Restrict(restraint(&who, 600_000, at));
-        let result = world.act(BACKEND, Action::Live { room: room("the show"), action: more });
+        let more = LiveChatAction::Restrict(restriction(&who, 600_000, at));
+        let result = world.act(BACKEND, ChatAction::Live { room: room("the show"), action: more });
         assert_eq!(result.is_ok(), count + 1 < LIVE_RESTRICTIONS_MAX);
     }
 }

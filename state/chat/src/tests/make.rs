@@ -4,9 +4,9 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     im::{
-        Action, Actor, Answer, ClientKey, Command, CommandOutput, Content, ConversationId,
-        Credential, Event, GroupId, GroupKind, Message, MessageOptions, Query, QueryKind, Reject,
-        Reply, Sequence, UserId,
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey, CommandOutput,
+        Content, ConversationId, Credential, GroupId, GroupKind, Message, MessageOptions, Query,
+        QueryKind, Reject, Sequence, UserId,
         account::{ContactRules, Profile},
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, NewGroup,
@@ -58,14 +58,14 @@ pub(super) fn by(id: &str) -> Actor {
 
 pub(super) const BACKEND: Actor = Actor::Backend { user: None };
 
-pub(super) fn create(id: &str) -> Command {
+pub(super) fn create(id: &str) -> ChatCommand {
     let action = AccountAction::Create {
         key: key(0),
         credential: Credential::External,
         profile: Box::new(Profile::default()),
         rules: ContactRules::default(),
     };
-    Command { actor: BACKEND, action: Action::Account { user: user(id), action } }
+    ChatCommand { actor: BACKEND, action: ChatAction::Account { user: user(id), action } }
 }
 
 pub(super) fn new_group(kind: GroupKind, members: BTreeSet<UserId>) -> GroupAction {
@@ -84,7 +84,7 @@ pub(super) struct World {
     pub(super) rows: Memory,
     pub(super) at: LogTime,
     pub(super) level: Level,
-    pub(super) events: Vec<Event>,
+    pub(super) events: Vec<ChatEvent>,
     keys: u64,
 }
 
@@ -104,7 +104,7 @@ impl World {
     }
 
     /// Applies a command. A refusal must have written nothing.
-    pub(super) fn run(&mut self, command: &Command) -> Result<CommandOutput, Reject> {
+    pub(super) fn run(&mut self, command: &ChatCommand) -> Result<CommandOutput, Reject> {
         let mut batch = Batch::new();
         let result = apply_at_level(&self.rows, self.at, self.level, command, &mut batch);
         if result.is_err() {
@@ -118,16 +118,16 @@ impl World {
         result
     }
 
-    pub(super) fn act(&mut self, actor: Actor, action: Action) -> Result<Reply, Reject> {
-        self.run(&Command { actor, action }).map(|outcome| outcome.reply)
+    pub(super) fn act(&mut self, actor: Actor, action: ChatAction) -> Result<ChatReply, Reject> {
+        self.run(&ChatCommand { actor, action }).map(|outcome| outcome.reply)
     }
 
     pub(super) fn later(&mut self, millis: u64) {
         self.at.0 += millis;
     }
 
-    pub(super) fn account(&mut self, id: &str, action: AccountAction) -> Result<Reply, Reject> {
-        self.act(BACKEND, Action::Account { user: user(id), action })
+    pub(super) fn account(&mut self, id: &str, action: AccountAction) -> Result<ChatReply, Reject> {
+        self.act(BACKEND, ChatAction::Account { user: user(id), action })
     }
 
     pub(super) fn relate(
@@ -135,14 +135,14 @@ impl World {
         id: &str,
         peer: &str,
         action: RelationAction,
-    ) -> Result<Reply, Reject> {
-        self.act(by(id), Action::Relation { peer: user(peer), action })
+    ) -> Result<ChatReply, Reject> {
+        self.act(by(id), ChatAction::Relation { peer: user(peer), action })
     }
 
     pub(super) fn befriend(&mut self, one: &str, other: &str) {
         let action = RelationAction::Befriend { source: String::new() };
         let actor = Actor::Backend { user: Some(user(one)) };
-        self.act(actor, Action::Relation { peer: user(other), action }).unwrap();
+        self.act(actor, ChatAction::Relation { peer: user(other), action }).unwrap();
     }
 
     pub(super) fn on_group(
@@ -150,8 +150,8 @@ impl World {
         id: &str,
         name: &str,
         action: GroupAction,
-    ) -> Result<Reply, Reject> {
-        self.act(by(id), Action::Group { group: group(name), action })
+    ) -> Result<ChatReply, Reject> {
+        self.act(by(id), ChatAction::Group { group: group(name), action })
     }
 
     pub(super) fn send_all(
@@ -160,14 +160,14 @@ impl World {
         conversation: &ConversationId,
         content: Content,
         options: MessageOptions,
-    ) -> Result<Reply, Reject> {
+    ) -> Result<ChatReply, Reject> {
         self.keys += 1;
         let mut bytes = [0; 16];
         bytes[..8].copy_from_slice(&self.keys.to_be_bytes());
         bytes[15] = 1;
         let (conversation, key) = (conversation.clone(), ClientKey(bytes));
         let send = Send { conversation, key, content, options };
-        self.act(by(id), Action::Send(Box::new(send)))
+        self.act(by(id), ChatAction::Send(Box::new(send)))
     }
 
     /// Sends words; returns their sequence number.
@@ -178,7 +178,7 @@ impl World {
         words: &str,
     ) -> Result<Sequence, Reject> {
         match self.send_all(id, conversation, text(words), MessageOptions::default())? {
-            Reply::Sent { seq, duplicate: false, .. } => Ok(seq),
+            ChatReply::Sent { seq, duplicate: false, .. } => Ok(seq),
             reply => panic!("{reply:?}"),
         }
     }
@@ -189,9 +189,9 @@ impl World {
         conversation: &ConversationId,
         seq: u64,
         action: MessageAction,
-    ) -> Result<Reply, Reject> {
+    ) -> Result<ChatReply, Reject> {
         let conversation = conversation.clone();
-        self.act(by(id), Action::Message { conversation, seq: Sequence(seq), action })
+        self.act(by(id), ChatAction::Message { conversation, seq: Sequence(seq), action })
     }
 
     pub(super) fn on_conversation(
@@ -199,8 +199,8 @@ impl World {
         id: &str,
         conversation: &ConversationId,
         action: ConversationAction,
-    ) -> Result<Reply, Reject> {
-        self.act(by(id), Action::Conversation { conversation: conversation.clone(), action })
+    ) -> Result<ChatReply, Reject> {
+        self.act(by(id), ChatAction::Conversation { conversation: conversation.clone(), action })
     }
 
     pub(super) fn read(&mut self, id: &str, conversation: &ConversationId, seq: u64) {
@@ -211,10 +211,10 @@ impl World {
     /// Housekeeping until nothing is due.
     pub(super) fn keep_house(&mut self) {
         for _ in 0..1_000 {
-            let action = Action::Expire { rows: 20 };
+            let action = ChatAction::Expire { rows: 20 };
             match self.act(BACKEND, action).unwrap() {
-                Reply::Expired { rows: 0 } => return,
-                Reply::Expired { .. } => {}
+                ChatReply::Expired { rows: 0 } => return,
+                ChatReply::Expired { .. } => {}
                 reply => panic!("{reply:?}"),
             }
         }

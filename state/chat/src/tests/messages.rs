@@ -4,8 +4,8 @@ use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::im::{
-    Action, Answer, Body, Content, Event, GroupKind, MessageOptions, QueryKind, Reject, Reply,
-    Sequence,
+    Answer, Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
+    Reject, Sequence,
     account::{Allowed, ContactRules},
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
     limit::{CONTENT_BYTES_MAX, PINS_MAX, REACTIONS_PER_USER_MAX},
@@ -50,24 +50,24 @@ fn a_key_is_one_message_for_a_week_however_often_it_is_sent() {
         let (conversation, content) = (conversation.clone(), text(words));
         let options = MessageOptions::default();
         let send = Send { conversation, key: key(7), content, options };
-        world.act(by("ada"), Action::Send(Box::new(send)))
+        world.act(by("ada"), ChatAction::Send(Box::new(send)))
     };
     let at = world.at;
     let seq = Sequence(1);
-    assert_eq!(send(&mut world, "hi"), Ok(Reply::Sent { seq, at, duplicate: false }));
+    assert_eq!(send(&mut world, "hi"), Ok(ChatReply::Sent { seq, at, duplicate: false }));
     for _ in 0..7 {
         world.later(24 * 3_600_000);
         world.keep_house();
-        assert_eq!(send(&mut world, "hi"), Ok(Reply::Sent { seq, at, duplicate: true }));
+        assert_eq!(send(&mut world, "hi"), Ok(ChatReply::Sent { seq, at, duplicate: true }));
     }
     // Even when it may no longer be sent: the answer was lost, not the message.
     world.relate("bob", "ada", RelationAction::Block).unwrap();
-    assert_eq!(send(&mut world, "hi"), Ok(Reply::Sent { seq, at, duplicate: true }));
+    assert_eq!(send(&mut world, "hi"), Ok(ChatReply::Sent { seq, at, duplicate: true }));
     world.relate("bob", "ada", RelationAction::Unblock).unwrap();
     world.later(8 * 24 * 3_600_000);
     world.keep_house();
     let sent = send(&mut world, "hi");
-    assert!(matches!(sent, Ok(Reply::Sent { seq: Sequence(2), duplicate: false, .. })));
+    assert!(matches!(sent, Ok(ChatReply::Sent { seq: Sequence(2), duplicate: false, .. })));
 }
 
 #[test]
@@ -162,9 +162,9 @@ fn an_edit_keeps_what_was_said_before() {
     let conversation = between("ada", "bob");
     world.say("ada", &conversation, "one").unwrap();
     let reply = world.on_message("ada", &conversation, 1, edit("two"));
-    assert_eq!(reply, Ok(Reply::Revised { revision: 1 }));
+    assert_eq!(reply, Ok(ChatReply::Revised { revision: 1 }));
     let again = world.on_message("ada", &conversation, 1, edit("two"));
-    assert_eq!(again, Ok(Reply::Revised { revision: 1 }), "nothing more happens");
+    assert_eq!(again, Ok(ChatReply::Revised { revision: 1 }), "nothing more happens");
     world.on_message("ada", &conversation, 1, edit("three")).unwrap();
     assert_eq!(world.on_message("bob", &conversation, 1, edit("x")), Err(Reject::NotPermitted));
     let Ok(Answer::Edits(edits)) =
@@ -292,7 +292,7 @@ fn who_is_muted_or_outside_cannot_write() {
     world.run(&super::make::create("dan")).unwrap();
     assert_eq!(world.say("dan", &conversation, "x"), Err(Reject::NotMember { user: user("dan") }));
     let last = world.events.iter().rev().find_map(|event| match event {
-        Event::Message { message, .. } => Some(message.sender.clone()),
+        ChatEvent::Message { message, .. } => Some(message.sender.clone()),
         _ => None,
     });
     assert_eq!(last, Some(Some(user("ada"))));

@@ -5,7 +5,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proptest::prelude::*;
 use proto::{
-    im::{Command, CommandOutput, Event, Reject},
+    im::{ChatCommand, ChatEvent, CommandOutput, Reject},
     level::Level,
     store::{Batch, Memory},
 };
@@ -109,7 +109,7 @@ proptest! {
             let place = place.index(bytes.len());
             bytes[place] = *byte;
         }
-        if let Ok(command) = postcard::from_bytes::<Command>(&bytes) {
+        if let Ok(command) = postcard::from_bytes::<ChatCommand>(&bytes) {
             // The log's time does not go back.
             let now = steps.last().map_or(step.0, |last| last.0);
             let _outcome = run(&mut rows, &(now, command));
@@ -120,7 +120,7 @@ proptest! {
     #[test]
     fn arbitrary_bytes_are_no_danger(bytes in prop::collection::vec(any::<u8>(), 0..80)) {
         let mut rows = Memory::default();
-        if let Ok(command) = postcard::from_bytes::<Command>(&bytes) {
+        if let Ok(command) = postcard::from_bytes::<ChatCommand>(&bytes) {
             let _outcome = run(&mut rows, &(super::make::START, command));
             prop_assert_eq!(check_invariants(&rows), Ok(()));
         }
@@ -128,24 +128,24 @@ proptest! {
 }
 
 /// Commands that say "now", or go on with what is due: doing them again is not the same.
-fn may_differ(command: &Command) -> bool {
+fn may_differ(command: &ChatCommand) -> bool {
     use proto::im::{
-        Action,
+        ChatAction,
         command::{AccountAction, GroupAction, RelationAction},
     };
     match &command.action {
         // Housekeeping goes on; a second refresh finds another token; voiding tokens again voids
         // them again.
-        Action::Expire { .. } | Action::Configure(_) => true,
-        Action::Account { action, .. } => matches!(
+        ChatAction::Expire { .. } | ChatAction::Configure(_) => true,
+        ChatAction::Account { action, .. } => matches!(
             action,
             AccountAction::Refresh { .. }
                 | AccountAction::RevokeAll
                 | AccountAction::SetCredential { .. }
         ),
         // Asking again renews the request; who left may come in again.
-        Action::Relation { action, .. } => matches!(action, RelationAction::Request { .. }),
-        Action::Group { action, .. } => {
+        ChatAction::Relation { action, .. } => matches!(action, RelationAction::Request { .. }),
+        ChatAction::Group { action, .. } => {
             matches!(action, GroupAction::Join { .. } | GroupAction::SetAttribute { .. })
         }
         _ => false,
@@ -165,18 +165,18 @@ fn histories_reach_what_they_are_to_test() {
             let result = run(&mut rows, step);
             let events = result.iter().flat_map(|outcome| &outcome.events);
             let whats = events.map(|event| match event {
-                Event::Message { message, .. } if message.options.thread.is_some() => "reply",
-                Event::Message { .. } => "message",
-                Event::Unscheduled { .. } => "unscheduled",
-                Event::MessageChanged { .. } => "message changed",
-                Event::Receipt { .. } => "receipt",
-                Event::SessionEnded { .. } => "session ended",
-                Event::Joined { .. } => "joined",
-                Event::Left { .. } => "left",
-                Event::Dismissed { .. } => "dismissed",
-                Event::Trimmed { .. } => "trimmed",
-                Event::GroupChanged { .. } => "group changed",
-                Event::Changed { entity: proto::im::Entity::Friend(_), .. } => "friend",
+                ChatEvent::Message { message, .. } if message.options.thread.is_some() => "reply",
+                ChatEvent::Message { .. } => "message",
+                ChatEvent::Unscheduled { .. } => "unscheduled",
+                ChatEvent::MessageChanged { .. } => "message changed",
+                ChatEvent::Receipt { .. } => "receipt",
+                ChatEvent::SessionEnded { .. } => "session ended",
+                ChatEvent::Joined { .. } => "joined",
+                ChatEvent::Left { .. } => "left",
+                ChatEvent::Dismissed { .. } => "dismissed",
+                ChatEvent::Trimmed { .. } => "trimmed",
+                ChatEvent::GroupChanged { .. } => "group changed",
+                ChatEvent::Changed { entity: proto::im::Entity::Friend(_), .. } => "friend",
                 _ => "other",
             });
             let whats: Vec<&str> = whats.collect();

@@ -4,7 +4,7 @@ use alloc::{boxed::Box, vec};
 
 use proto::{
     im::{
-        Action, Answer, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
+        Answer, ChatAction, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
         account::{Allowed, ContactRules},
         command::{AccountAction, ProfileChange, RelationAction, Send},
     },
@@ -48,7 +48,7 @@ fn a_blocked_friend_sees_the_public_profile_and_does_not_reach_the_user() {
     let mut options = MessageOptions::default();
     options.mentions.users = users(["ada"]);
     let send = Send { conversation: of_group("club"), key: key(9), content: text("hi"), options };
-    world.act(by("eve"), Action::Send(Box::new(send))).unwrap();
+    world.act(by("eve"), ChatAction::Send(Box::new(send))).unwrap();
 
     for (action, is_blocked) in [(RelationAction::Block, true), (RelationAction::Unblock, false)] {
         world.relate("ada", "eve", action).unwrap();

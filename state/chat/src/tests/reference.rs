@@ -9,8 +9,8 @@ use alloc::{
 use proptest::prelude::*;
 use proto::{
     im::{
-        Action, Actor, Answer, ClientKey, Command, Content, ConversationId, GroupId, GroupKind,
-        Query, QueryKind, Sequence, UserId,
+        Actor, Answer, ChatAction, ChatCommand, ClientKey, Content, ConversationId, GroupId,
+        GroupKind, Query, QueryKind, Sequence, UserId,
         command::{ConversationAction, GroupAction, RelationAction},
         query::PageOf,
     },
@@ -22,7 +22,7 @@ use super::strategy::{conversation, group, new_group, relation_action, send, use
 use crate::query;
 
 /// Commands that the reference knows, all by users.
-pub(super) fn commands() -> impl Strategy<Value = Command> {
+pub(super) fn commands() -> impl Strategy<Value = ChatCommand> {
     let relation = relation_action().prop_filter("known", |action| {
         !matches!(action, RelationAction::SetFriend { .. } | RelationAction::Befriend { .. })
     });
@@ -35,25 +35,25 @@ pub(super) fn commands() -> impl Strategy<Value = Command> {
         1 => Just(GroupAction::Leave),
     ];
     let plain_send = send().prop_filter_map("plain", |action| match action {
-        Action::Send(mut send) => {
+        ChatAction::Send(mut send) => {
             send.options.ttl = None;
             send.options.reply_to = None;
             send.options.thread = None;
             send.options.mentions.all = false;
-            Some(Action::Send(send))
+            Some(ChatAction::Send(send))
         }
         _ => None,
     });
     let read = (0..9_u64).prop_map(|seq| ConversationAction::Read { seq: Sequence(seq) });
     let action = prop_oneof![
-        6 => (user(), relation).prop_map(|(peer, action)| Action::Relation { peer, action }),
-        4 => (group(), on_group).prop_map(|(group, action)| Action::Group { group, action }),
+        6 => (user(), relation).prop_map(|(peer, action)| ChatAction::Relation { peer, action }),
+        4 => (group(), on_group).prop_map(|(group, action)| ChatAction::Group { group, action }),
         10 => plain_send,
         5 => (conversation(), read)
-            .prop_map(|(conversation, action)| Action::Conversation { conversation, action }),
+            .prop_map(|(conversation, action)| ChatAction::Conversation { conversation, action }),
     ];
     let actor = user().prop_map(|user| Actor::User { user, session: None, epoch: None });
-    (actor, action).prop_map(|(actor, action)| Command { actor, action })
+    (actor, action).prop_map(|(actor, action)| ChatCommand { actor, action })
 }
 
 #[derive(Clone, Debug)]
@@ -100,8 +100,8 @@ pub(super) struct Reference {
 
 impl Reference {
     /// Whether the command is to be accepted, and what it changes.
-    pub(super) fn apply(&mut self, command: &Command) -> bool {
-        if let Action::Account { user, .. } = &command.action {
+    pub(super) fn apply(&mut self, command: &ChatCommand) -> bool {
+        if let ChatAction::Account { user, .. } = &command.action {
             return self.users.insert(user.clone());
         }
         let Actor::User { user, .. } = &command.actor else {
@@ -111,9 +111,11 @@ impl Reference {
             return false;
         }
         match &command.action {
-            Action::Relation { peer, action } => user != peer && self.relate(user, peer, action),
-            Action::Group { group, action } => self.on_group(user, group, action),
-            Action::Send(send) => {
+            ChatAction::Relation { peer, action } => {
+                user != peer && self.relate(user, peer, action)
+            }
+            ChatAction::Group { group, action } => self.on_group(user, group, action),
+            ChatAction::Send(send) => {
                 let Content::Text { text } = &send.content else {
                     return false;
                 };
@@ -130,7 +132,7 @@ impl Reference {
                 self.say(&send.conversation, said);
                 true
             }
-            Action::Conversation { conversation, action: ConversationAction::Read { seq } } => {
+            ChatAction::Conversation { conversation, action: ConversationAction::Read { seq } } => {
                 let Some(talk) = self.talks.get_mut(conversation) else {
                     return false;
                 };

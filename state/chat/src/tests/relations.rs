@@ -3,7 +3,7 @@
 use alloc::{boxed::Box, string::String, vec::Vec};
 
 use proto::im::{
-    Action, Answer, QueryKind, Reject, Reply,
+    Answer, ChatAction, ChatReply, QueryKind, Reject,
     account::{ContactRules, FriendRule},
     command::{AccountAction, FriendGroupAction, RelationAction},
     event::RequestOutcome,
@@ -33,8 +33,8 @@ fn relation(world: &World, id: &str, peer: &str) -> Relation {
     }
 }
 
-const WAITS: Result<Reply, Reject> = Ok(Reply::Request(RequestOutcome::Waits));
-const ACCEPTED: Result<Reply, Reject> = Ok(Reply::Request(RequestOutcome::Accepted));
+const WAITS: Result<ChatReply, Reject> = Ok(ChatReply::Request(RequestOutcome::Waits));
+const ACCEPTED: Result<ChatReply, Reject> = Ok(ChatReply::Request(RequestOutcome::Accepted));
 
 #[test]
 fn a_request_waits_with_both_and_accepting_makes_both_friends() {
@@ -138,8 +138,8 @@ fn a_friend_group_that_is_gone_is_not_shown_and_its_number_not_used_again() {
     world.befriend("ada", "bob");
     let make = |world: &mut World, name: &str| {
         let action = FriendGroupAction::Create { name: name.into() };
-        match world.act(by("ada"), Action::FriendGroup(action)) {
-            Ok(Reply::FriendGroup(number)) => number,
+        match world.act(by("ada"), ChatAction::FriendGroup(action)) {
+            Ok(ChatReply::FriendGroup(number)) => number,
             other => panic!("{other:?}"),
         }
     };
@@ -150,13 +150,13 @@ fn a_friend_group_that_is_gone_is_not_shown_and_its_number_not_used_again() {
         groups: Some(groups.iter().copied().collect()),
     };
     world.relate("ada", "bob", set(&[work, home])).unwrap();
-    let remove = Action::FriendGroup(FriendGroupAction::Remove { number: work });
+    let remove = ChatAction::FriendGroup(FriendGroupAction::Remove { number: work });
     world.act(by("ada"), remove).unwrap();
     assert_eq!(relation(&world, "ada", "bob").friend.unwrap().groups, [home].into());
     assert_ne!(make(&mut world, "work"), work);
     assert_eq!(world.relate("ada", "bob", set(&[work])), Err(Reject::FriendGroupNotFound));
     let rename = FriendGroupAction::Rename { number: work, name: "x".into() };
-    let result = world.act(by("ada"), Action::FriendGroup(rename));
+    let result = world.act(by("ada"), ChatAction::FriendGroup(rename));
     assert_eq!(result, Err(Reject::FriendGroupNotFound));
 }
 

@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Answer, ConversationId, GroupKind, MessageOptions, QueryKind, Reject, Reply, Sequence,
+        Answer, ChatReply, ConversationId, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
         command::{ConversationAction, GroupAction, MessageAction, OptionsChange},
         group::GroupRules,
         message::{Mentions, RemovalReason},
@@ -33,7 +33,7 @@ fn world() -> World {
 
 fn say_with(world: &mut World, id: &str, options: MessageOptions) -> Sequence {
     match world.send_all(id, &club(), text("words"), options) {
-        Ok(Reply::Sent { seq, .. }) => seq,
+        Ok(ChatReply::Sent { seq, .. }) => seq,
         other => panic!("{other:?}"),
     }
 }

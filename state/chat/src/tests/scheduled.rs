@@ -5,7 +5,8 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Answer, Body, ConversationId, GroupKind, MessageOptions, QueryKind, Reject, Reply,
+        Answer, Body, ChatAction, ChatReply, ConversationId, GroupKind, MessageOptions, QueryKind,
+        Reject,
         command::{AccountAction, GroupAction, RelationAction, ScheduledMessage, Send},
         limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
         reject::LimitKind,
@@ -29,8 +30,8 @@ fn message(number: u8, words: &str) -> Box<Send> {
     Box::new(Send { conversation: talk(), key: key(number), content: text(words), options })
 }
 
-fn schedule(world: &mut World, send: Box<Send>, at: LogTime) -> Result<Reply, Reject> {
-    world.act(by("ada"), Action::Schedule { send, at })
+fn schedule(world: &mut World, send: Box<Send>, at: LogTime) -> Result<ChatReply, Reject> {
+    world.act(by("ada"), ChatAction::Schedule { send, at })
 }
 
 fn listed(world: &World) -> Vec<ScheduledMessage> {
@@ -69,10 +70,10 @@ fn one_that_has_been_sent_can_be_neither_cancelled_nor_replaced() {
 
     let elsewhere = Send { conversation: between("ada", "cyd"), ..*message(1, "I quit") };
     for action in [
-        Action::CancelScheduled(key(1)),
-        Action::Schedule { send: message(1, "can we talk?"), at: NOON },
-        Action::Schedule { send: message(1, "I quit"), at: NOON + Duration::from_secs(60) },
-        Action::Schedule { send: Box::new(elsewhere), at: NOON },
+        ChatAction::CancelScheduled(key(1)),
+        ChatAction::Schedule { send: message(1, "can we talk?"), at: NOON },
+        ChatAction::Schedule { send: message(1, "I quit"), at: NOON + Duration::from_secs(60) },
+        ChatAction::Schedule { send: Box::new(elsewhere), at: NOON },
     ] {
         assert_eq!(world.act(by("ada"), action), Err(Reject::AlreadySent));
     }
@@ -95,11 +96,11 @@ fn a_cancelled_one_and_one_that_was_sent_by_hand_are_not_sent() {
     let mut world = World::of(["ada", "bob"]);
     schedule(&mut world, message(1, "cancelled"), NOON).unwrap();
     schedule(&mut world, message(2, "impatient"), NOON).unwrap();
-    world.act(by("bob"), Action::CancelScheduled(key(1))).unwrap();
+    world.act(by("bob"), ChatAction::CancelScheduled(key(1))).unwrap();
     assert_eq!(listed(&world).len(), 2, "only its sender can cancel it");
 
-    world.act(by("ada"), Action::CancelScheduled(key(1))).unwrap();
-    world.act(by("ada"), Action::Send(message(2, "impatient"))).unwrap();
+    world.act(by("ada"), ChatAction::CancelScheduled(key(1))).unwrap();
+    world.act(by("ada"), ChatAction::Send(message(2, "impatient"))).unwrap();
     run_until(&mut world, NOON);
     assert_eq!((world.history(Some("bob"), &talk()).len(), listed(&world).len()), (1, 0));
 }
@@ -139,7 +140,7 @@ fn a_wrong_address_a_far_time_and_a_full_list_are_refused_at_once() {
     }
     let full = Reject::TooMany { what: LimitKind::Scheduled, limit: limit.into() };
     assert_eq!(schedule(&mut world, message(limit, "x"), NOON), Err(full));
-    assert_eq!(schedule(&mut world, message(0, "replaced"), NOON), Ok(Reply::Done));
+    assert_eq!(schedule(&mut world, message(0, "replaced"), NOON), Ok(ChatReply::Done));
 }
 
 #[test]
@@ -153,7 +154,7 @@ fn it_does_not_wait_for_a_purge_that_began_earlier() {
     schedule(&mut world, message(1, "punctual"), NOON).unwrap();
 
     world.at = NOON;
-    world.act(BACKEND, Action::Expire { rows: 4 }).unwrap();
+    world.act(BACKEND, ChatAction::Expire { rows: 4 }).unwrap();
     assert_eq!(world.unread("bob", &talk()), 1);
 }
 

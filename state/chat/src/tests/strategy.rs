@@ -13,8 +13,8 @@ use std::format;
 use proptest::{collection::btree_set, option, prelude::*, test_runner::RngSeed};
 use proto::{
     im::{
-        Action, Actor, Command, ConversationId, GroupId, GroupKind, MessageOptions, Platform, Role,
-        Sequence, SessionId, Settings, UserId,
+        Actor, ChatAction, ChatCommand, ConversationId, GroupId, GroupKind, MessageOptions,
+        Platform, Role, Sequence, SessionId, Settings, UserId,
         account::{Allowed, ContactRules, DevicePolicy, FriendRule, RefreshHash},
         command::{
             AccountAction, ConversationAction, FriendGroupAction, GroupAction, GroupChange, Keep,
@@ -29,7 +29,7 @@ use proto::{
 use super::make::{self, START, create, key, text};
 
 /// A step of a history: milliseconds on the log's clock, and the command.
-pub(super) type Step = (LogTime, Command);
+pub(super) type Step = (LogTime, ChatCommand);
 
 pub(super) const USERS: [&str; 5] = ["ada", "bob", "cyd", "dan", "eve"];
 
@@ -270,21 +270,21 @@ fn options() -> impl Strategy<Value = MessageOptions> {
     )
 }
 
-pub(super) fn send() -> impl Strategy<Value = Action> {
+pub(super) fn send() -> impl Strategy<Value = ChatAction> {
     (conversation(), 0..60_u8, word(), options()).prop_map(
         |(conversation, number, words, options)| {
             let content = text(&format!("{words}{number}"));
-            Action::Send(Box::new(Send { conversation, key: key(number), content, options }))
+            ChatAction::Send(Box::new(Send { conversation, key: key(number), content, options }))
         },
     )
 }
 
-fn schedule() -> impl Strategy<Value = Action> {
+fn schedule() -> impl Strategy<Value = ChatAction> {
     let later = (send(), 0..100_000_u64).prop_map(|(send, after)| match send {
-        Action::Send(send) => Action::Schedule { send, at: LogTime(START.0 + after) },
+        ChatAction::Send(send) => ChatAction::Schedule { send, at: LogTime(START.0 + after) },
         other => other,
     });
-    prop_oneof![4 => later, 1 => (0..60_u8).prop_map(|number| Action::CancelScheduled(key(number)))]
+    prop_oneof![4 => later, 1 => (0..60_u8).prop_map(|number| ChatAction::CancelScheduled(key(number)))]
 }
 
 fn message_action() -> impl Strategy<Value = MessageAction> {
@@ -338,25 +338,25 @@ fn settings() -> impl Strategy<Value = Settings> {
     )
 }
 
-fn action() -> impl Strategy<Value = Action> {
+fn action() -> impl Strategy<Value = ChatAction> {
     prop_oneof![
         12 => (user(), account_action())
-            .prop_map(|(user, action)| Action::Account { user, action }),
+            .prop_map(|(user, action)| ChatAction::Account { user, action }),
         16 => (user(), relation_action())
-            .prop_map(|(peer, action)| Action::Relation { peer, action }),
-        2 => friend_group().prop_map(Action::FriendGroup),
+            .prop_map(|(peer, action)| ChatAction::Relation { peer, action }),
+        2 => friend_group().prop_map(ChatAction::FriendGroup),
         36 => (group(), group_action())
-            .prop_map(|(group, action)| Action::Group { group, action }),
+            .prop_map(|(group, action)| ChatAction::Group { group, action }),
         36 => send(),
         5 => schedule(),
         1 => prop::collection::btree_map(conversation(), seq(), 0..3)
-            .prop_map(Action::DeliveredMany),
+            .prop_map(ChatAction::DeliveredMany),
         14 => (conversation(), seq(), message_action())
-            .prop_map(|(conversation, seq, action)| Action::Message { conversation, seq, action }),
+            .prop_map(|(conversation, seq, action)| ChatAction::Message { conversation, seq, action }),
         16 => (conversation(), conversation_action())
-            .prop_map(|(conversation, action)| Action::Conversation { conversation, action }),
-        1 => settings().prop_map(Action::Configure),
-        8 => (1..40_u32).prop_map(|rows| Action::Expire { rows }),
+            .prop_map(|(conversation, action)| ChatAction::Conversation { conversation, action }),
+        1 => settings().prop_map(ChatAction::Configure),
+        8 => (1..40_u32).prop_map(|rows| ChatAction::Expire { rows }),
     ]
 }
 
@@ -369,16 +369,16 @@ fn actor() -> impl Strategy<Value = Actor> {
 }
 
 /// Commands with the back end where only it may, most of the time.
-fn command() -> impl Strategy<Value = Command> {
+fn command() -> impl Strategy<Value = ChatCommand> {
     (actor(), user(), prop::bool::weighted(0.9), action()).prop_map(
         |(actor, user, right, action)| {
             let needs_backend = matches!(
                 action,
-                Action::Account { .. } | Action::Expire { .. } | Action::Configure(_)
+                ChatAction::Account { .. } | ChatAction::Expire { .. } | ChatAction::Configure(_)
             );
             let actor =
                 if right && needs_backend { Actor::Backend { user: Some(user) } } else { actor };
-            Command { actor, action }
+            ChatCommand { actor, action }
         },
     )
 }
@@ -393,8 +393,9 @@ pub(super) fn conversation_history(steps: usize) -> impl Strategy<Value = Vec<St
     let talk = prop_oneof![Just(make::of_group("group0")), Just(make::between("ada", "bob"))];
     let command = (command(), talk).prop_map(|(mut command, talk)| {
         match &mut command.action {
-            Action::Send(send) | Action::Schedule { send, .. } => send.conversation = talk,
-            Action::Message { conversation, .. } | Action::Conversation { conversation, .. } => {
+            ChatAction::Send(send) | ChatAction::Schedule { send, .. } => send.conversation = talk,
+            ChatAction::Message { conversation, .. }
+            | ChatAction::Conversation { conversation, .. } => {
                 *conversation = talk;
             }
             _ => {}
@@ -406,7 +407,7 @@ pub(super) fn conversation_history(steps: usize) -> impl Strategy<Value = Vec<St
 
 /// A history of such commands.
 pub(super) fn history_of(
-    command: impl Strategy<Value = Command>,
+    command: impl Strategy<Value = ChatCommand>,
     steps: usize,
 ) -> impl Strategy<Value = Vec<Step>> {
     let begun = (kind(), kind());
@@ -416,8 +417,8 @@ pub(super) fn history_of(
             let mut all: Vec<Step> = USERS[..4].iter().map(|id| (START, create(id))).collect();
             for (owner, name, kind) in [("ada", "group0", one), ("bob", "group1", other)] {
                 let action = make::new_group(kind, make::users(["bob", "cyd"]));
-                let action = Action::Group { group: make::group(name), action };
-                all.push((START, Command { actor: make::by(owner), action }));
+                let action = ChatAction::Group { group: make::group(name), action };
+                all.push((START, ChatCommand { actor: make::by(owner), action }));
             }
             for (after, command) in steps {
                 now.0 += after;

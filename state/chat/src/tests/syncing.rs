@@ -10,7 +10,8 @@ use alloc::{
 use proptest::prelude::*;
 use proto::{
     im::{
-        Action, Answer, Command, Entity, Head, Query, QueryKind, Reply, Sequence, UserSeq,
+        Answer, ChatAction, ChatCommand, ChatReply, Entity, Head, Query, QueryKind, Sequence,
+        UserSeq,
         command::{AccountAction, ConversationAction, ProfileChange, RelationAction},
         conversation::{ChangeHead, Retention},
         query::{ConversationView, HeadCursor, SyncFrom, Value},
@@ -261,13 +262,13 @@ proptest! {
 
 /// Does everything that is due.
 fn keep_house(rows: &mut Memory, at: LogTime) {
-    let action = Action::Expire { rows: 1_000 };
-    let command = Command { actor: super::make::BACKEND, action };
+    let action = ChatAction::Expire { rows: 1_000 };
+    let command = ChatCommand { actor: super::make::BACKEND, action };
     for _ in 0..100 {
         let mut batch = Batch::new();
         let outcome = apply(rows, at, &command, &mut batch).unwrap();
         rows.write(batch);
-        if outcome.reply == (Reply::Expired { rows: 0 }) {
+        if outcome.reply == (ChatReply::Expired { rows: 0 }) {
             return;
         }
     }

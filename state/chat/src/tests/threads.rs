@@ -6,8 +6,8 @@ use core::time::Duration;
 use proptest::prelude::*;
 use proto::{
     im::{
-        Action, Answer, Body, ClientKey, Command, ConversationId, Event, GroupKind, Message,
-        MessageOptions, QueryKind, Reject, Reply, Sequence,
+        Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey, ConversationId,
+        GroupKind, Message, MessageOptions, QueryKind, Reject, Sequence,
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, RelationAction, Send,
         },
@@ -34,7 +34,7 @@ fn in_thread(root: Sequence) -> MessageOptions {
 
 fn reply(world: &mut World, id: &str, talk: &ConversationId, root: Sequence) -> Sequence {
     match world.send_all(id, talk, text("reply"), in_thread(root)) {
-        Ok(Reply::Sent { seq, .. }) => seq,
+        Ok(ChatReply::Sent { seq, .. }) => seq,
         other => panic!("{other:?}"),
     }
 }
@@ -103,7 +103,8 @@ fn a_reply_is_unread_in_its_thread_alone_and_revises_the_root() {
     let revised = world.message(&club, root.0);
     let summary = revised.thread.clone().unwrap();
     assert_eq!((revised.revision, summary.replies, summary.last_seq), (1, 1, seq));
-    let pushed = Event::MessageChanged { conversation: club.clone(), message: Box::new(revised) };
+    let pushed =
+        ChatEvent::MessageChanged { conversation: club.clone(), message: Box::new(revised) };
     assert!(world.events.contains(&pushed));
 
     world.read("ada", &club, seq.0);
@@ -271,7 +272,7 @@ fn the_oldest_cursor_makes_room_for_a_new_one() {
     let mut run_unchecked = |action| {
         let mut batch = Batch::new();
         world.later(1);
-        let command = Command { actor: by("ada"), action };
+        let command = ChatCommand { actor: by("ada"), action };
         apply(&world.rows, world.at, &command, &mut batch).unwrap();
         world.rows.write(batch);
     };
@@ -282,16 +283,16 @@ fn the_oldest_cursor_makes_room_for_a_new_one() {
             content: text("root"),
             options: MessageOptions::default(),
         };
-        run_unchecked(Action::Send(Box::new(send)));
+        run_unchecked(ChatAction::Send(Box::new(send)));
         let action = ConversationAction::FollowThread { root: Sequence(number.into()), on: false };
-        run_unchecked(Action::Conversation { conversation: talk.clone(), action });
+        run_unchecked(ChatAction::Conversation { conversation: talk.clone(), action });
     }
 
     let root = world.say("bob", &talk, "one more").unwrap();
     reply(&mut world, "bob", &talk, root);
     let cursors = ChatRows(&world.rows).thread_cursors(&user("ada"), &talk);
     assert_eq!((cursors[0].0, cursors.last().unwrap().0), (Sequence(2), root));
-    assert!(world.events.contains(&Event::ThreadCursorEvicted));
+    assert!(world.events.contains(&ChatEvent::ThreadCursorEvicted));
 }
 
 #[test]

@@ -65,7 +65,7 @@ pub struct Certificate {
 
 /// A change of the certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum CertificateCommand {
     /// Stores a certificate, and forgets expired ones.
     Store {
         /// The new certificate.
@@ -81,18 +81,18 @@ pub struct Certificates;
 impl Domain for Certificates {
     const TAG: u8 = 8;
     const TRACE_NAME: &'static str = "state::certificates::Certificates";
-    type Command = Command;
+    type Command = CertificateCommand;
     type Output = ();
     type Reject = NodeError;
     /// A certificate was stored.
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &CertificateCommand) -> Level {
         Level::JOBS
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-        let Command::Store { certificate, replaces } = command;
+    fn apply(tx: &mut Transaction<'_>, command: CertificateCommand) -> Result<(), NodeError> {
+        let CertificateCommand::Store { certificate, replaces } = command;
         if certificate.chain.len() > CHAIN_BYTES_MAX {
             let message = format!("the certificate chain has more than {CHAIN_BYTES_MAX} bytes");
             return Err(NodeError::new(ErrorCode::RequestTooLarge, message));
@@ -113,7 +113,7 @@ impl Domain for Certificates {
     }
 }
 
-impl Growth for Command {
+impl Growth for CertificateCommand {
     fn adds_data(&self) -> bool {
         false
     }

@@ -15,7 +15,7 @@ fn store(replica: &mut Replica, domain: &str, key: u8, replaces: Option<u8>, exp
         expires_at: LogTime(expires_at),
     };
     let replaces = replaces.map(|key| KeyId([key; 32]));
-    replica.apply::<Certificates>(&Command::Store { certificate, replaces }).unwrap();
+    replica.apply::<Certificates>(&CertificateCommand::Store { certificate, replaces }).unwrap();
 }
 
 #[test]

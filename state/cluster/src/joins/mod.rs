@@ -88,7 +88,7 @@ pub struct Admission {
 
 /// A command about tokens or joins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum JoinCommand {
     /// Stores a token.
     Create(Token),
     /// Deletes the token with an id.
@@ -156,40 +156,40 @@ pub struct Joins;
 impl Domain for Joins {
     const TAG: u8 = 9;
     const TRACE_NAME: &'static str = "state::joins::Joins";
-    type Command = Command;
+    type Command = JoinCommand;
     /// The id of an admitted node.
     type Output = Option<NodeId>;
     type Reject = Reject;
     type Event = ();
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &JoinCommand) -> Level {
         match command {
-            Command::Create(_)
-            | Command::Revoke(_)
-            | Command::Admit { .. }
-            | Command::Finish(_) => Level::JOBS,
-            Command::AdmitLearner { .. } | Command::StandBy(_) | Command::StandDown(_) => {
-                Level::STORE
-            }
+            JoinCommand::Create(_)
+            | JoinCommand::Revoke(_)
+            | JoinCommand::Admit { .. }
+            | JoinCommand::Finish(_) => Level::JOBS,
+            JoinCommand::AdmitLearner { .. }
+            | JoinCommand::StandBy(_)
+            | JoinCommand::StandDown(_) => Level::STORE,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Option<NodeId>, Reject> {
+    fn apply(tx: &mut Transaction<'_>, command: JoinCommand) -> Result<Option<NodeId>, Reject> {
         match command {
-            Command::Create(token) => create(tx, &token)?,
-            Command::Revoke(id) => {
+            JoinCommand::Create(token) => create(tx, &token)?,
+            JoinCommand::Revoke(id) => {
                 TOKENS.get(tx, &id).ok_or(Reject::Unknown)?;
                 TOKENS.remove(tx, &id);
             }
-            Command::Admit { claim, above } => return admit(tx, claim, above).map(Some),
-            Command::AdmitLearner { claim, above } => {
+            JoinCommand::Admit { claim, above } => return admit(tx, claim, above).map(Some),
+            JoinCommand::AdmitLearner { claim, above } => {
                 let node = admit(tx, claim, above)?;
                 NON_VOTERS.put(tx, &node.0.to_be_bytes(), &node);
                 return Ok(Some(node));
             }
-            Command::StandBy(node) => STANDBYS.put(tx, &node.0.to_be_bytes(), &node),
-            Command::StandDown(node) => STANDBYS.remove(tx, &node.0.to_be_bytes()),
-            Command::Finish(node) => {
+            JoinCommand::StandBy(node) => STANDBYS.put(tx, &node.0.to_be_bytes(), &node),
+            JoinCommand::StandDown(node) => STANDBYS.remove(tx, &node.0.to_be_bytes()),
+            JoinCommand::Finish(node) => {
                 if let Some(done) = admissions(tx).iter().find(|admission| admission.node == node) {
                     ADMISSIONS.remove(tx, done.claim.address.as_bytes());
                 }
@@ -199,7 +199,7 @@ impl Domain for Joins {
     }
 }
 
-impl Growth for Command {
+impl Growth for JoinCommand {
     fn adds_data(&self) -> bool {
         false
     }

@@ -7,13 +7,13 @@ use state_machine::testing::Replica;
 use state_registry::DOMAINS;
 
 use super::{
-    ADMISSIONS_MAX, Claim, Command, Joins, Reject, TOKENS_MAX, Token, TokenDigest, admissions,
+    ADMISSIONS_MAX, Claim, JoinCommand, Joins, Reject, TOKENS_MAX, Token, TokenDigest, admissions,
 };
 
 fn create(replica: &mut Replica, id: usize) -> Result<TokenDigest, Reject> {
     let digest = TokenDigest { id: u32::try_from(id).unwrap().to_be_bytes(), hash: [7; 32] };
     let token = Token { digest, expires_at: Some(LogTime(100)), uses_left: Some(1) };
-    replica.apply::<Joins>(&Command::Create(token)).map(|_| digest)
+    replica.apply::<Joins>(&JoinCommand::Create(token)).map(|_| digest)
 }
 
 fn admit(
@@ -23,7 +23,9 @@ fn admit(
     address: &str,
 ) -> Result<u16, Reject> {
     let claim = Claim { token, attempt: [disk; 32], address: address.into(), http: String::new() };
-    replica.apply::<Joins>(&Command::Admit { claim, above: NodeId(3) }).map(|node| node.unwrap().0)
+    replica
+        .apply::<Joins>(&JoinCommand::Admit { claim, above: NodeId(3) })
+        .map(|node| node.unwrap().0)
 }
 
 #[test]
@@ -35,7 +37,7 @@ fn a_token_admits_one_node_which_may_retry_until_it_has_joined() {
     create(replica, 1).unwrap();
     assert_eq!(admit(replica, token, 2, "a"), Err(Reject::Used));
     assert_eq!(admit(replica, token, 1, "b"), Err(Reject::Used));
-    replica.apply::<Joins>(&Command::Finish(NodeId(4))).unwrap();
+    replica.apply::<Joins>(&JoinCommand::Finish(NodeId(4))).unwrap();
     assert_eq!(admit(replica, token, 1, "a"), Err(Reject::Used));
 }
 
@@ -47,7 +49,7 @@ fn a_wrong_expired_or_revoked_token_admits_nobody() {
     assert_eq!(admit(replica, Some(wrong), 1, "a"), Err(Reject::Unknown));
     replica.at = LogTime(100);
     assert_eq!(admit(replica, Some(token), 1, "a"), Err(Reject::Expired));
-    replica.apply::<Joins>(&Command::Revoke(token.id)).unwrap();
+    replica.apply::<Joins>(&JoinCommand::Revoke(token.id)).unwrap();
     assert_eq!(admit(replica, Some(token), 1, "a"), Err(Reject::Unknown));
     assert_eq!(admissions(&replica.rows), []);
 }
@@ -57,7 +59,7 @@ fn a_new_disk_at_an_address_gets_a_new_id_and_supersedes_the_old() {
     let replica = &mut Replica::new(DOMAINS);
     assert_eq!(admit(replica, None, 1, "a"), Ok(4));
     assert_eq!(admit(replica, None, 2, "a"), Ok(5));
-    replica.apply::<Joins>(&Command::Finish(NodeId(4))).unwrap();
+    replica.apply::<Joins>(&JoinCommand::Finish(NodeId(4))).unwrap();
     assert!(admissions(&replica.rows).iter().map(|admission| admission.node.0).eq([5]));
 }
 

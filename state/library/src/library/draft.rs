@@ -15,8 +15,9 @@ use proto::{
 use state_machine::{Transaction, blobs};
 
 use super::{
-    ASSETS_MAX, Action, Asset, CHANGES_MAX, Change, Event, FILES_MAX, Field, File, Library,
-    NewAsset, NewFile, ReviewChange, Stage, categories, lost_files, record_event, rows,
+    ASSETS_MAX, Asset, AssetAction, CHANGES_MAX, Change, FILES_MAX, Field, File, Library,
+    LibraryEvent, NewAsset, NewFile, ReviewChange, Stage, categories, lost_files, record_event,
+    rows,
 };
 
 /// The assets that a command names, as they would be after it.
@@ -50,9 +51,9 @@ impl Drafts {
     pub(super) fn write(self, tx: &mut Transaction<'_>) -> Result<(), NodeError> {
         let kept = self.0.values().filter(|draft| draft.asset.is_some());
         let files = kept.flat_map(|draft| draft.files.values().flatten());
-        let new: Vec<&File> = files.filter(|it| rows::file(tx, &it.about.id).is_none()).collect();
-        new.iter().try_for_each(|file| blobs::require(tx, &file.about.blob).map(drop))?;
-        new.iter().try_for_each(|file| blobs::retain(tx, &file.about.blob))?;
+        let new: Vec<&File> = files.filter(|it| rows::file(tx, &it.spec.id).is_none()).collect();
+        new.iter().try_for_each(|file| blobs::require(tx, &file.spec.blob).map(drop))?;
+        new.iter().try_for_each(|file| blobs::retain(tx, &file.spec.blob))?;
         self.0.into_values().for_each(|draft| draft.write(tx));
         Ok(())
     }
@@ -63,57 +64,57 @@ impl Draft {
         &mut self,
         tx: &Transaction<'_>,
         id: String,
-        action: Action,
+        action: AssetAction,
         place: u32,
     ) -> Result<(), NodeError> {
         let Some(asset) = &mut self.asset else {
             return match action {
-                Action::Create(new) if self.stored.is_none() => self.create(tx, id, *new),
-                Action::Delete => Ok(()),
+                AssetAction::Create(new) if self.stored.is_none() => self.create(tx, id, *new),
+                AssetAction::Delete => Ok(()),
                 _ => Err(ErrorCode::AssetNotFound.into()),
             };
         };
         match action {
-            Action::Create(new) if new.library != asset.about.library => {
+            AssetAction::Create(new) if new.library != asset.spec.library => {
                 return Err(NodeError::new(ErrorCode::NameTaken, "the asset's id is taken"));
             }
-            Action::RequireVersion(version) if version != asset.version => {
+            AssetAction::RequireVersion(version) if version != asset.version => {
                 return Err(ErrorCode::VersionChanged.into());
             }
-            Action::RequireStage(stage) if stage != asset.stage => {
+            AssetAction::RequireStage(stage) if stage != asset.stage => {
                 let message = format!("the asset is {}, not {}", asset.stage.name(), stage.name());
                 return Err(NodeError::new(ErrorCode::AssetNotReady, message));
             }
-            Action::Set(field) => self.set(tx, field)?,
-            Action::Touch => self.is_touched = true,
-            Action::AddFile(new) => self.add_file(tx, new, place)?,
-            Action::DescribeFile { file: id, probe } => {
+            AssetAction::Set(field) => self.set(tx, field)?,
+            AssetAction::Touch => self.is_touched = true,
+            AssetAction::AddFile(new) => self.add_file(tx, new, place)?,
+            AssetAction::DescribeFile { file: id, probe } => {
                 let file = self.file(tx, &id).ok_or(ErrorCode::FileNotFound)?;
                 self.files.insert(id, Some(File { probe: Some(probe), ..file }));
             }
-            Action::EditFile { file: id, json } => {
+            AssetAction::EditFile { file: id, json } => {
                 let mut file = self.file(tx, &id).ok_or(ErrorCode::FileNotFound)?;
-                file.about.json = json;
+                file.spec.json = json;
                 self.files.insert(id, Some(file));
             }
-            Action::RemoveFile(id) => self.remove_file(tx, id),
-            Action::Uploaded if matches!(asset.stage, Stage::Uploading | Stage::Failed) => {
+            AssetAction::RemoveFile(id) => self.remove_file(tx, id),
+            AssetAction::Uploaded if matches!(asset.stage, Stage::Uploading | Stage::Failed) => {
                 (asset.stage, asset.fault) = (Stage::Preparing, None);
             }
-            Action::Ready { info, duration_ms } => {
+            AssetAction::Ready { info, duration_ms } => {
                 (asset.stage, asset.fault) = (Stage::Ready, None);
                 (asset.info, asset.duration_ms) = (Some(info), duration_ms);
             }
-            Action::Fail(fault) if asset.stage != Stage::Ready => {
+            AssetAction::Fail(fault) if asset.stage != Stage::Ready => {
                 (asset.stage, asset.fault) = (Stage::Failed, Some(fault));
             }
-            Action::Delete => self.asset = None,
-            Action::Review(change) => review(tx, asset, change, self.stored.is_none()),
-            Action::Create(_)
-            | Action::RequireVersion(_)
-            | Action::RequireStage(_)
-            | Action::Uploaded
-            | Action::Fail(_) => {}
+            AssetAction::Delete => self.asset = None,
+            AssetAction::Review(change) => review(tx, asset, change, self.stored.is_none()),
+            AssetAction::Create(_)
+            | AssetAction::RequireVersion(_)
+            | AssetAction::RequireStage(_)
+            | AssetAction::Uploaded
+            | AssetAction::Fail(_) => {}
         }
         Ok(())
     }
@@ -123,7 +124,7 @@ impl Draft {
             return Err(too_many(format_args!("the cluster has {ASSETS_MAX} assets")));
         }
         categories::require(tx, &new.library, new.details.category.as_deref())?;
-        self.asset = Some(Asset { id, about: new, created_at: tx.at, ..Asset::default() });
+        self.asset = Some(Asset { id, spec: new, created_at: tx.at, ..Asset::default() });
         Ok(())
     }
 
@@ -132,12 +133,12 @@ impl Draft {
             self.file(tx, file).ok_or(ErrorCode::FileNotFound)?;
         }
         let asset = self.asset.as_mut().ok_or(ErrorCode::AssetNotFound)?;
-        let details = &mut asset.about.details;
+        let details = &mut asset.spec.details;
         match field {
             Field::Name(name) => details.name = name,
             Field::Description(description) => details.description = description,
             Field::Category(category) => {
-                categories::require(tx, &asset.about.library, category.as_deref())?;
+                categories::require(tx, &asset.spec.library, category.as_deref())?;
                 details.category = category;
             }
             Field::Tags(tags) => details.tags = tags,
@@ -178,7 +179,7 @@ impl Draft {
         }
         let (id, position) = (new.id.clone(), (asset.version, place));
         let file =
-            File { asset: asset.id.clone(), about: new, probe: None, position, created_at: tx.at };
+            File { asset: asset.id.clone(), spec: new, probe: None, position, created_at: tx.at };
         self.files.insert(id, Some(file));
         Ok(())
     }
@@ -186,7 +187,7 @@ impl Draft {
     fn remove_file(&mut self, tx: &Transaction<'_>, id: String) {
         let (Some(file), Some(asset)) = (self.file(tx, &id), &mut self.asset) else { return };
         asset.files = asset.files.saturating_sub(1);
-        asset.bytes = asset.bytes.saturating_sub(file.about.bytes);
+        asset.bytes = asset.bytes.saturating_sub(file.spec.bytes);
         asset.cover.take_if(|cover| *cover == id);
         self.files.insert(id, None);
     }
@@ -249,7 +250,7 @@ fn write_files(tx: &mut Transaction<'_>, files: BTreeMap<String, Option<File>>) 
 }
 
 fn announce(tx: &mut Transaction<'_>, before: Option<Stage>, asset: &Asset) {
-    tx.emit::<Library>(vec![Event::Changed(asset.id.clone())]);
+    tx.emit::<Library>(vec![LibraryEvent::Changed(asset.id.clone())]);
     if before.is_none() {
         report(tx, asset, "asset_created");
     }
@@ -258,9 +259,9 @@ fn announce(tx: &mut Transaction<'_>, before: Option<Stage>, asset: &Asset) {
     }
     match asset.stage {
         Stage::Uploading => {}
-        Stage::Preparing => tx.emit::<Library>(vec![Event::Preparing(asset.id.clone())]),
+        Stage::Preparing => tx.emit::<Library>(vec![LibraryEvent::Preparing(asset.id.clone())]),
         Stage::Ready => {
-            tx.emit::<Library>(vec![Event::Ready(asset.id.clone())]);
+            tx.emit::<Library>(vec![LibraryEvent::Ready(asset.id.clone())]);
             report(tx, asset, "asset_ready");
         }
         Stage::Failed => report(tx, asset, "asset_failed"),
@@ -272,18 +273,21 @@ pub(super) fn delete(tx: &mut Transaction<'_>, asset: &Asset, event: &str) {
     rows::files(tx, &asset.id).iter().for_each(|file| delete_file(tx, file));
     rows::remove(tx, asset);
     rows::note_change(tx, asset);
-    tx.emit::<Library>(vec![Event::Changed(asset.id.clone()), Event::Deleted(asset.id.clone())]);
+    tx.emit::<Library>(vec![
+        LibraryEvent::Changed(asset.id.clone()),
+        LibraryEvent::Deleted(asset.id.clone()),
+    ]);
     report(tx, asset, event);
 }
 
 fn delete_file(tx: &mut Transaction<'_>, file: &File) {
     rows::remove_file(tx, file);
-    blobs::release(tx, &file.about.blob);
+    blobs::release(tx, &file.spec.blob);
 }
 
 fn report(tx: &mut Transaction<'_>, asset: &Asset, event: &str) {
     let json = asset.to_json().to_string();
-    record_event(tx, &asset.about.library, &asset.id, event, "asset", &json);
+    record_event(tx, &asset.spec.library, &asset.id, event, "asset", &json);
 }
 
 fn too_many(message: core::fmt::Arguments<'_>) -> NodeError {

@@ -7,7 +7,7 @@ use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 use state_machine::{Table, Transaction, key, outbox};
 
-use super::{Event, Library, RecordedEvent};
+use super::{Library, LibraryEvent, RecordedEvent};
 
 /// Most events of one library; the oldest make room.
 pub const EVENTS_MAX: u64 = 10_000;
@@ -64,7 +64,7 @@ pub(crate) fn record_event(
     }
     let head = Head { library: library.into(), newest: sequence, expires_at };
     HEADS.put(tx, library.as_bytes(), &head);
-    tx.emit::<Library>(vec![Event::Recorded]);
+    tx.emit::<Library>(vec![LibraryEvent::Recorded]);
 }
 
 pub(super) fn is_due(rows: &dyn View, now: LogTime) -> bool {

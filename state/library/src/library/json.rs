@@ -24,13 +24,13 @@ impl Asset {
     /// As the API shows it. Absent values are left out.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let (about, details) = (&self.about, &self.about.details);
+        let (spec, details) = (&self.spec, &self.spec.details);
         let parsed = |text: &Option<String>| serde_json::from_str::<Value>(text.as_ref()?).ok();
         let mut json = json!({
             "id": self.id,
             "state": self.stage.name(),
-            "source": about.source,
-            "stream": (!about.stream.is_empty()).then_some(&about.stream),
+            "source": spec.source,
+            "stream": (!spec.stream.is_empty()).then_some(&spec.stream),
             "name": details.name,
             "description": details.description,
             "category": details.category,
@@ -41,8 +41,8 @@ impl Asset {
             "bytes": self.bytes,
             "fault": parsed(&self.fault),
             "review": self.review.to_json(),
-            "orchestration": about.orchestration,
-            "taskContext": about.task_context,
+            "orchestration": spec.orchestration,
+            "taskContext": spec.task_context,
             "createdAt": rfc3339(self.created_at),
             "expiresAt": details.expires_at.map(rfc3339),
             "version": self.version,

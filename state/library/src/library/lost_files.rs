@@ -13,7 +13,7 @@ use proto::store::View;
 use serde_json::{Value, json};
 use state_machine::{Transaction, losses};
 
-use super::{Action, Asset, Change, File, Stage, draft::Drafts, rows};
+use super::{Asset, AssetAction, Change, File, Stage, draft::Drafts, rows};
 
 /// The `kind` of the fault.
 const FAULT_KIND: &str = "Lost";
@@ -39,7 +39,7 @@ impl OwnerSearch {
     pub fn advance(&mut self, rows: &dyn View, limit: usize) -> bool {
         let mut files = rows::all_files(rows, self.after.as_ref(), limit);
         for file in &files {
-            if let Some(assets) = self.owners.get_mut(&file.about.blob) {
+            if let Some(assets) = self.owners.get_mut(&file.spec.blob) {
                 assets.insert(file.asset.clone());
             }
         }
@@ -59,7 +59,7 @@ impl OwnerSearch {
 /// Brings the stages of some assets in line with the list of losses.
 pub(super) fn review_losses(tx: &mut Transaction<'_>, assets: &[String]) {
     for asset in assets {
-        let touch = vec![Change { asset: asset.clone(), action: Action::Touch }];
+        let touch = vec![Change { asset: asset.clone(), action: AssetAction::Touch }];
         // It fails only for an asset that has been deleted.
         let _deleted = Drafts::of(tx, touch).and_then(|drafts| drafts.write(tx));
     }
@@ -74,12 +74,12 @@ pub(super) fn reflect(tx: &Transaction<'_>, asset: &mut Asset) {
     }
 
     let files = rows::files(tx, &asset.id);
-    let lost = files.iter().find(|file| losses::is_lost(tx, &file.about.blob));
+    let lost = files.iter().find(|file| losses::is_lost(tx, &file.spec.blob));
     asset.stage = if lost.is_some() { Stage::Failed } else { Stage::Ready };
     asset.fault = lost.map(|file| {
         let message = format!(
             "no node has the bytes of the file {}; restore them from a backup, or delete the file or the asset",
-            file.about.id
+            file.spec.id
         );
         json!({ "kind": FAULT_KIND, "message": message }).to_string()
     });

@@ -33,8 +33,8 @@ pub use self::{
     events::{EVENTS_MAX, events, newest_event},
     lost_files::OwnerSearch,
     model::{
-        Action, Asset, Category, Change, Command, Details, Event, Field, File, NewAsset, NewFile,
-        Probe, RecordedEvent, Stage, Usage,
+        Asset, AssetAction, Category, Change, Details, Field, File, LibraryCommand, LibraryEvent,
+        NewAsset, NewFile, Probe, RecordedEvent, Stage, Usage,
     },
     reviews::{Judgement, Review, ReviewChange, ReviewState, Verdict},
     rows::{asset, assets, file, files, journal, preparing, recordings, revision, usage},
@@ -50,7 +50,7 @@ pub const FILES_MAX: u32 = 4_096;
 pub const CHANGES_MAX: usize = 4_096;
 /// An asset that waits for its original expires this long after its last change.
 pub const UPLOAD_IDLE_MAX: Duration = Duration::from_hours(48);
-/// Assets and files that one [`Command::Expire`] deletes, but at least one asset.
+/// Assets and files that one [`LibraryCommand::Expire`] deletes, but at least one asset.
 const EXPIRE_ROWS_MAX: u32 = 256;
 
 /// The domain.
@@ -59,34 +59,34 @@ pub struct Library;
 impl Domain for Library {
     const TAG: u8 = 15;
     const TRACE_NAME: &'static str = "state::library::Library";
-    type Command = Command;
+    type Command = LibraryCommand;
     type Output = ();
     type Reject = NodeError;
-    type Event = Event;
+    type Event = LibraryEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &LibraryCommand) -> Level {
         command.level()
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: LibraryCommand) -> Result<(), NodeError> {
         match command {
-            Command::Change(changes) => Drafts::of(tx, changes)?.write(tx)?,
-            Command::PutCategory { library, id, name, parent, version } => {
+            LibraryCommand::Change(changes) => Drafts::of(tx, changes)?.write(tx)?,
+            LibraryCommand::PutCategory { library, id, name, parent, version } => {
                 let category = Category { id, name, parent, assets: 0, version: 1 };
                 categories::put(tx, &library, category, version)?;
             }
-            Command::DeleteCategory { library, id, version } => {
+            LibraryCommand::DeleteCategory { library, id, version } => {
                 categories::delete(tx, &library, &id, version)?;
             }
-            Command::Announce { library, subject, event, field, json } => {
+            LibraryCommand::Announce { library, subject, event, field, json } => {
                 record_event(tx, &library, &subject, &event, &field, &json);
             }
-            Command::Expire => {
+            LibraryCommand::Expire => {
                 expire_assets(tx);
                 events::expire(tx);
                 statistics::expire(tx);
             }
-            Command::CountPlays(report) => statistics::add(tx, report),
+            LibraryCommand::CountPlays(report) => statistics::add(tx, report),
         }
         Ok(())
     }
@@ -95,16 +95,16 @@ impl Domain for Library {
         lost_files::review_losses(tx, &loss.assets);
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<LibraryCommand> {
         let has_expired = rows::next_deadline(tick.rows).is_some_and(|next| next.at <= tick.now);
         let is_due = has_expired
             || events::is_due(tick.rows, tick.now)
             || statistics::is_due(tick.rows, tick.now);
-        if is_due { vec![Command::Expire] } else { Vec::new() }
+        if is_due { vec![LibraryCommand::Expire] } else { Vec::new() }
     }
 }
 
-impl Growth for Command {
+impl Growth for LibraryCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Change(changes) => changes.iter().any(|change| change.action.adds_data()),
@@ -117,7 +117,7 @@ impl Growth for Command {
     }
 }
 
-impl Growth for Action {
+impl Growth for AssetAction {
     fn adds_data(&self) -> bool {
         use Field::{Category, Context, Cover, Description, Encryption, ExpiresAt, Name, Tags};
         match self {

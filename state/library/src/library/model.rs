@@ -9,7 +9,7 @@ use super::{Review, ReviewChange, UPLOAD_IDLE_MAX};
 
 /// A command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum LibraryCommand {
     /// Changes assets, all or none. A repetition changes nothing.
     Change(Vec<Change>),
     /// Creates a category, or renames or moves it.
@@ -53,14 +53,14 @@ pub enum Command {
     CountPlays(super::PlayReport),
 }
 
-impl Command {
+impl LibraryCommand {
     /// The feature level that it needs, also within the command of another domain.
     #[must_use]
     pub fn level(&self) -> Level {
         let Self::Change(changes) = self else { return Level::LIBRARY };
         let needed = changes.iter().map(|change| match change.action {
-            Action::Review(_) => Level::STORE,
-            Action::EditFile { .. } => Level::RELEASE_0_4,
+            AssetAction::Review(_) => Level::STORE,
+            AssetAction::EditFile { .. } => Level::RELEASE_0_4,
             _ => Level::LIBRARY,
         });
         needed.max().unwrap_or(Level::LIBRARY)
@@ -73,12 +73,12 @@ pub struct Change {
     /// The asset's id.
     pub asset: String,
     /// What happens to it.
-    pub action: Action,
+    pub action: AssetAction,
 }
 
 /// What happens to an asset.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum AssetAction {
     /// Creates it in [`Stage::Uploading`], unless it exists.
     Create(Box<NewAsset>),
     /// Rejects the command unless it has this version.
@@ -201,7 +201,7 @@ pub struct Asset {
     /// Unique in the cluster.
     pub id: String,
     /// What it was created with, and its present details.
-    pub about: NewAsset,
+    pub spec: NewAsset,
     /// How far it is.
     pub stage: Stage,
     /// The id of one of its files.
@@ -234,7 +234,7 @@ impl Asset {
     #[must_use]
     pub fn deadline(&self) -> Option<LogTime> {
         let abandoned = (self.stage == Stage::Uploading).then(|| self.changed_at + UPLOAD_IDLE_MAX);
-        self.about.details.expires_at.into_iter().chain(abandoned).min()
+        self.spec.details.expires_at.into_iter().chain(abandoned).min()
     }
 }
 
@@ -268,7 +268,7 @@ pub struct File {
     /// Its asset's id.
     pub asset: String,
     /// What it was added with.
-    pub about: NewFile,
+    pub spec: NewFile,
     /// Overrides its description.
     pub probe: Option<Probe>,
     /// Orders the files of an asset: the version that added it, and its place in that command.
@@ -322,7 +322,7 @@ pub struct RecordedEvent {
 
 /// What subscribers on every node receive.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum LibraryEvent {
     /// The asset of this id, or one of its files, was created, changed or deleted.
     Changed(String),
     /// The asset of this id entered [`Stage::Preparing`].

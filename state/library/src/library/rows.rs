@@ -81,7 +81,7 @@ pub fn files(rows: &dyn View, asset: &str) -> Vec<File> {
 
 /// The files of all assets, after one of them.
 pub(super) fn all_files(rows: &dyn View, after: Option<&File>, limit: usize) -> Vec<File> {
-    let from = after.map(|file| [key(&[&file.asset, &file.about.id]), [0].into()].concat());
+    let from = after.map(|file| [key(&[&file.asset, &file.spec.id]), [0].into()].concat());
     FILES.page(rows, &[], &from.unwrap_or_default(), limit)
 }
 
@@ -127,13 +127,13 @@ pub(super) fn next_deadline(rows: &dyn View) -> Option<Deadline> {
 }
 
 pub(super) fn put_file(tx: &mut Transaction<'_>, file: &File) {
-    FILES.put(tx, &key(&[&file.asset, &file.about.id]), file);
-    FILE_ASSETS.put(tx, file.about.id.as_bytes(), &file.asset);
+    FILES.put(tx, &key(&[&file.asset, &file.spec.id]), file);
+    FILE_ASSETS.put(tx, file.spec.id.as_bytes(), &file.asset);
 }
 
 pub(super) fn remove_file(tx: &mut Transaction<'_>, file: &File) {
-    FILES.remove(tx, &key(&[&file.asset, &file.about.id]));
-    FILE_ASSETS.remove(tx, file.about.id.as_bytes());
+    FILES.remove(tx, &key(&[&file.asset, &file.spec.id]));
+    FILE_ASSETS.remove(tx, file.spec.id.as_bytes());
 }
 
 /// Writes an asset whose earlier row, if any, was [`remove`]d.
@@ -187,8 +187,8 @@ fn timed_key(at: LogTime, asset: &Asset) -> Vec<u8> {
 
 fn stage_index(asset: &Asset) -> Option<(Table<String>, Vec<u8>)> {
     match asset.stage {
-        Stage::Uploading if !asset.about.stream.is_empty() => {
-            Some((RECORDINGS, key(&[&asset.about.stream, &asset.id])))
+        Stage::Uploading if !asset.spec.stream.is_empty() => {
+            Some((RECORDINGS, key(&[&asset.spec.stream, &asset.id])))
         }
         Stage::Preparing => Some((PREPARING, timed_key(asset.created_at, asset))),
         Stage::Uploading | Stage::Ready | Stage::Failed => None,
@@ -197,15 +197,15 @@ fn stage_index(asset: &Asset) -> Option<(Table<String>, Vec<u8>)> {
 
 /// Adds an asset to every sum that it is part of, or subtracts it.
 fn account(tx: &mut Transaction<'_>, asset: &Asset, adjust: fn(u64, u64) -> u64) {
-    let (about, totals) = (&asset.about, totals(tx));
+    let (spec, totals) = (&asset.spec, totals(tx));
     TOTALS.put(tx, &[], &Totals { assets: adjust(totals.assets, 1), ..totals });
-    if let Some(category) = &about.details.category {
-        categories::count(tx, &about.library, category, adjust);
+    if let Some(category) = &spec.details.category {
+        categories::count(tx, &spec.library, category, adjust);
     }
-    let key = key(&[&about.library, &about.key]);
+    let key = key(&[&spec.library, &spec.key]);
     let before = USAGE.get(tx, &key).unwrap_or_default();
     let usage = Usage {
-        key: about.key.clone(),
+        key: spec.key.clone(),
         assets: adjust(before.assets, 1),
         bytes: adjust(before.bytes, asset.bytes),
         duration_ms: adjust(before.duration_ms, asset.duration_ms),

@@ -11,30 +11,30 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    Action, AssetPlays, Change, Command, DAYS_MAX, DEPTH_MAX, Details, EVENTS_MAX, Field,
-    Judgement, Library, NewAsset, NewFile, PlayReport, Plays, ReviewChange, ReviewState, Stage,
-    UPLOAD_IDLE_MAX, Verdict, asset, categories, events, files, journal, played_assets, plays,
-    preparing, revision, usage,
+    AssetAction, AssetPlays, Change, DAYS_MAX, DEPTH_MAX, Details, EVENTS_MAX, Field, Judgement,
+    Library, LibraryCommand, NewAsset, NewFile, PlayReport, Plays, ReviewChange, ReviewState,
+    Stage, UPLOAD_IDLE_MAX, Verdict, asset, categories, events, files, journal, played_assets,
+    plays, preparing, revision, usage,
 };
 
 const DAY: Duration = Duration::from_hours(24);
 
-fn change(replica: &mut Replica, id: &str, actions: &[Action]) -> Result<(), ErrorCode> {
+fn change(replica: &mut Replica, id: &str, actions: &[AssetAction]) -> Result<(), ErrorCode> {
     let changes = actions.iter().map(|action| Change { asset: id.into(), action: action.clone() });
-    replica.apply::<Library>(&Command::Change(changes.collect())).map_err(|error| error.code)
+    replica.apply::<Library>(&LibraryCommand::Change(changes.collect())).map_err(|error| error.code)
 }
 
-fn create(details: Details) -> Action {
-    Action::Create(Box::new(NewAsset { details, ..NewAsset::default() }))
+fn create(details: Details) -> AssetAction {
+    AssetAction::Create(Box::new(NewAsset { details, ..NewAsset::default() }))
 }
 
 /// Its blob has its id.
-fn add(id: &str) -> Action {
-    Action::AddFile(NewFile { id: id.into(), blob: id.into(), bytes: 7, ..NewFile::default() })
+fn add(id: &str) -> AssetAction {
+    AssetAction::AddFile(NewFile { id: id.into(), blob: id.into(), bytes: 7, ..NewFile::default() })
 }
 
-fn ready() -> Action {
-    Action::Ready { info: "{}".into(), duration_ms: 4_000 }
+fn ready() -> AssetAction {
+    AssetAction::Ready { info: "{}".into(), duration_ms: 4_000 }
 }
 
 fn with_blobs(ids: &[&str]) -> Replica {
@@ -42,9 +42,9 @@ fn with_blobs(ids: &[&str]) -> Replica {
     for id in ids.iter().copied().map(String::from) {
         let (sha256, place) = ([0; 32], Place::Bucket);
         let create =
-            blobs::Command::Create { id: id.clone(), bytes: 7, sha256, place, unused_for: DAY };
+            blobs::BlobCommand::Create { id: id.clone(), bytes: 7, sha256, place, unused_for: DAY };
         replica.apply::<Blobs>(&create).unwrap();
-        replica.apply::<Blobs>(&blobs::Command::Store { id, nodes: Vec::new() }).unwrap();
+        replica.apply::<Blobs>(&blobs::BlobCommand::Store { id, nodes: Vec::new() }).unwrap();
     }
     replica
 }
@@ -64,7 +64,8 @@ fn put_category(
     version: Option<u64>,
 ) -> Result<(), ErrorCode> {
     let (library, parent) = (String::new(), parent.map(Into::into));
-    let put = Command::PutCategory { library, id: id.into(), name: id.into(), parent, version };
+    let put =
+        LibraryCommand::PutCategory { library, id: id.into(), name: id.into(), parent, version };
     replica.apply::<Library>(&put).map_err(|error| error.code)
 }
 
@@ -74,10 +75,10 @@ fn a_list_with_one_invalid_change_writes_nothing() {
     let before = replica.rows.clone();
     for (last, code) in [
         (add("missing"), ErrorCode::FileNotFound),
-        (Action::RequireVersion(7), ErrorCode::VersionChanged),
-        (Action::RequireStage(Stage::Ready), ErrorCode::AssetNotReady),
-        (Action::Set(Field::Category(Some("none".into()))), ErrorCode::CategoryNotFound),
-        (Action::Set(Field::Cover(Some("none".into()))), ErrorCode::FileNotFound),
+        (AssetAction::RequireVersion(7), ErrorCode::VersionChanged),
+        (AssetAction::RequireStage(Stage::Ready), ErrorCode::AssetNotReady),
+        (AssetAction::Set(Field::Category(Some("none".into()))), ErrorCode::CategoryNotFound),
+        (AssetAction::Set(Field::Cover(Some("none".into()))), ErrorCode::FileNotFound),
     ] {
         let actions = [create(Details::default()), add("one"), last];
         assert_eq!(change(&mut replica, "a", &actions), Err(code));
@@ -88,17 +89,17 @@ fn a_list_with_one_invalid_change_writes_nothing() {
 #[test]
 fn a_repeated_list_changes_nothing_and_files_keep_their_order() {
     let mut replica = with_blobs(&["z", "y"]);
-    let actions = [create(Details::default()), add("z"), add("y"), Action::Uploaded];
+    let actions = [create(Details::default()), add("z"), add("y"), AssetAction::Uploaded];
     change(&mut replica, "a", &actions).unwrap();
     let before = replica.rows.clone();
     change(&mut replica, "a", &actions).unwrap();
     assert_eq!(replica.rows, before);
-    let ids: Vec<String> = files(&replica.rows, "a").into_iter().map(|it| it.about.id).collect();
+    let ids: Vec<String> = files(&replica.rows, "a").into_iter().map(|it| it.spec.id).collect();
     assert_eq!((ids, references(&replica, "z")), (vec!["z".into(), "y".into()], 1));
     assert_eq!(preparing(&replica.rows, 9).len(), 1);
 
-    change(&mut replica, "a", &[Action::RemoveFile("z".into()), ready()]).unwrap();
-    change(&mut replica, "a", &[Action::Uploaded, Action::Fail("{}".into())]).unwrap();
+    change(&mut replica, "a", &[AssetAction::RemoveFile("z".into()), ready()]).unwrap();
+    change(&mut replica, "a", &[AssetAction::Uploaded, AssetAction::Fail("{}".into())]).unwrap();
     assert_eq!(asset(&replica.rows, "a").map(|it| (it.stage, it.version)), Some((Stage::Ready, 2)));
     assert_eq!((references(&replica, "z"), preparing(&replica.rows, 9).len()), (0, 0));
     let used = usage(&replica.rows, "").remove(0);
@@ -112,7 +113,7 @@ fn an_asset_cannot_take_or_remove_the_file_of_another() {
     change(&mut replica, "a", &[create(Details::default()), add("one")]).unwrap();
     change(&mut replica, "b", &[create(Details::default())]).unwrap();
     assert_eq!(change(&mut replica, "b", &[add("one")]), Err(ErrorCode::NameTaken));
-    change(&mut replica, "b", &[Action::RemoveFile("one".into())]).unwrap();
+    change(&mut replica, "b", &[AssetAction::RemoveFile("one".into())]).unwrap();
     assert_eq!((files(&replica.rows, "a").len(), references(&replica, "one")), (1, 1));
 }
 
@@ -133,7 +134,7 @@ fn assets_and_abandoned_uploads_expire_and_release_their_blobs() {
     };
     assert_eq!(left(&mut replica, DAY), ["kept", "idle", "touched"]);
     assert_eq!(references(&replica, "one"), 0);
-    change(&mut replica, "touched", &[Action::Touch]).unwrap();
+    change(&mut replica, "touched", &[AssetAction::Touch]).unwrap();
     assert_eq!(left(&mut replica, UPLOAD_IDLE_MAX), ["kept", "touched"]);
     assert_eq!(left(&mut replica, 30 * DAY), ["kept"]);
     assert_eq!(event_names(&replica), ["asset_expired"], "older events have expired too");
@@ -158,11 +159,11 @@ fn categories_form_a_tree_of_limited_depth_and_go_only_when_empty() {
     put_category(&mut replica, "7", None, Some(1)).unwrap();
     let delete = |replica: &mut Replica, id: &str| {
         let delete =
-            Command::DeleteCategory { library: String::new(), id: id.into(), version: None };
+            LibraryCommand::DeleteCategory { library: String::new(), id: id.into(), version: None };
         replica.apply::<Library>(&delete).map_err(|error| error.code)
     };
     assert_eq!(["5", "7"].map(|id| delete(&mut replica, id)), [Err(ErrorCode::StillInUse); 2]);
-    change(&mut replica, "a", &[Action::Delete]).unwrap();
+    change(&mut replica, "a", &[AssetAction::Delete]).unwrap();
     delete(&mut replica, "7").unwrap();
     assert_eq!(categories(&replica.rows, "").len(), DEPTH_MAX - 1);
 }
@@ -173,7 +174,7 @@ fn the_oldest_events_make_room_and_libraries_keep_theirs_apart() {
     let announce = |library: &str| {
         let [library, subject, event, field, json] =
             [library, "s", "e", "f", "1"].map(String::from);
-        Command::Announce { library, subject, event, field, json }
+        LibraryCommand::Announce { library, subject, event, field, json }
     };
     replica.apply::<Library>(&announce("other")).unwrap();
     for _ in 0..=EVENTS_MAX {
@@ -189,7 +190,7 @@ fn the_journal_names_what_changed_after_a_revision() {
     change(&mut replica, "a", &[create(Details::default())]).unwrap();
     let seen = revision(&replica.rows);
     change(&mut replica, "b", &[create(Details::default())]).unwrap();
-    change(&mut replica, "a", &[Action::Delete]).unwrap();
+    change(&mut replica, "a", &[AssetAction::Delete]).unwrap();
     assert_eq!(journal(&replica.rows, seen).unwrap(), ["b", "a"]);
     assert_eq!(journal(&replica.rows, 99), None);
 }
@@ -203,7 +204,7 @@ fn report(replica: &mut Replica, reporter: &str, id: u64, assets: &[(&str, &str)
     };
     let report =
         PlayReport { reporter: reporter.into(), id, assets: assets.iter().map(played).collect() };
-    replica.apply::<Library>(&Command::CountPlays(report)).unwrap();
+    replica.apply::<Library>(&LibraryCommand::CountPlays(report)).unwrap();
 }
 
 #[test]
@@ -238,15 +239,15 @@ fn judgement(verdict: Verdict) -> Judgement {
     Judgement { verdict, json: format!(r#"{{"verdict":"{verdict:?}"}}"#) }
 }
 
-fn classify(verdict: Verdict, is_whole: bool) -> Action {
-    Action::Review(ReviewChange::Classify { judgement: judgement(verdict), is_whole })
+fn classify(verdict: Verdict, is_whole: bool) -> AssetAction {
+    AssetAction::Review(ReviewChange::Classify { judgement: judgement(verdict), is_whole })
 }
 
-fn decide(verdict: Option<Verdict>) -> Action {
-    Action::Review(ReviewChange::Decide(verdict.map(judgement)))
+fn decide(verdict: Option<Verdict>) -> AssetAction {
+    AssetAction::Review(ReviewChange::Decide(verdict.map(judgement)))
 }
 
-fn review_after(replica: &mut Replica, id: &str, actions: &[Action]) -> Option<ReviewState> {
+fn review_after(replica: &mut Replica, id: &str, actions: &[AssetAction]) -> Option<ReviewState> {
     change(replica, id, actions).unwrap();
     asset(&replica.rows, id).unwrap().review.state()
 }
@@ -274,14 +275,14 @@ fn a_decision_outranks_every_run_until_it_is_withdrawn() {
     }
     assert_eq!(event_names(&replica).iter().filter(|name| *name == "asset_reviewed").count(), 5);
 
-    change(&mut replica, "a", &[Action::Delete]).unwrap();
+    change(&mut replica, "a", &[AssetAction::Delete]).unwrap();
     assert_eq!(review_after(&mut replica, "a", &[create(Details::default())]), None);
 }
 
 #[test]
 fn a_held_asset_waits_for_a_pass_of_its_whole_video() {
     let mut replica = Replica::new(DOMAINS);
-    let creation = [create(Details::default()), Action::Review(ReviewChange::Hold)];
+    let creation = [create(Details::default()), AssetAction::Review(ReviewChange::Hold)];
     for (actions, state) in [
         (&creation[..], ReviewState::Held),
         (&[classify(Verdict::Pass, false)], ReviewState::Held),
@@ -310,7 +311,7 @@ fn an_edit_of_a_blocked_asset_is_held_and_keeps_the_block_of_a_person() {
         ("fine", None, ReviewState::Passed),
     ] {
         let edit = format!("edit of {source}");
-        let inherit = Action::Review(ReviewChange::Inherit(source.into()));
+        let inherit = AssetAction::Review(ReviewChange::Inherit(source.into()));
         assert_eq!(review_after(&mut replica, &edit, &[new(), inherit]), state, "{source}");
         let passed = review_after(&mut replica, &edit, &[classify(Verdict::Pass, true)]);
         assert_eq!(passed, Some(after_pass), "{source}");
@@ -319,9 +320,9 @@ fn an_edit_of_a_blocked_asset_is_held_and_keeps_the_block_of_a_person() {
 
 #[test]
 fn a_review_needs_level_4_and_leaves_the_released_row_as_it_is() {
-    let command = |action| Command::Change(vec![Change { asset: "a".into(), action }]);
+    let command = |action| LibraryCommand::Change(vec![Change { asset: "a".into(), action }]);
     assert_eq!(command(decide(None)).level(), Level::STORE);
-    assert_eq!(command(Action::Touch).level(), Level::LIBRARY);
+    assert_eq!(command(AssetAction::Touch).level(), Level::LIBRARY);
 
     let mut held = super::Asset::default();
     held.review.hold();
@@ -335,15 +336,15 @@ fn a_review_needs_level_4_and_leaves_the_released_row_as_it_is() {
 fn the_description_of_a_file_is_edited_in_its_place_and_needs_its_level() {
     let mut replica = with_blobs(&["a", "b"]);
     change(&mut replica, "AS", &[create(Details::default()), add("a"), add("b")]).unwrap();
-    let edit = |file: &str| Action::EditFile { file: file.into(), json: "{}".into() };
+    let edit = |file: &str| AssetAction::EditFile { file: file.into(), json: "{}".into() };
 
     change(&mut replica, "AS", &[edit("a")]).unwrap();
     let stored = files(&replica.rows, "AS");
-    let stored: Vec<_> = stored.iter().map(|file| (&*file.about.id, &*file.about.json)).collect();
+    let stored: Vec<_> = stored.iter().map(|file| (&*file.spec.id, &*file.spec.json)).collect();
     assert_eq!(stored, [("a", "{}"), ("b", "")]);
     assert_eq!(references(&replica, "a"), 1);
     assert_eq!(change(&mut replica, "AS", &[edit("c")]), Err(ErrorCode::FileNotFound));
 
-    let command = Command::Change(vec![Change { asset: "AS".into(), action: edit("a") }]);
+    let command = LibraryCommand::Change(vec![Change { asset: "AS".into(), action: edit("a") }]);
     assert_eq!(command.level(), Level::RELEASE_0_4);
 }

@@ -8,11 +8,11 @@ use proto::{
 };
 use state_machine::{
     Domain as _, Table, Transaction,
-    jobs::{self, JobKind, Jobs, Policy},
+    jobs::{self, JobKind, JobPolicy, Jobs},
 };
 
 use super::{
-    Callback, Document, Event, QueuedCallback, Tasks,
+    Callback, Document, QueuedCallback, TaskEvent, Tasks,
     counts::{Counter, next_sequence},
 };
 
@@ -57,13 +57,13 @@ pub(super) fn queue(tx: &mut Transaction<'_>, callback: Callback) -> Result<bool
         let message = format!("{CALLBACKS_OF_KEY_MAX} callbacks of this API key are undelivered");
         return Err(NodeError::new(ErrorCode::TooManyTasks, message));
     }
-    Jobs::apply(tx, jobs::create::<CallbackDelivery>("all", &(), Policy::default()))?;
+    Jobs::apply(tx, jobs::create::<CallbackDelivery>("all", &(), JobPolicy::default()))?;
     count(&key).add(tx, 1);
     let (sequence, created_at) = (next_sequence(tx), tx.at);
     let queued = QueuedCallback { id, key, subject, sequence, created_at };
     QUEUED.put(tx, queued.id.as_bytes(), &queued);
     REQUESTS.put(tx, queued.id.as_bytes(), &request);
-    tx.emit::<Tasks>(vec![Event::Callback(queued)]);
+    tx.emit::<Tasks>(vec![TaskEvent::Callback(queued)]);
     Ok(true)
 }
 

@@ -25,8 +25,8 @@ pub use self::{
     callbacks::{CALLBACKS_OF_KEY_MAX, CallbackDelivery, callback, queued_callbacks},
     definitions::{DEFINITIONS_OF_KIND_MAX, definition, definitions, last_number},
     model::{
-        Callback, Command, Definition, Document, Event, Folder, Mark, NewTask, Notice,
-        QueuedCallback, Status, TaskRecord, Update, Watch,
+        Callback, Definition, Document, Folder, Mark, NewTask, Notice, QueuedCallback, Status,
+        TaskCommand, TaskEvent, TaskRecord, Update, Watch,
     },
     records::{KEEP_FOR, OPEN_TASKS_OF_KEY_MAX, listed, open_tasks, task},
     watches::{FolderWatch, mark, marks},
@@ -38,29 +38,31 @@ pub struct Tasks;
 impl Domain for Tasks {
     const TAG: u8 = 16;
     const TRACE_NAME: &'static str = "state::tasks::Tasks";
-    type Command = Command;
+    type Command = TaskCommand;
     /// Whether the command took effect; `false`: it exists already, or its version is outdated.
     type Output = bool;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = TaskEvent;
 
-    fn level(command: &Command) -> Level {
-        let Command::Update(update) = command else { return Level::LIBRARY };
-        update.library.as_ref().map_or(Level::LIBRARY, crate::library::Command::level)
+    fn level(command: &TaskCommand) -> Level {
+        let TaskCommand::Update(update) = command else { return Level::LIBRARY };
+        update.library.as_ref().map_or(Level::LIBRARY, crate::library::LibraryCommand::level)
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<bool, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: TaskCommand) -> Result<bool, NodeError> {
         match command {
-            Command::Create(task) => records::create(tx, *task),
-            Command::Update(update) => records::update(tx, *update),
-            Command::CallBack(callback) => callbacks::queue(tx, *callback),
-            Command::CallbackEnded { id } => Ok(callbacks::remove(tx, &id)),
-            Command::Define(definition) => definitions::put(tx, *definition),
-            Command::Undefine { library, kind, number } => {
+            TaskCommand::Create(task) => records::create(tx, *task),
+            TaskCommand::Update(update) => records::update(tx, *update),
+            TaskCommand::CallBack(callback) => callbacks::queue(tx, *callback),
+            TaskCommand::CallbackEnded { id } => Ok(callbacks::remove(tx, &id)),
+            TaskCommand::Define(definition) => definitions::put(tx, *definition),
+            TaskCommand::Undefine { library, kind, number } => {
                 Ok(definitions::remove(tx, &library, &kind, number))
             }
-            Command::Mark { watch, put, forget } => Ok(watches::change(tx, watch, &put, &forget)),
-            Command::Expire => {
+            TaskCommand::Mark { watch, put, forget } => {
+                Ok(watches::change(tx, watch, &put, &forget))
+            }
+            TaskCommand::Expire => {
                 records::expire(tx);
                 watches::sweep(tx);
                 Ok(true)
@@ -68,14 +70,14 @@ impl Domain for Tasks {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<TaskCommand> {
         let is_due = tick.level >= Level::LIBRARY
             && (records::has_expired(tick.rows, tick.now) || watches::has_retired(tick.rows));
-        if is_due { vec![Command::Expire] } else { Vec::new() }
+        if is_due { vec![TaskCommand::Expire] } else { Vec::new() }
     }
 }
 
-impl Growth for Command {
+impl Growth for TaskCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Create(_) | Self::Define(_) => true,

@@ -9,7 +9,7 @@ use crate::library;
 
 /// A change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum TaskCommand {
     /// Creates a task, unless its id exists.
     Create(Box<NewTask>),
     /// Replaces a task's status.
@@ -48,7 +48,7 @@ pub enum Command {
 
 /// What subscribers learn.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum TaskEvent {
     /// The task of this id was created or updated.
     Task(String),
     /// A callback was queued.
@@ -125,7 +125,7 @@ pub struct Update {
     /// The new status.
     pub status: Status,
     /// A change of the library. If it is rejected, so is the update.
-    pub library: Option<library::Command>,
+    pub library: Option<library::LibraryCommand>,
     /// What is told of it.
     pub notices: Vec<Notice>,
     /// Tasks that follow from it. The limit of their key does not apply.

@@ -11,7 +11,7 @@ use proto::{
 use state_machine::{Domain as _, Table, Transaction, key};
 
 use super::{
-    Event, NewTask, Notice, TaskRecord, Tasks, Update, callbacks,
+    NewTask, Notice, TaskEvent, TaskRecord, Tasks, Update, callbacks,
     counts::{Counter, next_sequence},
 };
 use crate::library::{self, Library};
@@ -129,7 +129,7 @@ fn write(tx: &mut Transaction<'_>, record: &TaskRecord, notices: Vec<Notice>) {
         OPEN.put(tx, id.as_bytes(), id);
         open_count(&record.key).add(tx, 1);
     }
-    tx.emit::<Tasks>(vec![Event::Task(id.clone())]);
+    tx.emit::<Tasks>(vec![TaskEvent::Task(id.clone())]);
     for notice in notices {
         match notice {
             Notice::Event { subject, name, json } => {
@@ -137,7 +137,7 @@ fn write(tx: &mut Transaction<'_>, record: &TaskRecord, notices: Vec<Notice>) {
             }
             Notice::Callback(callback) => {
                 if callbacks::queue(tx, callback).is_err() {
-                    tx.emit::<Tasks>(vec![Event::CallbackDropped]);
+                    tx.emit::<Tasks>(vec![TaskEvent::CallbackDropped]);
                 }
             }
         }

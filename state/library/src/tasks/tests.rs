@@ -10,9 +10,9 @@ use state_machine::{jobs::JobKind as _, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    Callback, Command, Definition, Document, Folder, FolderWatch, KEEP_FOR, Mark, NewTask, Notice,
-    OPEN_TASKS_OF_KEY_MAX, Status, Tasks, Update, listed, marks, open_tasks, queued_callbacks,
-    task,
+    Callback, Definition, Document, Folder, FolderWatch, KEEP_FOR, Mark, NewTask, Notice,
+    OPEN_TASKS_OF_KEY_MAX, Status, TaskCommand, Tasks, Update, listed, marks, open_tasks,
+    queued_callbacks, task,
 };
 
 fn status(finished_at: Option<LogTime>) -> Status {
@@ -33,7 +33,7 @@ fn new_task(id: &str, key: &str) -> NewTask {
 }
 
 fn create(replica: &mut Replica, id: &str, key: &str) -> Result<bool, NodeError> {
-    replica.apply::<Tasks>(&Command::Create(Box::new(new_task(id, key))))
+    replica.apply::<Tasks>(&TaskCommand::Create(Box::new(new_task(id, key))))
 }
 
 fn ending(id: &str, version: u64) -> Update {
@@ -42,7 +42,7 @@ fn ending(id: &str, version: u64) -> Update {
 }
 
 fn update(replica: &mut Replica, update: Update) -> bool {
-    replica.apply::<Tasks>(&Command::Update(Box::new(update))).unwrap()
+    replica.apply::<Tasks>(&TaskCommand::Update(Box::new(update))).unwrap()
 }
 
 fn ids(replica: &Replica, list: &str) -> Vec<String> {
@@ -50,7 +50,7 @@ fn ids(replica: &Replica, list: &str) -> Vec<String> {
 }
 
 fn define(replica: &mut Replica, number: u32, version: u64, name: &str) -> Result<bool, NodeError> {
-    replica.apply::<Tasks>(&Command::Define(Box::new(Definition {
+    replica.apply::<Tasks>(&TaskCommand::Define(Box::new(Definition {
         library: String::new(),
         kind: "orchestration".into(),
         number,
@@ -130,8 +130,11 @@ fn a_written_file_stays_marked_until_its_watch_is_replaced() {
     let watch = watch_id(&replica);
     let written = Mark { path: "in/a.mp4".into(), version: None, at: LogTime(0) };
     let seen = Mark { version: Some("1".into()), ..written.clone() };
-    let marking =
-        |put: &Mark| Command::Mark { watch, put: vec![put.clone()], forget: vec![seen.clone()] };
+    let marking = |put: &Mark| TaskCommand::Mark {
+        watch,
+        put: vec![put.clone()],
+        forget: vec![seen.clone()],
+    };
     assert_eq!(replica.apply::<Tasks>(&marking(&written)), Ok(true));
     assert_eq!(replica.apply::<Tasks>(&marking(&seen)), Ok(true));
     define(&mut replica, 5, 2, "in").unwrap();

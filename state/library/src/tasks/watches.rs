@@ -5,7 +5,7 @@ use alloc::{string::ToString as _, vec::Vec};
 use proto::{error::NodeError, store::View};
 use state_machine::{
     Domain as _, Table, Transaction,
-    jobs::{self, Job, JobKind, Jobs, Policy},
+    jobs::{self, Job, JobKind, JobPolicy, Jobs},
 };
 
 use super::{Folder, Mark, Tasks, Watch, counts::next_sequence};
@@ -50,7 +50,7 @@ pub(super) fn begin(
 ) -> Result<(), NodeError> {
     let (id, library, folder) = (next_sequence(tx), library.into(), folder.clone());
     let watch = Watch { id, library, number, folder, since: tx.at };
-    let put = jobs::put::<FolderWatch>(&number.to_string(), &watch, Policy::default());
+    let put = jobs::put::<FolderWatch>(&number.to_string(), &watch, JobPolicy::default());
     let replaced = Jobs::apply(tx, put)?;
     retire(tx, replaced.as_deref());
     Ok(())

@@ -23,7 +23,7 @@ use proto::{
 
 use self::rows::{EXPIRIES, TOMBSTONES, TRASH, UPLOADS};
 pub use self::{
-    model::{Blob, Command, Event, Place, Upload, Usage},
+    model::{Blob, BlobCommand, BlobEvent, Place, Upload, Usage},
     rows::{BLOBS, get, is_deleted, list, trash, upload, uploads, usage},
 };
 use crate::{Domain, Growth, Tick, Transaction, losses};
@@ -34,7 +34,7 @@ pub const RECORDING_PREFIX: &str = "RC_";
 pub const UPLOADS_MAX: u64 = 4_096;
 /// Most nodes that a row lists; the earliest make room.
 pub const NODES_MAX: usize = 8;
-/// Rows that one [`Command::Expire`] deletes.
+/// Rows that one [`BlobCommand::Expire`] deletes.
 const EXPIRE_MAX: usize = 200;
 /// How long a deleted blob is told apart from one that this log never had.
 const TOMBSTONE_FOR: Duration = Duration::from_hours(7 * 24);
@@ -45,49 +45,51 @@ pub struct Blobs;
 impl Domain for Blobs {
     const TAG: u8 = 14;
     const TRACE_NAME: &'static str = "state::blobs::Blobs";
-    type Command = Command;
+    type Command = BlobCommand;
     type Output = ();
     type Reject = NodeError;
-    type Event = Event;
+    type Event = BlobEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &BlobCommand) -> Level {
         let is_recording =
-            matches!(command, Command::Create { id, .. } if id.starts_with(RECORDING_PREFIX));
+            matches!(command, BlobCommand::Create { id, .. } if id.starts_with(RECORDING_PREFIX));
         if is_recording { Level::STORE } else { Level::LIBRARY }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: BlobCommand) -> Result<(), NodeError> {
         match command {
-            Command::Create { id, bytes, sha256, place, unused_for } => {
+            BlobCommand::Create { id, bytes, sha256, place, unused_for } => {
                 let (is_stored, expires_at) = (false, Some(tx.at + unused_for));
                 let blob = Blob { id, bytes, sha256, place, is_stored, references: 0, expires_at };
                 if get(tx, &blob.id).is_none() && !is_deleted(tx, &blob.id) {
                     rows::insert(tx, &blob);
                 }
             }
-            Command::Store { id, nodes } => store(tx, &id, nodes)?,
-            Command::Abandon { id } => {
+            BlobCommand::Store { id, nodes } => store(tx, &id, nodes)?,
+            BlobCommand::Abandon { id } => {
                 if let Some(blob) = get(tx, &id).filter(|blob| blob.references == 0) {
                     delete(tx, &blob);
                 }
             }
-            Command::Copied { id, to, lost } => record_copy(tx, &id, to, &lost)?,
-            Command::Purged { ids } => ids.iter().for_each(|id| TRASH.remove(tx, id.as_bytes())),
-            Command::Expire => expire(tx),
-            Command::BeginUpload(upload) => begin_upload(tx, &upload)?,
-            Command::ChangeUpload { at, upload } => change_upload(tx, at, &upload)?,
-            Command::EndUpload { asset } => end_upload(tx, asset),
+            BlobCommand::Copied { id, to, lost } => record_copy(tx, &id, to, &lost)?,
+            BlobCommand::Purged { ids } => {
+                ids.iter().for_each(|id| TRASH.remove(tx, id.as_bytes()))
+            }
+            BlobCommand::Expire => expire(tx),
+            BlobCommand::BeginUpload(upload) => begin_upload(tx, &upload)?,
+            BlobCommand::ChangeUpload { at, upload } => change_upload(tx, at, &upload)?,
+            BlobCommand::EndUpload { asset } => end_upload(tx, asset),
         }
         Ok(())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<BlobCommand> {
         let has_expired = EXPIRIES.list(tick.rows, &[], 1).iter().any(|(at, _)| *at <= tick.now);
-        if has_expired { vec![Command::Expire] } else { vec![] }
+        if has_expired { vec![BlobCommand::Expire] } else { vec![] }
     }
 }
 
-impl Growth for Command {
+impl Growth for BlobCommand {
     fn adds_data(&self) -> bool {
         // A blob holds the bytes of an asset or a recording that was accepted before.
         false
@@ -136,7 +138,7 @@ fn store(tx: &mut Transaction<'_>, id: &str, mut nodes: Vec<NodeId>) -> Result<(
         return Ok(());
     }
     nodes.truncate(NODES_MAX);
-    tx.emit::<Blobs>(vec![Event::Stored(id.into())]);
+    tx.emit::<Blobs>(vec![BlobEvent::Stored(id.into())]);
     rows::update(tx, &blob, |blob| {
         blob.is_stored = true;
         if let Place::Disks(listed) = &mut blob.place {
@@ -160,7 +162,7 @@ fn record_copy(
             nodes.drain(..nodes.len().saturating_sub(NODES_MAX));
         }
     });
-    tx.emit::<Blobs>(vec![Event::Copied]);
+    tx.emit::<Blobs>(vec![BlobEvent::Copied]);
     Ok(())
 }
 
@@ -179,7 +181,7 @@ fn delete(tx: &mut Transaction<'_>, blob: &Blob) {
     let until = tx.at + TOMBSTONE_FOR;
     TOMBSTONES.put(tx, blob.id.as_bytes(), &true);
     EXPIRIES.put(tx, &rows::expiry_key(until, &blob.id), &(until, blob.id.clone()));
-    tx.emit::<Blobs>(vec![Event::Gone(blob.id.clone())]);
+    tx.emit::<Blobs>(vec![BlobEvent::Gone(blob.id.clone())]);
 }
 
 fn expire(tx: &mut Transaction<'_>) {
@@ -205,7 +207,7 @@ fn begin_upload(tx: &mut Transaction<'_>, new: &Upload) -> Result<(), NodeError>
     }
     rows::count(tx, |usage| usage.uploads += 1);
     UPLOADS.put(tx, new.asset.as_bytes(), new);
-    tx.emit::<Blobs>(vec![Event::Upload(new.asset.clone())]);
+    tx.emit::<Blobs>(vec![BlobEvent::Upload(new.asset.clone())]);
     Ok(())
 }
 
@@ -215,7 +217,7 @@ fn change_upload(tx: &mut Transaction<'_>, at: NodeId, new: &Upload) -> Result<(
         return Err(NodeError::new(ErrorCode::UploadLocked, "another node has taken over"));
     }
     UPLOADS.put(tx, new.asset.as_bytes(), new);
-    tx.emit::<Blobs>(vec![Event::Upload(new.asset.clone())]);
+    tx.emit::<Blobs>(vec![BlobEvent::Upload(new.asset.clone())]);
     Ok(())
 }
 
@@ -223,6 +225,6 @@ fn end_upload(tx: &mut Transaction<'_>, asset: String) {
     if upload(tx, &asset).is_some() {
         rows::count(tx, |usage| usage.uploads = usage.uploads.saturating_sub(1));
         UPLOADS.remove(tx, asset.as_bytes());
-        tx.emit::<Blobs>(vec![Event::Upload(asset)]);
+        tx.emit::<Blobs>(vec![BlobEvent::Upload(asset)]);
     }
 }

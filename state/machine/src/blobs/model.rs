@@ -73,7 +73,7 @@ pub struct Usage {
 
 /// A change. Applied twice in a row, each has the effect of one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum BlobCommand {
     /// Announces a blob, before any of its bytes is written.
     Create {
         /// A random id.
@@ -133,7 +133,7 @@ pub enum Command {
 
 /// What every node learns.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum BlobEvent {
     /// A blob was stored.
     Stored(String),
     /// A blob has other holders.

@@ -5,14 +5,14 @@ use core::time::Duration;
 
 use proto::{error::ErrorCode, id::NodeId, time::LogTime};
 
-use super::{Blobs, Command, Place, Upload, get, is_deleted, require, trash, upload, usage};
+use super::{BlobCommand, Blobs, Place, Upload, get, is_deleted, require, trash, upload, usage};
 use crate::{CORE_DOMAINS, testing::Replica};
 
 const DAY: Duration = Duration::from_hours(24);
 
 fn create(replica: &mut Replica, id: &str, place: Place) {
     let create =
-        Command::Create { id: id.into(), bytes: 7, sha256: [0; 32], place, unused_for: DAY };
+        BlobCommand::Create { id: id.into(), bytes: 7, sha256: [0; 32], place, unused_for: DAY };
     replica.apply::<Blobs>(&create).unwrap();
 }
 
@@ -32,7 +32,7 @@ fn a_blob_that_nothing_retains_goes_after_its_time_and_does_not_come_back() {
     create(&mut replica, "a", Place::Bucket);
     assert!(get(&replica.rows, "a").is_none() && is_deleted(&replica.rows, "a"));
     assert_eq!(trash(&replica.rows, 9), ["a"]);
-    replica.apply::<Blobs>(&Command::Purged { ids: vec!["a".into()] }).unwrap();
+    replica.apply::<Blobs>(&BlobCommand::Purged { ids: vec!["a".into()] }).unwrap();
     replica.at = replica.at + 7 * DAY;
     replica.tick(&[1]);
     assert!(trash(&replica.rows, 9).is_empty() && !is_deleted(&replica.rows, "a"));
@@ -44,8 +44,8 @@ fn a_blob_counts_once_it_is_stored_and_a_new_copy_replaces_the_lost_ones() {
     let mut replica = Replica::new(CORE_DOMAINS);
     create(&mut replica, "a", Place::Disks(nodes(&[1])));
     assert!(require(&replica.rows, "a").is_err());
-    let store = Command::Store { id: "a".into(), nodes: nodes(&[1, 2]) };
-    let copied = Command::Copied { id: "a".into(), to: NodeId(3), lost: nodes(&[1]) };
+    let store = BlobCommand::Store { id: "a".into(), nodes: nodes(&[1, 2]) };
+    let copied = BlobCommand::Copied { id: "a".into(), to: NodeId(3), lost: nodes(&[1]) };
     for command in [&store, &copied, &copied, &store] {
         replica.apply::<Blobs>(command).unwrap();
     }
@@ -62,14 +62,16 @@ fn only_one_node_takes_an_upload_over() {
         metadata: String::new(),
         expires_at: LogTime(9),
     };
-    let take = |node| Command::ChangeUpload { at: NodeId(1), upload: at(node) };
-    for command in [Command::BeginUpload(at(1)), take(2), take(2), Command::BeginUpload(at(1))] {
+    let take = |node| BlobCommand::ChangeUpload { at: NodeId(1), upload: at(node) };
+    for command in
+        [BlobCommand::BeginUpload(at(1)), take(2), take(2), BlobCommand::BeginUpload(at(1))]
+    {
         replica.apply::<Blobs>(&command).unwrap();
     }
     assert_eq!(replica.apply::<Blobs>(&take(3)).unwrap_err().code, ErrorCode::UploadLocked);
     assert_eq!(upload(&replica.rows, "a"), Some(at(2)));
     for _ in 0..2 {
-        replica.apply::<Blobs>(&Command::EndUpload { asset: "a".into() }).unwrap();
+        replica.apply::<Blobs>(&BlobCommand::EndUpload { asset: "a".into() }).unwrap();
     }
     assert_eq!(usage(&replica.rows).unwrap().uploads, 0);
 }

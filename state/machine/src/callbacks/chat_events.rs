@@ -3,8 +3,8 @@
 use alloc::string::ToString as _;
 
 use proto::im::{
-    AccountState, Action, Actor, ConversationId, Entity, Event, GroupId, Message, Reply, Sequence,
-    UserId,
+    AccountState, Actor, ChatAction, ChatEvent, ChatReply, ConversationId, Entity, GroupId,
+    Message, Sequence, UserId,
     command::{AccountAction, ConversationAction, GroupAction, MessageAction, RelationAction},
     event::{GroupPart, RequestOutcome, SessionEnd},
     message::RemovalReason,
@@ -25,15 +25,15 @@ pub(super) fn report_all(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
 }
 
 /// History from another system is no news.
-const fn is_import(action: &Action) -> bool {
+const fn is_import(action: &ChatAction) -> bool {
     matches!(
         action,
-        Action::ImportAccounts { .. }
-            | Action::ImportFriends { .. }
-            | Action::ImportGroups { .. }
-            | Action::ImportMessages { .. }
-            | Action::ImportHistory { .. }
-            | Action::Group { action: GroupAction::Import { .. }, .. }
+        ChatAction::ImportAccounts { .. }
+            | ChatAction::ImportFriends { .. }
+            | ChatAction::ImportGroups { .. }
+            | ChatAction::ImportMessages { .. }
+            | ChatAction::ImportHistory { .. }
+            | ChatAction::Group { action: GroupAction::Import { .. }, .. }
     )
 }
 
@@ -43,7 +43,7 @@ struct Reporter<'a, 'tx> {
 }
 
 impl<'a> Reporter<'a, '_> {
-    const fn action(&self) -> &'a Action {
+    const fn action(&self) -> &'a ChatAction {
         &self.change.command.action
     }
 
@@ -54,32 +54,38 @@ impl<'a> Reporter<'a, '_> {
         }
     }
 
-    fn event(&mut self, event: &Event) {
+    fn event(&mut self, event: &ChatEvent) {
         match event {
-            Event::Message { conversation, message } if message.sender.is_some() => {
+            ChatEvent::Message { conversation, message } if message.sender.is_some() => {
                 // Housekeeping sends scheduled messages, and acts for no user.
                 let fields = match self.action() {
-                    Action::Expire { .. } => json!({ "user": message.sender, "scheduled": true }),
+                    ChatAction::Expire { .. } => {
+                        json!({ "user": message.sender, "scheduled": true })
+                    }
                     _ => json!({}),
                 };
                 self.add(Kind::MessageSent, conversation, Some(message.seq), fields);
             }
-            Event::MessageChanged { conversation, message } => self.revised(conversation, message),
-            Event::Receipt { conversation, read, delivered, .. } => {
+            ChatEvent::MessageChanged { conversation, message } => {
+                self.revised(conversation, message)
+            }
+            ChatEvent::Receipt { conversation, read, delivered, .. } => {
                 self.receipt(conversation, *read, *delivered);
             }
-            Event::Joined { group, users } => {
+            ChatEvent::Joined { group, users } => {
                 self.add_to_group(Kind::MembersJoined, group, json!({ "users": users }));
             }
-            Event::Left { group, users, .. } => self.left(group, users),
-            Event::GroupChanged { group, part, user, key, .. } => {
+            ChatEvent::Left { group, users, .. } => self.left(group, users),
+            ChatEvent::GroupChanged { group, part, user, key, .. } => {
                 self.group_changed(group, *part, user.as_ref(), key.as_deref());
             }
-            Event::Dismissed { group } => self.add_to_group(Kind::GroupDismissed, group, json!({})),
-            Event::Changed { user, entity, .. } if Some(user) == self.user() => {
+            ChatEvent::Dismissed { group } => {
+                self.add_to_group(Kind::GroupDismissed, group, json!({}))
+            }
+            ChatEvent::Changed { user, entity, .. } if Some(user) == self.user() => {
                 self.relation(entity);
             }
-            Event::ScheduleFailed { user, key, conversation, reject } => {
+            ChatEvent::ScheduleFailed { user, key, conversation, reject } => {
                 let fields = json!({
                     "user": user,
                     "cmid": key,
@@ -87,7 +93,7 @@ impl<'a> Reporter<'a, '_> {
                 });
                 self.add(Kind::ScheduledMessageFailed, conversation, None, fields);
             }
-            Event::SessionEnded { user, device, reason, .. } => {
+            ChatEvent::SessionEnded { user, device, reason, .. } => {
                 let fields = || json!({ "device": device, "reason": reason_name(*reason) });
                 report(self.tx, Kind::LoggedOut, Some(user), fields);
             }
@@ -96,7 +102,7 @@ impl<'a> Reporter<'a, '_> {
     }
 
     fn revised(&mut self, conversation: &ConversationId, message: &Message) {
-        let Action::Message { action, seq, .. } = self.action() else { return };
+        let ChatAction::Message { action, seq, .. } = self.action() else { return };
         // Deleting a reply revises its root too.
         if message.seq != *seq {
             return;
@@ -119,15 +125,15 @@ impl<'a> Reporter<'a, '_> {
 
     fn receipt(&mut self, conversation: &ConversationId, read: Sequence, delivered: Sequence) {
         let (kind, seq) = match self.action() {
-            Action::Conversation { action: ConversationAction::Delivered { .. }, .. }
-            | Action::DeliveredMany(_) => (Kind::MessagesDelivered, delivered),
+            ChatAction::Conversation { action: ConversationAction::Delivered { .. }, .. }
+            | ChatAction::DeliveredMany(_) => (Kind::MessagesDelivered, delivered),
             _ => (Kind::MessagesRead, read),
         };
         self.add(kind, conversation, None, json!({ "seq": seq.0.to_string() }));
     }
 
     fn group_created(&mut self) {
-        let Action::Group { group, action } = self.action() else { return };
+        let ChatAction::Group { group, action } = self.action() else { return };
         let fields = match action {
             _ if self.change.events.is_empty() => return,
             GroupAction::Create(new) => json!({ "name": new.info.name }),
@@ -157,7 +163,7 @@ impl<'a> Reporter<'a, '_> {
         let mut fields = json!({ "part": part });
         set_field(&mut fields, "member", member);
         set_field(&mut fields, "key", key);
-        if let Action::Group { action: GroupAction::Update(change), .. } = self.action() {
+        if let ChatAction::Group { action: GroupAction::Update(change), .. } = self.action() {
             set_field(&mut fields, "name", change.name.as_ref());
         }
         self.add_to_group(Kind::GroupChanged, group, fields);
@@ -165,8 +171,9 @@ impl<'a> Reporter<'a, '_> {
 
     fn left(&mut self, group: &GroupId, users: &[UserId]) {
         let kind = match self.action() {
-            Action::Group {
-                action: GroupAction::Remove { .. } | GroupAction::Ban { .. }, ..
+            ChatAction::Group {
+                action: GroupAction::Remove { .. } | GroupAction::Ban { .. },
+                ..
             } => Kind::MembersRemoved,
             _ => Kind::MembersLeft,
         };
@@ -176,8 +183,8 @@ impl<'a> Reporter<'a, '_> {
     /// Reports a change on the acting user's side of a relation.
     fn relation(&mut self, entity: &Entity) {
         use RelationAction::{Accept, Befriend, Block, Refuse, Request, Unblock, Unfriend};
-        let Action::Relation { peer, action } = self.action() else { return };
-        let waits = *self.change.reply == Reply::Request(RequestOutcome::Waits);
+        let ChatAction::Relation { peer, action } = self.action() else { return };
+        let waits = *self.change.reply == ChatReply::Request(RequestOutcome::Waits);
         let kind = match (entity, action) {
             (Entity::RequestOut(_), Request { .. }) if waits => Kind::FriendRequested,
             (Entity::RequestIn(_), Refuse) => Kind::FriendRefused,
@@ -195,7 +202,7 @@ impl<'a> Reporter<'a, '_> {
     }
 
     fn account_action(&mut self) {
-        let Action::Account { user, action } = self.action() else { return };
+        let ChatAction::Account { user, action } = self.action() else { return };
         let (kind, fields) = match action {
             _ if self.change.events.is_empty() => return,
             AccountAction::Create { profile, .. } => {
@@ -235,7 +242,7 @@ impl<'a> Reporter<'a, '_> {
             return;
         }
         let by_backend = matches!(self.change.command.actor, Actor::Backend { .. })
-            && !matches!(self.action(), Action::Expire { .. });
+            && !matches!(self.action(), ChatAction::Expire { .. });
         let name = conversation.to_string();
         set_field(&mut fields, "conversation", Some(&name));
         set_field(&mut fields, "user", self.user());

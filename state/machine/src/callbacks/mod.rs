@@ -24,7 +24,7 @@ use alloc::{
 
 use proto::{
     error::NodeError,
-    im::{self, ConversationId, DeviceId, Reply, Sequence, UserId},
+    im::{self, ChatReply, ConversationId, DeviceId, Sequence, UserId},
     level::Level,
 };
 use serde::{Deserialize, Serialize};
@@ -43,12 +43,12 @@ pub use self::{
 use crate::{
     Domain, Growth, Tick, Transaction,
     chat::{Chat, ChatChange},
-    jobs::Status,
+    jobs::JobStatus,
 };
 
 /// A change of the subscriptions or the outbox.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum CallbackCommand {
     /// Creates the subscription of a name, or changes its terms.
     Subscribe(Terms),
     /// Removes one with its events.
@@ -64,7 +64,7 @@ pub enum Command {
     /// Applies a chat command, whose events carry a text of the caller.
     WithContext {
         /// The command.
-        command: Box<im::Command>,
+        command: Box<im::ChatCommand>,
         /// The text.
         context: String,
     },
@@ -91,7 +91,7 @@ impl PresenceChange {
 
 /// News for the nodes that deliver.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum CallbackQueueEvent {
     /// A subscription was created, changed or removed.
     SubscriptionsChanged,
     /// This queue got an entry.
@@ -106,33 +106,35 @@ pub struct Callbacks;
 impl Domain for Callbacks {
     const TAG: u8 = 11;
     const TRACE_NAME: &'static str = "state::callbacks::Callbacks";
-    type Command = Command;
-    /// The reply of a chat command, and otherwise [`Reply::Done`].
-    type Output = Reply;
+    type Command = CallbackCommand;
+    /// The reply of a chat command, and otherwise [`ChatReply::Done`].
+    type Output = ChatReply;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = CallbackQueueEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &CallbackCommand) -> Level {
         match command {
-            Command::WithContext { command, .. } => Chat::level(command).max(Level::NOTIFY),
-            Command::Subscribe(terms) => {
+            CallbackCommand::WithContext { command, .. } => Chat::level(command).max(Level::NOTIFY),
+            CallbackCommand::Subscribe(terms) => {
                 terms.kinds.iter().map(|kind| kind.level()).fold(Level::NOTIFY, Ord::max)
             }
             _ => Level::NOTIFY,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: CallbackCommand) -> Result<ChatReply, NodeError> {
         match command {
-            Command::Subscribe(terms) => subscriptions::subscribe(tx, terms)?,
-            Command::Unsubscribe(id) => subscriptions::unsubscribe(tx, id),
-            Command::SetPaused(id, is_paused) => subscriptions::set_paused(tx, id, is_paused),
-            Command::Acknowledge(id, acks) if tx.state().callbacks.get(id).is_some() => {
+            CallbackCommand::Subscribe(terms) => subscriptions::subscribe(tx, terms)?,
+            CallbackCommand::Unsubscribe(id) => subscriptions::unsubscribe(tx, id),
+            CallbackCommand::SetPaused(id, is_paused) => {
+                subscriptions::set_paused(tx, id, is_paused)
+            }
+            CallbackCommand::Acknowledge(id, acks) if tx.state().callbacks.get(id).is_some() => {
                 acks.iter().for_each(|ack| queues::acknowledge(tx, id, ack));
             }
-            Command::Acknowledge(..) => {}
-            Command::Trim(id) => trim(tx, id),
-            Command::Presence(changes) => changes.iter().for_each(|change| {
+            CallbackCommand::Acknowledge(..) => {}
+            CallbackCommand::Trim(id) => trim(tx, id),
+            CallbackCommand::Presence(changes) => changes.iter().for_each(|change| {
                 report(
                     tx,
                     change.kind(),
@@ -140,12 +142,12 @@ impl Domain for Callbacks {
                     || json!({ "device": change.device }),
                 );
             }),
-            Command::WithContext { command, context } => {
+            CallbackCommand::WithContext { command, context } => {
                 tx.context = Some(context);
                 return Chat::apply(tx, *command).map_err(Into::into);
             }
         }
-        Ok(Reply::Done)
+        Ok(ChatReply::Done)
     }
 
     fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
@@ -158,20 +160,20 @@ impl Domain for Callbacks {
         queues::rewrite_fields(tx, from, |fields| erasure::without_words(fields, people))
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<CallbackCommand> {
         let subscriptions = &tick.state.callbacks;
         let due = |one: &Subscription| {
             if is_abandoned(tick, one) {
-                return Some(Command::Unsubscribe(one.id));
+                return Some(CallbackCommand::Unsubscribe(one.id));
             }
-            queues::is_over_limit(tick.rows, one, tick.now).then_some(Command::Trim(one.id))
+            queues::is_over_limit(tick.rows, one, tick.now).then_some(CallbackCommand::Trim(one.id))
         };
-        let purges = subscriptions.removed().iter().copied().map(Command::Trim);
+        let purges = subscriptions.removed().iter().copied().map(CallbackCommand::Trim);
         subscriptions.all().iter().filter_map(due).chain(purges).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for CallbackCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::WithContext { command, .. } => command.adds_data(),
@@ -254,7 +256,7 @@ fn trim(tx: &mut Transaction<'_>, id: SubscriptionId) {
 fn is_abandoned(tick: &Tick<'_>, subscription: &Subscription) -> bool {
     let Subscription { id, terms, .. } = subscription;
     let status = tick.state.jobs.get(&subscription.job()).map(|job| &job.status);
-    let Some(&Status::Queued { not_before: since }) = status else { return false };
+    let Some(&JobStatus::Queued { not_before: since }) = status else { return false };
     let is_full = || backlog(tick.rows, *id).waiting >= terms.events_max.into();
     let is_proof = |oldest: Waiting| {
         oldest.at > since && (oldest.at + terms.keep_for <= tick.now || is_full())

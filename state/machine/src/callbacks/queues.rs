@@ -13,7 +13,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Callbacks, Event, Kind, Subscription, SubscriptionId};
+use super::{CallbackQueueEvent, Callbacks, Kind, Subscription, SubscriptionId};
 use crate::{Table, Transaction, key, table::encode};
 
 /// Most entries of one request, and so of one acknowledgement.
@@ -179,7 +179,7 @@ pub(super) fn push(tx: &mut Transaction<'_>, to: &Subscription, name: &str, payl
         Queue { name: name.into(), last_number: Some(number), last_position: position, ..queue };
     QUEUES.put(tx, &queue_key(id, name), &queue);
     BACKLOGS.put(tx, &prefix(id), &backlog);
-    tx.emit::<Callbacks>(vec![Event::Queued(id, queue.name)]);
+    tx.emit::<Callbacks>(vec![CallbackQueueEvent::Queued(id, queue.name)]);
 }
 
 pub(super) fn acknowledge(tx: &mut Transaction<'_>, id: SubscriptionId, ack: &Ack) {
@@ -260,7 +260,7 @@ fn drop_entries(
         backlog.floor = entry.number + 1;
     }
     if !oldest.is_empty() {
-        tx.emit::<Callbacks>(vec![Event::Dropped(id, oldest.len())]);
+        tx.emit::<Callbacks>(vec![CallbackQueueEvent::Dropped(id, oldest.len())]);
     }
 }
 

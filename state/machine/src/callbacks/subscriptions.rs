@@ -9,10 +9,10 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Callbacks, Event, Kind};
+use super::{CallbackQueueEvent, Callbacks, Kind};
 use crate::{
     Domain as _, Table, Transaction,
-    jobs::{self, JobId, JobKind, Jobs, Policy},
+    jobs::{self, JobId, JobKind, JobPolicy, Jobs},
 };
 
 /// Most subscriptions of a cluster.
@@ -128,7 +128,7 @@ pub(super) fn subscribe(tx: &mut Transaction<'_>, terms: Terms) -> Result<(), No
     }
     // From the time, so that a rebuilt cluster does not repeat the ids of events.
     let id = SubscriptionId(tx.at.0.max(last_id.0.saturating_add(1)));
-    Jobs::apply(tx, jobs::put::<Delivery>(&terms.name, &id, Policy::default()))?;
+    Jobs::apply(tx, jobs::put::<Delivery>(&terms.name, &id, JobPolicy::default()))?;
     update(tx, |registry| {
         registry.last_id = id;
         registry.active.push(Subscription { id, terms, is_paused: false });
@@ -172,6 +172,6 @@ fn update(tx: &mut Transaction<'_>, change: impl FnOnce(&mut Registry)) {
     if registry != *tx.state().callbacks.0 {
         REGISTRY.put(tx, &[], &registry);
         tx.state_mut().callbacks = Subscriptions(Arc::new(registry));
-        tx.emit::<Callbacks>(vec![Event::SubscriptionsChanged]);
+        tx.emit::<Callbacks>(vec![CallbackQueueEvent::SubscriptionsChanged]);
     }
 }

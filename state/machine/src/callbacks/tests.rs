@@ -8,7 +8,7 @@ use proto::{
     error::ErrorCode,
     id::NodeId,
     im::{
-        self as chat, Action, Actor, ClientKey, Content, ConversationId, Credential, UserId,
+        self as chat, Actor, ChatAction, ClientKey, Content, ConversationId, Credential, UserId,
         command::{AccountAction, Send},
     },
     level::Level,
@@ -17,8 +17,8 @@ use proto::{
 };
 
 use super::{
-    Ack, Callbacks, Command, Kind, SUBSCRIPTIONS_MAX, SubscriptionId, Terms, backlog, front,
-    oldest, report, skip_lost_numbers,
+    Ack, CallbackCommand, Callbacks, Kind, SUBSCRIPTIONS_MAX, SubscriptionId, Terms, backlog,
+    front, oldest, report, skip_lost_numbers,
 };
 use crate::{
     CORE_DOMAINS, Domain as _, Machine, Transaction,
@@ -40,16 +40,16 @@ fn terms(name: &str, events_max: u32) -> Terms {
 }
 
 /// A message of ada; the same number is the same message.
-fn message(to: &str, number: u128) -> chat::Command {
+fn message(to: &str, number: u128) -> chat::ChatCommand {
     let send = Send {
         conversation: ConversationId::between(&user("ada"), &user(to)).unwrap(),
         key: ClientKey(number.to_be_bytes()),
         content: Content::Text { text: "hello".into() },
         options: Default::default(),
     };
-    chat::Command {
+    chat::ChatCommand {
         actor: Actor::Backend { user: Some(user("ada")) },
-        action: Action::Send(Box::new(send)),
+        action: ChatAction::Send(Box::new(send)),
     }
 }
 
@@ -63,16 +63,16 @@ fn with_users() -> Replica {
             profile: Box::default(),
             rules: Default::default(),
         };
-        let action = Action::Account { user: user(name), action };
+        let action = ChatAction::Account { user: user(name), action };
         replica
-            .apply::<Chat>(&chat::Command { actor: Actor::Backend { user: None }, action })
+            .apply::<Chat>(&chat::ChatCommand { actor: Actor::Backend { user: None }, action })
             .unwrap();
     }
     replica
 }
 
 fn subscribe(replica: &mut Replica, terms: Terms) -> SubscriptionId {
-    replica.apply::<Callbacks>(&Command::Subscribe(terms.clone())).unwrap();
+    replica.apply::<Callbacks>(&CallbackCommand::Subscribe(terms.clone())).unwrap();
     replica.machine.state().callbacks.named(&terms.name).unwrap().id
 }
 
@@ -144,8 +144,10 @@ fn a_repeated_send_is_one_event_and_a_restored_replica_has_the_subscriptions() {
     replica.machine = Machine::restore(CORE_DOMAINS, &replica.rows).unwrap();
     assert_eq!(*replica.machine.state(), state);
     for _ in 0..2 {
-        let command =
-            Command::WithContext { command: Box::new(message("bob", 1)), context: "7".into() };
+        let command = CallbackCommand::WithContext {
+            command: Box::new(message("bob", 1)),
+            context: "7".into(),
+        };
         replica.apply::<Callbacks>(&command).unwrap();
     }
     let entries = front(&replica.rows, id, "c:ada:bob", 10).entries;
@@ -166,7 +168,7 @@ fn after_a_restore_new_events_have_new_numbers_and_those_that_wait_keep_theirs()
     assert_eq!(numbers, [(None, 1), (Some(1), 2), (Some(2), 7_003), (Some(7_003), 7_004)]);
 
     let ack = Ack { queue: "c:ada:bob".into(), position: 4 };
-    replica.apply::<Callbacks>(&Command::Acknowledge(id, vec![ack])).unwrap();
+    replica.apply::<Callbacks>(&CallbackCommand::Acknowledge(id, vec![ack])).unwrap();
     replica.apply::<Chat>(&message("bob", 5)).unwrap();
     assert_eq!(oldest(&replica.rows, id).map(|entry| entry.number), Some(7_005));
 }
@@ -214,7 +216,7 @@ fn a_removed_subscription_leaves_no_rows_and_its_name_starts_anew() {
     let mut replica = with_users();
     let old = subscribe(&mut replica, terms("a", 2_000));
     (0..1_001).for_each(|number| drop(replica.apply::<Chat>(&message("bob", number)).unwrap()));
-    replica.apply::<Callbacks>(&Command::Unsubscribe(old)).unwrap();
+    replica.apply::<Callbacks>(&CallbackCommand::Unsubscribe(old)).unwrap();
     assert_ne!(subscribe(&mut replica, terms("a", 2_000)), old);
     assert_eq!([(); 3].map(|()| replica.tick(&[1])), [1, 1, 0]);
     assert_eq!(own_rows(&replica.rows), 1);
@@ -226,9 +228,9 @@ fn subscriptions_are_bounded_and_only_another_url_ends_a_pause() {
     let ids: Vec<_> = (0..SUBSCRIPTIONS_MAX)
         .map(|n| subscribe(&mut replica, terms(&format!("{n}"), 1)))
         .collect();
-    let refused = replica.apply::<Callbacks>(&Command::Subscribe(terms("more", 1)));
+    let refused = replica.apply::<Callbacks>(&CallbackCommand::Subscribe(terms("more", 1)));
     assert_eq!(refused.unwrap_err().code, ErrorCode::TooMany);
-    replica.apply::<Callbacks>(&Command::SetPaused(ids[0], true)).unwrap();
+    replica.apply::<Callbacks>(&CallbackCommand::SetPaused(ids[0], true)).unwrap();
     for (url_digest, is_paused) in [(1, true), (2, false)] {
         assert_eq!(subscribe(&mut replica, Terms { url_digest, ..terms("0", 5) }), ids[0]);
         assert_eq!(replica.machine.state().callbacks.all()[0].is_paused, is_paused);
@@ -268,7 +270,7 @@ proptest! {
                 }
                 (3, Some(ack)) => {
                     seen.accounted = usize::try_from(ack.position)?;
-                    replica.apply::<Callbacks>(&Command::Acknowledge(id, vec![ack])).unwrap();
+                    replica.apply::<Callbacks>(&CallbackCommand::Acknowledge(id, vec![ack])).unwrap();
                 }
                 _ => {
                     sent += 1;
@@ -286,10 +288,13 @@ proptest! {
 #[test]
 fn a_context_does_not_lower_the_level_that_a_chat_command_needs() {
     let level = |command| {
-        Callbacks::level(&Command::WithContext { command: Box::new(command), context: "7".into() })
+        Callbacks::level(&CallbackCommand::WithContext {
+            command: Box::new(command),
+            context: "7".into(),
+        })
     };
-    let cancel = Action::CancelScheduled(ClientKey::default());
+    let cancel = ChatAction::CancelScheduled(ClientKey::default());
 
     assert_eq!(level(message("bob", 1)), Level::NOTIFY);
-    assert_eq!(level(chat::Command { action: cancel, ..message("bob", 1) }), Level::STORE);
+    assert_eq!(level(chat::ChatCommand { action: cancel, ..message("bob", 1) }), Level::STORE);
 }

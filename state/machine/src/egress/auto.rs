@@ -4,8 +4,8 @@ use alloc::{boxed::Box, format, vec, vec::Vec};
 
 use proto::{
     egress::{
-        AutoEgress, Command, Egress, EgressSpec, Reject, Selection,
-        command::{Action, Start, StreamNaming},
+        AutoEgress, Egress, EgressCommand, EgressSpec, Reject, Selection,
+        command::{EgressAction, Start, StreamNaming},
         model::NAME_RESERVED_FOR,
         selection::is_recordable,
     },
@@ -55,7 +55,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
     if tx.level < Level::STORE {
         return;
     }
@@ -123,7 +123,8 @@ fn start(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, sid: &str, 
         spec,
         quota: auto.quota,
     };
-    let command = Command { egress: id, action: Action::Start(Box::new(start.clone())) };
+    let command =
+        EgressCommand { egress: id, action: EgressAction::Start(Box::new(start.clone())) };
     if !has_room || change(tx, &command).is_err() {
         let event = tx.state().egresses.not_started(&command.egress, &start);
         outbox::on_egress(tx, &event);

@@ -4,13 +4,13 @@ use alloc::{format, string::String, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    egress::{EgressSpec, Event, PendingOutput, Reject, event::EventKind},
+    egress::{EgressEvent, EgressSpec, PendingOutput, Reject, event::EventKind},
     id::EgressId,
 };
 
 use crate::{
     Domain as _, State, Transaction,
-    jobs::{self, JOBS_OF_KIND_MAX, JobKind, Jobs, Policy},
+    jobs::{self, JOBS_OF_KIND_MAX, JobKind, JobPolicy, Jobs},
 };
 
 /// The export of a recording. It is named as its egress.
@@ -46,9 +46,9 @@ pub(super) fn check_room(state: &State, spec: &EgressSpec) -> Result<(), Reject>
 }
 
 /// Queues and removes the jobs that follow from an event.
-pub(super) fn follow(tx: &mut Transaction<'_>, Event { kind, egress }: &Event) {
+pub(super) fn follow(tx: &mut Transaction<'_>, EgressEvent { kind, egress }: &EgressEvent) {
     let id = &egress.id;
-    let policy = Policy { keep_for: Duration::ZERO, ..Policy::default() };
+    let policy = JobPolicy { keep_for: Duration::ZERO, ..JobPolicy::default() };
     let mut commands = Vec::new();
 
     if *kind == EventKind::Started {

@@ -11,8 +11,8 @@ use alloc::{boxed::Box, vec, vec::Vec};
 
 use proto::{
     egress::{
-        Command, Egress, Event, ExportFault, File, PendingOutput, Reject, Target, command::Action,
-        event::EventKind, export::Exported, reject::Fault,
+        Egress, EgressCommand, EgressEvent, ExportFault, File, PendingOutput, Reject, Target,
+        command::EgressAction, event::EventKind, export::Exported, reject::Fault,
     },
     id::{EgressId, NodeId, RoomName},
     lease::Lease,
@@ -28,7 +28,7 @@ use crate::{
     Domain, State, Tick, Transaction,
     jobs::Leased,
     outbox,
-    rooms::{RoomEvent, Rooms},
+    rooms::{RoomDomainEvent, Rooms},
     snapshot::{self, EGRESS, EGRESS_HEAD},
 };
 
@@ -44,34 +44,34 @@ pub struct Egresses;
 impl Domain for Egresses {
     const TAG: u8 = 2;
     const TRACE_NAME: &'static str = "state::egress::Egresses";
-    type Command = Command;
+    type Command = EgressCommand;
     /// The egress after the command, unless it is unknown or forgotten.
     type Output = Option<Box<Egress>>;
     type Reject = Reject;
-    type Event = Event;
+    type Event = EgressEvent;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &EgressCommand) -> Level {
         match &command.action {
-            Action::Start(start) => start.spec.level(),
-            Action::Update { spec, .. } => spec.level(),
-            Action::Exported(_) | Action::Automate(_) => Level::STORE,
+            EgressAction::Start(start) => start.spec.level(),
+            EgressAction::Update { spec, .. } => spec.level(),
+            EgressAction::Exported(_) | EgressAction::Automate(_) => Level::STORE,
             _ => Level::BASE,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
+    fn apply(tx: &mut Transaction<'_>, command: EgressCommand) -> Result<Self::Output, Reject> {
         snapshot::advance(tx);
         if tx.level < Level::STORE && has_long_target(&command.action) {
             return Err(Reject::SpecInvalid(Fault::Targets));
         }
         change(tx, &command)?;
-        if let Action::Automate(auto) = &command.action {
+        if let EgressAction::Automate(auto) = &command.action {
             auto::begin(tx, &command.egress, auto)?;
         }
         Ok(tx.state().egresses.egress(&command.egress).cloned().map(Box::new))
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         let at = tx.at;
         let State { rooms, egresses, .. } = tx.state_mut();
         let mut changes = egresses.end_orphans(at, rooms, events);
@@ -80,9 +80,12 @@ impl Domain for Egresses {
         auto::follow(tx, events);
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<EgressCommand> {
         let State { rooms, egresses, .. } = tick.state;
-        let expire = |egress: &EgressId| Command { egress: egress.clone(), action: Action::Expire };
+        let expire = |egress: &EgressId| EgressCommand {
+            egress: egress.clone(),
+            action: EgressAction::Expire,
+        };
         let assignments = egresses.assignments(rooms, tick.leader, tick.reachable, tick.now);
         egresses.due(tick.now).take(EXPIRIES_MAX).map(expire).chain(assignments).collect()
     }
@@ -98,18 +101,18 @@ impl Leased for Egresses {
         leases.filter(move |(_, lease)| lease.node == node)
     }
 
-    fn claim(egress: EgressId, node: NodeId, instead_of: Option<u64>) -> Command {
-        Command { egress, action: Action::Claim { node, instead_of } }
+    fn claim(egress: EgressId, node: NodeId, instead_of: Option<u64>) -> EgressCommand {
+        EgressCommand { egress, action: EgressAction::Claim { node, instead_of } }
     }
 
-    fn release(egress: EgressId, epoch: u64) -> Command {
-        Command { egress, action: Action::Release { epoch } }
+    fn release(egress: EgressId, epoch: u64) -> EgressCommand {
+        EgressCommand { egress, action: EgressAction::Release { epoch } }
     }
 }
 
 /// Applies a command at the time of the transaction.
-fn change(tx: &mut Transaction<'_>, command: &Command) -> Result<(), Reject> {
-    if let Action::Start(start) = &command.action {
+fn change(tx: &mut Transaction<'_>, command: &EgressCommand) -> Result<(), Reject> {
+    if let EgressAction::Start(start) = &command.action {
         jobs::check_room(tx.state(), &start.spec)?;
     }
     let at = tx.at;
@@ -125,15 +128,15 @@ pub fn stop_all(tx: &mut Transaction<'_>, room: &RoomName) {
     let ids: Vec<EgressId> = running.map(|egress| egress.id.clone()).collect();
     for egress in ids {
         // Never rejected: the egress exists.
-        let _ = Egresses::apply(tx, Command { egress, action: Action::Stop });
+        let _ = Egresses::apply(tx, EgressCommand { egress, action: EgressAction::Stop });
     }
 }
 
 /// Whether an action has a target that is valid only because it is sealed.
-fn has_long_target(action: &Action) -> bool {
+fn has_long_target(action: &EgressAction) -> bool {
     let spec = match action {
-        Action::Start(start) => &start.spec,
-        Action::Update { spec, .. } => &**spec,
+        EgressAction::Start(start) => &start.spec,
+        EgressAction::Update { spec, .. } => &**spec,
         _ => return false,
     };
     spec.targets.iter().any(|target| target.url.len() > Target::URL_BYTES_MAX)
@@ -147,7 +150,7 @@ pub fn finish_export(
 ) -> bool {
     snapshot::advance(tx);
     let waits = tx.state().egresses.egress(&egress).and_then(|egress| egress.outputs.waits);
-    let command = Command { egress, action: Action::Exported(result) };
+    let command = EgressCommand { egress, action: EgressAction::Exported(result) };
     change(tx, &command).is_ok() && waits == Some(PendingOutput::Export)
 }
 
@@ -159,11 +162,11 @@ pub fn edit_files(tx: &mut Transaction<'_>, id: &EgressId, edit: impl FnOnce(&mu
 }
 
 /// Writes the rows that events changed, and emits them.
-fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
+fn commit(tx: &mut Transaction<'_>, events: Vec<EgressEvent>) {
     for event in &events {
         let Egress { id, room, .. } = &event.egress;
         tx.set_row(EGRESS, id.as_str().as_bytes(), tx.state().egresses.row(id));
-        tx.emit::<Rooms>(vec![RoomEvent::EgressChanged(room.clone())]);
+        tx.emit::<Rooms>(vec![RoomDomainEvent::EgressChanged(room.clone())]);
         outbox::on_egress(tx, event);
         jobs::follow(tx, event);
         tx.domains.iter().for_each(|domain| (domain.follow_egress)(tx, &event.egress));

@@ -7,7 +7,7 @@ use core::time::Duration;
 use proto::id::NodeId;
 
 use super::{
-    EXPIRIES, Event, File, FileId, Files, Lifetimes, Stage, Stored, TOMBSTONE_FOR, Tombstone,
+    EXPIRIES, File, FileEvent, FileId, Files, Lifetimes, Stage, Stored, TOMBSTONE_FOR, Tombstone,
     Upload, destroy, rows,
 };
 use crate::Transaction;
@@ -37,7 +37,7 @@ pub fn store(tx: &mut Transaction<'_>, id: FileId, stored: Box<Stored>) -> bool 
         file.charged_bytes = stored.uploaded_bytes;
         file.stage = Stage::Stored(stored);
     });
-    tx.emit::<Files>(vec![Event::Stored(id)]);
+    tx.emit::<Files>(vec![FileEvent::Stored(id)]);
     true
 }
 

@@ -44,8 +44,8 @@ pub use self::{
     address::{Address, FileId, FileIdInvalid, Thumbnail, Variant},
     evidence::is_withheld,
     model::{
-        Command, Event, File, Lifetimes, Media, NewFile, Part, Stage, Stored, Tombstone, Upload,
-        Usage,
+        File, FileCommand, FileEvent, Lifetimes, Media, NewFile, Part, Stage, Stored, Tombstone,
+        Upload, Usage,
     },
     rows::{FILES, Position, by_id, get, is_used, list, tombstone, trash, usage},
 };
@@ -64,7 +64,7 @@ pub const UPLOADS_MAX: u64 = 100;
 pub const NAME_BYTES_MAX: usize = 255;
 /// Most nodes that a row lists; the earliest make room.
 pub const NODES_MAX: usize = 4;
-/// Files that one [`Command::Expire`] deletes, and messages that it releases.
+/// Files that one [`FileCommand::Expire`] deletes, and messages that it releases.
 const EXPIRE_MAX: usize = 100;
 /// How long a file that is gone is told apart from one that this log never had.
 const TOMBSTONE_FOR: Duration = Duration::from_hours(7 * 24);
@@ -75,33 +75,33 @@ pub struct Files;
 impl Domain for Files {
     const TAG: u8 = 12;
     const TRACE_NAME: &'static str = "state::files::Files";
-    type Command = Command;
+    type Command = FileCommand;
     /// The file that the command names, as it is afterwards or was before its deletion.
     type Output = Option<File>;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = FileEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &FileCommand) -> Level {
         Level::NOTIFY
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Option<File>, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: FileCommand) -> Result<Option<File>, NodeError> {
         let file = match command {
-            Command::Create(new) => create(tx, *new)?,
-            Command::SetLength { file, length } => set_length(tx, file, length)?,
-            Command::Move { file, from, to } => move_upload(tx, file, from, to)?,
-            Command::Store { file, by, name, stored } => store(tx, file, by, name, stored)?,
-            Command::Copied { file, to, lost } => record_copy(tx, file, to, &lost)?,
-            Command::Delete { file } => {
+            FileCommand::Create(new) => create(tx, *new)?,
+            FileCommand::SetLength { file, length } => set_length(tx, file, length)?,
+            FileCommand::Move { file, from, to } => move_upload(tx, file, from, to)?,
+            FileCommand::Store { file, by, name, stored } => store(tx, file, by, name, stored)?,
+            FileCommand::Copied { file, to, lost } => record_copy(tx, file, to, &lost)?,
+            FileCommand::Delete { file } => {
                 let file = existing(tx, file)?;
                 evidence::discard(tx, &file);
                 file
             }
-            Command::Purged { files } => {
+            FileCommand::Purged { files } => {
                 files.iter().for_each(|file| TRASH.remove(tx, &file.0));
                 return Ok(None);
             }
-            Command::Expire => {
+            FileCommand::Expire => {
                 references::release_queued(tx, EXPIRE_MAX);
                 expire(tx);
                 return Ok(None);
@@ -127,13 +127,17 @@ impl Domain for Files {
         Some(Vec::new())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<FileCommand> {
         let has_expired = EXPIRIES.list(tick.rows, &[], 1).iter().any(|(at, _)| *at <= tick.now);
-        if has_expired || references::is_due(tick.rows) { vec![Command::Expire] } else { vec![] }
+        if has_expired || references::is_due(tick.rows) {
+            vec![FileCommand::Expire]
+        } else {
+            vec![]
+        }
     }
 }
 
-impl Growth for Command {
+impl Growth for FileCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Create(_) => true,
@@ -246,7 +250,7 @@ fn store(
         file.stage = Stage::Stored(stored);
     });
     report(tx, Kind::FileStored, &file);
-    tx.emit::<Files>(vec![Event::Stored(id)]);
+    tx.emit::<Files>(vec![FileEvent::Stored(id)]);
     Ok(file)
 }
 
@@ -257,7 +261,7 @@ fn record_copy(
     lost: &[NodeId],
 ) -> Result<File, NodeError> {
     let file = existing(tx, id)?;
-    tx.emit::<Files>(vec![Event::Copied]);
+    tx.emit::<Files>(vec![FileEvent::Copied]);
     Ok(rows::update(tx, &file, |file| {
         if let Stage::Stored(stored) = &mut file.stage
             && !stored.nodes.is_empty()
@@ -298,7 +302,7 @@ fn destroy(tx: &mut Transaction<'_>, file: &File, tombstone: Tombstone) {
         let until = tx.at + TOMBSTONE_FOR;
         EXPIRIES.put(tx, &rows::expiry_key(until, file.id), &(until, file.id));
     }
-    tx.emit::<Files>(vec![Event::Gone(file.id, tombstone)]);
+    tx.emit::<Files>(vec![FileEvent::Gone(file.id, tombstone)]);
 }
 
 /// Whether a file's owner is erased, or is being erased.

@@ -27,7 +27,7 @@ pub struct File {
     pub expires_at: Option<LogTime>,
     /// The settings that it was created with.
     pub lifetimes: Lifetimes,
-    /// Its bytes may be in S3, so its deletion is remembered until [`Command::Purged`].
+    /// Its bytes may be in S3, so its deletion is remembered until [`FileCommand::Purged`].
     pub uses_bucket: bool,
     /// Where its bytes are.
     pub stage: Stage,
@@ -158,7 +158,7 @@ pub struct Usage {
     pub uploads: u64,
 }
 
-/// What [`Command::Create`] needs. The limits are those of the submitting node.
+/// What [`FileCommand::Create`] needs. The limits are those of the submitting node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewFile {
     /// A fresh id.
@@ -181,7 +181,7 @@ pub struct NewFile {
 
 /// A change of files. Each may be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum FileCommand {
     /// Begins an upload, and charges it to the quota.
     Create(Box<NewFile>),
     /// Tells the length that was deferred.
@@ -236,7 +236,7 @@ pub enum Command {
 
 /// What nodes must act on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum FileEvent {
     /// An upload is complete.
     Stored(FileId),
     /// A file has other holders.

@@ -3,7 +3,7 @@
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::im::{
-    Action, Event, GroupId, UserId,
+    ChatAction, ChatEvent, GroupId, UserId,
     command::{AccountAction, GroupAction},
 };
 use state_chat::ChatRows;
@@ -17,7 +17,7 @@ const PROFILE_HOLDS: Table<BTreeSet<FileId>> = Table::of::<Files>(10);
 /// Makes each profile that a command may have changed hold the files that it names now.
 pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     match &change.command.action {
-        Action::Account {
+        ChatAction::Account {
             user,
             action:
                 AccountAction::Create { .. }
@@ -25,22 +25,24 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
                 | AccountAction::UpdateProfileKeeping { .. }
                 | AccountAction::Delete,
         } => on_user(tx, user),
-        Action::ImportAccounts { accounts } => {
+        ChatAction::ImportAccounts { accounts } => {
             accounts.iter().for_each(|account| on_user(tx, &account.user));
         }
-        Action::Group {
+        ChatAction::Group {
             group,
             action: GroupAction::Create(_) | GroupAction::CreateChannel(_) | GroupAction::Update(_),
         } => {
             on_group(tx, group);
         }
-        Action::ImportGroups { groups } => groups.iter().for_each(|old| on_group(tx, &old.group)),
+        ChatAction::ImportGroups { groups } => {
+            groups.iter().for_each(|old| on_group(tx, &old.group))
+        }
         _ => {}
     }
 
     // A group also ends without a command of its own, as when its last member leaves.
     for event in change.events {
-        if let Event::Dismissed { group } = event {
+        if let ChatEvent::Dismissed { group } = event {
             on_group(tx, group);
         }
     }

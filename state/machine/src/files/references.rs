@@ -7,8 +7,8 @@ use alloc::{collections::BTreeSet, string::ToString as _, vec::Vec};
 
 use proto::{
     im::{
-        Action, Answer, Body, Content, ConversationId, Event, Message, MessageOptions, Query,
-        QueryKind, Reply, Sequence, UserId,
+        Answer, Body, ChatAction, ChatEvent, ChatReply, Content, ConversationId, Message,
+        MessageOptions, Query, QueryKind, Sequence, UserId,
         account::AccountState,
         command::{HistoryRow, ImportedMessage},
         event::ImportResult,
@@ -77,28 +77,28 @@ impl Release {
 pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     for event in change.events {
         match event {
-            Event::Message { conversation, message }
-            | Event::MessageChanged { conversation, message } => {
+            ChatEvent::Message { conversation, message }
+            | ChatEvent::MessageChanged { conversation, message } => {
                 on_message(tx, conversation, message);
             }
-            Event::Trimmed { conversation, first } => {
+            ChatEvent::Trimmed { conversation, first } => {
                 queue(tx, &Release::Before(conversation.clone(), *first));
             }
-            Event::Dismissed { group } => {
+            ChatEvent::Dismissed { group } => {
                 let conversation = ConversationId::Group(group.clone());
                 queue(tx, &Release::Before(conversation, Sequence(u64::MAX)));
             }
-            Event::AccountChanged { user, state: AccountState::Deleted, .. } => {
+            ChatEvent::AccountChanged { user, state: AccountState::Deleted, .. } => {
                 queue(tx, &Release::SentBy(user.clone()));
             }
             _ => {}
         }
     }
     match (&change.command.action, change.reply) {
-        (Action::ImportMessages { conversation, messages }, Reply::Imported(results)) => {
+        (ChatAction::ImportMessages { conversation, messages }, ChatReply::Imported(results)) => {
             on_import(tx, conversation, messages, results);
         }
-        (Action::ImportHistory { conversation, rows }, Reply::Imported(results)) => {
+        (ChatAction::ImportHistory { conversation, rows }, ChatReply::Imported(results)) => {
             on_history_import(tx, conversation, rows, results);
         }
         _ => {}

@@ -2,7 +2,7 @@
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
-use proto::im::{ClientKey, Event, UserId};
+use proto::im::{ChatEvent, ClientKey, UserId};
 
 use super::{FileId, Files, references::named_by, rows};
 use crate::{Table, Transaction, chat::ChatChange, key};
@@ -13,11 +13,11 @@ const SCHEDULED_HOLDS: Table<BTreeSet<FileId>> = Table::of::<Files>(11);
 pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     for event in change.events {
         match event {
-            Event::Scheduled { user, send } => {
+            ChatEvent::Scheduled { user, send } => {
                 let named = named_by(tx.level, &send.content, &send.options);
                 hold_only(tx, user, send.key, named);
             }
-            Event::Unscheduled { user, key } => hold_only(tx, user, *key, Vec::new()),
+            ChatEvent::Unscheduled { user, key } => hold_only(tx, user, *key, Vec::new()),
             _ => {}
         }
     }

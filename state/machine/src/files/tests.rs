@@ -7,8 +7,8 @@ use proto::{
     error::ErrorCode,
     id::NodeId,
     im::{
-        self, Action, Actor, ClientKey, Content, ConversationId, Credential, GroupKind,
-        MessageOptions, Reply, Sequence, Settings, UserId,
+        self, Actor, ChatAction, ChatReply, ClientKey, Content, ConversationId, Credential,
+        GroupKind, MessageOptions, Sequence, Settings, UserId,
         command::{
             AccountAction, GroupAction, GroupChange, ImportedMessage, MessageAction, NewGroup,
             ProfileChange, Send,
@@ -38,9 +38,9 @@ fn content(file: FileId) -> Content {
     Content::File { file: message::File { url, ..message::File::default() } }
 }
 
-fn avatar_change(name: &str, avatar: &str) -> Action {
+fn avatar_change(name: &str, avatar: &str) -> ChatAction {
     let change = ProfileChange { avatar: Some(avatar.into()), ..ProfileChange::default() };
-    Action::Account { user: user(name), action: AccountAction::UpdateProfile(Box::new(change)) }
+    ChatAction::Account { user: user(name), action: AccountAction::UpdateProfile(Box::new(change)) }
 }
 
 fn custom(data: &str) -> Content {
@@ -63,7 +63,7 @@ impl World {
                 profile: Box::default(),
                 rules: im::account::ContactRules::default(),
             };
-            world.chat(None, Action::Account { user: user(name), action });
+            world.chat(None, ChatAction::Account { user: user(name), action });
         }
         world
     }
@@ -75,17 +75,17 @@ impl World {
         world
     }
 
-    fn chat(&mut self, name: Option<&str>, action: Action) -> Reply {
+    fn chat(&mut self, name: Option<&str>, action: ChatAction) -> ChatReply {
         let actor = Actor::Backend { user: name.map(user) };
-        self.replica.apply::<Chat>(&im::Command { actor, action }).unwrap()
+        self.replica.apply::<Chat>(&im::ChatCommand { actor, action }).unwrap()
     }
 
-    fn files(&mut self, command: &Command) -> Result<File, ErrorCode> {
+    fn files(&mut self, command: &FileCommand) -> Result<File, ErrorCode> {
         self.replica.apply::<Files>(command).map(Option::unwrap).map_err(|error| error.code)
     }
 
     fn create(&mut self, id: FileId, length: Option<u64>) -> Result<File, ErrorCode> {
-        self.files(&Command::Create(Box::new(NewFile {
+        self.files(&FileCommand::Create(Box::new(NewFile {
             id,
             owner: Some(user("ada")),
             name: "a".into(),
@@ -102,7 +102,7 @@ impl World {
             Part { variant: Variant::Original, mime: "a/b".into(), bytes: 8, sha256: [0; 32] };
         let (parts, nodes) = (vec![part], vec![NodeId(1), NodeId(2)]);
         let stored = Box::new(Stored { uploaded_bytes: 10, parts, media: Media::default(), nodes });
-        self.files(&Command::Store { file, by: NodeId(by), name: "a".into(), stored })
+        self.files(&FileCommand::Store { file, by: NodeId(by), name: "a".into(), stored })
     }
 
     fn upload(&mut self, id: FileId) {
@@ -114,25 +114,28 @@ impl World {
         self.keys += 1;
         let (key, options) =
             (ClientKey([self.keys; 16]), MessageOptions { ttl, ..Default::default() });
-        let send = Action::Send(Box::new(Send { conversation: to, key, content, options }));
+        let send = ChatAction::Send(Box::new(Send { conversation: to, key, content, options }));
         // The repetition must count for nothing.
         self.chat(Some(name), send.clone());
         self.chat(Some(name), send);
     }
 
     fn change(&mut self, seq: u64, action: MessageAction) {
-        self.chat(None, Action::Message { conversation: private(), seq: Sequence(seq), action });
+        self.chat(
+            None,
+            ChatAction::Message { conversation: private(), seq: Sequence(seq), action },
+        );
     }
 
     /// Its sender recalls a message, however old it is.
     fn recall(&mut self, seq: u64) {
         let settings = Settings { recall_within: 1_000 * HOUR, ..Settings::default() };
-        self.chat(None, Action::Configure(settings));
+        self.chat(None, ChatAction::Configure(settings));
 
         let message = state_chat::ChatRows(&self.replica.rows).message(&private(), Sequence(seq));
         let sender = message.and_then(|message| message.sender).unwrap();
         let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
-        let recall = Action::Message { conversation: private(), seq: Sequence(seq), action };
+        let recall = ChatAction::Message { conversation: private(), seq: Sequence(seq), action };
         self.chat(Some(sender.as_str()), recall);
     }
 
@@ -159,7 +162,7 @@ impl World {
         self.wait(TOMBSTONE_FOR);
         let files = trash(&self.replica.rows, 9);
         assert!(files.contains(&ONE));
-        self.replica.apply::<Files>(&Command::Purged { files }).unwrap();
+        self.replica.apply::<Files>(&FileCommand::Purged { files }).unwrap();
         assert_eq!((self.rows().len(), usage(&self.replica.rows, None)), (1, Usage::default()));
     }
 
@@ -174,7 +177,7 @@ fn with_scheduled_file() -> World {
     let mut world = World::with_file();
     let (key, options) = (ClientKey([9; 16]), MessageOptions::default());
     let send = Box::new(Send { conversation: private(), key, content: content(ONE), options });
-    world.chat(Some("ada"), Action::Schedule { send, at: world.replica.at + 3 * HOUR });
+    world.chat(Some("ada"), ChatAction::Schedule { send, at: world.replica.at + 3 * HOUR });
     world
 }
 
@@ -194,7 +197,7 @@ fn a_scheduled_message_holds_its_file_and_hands_it_to_the_message() {
 fn a_cancelled_message_releases_its_file() {
     let mut world = with_scheduled_file();
     world.wait(2 * HOUR);
-    world.chat(Some("ada"), Action::CancelScheduled(ClientKey([9; 16])));
+    world.chat(Some("ada"), ChatAction::CancelScheduled(ClientKey([9; 16])));
     world.check_ends();
 }
 
@@ -205,7 +208,7 @@ fn the_quota_is_charged_at_creation_and_once() {
     assert_eq!(world.create(ONE, Some(60)).unwrap(), world.create(ONE, Some(60)).unwrap());
     assert_eq!(world.create(TWO, Some(41)), Err(ErrorCode::FileQuotaExceeded));
     assert_eq!(world.create(TWO, None).unwrap().charged_bytes, 40);
-    let set_length = |length| Command::SetLength { file: TWO, length };
+    let set_length = |length| FileCommand::SetLength { file: TWO, length };
     assert_eq!(world.files(&set_length(41)), Err(ErrorCode::FileTooLarge));
     world.files(&set_length(5)).unwrap();
     world.store(ONE, 1).unwrap();
@@ -311,7 +314,7 @@ fn retention_releases_imported_messages_in_bounded_steps() {
         content: content(ONE),
         options: MessageOptions::default(),
     };
-    let import = Action::ImportMessages {
+    let import = ChatAction::ImportMessages {
         conversation: private(),
         messages: (0..150).map(message).collect(),
     };
@@ -322,7 +325,7 @@ fn retention_releases_imported_messages_in_bounded_steps() {
     assert_eq!(world.references(ONE), Some(151));
     world.chat(
         None,
-        Action::Configure(Settings { retention: Some(4 * HOUR), ..Settings::default() }),
+        ChatAction::Configure(Settings { retention: Some(4 * HOUR), ..Settings::default() }),
     );
     world.wait(Duration::ZERO);
     assert_eq!(world.references(ONE), Some(1));
@@ -333,7 +336,7 @@ fn retention_releases_imported_messages_in_bounded_steps() {
 #[test]
 fn a_dismissed_group_releases_its_files() {
     let mut world = World::with_file();
-    let group = |action| Action::Group { group: "team".parse().unwrap(), action };
+    let group = |action| ChatAction::Group { group: "team".parse().unwrap(), action };
     let (key, info) = (ClientKey::default(), im::group::GroupInfo::default());
     let new =
         NewGroup { key, kind: GroupKind::Public, info, rules: None, members: BTreeSet::new() };
@@ -348,7 +351,7 @@ fn a_deleted_account_releases_its_own_messages_for_good() {
     let mut world = World::with_file();
     world.send("ada", private(), content(ONE), None);
     world.send("bob", private(), content(ONE), None);
-    world.chat(None, Action::Account { user: user("ada"), action: AccountAction::Delete });
+    world.chat(None, ChatAction::Account { user: user("ada"), action: AccountAction::Delete });
     world.wait(9 * HOUR);
     world.change(1, MessageAction::Pin { on: true });
     assert_eq!(world.references(ONE), Some(1));
@@ -367,14 +370,14 @@ fn an_avatar_is_held_until_it_is_replaced_or_its_account_is_deleted() {
 
     world.set_avatar("ada", "https://example.org/ada.jpg");
     assert_eq!(world.references(ONE), Some(1));
-    world.chat(None, Action::Account { user: user("bob"), action: AccountAction::Delete });
+    world.chat(None, ChatAction::Account { user: user("bob"), action: AccountAction::Delete });
     world.check_ends();
 }
 
 #[test]
 fn a_group_holds_its_avatar_and_custom_fields_until_it_is_dismissed() {
     let mut world = World::with_file();
-    let group = |action| Action::Group { group: "team".parse().unwrap(), action };
+    let group = |action| ChatAction::Group { group: "team".parse().unwrap(), action };
     let info = im::group::GroupInfo { avatar: format!("stoa:{ONE}"), ..Default::default() };
     let key = ClientKey::default();
     let new =
@@ -422,9 +425,9 @@ fn below_level_4_avatars_and_custom_messages_hold_nothing() {
         content: custom(&ONE.to_string()),
         options: MessageOptions::default(),
     };
-    for action in [avatar_change("ada", &format!("stoa:{ONE}")), Action::Send(Box::new(send))] {
+    for action in [avatar_change("ada", &format!("stoa:{ONE}")), ChatAction::Send(Box::new(send))] {
         let actor = Actor::Backend { user: Some(user("ada")) };
-        let command = crate::encode::<Chat>(&im::Command { actor, action }).unwrap();
+        let command = crate::encode::<Chat>(&im::ChatCommand { actor, action }).unwrap();
         let Replica { machine, rows, at } = &mut world.replica;
         let mut batch = Batch::new();
         machine.apply(&*rows, *at, Level::LIBRARY, &command, &mut batch).unwrap();
@@ -448,11 +451,11 @@ fn only_the_node_that_has_an_upload_completes_it() {
     let mut world = World::new();
     world.create(ONE, Some(10)).unwrap();
     for to in [2, 3] {
-        world.files(&Command::Move { file: ONE, from: NodeId(1), to: NodeId(to) }).unwrap();
+        world.files(&FileCommand::Move { file: ONE, from: NodeId(1), to: NodeId(to) }).unwrap();
     }
     assert_eq!(world.store(ONE, 1), Err(ErrorCode::UploadLocked));
     world.store(ONE, 2).unwrap();
-    let copied = Command::Copied { file: ONE, to: NodeId(3), lost: vec![NodeId(1)] };
+    let copied = FileCommand::Copied { file: ONE, to: NodeId(3), lost: vec![NodeId(1)] };
     world.files(&copied).unwrap();
     assert_eq!(world.files(&copied).unwrap().stored().unwrap().nodes, [NodeId(2), NodeId(3)]);
 }

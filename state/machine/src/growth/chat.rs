@@ -1,7 +1,7 @@
 //! Which commands of chat add data.
 
 use proto::im::{
-    Action, Command, Content,
+    ChatAction, ChatCommand, Content,
     command::{
         AccountAction, ConversationAction, FriendGroupAction, GroupAction, MessageAction,
         RelationAction,
@@ -11,30 +11,30 @@ use proto::im::{
 use super::Growth;
 use crate::call_message;
 
-impl Growth for Command {
+impl Growth for ChatCommand {
     fn adds_data(&self) -> bool {
         match self.action.unguarded() {
             // A guard within a guard is refused. A key's rows are few, and replace older ones.
-            Action::Guarded { .. } => false,
-            Action::Send(send) => !begins_call(&send.content),
-            Action::Schedule { .. }
-            | Action::ImportAccounts { .. }
-            | Action::ImportFriends { .. }
-            | Action::ImportGroups { .. }
-            | Action::ImportHistory { .. }
-            | Action::ImportMessages { .. } => true,
-            Action::Account { action, .. } => action.adds_data(),
-            Action::Relation { action, .. } => action.adds_data(),
-            Action::FriendGroup(action) => action.adds_data(),
-            Action::Group { action, .. } => action.adds_data(),
-            Action::Message { action, .. } => action.adds_data(),
-            Action::Conversation { action, .. } => action.adds_data(),
+            ChatAction::Guarded { .. } => false,
+            ChatAction::Send(send) => !begins_call(&send.content),
+            ChatAction::Schedule { .. }
+            | ChatAction::ImportAccounts { .. }
+            | ChatAction::ImportFriends { .. }
+            | ChatAction::ImportGroups { .. }
+            | ChatAction::ImportHistory { .. }
+            | ChatAction::ImportMessages { .. } => true,
+            ChatAction::Account { action, .. } => action.adds_data(),
+            ChatAction::Relation { action, .. } => action.adds_data(),
+            ChatAction::FriendGroup(action) => action.adds_data(),
+            ChatAction::Group { action, .. } => action.adds_data(),
+            ChatAction::Message { action, .. } => action.adds_data(),
+            ChatAction::Conversation { action, .. } => action.adds_data(),
             // `Expire` also sends the scheduled messages, whose content is stored already.
-            Action::Expire { .. }
-            | Action::Configure(_)
-            | Action::Live { .. }
-            | Action::DeliveredMany(_)
-            | Action::CancelScheduled(_) => false,
+            ChatAction::Expire { .. }
+            | ChatAction::Configure(_)
+            | ChatAction::Live { .. }
+            | ChatAction::DeliveredMany(_)
+            | ChatAction::CancelScheduled(_) => false,
         }
     }
 }

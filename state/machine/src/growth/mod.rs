@@ -33,8 +33,8 @@ macro_rules! never_adds_data {
 }
 
 never_adds_data![
-    proto::room::Command,
-    Vec<proto::room::Command>,
-    proto::egress::Command,
-    proto::ingress::Command,
+    proto::room::RoomCommand,
+    Vec<proto::room::RoomCommand>,
+    proto::egress::EgressCommand,
+    proto::ingress::IngressCommand,
 ];

@@ -21,7 +21,10 @@ use proto::{
 };
 
 pub use self::{
-    model::{Action, Command, Job, JobId, JobKind, Policy, Report, Status, create, put, remove},
+    model::{
+        AttemptReport, Job, JobAction, JobCommand, JobId, JobKind, JobPolicy, JobStatus, create,
+        put, remove,
+    },
     table::JobTable,
 };
 use crate::{Domain, Growth, State, Table, Tick, Transaction, key};
@@ -66,35 +69,35 @@ pub struct Jobs;
 impl Domain for Jobs {
     const TAG: u8 = 4;
     const TRACE_NAME: &'static str = "state::jobs::Jobs";
-    type Command = Command;
+    type Command = JobCommand;
     /// The job before the command.
     type Output = Option<Box<Job>>;
     type Reject = NodeError;
     /// A job that changed.
     type Event = JobId;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &JobCommand) -> Level {
         Level::JOBS
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, NodeError> {
-        let Command { job: id, action } = command;
+    fn apply(tx: &mut Transaction<'_>, command: JobCommand) -> Result<Self::Output, NodeError> {
+        let JobCommand { job: id, action } = command;
         let before = tx.state().jobs.get(&id).cloned();
         let after = match (action, before.clone()) {
-            (Action::Put { spec, replace, .. }, Some(job))
+            (JobAction::Put { spec, replace, .. }, Some(job))
                 if !job.is_finished() && (!replace || job.spec == spec) =>
             {
                 Some(job)
             }
-            (Action::Put { spec, policy, .. }, _) => Some(queue(tx, &id, spec, policy)?),
-            (Action::Remove, _) | (_, None) => None,
-            (Action::Claim { node, instead_of }, Some(job)) => {
+            (JobAction::Put { spec, policy, .. }, _) => Some(queue(tx, &id, spec, policy)?),
+            (JobAction::Remove, _) | (_, None) => None,
+            (JobAction::Claim { node, instead_of }, Some(job)) => {
                 Some(claim(tx, job, node, instead_of))
             }
-            (Action::Report { epoch, report }, Some(job)) => {
+            (JobAction::Report { epoch, report }, Some(job)) => {
                 Some(on_report(tx.at, job, epoch, report)?)
             }
-            (Action::Expire, Some(job)) => expire(tx.at, job),
+            (JobAction::Expire, Some(job)) => expire(tx.at, job),
         };
         if after != before {
             write(tx, id, after);
@@ -102,7 +105,7 @@ impl Domain for Jobs {
         Ok(before.map(Box::new))
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<JobCommand> {
         let jobs = &tick.state.jobs;
         let lost_nodes = jobs.holders().filter(|node| !tick.reachable.contains(node));
         let releases = lost_nodes
@@ -110,12 +113,12 @@ impl Domain for Jobs {
             .filter(|job| !is_expired(job, tick.now))
             .filter_map(|job| Some(Self::release(job.id.clone(), job.lease()?.epoch)));
 
-        let expire = |id: &JobId| Command { job: id.clone(), action: Action::Expire };
+        let expire = |id: &JobId| JobCommand { job: id.clone(), action: JobAction::Expire };
         releases.chain(jobs.expired(tick.now).map(expire)).take(DUE_MAX).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for JobCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -134,12 +137,12 @@ impl Leased for Jobs {
         state.jobs.held_by(node, kind).filter_map(|job| Some((&job.id, job.lease()?)))
     }
 
-    fn claim(job: JobId, node: NodeId, instead_of: Option<u64>) -> Command {
-        Command { job, action: Action::Claim { node, instead_of } }
+    fn claim(job: JobId, node: NodeId, instead_of: Option<u64>) -> JobCommand {
+        JobCommand { job, action: JobAction::Claim { node, instead_of } }
     }
 
-    fn release(job: JobId, epoch: u64) -> Command {
-        Command { job, action: Action::Report { epoch, report: Report::Released } }
+    fn release(job: JobId, epoch: u64) -> JobCommand {
+        JobCommand { job, action: JobAction::Report { epoch, report: AttemptReport::Released } }
     }
 }
 
@@ -147,7 +150,7 @@ fn queue(
     tx: &Transaction<'_>,
     id: &JobId,
     spec: Vec<u8>,
-    policy: Policy,
+    policy: JobPolicy,
 ) -> Result<Job, NodeError> {
     check_size(&spec)?;
     let jobs = &tx.state().jobs;
@@ -160,7 +163,7 @@ fn queue(
         id: id.clone(),
         policy,
         created_at: tx.at,
-        status: Status::Queued { not_before: tx.at },
+        status: JobStatus::Queued { not_before: tx.at },
         attempts: 0,
         failures: 0,
         last_error: None,
@@ -171,48 +174,53 @@ fn queue(
 
 fn claim(tx: &mut Transaction<'_>, job: Job, node: NodeId, instead_of: Option<u64>) -> Job {
     let is_free = match job.status {
-        Status::Queued { not_before } => instead_of.is_none() && not_before <= tx.at,
-        Status::Running(lease) => instead_of == Some(lease.epoch),
-        Status::Finished { .. } => false,
+        JobStatus::Queued { not_before } => instead_of.is_none() && not_before <= tx.at,
+        JobStatus::Running(lease) => instead_of == Some(lease.epoch),
+        JobStatus::Finished { .. } => false,
     };
     if !is_free || is_expired(&job, tx.at) {
         return job;
     }
     let epoch = EPOCH.get(tx, &[]).unwrap_or_default() + 1;
     EPOCH.put(tx, &[], &epoch);
-    let status = Status::Running(Lease { node, epoch, since: tx.at });
+    let status = JobStatus::Running(Lease { node, epoch, since: tx.at });
     Job { status, attempts: job.attempts.saturating_add(1), ..job }
 }
 
-fn on_report(at: LogTime, mut job: Job, epoch: u64, report: Report) -> Result<Job, NodeError> {
+fn on_report(
+    at: LogTime,
+    mut job: Job,
+    epoch: u64,
+    report: AttemptReport,
+) -> Result<Job, NodeError> {
     if job.lease().is_none_or(|lease| lease.epoch != epoch) {
         return Ok(job);
     }
     match report {
-        Report::Checkpoint(checkpoint) => {
+        AttemptReport::Checkpoint(checkpoint) => {
             check_size(&checkpoint)?;
             job.checkpoint = Some(checkpoint);
         }
-        Report::Released => job.status = Status::Queued { not_before: at },
-        Report::Failed(error) => {
+        AttemptReport::Released => job.status = JobStatus::Queued { not_before: at },
+        AttemptReport::Failed(error) => {
             let (error, policy) = (shortened(error), job.policy);
             let pause = Backoff::new(policy.backoff, policy.backoff_max).delay(job.failures);
             job.failures = job.failures.saturating_add(1);
             job.status = if job.failures < policy.failures_max {
-                Status::Queued { not_before: at + pause }
+                JobStatus::Queued { not_before: at + pause }
             } else {
-                Status::Finished { at, result: Err(error.clone()) }
+                JobStatus::Finished { at, result: Err(error.clone()) }
             };
             job.last_error = Some(error);
         }
-        Report::Finished(result) => {
+        AttemptReport::Finished(result) => {
             // Rejecting an output would leave the job running for ever.
             let checked = |output: Vec<u8>| match check_size(&output) {
                 Ok(()) => Ok(output),
                 Err(error) => Err(error.message),
             };
             job.status =
-                Status::Finished { at, result: result.map_err(shortened).and_then(checked) };
+                JobStatus::Finished { at, result: result.map_err(shortened).and_then(checked) };
         }
     }
     Ok(job)
@@ -226,7 +234,7 @@ fn expire(at: LogTime, job: Job) -> Option<Job> {
     if !is_expired(&job, at) {
         return Some(job);
     }
-    let status = Status::Finished { at, result: Err("the deadline has passed".into()) };
+    let status = JobStatus::Finished { at, result: Err("the deadline has passed".into()) };
     (!job.is_finished()).then_some(Job { status, ..job })
 }
 

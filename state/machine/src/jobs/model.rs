@@ -39,7 +39,7 @@ impl JobId {
 
 /// Where and how often a job is attempted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Policy {
+pub struct JobPolicy {
     /// The job fails with this many failed attempts. A lost lease is no failure.
     pub failures_max: u32,
     /// The pause after the first failure; it doubles with each further one.
@@ -54,7 +54,7 @@ pub struct Policy {
     pub prefer: Option<NodeId>,
 }
 
-impl Default for Policy {
+impl Default for JobPolicy {
     fn default() -> Self {
         Self {
             failures_max: u32::MAX,
@@ -69,7 +69,7 @@ impl Default for Policy {
 
 /// Where a job stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Status {
+pub enum JobStatus {
     /// It waits for a node.
     Queued {
         /// The end of its back-off.
@@ -92,11 +92,11 @@ pub struct Job {
     /// Its name.
     pub id: JobId,
     /// Its retry policy.
-    pub policy: Policy,
+    pub policy: JobPolicy,
     /// When it was created.
     pub created_at: LogTime,
     /// Where it stands.
-    pub status: Status,
+    pub status: JobStatus,
     /// How often it was leased.
     pub attempts: u32,
     /// How many attempts failed.
@@ -112,22 +112,22 @@ impl Job {
     #[must_use]
     pub const fn lease(&self) -> Option<Lease> {
         match self.status {
-            Status::Running(lease) => Some(lease),
-            Status::Queued { .. } | Status::Finished { .. } => None,
+            JobStatus::Running(lease) => Some(lease),
+            JobStatus::Queued { .. } | JobStatus::Finished { .. } => None,
         }
     }
 
     /// Whether it is over.
     #[must_use]
     pub const fn is_finished(&self) -> bool {
-        matches!(self.status, Status::Finished { .. })
+        matches!(self.status, JobStatus::Finished { .. })
     }
 
     /// When it fails for its deadline or, once it is over, is forgotten.
     pub(super) fn expires_at(&self) -> Option<LogTime> {
         match self.status {
-            Status::Finished { at, .. } => Some(at + self.policy.keep_for),
-            Status::Queued { .. } | Status::Running(_) => self.policy.deadline,
+            JobStatus::Finished { at, .. } => Some(at + self.policy.keep_for),
+            JobStatus::Queued { .. } | JobStatus::Running(_) => self.policy.deadline,
         }
     }
 
@@ -146,7 +146,7 @@ impl Job {
     /// The output, once it has succeeded.
     #[must_use]
     pub fn output<K: JobKind>(&self) -> Option<K::Output> {
-        let Status::Finished { result: Ok(output), .. } = &self.status else { return None };
+        let JobStatus::Finished { result: Ok(output), .. } = &self.status else { return None };
         self.decode::<K, _>(output)
     }
 
@@ -157,23 +157,23 @@ impl Job {
 
 /// A command about a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct JobCommand {
     /// The job.
     pub job: JobId,
     /// The change.
-    pub action: Action,
+    pub action: JobAction,
 }
 
 /// A change of a job. Applied twice in a row, each has the effect of one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum JobAction {
     /// Queues a job. An unfinished one of the name stays, unless `replace` is set and its spec
     /// differs.
     Put {
         /// The encoded spec.
         spec: Vec<u8>,
         /// The retry policy.
-        policy: Policy,
+        policy: JobPolicy,
         /// Whether another spec restarts the job.
         replace: bool,
     },
@@ -191,15 +191,15 @@ pub enum Action {
         /// The holder's epoch.
         epoch: u64,
         /// The report.
-        report: Report,
+        report: AttemptReport,
     },
-    /// Fails it after its deadline, or forgets its result after [`Policy::keep_for`].
+    /// Fails it after its deadline, or forgets its result after [`JobPolicy::keep_for`].
     Expire,
 }
 
 /// What becomes of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Report {
+pub enum AttemptReport {
     /// It goes on; the next attempt would start from here.
     Checkpoint(Vec<u8>),
     /// It ends without a fault, and any node may claim the job.
@@ -210,7 +210,7 @@ pub enum Report {
     Finished(Result<Vec<u8>, String>),
 }
 
-impl Report {
+impl AttemptReport {
     /// A checkpoint.
     #[must_use]
     pub fn checkpoint<K: JobKind>(checkpoint: &K::Checkpoint) -> Self {
@@ -226,20 +226,20 @@ impl Report {
 
 /// The command that queues a job, or restarts it with another spec.
 #[must_use]
-pub fn put<K: JobKind>(name: &str, spec: &K::Spec, policy: Policy) -> Command {
-    let action = Action::Put { spec: encode(spec), policy, replace: true };
-    Command { job: JobId::of::<K>(name), action }
+pub fn put<K: JobKind>(name: &str, spec: &K::Spec, policy: JobPolicy) -> JobCommand {
+    let action = JobAction::Put { spec: encode(spec), policy, replace: true };
+    JobCommand { job: JobId::of::<K>(name), action }
 }
 
 /// The command that queues a job unless one of the name is unfinished.
 #[must_use]
-pub fn create<K: JobKind>(name: &str, spec: &K::Spec, policy: Policy) -> Command {
-    let action = Action::Put { spec: encode(spec), policy, replace: false };
-    Command { job: JobId::of::<K>(name), action }
+pub fn create<K: JobKind>(name: &str, spec: &K::Spec, policy: JobPolicy) -> JobCommand {
+    let action = JobAction::Put { spec: encode(spec), policy, replace: false };
+    JobCommand { job: JobId::of::<K>(name), action }
 }
 
 /// The command that cancels a job.
 #[must_use]
-pub fn remove<K: JobKind>(name: &str) -> Command {
-    Command { job: JobId::of::<K>(name), action: Action::Remove }
+pub fn remove<K: JobKind>(name: &str) -> JobCommand {
+    JobCommand { job: JobId::of::<K>(name), action: JobAction::Remove }
 }

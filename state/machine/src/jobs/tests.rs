@@ -7,8 +7,8 @@ use proptest::{prelude::*, test_runner::RngSeed};
 use proto::{error::ErrorCode, id::NodeId, level::Level, time::LogTime};
 
 use super::{
-    Action, Command, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind, Jobs, Leased as _, Policy,
-    Report, Status, VALUE_BYTES_MAX, create, put, remove,
+    AttemptReport, JOBS_OF_KIND_LEGACY_MAX, Job, JobAction, JobCommand, JobId, JobKind, JobPolicy,
+    JobStatus, Jobs, Leased as _, VALUE_BYTES_MAX, create, put, remove,
 };
 use crate::{CORE_DOMAINS, Machine, testing::Replica};
 
@@ -26,7 +26,7 @@ fn id() -> JobId {
 }
 
 impl Replica {
-    fn with_job(policy: Policy) -> Self {
+    fn with_job(policy: JobPolicy) -> Self {
         let mut replica = Self::new(CORE_DOMAINS);
         replica.apply::<Jobs>(&put::<Count>("sheep", &7, policy)).unwrap();
         replica
@@ -42,24 +42,24 @@ impl Replica {
         self.job()?.lease().filter(|lease| lease.node == NodeId(node)).map(|lease| lease.epoch)
     }
 
-    fn report(&mut self, epoch: u64, report: Report) {
-        self.apply::<Jobs>(&Command { job: id(), action: Action::Report { epoch, report } })
+    fn report(&mut self, epoch: u64, report: AttemptReport) {
+        self.apply::<Jobs>(&JobCommand { job: id(), action: JobAction::Report { epoch, report } })
             .unwrap();
     }
 }
 
 #[test]
 fn a_lost_nodes_job_goes_on_from_its_checkpoint_and_that_node_is_fenced_off() {
-    let mut replica = Replica::with_job(Policy { failures_max: 1, ..Policy::default() });
+    let mut replica = Replica::with_job(JobPolicy { failures_max: 1, ..JobPolicy::default() });
     let first = replica.claim(1).unwrap();
     assert_eq!(replica.claim(2), None);
-    replica.report(first, Report::checkpoint::<Count>(&3));
+    replica.report(first, AttemptReport::checkpoint::<Count>(&3));
     assert_eq!((replica.tick(&[2, 1]), replica.tick(&[2])), (0, 1));
     let second = replica.claim(2).unwrap();
-    replica.report(first, Report::checkpoint::<Count>(&4));
-    replica.report(first, Report::done::<Count>(&0));
+    replica.report(first, AttemptReport::checkpoint::<Count>(&4));
+    replica.report(first, AttemptReport::done::<Count>(&0));
     assert_eq!(replica.job().unwrap().checkpoint::<Count>(), Some(3));
-    replica.report(second, Report::done::<Count>(&7));
+    replica.report(second, AttemptReport::done::<Count>(&7));
     let job = replica.job().unwrap();
     assert_eq!((job.output::<Count>(), job.attempts, job.failures), (Some(7), 2, 0));
 }
@@ -68,12 +68,12 @@ fn a_lost_nodes_job_goes_on_from_its_checkpoint_and_that_node_is_fenced_off() {
 fn the_backoff_doubles_up_to_its_limit_and_the_last_failure_is_the_result() {
     let backoff_max = Duration::from_secs(5);
     let mut replica =
-        Replica::with_job(Policy { failures_max: 5, backoff_max, ..Policy::default() });
+        Replica::with_job(JobPolicy { failures_max: 5, backoff_max, ..JobPolicy::default() });
     let mut pauses = Vec::new();
     while let Some(epoch) = replica.claim(1) {
-        replica.report(epoch, Report::Failed(epoch.to_string()));
+        replica.report(epoch, AttemptReport::Failed(epoch.to_string()));
         assert_eq!(replica.claim(1), None);
-        if let Status::Queued { not_before } = replica.job().unwrap().status {
+        if let JobStatus::Queued { not_before } = replica.job().unwrap().status {
             pauses.push(not_before.since(replica.at).as_secs());
             replica.at = not_before;
         }
@@ -81,18 +81,18 @@ fn the_backoff_doubles_up_to_its_limit_and_the_last_failure_is_the_result() {
     assert_eq!(pauses, [1, 2, 4, 5]);
     assert_eq!(
         replica.job().unwrap().status,
-        Status::Finished { at: replica.at, result: Err("5".into()) }
+        JobStatus::Finished { at: replica.at, result: Err("5".into()) }
     );
 }
 
 #[test]
 fn a_deadline_fails_a_running_job_and_its_result_is_forgotten_later() {
-    let policy = Policy { deadline: Some(LogTime(100)), ..Policy::default() };
+    let policy = JobPolicy { deadline: Some(LogTime(100)), ..JobPolicy::default() };
     let mut replica = Replica::with_job(policy);
     replica.claim(1).unwrap();
     replica.at = LogTime(100);
     assert_eq!((replica.tick(&[1]), replica.tick(&[1])), (1, 0));
-    assert!(matches!(replica.job().unwrap().status, Status::Finished { result: Err(_), .. }));
+    assert!(matches!(replica.job().unwrap().status, JobStatus::Finished { result: Err(_), .. }));
     replica.at = replica.at + policy.keep_for;
     replica.tick(&[1]);
     assert_eq!(replica.job(), None);
@@ -100,7 +100,7 @@ fn a_deadline_fails_a_running_job_and_its_result_is_forgotten_later() {
 
 #[test]
 fn only_a_put_of_another_spec_restarts_a_job() {
-    let (mut replica, policy) = (Replica::with_job(Policy::default()), Policy::default());
+    let (mut replica, policy) = (Replica::with_job(JobPolicy::default()), JobPolicy::default());
     replica.claim(1).unwrap();
     for (command, spec) in [
         (put::<Count>("sheep", &7, policy), 7),
@@ -116,19 +116,19 @@ fn only_a_put_of_another_spec_restarts_a_job() {
 #[test]
 fn an_oversized_checkpoint_is_refused_and_an_oversized_output_fails_the_job() {
     let (mut replica, large) =
-        (Replica::with_job(Policy::default()), [0].repeat(VALUE_BYTES_MAX + 1));
+        (Replica::with_job(JobPolicy::default()), [0].repeat(VALUE_BYTES_MAX + 1));
     let epoch = replica.claim(1).unwrap();
-    let action = Action::Report { epoch, report: Report::Checkpoint(large.clone()) };
-    let refused = replica.apply::<Jobs>(&Command { job: id(), action });
+    let action = JobAction::Report { epoch, report: AttemptReport::Checkpoint(large.clone()) };
+    let refused = replica.apply::<Jobs>(&JobCommand { job: id(), action });
     assert_eq!(refused.unwrap_err().code, ErrorCode::RequestTooLarge);
-    replica.report(epoch, Report::Finished(Ok(large)));
-    assert!(matches!(replica.job().unwrap().status, Status::Finished { result: Err(_), .. }));
+    replica.report(epoch, AttemptReport::Finished(Ok(large)));
+    assert!(matches!(replica.job().unwrap().status, JobStatus::Finished { result: Err(_), .. }));
 }
 
 #[test]
 fn a_kind_outgrows_the_limit_of_released_programs_only_at_level_4() {
     let mut replica = Replica::new(CORE_DOMAINS);
-    let numbered = |number: usize| put::<Count>(&number.to_string(), &7, Policy::default());
+    let numbered = |number: usize| put::<Count>(&number.to_string(), &7, JobPolicy::default());
     for number in 0..JOBS_OF_KIND_LEGACY_MAX {
         replica.apply_at::<Jobs>(Level::LIBRARY, &numbered(number)).unwrap();
     }
@@ -145,7 +145,8 @@ fn jobs_are_found_by_kind_and_holder_and_those_of_every_lost_node_are_released()
     for kind in ["a", "b"] {
         for node in [0, 1, 2, u16::MAX] {
             let job = JobId { kind: kind.into(), name: node.to_string() };
-            let queue = Command { job: job.clone(), ..put::<Count>("", &7, Policy::default()) };
+            let queue =
+                JobCommand { job: job.clone(), ..put::<Count>("", &7, JobPolicy::default()) };
             replica.apply::<Jobs>(&queue).unwrap();
             replica.apply::<Jobs>(&Jobs::claim(job, NodeId(node), None)).unwrap();
         }
@@ -170,15 +171,15 @@ proptest! {
         let (mut replica, mut last) = (Replica::new(CORE_DOMAINS), 0_u64);
         for (kind, small) in steps {
             let epoch = last.saturating_sub(u64::from(small / 2));
-            let report = |report| Command { job: id(), action: Action::Report { epoch, report } };
+            let report = |report| JobCommand { job: id(), action: JobAction::Report { epoch, report } };
             let command = match kind {
-                0 => put::<Count>("sheep", &small.into(), Policy::default()),
+                0 => put::<Count>("sheep", &small.into(), JobPolicy::default()),
                 1 => remove::<Count>("sheep"),
                 2 | 3 => Jobs::claim(id(), NodeId(small), None),
                 4 => Jobs::claim(id(), NodeId(small), Some(epoch)),
-                5 => report(Report::Released),
-                6 => report(Report::Failed("broken".into())),
-                _ => report(Report::done::<Count>(&1)),
+                5 => report(AttemptReport::Released),
+                6 => report(AttemptReport::Failed("broken".into())),
+                _ => report(AttemptReport::done::<Count>(&1)),
             };
             replica.at = replica.at + Duration::from_millis(600);
             let before = replica.apply::<Jobs>(&command).unwrap().and_then(|job| job.lease());

@@ -24,12 +24,15 @@ use proto::{
 use self::queues::{Head, Receiver};
 pub use self::{
     kind::WebhookKind,
-    model::{Ack, Cause, Command, Delivery, Entry, Event, Payload, ReceiverId, Subject, Webhook},
+    model::{
+        Ack, Cause, Delivery, Entry, OutboxCommand, OutboxEvent, Payload, ReceiverId, Subject,
+        Webhook,
+    },
     queues::{BACKLOG_MAX, Backlog, QUEUE_MAX, backlog, front, oldest, queues},
 };
 use crate::{
     Domain, Growth, State, Tick, Transaction,
-    jobs::{self, JobKind as _, Jobs, Policy, Status},
+    jobs::{self, JobKind as _, JobPolicy, JobStatus, Jobs},
 };
 
 /// Most receivers of a cluster.
@@ -47,38 +50,40 @@ pub struct Outbox;
 impl Domain for Outbox {
     const TAG: u8 = 5;
     const TRACE_NAME: &'static str = "state::outbox::Outbox";
-    type Command = Command;
+    type Command = OutboxCommand;
     type Output = ();
     type Reject = NodeError;
-    type Event = Event;
+    type Event = OutboxEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &OutboxCommand) -> Level {
         Level::JOBS
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: OutboxCommand) -> Result<(), NodeError> {
         let mut head = Head::read(tx);
         match command {
-            Command::Register { receivers, seed } => {
+            OutboxCommand::Register { receivers, seed } => {
                 head.seed = seed;
                 receivers.into_iter().for_each(|id| register(tx, &mut head, id));
             }
-            Command::Append { webhooks, except } => {
+            OutboxCommand::Append { webhooks, except } => {
                 webhooks.iter().for_each(|webhook| append(tx, &mut head, webhook, &except));
             }
-            Command::Import { receiver, entries } => import(tx, &mut head, receiver, &entries),
-            Command::Acknowledge { receiver, acks } => {
+            OutboxCommand::Import { receiver, entries } => {
+                import(tx, &mut head, receiver, &entries)
+            }
+            OutboxCommand::Acknowledge { receiver, acks } => {
                 if let Some(receiver) = head.receiver(receiver) {
                     acks.into_iter().for_each(|ack| receiver.remove(tx, ack));
                 }
             }
-            Command::Expire(receiver) => expire(tx, &mut head, receiver),
+            OutboxCommand::Expire(receiver) => expire(tx, &mut head, receiver),
         }
         head.write(tx);
         Ok(())
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         let cause = Cause::of_room(events, &tx.connecting);
         record(tx, cause);
     }
@@ -87,7 +92,7 @@ impl Domain for Outbox {
         queues::rewrite_payloads(tx, from, |payload| payload.erase(people))
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<OutboxCommand> {
         let has_expired = |receiver: &Receiver| {
             let oldest = || queues::index(tick.rows, receiver.id, 1).pop();
             receiver.backlog.entries > 0
@@ -95,11 +100,11 @@ impl Domain for Outbox {
         };
         let is_due = |it: &Receiver| is_abandoned(tick.state, it, tick.now) || has_expired(it);
         let due = Head::read(tick.rows).receivers.into_iter().filter(is_due);
-        due.map(|receiver| Command::Expire(receiver.id)).collect()
+        due.map(|receiver| OutboxCommand::Expire(receiver.id)).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for OutboxCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -112,11 +117,11 @@ pub fn failures(state: &State) -> Vec<String> {
     deliveries.filter_map(|job| job.checkpoint::<Delivery>().flatten()).collect()
 }
 
-pub(crate) fn on_egress(tx: &mut Transaction<'_>, event: &egress::Event) {
+pub(crate) fn on_egress(tx: &mut Transaction<'_>, event: &egress::EgressEvent) {
     record(tx, Cause::of_egress(event));
 }
 
-pub(crate) fn on_ingress(tx: &mut Transaction<'_>, event: &ingress::Event) {
+pub(crate) fn on_ingress(tx: &mut Transaction<'_>, event: &ingress::IngressEvent) {
     record(tx, Cause::of_ingress(event));
 }
 
@@ -159,7 +164,7 @@ fn record(tx: &mut Transaction<'_>, cause: Option<Cause>) {
         head.write(tx);
     }
     let registered = head.receivers.iter().map(|receiver| receiver.id).collect();
-    tx.emit::<Outbox>(vec![Event::Caused { at, cause: Arc::new(cause), registered }]);
+    tx.emit::<Outbox>(vec![OutboxEvent::Caused { at, cause: Arc::new(cause), registered }]);
 }
 
 /// The finaliser of SplitMix64, a bijection.
@@ -191,7 +196,7 @@ fn import(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId, entries: &[
     let first = head.count + 1;
     head.count += entries.len() as u64;
     let Some(receiver) = head.receiver(id) else {
-        return tx.emit::<Outbox>(vec![Event::Dropped(entries.len() as u64)]);
+        return tx.emit::<Outbox>(vec![OutboxEvent::Dropped(entries.len() as u64)]);
     };
     for (sequence, entry) in (first..).zip(entries) {
         receiver.push(tx, sequence, entry.dropped_before, &entry.webhook);
@@ -212,7 +217,7 @@ fn expire(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId) {
         receiver.remove(tx, Ack { sequence: entry.sequence, is_accepted: false });
     }
     if !expired.is_empty() {
-        tx.emit::<Outbox>(vec![Event::Dropped(expired.len() as u64)]);
+        tx.emit::<Outbox>(vec![OutboxEvent::Dropped(expired.len() as u64)]);
     }
     if is_abandoned && receiver.backlog.entries == 0 {
         head.receivers.retain(|receiver| receiver.id != id);
@@ -222,9 +227,9 @@ fn expire(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId) {
 
 fn is_abandoned(state: &State, receiver: &Receiver, now: LogTime) -> bool {
     let served_until = match state.jobs.get(&receiver.id.job()).map(|job| &job.status) {
-        Some(Status::Running(_)) => return false,
-        Some(Status::Queued { not_before }) => receiver.registered_at.max(*not_before),
-        Some(Status::Finished { .. }) | None => receiver.registered_at,
+        Some(JobStatus::Running(_)) => return false,
+        Some(JobStatus::Queued { not_before }) => receiver.registered_at.max(*not_before),
+        Some(JobStatus::Finished { .. }) | None => receiver.registered_at,
     };
     served_until + AGE_MAX <= now
 }
@@ -232,7 +237,7 @@ fn is_abandoned(state: &State, receiver: &Receiver, now: LogTime) -> bool {
 fn create_job(tx: &mut Transaction<'_>, id: ReceiverId) {
     // Never rejected: the spec is small, and there is room for every receiver's job.
     const { assert!(RECEIVERS_MAX <= jobs::JOBS_OF_KIND_LEGACY_MAX) };
-    let _ = Jobs::apply(tx, jobs::create::<Delivery>(&id.job().name, &id, Policy::default()));
+    let _ = Jobs::apply(tx, jobs::create::<Delivery>(&id.job().name, &id, JobPolicy::default()));
 }
 
 fn remove_job(tx: &mut Transaction<'_>, id: ReceiverId) {

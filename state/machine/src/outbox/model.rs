@@ -115,7 +115,7 @@ pub struct Ack {
 
 /// A change of the outbox. Applied twice, it at worst repeats webhooks under their ids.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum OutboxCommand {
     /// Stores webhooks for these receivers from now on, as far as there is room for receivers.
     Register {
         /// The receivers.
@@ -151,7 +151,7 @@ pub enum Command {
 
 /// What the nodes that deliver act on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum OutboxEvent {
     /// A command caused webhooks. The leader delivers them from memory to those of its receivers
     /// that are not registered: at level 0, to all.
     Caused {
@@ -173,7 +173,7 @@ pub enum Event {
 pub enum Cause {
     /// Events of one room command. A participant who left before its media came up has the state
     /// `Joined` in them.
-    Room(Vec<room::Event>),
+    Room(Vec<room::RoomEvent>),
     /// Anything else.
     Other(Box<Payload>),
 }

@@ -7,7 +7,7 @@ use proto::{
     id::{Identity, ParticipantSid, RoomName},
     ingress::{self, Input},
     room::{
-        Event, LeaveReason, Participant, ParticipantState, Publication, Room, event::EventKind,
+        LeaveReason, Participant, ParticipantState, Publication, Room, RoomEvent, event::EventKind,
         model::Audience,
     },
 };
@@ -50,12 +50,12 @@ impl Cause {
     }
 
     /// `connecting` names participants whose media had not come up before the events.
-    pub(super) fn of_room(events: &[Event], connecting: &[ParticipantSid]) -> Option<Self> {
-        let has_webhook = |event: &Event| kind_of(&event.kind).is_some();
-        let is_needed = |event: &&Event| {
+    pub(super) fn of_room(events: &[RoomEvent], connecting: &[ParticipantSid]) -> Option<Self> {
+        let has_webhook = |event: &RoomEvent| kind_of(&event.kind).is_some();
+        let is_needed = |event: &&RoomEvent| {
             has_webhook(event) || matches!(event.kind, EventKind::ParticipantJoined(_))
         };
-        let with_state = |mut event: Event| {
+        let with_state = |mut event: RoomEvent| {
             if let EventKind::ParticipantLeft(gone, _) = &mut event.kind
                 && connecting.contains(&gone.sid)
             {
@@ -68,7 +68,7 @@ impl Cause {
         events.iter().any(has_webhook).then(needed)
     }
 
-    pub(super) fn of_egress(event: &egress::Event) -> Option<Self> {
+    pub(super) fn of_egress(event: &egress::EgressEvent) -> Option<Self> {
         use egress::event::EventKind;
         let kind = match event.kind {
             EventKind::Started => WebhookKind::EgressStarted,
@@ -86,7 +86,7 @@ impl Cause {
         Some(Self::Other(Box::new(Payload::new(kind, room, Subject::Egress(egress)))))
     }
 
-    pub(super) fn of_ingress(event: &ingress::Event) -> Option<Self> {
+    pub(super) fn of_ingress(event: &ingress::IngressEvent) -> Option<Self> {
         use ingress::EventKind;
         let kind = match event.kind {
             EventKind::Started => WebhookKind::IngressStarted,
@@ -120,8 +120,8 @@ const fn kind_of(event: &EventKind) -> Option<WebhookKind> {
     })
 }
 
-fn room_payloads(state: &State, events: &[Event], mut visit: impl FnMut(Payload)) {
-    let Some(Event { room: name, .. }) = events.first() else { return };
+fn room_payloads(state: &State, events: &[RoomEvent], mut visit: impl FnMut(Payload)) {
+    let Some(RoomEvent { room: name, .. }) = events.first() else { return };
     let closed = events.iter().find_map(|event| match &event.kind {
         EventKind::RoomClosed(last, _) => {
             Some(Room { participants: 0, publishers: 0, recording: false, ..last.clone() })
@@ -159,7 +159,7 @@ fn disconnected(gone: &Participant) -> Participant {
 
 /// The participant who ends a track by leaving: the same identity may be back already, with another
 /// session.
-fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participant> {
+fn leaving<'a>(later: &'a [RoomEvent], identity: &Identity) -> Option<&'a Participant> {
     later.iter().find_map(|event| match &event.kind {
         EventKind::ParticipantLeft(gone, _) if gone.identity == *identity => Some(gone),
         _ => None,
@@ -167,7 +167,7 @@ fn leaving<'a>(later: &'a [Event], identity: &Identity) -> Option<&'a Participan
 }
 
 /// The numbers of participants and publishers after each event, from the room after the last.
-fn counts_after_each(last: &Room, events: &[Event]) -> Vec<(u32, u32)> {
+fn counts_after_each(last: &Room, events: &[RoomEvent]) -> Vec<(u32, u32)> {
     let (mut participants, mut publishers) = (last.participants, last.publishers);
     let mut counts = Vec::with_capacity(events.len());
     for event in events.iter().rev() {

@@ -5,7 +5,7 @@ use alloc::{collections::BTreeSet, vec, vec::Vec};
 use proto::{id::RoomName, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
-use super::{Ack, Entry, Event, Outbox, Payload, ReceiverId, Webhook};
+use super::{Ack, Entry, Outbox, OutboxEvent, Payload, ReceiverId, Webhook};
 use crate::{Table, Transaction, key};
 
 /// The most that waits for one receiver and one room. A full room with three tracks a participant
@@ -120,7 +120,7 @@ impl Receiver {
         let grown = queue.backlog.with(bytes, QUEUE_MAX).zip(self.backlog.with(bytes, BACKLOG_MAX));
         if let Some(grown) = grown.filter(|_| self.fits_into_meeting(tx, &room, bytes)) {
             if queue.backlog.entries == 0 {
-                tx.emit::<Outbox>(vec![Event::Queued(self.id, room.clone())]);
+                tx.emit::<Outbox>(vec![OutboxEvent::Queued(self.id, room.clone())]);
             }
             (queue.backlog, self.backlog) = grown;
             queue.lost_at_back = 0;
@@ -130,7 +130,7 @@ impl Receiver {
             INDEX.put(tx, &index_key(self.id, sequence), &index);
         } else {
             queue.lost_at_back = dropped_before.saturating_add(1);
-            tx.emit::<Outbox>(vec![Event::Dropped(1)]);
+            tx.emit::<Outbox>(vec![OutboxEvent::Dropped(1)]);
         }
         if queue.backlog.entries > 0 {
             QUEUES.put(tx, &queue_key, &queue);

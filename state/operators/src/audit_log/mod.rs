@@ -1,7 +1,7 @@
-//! The trail of who did what through console and API.
+//! The audit log of who did what through console and API.
 //!
-//! Nodes append their entries in batches. Each [`Share`] has a bound of its own, so that a busy
-//! back end, a password guesser or a lower role cannot push the admins' actions out. Within a
+//! Nodes append their entries in batches. Each [`AuditShare`] has a bound of its own, so that a
+//! busy back end, a password guesser or a lower role cannot push the admins' actions out. Within a
 //! full share, whoever has the most entries gives way.
 
 mod owners;
@@ -18,7 +18,7 @@ use state_machine::{Domain, Growth, Table, Tick, Transaction};
 pub use self::owners::ENTRIES_PER_OWNER_MIN;
 use crate::operators::Role;
 
-/// Most entries of one [`Share`]. A further one replaces the oldest of the largest owner.
+/// Most entries of one [`AuditShare`]. A further one replaces the oldest of the largest owner.
 pub const ENTRIES_PER_SHARE_MAX: u32 = 100_000;
 /// Most entries that one page looks at, whether they match or not.
 const SCANNED_MAX: usize = 5_000;
@@ -27,25 +27,25 @@ const EXPIRED_MAX: usize = 1_024;
 /// How long the oldest entry may outstay the retention, unseen. It makes expiry a rare command.
 const EXPIRY_SLACK: Duration = Duration::from_secs(3_600);
 
-/// By [`Position::key`].
-const ENTRIES: Table<Entry> = Table::of::<Trail>(0);
+/// By [`AuditPosition::key`].
+const ENTRIES: Table<AuditEntry> = Table::of::<AuditLog>(0);
 /// By share, then position.
-const BY_SHARE: Table<Position> = Table::of::<Trail>(1);
+const BY_SHARE: Table<AuditPosition> = Table::of::<AuditLog>(1);
 /// By share.
-const COUNTS: Table<u32> = Table::of::<Trail>(2);
+const COUNTS: Table<u32> = Table::of::<AuditLog>(2);
 /// One row: the retention that came with the latest batch.
-const RETENTION: Table<Duration> = Table::of::<Trail>(3);
+const RETENTION: Table<Duration> = Table::of::<AuditLog>(3);
 
-/// The place of an entry in the trail.
+/// The place of an entry in the audit log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Position {
+pub struct AuditPosition {
     /// When the request arrived.
     pub at: LogTime,
     /// Tells the entries of one millisecond apart, and makes a repeated batch harmless.
     pub id: u64,
 }
 
-impl Position {
+impl AuditPosition {
     fn key(self) -> Vec<u8> {
         [self.at.0.to_be_bytes(), self.id.to_be_bytes()].concat()
     }
@@ -85,7 +85,7 @@ impl ActorKind {
 
 /// Who made a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Actor {
+pub struct AuditActor {
     /// How it is known.
     pub kind: ActorKind,
     /// The operator, or the token's identity; may be empty.
@@ -96,7 +96,7 @@ pub struct Actor {
 
 /// How a request ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum AuditOutcome {
     /// It was done.
     Done,
     /// The caller had no right to it.
@@ -107,7 +107,7 @@ pub enum Outcome {
     Unknown,
 }
 
-impl Outcome {
+impl AuditOutcome {
     /// The names in the API.
     pub const NAMES: [&str; 4] = ["done", "denied", "failed", "unknown"];
 
@@ -125,7 +125,7 @@ impl Outcome {
 
 /// A group of entries with a bound of its own. Its number is stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Share {
+pub enum AuditShare {
     /// What admins and their tokens were allowed to do.
     Admins = 0,
     /// What back ends were allowed to do.
@@ -144,11 +144,11 @@ pub enum Share {
 
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Entry {
+pub struct AuditEntry {
     /// When.
-    pub position: Position,
+    pub position: AuditPosition,
     /// Who.
-    pub actor: Actor,
+    pub actor: AuditActor,
     /// The client's IP address.
     pub address: String,
     /// The node that took it.
@@ -161,41 +161,41 @@ pub struct Entry {
     pub status: Option<u16>,
 }
 
-impl Entry {
+impl AuditEntry {
     /// How the request ended.
     #[must_use]
-    pub const fn outcome(&self) -> Outcome {
+    pub const fn outcome(&self) -> AuditOutcome {
         match self.status {
             // A command that was proposed before the leader was lost may still be applied.
-            None | Some(503 | 504) => Outcome::Unknown,
-            Some(..=399) => Outcome::Done,
-            Some(401 | 403) => Outcome::Denied,
-            Some(_) => Outcome::Failed,
+            None | Some(503 | 504) => AuditOutcome::Unknown,
+            Some(..=399) => AuditOutcome::Done,
+            Some(401 | 403) => AuditOutcome::Denied,
+            Some(_) => AuditOutcome::Failed,
         }
     }
 
     /// The bound that it counts against.
     #[must_use]
-    pub const fn share(&self) -> Share {
+    pub const fn share(&self) -> AuditShare {
         match (self.actor.kind, self.status) {
-            (ActorKind::Anonymous, _) => Share::Strangers,
-            (ActorKind::Host, _) => Share::Hosts,
-            (_, Some(401 | 403 | 429)) => Share::Denials,
-            (ActorKind::BackEnd, _) => Share::BackEnds,
-            (ActorKind::Operator(Role::Viewer), _) => Share::Viewers,
-            (ActorKind::Operator(Role::Moderator), _) => Share::Moderators,
-            (ActorKind::Operator(Role::Admin) | ActorKind::AdminToken, _) => Share::Admins,
+            (ActorKind::Anonymous, _) => AuditShare::Strangers,
+            (ActorKind::Host, _) => AuditShare::Hosts,
+            (_, Some(401 | 403 | 429)) => AuditShare::Denials,
+            (ActorKind::BackEnd, _) => AuditShare::BackEnds,
+            (ActorKind::Operator(Role::Viewer), _) => AuditShare::Viewers,
+            (ActorKind::Operator(Role::Moderator), _) => AuditShare::Moderators,
+            (ActorKind::Operator(Role::Admin) | ActorKind::AdminToken, _) => AuditShare::Admins,
         }
     }
 }
 
-/// A command about the trail.
+/// A command about the audit log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum AuditCommand {
     /// Adds a node's entries.
     Append {
         /// The entries.
-        entries: Vec<Entry>,
+        entries: Vec<AuditEntry>,
         /// How long all entries are kept from now on.
         retention: Duration,
     },
@@ -204,60 +204,60 @@ pub enum Command {
     /// Adds a node's entries, each with the owner that it counts against within its share.
     AppendOwned {
         /// The owners, such as a meeting or an API key, and their entries.
-        entries: Vec<(String, Entry)>,
+        entries: Vec<(String, AuditEntry)>,
         /// How long all entries are kept from now on.
         retention: Duration,
     },
 }
 
-/// The domain of the trail.
-pub struct Trail;
+/// The domain of the audit log.
+pub struct AuditLog;
 
-impl Domain for Trail {
+impl Domain for AuditLog {
     const TAG: u8 = 31;
     const TRACE_NAME: &'static str = "state::trail::Trail";
-    type Command = Command;
+    type Command = AuditCommand;
     /// How many entries were pushed out before their time.
     type Output = u64;
     type Reject = NodeError;
     type Event = Infallible;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &AuditCommand) -> Level {
         match command {
-            Command::Append { .. } | Command::Expire => Level::STORE,
-            Command::AppendOwned { .. } => Level::RELEASE_0_4,
+            AuditCommand::Append { .. } | AuditCommand::Expire => Level::STORE,
+            AuditCommand::AppendOwned { .. } => Level::RELEASE_0_4,
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<u64, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: AuditCommand) -> Result<u64, NodeError> {
         match command {
-            Command::Append { entries, retention } => {
+            AuditCommand::Append { entries, retention } => {
                 RETENTION.put(tx, &[], &retention);
                 Ok(entries.iter().map(|entry| u64::from(append(tx, None, entry))).sum())
             }
-            Command::AppendOwned { entries, retention } => {
+            AuditCommand::AppendOwned { entries, retention } => {
                 RETENTION.put(tx, &[], &retention);
                 let displaced = entries.iter().map(|(owner, entry)| append(tx, Some(owner), entry));
                 Ok(displaced.map(u64::from).sum())
             }
-            Command::Expire => {
+            AuditCommand::Expire => {
                 expire(tx);
                 Ok(0)
             }
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<AuditCommand> {
         let Some(retention) = RETENTION.get(tick.rows, &[]) else { return Vec::new() };
         let oldest = ENTRIES.list(tick.rows, &[], 1).pop();
         match oldest.map(|oldest| tick.now.since(oldest.position.at)) {
-            Some(age) if age >= retention + EXPIRY_SLACK => vec![Command::Expire],
+            Some(age) if age >= retention + EXPIRY_SLACK => vec![AuditCommand::Expire],
             Some(_) | None => Vec::new(),
         }
     }
 }
 
-impl Growth for Command {
+impl Growth for AuditCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -265,23 +265,23 @@ impl Growth for Command {
 
 /// Which entries a page has. Empty texts match everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Filter {
+pub struct AuditFilter {
     /// The actor's name or API key.
     pub actor: String,
     /// The [`ActorKind::name`].
     pub kind: String,
-    /// The [`Outcome::name`].
+    /// The [`AuditOutcome::name`].
     pub outcome: String,
     /// A part of the actor's name, the address, the action or the target, in small letters.
     pub text: String,
     /// The earliest time.
     pub since: LogTime,
     /// Only entries before this one.
-    pub before: Option<Position>,
+    pub before: Option<AuditPosition>,
 }
 
-impl Filter {
-    fn matches(&self, entry: &Entry) -> bool {
+impl AuditFilter {
+    fn matches(&self, entry: &AuditEntry) -> bool {
         let allows = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
         let has_text = |field: &String| field.to_lowercase().contains(&self.text);
         let texts = [&entry.actor.name, &entry.address, &entry.action, &entry.target];
@@ -295,16 +295,17 @@ impl Filter {
 
 /// Entries, the newest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Page {
+pub struct AuditPage {
     /// Those that match.
-    pub entries: Vec<Entry>,
-    /// The [`Filter::before`] of the next page. There may be one after a page that is not full.
-    pub next: Option<Position>,
+    pub entries: Vec<AuditEntry>,
+    /// The [`AuditFilter::before`] of the next page. There may be one after a page that is not
+    /// full.
+    pub next: Option<AuditPosition>,
 }
 
 /// At most `limit` entries that match and have not expired.
 #[must_use]
-pub fn page(rows: &dyn View, now: LogTime, filter: &Filter, limit: usize) -> Page {
+pub fn page(rows: &dyn View, now: LogTime, filter: &AuditFilter, limit: usize) -> AuditPage {
     let retention = RETENTION.get(rows, &[]).unwrap_or_default();
     let is_wanted = |at: LogTime| at >= filter.since && now.since(at) < retention;
 
@@ -312,12 +313,12 @@ pub fn page(rows: &dyn View, now: LogTime, filter: &Filter, limit: usize) -> Pag
     let mut before = filter.before;
     let mut scanned = 0;
     loop {
-        let entry = ENTRIES.last(rows, &[], before.map(Position::key).as_deref());
+        let entry = ENTRIES.last(rows, &[], before.map(AuditPosition::key).as_deref());
         let Some(entry) = entry.filter(|entry| is_wanted(entry.position.at)) else {
-            return Page { entries, next: None };
+            return AuditPage { entries, next: None };
         };
         if entries.len() == limit || scanned == SCANNED_MAX {
-            return Page { entries, next: before };
+            return AuditPage { entries, next: before };
         }
 
         scanned += 1;
@@ -329,7 +330,7 @@ pub fn page(rows: &dyn View, now: LogTime, filter: &Filter, limit: usize) -> Pag
 }
 
 /// Adds an entry unless it is there. Returns whether it pushed another out.
-fn append(tx: &mut Transaction<'_>, owner: Option<&str>, entry: &Entry) -> bool {
+fn append(tx: &mut Transaction<'_>, owner: Option<&str>, entry: &AuditEntry) -> bool {
     let key = entry.position.key();
     if ENTRIES.get(tx, &key).is_some() {
         return false;
@@ -363,7 +364,7 @@ fn expire(tx: &mut Transaction<'_>) {
     }
 }
 
-fn remove(tx: &mut Transaction<'_>, share: Share, position: Position) {
+fn remove(tx: &mut Transaction<'_>, share: AuditShare, position: AuditPosition) {
     owners::remove(tx, share, position);
 
     let share = [share as u8];

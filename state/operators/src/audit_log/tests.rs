@@ -1,4 +1,4 @@
-//! Tests of the trail.
+//! Tests of the audit log.
 
 use alloc::{string::String, vec::Vec};
 use core::time::Duration;
@@ -8,17 +8,17 @@ use state_machine::{table, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    Actor, ActorKind, BY_SHARE, COUNTS, Command, ENTRIES, ENTRIES_PER_OWNER_MIN,
-    ENTRIES_PER_SHARE_MAX, EXPIRY_SLACK, Entry, Filter, Outcome, Position, Role, SCANNED_MAX,
-    Share, Trail, page,
+    ActorKind, AuditActor, AuditCommand, AuditEntry, AuditFilter, AuditLog, AuditOutcome,
+    AuditPosition, AuditShare, BY_SHARE, COUNTS, ENTRIES, ENTRIES_PER_OWNER_MIN,
+    ENTRIES_PER_SHARE_MAX, EXPIRY_SLACK, Role, SCANNED_MAX, page,
 };
 
 const RETENTION: Duration = Duration::from_secs(100);
 
-fn entry(at: u64, kind: ActorKind, status: u16) -> Entry {
-    Entry {
-        position: Position { at: LogTime(at), id: 1 },
-        actor: Actor { kind, name: "night".into(), key: "backend".into() },
+fn entry(at: u64, kind: ActorKind, status: u16) -> AuditEntry {
+    AuditEntry {
+        position: AuditPosition { at: LogTime(at), id: 1 },
+        actor: AuditActor { kind, name: "night".into(), key: "backend".into() },
         address: "192.0.2.1".into(),
         node: NodeId(1),
         action: "DeleteRoom".into(),
@@ -27,18 +27,18 @@ fn entry(at: u64, kind: ActorKind, status: u16) -> Entry {
     }
 }
 
-fn append(replica: &mut Replica, entries: impl IntoIterator<Item = Entry>) -> u64 {
+fn append(replica: &mut Replica, entries: impl IntoIterator<Item = AuditEntry>) -> u64 {
     let entries = entries.into_iter().collect();
-    replica.apply::<Trail>(&Command::Append { entries, retention: RETENTION }).unwrap()
+    replica.apply::<AuditLog>(&AuditCommand::Append { entries, retention: RETENTION }).unwrap()
 }
 
-fn times(replica: &Replica, filter: &Filter) -> Vec<u64> {
+fn times(replica: &Replica, filter: &AuditFilter) -> Vec<u64> {
     let found = page(&replica.rows, replica.at, filter, 100).entries;
     found.iter().map(|entry| entry.position.at.0).collect()
 }
 
 #[test]
-fn a_repeated_batch_adds_nothing_and_filters_narrow_the_trail() {
+fn a_repeated_batch_adds_nothing_and_filters_narrow_the_audit_log() {
     let mut replica = Replica::new(DOMAINS);
     let batch = [
         entry(1, ActorKind::AdminToken, 200),
@@ -49,14 +49,14 @@ fn a_repeated_batch_adds_nothing_and_filters_narrow_the_trail() {
     append(&mut replica, batch);
     assert_eq!(COUNTS.list(&replica.rows, &[], 9), [1, 1, 1]);
 
-    let all = Filter::default;
+    let all = AuditFilter::default;
     for (filter, expected) in [
         (all(), &[3, 2, 1][..]),
-        (Filter { actor: "backend".into(), since: LogTime(2), ..all() }, &[3, 2]),
-        (Filter { actor: "nigh".into(), ..all() }, &[]),
-        (Filter { kind: "token".into(), ..all() }, &[1]),
-        (Filter { outcome: "denied".into(), text: "deleteroom".into(), ..all() }, &[2]),
-        (Filter { text: "create".into(), ..all() }, &[]),
+        (AuditFilter { actor: "backend".into(), since: LogTime(2), ..all() }, &[3, 2]),
+        (AuditFilter { actor: "nigh".into(), ..all() }, &[]),
+        (AuditFilter { kind: "token".into(), ..all() }, &[1]),
+        (AuditFilter { outcome: "denied".into(), text: "deleteroom".into(), ..all() }, &[2]),
+        (AuditFilter { text: "create".into(), ..all() }, &[]),
     ] {
         assert_eq!(times(&replica, &filter), expected, "{filter:?}");
     }
@@ -68,11 +68,11 @@ fn a_search_that_finds_nothing_for_long_goes_on_at_the_next_page() {
     append(&mut replica, [entry(0, ActorKind::AdminToken, 200)]);
     append(&mut replica, (1..).take(SCANNED_MAX).map(|at| entry(at, ActorKind::Host, 200)));
 
-    let filter = Filter { kind: "token".into(), ..Filter::default() };
+    let filter = AuditFilter { kind: "token".into(), ..AuditFilter::default() };
     let first = page(&replica.rows, replica.at, &filter, 10);
     assert!(first.entries.is_empty() && first.next.is_some());
 
-    let second = page(&replica.rows, replica.at, &Filter { before: first.next, ..filter }, 10);
+    let second = page(&replica.rows, replica.at, &AuditFilter { before: first.next, ..filter }, 10);
     assert_eq!((second.entries.len(), second.next), (1, None));
 }
 
@@ -82,38 +82,40 @@ fn a_full_share_loses_its_own_oldest_entry() {
     append(&mut replica, [entry(1, ActorKind::AdminToken, 200), entry(2, ActorKind::BackEnd, 200)]);
 
     let mut full = Batch::new();
-    let count = [&COUNTS.prefix()[..], &[Share::BackEnds as u8]].concat();
+    let count = [&COUNTS.prefix()[..], &[AuditShare::BackEnds as u8]].concat();
     full.put(count, table::encode(&ENTRIES_PER_SHARE_MAX));
     replica.rows.write(full);
 
     assert_eq!(append(&mut replica, [entry(3, ActorKind::BackEnd, 200)]), 1);
-    assert_eq!(times(&replica, &Filter::default()), [3, 1]);
+    assert_eq!(times(&replica, &AuditFilter::default()), [3, 1]);
 }
 
 #[test]
 fn a_meeting_that_fills_the_share_of_hosts_loses_only_its_own_entries() {
     let append_as = |replica: &mut Replica, owner: &str, times: core::ops::Range<u64>| {
         let entries = times.map(|at| (owner.into(), entry(at, ActorKind::Host, 200))).collect();
-        replica.apply::<Trail>(&Command::AppendOwned { entries, retention: RETENTION }).unwrap()
+        replica
+            .apply::<AuditLog>(&AuditCommand::AppendOwned { entries, retention: RETENTION })
+            .unwrap()
     };
     let mut replica = Replica::new(DOMAINS);
     append_as(&mut replica, "quiet", 0..1);
     append_as(&mut replica, "flood", 1..u64::from(ENTRIES_PER_OWNER_MIN) + 2);
 
     let mut full = Batch::new();
-    let count = [&COUNTS.prefix()[..], &[Share::Hosts as u8]].concat();
+    let count = [&COUNTS.prefix()[..], &[AuditShare::Hosts as u8]].concat();
     full.put(count, table::encode(&ENTRIES_PER_SHARE_MAX));
     replica.rows.write(full);
     assert_eq!(append_as(&mut replica, "flood", 15_000..15_002), 2);
     assert_eq!(append_as(&mut replica, "quiet", 16_000..16_001), 1);
 
-    let before = Some(Position { at: LogTime(5), id: 0 });
-    assert_eq!(times(&replica, &Filter { before, ..Filter::default() }), [4, 0]);
+    let before = Some(AuditPosition { at: LogTime(5), id: 0 });
+    assert_eq!(times(&replica, &AuditFilter { before, ..AuditFilter::default() }), [4, 0]);
 
     replica.at = LogTime(16_000) + RETENTION + EXPIRY_SLACK;
     while replica.tick(&[1]) > 0 {}
     for number in 4..=7 {
-        assert!(table::Table::<()>::of::<Trail>(number).list(&replica.rows, &[], 1).is_empty());
+        assert!(table::Table::<()>::of::<AuditLog>(number).list(&replica.rows, &[], 1).is_empty());
     }
 }
 
@@ -121,15 +123,15 @@ fn a_meeting_that_fills_the_share_of_hosts_loses_only_its_own_entries() {
 fn neither_a_lower_role_nor_a_throttled_request_takes_the_room_of_admins() {
     let share = |role, status| entry(1, ActorKind::Operator(role), status).share();
 
-    let expected = [Share::Viewers, Share::Moderators, Share::Admins];
+    let expected = [AuditShare::Viewers, AuditShare::Moderators, AuditShare::Admins];
     assert_eq!(Role::ALL.map(|role| share(role, 400)), expected);
-    assert_eq!(share(Role::Admin, 429), Share::Denials);
+    assert_eq!(share(Role::Admin, 429), AuditShare::Denials);
 }
 
 #[test]
 fn a_request_that_the_node_gave_up_on_may_have_been_done() {
     let outcomes = [404, 503, 504].map(|status| entry(1, ActorKind::AdminToken, status).outcome());
-    assert_eq!(outcomes, [Outcome::Failed, Outcome::Unknown, Outcome::Unknown]);
+    assert_eq!(outcomes, [AuditOutcome::Failed, AuditOutcome::Unknown, AuditOutcome::Unknown]);
 }
 
 #[test]
@@ -138,7 +140,7 @@ fn an_entry_is_hidden_at_the_end_of_its_retention_and_then_leaves_no_rows() {
     append(&mut replica, [entry(0, ActorKind::AdminToken, 200)]);
 
     replica.at = LogTime(0) + RETENTION;
-    assert!(times(&replica, &Filter::default()).is_empty());
+    assert!(times(&replica, &AuditFilter::default()).is_empty());
     assert_eq!(replica.tick(&[1]), 0);
 
     replica.at = replica.at + EXPIRY_SLACK;

@@ -71,7 +71,7 @@ pub struct ProviderClaims {
 
 /// A command about operators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum OperatorCommand {
     /// Adds an operator who signs in by password.
     Add {
         /// Its name.
@@ -117,48 +117,50 @@ pub struct Operators;
 impl Domain for Operators {
     const TAG: u8 = operator_table::TAG;
     const TRACE_NAME: &'static str = "state::operators::Operators";
-    type Command = Command;
+    type Command = OperatorCommand;
     /// The operator after the command, or before its removal.
     type Output = Operator;
     type Reject = NodeError;
     type Event = RightsLost;
 
-    fn level(command: &Command) -> Level {
+    fn level(command: &OperatorCommand) -> Level {
         match command {
-            Command::Add { .. }
-            | Command::Change(..)
-            | Command::Remove(_)
-            | Command::SignIn(_)
-            | Command::SignOut(..)
-            | Command::SignOutEverywhere(_)
-            | Command::SetOwnPassword { .. } => Level::STORE,
-            Command::SignInAtProvider(..) | Command::Demote(..) => Level::RELEASE_0_4,
+            OperatorCommand::Add { .. }
+            | OperatorCommand::Change(..)
+            | OperatorCommand::Remove(_)
+            | OperatorCommand::SignIn(_)
+            | OperatorCommand::SignOut(..)
+            | OperatorCommand::SignOutEverywhere(_)
+            | OperatorCommand::SetOwnPassword { .. } => Level::STORE,
+            OperatorCommand::SignInAtProvider(..) | OperatorCommand::Demote(..) => {
+                Level::RELEASE_0_4
+            }
         }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Operator, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: OperatorCommand) -> Result<Operator, NodeError> {
         let operator = match command {
-            Command::Add { name, role, password_hash } => {
+            OperatorCommand::Add { name, role, password_hash } => {
                 new_operator(tx, name, role, Credential::Password(password_hash))?
             }
-            Command::Change(name, change) => changed(existing(tx, &name)?, change)?,
-            Command::Remove(name) => {
+            OperatorCommand::Change(name, change) => changed(existing(tx, &name)?, change)?,
+            OperatorCommand::Remove(name) => {
                 let operator = existing(tx, &name)?;
                 remove(tx, &operator);
                 return Ok(operator);
             }
-            Command::SignIn(sign_in) => signed_in(tx, sign_in)?,
-            Command::SignOut(name, digest) => {
+            OperatorCommand::SignIn(sign_in) => signed_in(tx, sign_in)?,
+            OperatorCommand::SignOut(name, digest) => {
                 let mut operator = existing(tx, &name)?;
                 operator.sessions.retain(|session| session.digest != digest);
                 operator
             }
-            Command::SignOutEverywhere(credential) => {
+            OperatorCommand::SignOutEverywhere(credential) => {
                 let operator = with_credential(tx, &credential);
                 let operator = operator.filter(|operator| !operator.sessions.is_empty());
                 Operator { sessions: Vec::new(), ..operator.ok_or(ErrorCode::NotFound)? }
             }
-            Command::SetOwnPassword { name, digest, password_hash } => {
+            OperatorCommand::SetOwnPassword { name, digest, password_hash } => {
                 let operator = existing(tx, &name)?;
                 let own = operator.session(&digest, tx.at).copied();
                 let own = own.ok_or(ErrorCode::OperatorSessionEnded)?;
@@ -166,12 +168,12 @@ impl Domain for Operators {
                 let change = Change { password_hash: Some(password_hash), ..Change::default() };
                 Operator { sessions: [own].into(), ..changed(operator, change)? }
             }
-            Command::SignInAtProvider(sign_in, claims) => {
+            OperatorCommand::SignInAtProvider(sign_in, claims) => {
                 let operator = signed_in(tx, sign_in)?;
                 PROVIDER_CLAIMS.put(tx, operator.name.as_bytes(), &claims);
                 operator
             }
-            Command::Demote(credential, role) => {
+            OperatorCommand::Demote(credential, role) => {
                 let operator = with_credential(tx, &credential)
                     .filter(|operator| operator.role > role || !operator.sessions.is_empty())
                     .ok_or(ErrorCode::NotFound)?;
@@ -184,7 +186,7 @@ impl Domain for Operators {
     }
 }
 
-impl Growth for Command {
+impl Growth for OperatorCommand {
     fn adds_data(&self) -> bool {
         false
     }

@@ -8,22 +8,22 @@ use state_machine::{Machine, table, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    Change, Command, Credential, OPERATORS, OPERATORS_MAX, Operator, Operators, Role, SESSIONS_MAX,
-    SignIn, find,
+    Change, Credential, OPERATORS, OPERATORS_MAX, Operator, OperatorCommand, Operators, Role,
+    SESSIONS_MAX, SignIn, find,
 };
 
 const LIFETIME: Duration = Duration::from_millis(100);
 
-fn run(replica: &mut Replica, command: &Command) -> Result<Operator, ErrorCode> {
+fn run(replica: &mut Replica, command: &OperatorCommand) -> Result<Operator, ErrorCode> {
     replica.apply::<Operators>(command).map_err(|refusal| refusal.code)
 }
 
-fn add(name: &str) -> Command {
-    Command::Add { name: name.into(), role: Role::Viewer, password_hash: "hash".into() }
+fn add(name: &str) -> OperatorCommand {
+    OperatorCommand::Add { name: name.into(), role: Role::Viewer, password_hash: "hash".into() }
 }
 
-fn by_password(hash: &str, session: u8) -> Command {
-    Command::SignIn(SignIn {
+fn by_password(hash: &str, session: u8) -> OperatorCommand {
+    OperatorCommand::SignIn(SignIn {
         name: "night".into(),
         credential: Credential::Password(hash.into()),
         role: None,
@@ -32,8 +32,8 @@ fn by_password(hash: &str, session: u8) -> Command {
     })
 }
 
-fn by_provider(name: &str, role: Role, session: u8) -> Command {
-    Command::SignIn(SignIn {
+fn by_provider(name: &str, role: Role, session: u8) -> OperatorCommand {
+    OperatorCommand::SignIn(SignIn {
         name: name.into(),
         credential: Credential::Provider { issuer: "https://id".into(), subject: "7".into() },
         role: Some(role),
@@ -65,7 +65,7 @@ fn any_difference_ends_the_sessions_and_a_repetition_does_not() {
         (Change { password_hash: Some("other".into()), ..Change::default() }, 0),
     ] {
         let mut replica = with_two_sessions();
-        run(&mut replica, &Command::Change("night".into(), change)).unwrap();
+        run(&mut replica, &OperatorCommand::Change("night".into(), change)).unwrap();
         assert_eq!(sessions(&replica).len(), left);
     }
 }
@@ -73,7 +73,7 @@ fn any_difference_ends_the_sessions_and_a_repetition_does_not() {
 #[test]
 fn a_new_password_keeps_its_own_session_and_refuses_a_sign_in_under_way() {
     let mut replica = with_two_sessions();
-    let set = |session| Command::SetOwnPassword {
+    let set = |session| OperatorCommand::SetOwnPassword {
         name: "night".into(),
         digest: [session; 32],
         password_hash: "new".into(),
@@ -106,7 +106,7 @@ fn a_provider_sets_the_role_and_cannot_lift_a_disablement_by_another_name() {
     assert_eq!(sessions(&replica), [2]);
 
     let disable = Change { is_disabled: Some(true), ..Change::default() };
-    run(&mut replica, &Command::Change("night".into(), disable)).unwrap();
+    run(&mut replica, &OperatorCommand::Change("night".into(), disable)).unwrap();
     let refused = run(&mut replica, &by_provider("renamed", Role::Admin, 3));
     assert_eq!(refused, Err(ErrorCode::SignInRefused));
 }
@@ -146,15 +146,15 @@ fn has_lost_rights_since(replica: &Replica, since_s: u64) -> bool {
     table.has_lost_rights_since("night", since_s)
 }
 
-fn set_role(role: Role) -> Command {
-    Command::Change("night".into(), Change { role: Some(role), ..Change::default() })
+fn set_role(role: Role) -> OperatorCommand {
+    OperatorCommand::Change("night".into(), Change { role: Some(role), ..Change::default() })
 }
 
 #[test]
 fn every_loss_of_rights_is_for_good_also_within_one_second() {
     let set_disabled = |is_disabled| {
         let change = Change { is_disabled: Some(is_disabled), ..Change::default() };
-        Command::Change("night".into(), change)
+        OperatorCommand::Change("night".into(), change)
     };
     let mut replica = with_two_sessions();
     run(&mut replica, &set_role(Role::Admin)).unwrap();
@@ -163,7 +163,7 @@ fn every_loss_of_rights_is_for_good_also_within_one_second() {
     for (loss, reversal) in [
         (set_role(Role::Moderator), set_role(Role::Admin)),
         (set_disabled(true), set_disabled(false)),
-        (Command::Remove("night".into()), add("night")),
+        (OperatorCommand::Remove("night".into()), add("night")),
     ] {
         let before_s = rights_since_s(&replica);
         for command in [&loss, &reversal] {
@@ -178,7 +178,7 @@ fn every_loss_of_rights_is_for_good_also_within_one_second() {
 fn a_demotion_by_the_configuration_ends_sessions_and_rights_once() {
     let mut replica = Replica::new(DOMAINS);
     let operator = run(&mut replica, &by_provider("night", Role::Admin, 1)).unwrap();
-    let demote = Command::Demote(operator.credential, Role::Moderator);
+    let demote = OperatorCommand::Demote(operator.credential, Role::Moderator);
 
     assert_eq!(run(&mut replica, &demote).unwrap().role, Role::Moderator);
     assert!(sessions(&replica).is_empty() && has_lost_rights_since(&replica, 0));
@@ -188,7 +188,7 @@ fn a_demotion_by_the_configuration_ends_sessions_and_rights_once() {
 #[test]
 fn a_removal_before_level_5_leaves_no_row() {
     let mut replica = with_two_sessions();
-    replica.apply_at::<Operators>(Level::STORE, &Command::Remove("night".into())).unwrap();
+    replica.apply_at::<Operators>(Level::STORE, &OperatorCommand::Remove("night".into())).unwrap();
     assert_eq!(replica.rows, proto::store::Memory::default());
     assert!(has_lost_rights_since(&replica, 0));
 }

@@ -7,7 +7,7 @@ use proto::{
     },
     id::NodeId,
     ingress,
-    room::{Command, RoomSettings, command::Action},
+    room::{RoomCommand, RoomSettings, command::RoomAction},
     store::Memory,
     time::LogTime,
 };
@@ -21,9 +21,9 @@ use state_machine::{
 };
 use state_registry::DOMAINS;
 
-fn create(room: &str) -> Command {
-    let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
-    Command { room: room.into(), action }
+fn create(room: &str) -> RoomCommand {
+    let action = RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
+    RoomCommand { room: room.into(), action }
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn a_snapshot_stays_as_it_was() {
     let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     let before = replica.machine.state().clone();
-    replica.room("hall", Action::SetMetadata { metadata: "later".into() }).unwrap();
+    replica.room("hall", RoomAction::SetMetadata { metadata: "later".into() }).unwrap();
     replica.open("yard");
     assert_eq!(before.rooms.rooms().map(|room| room.settings.metadata).collect::<Vec<_>>(), [""]);
 }
@@ -54,7 +54,8 @@ fn a_snapshot_stays_as_it_was() {
 #[test]
 fn a_transaction_takes_effect_whole_or_not_at_all() {
     let mut replica = Replica::new(DOMAINS);
-    let commands = vec![create("hall"), Command { room: "yard".into(), action: Action::Close }];
+    let commands =
+        vec![create("hall"), RoomCommand { room: "yard".into(), action: RoomAction::Close }];
     assert!(replica.apply::<RoomTransactions>(&commands).is_err());
     assert_eq!(replica.rows, Memory::default());
     replica.open("yard");
@@ -66,14 +67,14 @@ fn a_transaction_takes_effect_whole_or_not_at_all() {
 fn an_egress_is_assigned_follows_its_room_and_is_restored_with_the_ingresses() {
     let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
-    let action = egress::command::Action::Start(Box::new(Start {
+    let action = egress::command::EgressAction::Start(Box::new(Start {
         room: "hall".into(),
         stream: StreamNaming::Exactly("show".into()),
         account: "shop".into(),
         spec: egress::EgressSpec::default(),
         quota: Quota { egresses: 1, minutes: 0 },
     }));
-    replica.apply::<Egresses>(&egress::Command { egress: "MX_1".into(), action }).unwrap();
+    replica.apply::<Egresses>(&egress::EgressCommand { egress: "MX_1".into(), action }).unwrap();
     let guest = Box::new(ingress::IngressParticipant {
         room: "hall".into(),
         identity: "stage".into(),
@@ -82,12 +83,16 @@ fn an_egress_is_assigned_follows_its_room_and_is_restored_with_the_ingresses() {
         label: String::new(),
         enabled: true,
     });
-    let action =
-        ingress::Action::Create { input: ingress::Input::Stream { name: "film".into() }, guest };
-    replica.apply::<Ingresses>(&ingress::Command { ingress: "IN_1".into(), action }).unwrap();
+    let action = ingress::IngressAction::Create {
+        input: ingress::Input::Stream { name: "film".into() },
+        guest,
+    };
+    replica
+        .apply::<Ingresses>(&ingress::IngressCommand { ingress: "IN_1".into(), action })
+        .unwrap();
     assert_eq!((replica.tick(&[1, 2]), replica.tick(&[1, 2]), replica.tick(&[2])), (1, 0, 1));
     replica.at = LogTime(7);
-    replica.room("hall", Action::Close).unwrap();
+    replica.room("hall", RoomAction::Close).unwrap();
     let restored = Machine::restore(DOMAINS, &replica.rows).unwrap();
     assert_eq!(restored.state().egresses, replica.machine.state().egresses);
     assert_eq!(restored.state().ingresses.ingresses().count(), 1);

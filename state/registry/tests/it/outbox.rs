@@ -16,7 +16,7 @@ use proto::{
     room,
     room::{
         Participant, Publication, RoomSettings,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
     },
     store::{Batch, Memory, space},
     time::LogTime,
@@ -40,7 +40,7 @@ struct Replica {
     rows: Memory,
     now: LogTime,
     level: Level,
-    events: Vec<Event>,
+    events: Vec<OutboxEvent>,
 }
 
 impl Default for Replica {
@@ -58,7 +58,7 @@ impl Default for Replica {
 impl Replica {
     fn with(receivers: &[ReceiverId]) -> Self {
         let mut replica = Self { level: Level::JOBS, ..Self::default() };
-        replica.apply::<Outbox>(&Command::Register { receivers: receivers.into(), seed: 7 });
+        replica.apply::<Outbox>(&OutboxCommand::Register { receivers: receivers.into(), seed: 7 });
         replica
     }
 
@@ -74,18 +74,19 @@ impl Replica {
         let result = applied.result.downcast::<Result<D::Output, D::Reject>>().unwrap();
         result.map_err(Into::<NodeError>::into).unwrap();
         self.rows.write(batch);
-        let own = applied.events.into_iter().find_map(|it| it.events.downcast::<Vec<Event>>().ok());
+        let own =
+            applied.events.into_iter().find_map(|it| it.events.downcast::<Vec<OutboxEvent>>().ok());
         self.events.extend(*own.unwrap_or_default());
     }
 
-    fn hall(&mut self, action: Action) {
-        self.apply::<Rooms>(&room::Command { room: "hall".into(), action });
+    fn hall(&mut self, action: RoomAction) {
+        self.apply::<Rooms>(&room::RoomCommand { room: "hall".into(), action });
     }
 
     fn join_without_media(&mut self, identity: &str, sid: &str) {
         let participant = Box::new(Participant::new(sid.into(), identity.into()));
         let create = Some(RoomSettings::default());
-        self.hall(Action::Join { room_sid: "RM_1".into(), create, participant });
+        self.hall(RoomAction::Join { room_sid: "RM_1".into(), create, participant });
     }
 
     fn join(&mut self, identity: &str, sid: &str) {
@@ -93,19 +94,19 @@ impl Replica {
         let track = Publication::new(format!("TR_{sid}").into(), MediaKind::Video, Source::Camera);
         let publish = ParticipantAction::Publish { publication: Box::new(track) };
         for action in [ParticipantAction::Activate, publish] {
-            self.hall(Action::Participant { identity: identity.into(), sid: None, action });
+            self.hall(RoomAction::Participant { identity: identity.into(), sid: None, action });
         }
     }
 
     fn append(&mut self, room: &str, ids: core::ops::Range<u64>, bytes: usize) {
         let webhooks = ids.map(|id| webhook(room, id, bytes)).collect();
-        self.apply::<Outbox>(&Command::Append { webhooks, except: Vec::new() });
+        self.apply::<Outbox>(&OutboxCommand::Append { webhooks, except: Vec::new() });
     }
 
     fn answer(&mut self, count: usize, is_accepted: bool) {
         let ack = |entry: &Entry| Ack { sequence: entry.sequence, is_accepted };
         let acks = oldest(&self.rows, A, count).iter().map(ack).collect();
-        let command = Command::Acknowledge { receiver: A, acks };
+        let command = OutboxCommand::Acknowledge { receiver: A, acks };
         self.apply::<Outbox>(&command);
         self.apply::<Outbox>(&command);
     }
@@ -125,7 +126,10 @@ impl Replica {
     }
 
     fn dropped(&self) -> u64 {
-        self.events.iter().map(|it| if let Event::Dropped(count) = it { *count } else { 0 }).sum()
+        self.events
+            .iter()
+            .map(|it| if let OutboxEvent::Dropped(count) = it { *count } else { 0 })
+            .sum()
     }
 
     fn own_rows(&self) -> impl Iterator<Item = &[u8]> {
@@ -162,7 +166,7 @@ fn the_count_goes_down_with_each_who_leaves_a_closing_room() {
     let mut replica = Replica::with(&[A, B]);
     replica.join("ada", "a");
     replica.join("bob", "b");
-    replica.hall(Action::Close);
+    replica.hall(RoomAction::Close);
     assert_eq!(
         replica.lines().join(", "),
         "room_started - 0, participant_joined a 1, track_published a 1, participant_joined b 2, \
@@ -191,10 +195,10 @@ fn a_participant_whose_media_never_came_up_aborts_however_it_goes() {
         replica.join_without_media("ada", "replaced");
         replica.join_without_media("ada", "removed");
         let action = ParticipantAction::Leave { reason: room::LeaveReason::Removed };
-        replica.hall(Action::Participant { identity: "ada".into(), sid: None, action });
+        replica.hall(RoomAction::Participant { identity: "ada".into(), sid: None, action });
         replica.join_without_media("ada", "closed");
         replica.join("bob", "b");
-        replica.hall(Action::Close);
+        replica.hall(RoomAction::Close);
 
         let mut lines = replica.lines();
         lines.retain(|line| line.starts_with("participant"));
@@ -215,7 +219,7 @@ fn without_a_receiver_causes_are_emitted_and_no_row_is_written() {
         replica.join("ada", "a");
         let mut lines = Vec::new();
         for event in &replica.events {
-            let Event::Caused { cause, .. } = event else { panic!("{event:?}") };
+            let OutboxEvent::Caused { cause, .. } = event else { panic!("{event:?}") };
             cause.for_each_payload(replica.machine.state(), |payload| lines.push(line(payload)));
         }
         assert_eq!(lines, ["room_started - 0", "participant_joined a 1", "track_published a 1"]);
@@ -230,9 +234,9 @@ fn a_restored_replica_continues_alike_and_another_cluster_has_other_ids() {
     first.answer(3, true);
     let (mut same, mut later, mut other) = (first.restored(), first.restored(), first.restored());
     later.now = LogTime(1);
-    other.apply::<Outbox>(&Command::Register { receivers: vec![A], seed: 4_711 });
+    other.apply::<Outbox>(&OutboxCommand::Register { receivers: vec![A], seed: 4_711 });
     for replica in [&mut first, &mut same, &mut later, &mut other] {
-        replica.hall(Action::Close);
+        replica.hall(RoomAction::Close);
     }
     assert_eq!(first.rows, same.rows);
     let ids: BTreeSet<_> = [first, later, other].iter().flat_map(Replica::ids).collect();
@@ -243,7 +247,7 @@ fn a_restored_replica_continues_alike_and_another_cluster_has_other_ids() {
 fn refusals_are_told_in_the_next_entry_and_answers_leave_no_rows() {
     let mut replica = Replica::with(&[A]);
     replica.append("hall", 0..4, 1);
-    assert_eq!(replica.events, [Event::Queued(A, "hall".into())]);
+    assert_eq!(replica.events, [OutboxEvent::Queued(A, "hall".into())]);
     replica.answer(2, false);
     assert_eq!(replica.ids(), [(2, 2), (3, 0)]);
     replica.answer(1, true);
@@ -304,10 +308,10 @@ fn a_receiver_that_nobody_serves_or_registers_is_forgotten() {
     let mut replica = Replica::with(&[A, B]);
     replica.pass(AGE_MAX / 2);
     replica.append("hall", 0..EXPIRIES_MAX as u64 + 1, 1);
-    replica.apply::<Outbox>(&Command::Register { receivers: vec![B], seed: 8 });
+    replica.apply::<Outbox>(&OutboxCommand::Register { receivers: vec![B], seed: 8 });
     let commands = [AGE_MAX / 2, Duration::ZERO, Duration::ZERO].map(|time| replica.pass(time));
     assert_eq!(commands, [1, 1, 0]);
-    replica.apply::<Outbox>(&Command::Expire(B));
+    replica.apply::<Outbox>(&OutboxCommand::Expire(B));
     replica.append("hall", 0..1, 1);
     assert_eq!((replica.ids(), replica.machine.state().jobs.get(&A.job())), (vec![], None));
     assert_eq!(backlog(&replica.rows, B).entries, EXPIRIES_MAX as u64 + 2);
@@ -327,7 +331,7 @@ fn imports_go_ahead_of_what_was_appended_and_keep_the_job_new() {
     for id in [1, 2] {
         let entries =
             vec![Entry { sequence: 0, dropped_before: 5, webhook: webhook("hall", id, 1) }];
-        replica.apply::<Outbox>(&Command::Import { receiver: A, entries });
+        replica.apply::<Outbox>(&OutboxCommand::Import { receiver: A, entries });
     }
     assert_eq!(replica.ids(), [(1, 5), (2, 5), (3, 0)]);
     assert_eq!(replica.machine.state().jobs.get(&A.job()).unwrap().created_at, LogTime(9));
@@ -339,15 +343,15 @@ fn egress_and_ingress_are_stored_without_their_stream_keys() {
     replica.join("ada", "a");
     replica.answer(3, true);
     let targets = vec![Target { url: "rtmp://a.example/live/hush".into() }];
-    let action = egress_command::Action::Start(Box::new(Start {
+    let action = egress_command::EgressAction::Start(Box::new(Start {
         room: "hall".into(),
         stream: StreamNaming::Exactly("out".into()),
         account: "shop".into(),
         spec: EgressSpec { targets, ..EgressSpec::default() },
         quota: Quota { egresses: 1, minutes: 0 },
     }));
-    for action in [action, egress_command::Action::Stop] {
-        replica.apply::<Egresses>(&egress::Command { egress: "MX_1".into(), action });
+    for action in [action, egress_command::EgressAction::Stop] {
+        replica.apply::<Egresses>(&egress::EgressCommand { egress: "MX_1".into(), action });
     }
     let guest = Box::new(ingress::IngressParticipant {
         room: "hall".into(),
@@ -358,12 +362,12 @@ fn egress_and_ingress_are_stored_without_their_stream_keys() {
         enabled: true,
     });
     let input = ingress::Input::Encoder { key: ingress::StreamKey("hush".into()) };
-    let command = |action| ingress::Command { ingress: "IN_1".into(), action };
-    replica.apply::<Ingresses>(&command(ingress::Action::Create { input, guest }));
+    let command = |action| ingress::IngressCommand { ingress: "IN_1".into(), action };
+    replica.apply::<Ingresses>(&command(ingress::IngressAction::Create { input, guest }));
     let mut participant = Box::new(Participant::new("c".into(), "camera".into()));
     participant.kind = proto::grant::ParticipantKind::Ingress;
-    replica.hall(Action::Join { room_sid: "RM_1".into(), create: None, participant });
-    replica.apply::<Ingresses>(&command(ingress::Action::Delete));
+    replica.hall(RoomAction::Join { room_sid: "RM_1".into(), create: None, participant });
+    replica.apply::<Ingresses>(&command(ingress::IngressAction::Delete));
     let expected = ["egress_started", "egress_ended", "ingress_started", "ingress_ended"];
     assert_eq!(replica.lines(), expected);
     assert!(replica.own_rows().all(|row| !String::from_utf8_lossy(row).contains("hush")));

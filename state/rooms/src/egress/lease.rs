@@ -4,7 +4,7 @@ use alloc::{collections::BTreeSet, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    egress::{Command, Egress, Event, command::Action},
+    egress::{Egress, EgressCommand, EgressEvent, command::EgressAction},
     id::{EgressId, NodeId},
     lease::Lease,
     time::LogTime,
@@ -28,7 +28,7 @@ impl Egresses {
         leader: NodeId,
         reachable: &BTreeSet<NodeId>,
         now: LogTime,
-    ) -> Vec<Command> {
+    ) -> Vec<EgressCommand> {
         let wanted = |egress: &Egress| {
             let home = rooms.home(&egress.room, reachable);
             let node = match egress.holder {
@@ -41,7 +41,10 @@ impl Egresses {
                 Some(_) | None => home.unwrap_or(leader),
             };
             let instead_of = egress.holder.map(|holder| holder.epoch);
-            Some(Command { egress: egress.id.clone(), action: Action::Claim { node, instead_of } })
+            Some(EgressCommand {
+                egress: egress.id.clone(),
+                action: EgressAction::Claim { node, instead_of },
+            })
         };
         self.egresses.values().filter(|egress| egress.runs()).filter_map(wanted).collect()
     }
@@ -51,7 +54,7 @@ impl Egresses {
         id: &EgressId,
         node: NodeId,
         instead_of: Option<u64>,
-    ) -> Vec<Event> {
+    ) -> Vec<EgressEvent> {
         let holder = |egress: &Egress| egress.holder.map(|holder| holder.epoch);
         if !self
             .egresses
@@ -70,7 +73,7 @@ impl Egresses {
         })
     }
 
-    pub(super) fn release(&mut self, id: &EgressId, epoch: u64) -> Vec<Event> {
+    pub(super) fn release(&mut self, id: &EgressId, epoch: u64) -> Vec<EgressEvent> {
         let at = self.at;
         self.change(id, |egress| {
             if egress.holder.is_some_and(|holder| holder.epoch == epoch) {

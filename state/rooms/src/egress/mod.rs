@@ -22,9 +22,9 @@ use alloc::{boxed::Box, collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     egress::{
-        Command, Egress, EgressOutputs, EgressSpec, EgressState, EndReason, Event, PendingOutput,
-        Push, PushState, Reject,
-        command::{Action, EgressHealth, Start, StreamNaming},
+        Egress, EgressCommand, EgressEvent, EgressOutputs, EgressSpec, EgressState, EndReason,
+        PendingOutput, Push, PushState, Reject,
+        command::{EgressAction, EgressHealth, Start, StreamNaming},
         event::EventKind,
         export::EXPORT_TIMEOUT,
         model::{EGRESSES_MAX, NAME_RESERVED_FOR, ROOM_GRACE, SILENT_MAX},
@@ -65,40 +65,42 @@ struct Index {
     rooms: SharedSet<(RoomName, LogTime, EgressId)>,
 }
 
-type Outcome = Result<Vec<Event>, Reject>;
+type Outcome = Result<Vec<EgressEvent>, Reject>;
 
 impl Egresses {
     /// Applies a committed command. `rooms` is the state of the rooms at this place of the log.
     ///
     /// # Errors
     /// A [`Reject`] says why the command was refused; nothing but the time was changed by it.
-    pub fn apply(&mut self, at: LogTime, rooms: &Rooms, command: &Command) -> Outcome {
+    pub fn apply(&mut self, at: LogTime, rooms: &Rooms, command: &EgressCommand) -> Outcome {
         self.at = self.at.max(at);
         let id = &command.egress;
         match &command.action {
-            Action::Start(start) => self.start(id, start, rooms),
-            Action::Update { version, spec } => self.update(id, *version, spec),
-            Action::Stop => {
+            EgressAction::Start(start) => self.start(id, start, rooms),
+            EgressAction::Update { version, spec } => self.update(id, *version, spec),
+            EgressAction::Stop => {
                 let egress = self.known(id)?;
                 Ok(if egress.runs() { self.end(id, EndReason::Stopped) } else { Vec::new() })
             }
-            Action::Claim { node, instead_of } => Ok(self.claim(id, *node, *instead_of)),
-            Action::Release { epoch } => Ok(self.release(id, *epoch)),
-            Action::Report { epoch, health, version, pushes } => {
+            EgressAction::Claim { node, instead_of } => Ok(self.claim(id, *node, *instead_of)),
+            EgressAction::Release { epoch } => Ok(self.release(id, *epoch)),
+            EgressAction::Report { epoch, health, version, pushes } => {
                 Ok(self.report(id, *epoch, *health, (*version, pushes)))
             }
-            Action::Expire => Ok(self.expire(id)),
-            Action::File { was, file } => Ok(self.file(id, was, file)),
-            Action::FilesFinished { node, thumbnails } => Ok(self.filed(id, *node, *thumbnails)),
-            Action::MissingImages { epoch, images } => Ok(self.miss(id, *epoch, images)),
-            Action::Exported(result) => Ok(self.exported(id, result)),
+            EgressAction::Expire => Ok(self.expire(id)),
+            EgressAction::File { was, file } => Ok(self.file(id, was, file)),
+            EgressAction::FilesFinished { node, thumbnails } => {
+                Ok(self.filed(id, *node, *thumbnails))
+            }
+            EgressAction::MissingImages { epoch, images } => Ok(self.miss(id, *epoch, images)),
+            EgressAction::Exported(result) => Ok(self.exported(id, result)),
             // The machine keeps these in rows, and starts each egress by a command of its own.
-            Action::Automate(_) => Ok(Vec::new()),
+            EgressAction::Automate(_) => Ok(Vec::new()),
         }
     }
 
     /// Takes note of what happened to rooms: their egresses wait for them for a while.
-    pub fn follow(&mut self, at: LogTime, events: &[room::Event]) -> Vec<Event> {
+    pub fn follow(&mut self, at: LogTime, events: &[room::RoomEvent]) -> Vec<EgressEvent> {
         self.at = self.at.max(at);
         let mut all = Vec::new();
         for event in events {
@@ -151,8 +153,8 @@ impl Egresses {
         of_main_room.into_iter().chain(of_breakouts)
     }
 
-    /// The egresses about which [`Action::Expire`] does something at a time, the first to be due
-    /// first.
+    /// The egresses about which [`EgressAction::Expire`] does something at a time, the first to be
+    /// due first.
     pub fn due(&self, at: LogTime) -> impl Iterator<Item = &EgressId> {
         self.index.due.iter().take_while(move |(due, _)| *due <= at).map(|(_, id)| id)
     }
@@ -167,10 +169,10 @@ impl Egresses {
 
     /// The event that reports an automatic egress which was refused. The egress is not kept.
     #[must_use]
-    pub fn not_started(&self, id: &EgressId, start: &Start) -> Event {
+    pub fn not_started(&self, id: &EgressId, start: &Start) -> EgressEvent {
         let egress = self.new_egress(id, start, "".into(), start.spec.clone());
         let state = EgressState::Ended(EndReason::NotStarted);
-        Event { kind: EventKind::Ended, egress: Egress { state, ..egress } }
+        EgressEvent { kind: EventKind::Ended, egress: Egress { state, ..egress } }
     }
 
     fn known(&self, id: &EgressId) -> Result<&Egress, Reject> {
@@ -197,8 +199,11 @@ impl Egresses {
         let egress = self.new_egress(id, start, stream, spec);
         self.index.file(&egress);
         self.egresses.insert(id.clone(), egress.clone());
-        let forgotten = forgotten.map(|egress| Event { kind: EventKind::Forgotten, egress });
-        Ok(forgotten.into_iter().chain([Event { kind: EventKind::Started, egress }]).collect())
+        let forgotten = forgotten.map(|egress| EgressEvent { kind: EventKind::Forgotten, egress });
+        Ok(forgotten
+            .into_iter()
+            .chain([EgressEvent { kind: EventKind::Started, egress }])
+            .collect())
     }
 
     fn new_egress(
@@ -285,7 +290,7 @@ impl Egresses {
         epoch: u64,
         health: EgressHealth,
         (version, pushes): (u32, &[PushState]),
-    ) -> Vec<Event> {
+    ) -> Vec<EgressEvent> {
         let holds = |egress: &&Egress| egress.holder.is_some_and(|holder| holder.epoch == epoch);
         if self.egresses.get(id).filter(|egress| egress.runs()).filter(holds).is_none() {
             return Vec::new();
@@ -310,7 +315,7 @@ impl Egresses {
         })
     }
 
-    fn miss(&mut self, id: &EgressId, epoch: u64, images: &[String]) -> Vec<Event> {
+    fn miss(&mut self, id: &EgressId, epoch: u64, images: &[String]) -> Vec<EgressEvent> {
         self.change(id, |egress| {
             if egress.runs() && egress.holder.is_some_and(|holder| holder.epoch == epoch) {
                 // Images no longer in the spec come from a stale report.
@@ -321,7 +326,7 @@ impl Egresses {
         })
     }
 
-    fn expire(&mut self, id: &EgressId) -> Vec<Event> {
+    fn expire(&mut self, id: &EgressId) -> Vec<EgressEvent> {
         let Some(mix) =
             self.egresses.get(id).filter(|mix| due_at(mix).is_some_and(|due| due <= self.at))
         else {
@@ -333,7 +338,7 @@ impl Egresses {
         if !mix.runs() {
             let forgotten = self.forget(id);
             return forgotten
-                .map(|egress| Event { kind: EventKind::Forgotten, egress })
+                .map(|egress| EgressEvent { kind: EventKind::Forgotten, egress })
                 .into_iter()
                 .collect();
         }
@@ -342,7 +347,7 @@ impl Egresses {
         self.end(id, reason)
     }
 
-    fn end(&mut self, id: &EgressId, reason: EndReason) -> Vec<Event> {
+    fn end(&mut self, id: &EgressId, reason: EndReason) -> Vec<EgressEvent> {
         let at = self.at;
         let mut events = self.change(id, |egress| {
             egress.outputs.waits = outputs::waits(egress);
@@ -358,7 +363,7 @@ impl Egresses {
     }
 
     /// Changes an egress and reindexes it; emits an event if it differs.
-    fn change(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<Event> {
+    fn change(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<EgressEvent> {
         let Some(egress) = self.egresses.get_mut(id) else { return Vec::new() };
         let before = egress.clone();
         change(egress);
@@ -367,7 +372,7 @@ impl Egresses {
         }
         self.index.unfile(&before);
         self.index.file(egress);
-        vec![Event { kind: EventKind::Changed, egress: egress.clone() }]
+        vec![EgressEvent { kind: EventKind::Changed, egress: egress.clone() }]
     }
 
     fn forget(&mut self, id: &EgressId) -> Option<Egress> {

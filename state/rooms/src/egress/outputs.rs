@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use proto::{
     egress::{
-        Egress, EgressState, EndReason, Event, ExportFault, File, PendingOutput, Selection,
+        Egress, EgressEvent, EgressState, EndReason, ExportFault, File, PendingOutput, Selection,
         Thumbnails,
         event::EventKind,
         export::Exported,
@@ -68,7 +68,7 @@ fn replace_pieces(egress: &mut Egress, exported: &Exported) {
 impl Egresses {
     /// Records a file from any node: one that an earlier holder finishes late also belongs to this
     /// egress.
-    pub(super) fn file(&mut self, id: &EgressId, was: &str, file: &File) -> Vec<Event> {
+    pub(super) fn file(&mut self, id: &EgressId, was: &str, file: &File) -> Vec<EgressEvent> {
         self.edit_files(self.at, id, |files| {
             match files.iter_mut().find(|known| known.name == was) {
                 Some(known) => known.clone_from(file),
@@ -84,7 +84,7 @@ impl Egresses {
         at: LogTime,
         id: &EgressId,
         edit: impl FnOnce(&mut Vec<File>),
-    ) -> Vec<Event> {
+    ) -> Vec<EgressEvent> {
         self.at = self.at.max(at);
         let events = self.change(id, |egress| {
             let files = &mut egress.outputs.files;
@@ -100,7 +100,7 @@ impl Egresses {
         id: &EgressId,
         node: NodeId,
         thumbnails: Thumbnails,
-    ) -> Vec<Event> {
+    ) -> Vec<EgressEvent> {
         let events = self.change(id, |egress| {
             egress.outputs.thumbnails = egress.outputs.thumbnails.and(thumbnails);
             if egress.outputs.waits == Some(PendingOutput::Files(node)) {
@@ -115,7 +115,7 @@ impl Egresses {
         &mut self,
         id: &EgressId,
         result: &Result<Box<Exported>, ExportFault>,
-    ) -> Vec<Event> {
+    ) -> Vec<EgressEvent> {
         let waits = self.egresses.get(id).and_then(|egress| egress.outputs.waits);
         if waits != Some(PendingOutput::Export) {
             return Vec::new();
@@ -129,7 +129,7 @@ impl Egresses {
     }
 
     /// An ended egress waits no longer for what it waits for.
-    pub(super) fn settle(&mut self, id: &EgressId) -> Vec<Event> {
+    pub(super) fn settle(&mut self, id: &EgressId) -> Vec<EgressEvent> {
         let Some(egress) = self.egresses.get(id) else { return Vec::new() };
         if egress.outputs.waits == Some(PendingOutput::Export) {
             return self.exported(id, &Err(ExportFault::TimedOut));
@@ -140,7 +140,7 @@ impl Egresses {
         self.finalize(id, |_| {})
     }
 
-    fn finalize(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<Event> {
+    fn finalize(&mut self, id: &EgressId, change: impl FnOnce(&mut Egress)) -> Vec<EgressEvent> {
         let mut events = self.change(id, |egress| {
             change(egress);
             egress.outputs.waits = None;
@@ -150,7 +150,7 @@ impl Egresses {
     }
 
     /// `events` if the egress still waits for something; otherwise that it does not.
-    fn settled(&mut self, id: &EgressId, events: Vec<Event>) -> Vec<Event> {
+    fn settled(&mut self, id: &EgressId, events: Vec<EgressEvent>) -> Vec<EgressEvent> {
         let is_settled = self.egresses.get(id).is_some_and(|egress| {
             egress.outputs.waits == Some(PendingOutput::Store) && !is_moving(egress)
         });

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use proto::{
     egress::{
-        Container, Egress, EgressSpec, EndReason, Event, Layout, PassthroughSource, Reject,
+        Container, Egress, EgressEvent, EgressSpec, EndReason, Layout, PassthroughSource, Reject,
         Selection, VideoSpec, command::Start, reject::Fault, selection::is_recordable,
     },
     id::{EgressId, RoomName, TrackSid},
@@ -24,9 +24,9 @@ impl Egresses {
         &mut self,
         at: LogTime,
         rooms: &Rooms,
-        events: &[room::Event],
-    ) -> Vec<Event> {
-        let is_loss = |event: &&room::Event| {
+        events: &[room::RoomEvent],
+    ) -> Vec<EgressEvent> {
+        let is_loss = |event: &&room::RoomEvent| {
             matches!(
                 event.kind,
                 EventKind::RoomClosed(..)
@@ -34,7 +34,9 @@ impl Egresses {
                     | EventKind::TrackUnpublished(..)
             )
         };
-        let Some(room::Event { room, .. }) = events.iter().find(is_loss) else { return Vec::new() };
+        let Some(room::RoomEvent { room, .. }) = events.iter().find(is_loss) else {
+            return Vec::new();
+        };
         self.at = self.at.max(at);
 
         let running = self.of_room(room).filter(|egress| egress.runs());

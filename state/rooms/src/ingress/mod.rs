@@ -13,8 +13,8 @@ use proto::{
     grant::ParticipantKind,
     id::{IngressId, ParticipantSid, RoomName},
     ingress::{
-        Action, Command, Event, EventKind, INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress,
-        IngressFault, IngressParticipant, Input, KEY_BYTES_MAX, Reject, State,
+        EventKind, INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress, IngressAction, IngressCommand,
+        IngressEvent, IngressFault, IngressParticipant, Input, KEY_BYTES_MAX, Reject, State,
     },
     room::{self, Participant},
     time::LogTime,
@@ -33,30 +33,32 @@ const LAYOUT: u16 = 1;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ingresses(SharedMap<IngressId, Ingress>);
 
-type Outcome = Result<Vec<Event>, Reject>;
+type Outcome = Result<Vec<IngressEvent>, Reject>;
 
 impl Ingresses {
     /// Applies a committed command. `at` does not go back.
     ///
     /// # Errors
     /// A [`Reject`] says why the command was refused; nothing was changed by it.
-    pub fn apply(&mut self, at: LogTime, command: &Command) -> Outcome {
+    pub fn apply(&mut self, at: LogTime, command: &IngressCommand) -> Outcome {
         let id = &command.ingress;
         match &command.action {
-            Action::Create { input, guest } => self.create(at, id, (input, guest)),
-            Action::Update { guest } => self.update(at, id, guest),
-            Action::Delete => {
+            IngressAction::Create { input, guest } => self.create(at, id, (input, guest)),
+            IngressAction::Update { guest } => self.update(at, id, guest),
+            IngressAction::Delete => {
                 let gone = self.0.remove(id).ok_or_else(|| not_found(id))?;
                 let dismissed = session_of(&gone);
-                Ok(vec![Event { kind: EventKind::Deleted, ingress: gone, dismissed }])
+                Ok(vec![IngressEvent { kind: EventKind::Deleted, ingress: gone, dismissed }])
             }
-            Action::Report { fault } => Ok(self.report(at, id, *fault)),
-            Action::Finish { fault } => Ok(self.finish(at, id, *fault).into_iter().collect()),
+            IngressAction::Report { fault } => Ok(self.report(at, id, *fault)),
+            IngressAction::Finish { fault } => {
+                Ok(self.finish(at, id, *fault).into_iter().collect())
+            }
         }
     }
 
     /// Takes note of who came into rooms, and who left.
-    pub fn follow(&mut self, at: LogTime, events: &[room::Event]) -> Vec<Event> {
+    pub fn follow(&mut self, at: LogTime, events: &[room::RoomEvent]) -> Vec<IngressEvent> {
         let mut all = Vec::new();
         for event in events {
             match &event.kind {
@@ -137,7 +139,7 @@ impl Ingresses {
             return Err(Reject::TooMany { limit: INGRESSES_OF_ROOM_MAX });
         }
         self.0.insert(id.clone(), ingress.clone());
-        Ok(vec![Event { kind: EventKind::Created, ingress, dismissed: None }])
+        Ok(vec![IngressEvent { kind: EventKind::Created, ingress, dismissed: None }])
     }
 
     fn update(&mut self, at: LogTime, id: &IngressId, guest: &IngressParticipant) -> Outcome {
@@ -154,7 +156,7 @@ impl Ingresses {
         if dismissed.is_some() {
             set_state(ingress, State::Waiting, at);
         }
-        Ok(vec![Event { kind: EventKind::Changed, ingress: ingress.clone(), dismissed }])
+        Ok(vec![IngressEvent { kind: EventKind::Changed, ingress: ingress.clone(), dismissed }])
     }
 
     /// Two that are enabled cannot be the same participant.
@@ -170,7 +172,12 @@ impl Ingresses {
         }
     }
 
-    fn report(&mut self, at: LogTime, id: &IngressId, fault: Option<IngressFault>) -> Vec<Event> {
+    fn report(
+        &mut self,
+        at: LogTime,
+        id: &IngressId,
+        fault: Option<IngressFault>,
+    ) -> Vec<IngressEvent> {
         let unfinished = self.0.get_mut(id).filter(|ingress| !ingress.is_finished());
         let Some(ingress) = unfinished else { return Vec::new() };
         let state = match (&ingress.state, fault) {
@@ -183,7 +190,7 @@ impl Ingresses {
         if !set_state(ingress, state, at) {
             return Vec::new();
         }
-        vec![Event { kind: EventKind::Changed, ingress: ingress.clone(), dismissed: None }]
+        vec![IngressEvent { kind: EventKind::Changed, ingress: ingress.clone(), dismissed: None }]
     }
 
     /// Its participant leaves when its stream ends, which follows.
@@ -192,14 +199,14 @@ impl Ingresses {
         at: LogTime,
         id: &IngressId,
         fault: Option<IngressFault>,
-    ) -> Option<Event> {
+    ) -> Option<IngressEvent> {
         let ingress = self.0.get_mut(id).filter(|ingress| !ingress.is_finished())?;
         set_state(ingress, fault.map_or(State::Complete, State::Failed), at);
-        Some(Event { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
+        Some(IngressEvent { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
     }
 
     /// Handles a joined participant, which may be the stream of an ingress.
-    fn enter(&mut self, at: LogTime, room: &RoomName, who: &Participant) -> Option<Event> {
+    fn enter(&mut self, at: LogTime, room: &RoomName, who: &Participant) -> Option<IngressEvent> {
         let is_it = |ingress: &Ingress| {
             let IngressParticipant { identity, enabled, .. } = &ingress.guest;
             let is_expected = *enabled && !ingress.is_finished();
@@ -207,14 +214,14 @@ impl Ingresses {
         };
         let ingress = self.0.find_mut(is_it)?;
         set_state(ingress, State::Live { participant: who.sid.clone() }, at);
-        Some(Event { kind: EventKind::Started, ingress: ingress.clone(), dismissed: None })
+        Some(IngressEvent { kind: EventKind::Started, ingress: ingress.clone(), dismissed: None })
     }
 
-    fn leave(&mut self, at: LogTime, who: &ParticipantSid) -> Option<Event> {
+    fn leave(&mut self, at: LogTime, who: &ParticipantSid) -> Option<IngressEvent> {
         let is_it = |ingress: &Ingress| matches!(&ingress.state, State::Live { participant } if participant == who);
         let ingress = self.0.find_mut(is_it)?;
         set_state(ingress, State::Waiting, at);
-        Some(Event { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
+        Some(IngressEvent { kind: EventKind::Ended, ingress: ingress.clone(), dismissed: None })
     }
 }
 

@@ -6,10 +6,10 @@ use proto::{
     error::ErrorCode,
     grant::ParticipantKind,
     ingress::{
-        Action, Command, Event, EventKind, INGRESSES_OF_ROOM_MAX, IngressFault, IngressParticipant,
-        Input, Reject, State, StreamKey,
+        EventKind, INGRESSES_OF_ROOM_MAX, IngressAction, IngressCommand, IngressEvent,
+        IngressFault, IngressParticipant, Input, Reject, State, StreamKey,
     },
-    room::{Participant, command::Action as RoomAction},
+    room::{Participant, command::RoomAction},
     time::LogTime,
 };
 
@@ -39,12 +39,16 @@ struct TestState {
 }
 
 impl TestState {
-    fn ask(&mut self, at: u64, action: Action) -> Result<Vec<Event>, Reject> {
-        self.ingresses.apply(LogTime(at), &Command { ingress: "IN_1".into(), action })
+    fn ask(&mut self, at: u64, action: IngressAction) -> Result<Vec<IngressEvent>, Reject> {
+        self.ingresses.apply(LogTime(at), &IngressCommand { ingress: "IN_1".into(), action })
     }
 
-    fn create(&mut self, input: Input, guest: IngressParticipant) -> Result<Vec<Event>, Reject> {
-        self.ask(1, Action::Create { input, guest: Box::new(guest) })
+    fn create(
+        &mut self,
+        input: Input,
+        guest: IngressParticipant,
+    ) -> Result<Vec<IngressEvent>, Reject> {
+        self.ask(1, IngressAction::Create { input, guest: Box::new(guest) })
     }
 
     fn room(&mut self, at: u64, action: RoomAction) -> Vec<EventKind> {
@@ -83,16 +87,16 @@ fn who_is_in_the_room_leaves_it_when_its_ingress_is_another_one_or_none() {
     let mut house = TestState::default();
     house.create(encoder(), guest("stage")).unwrap();
     house.enter(2, "stage", "PA_1");
-    let update = |guest| Action::Update { guest: Box::new(guest) };
+    let update = |guest| IngressAction::Update { guest: Box::new(guest) };
     let renamed = IngressParticipant { label: "new".to_string(), ..guest("stage") };
     assert_eq!(house.ask(3, update(renamed)).unwrap()[0].dismissed, None);
     assert_eq!(house.ask(4, update(guest("hall"))).unwrap()[0].dismissed, Some("PA_1".into()));
     assert_eq!(house.state(), State::Waiting);
     assert_eq!(house.room(5, make::of("stage", make::leave())), [], "nobody misses it");
     house.enter(6, "hall", "PA_2");
-    let gone = house.ask(7, Action::Delete).unwrap();
+    let gone = house.ask(7, IngressAction::Delete).unwrap();
     assert_eq!((gone[0].kind, &gone[0].dismissed), (EventKind::Deleted, &Some("PA_2".into())));
-    assert_eq!(house.ask(8, Action::Delete).unwrap_err().code(), ErrorCode::IngressNotFound);
+    assert_eq!(house.ask(8, IngressAction::Delete).unwrap_err().code(), ErrorCode::IngressNotFound);
 }
 
 #[test]
@@ -106,7 +110,7 @@ fn one_that_is_not_enabled_is_nobodys() {
 fn what_cannot_be_brought_in_is_said_until_the_stream_ends() {
     let mut house = TestState::default();
     house.create(encoder(), guest("stage")).unwrap();
-    let report = |fault| Action::Report { fault };
+    let report = |fault| IngressAction::Report { fault };
     house.ask(2, report(Some(IngressFault::Reordered))).unwrap();
     assert_eq!(house.state(), State::Failed(IngressFault::Reordered));
     assert_eq!(house.ask(3, report(Some(IngressFault::Reordered))), Ok(vec![]));
@@ -136,11 +140,11 @@ fn a_repeated_creation_changes_nothing_and_a_bad_one_is_refused() {
 fn two_streams_are_never_one_participant() {
     let mut ingresses = Ingresses::default();
     let mut ask = |id: &str, action| {
-        let command = Command { ingress: id.into(), action };
+        let command = IngressCommand { ingress: id.into(), action };
         ingresses.apply(LogTime(1), &command).map(|events| events.len())
     };
-    let create = |guest| Action::Create { input: encoder(), guest: Box::new(guest) };
-    let update = |guest| Action::Update { guest: Box::new(guest) };
+    let create = |guest| IngressAction::Create { input: encoder(), guest: Box::new(guest) };
+    let update = |guest| IngressAction::Update { guest: Box::new(guest) };
     let taken = Err(Reject::IdentityTaken { ingress: "IN_1".into() });
     let off = |guest| IngressParticipant { enabled: false, ..guest };
     assert_eq!(ask("IN_1", create(guest("stage"))), Ok(1));
@@ -163,8 +167,8 @@ fn the_hosts_of_one_room_do_not_take_every_place() {
     let mut create = |number: usize| {
         let ingress = alloc::format!("IN_{number}").as_str().into();
         let guest = guest(&alloc::format!("stage {number}"));
-        let action = Action::Create { input: encoder(), guest: Box::new(guest) };
-        house.ingresses.apply(LogTime(1), &Command { ingress, action })
+        let action = IngressAction::Create { input: encoder(), guest: Box::new(guest) };
+        house.ingresses.apply(LogTime(1), &IngressCommand { ingress, action })
     };
     let limit = INGRESSES_OF_ROOM_MAX;
     (0..limit).for_each(|number| assert_eq!(create(number).unwrap().len(), 1));

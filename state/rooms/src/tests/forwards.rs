@@ -10,8 +10,8 @@ use proto::{
     level::Level,
     media::Source,
     room::{
-        Command, Event, LeaveReason, Participant, Reject, RoomSettings,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, Reject, RoomCommand, RoomEvent, RoomSettings,
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
         model::{Audience, METADATA_BYTES_MAX, TrackAccess},
     },
@@ -24,14 +24,14 @@ use super::{
 };
 use crate::{DESTINATIONS_MAX, Rooms};
 
-fn apply(rooms: &mut Rooms, room: &str, action: Action) -> Result<Vec<Event>, Reject> {
+fn apply(rooms: &mut Rooms, room: &str, action: RoomAction) -> Result<Vec<RoomEvent>, Reject> {
     let result = rooms.apply(LogTime(0), &command(room, action));
     rooms.check_invariants();
     result
 }
 
-fn forward(source: &str, identity: &str) -> Action {
-    Action::Forward {
+fn forward(source: &str, identity: &str) -> RoomAction {
+    RoomAction::Forward {
         source: source.into(),
         identity: identity.into(),
         room_sid: "RM_2".into(),
@@ -115,7 +115,7 @@ fn subscription_permissions_hold_in_the_destination() {
 #[test]
 fn the_destination_ends_only_its_own_forwarding() {
     let remove = of("ada", ParticipantAction::Leave { reason: LeaveReason::Removed });
-    for end in [remove, Action::Close, join(participant("ada", "PA_other"))] {
+    for end in [remove, RoomAction::Close, join(participant("ada", "PA_other"))] {
         let mut rooms = stage_and_hall();
         apply(&mut rooms, "yard", forward("stage", "ada")).unwrap();
 
@@ -133,15 +133,15 @@ fn the_destination_ends_only_its_own_forwarding() {
 fn the_end_of_the_session_ends_every_forwarding_for_the_same_reason() {
     for (end, reason) in [
         (of("ada", leave()), LeaveReason::ClientInitiated),
-        (Action::Close, LeaveReason::RoomDeleted),
-        (Action::Lose { node: NodeId(0), until: LogTime(0) }, LeaveReason::NodeLost),
+        (RoomAction::Close, LeaveReason::RoomDeleted),
+        (RoomAction::Lose { node: NodeId(0), until: LogTime(0) }, LeaveReason::NodeLost),
         (join(participant("ada", "PA_again")), LeaveReason::DuplicateIdentity),
     ] {
         let mut rooms = stage_and_hall();
         apply(&mut rooms, "yard", forward("stage", "ada")).unwrap();
 
         let events = apply(&mut rooms, "stage", end).unwrap();
-        let has_left = |event: &&Event| match &event.kind {
+        let has_left = |event: &&RoomEvent| match &event.kind {
             EventKind::ParticipantLeft(_, why) => *why == reason,
             _ => false,
         };
@@ -200,7 +200,7 @@ fn a_participant_has_a_limit_of_destinations() {
     assert_eq!(apply(&mut rooms, "yard", forward("stage", "ada")), Err(refusal));
     apply(&mut rooms, "hall", forward("stage", "ada")).unwrap();
 
-    apply(&mut rooms, "hall", Action::Close).unwrap();
+    apply(&mut rooms, "hall", RoomAction::Close).unwrap();
     apply(&mut rooms, "yard", forward("stage", "ada")).unwrap();
 }
 
@@ -241,7 +241,7 @@ fn rows_hold_a_forwarding_and_are_refused_without_its_source() {
 }
 
 /// The command that some small numbers stand for. Sids of sessions are unique, as minted ones are.
-fn nth_command(step: usize, (kind, room, other, who): (u8, u8, u8, u8)) -> Command {
+fn nth_command(step: usize, (kind, room, other, who): (u8, u8, u8, u8)) -> RoomCommand {
     let identity = format!("{who}");
     let track = format!("TR_{other}");
     let action = match kind {
@@ -256,8 +256,8 @@ fn nth_command(step: usize, (kind, room, other, who): (u8, u8, u8, u8)) -> Comma
             of(&identity, ParticipantAction::SetPermission { permission })
         }
         11 => of(&identity, leave()),
-        12 => Action::Lose { node: NodeId(other.into()), until: LogTime(0) },
-        _ => Action::Close,
+        12 => RoomAction::Lose { node: NodeId(other.into()), until: LogTime(0) },
+        _ => RoomAction::Close,
     };
     command(&format!("{room}"), action)
 }

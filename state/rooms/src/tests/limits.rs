@@ -12,7 +12,7 @@ use proto::{
     media::Source,
     room::{
         Reject, RoomSettings,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
         model::{
             ATTRIBUTES_BYTES_MAX, Audience, METADATA_BYTES_MAX, NAME_BYTES_MAX, PARTICIPANTS_MAX,
             PUBLICATIONS_MAX, TrackAccess,
@@ -24,7 +24,7 @@ use proto::{
 use super::make::{command, create, join, of, participant, publication, publish};
 use crate::{EXCEPTIONS_MAX, MEMBERS_MAX, OPAQUE_NUMBERS_MAX, ROOMS_MAX, Rooms};
 
-fn apply(rooms: &mut Rooms, action: Action) -> Result<(), Reject> {
+fn apply(rooms: &mut Rooms, action: RoomAction) -> Result<(), Reject> {
     rooms.apply(LogTime(0), &command("hall", action)).map(drop)
 }
 
@@ -61,7 +61,7 @@ fn metadata_and_attributes_end_at_their_limits() {
     let refused = |bytes, limit| Err(Reject::MetadataTooLarge { bytes, limit });
     let too_much = text(METADATA_BYTES_MAX + 1);
     let verdict = refused(METADATA_BYTES_MAX + 1, METADATA_BYTES_MAX);
-    assert_eq!(apply(&mut rooms, Action::SetMetadata { metadata: too_much.clone() }), verdict);
+    assert_eq!(apply(&mut rooms, RoomAction::SetMetadata { metadata: too_much.clone() }), verdict);
     let update = |metadata: Option<String>, attributes| {
         of("ada", ParticipantAction::Update { name: None, metadata, attributes, by_self: false })
     };

@@ -5,8 +5,8 @@ use alloc::boxed::Box;
 use proto::{
     media::{MediaKind, Source},
     room::{
-        Command, LeaveReason, Participant, Publication, RoomSettings,
-        command::{Action, ParticipantAction},
+        LeaveReason, Participant, Publication, RoomCommand, RoomSettings,
+        command::{ParticipantAction, RoomAction},
     },
 };
 
@@ -22,24 +22,24 @@ pub(crate) fn publication(sid: &str, source: Source) -> Publication {
     Publication::new(sid.into(), kind, source)
 }
 
-pub(crate) fn command(room: &str, action: Action) -> Command {
-    Command { room: room.into(), action }
+pub(crate) fn command(room: &str, action: RoomAction) -> RoomCommand {
+    RoomCommand { room: room.into(), action }
 }
 
-pub(crate) fn create(settings: RoomSettings) -> Action {
-    Action::Create { sid: "RM_1".into(), settings }
+pub(crate) fn create(settings: RoomSettings) -> RoomAction {
+    RoomAction::Create { sid: "RM_1".into(), settings }
 }
 
-pub(crate) fn join(participant: Participant) -> Action {
-    Action::Join {
+pub(crate) fn join(participant: Participant) -> RoomAction {
+    RoomAction::Join {
         room_sid: "RM_1".into(),
         create: Some(RoomSettings::default()),
         participant: Box::new(participant),
     }
 }
 
-pub(crate) fn of(identity: &str, action: ParticipantAction) -> Action {
-    Action::Participant { identity: identity.into(), sid: None, action }
+pub(crate) fn of(identity: &str, action: ParticipantAction) -> RoomAction {
+    RoomAction::Participant { identity: identity.into(), sid: None, action }
 }
 
 pub(crate) fn publish(publication: Publication) -> ParticipantAction {

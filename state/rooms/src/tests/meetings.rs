@@ -6,7 +6,7 @@ use std::format;
 use proto::{
     id::RoomName,
     level::Level,
-    room::{Participant, Reject, RoomSettings, command::Action, model::METADATA_BYTES_MAX},
+    room::{Participant, Reject, RoomSettings, command::RoomAction, model::METADATA_BYTES_MAX},
     time::LogTime,
 };
 
@@ -17,7 +17,7 @@ fn breakout(number: usize) -> RoomName {
     RoomName::from("hall").breakout(number as u64)
 }
 
-fn apply(rooms: &mut Rooms, room: &str, action: Action) -> Result<(), Reject> {
+fn apply(rooms: &mut Rooms, room: &str, action: RoomAction) -> Result<(), Reject> {
     rooms.apply(LogTime(0), &command(room, action)).map(drop)
 }
 
@@ -25,7 +25,7 @@ fn open(rooms: &mut Rooms, room: &str) -> Result<(), Reject> {
     apply(rooms, room, create(RoomSettings::default()))
 }
 
-fn join_with(identity: &str, metadata_bytes: usize) -> Action {
+fn join_with(identity: &str, metadata_bytes: usize) -> RoomAction {
     let metadata = "m".repeat(metadata_bytes);
     join(Participant { metadata, ..participant(identity, &format!("PA_{identity}")) })
 }
@@ -83,7 +83,7 @@ fn the_rooms_of_a_meeting_share_the_bytes_of_their_metadata() {
     let mut describe = |number: usize, bytes: usize| {
         let room = breakout(number);
         open(&mut rooms, room.as_str()).unwrap();
-        apply(&mut rooms, room.as_str(), Action::SetMetadata { metadata: "m".repeat(bytes) })
+        apply(&mut rooms, room.as_str(), RoomAction::SetMetadata { metadata: "m".repeat(bytes) })
     };
     let largest_rooms = MEETING_METADATA_BYTES_MAX / METADATA_BYTES_MAX;
     for number in 0..largest_rooms {

@@ -22,8 +22,9 @@ use proto::{
     level::Level,
     media::{Codec, Source},
     room::{
-        Command, Event, LeaveReason, Participant, ParticipantState, Reject, Room, RoomSettings,
-        command::{Action, ParticipantAction, RevokedTokens},
+        LeaveReason, Participant, ParticipantState, Reject, Room, RoomCommand, RoomEvent,
+        RoomSettings,
+        command::{ParticipantAction, RevokedTokens, RoomAction},
         event::EventKind,
         model::{Audience, TrackAccess},
     },
@@ -34,7 +35,7 @@ use super::{make, reference::Reference};
 use crate::Rooms;
 
 /// A step of a history: milliseconds on the log's clock (which may go back), and the command.
-type Step = (u64, Command);
+type Step = (u64, RoomCommand);
 
 /// Gates with a fixed seed; `PROPTEST_RNG_SEED` and `PROPTEST_CASES` make it a search.
 pub(super) fn config() -> ProptestConfig {
@@ -145,39 +146,39 @@ fn participant_action() -> impl Strategy<Value = ParticipantAction> {
     ]
 }
 
-fn action() -> impl Strategy<Value = Action> {
+fn action() -> impl Strategy<Value = RoomAction> {
     let sid = prop::option::weighted(0.1, name("PA_", 3).prop_map(Into::into));
     prop_oneof![
         2 => settings().prop_map(make::create),
-        1 => Just(Action::Close),
-        8 => Just(Action::Expire),
-        1 => name("news", 2).prop_map(|metadata| Action::SetMetadata { metadata }),
+        1 => Just(RoomAction::Close),
+        8 => Just(RoomAction::Expire),
+        1 => name("news", 2).prop_map(|metadata| RoomAction::SetMetadata { metadata }),
         16 => (participant(), prop::option::weighted(0.8, settings())).prop_map(
-            |(participant, create)| Action::Join {
+            |(participant, create)| RoomAction::Join {
                 room_sid: "RM_2".into(), create, participant: Box::new(participant)
             }
         ),
         1 => (0..3_u16, 0..400_000_u64).prop_map(
-            |(node, until)| Action::Lose { node: NodeId(node), until: LogTime(until) }
+            |(node, until)| RoomAction::Lose { node: NodeId(node), until: LogTime(until) }
         ),
         1 => (identity(), 0..500_u64, 0..500_u64).prop_map(
-            |(identity, issued_before_s, undated_until_s)| Action::Revoke {
+            |(identity, issued_before_s, undated_until_s)| RoomAction::Revoke {
                 identity, tokens: RevokedTokens { issued_before_s, undated_until_s }
             }
         ),
         80 => (identity(), sid, participant_action()).prop_map(
-            |(identity, sid, action)| Action::Participant { identity, sid, action }
+            |(identity, sid, action)| RoomAction::Participant { identity, sid, action }
         ),
     ]
 }
 
 fn history() -> impl Strategy<Value = Vec<Step>> {
     let command = (name("room", 2), action())
-        .prop_map(|(room, action)| Command { room: room.into(), action });
+        .prop_map(|(room, action)| RoomCommand { room: room.into(), action });
     let step = (0..6_000_u64, 0..4_000_u64, command);
     vec(step, 1..120).prop_map(|steps| {
         let mut now = 0;
-        let stamp = |(after, late, command): (u64, u64, Command)| {
+        let stamp = |(after, late, command): (u64, u64, RoomCommand)| {
             now += after;
             (now.saturating_sub(late), command)
         };
@@ -185,7 +186,7 @@ fn history() -> impl Strategy<Value = Vec<Step>> {
     })
 }
 
-fn apply(rooms: &mut Rooms, (at, command): &Step) -> Result<Vec<Event>, Reject> {
+fn apply(rooms: &mut Rooms, (at, command): &Step) -> Result<Vec<RoomEvent>, Reject> {
     let result = rooms.apply(LogTime(*at), command);
     rooms.check_invariants();
     result
@@ -241,8 +242,8 @@ fn assert_like_reference(rooms: &Rooms, reference: &Reference) {
 struct Mirror(BTreeMap<RoomName, (Room, BTreeMap<Identity, Participant>)>);
 
 impl Mirror {
-    fn see(&mut self, event: Event) {
-        let Event { room: name, kind } = event;
+    fn see(&mut self, event: RoomEvent) {
+        let RoomEvent { room: name, kind } = event;
         if matches!(kind, EventKind::TokensRevoked(_) | EventKind::RevocationEnded(..)) {
             return;
         }
@@ -300,7 +301,7 @@ impl Mirror {
 }
 
 /// Subscriptions that moved between sessions and tracks that stayed must have been announced.
-fn assert_moves_are_said(before: &Rooms, after: &Rooms, room: &RoomName, events: &[Event]) {
+fn assert_moves_are_said(before: &Rooms, after: &Rooms, room: &RoomName, events: &[RoomEvent]) {
     let old: BTreeSet<_> = subscriptions(before, room).into_iter().collect();
     let new: BTreeSet<_> = subscriptions(after, room).into_iter().collect();
     for (subscriber, track) in old.symmetric_difference(&new) {
@@ -377,7 +378,7 @@ proptest! {
             let result = rooms.apply_at_level(at, level, command);
             prop_assert_eq!(&restored.apply_at_level(at, level, command), &result);
             prop_assert_eq!(&restored, &rooms);
-            if command.action == Action::Expire {
+            if command.action == RoomAction::Expire {
                 prop_assert_eq!(result != Ok(Vec::new()), is_due);
             }
         }

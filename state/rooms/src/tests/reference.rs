@@ -7,8 +7,8 @@ use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName, TrackSid},
     media::Source,
     room::{
-        Command, Participant, RoomSettings,
-        command::{Action, ParticipantAction},
+        Participant, RoomCommand, RoomSettings,
+        command::{ParticipantAction, RoomAction},
         model::{Audience, TrackAccess},
     },
     time::LogTime,
@@ -51,7 +51,7 @@ pub(super) struct Person {
 pub(super) struct Refused;
 
 impl Reference {
-    pub(super) fn apply(&mut self, at: LogTime, command: &Command) -> Result<(), Refused> {
+    pub(super) fn apply(&mut self, at: LogTime, command: &RoomCommand) -> Result<(), Refused> {
         self.now = self.now.max(at);
         let now = self.now;
         let was_kept_open = self.rooms.get(&command.room).is_some_and(ReferenceRoom::is_kept_open);
@@ -65,48 +65,48 @@ impl Reference {
         result
     }
 
-    fn dispatch(&mut self, now: LogTime, command: &Command) -> Result<(), Refused> {
+    fn dispatch(&mut self, now: LogTime, command: &RoomCommand) -> Result<(), Refused> {
         let known = self.rooms.get_mut(&command.room);
         match (&command.action, known) {
-            (Action::Create { .. } | Action::Expire, None) => {
-                if let Action::Create { settings, .. } = &command.action {
+            (RoomAction::Create { .. } | RoomAction::Expire, None) => {
+                if let RoomAction::Create { settings, .. } = &command.action {
                     self.rooms.insert(command.room.clone(), ReferenceRoom::new(settings, now));
                 }
                 Ok(())
             }
-            (Action::Join { create: Some(settings), participant, .. }, None) => {
+            (RoomAction::Join { create: Some(settings), participant, .. }, None) => {
                 let mut room = ReferenceRoom::new(settings, now);
                 room.join(now, participant)?;
                 self.rooms.insert(command.room.clone(), room);
                 Ok(())
             }
-            (Action::Revoke { .. }, _) => Ok(()),
+            (RoomAction::Revoke { .. }, _) => Ok(()),
             // `forwards` has histories of its own.
-            (_, None) | (Action::Forward { .. }, _) => Err(Refused),
-            (Action::Create { .. } | Action::SetPlayoutDelay { .. }, Some(_)) => Ok(()),
-            (Action::Close, Some(_)) => {
+            (_, None) | (RoomAction::Forward { .. }, _) => Err(Refused),
+            (RoomAction::Create { .. } | RoomAction::SetPlayoutDelay { .. }, Some(_)) => Ok(()),
+            (RoomAction::Close, Some(_)) => {
                 self.rooms.remove(&command.room);
                 Ok(())
             }
-            (Action::Expire, Some(room)) => {
+            (RoomAction::Expire, Some(room)) => {
                 if room.expires_at().is_some_and(|due| due <= now) {
                     self.rooms.remove(&command.room);
                 }
                 Ok(())
             }
-            (Action::SetMetadata { metadata }, Some(room)) => {
+            (RoomAction::SetMetadata { metadata }, Some(room)) => {
                 room.settings.metadata.clone_from(metadata);
                 Ok(())
             }
-            (Action::Join { participant, .. }, Some(room)) => room.join(now, participant),
-            (Action::Participant { identity, sid, action }, Some(room)) => {
+            (RoomAction::Join { participant, .. }, Some(room)) => room.join(now, participant),
+            (RoomAction::Participant { identity, sid, action }, Some(room)) => {
                 let is_meant = |person: &Person| {
                     person.identity == *identity && sid.as_ref().is_none_or(|s| *s == person.sid)
                 };
                 let index = room.participants.iter().position(is_meant).ok_or(Refused)?;
                 room.act(index, action)
             }
-            (Action::Lose { node, until }, Some(room)) => {
+            (RoomAction::Lose { node, until }, Some(room)) => {
                 let lost = |p: &Person| p.node == *node && p.came_at <= *until;
                 while let Some(index) = room.participants.iter().position(lost) {
                     room.remove(index);

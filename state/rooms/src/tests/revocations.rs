@@ -7,7 +7,7 @@ use proto::{
     level::Level,
     room::{
         Reject, RoomSettings,
-        command::{Action, RevokedTokens, TokenDates},
+        command::{RevokedTokens, RoomAction, TokenDates},
         event::EventKind,
     },
     time::LogTime,
@@ -29,9 +29,9 @@ fn undated(expires_at_s: u64) -> TokenDates {
     TokenDates { issued_at_s: None, expires_at_s }
 }
 
-fn revoke(identity: &str, issued_before_s: u64, undated_until_s: u64) -> Action {
+fn revoke(identity: &str, issued_before_s: u64, undated_until_s: u64) -> RoomAction {
     let tokens = RevokedTokens { issued_before_s, undated_until_s };
-    Action::Revoke { identity: identity.into(), tokens }
+    RoomAction::Revoke { identity: identity.into(), tokens }
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn rooms_that_fill_the_table_neither_crowd_out_others_nor_prevent_a_removal() {
     assert_eq!(fill(&mut rooms, at, "yard"), RESERVE_OF_ROOM);
     assert!(rooms.is_revoked(&"hall".into(), &"ada".into(), &issued_at(99)));
 
-    let join = Action::Join {
+    let join = RoomAction::Join {
         room_sid: "RM_1".into(),
         create: Some(RoomSettings::default()),
         participant: participant("host", "PA_host").into(),

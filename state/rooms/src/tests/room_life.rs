@@ -2,7 +2,7 @@
 
 use proto::{
     id::NodeId,
-    room::{RoomSettings, command::Action},
+    room::{RoomSettings, command::RoomAction},
     time::LogTime,
 };
 
@@ -85,7 +85,7 @@ fn a_lost_node_takes_those_with_it_whom_it_carried_until_then() {
          node 7 is lost at 15",
     );
     let loss = rooms.node_loss_commands(NodeId(7)).next().unwrap();
-    assert_eq!(loss.action, Action::Lose { node: NodeId(7), until: LogTime(20_000) });
+    assert_eq!(loss.action, RoomAction::Lose { node: NodeId(7), until: LogTime(20_000) });
     assert!(
         rooms.hosting_nodes().contains(&NodeId(7))
             && rooms.node_loss_commands(NodeId(9)).next().is_none()

@@ -8,7 +8,7 @@ use proto::{
     media::Source,
     room::{
         Participant, Reject,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
         model::{Audience, METADATA_BYTES_MAX, TrackAccess},
     },
     time::LogTime,
@@ -25,7 +25,7 @@ const TOO_LARGE: Result<(), Reject> =
 /// As many participants with the largest metadata fit into a room.
 const LARGE_MAX: usize = 64;
 
-fn apply(rooms: &mut Rooms, level: Level, action: Action) -> Result<(), Reject> {
+fn apply(rooms: &mut Rooms, level: Level, action: RoomAction) -> Result<(), Reject> {
     rooms.apply_at_level(LogTime(0), level, &command("hall", action)).map(drop)
 }
 
@@ -33,7 +33,7 @@ fn with_metadata(identity: &str, bytes: usize) -> Participant {
     Participant { metadata: "m".repeat(bytes), ..participant(identity, &format!("PA_{identity}")) }
 }
 
-fn set_metadata(identity: &str, bytes: usize) -> Action {
+fn set_metadata(identity: &str, bytes: usize) -> RoomAction {
     let metadata = Some("n".repeat(bytes));
     let attributes = BTreeMap::new();
     of(identity, ParticipantAction::Update { name: None, metadata, attributes, by_self: false })
@@ -98,7 +98,7 @@ fn the_names_in_a_participants_lists_are_limited_in_bytes() {
         apply(&mut rooms, Level::STORE, join(newcomer)).unwrap();
     }
 
-    let mut ends_at = |limit: usize, action: &dyn Fn(usize) -> Action| {
+    let mut ends_at = |limit: usize, action: &dyn Fn(usize) -> RoomAction| {
         let bytes = limit + NAME_BYTES;
         apply(&mut rooms, Level::STORE, action(limit)).unwrap();
         let refused = apply(&mut rooms, Level::STORE, action(bytes));

@@ -4,7 +4,7 @@ use alloc::{vec, vec::Vec};
 
 use proto::{
     media::{PlayoutDelay, Source},
-    room::command::Action,
+    room::command::RoomAction,
     time::LogTime,
 };
 
@@ -40,7 +40,7 @@ fn only_who_opened_a_room_sets_its_playout_delay_and_rows_and_snapshots_keep_it(
     let hall = "hall".into();
     let delay = PlayoutDelay { min_ms: 300, max_ms: 900 };
     for (sid, expected) in [("RM_2", None), ("RM_1", Some(delay))] {
-        let action = Action::SetPlayoutDelay { sid: sid.into(), delay };
+        let action = RoomAction::SetPlayoutDelay { sid: sid.into(), delay };
         rooms.apply(LogTime(7), &command("hall", action)).unwrap();
         assert_eq!(rooms.room(&hall).unwrap().settings.playout_delay, expected);
 

@@ -15,7 +15,7 @@ use proto::{
     media::Source,
     room::{
         LeaveReason, Participant, Reject, Room, RoomSettings,
-        command::{Action, ParticipantAction, RevokedTokens},
+        command::{ParticipantAction, RevokedTokens, RoomAction},
         event::EventKind,
         model::{Audience, TrackAccess},
     },
@@ -55,7 +55,7 @@ pub(super) fn check(story: &str) -> Rooms {
     rooms
 }
 
-fn read(line: &str) -> Action {
+fn read(line: &str) -> RoomAction {
     let words: Vec<&str> = line.split(' ').collect();
     match words[..] {
         ["create"] => make::create(RoomSettings::default()),
@@ -68,19 +68,19 @@ fn read(line: &str) -> Action {
             departure_timeout: Duration::from_secs(departed.parse().unwrap()),
             ..RoomSettings::default()
         }),
-        ["close"] => Action::Close,
-        ["expire"] => Action::Expire,
-        ["revoke", who, "until", seconds] => Action::Revoke {
+        ["close"] => RoomAction::Close,
+        ["expire"] => RoomAction::Expire,
+        ["revoke", who, "until", seconds] => RoomAction::Revoke {
             identity: who.into(),
             tokens: RevokedTokens { issued_before_s: seconds.parse().unwrap(), undated_until_s: 0 },
         },
-        ["announce", text] => Action::SetMetadata { metadata: text.into() },
-        ["node", node, "is", "lost", "at", seconds] => Action::Lose {
+        ["announce", text] => RoomAction::SetMetadata { metadata: text.into() },
+        ["node", node, "is", "lost", "at", seconds] => RoomAction::Lose {
             node: NodeId(node.parse().unwrap()),
             until: LogTime(seconds.parse::<u64>().unwrap() * 1000),
         },
         [who, "joins", ref how @ ..] => read_join(who, how),
-        [who, "of", sid, ref what @ ..] => Action::Participant {
+        [who, "of", sid, ref what @ ..] => RoomAction::Participant {
             identity: who.into(),
             sid: Some(sid.into()),
             action: read_participant(what),
@@ -90,7 +90,7 @@ fn read(line: &str) -> Action {
     }
 }
 
-fn read_join(who: &str, how: &[&str]) -> Action {
+fn read_join(who: &str, how: &[&str]) -> RoomAction {
     let mut participant = make::participant(who, &format!("PA_{who}"));
     let mut create = Some(RoomSettings::default());
     for word in how {
@@ -106,7 +106,7 @@ fn read_join(who: &str, how: &[&str]) -> Action {
             sid => participant.sid = sid.into(),
         }
     }
-    Action::Join { room_sid: "RM_1".into(), create, participant: Box::new(participant) }
+    RoomAction::Join { room_sid: "RM_1".into(), create, participant: Box::new(participant) }
 }
 
 fn read_participant(what: &[&str]) -> ParticipantAction {

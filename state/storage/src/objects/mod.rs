@@ -25,7 +25,8 @@ use state_machine::{
 
 pub use self::{
     model::{
-        Collection, Command, Event, Object, ObjectId, ObjectIdInvalid, Part, PartName, Record,
+        Collection, Object, ObjectCommand, ObjectEvent, ObjectId, ObjectIdInvalid, Part, PartName,
+        Record,
     },
     rows::{Page, is_used, page, record, row_prefixes, trash},
 };
@@ -36,26 +37,26 @@ pub struct Objects;
 impl Domain for Objects {
     const TAG: u8 = TAG;
     const TRACE_NAME: &'static str = "state::objects::Objects";
-    type Command = Command;
+    type Command = ObjectCommand;
     type Output = ();
     type Reject = NodeError;
-    type Event = Event;
+    type Event = ObjectEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &ObjectCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: ObjectCommand) -> Result<(), NodeError> {
         match command {
-            Command::Unlist { object, node } => unlist(tx, &object, node),
-            Command::Lose { object, listed, assets } => lose(tx, &object, &listed, assets),
-            Command::Found { object, node } => recover(tx, &object, node),
+            ObjectCommand::Unlist { object, node } => unlist(tx, &object, node),
+            ObjectCommand::Lose { object, listed, assets } => lose(tx, &object, &listed, assets),
+            ObjectCommand::Found { object, node } => recover(tx, &object, node),
         }
         Ok(())
     }
 }
 
-impl Growth for Command {
+impl Growth for ObjectCommand {
     fn adds_data(&self) -> bool {
         // Its bytes were accepted before.
         false
@@ -71,7 +72,7 @@ fn unlist(tx: &mut Transaction<'_>, id: &ObjectId, node: NodeId) {
 
     let others = object.nodes().iter().copied().filter(|listed| *listed != node);
     set_nodes(tx, id, others.collect());
-    tx.emit::<Objects>(vec![Event::Unlisted]);
+    tx.emit::<Objects>(vec![ObjectEvent::Unlisted]);
 }
 
 fn lose(tx: &mut Transaction<'_>, id: &ObjectId, listed: &[NodeId], assets: Vec<String>) {
@@ -84,14 +85,14 @@ fn lose(tx: &mut Transaction<'_>, id: &ObjectId, listed: &[NodeId], assets: Vec<
     let loss = Loss { object: id.as_str().into(), since: tx.at, assets };
     LOSSES.put(tx, id.as_str().as_bytes(), &loss);
     tell_followers(tx, &loss);
-    tx.emit::<Objects>(vec![Event::Unlisted]);
+    tx.emit::<Objects>(vec![ObjectEvent::Unlisted]);
 }
 
 fn recover(tx: &mut Transaction<'_>, id: &ObjectId, node: NodeId) {
     let Some(loss) = forget(tx, id.as_str()) else { return };
     set_nodes(tx, id, vec![node]);
     tell_followers(tx, &loss);
-    tx.emit::<Objects>(vec![Event::Found]);
+    tx.emit::<Objects>(vec![ObjectEvent::Found]);
 }
 
 fn tell_followers(tx: &mut Transaction<'_>, loss: &Loss) {

@@ -257,7 +257,7 @@ pub enum Record {
 
 /// A change. Each may be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum ObjectCommand {
     /// A node's copy is missing or damaged. The only node of a row is not unlisted.
     Unlist {
         /// The object.
@@ -285,7 +285,7 @@ pub enum Command {
 
 /// What every node learns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum ObjectEvent {
     /// A lost object has a copy again.
     Found,
     /// An object has one copy less, or is lost.

@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use state_library::{
     library,
-    library::{Action, Change, Library, NewFile, OwnerSearch, Stage},
+    library::{AssetAction, Change, Library, NewFile, OwnerSearch, Stage},
 };
 use state_machine::{
     blobs::{Blobs, Place},
@@ -25,7 +25,7 @@ fn nodes(ids: &[u16]) -> Vec<NodeId> {
 }
 
 fn store(replica: &mut Replica, id: &ObjectId, on: &[u16]) {
-    let create = blobs::Command::Create {
+    let create = blobs::BlobCommand::Create {
         id: id.to_string(),
         bytes: 7,
         sha256: [0; 32],
@@ -34,19 +34,19 @@ fn store(replica: &mut Replica, id: &ObjectId, on: &[u16]) {
     };
     replica.apply::<Blobs>(&create).unwrap();
     replica
-        .apply::<Blobs>(&blobs::Command::Store { id: id.to_string(), nodes: nodes(on) })
+        .apply::<Blobs>(&blobs::BlobCommand::Store { id: id.to_string(), nodes: nodes(on) })
         .unwrap();
 }
 
-fn change(replica: &mut Replica, actions: Vec<Action>) {
+fn change(replica: &mut Replica, actions: Vec<AssetAction>) {
     let changes = actions.into_iter().map(|action| Change { asset: "talk".into(), action });
-    replica.apply::<Library>(&library::Command::Change(changes.collect())).unwrap();
+    replica.apply::<Library>(&library::LibraryCommand::Change(changes.collect())).unwrap();
 }
 
 /// The ready asset `talk`, whose files 1 and 2 are on node 5.
 fn with_asset() -> Replica {
     let mut replica = Replica::new(DOMAINS);
-    let mut actions = vec![Action::Create(Box::default())];
+    let mut actions = vec![AssetAction::Create(Box::default())];
     for number in [1, 2] {
         store(&mut replica, &blob(number), &[5]);
         let file = NewFile {
@@ -54,10 +54,10 @@ fn with_asset() -> Replica {
             blob: blob(number).to_string(),
             ..NewFile::default()
         };
-        actions.push(Action::AddFile(file));
+        actions.push(AssetAction::AddFile(file));
     }
 
-    actions.push(Action::Ready { info: "{}".into(), duration_ms: 1 });
+    actions.push(AssetAction::Ready { info: "{}".into(), duration_ms: 1 });
     change(&mut replica, actions);
     replica
 }
@@ -67,12 +67,14 @@ fn lose(replica: &mut Replica, id: &ObjectId, listed: &[u16]) {
     while !search.advance(&replica.rows, 1) {}
 
     let assets = search.owners(id.as_str());
-    let command = Command::Lose { object: id.clone(), listed: nodes(listed), assets };
+    let command = ObjectCommand::Lose { object: id.clone(), listed: nodes(listed), assets };
     replica.apply::<Objects>(&command).unwrap();
 }
 
 fn report_copy(replica: &mut Replica, id: &ObjectId, node: u16) {
-    replica.apply::<Objects>(&Command::Found { object: id.clone(), node: NodeId(node) }).unwrap();
+    replica
+        .apply::<Objects>(&ObjectCommand::Found { object: id.clone(), node: NodeId(node) })
+        .unwrap();
 }
 
 fn stage(replica: &Replica) -> Stage {
@@ -148,10 +150,10 @@ fn an_asset_fails_with_its_first_lost_file_and_is_ready_when_all_are_found() {
 fn an_asset_is_ready_again_without_its_lost_file_and_the_loss_goes_with_the_blob() {
     let mut replica = with_asset();
     lose(&mut replica, &blob(2), &[5]);
-    change(&mut replica, vec![Action::Ready { info: "{}".into(), duration_ms: 1 }]);
+    change(&mut replica, vec![AssetAction::Ready { info: "{}".into(), duration_ms: 1 }]);
     assert_eq!(stage(&replica), Stage::Failed);
 
-    change(&mut replica, vec![Action::RemoveFile("2".into())]);
+    change(&mut replica, vec![AssetAction::RemoveFile("2".into())]);
     assert_eq!(stage(&replica), Stage::Ready);
     replica.tick(&[1]);
     assert_eq!(losses(&replica.rows, 9), []);
@@ -161,7 +163,7 @@ fn an_asset_is_ready_again_without_its_lost_file_and_the_loss_goes_with_the_blob
 fn a_copy_that_was_reported_during_the_search_prevents_the_loss() {
     let mut replica = with_asset();
     let copied =
-        blobs::Command::Copied { id: blob(1).to_string(), to: NodeId(6), lost: nodes(&[5]) };
+        blobs::BlobCommand::Copied { id: blob(1).to_string(), to: NodeId(6), lost: nodes(&[5]) };
     replica.apply::<Blobs>(&copied).unwrap();
     lose(&mut replica, &blob(1), &[5]);
 
@@ -174,7 +176,9 @@ fn the_last_node_is_not_unlisted() {
     let mut replica = Replica::new(DOMAINS);
     store(&mut replica, &blob(1), &[1, 2]);
     for node in [1, 2] {
-        replica.apply::<Objects>(&Command::Unlist { object: blob(1), node: NodeId(node) }).unwrap();
+        replica
+            .apply::<Objects>(&ObjectCommand::Unlist { object: blob(1), node: NodeId(node) })
+            .unwrap();
     }
     assert_eq!(object(&replica, &blob(1)).nodes(), nodes(&[2]));
 }

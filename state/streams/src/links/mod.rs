@@ -20,7 +20,7 @@ use proto::{
     level::Level,
     room::{
         self, LeaveReason, Participant, RoomSettings,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
         event::EventKind,
     },
     store::View,
@@ -76,7 +76,7 @@ pub struct Link {
 
 /// A command about a link. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum LinkCommand {
     /// Links two hosts who are in their rooms, unless they are linked already.
     Create {
         /// The id of the new link.
@@ -104,32 +104,32 @@ pub struct Links;
 impl Domain for Links {
     const TAG: u8 = 24;
     const TRACE_NAME: &'static str = "state::links::Links";
-    type Command = Command;
+    type Command = LinkCommand;
     /// The link after the command, or as it was last.
     type Output = Link;
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &LinkCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Link, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: LinkCommand) -> Result<Link, NodeError> {
         match command {
-            Command::Create { id, hosts } => create(tx, id, hosts),
-            Command::End { room, id } => {
+            LinkCommand::Create { id, hosts } => create(tx, id, hosts),
+            LinkCommand::End { room, id } => {
                 let link = of_room(tx, &room).into_iter().find(|link| link.id == id);
                 Ok(end(tx, link.ok_or_else(not_found)?))
             }
-            Command::Review { id } => {
+            LinkCommand::Review { id } => {
                 let link = LINKS.get(tx, id.as_bytes()).ok_or_else(not_found)?;
                 Ok(review(tx, link))
             }
         }
     }
 
-    fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
-        let matters = |event: &&room::Event| {
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
+        let matters = |event: &&room::RoomEvent| {
             matches!(
                 event.kind,
                 EventKind::ParticipantJoined(_)
@@ -152,14 +152,14 @@ impl Domain for Links {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<LinkCommand> {
         let reviews = REVIEWS.list(tick.rows, &[], usize::MAX).into_iter();
         let due = reviews.filter(|(_, at)| *at <= tick.now).take(REVIEWS_MAX);
-        due.map(|(id, _)| Command::Review { id }).collect()
+        due.map(|(id, _)| LinkCommand::Review { id }).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for LinkCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -178,15 +178,15 @@ impl Host {
     }
 
     /// The command that forwards the host to an open room.
-    fn forward_to(&self, room: &RoomName) -> room::Command {
-        let action = Action::Forward {
+    fn forward_to(&self, room: &RoomName) -> room::RoomCommand {
+        let action = RoomAction::Forward {
             source: self.room.clone(),
             identity: self.identity.clone(),
             // These two are only for a room that the command opens.
             room_sid: "".into(),
             settings: RoomSettings::default(),
         };
-        room::Command { room: room.clone(), action }
+        room::RoomCommand { room: room.clone(), action }
     }
 }
 
@@ -214,7 +214,7 @@ impl Link {
         }
     }
 
-    fn is_concerned_by(&self, room::Event { room, kind }: &room::Event) -> bool {
+    fn is_concerned_by(&self, room::RoomEvent { room, kind }: &room::RoomEvent) -> bool {
         let is_host = |who: &Participant| {
             self.hosts.iter().any(|host| host.room == *room && host.identity == who.identity)
         };
@@ -353,9 +353,9 @@ fn end(tx: &mut Transaction<'_>, link: Link) -> Link {
         }
         let leave = ParticipantAction::Leave { reason: LeaveReason::Removed };
         let identity = host.identity.clone();
-        let action = Action::Participant { identity, sid: None, action: leave };
+        let action = RoomAction::Participant { identity, sid: None, action: leave };
         // Never rejected: the host is there.
-        let _ = Rooms::apply(tx, room::Command { room: room.clone(), action });
+        let _ = Rooms::apply(tx, room::RoomCommand { room: room.clone(), action });
     }
     link
 }

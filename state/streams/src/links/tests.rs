@@ -6,34 +6,34 @@ use proto::{
     error::{ErrorCode, NodeError},
     room::{
         LeaveReason, Participant,
-        command::{Action, ParticipantAction},
+        command::{ParticipantAction, RoomAction},
     },
 };
 use state_machine::testing::Replica;
 use state_registry::DOMAINS;
 
-use super::{ABSENCE_MAX, Command, Host, LINKS_OF_ROOM_MAX, Link, Links, of_room};
+use super::{ABSENCE_MAX, Host, LINKS_OF_ROOM_MAX, Link, LinkCommand, Links, of_room};
 
 fn join(replica: &mut Replica, room: &str, identity: &str, sid: &str) {
     replica.open(room);
     let participant = Box::new(Participant::new(sid.into(), identity.into()));
-    let join = Action::Join { room_sid: "RM_1".into(), create: None, participant };
+    let join = RoomAction::Join { room_sid: "RM_1".into(), create: None, participant };
     replica.room(room, join).unwrap();
 }
 
 fn leave(replica: &mut Replica, room: &str, identity: &str, reason: LeaveReason) {
     let action = ParticipantAction::Leave { reason };
-    let leave = Action::Participant { identity: identity.into(), sid: None, action };
+    let leave = RoomAction::Participant { identity: identity.into(), sid: None, action };
     replica.room(room, leave).unwrap();
 }
 
 fn link(replica: &mut Replica, id: &str, hosts: [(&str, &str); 2]) -> Result<Link, NodeError> {
     let hosts = hosts.map(|(room, identity)| Host { room: room.into(), identity: identity.into() });
-    replica.apply::<Links>(&Command::Create { id: id.into(), hosts })
+    replica.apply::<Links>(&LinkCommand::Create { id: id.into(), hosts })
 }
 
 fn end(replica: &mut Replica, room: &str, id: &str) -> Result<Link, NodeError> {
-    replica.apply::<Links>(&Command::End { room: room.into(), id: id.into() })
+    replica.apply::<Links>(&LinkCommand::End { room: room.into(), id: id.into() })
 }
 
 /// The sessions in a room, by identity.
@@ -117,7 +117,7 @@ fn removing_a_host_or_closing_a_room_ends_the_link() {
     let endings: [fn(&mut Replica); 3] = [
         |replica| leave(replica, "hall", "bob", LeaveReason::Removed),
         |replica| leave(replica, "hall", "ada", LeaveReason::Removed),
-        |replica| replica.room("hall", Action::Close).unwrap(),
+        |replica| replica.room("hall", RoomAction::Close).unwrap(),
     ];
     for ending in endings {
         let mut replica = linked();

@@ -13,13 +13,13 @@ use core::time::Duration;
 use proto::{
     egress::{
         self, EgressSpec,
-        command::{Action as EgressAction, Quota, Start, StreamNaming},
+        command::{EgressAction, Quota, Start, StreamNaming},
     },
     error::{ErrorCode, NodeError},
     id::{EgressId, IngressId, RoomName, RoomSid, StreamName},
     ingress::{self, IngressParticipant},
     level::Level,
-    room::{RoomSettings, command::Action as RoomAction},
+    room::{RoomSettings, command::RoomAction},
     store::View,
 };
 use serde::{Deserialize, Serialize};
@@ -66,18 +66,18 @@ pub struct MixInput {
 
 /// A command about a mix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct MixCommand {
     /// The mix's stream.
     pub stream: StreamName,
     /// Its egress, which tells it from earlier mixes of that name.
     pub egress: EgressId,
     /// The change.
-    pub action: Action,
+    pub action: MixAction,
 }
 
 /// A change of a mix. Variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum MixAction {
     /// Starts it.
     Start {
         /// What is mixed.
@@ -108,37 +108,37 @@ pub struct Mixes;
 impl Domain for Mixes {
     const TAG: u8 = 26;
     const TRACE_NAME: &'static str = "state::mixes::Mixes";
-    type Command = Command;
+    type Command = MixCommand;
     /// The mix after the command, or as it was last.
     type Output = Mix;
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &MixCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Mix, NodeError> {
-        let Command { stream, egress, action } = command;
+    fn apply(tx: &mut Transaction<'_>, command: MixCommand) -> Result<Mix, NodeError> {
+        let MixCommand { stream, egress, action } = command;
         let known = of_stream(tx, &stream).filter(|mix| mix.egress == egress);
         match (action, known) {
-            (Action::Start { .. }, Some(mix)) => Ok(mix),
-            (Action::Start { inputs, spec, account, quota, room_sid }, None) => {
+            (MixAction::Start { .. }, Some(mix)) => Ok(mix),
+            (MixAction::Start { inputs, spec, account, quota, room_sid }, None) => {
                 let room = room_for(tx.state(), &stream, &room_sid);
                 let naming = StreamNaming::Exactly(stream.clone());
-                let asked =
+                let egress_start =
                     Start { room: room.clone(), stream: naming, account, spec: *spec, quota };
-                start(tx, Mix { stream, egress, room, inputs }, asked, room_sid)
+                start(tx, Mix { stream, egress, room, inputs }, egress_start, room_sid)
             }
-            (Action::Update { inputs, spec }, Some(mix)) => update(tx, &mix, inputs, spec),
-            (Action::End, Some(mix)) => {
+            (MixAction::Update { inputs, spec }, Some(mix)) => update(tx, &mix, inputs, spec),
+            (MixAction::End, Some(mix)) => {
                 let steps = mix.dismantling(tx.state());
                 steps::apply_all(tx, steps)?;
                 MIXES.remove(tx, stream.as_str().as_bytes());
                 OVER.remove(tx, stream.as_str().as_bytes());
                 Ok(mix)
             }
-            (Action::Update { .. } | Action::End, None) => {
+            (MixAction::Update { .. } | MixAction::End, None) => {
                 Err(NodeError::new(ErrorCode::NotFound, "the stream is no mix"))
             }
         }
@@ -156,13 +156,13 @@ impl Domain for Mixes {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
-        let end = |(stream, egress)| Command { stream, egress, action: Action::End };
+    fn due(tick: &Tick<'_>) -> Vec<MixCommand> {
+        let end = |(stream, egress)| MixCommand { stream, egress, action: MixAction::End };
         OVER.list(tick.rows, &[], ENDS_MAX).into_iter().map(end).collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for MixCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -191,10 +191,10 @@ impl Mix {
             enabled: true,
         });
         let action = if state.ingresses.ingress(&id).is_some() {
-            ingress::Action::Update { guest }
+            ingress::IngressAction::Update { guest }
         } else {
             let input = ingress::Input::Stream { name: input.stream.clone() };
-            ingress::Action::Create { input, guest }
+            ingress::IngressAction::Create { input, guest }
         };
         Step::Ingress(id, action)
     }
@@ -202,7 +202,11 @@ impl Mix {
     /// The step that deletes the ingress of an input, unless somebody has done so.
     fn removing(&self, state: &State, input: &MixInput) -> Option<Step> {
         let id = self.ingress_of(input);
-        state.ingresses.ingress(&id).is_some().then_some(Step::Ingress(id, ingress::Action::Delete))
+        state
+            .ingresses
+            .ingress(&id)
+            .is_some()
+            .then_some(Step::Ingress(id, ingress::IngressAction::Delete))
     }
 
     /// The steps that remove the parts which are left.
@@ -235,7 +239,12 @@ fn room_for(state: &State, stream: &StreamName, room_sid: &RoomSid) -> RoomName 
     }
 }
 
-fn start(tx: &mut Transaction<'_>, mix: Mix, asked: Start, sid: RoomSid) -> Result<Mix, NodeError> {
+fn start(
+    tx: &mut Transaction<'_>,
+    mix: Mix,
+    egress_start: Start,
+    sid: RoomSid,
+) -> Result<Mix, NodeError> {
     check_inputs(tx, &mix)?;
     let state = tx.state();
     let earlier = of_stream(tx, &mix.stream);
@@ -254,7 +263,7 @@ fn start(tx: &mut Transaction<'_>, mix: Mix, asked: Start, sid: RoomSid) -> Resu
         ..RoomSettings::default()
     };
     steps.push(Step::Room(mix.room.clone(), RoomAction::Create { sid, settings }));
-    steps.push(Step::Egress(mix.egress.clone(), EgressAction::Start(Box::new(asked))));
+    steps.push(Step::Egress(mix.egress.clone(), EgressAction::Start(Box::new(egress_start))));
     steps.extend(mix.inputs.iter().map(|input| mix.adding(state, input)));
     steps::apply_all(tx, steps)?;
 

@@ -15,9 +15,9 @@ use state_machine::{
 /// A command for one part of a mix.
 #[derive(Clone)]
 pub(super) enum Step {
-    Room(RoomName, room::command::Action),
-    Egress(EgressId, egress::command::Action),
-    Ingress(IngressId, ingress::Action),
+    Room(RoomName, room::command::RoomAction),
+    Egress(EgressId, egress::command::EgressAction),
+    Ingress(IngressId, ingress::IngressAction),
 }
 
 /// Applies all steps in their order, if a copy of the state accepts them all.
@@ -26,12 +26,12 @@ pub(super) fn apply_all(tx: &mut Transaction<'_>, steps: Vec<Step>) -> Result<()
 
     for step in steps {
         match step {
-            Step::Room(room, action) => Rooms::apply(tx, room::Command { room, action })?,
+            Step::Room(room, action) => Rooms::apply(tx, room::RoomCommand { room, action })?,
             Step::Egress(egress, action) => {
-                Egresses::apply(tx, egress::Command { egress, action })?;
+                Egresses::apply(tx, egress::EgressCommand { egress, action })?;
             }
             Step::Ingress(ingress, action) => {
-                Ingresses::apply(tx, ingress::Command { ingress, action })?;
+                Ingresses::apply(tx, ingress::IngressCommand { ingress, action })?;
             }
         }
     }
@@ -46,13 +46,13 @@ fn rehearse(tx: &Transaction<'_>, steps: &[Step]) -> Result<(), NodeError> {
     for step in steps.iter().cloned() {
         match step {
             Step::Room(room, action) => {
-                rooms.apply_at_level(at, tx.level, &room::Command { room, action })?;
+                rooms.apply_at_level(at, tx.level, &room::RoomCommand { room, action })?;
             }
             Step::Egress(egress, action) => {
-                egresses.apply(at, rooms, &egress::Command { egress, action })?;
+                egresses.apply(at, rooms, &egress::EgressCommand { egress, action })?;
             }
             Step::Ingress(ingress, action) => {
-                ingresses.apply(at, &ingress::Command { ingress, action })?;
+                ingresses.apply(at, &ingress::IngressCommand { ingress, action })?;
             }
         }
     }

@@ -9,18 +9,23 @@ use proto::{
 use state_machine::{egress::Egresses, testing::Replica};
 use state_registry::DOMAINS;
 
-use super::{Action, Command, IDLE_MAX, Mix, MixInput, Mixes, of_stream};
+use super::{IDLE_MAX, Mix, MixAction, MixCommand, MixInput, Mixes, of_stream};
 
 fn inputs(streams: &[&str]) -> Vec<MixInput> {
     streams.iter().map(|&stream| MixInput { stream: stream.into(), name: String::new() }).collect()
 }
 
-fn change(replica: &mut Replica, stream: &str, id: &str, action: Action) -> Result<Mix, NodeError> {
-    replica.apply::<Mixes>(&Command { stream: stream.into(), egress: id.into(), action })
+fn change(
+    replica: &mut Replica,
+    stream: &str,
+    id: &str,
+    action: MixAction,
+) -> Result<Mix, NodeError> {
+    replica.apply::<Mixes>(&MixCommand { stream: stream.into(), egress: id.into(), action })
 }
 
 fn start(replica: &mut Replica, stream: &str, id: &str, from: &[&str]) -> Result<Mix, NodeError> {
-    let action = Action::Start {
+    let action = MixAction::Start {
         inputs: inputs(from),
         spec: Box::default(),
         account: "shop".into(),
@@ -44,7 +49,7 @@ fn a_mix_makes_its_parts_and_removes_them() {
     assert_eq!(start(&mut replica, "duel", "1", &["red", "blue"]).unwrap(), mix);
     assert_eq!(parts(&replica), (1, 1, 2));
 
-    change(&mut replica, "duel", "1", Action::End).unwrap();
+    change(&mut replica, "duel", "1", MixAction::End).unwrap();
     assert_eq!(parts(&replica), (0, 0, 0));
     assert_eq!(of_stream(&replica.rows, &"duel".into()), None);
     assert_eq!(replica.tick(&[1]), 0);
@@ -57,7 +62,7 @@ fn an_update_touches_only_the_inputs_that_change() {
     let began = replica.at;
     replica.at = began + IDLE_MAX / 2;
 
-    let update = Action::Update { inputs: inputs(&["red", "green"]), spec: Box::default() };
+    let update = MixAction::Update { inputs: inputs(&["red", "green"]), spec: Box::default() };
     change(&mut replica, "duel", "1", update).unwrap();
     let ingresses = replica.machine.state().ingresses.ingresses();
     let made: Vec<_> = ingresses.map(|one| (one.guest.identity.as_str(), one.created_at)).collect();
@@ -87,7 +92,8 @@ fn a_refused_mix_leaves_no_part() {
 fn a_mix_ends_with_its_egress() {
     let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
-    let stop = egress::Command { egress: "1".into(), action: egress::command::Action::Stop };
+    let stop =
+        egress::EgressCommand { egress: "1".into(), action: egress::command::EgressAction::Stop };
     replica.apply::<Egresses>(&stop).unwrap();
 
     assert_eq!((replica.tick(&[1]), replica.tick(&[1])), (1, 0));
@@ -108,11 +114,12 @@ fn a_mix_without_any_published_input_ends() {
 fn the_name_of_an_ended_mix_can_be_mixed_again_at_once() {
     let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
-    let stop = egress::Command { egress: "1".into(), action: egress::command::Action::Stop };
+    let stop =
+        egress::EgressCommand { egress: "1".into(), action: egress::command::EgressAction::Stop };
     replica.apply::<Egresses>(&stop).unwrap();
 
     start(&mut replica, "duel", "2", &["red"]).unwrap();
-    let late = change(&mut replica, "duel", "1", Action::End);
+    let late = change(&mut replica, "duel", "1", MixAction::End);
     assert_eq!(late.unwrap_err().code, ErrorCode::NotFound);
     replica.tick(&[1]);
     assert_eq!(parts(&replica), (1, 1, 1));

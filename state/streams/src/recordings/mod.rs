@@ -22,8 +22,8 @@ use state_machine::{Domain, Growth, Tick, Transaction, blobs, egress::finish_exp
 
 pub use self::{
     model::{
-        CatalogEntry, Command, Event, FileKind, FileVersion, NewFile, Outcome, Part, PartHeader,
-        PartState, SavedVersion, Upload,
+        CatalogEntry, FileKind, FileVersion, NewFile, Outcome, Part, PartHeader, PartState,
+        RecordingCommand, RecordingEvent, SavedVersion, Upload,
     },
     rows::{
         check_room, check_room_for_part, expired, get, list, open_parts, part, pending_uploads,
@@ -51,23 +51,23 @@ pub struct Recordings;
 impl Domain for Recordings {
     const TAG: u8 = 18;
     const TRACE_NAME: &'static str = "state::recordings::Recordings";
-    type Command = Command;
+    type Command = RecordingCommand;
     type Output = Outcome;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = RecordingEvent;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &RecordingCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Outcome, NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: RecordingCommand) -> Result<Outcome, NodeError> {
         Ok(match command {
-            Command::Open(header) => parts::open(tx, *header)?,
-            Command::Add(new) => add(tx, &new)?,
-            Command::Abandon { id } => parts::abandon(tx, id),
-            Command::Discard { id } => parts::discard(tx, id),
-            Command::Remove { id, name } => remove(tx, id, &name),
-            Command::Expire { kind, before, only_uploaded } => {
+            RecordingCommand::Open(header) => parts::open(tx, *header)?,
+            RecordingCommand::Add(new) => add(tx, &new)?,
+            RecordingCommand::Abandon { id } => parts::abandon(tx, id),
+            RecordingCommand::Discard { id } => parts::discard(tx, id),
+            RecordingCommand::Remove { id, name } => remove(tx, id, &name),
+            RecordingCommand::Expire { kind, before, only_uploaded } => {
                 for name in expired(tx, kind, before, only_uploaded, EXPIRE_MAX) {
                     if let Some(entry) = get(tx, &name) {
                         delete(tx, &entry);
@@ -75,21 +75,21 @@ impl Domain for Recordings {
                 }
                 Outcome::Done
             }
-            Command::ClaimUpload { file, node, instead_of } => {
+            RecordingCommand::ClaimUpload { file, node, instead_of } => {
                 uploads::claim(tx, &file, node, instead_of)
             }
-            Command::Rename { file, to } => uploads::rename(tx, &file, &to),
-            Command::Uploaded { file, location, keep } => {
+            RecordingCommand::Rename { file, to } => uploads::rename(tx, &file, &to),
+            RecordingCommand::Uploaded { file, location, keep } => {
                 uploads::finish(tx, &file, location, keep)
             }
-            Command::Exported { egress, result } => {
+            RecordingCommand::Exported { egress, result } => {
                 let pieces = result.as_ref().map(|made| made.pieces.clone()).unwrap_or_default();
                 if finish_export(tx, egress, result) {
                     pieces.iter().for_each(|piece| remove_exported(tx, piece));
                 }
                 Outcome::Done
             }
-            Command::Forget => {
+            RecordingCommand::Forget => {
                 for id in rows::outdated_parts(tx, tx.at, EXPIRE_MAX) {
                     rows::remove_part(tx, id);
                 }
@@ -98,13 +98,13 @@ impl Domain for Recordings {
         })
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<RecordingCommand> {
         let is_due = !rows::outdated_parts(tick.rows, tick.now, 1).is_empty();
-        if is_due { vec![Command::Forget] } else { vec![] }
+        if is_due { vec![RecordingCommand::Forget] } else { vec![] }
     }
 }
 
-impl Growth for Command {
+impl Growth for RecordingCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -149,7 +149,7 @@ fn insert(tx: &mut Transaction<'_>, new: &NewFile, name: &str, upload: Upload) {
     rows::insert(tx, &entry);
     egress_files::list(tx, &entry, &new.location_prefix);
     if let Upload::Pending { node: Some(node), .. } = upload {
-        tx.emit::<Recordings>(vec![Event::UploadDue(node)]);
+        tx.emit::<Recordings>(vec![RecordingEvent::UploadDue(node)]);
     }
 }
 

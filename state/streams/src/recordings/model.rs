@@ -155,7 +155,7 @@ impl CatalogEntry {
 
 /// A change. Applied twice in a row, each has the effect of one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum RecordingCommand {
     /// A node writes a part, or has chosen another mirror for it.
     Open(Box<PartHeader>),
     /// Lists a finished file, under another name if its own is taken.
@@ -239,7 +239,7 @@ pub enum Outcome {
 
 /// What every node learns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum RecordingEvent {
     /// A file waits for its upload by this node.
     UploadDue(NodeId),
     /// The bucket has gained a file.

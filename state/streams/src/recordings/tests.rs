@@ -6,7 +6,7 @@ use core::time::Duration;
 use proto::{
     egress::{
         self, Egress, EgressSpec, Recording, Thumbnails,
-        command::{Action, Quota, Start, StreamNaming},
+        command::{EgressAction, Quota, Start, StreamNaming},
         outputs::FINALIZE_TIMEOUT,
     },
     error::ErrorCode,
@@ -23,8 +23,8 @@ use state_registry::DOMAINS;
 use state_storage::objects::{self, Objects};
 
 use super::{
-    CatalogEntry, Command, FileKind, NewFile, OPEN_PARTS_MAX, Outcome, PartHeader, Recordings,
-    Upload, expired, get, list, open_parts, part, pending_uploads,
+    CatalogEntry, FileKind, NewFile, OPEN_PARTS_MAX, Outcome, PartHeader, RecordingCommand,
+    Recordings, Upload, expired, get, list, open_parts, part, pending_uploads,
 };
 
 const WRITER: NodeId = NodeId(1);
@@ -36,16 +36,16 @@ fn source() -> RecordingSource {
     RecordingSource { stream, egress: Some("MX_1".into()), room }
 }
 
-fn run(replica: &mut Replica, command: &Command) -> Outcome {
+fn run(replica: &mut Replica, command: &RecordingCommand) -> Outcome {
     replica.apply::<Recordings>(command).unwrap()
 }
 
-fn open(id: u64) -> Command {
+fn open(id: u64) -> RecordingCommand {
     let name = "show.mp4.part".into();
     let began_at = LogTime(0);
     let header =
         PartHeader { id, name, source: source(), began_at, writer: WRITER, mirror: Some(MIRROR) };
-    Command::Open(Box::new(header))
+    RecordingCommand::Open(Box::new(header))
 }
 
 /// A recorder's file of so many seconds, with its blob stored.
@@ -55,9 +55,11 @@ fn file(replica: &mut Replica, id: u64, name: &str, seconds: u32, node: NodeId) 
     let place = Place::Disks(vec![node]);
     let unused_for = Duration::from_hours(24);
     let create =
-        blobs::Command::Create { id: blob.clone(), bytes, sha256: [0; 32], place, unused_for };
+        blobs::BlobCommand::Create { id: blob.clone(), bytes, sha256: [0; 32], place, unused_for };
     replica.apply::<Blobs>(&create).unwrap();
-    replica.apply::<Blobs>(&blobs::Command::Store { id: blob.clone(), nodes: vec![node] }).unwrap();
+    replica
+        .apply::<Blobs>(&blobs::BlobCommand::Store { id: blob.clone(), nodes: vec![node] })
+        .unwrap();
 
     let file = RecordedFile::new(name.into(), bytes, 0, seconds * 1_000);
     let file = RecordedFile { source: source(), ..file };
@@ -75,7 +77,7 @@ fn file(replica: &mut Replica, id: u64, name: &str, seconds: u32, node: NodeId) 
 
 fn add(replica: &mut Replica, id: u64, name: &str, seconds: u32, node: NodeId) -> Outcome {
     let new = file(replica, id, name, seconds, node);
-    run(replica, &Command::Add(Box::new(new)))
+    run(replica, &RecordingCommand::Add(Box::new(new)))
 }
 
 fn listed(name: &str) -> Outcome {
@@ -90,8 +92,8 @@ fn catalog(replica: &mut Replica) -> Vec<(String, u32)> {
     entries.into_iter().map(|entry| (entry.file.name, entry.file.duration_ms / 1_000)).collect()
 }
 
-fn ask_egress(replica: &mut Replica, action: Action) -> Egress {
-    let command = egress::Command { egress: "MX_1".into(), action };
+fn ask_egress(replica: &mut Replica, action: EgressAction) -> Egress {
+    let command = egress::EgressCommand { egress: "MX_1".into(), action };
     *replica.apply::<Egresses>(&command).unwrap().unwrap()
 }
 
@@ -106,17 +108,17 @@ fn after_failover() -> Replica {
         spec: EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() },
         quota: Quota { egresses: 1, minutes: 0 },
     };
-    ask_egress(&mut replica, Action::Start(Box::new(start)));
+    ask_egress(&mut replica, EgressAction::Start(Box::new(start)));
     run(&mut replica, &open(1));
 
     let node = NodeId(3);
-    ask_egress(&mut replica, Action::Claim { node, instead_of: None });
-    ask_egress(&mut replica, Action::Stop);
+    ask_egress(&mut replica, EgressAction::Claim { node, instead_of: None });
+    ask_egress(&mut replica, EgressAction::Stop);
     let mut second = file(&mut replica, 2, "second.mp4", 6, node);
     second.entry.file.began_at = LogTime(25_000);
-    run(&mut replica, &Command::Add(Box::new(second)));
+    run(&mut replica, &RecordingCommand::Add(Box::new(second)));
     let thumbnails = Thumbnails::default();
-    let egress = ask_egress(&mut replica, Action::FilesFinished { node, thumbnails });
+    let egress = ask_egress(&mut replica, EgressAction::FilesFinished { node, thumbnails });
     assert!(egress.outputs.waits.is_some() && egress.recording_gaps().is_empty());
     replica
 }
@@ -155,7 +157,7 @@ fn a_file_that_is_delivered_again_replaces_its_lost_bytes() {
         add(&mut replica, 1, name, 5, MIRROR);
         let lost = get(&replica.rows, name).unwrap().blob;
         let object = lost.parse().unwrap();
-        let lose = objects::Command::Lose { object, listed: vec![MIRROR], assets: vec![] };
+        let lose = objects::ObjectCommand::Lose { object, listed: vec![MIRROR], assets: vec![] };
         replica.apply::<Objects>(&lose).unwrap();
         assert!(objects::is_lost(&replica.rows, &lost));
 
@@ -193,7 +195,7 @@ fn a_deleted_part_comes_back_only_with_what_nobody_has_seen() {
         let mut replica = Replica::new(DOMAINS);
         run(&mut replica, &open(1));
         add(&mut replica, 1, "show.mp4", 20, MIRROR);
-        run(&mut replica, &Command::Remove { id: 1, name: "show.mp4".into() });
+        run(&mut replica, &RecordingCommand::Remove { id: 1, name: "show.mp4".into() });
         add(&mut replica, 1, "show.mp4", seconds, WRITER);
         assert_eq!(catalog(&mut replica), expected);
     }
@@ -204,10 +206,11 @@ fn an_upload_deletes_its_object_only_after_a_deletion_and_yields_to_a_longer_ver
     let mut replica = Replica::new(DOMAINS);
     let claim = |replica: &mut Replica, name: &str| {
         let file = get(&replica.rows, name).unwrap().version();
-        let claim = |node| Command::ClaimUpload { file: file.clone(), node, instead_of: None };
+        let claim =
+            |node| RecordingCommand::ClaimUpload { file: file.clone(), node, instead_of: None };
         assert_eq!(run(replica, &claim(MIRROR)), Outcome::Done);
         assert_eq!(run(replica, &claim(WRITER)), Outcome::Unchanged);
-        Command::Uploaded { file, location: "s3://b/x".into(), keep: false }
+        RecordingCommand::Uploaded { file, location: "s3://b/x".into(), keep: false }
     };
 
     add(&mut replica, 1, "a_1.jpg", 1, WRITER);
@@ -217,7 +220,7 @@ fn an_upload_deletes_its_object_only_after_a_deletion_and_yields_to_a_longer_ver
 
     add(&mut replica, 2, "a_2.jpg", 1, WRITER);
     let uploaded = claim(&mut replica, "a_2.jpg");
-    run(&mut replica, &Command::Remove { id: 2, name: "a_2.jpg".into() });
+    run(&mut replica, &RecordingCommand::Remove { id: 2, name: "a_2.jpg".into() });
     assert_eq!(run(&mut replica, &uploaded), Outcome::Deleted);
 
     run(&mut replica, &open(3));
@@ -241,7 +244,7 @@ fn retention_goes_by_kind_and_age_and_may_spare_what_is_not_uploaded() {
     let kind = FileKind::Recording;
     let before = LogTime(5);
     assert!(expired(&replica.rows, kind, before, true, 9).is_empty());
-    run(&mut replica, &Command::Expire { kind, before, only_uploaded: false });
+    run(&mut replica, &RecordingCommand::Expire { kind, before, only_uploaded: false });
     let is_left =
         ["old.mp4", "old_1.jpg", "new.mp4"].map(|name| get(&replica.rows, name).is_some());
     assert_eq!(is_left, [false, true, true]);
@@ -255,7 +258,7 @@ fn open_parts_are_limited() {
     }
     let refused = replica.apply::<Recordings>(&open(0)).unwrap_err();
     assert_eq!(refused.code, ErrorCode::FileQuotaExceeded);
-    run(&mut replica, &Command::Abandon { id: 1 });
+    run(&mut replica, &RecordingCommand::Abandon { id: 1 });
     assert_eq!(run(&mut replica, &open(0)), Outcome::Done);
 }
 
@@ -281,8 +284,8 @@ fn an_egress_waits_for_the_part_of_a_dead_node_and_names_what_is_missing() {
 #[test]
 fn an_egress_names_a_part_that_is_lost_or_never_delivered() {
     let mut replica = after_failover();
-    assert_eq!(run(&mut replica, &Command::Abandon { id: 1 }), Outcome::Done);
-    assert_eq!(run(&mut replica, &Command::Abandon { id: 1 }), Outcome::Unchanged);
+    assert_eq!(run(&mut replica, &RecordingCommand::Abandon { id: 1 }), Outcome::Done);
+    assert_eq!(run(&mut replica, &RecordingCommand::Abandon { id: 1 }), Outcome::Unchanged);
     let (files, gaps) = result(&replica);
     assert_eq!(files, ["second.mp4"]);
     let pause = "no file has the time from 0 s to 25 s";

@@ -6,8 +6,8 @@ use proto::{id::NodeId, store::View};
 use state_machine::Transaction;
 
 use super::{
-    CatalogEntry, Event, FileVersion, Outcome, Recordings, Upload, delete, egress_files, free_name,
-    parts, rows,
+    CatalogEntry, FileVersion, Outcome, RecordingEvent, Recordings, Upload, delete, egress_files,
+    free_name, parts, rows,
 };
 
 pub(super) fn claim(
@@ -36,7 +36,7 @@ pub(super) fn rename(tx: &mut Transaction<'_>, file: &FileVersion, to: &str) -> 
     renamed.file.name.clone_from(&name);
     rows::insert(tx, &renamed);
     if let Upload::Pending { node: Some(node), .. } = entry.upload {
-        tx.emit::<Recordings>(vec![Event::UploadDue(node)]);
+        tx.emit::<Recordings>(vec![RecordingEvent::UploadDue(node)]);
     }
 
     parts::change_saved(tx, entry.id, |saved| saved.name.clone_from(&name));
@@ -55,7 +55,7 @@ pub(super) fn finish(
     location: String,
     keep: bool,
 ) -> Outcome {
-    tx.emit::<Recordings>(vec![Event::Uploaded]);
+    tx.emit::<Recordings>(vec![RecordingEvent::Uploaded]);
     let Some(entry) = rows::get(tx, &file.name).filter(|entry| entry.id == file.id) else {
         // The entry is also gone when another node has uploaded it, and then the object must stay.
         let saved = rows::part(tx, file.id).and_then(|part| part.saved);

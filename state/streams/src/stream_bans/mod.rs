@@ -74,7 +74,7 @@ pub struct Ban {
 
 /// A command about bans and connections.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum StreamBanCommand {
     /// Bans, or changes the end and the reason of a ban.
     Ban {
         /// Whom.
@@ -107,14 +107,14 @@ pub enum Command {
 
 /// What every node acts on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum StreamBanEvent {
     /// A ban began or was changed.
     Banned(Target),
     /// A ban was lifted or has expired.
     Lifted(Target),
-    /// [`Command::Disconnect`] was applied at this time.
+    /// [`StreamBanCommand::Disconnect`] was applied at this time.
     Disconnected(Target, LogTime),
-    /// [`Command::DisconnectAudience`] was applied at this time.
+    /// [`StreamBanCommand::DisconnectAudience`] was applied at this time.
     AudienceDisconnected(StreamName, LogTime),
 }
 
@@ -124,51 +124,65 @@ pub struct StreamBans;
 impl Domain for StreamBans {
     const TAG: u8 = 23;
     const TRACE_NAME: &'static str = "state::stream_bans::StreamBans";
-    type Command = Command;
+    type Command = StreamBanCommand;
     /// The ban that was set or lifted.
     type Output = Option<Ban>;
     type Reject = NodeError;
-    type Event = Event;
+    type Event = StreamBanEvent;
 
-    fn level(command: &Command) -> Level {
-        if matches!(command, Command::BanStream { .. }) { Level::RELEASE_0_4 } else { Level::STORE }
+    fn level(command: &StreamBanCommand) -> Level {
+        if matches!(command, StreamBanCommand::BanStream { .. }) {
+            Level::RELEASE_0_4
+        } else {
+            Level::STORE
+        }
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Option<Ban>, NodeError> {
+    fn apply(
+        tx: &mut Transaction<'_>,
+        command: StreamBanCommand,
+    ) -> Result<Option<Ban>, NodeError> {
         let event = match command {
-            Command::Ban { target, until, reason } => {
+            StreamBanCommand::Ban { target, until, reason } => {
                 let ban = Ban { target, reason, created_at: tx.at, until };
                 return put(tx, ban).map(Some);
             }
-            Command::BanStream { stream, until, reason, covers_recordings } => {
+            StreamBanCommand::BanStream { stream, until, reason, covers_recordings } => {
                 let target = Target::stream(stream);
                 let ban = put(tx, Ban { target, reason, created_at: tx.at, until })?;
                 set_covering(tx, &ban.target, covers_recordings);
                 return Ok(Some(ban));
             }
-            Command::Lift(target) => return lift(tx, &target).ok_or_else(not_banned).map(Some),
-            Command::Expire => {
+            StreamBanCommand::Lift(target) => {
+                return lift(tx, &target).ok_or_else(not_banned).map(Some);
+            }
+            StreamBanCommand::Expire => {
                 expire(tx);
                 return Ok(None);
             }
-            Command::Disconnect(target) => {
+            StreamBanCommand::Disconnect(target) => {
                 target.check()?;
                 end_session(tx, &target, EndReason::Disconnected);
-                Event::Disconnected(target, tx.at)
+                StreamBanEvent::Disconnected(target, tx.at)
             }
-            Command::DisconnectAudience(stream) => Event::AudienceDisconnected(stream, tx.at),
+            StreamBanCommand::DisconnectAudience(stream) => {
+                StreamBanEvent::AudienceDisconnected(stream, tx.at)
+            }
         };
         tx.emit::<Self>(vec![event]);
         Ok(None)
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<StreamBanCommand> {
         let next = EXPIRIES.list(tick.rows, &[], 1);
-        next.iter().filter(|(until, _)| *until <= tick.now).map(|_| Command::Expire).collect()
+        next.iter()
+            .filter(|(until, _)| *until <= tick.now)
+            .map(|_| StreamBanCommand::Expire)
+            .collect()
     }
 }
 
-impl Growth for Command {
+impl Growth for StreamBanCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -288,7 +302,7 @@ fn put(tx: &mut Transaction<'_>, mut ban: Ban) -> Result<Ban, NodeError> {
 
     BANS.put(tx, &ban.target.key(), &ban);
     EXPIRIES.put(tx, &expiry_key(&ban), &(ban.until, ban.target.clone()));
-    tx.emit::<StreamBans>(vec![Event::Banned(ban.target.clone())]);
+    tx.emit::<StreamBans>(vec![StreamBanEvent::Banned(ban.target.clone())]);
     end_session(tx, &ban.target, EndReason::Banned);
     ingress::follow_ban(tx, &|stream, access| ban.target.names(stream, access));
     Ok(ban)
@@ -320,7 +334,7 @@ fn lift(tx: &mut Transaction<'_>, target: &Target) -> Option<Ban> {
             Some(_) | None => COUNTS.remove(tx, &key),
         }
     }
-    tx.emit::<StreamBans>(vec![Event::Lifted(target.clone())]);
+    tx.emit::<StreamBans>(vec![StreamBanEvent::Lifted(target.clone())]);
     Some(ban)
 }
 

@@ -7,8 +7,8 @@ use state_machine::testing::Replica;
 use state_registry::DOMAINS;
 
 use super::{
-    COUNTS, Command, StreamBans, Target, VIEWER_BANS_PER_STREAM_MAX, Viewer, covers_recordings,
-    find, page, targets,
+    COUNTS, StreamBanCommand, StreamBans, Target, VIEWER_BANS_PER_STREAM_MAX, Viewer,
+    covers_recordings, find, page, targets,
 };
 
 fn viewer(stream: &str, label: &str) -> Target {
@@ -16,8 +16,11 @@ fn viewer(stream: &str, label: &str) -> Target {
 }
 
 fn ban(replica: &mut Replica, target: &Target, until: u64) -> Result<(), ErrorCode> {
-    let command =
-        Command::Ban { target: target.clone(), until: LogTime(until), reason: String::new() };
+    let command = StreamBanCommand::Ban {
+        target: target.clone(),
+        until: LogTime(until),
+        reason: String::new(),
+    };
     replica.apply::<StreamBans>(&command).map(drop).map_err(|refusal| refusal.code)
 }
 
@@ -30,7 +33,7 @@ fn a_ban_expires_at_its_latest_end_and_leaves_no_rows() {
 
     replica.at = LogTime(19);
     replica.tick(&[1]);
-    replica.apply::<StreamBans>(&Command::Expire).unwrap();
+    replica.apply::<StreamBans>(&StreamBanCommand::Expire).unwrap();
     assert_eq!(find(&replica.rows, &target).unwrap().until, LogTime(20));
 
     replica.at = LogTime(20);
@@ -63,7 +66,7 @@ fn the_viewers_of_one_stream_cannot_use_up_the_bans_of_others() {
     assert_eq!(ban(&mut replica, &viewer("other", "ada"), 10), Ok(()));
     assert_eq!(ban(&mut replica, &Target::stream("show".into()), 10), Ok(()));
 
-    replica.apply::<StreamBans>(&Command::Lift(viewer("show", "0"))).unwrap();
+    replica.apply::<StreamBans>(&StreamBanCommand::Lift(viewer("show", "0"))).unwrap();
     assert_eq!(ban(&mut replica, &viewer("show", "ada"), 10), Ok(()));
 }
 
@@ -71,7 +74,7 @@ fn the_viewers_of_one_stream_cannot_use_up_the_bans_of_others() {
 fn a_ban_covers_the_recorded_past_until_it_ends_and_not_in_the_next_ban() {
     let mut replica = Replica::new(DOMAINS);
     let target = Target::stream("show".into());
-    let covering = Command::BanStream {
+    let covering = StreamBanCommand::BanStream {
         stream: "show".into(),
         until: LogTime(10),
         reason: String::new(),

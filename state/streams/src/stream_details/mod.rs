@@ -1,7 +1,7 @@
-//! The cards of live streams: what viewers read before a stream plays, whether it has a chat, and
+//! The details of live streams: what viewers read before a stream plays, whether it has a chat, and
 //! who wants to be told when it begins.
 //!
-//! Codemap: this file cards; `reminders` the browsers that wait for a stream.
+//! Codemap: this file details; `reminders` the browsers that wait for a stream.
 
 mod reminders;
 #[cfg(test)]
@@ -25,8 +25,8 @@ pub use self::reminders::{
     REMINDERS_OF_STREAM_MAX, Reminder, SendReminders, TAKEN_MAX,
 };
 
-/// Most cards in a cluster.
-pub const CARDS_MAX: u32 = 10_000;
+/// Most streams with details in a cluster.
+pub const DETAILS_MAX: u32 = 10_000;
 /// The longest title.
 pub const TITLE_BYTES_MAX: usize = 256;
 /// The longest description.
@@ -37,13 +37,13 @@ const STARTS_AT_MAX: LogTime = LogTime(253_402_300_799_999);
 const ROOM_PREFIX: &str = "stoa.stream.";
 
 /// By stream.
-const CARDS: Table<Card> = Table::of::<StreamCards>(0);
-/// One row: the number of rows in [`CARDS`].
-const COUNT: Table<u32> = Table::of::<StreamCards>(1);
+const DETAILS: Table<StreamDetails> = Table::of::<StreamDetailsDomain>(0);
+/// One row: the number of rows in [`DETAILS`].
+const COUNT: Table<u32> = Table::of::<StreamDetailsDomain>(1);
 
 /// What a host says about a stream. It outlasts the stream's sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Card {
+pub struct StreamDetails {
     /// The stream.
     pub stream: StreamName,
     /// Plain text; may be empty.
@@ -56,14 +56,14 @@ pub struct Card {
     pub has_chat: bool,
 }
 
-/// A change of a card or of its reminders.
+/// A change of a stream's details or reminders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
-    /// Writes a card, in place of the one that its stream has.
-    Put(Card),
-    /// Removes a card with its reminders.
+pub enum StreamDetailsCommand {
+    /// Writes a stream's details, in place of those that it has.
+    Put(StreamDetails),
+    /// Removes a stream's details with its reminders.
     Remove(StreamName),
-    /// Adds a reminder for a stream that has a card, in place of one with the same endpoint.
+    /// Adds a reminder for a stream that has details, in place of one with the same endpoint.
     Remind {
         /// The stream.
         stream: StreamName,
@@ -83,43 +83,54 @@ pub enum Command {
     ExpireReminders,
 }
 
-/// The domain of cards.
-pub struct StreamCards;
+/// The domain of stream details.
+pub struct StreamDetailsDomain;
 
-impl Domain for StreamCards {
+impl Domain for StreamDetailsDomain {
     const TAG: u8 = 35;
     const TRACE_NAME: &'static str = "state::stream_cards::StreamCards";
-    type Command = Command;
-    /// The reminders that [`Command::TakeReminders`] took.
+    type Command = StreamDetailsCommand;
+    /// The reminders that [`StreamDetailsCommand::TakeReminders`] took.
     type Output = Vec<Reminder>;
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &StreamDetailsCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Vec<Reminder>, NodeError> {
+    fn apply(
+        tx: &mut Transaction<'_>,
+        command: StreamDetailsCommand,
+    ) -> Result<Vec<Reminder>, NodeError> {
         match command {
-            Command::Put(card) => put(tx, &card)?,
-            Command::Remove(stream) => remove(tx, &stream)?,
-            Command::Remind { stream, reminder } => reminders::add(tx, stream, reminder)?,
-            Command::Forget { stream, endpoint } => {
+            StreamDetailsCommand::Put(details) => put(tx, &details)?,
+            StreamDetailsCommand::Remove(stream) => remove(tx, &stream)?,
+            StreamDetailsCommand::Remind { stream, reminder } => {
+                reminders::add(tx, stream, reminder)?
+            }
+            StreamDetailsCommand::Forget { stream, endpoint } => {
                 let missing = || NodeError::new(ErrorCode::NotFound, "there is no such reminder");
                 reminders::remove(tx, &stream, &endpoint).ok_or_else(missing)?;
             }
-            Command::TakeReminders(stream) => return Ok(reminders::take(tx, &stream, TAKEN_MAX)),
-            Command::ExpireReminders => reminders::expire(tx),
+            StreamDetailsCommand::TakeReminders(stream) => {
+                return Ok(reminders::take(tx, &stream, TAKEN_MAX));
+            }
+            StreamDetailsCommand::ExpireReminders => reminders::expire(tx),
         }
         Ok(Vec::new())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
-        if reminders::has_expired(tick) { vec![Command::ExpireReminders] } else { Vec::new() }
+    fn due(tick: &Tick<'_>) -> Vec<StreamDetailsCommand> {
+        if reminders::has_expired(tick) {
+            vec![StreamDetailsCommand::ExpireReminders]
+        } else {
+            Vec::new()
+        }
     }
 }
 
-impl Growth for Command {
+impl Growth for StreamDetailsCommand {
     fn adds_data(&self) -> bool {
         match self {
             Self::Put(_) | Self::Remind { .. } => true,
@@ -131,16 +142,16 @@ impl Growth for Command {
     }
 }
 
-/// The card of a stream.
+/// The details of a stream.
 #[must_use]
-pub fn card(rows: &dyn View, stream: &str) -> Option<Card> {
-    CARDS.get(rows, stream.as_bytes())
+pub fn details(rows: &dyn View, stream: &str) -> Option<StreamDetails> {
+    DETAILS.get(rows, stream.as_bytes())
 }
 
-/// At most `limit` cards by their streams' names, from the name `from` on.
+/// The details of at most `limit` streams by their names, from the name `from` on.
 #[must_use]
-pub fn page(rows: &dyn View, from: &str, limit: usize) -> Vec<Card> {
-    CARDS.page(rows, &[], from.as_bytes(), limit)
+pub fn page(rows: &dyn View, from: &str, limit: usize) -> Vec<StreamDetails> {
+    DETAILS.page(rows, &[], from.as_bytes(), limit)
 }
 
 /// The name of a stream's live chat, which is also the room that its hosts' tokens name.
@@ -155,7 +166,7 @@ pub fn stream_of(room: &str) -> Option<StreamName> {
     room.strip_prefix(ROOM_PREFIX).map(StreamName::from)
 }
 
-fn put(tx: &mut Transaction<'_>, new: &Card) -> Result<(), NodeError> {
+fn put(tx: &mut Transaction<'_>, new: &StreamDetails) -> Result<(), NodeError> {
     check_length("title", &new.title, TITLE_BYTES_MAX)?;
     check_length("description", &new.description, DESCRIPTION_BYTES_MAX)?;
     if new.starts_at.is_some_and(|at| at > STARTS_AT_MAX) {
@@ -163,32 +174,32 @@ fn put(tx: &mut Transaction<'_>, new: &Card) -> Result<(), NodeError> {
         return Err(NodeError::new(ErrorCode::MalformedRequest, message));
     }
 
-    if card(tx, new.stream.as_str()).is_none() {
+    if details(tx, new.stream.as_str()).is_none() {
         let count = COUNT.get(tx, &[]).unwrap_or(0);
-        if count >= CARDS_MAX {
-            let message = format!("there are {CARDS_MAX} cards of streams already");
+        if count >= DETAILS_MAX {
+            let message = format!("there are {DETAILS_MAX} cards of streams already");
             return Err(NodeError::new(ErrorCode::TooMany, message));
         }
         COUNT.put(tx, &[], &(count + 1));
     }
 
-    CARDS.put(tx, new.stream.as_str().as_bytes(), new);
+    DETAILS.put(tx, new.stream.as_str().as_bytes(), new);
     Ok(())
 }
 
 fn remove(tx: &mut Transaction<'_>, stream: &StreamName) -> Result<(), NodeError> {
-    require_card(tx, stream)?;
+    require_details(tx, stream)?;
 
     reminders::take(tx, stream, usize::MAX);
-    CARDS.remove(tx, stream.as_str().as_bytes());
+    DETAILS.remove(tx, stream.as_str().as_bytes());
     let count = COUNT.get(tx, &[]).unwrap_or(0).saturating_sub(1);
     COUNT.put(tx, &[], &count);
     Ok(())
 }
 
-fn require_card(rows: &dyn View, stream: &StreamName) -> Result<Card, NodeError> {
+fn require_details(rows: &dyn View, stream: &StreamName) -> Result<StreamDetails, NodeError> {
     let missing = || NodeError::new(ErrorCode::NotFound, "the stream has no card");
-    card(rows, stream.as_str()).ok_or_else(missing)
+    details(rows, stream.as_str()).ok_or_else(missing)
 }
 
 fn check_length(field: &str, text: &str, max: usize) -> Result<(), NodeError> {

@@ -11,16 +11,16 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain as _, Table, Tick, Transaction,
-    jobs::{self, JobKind, Jobs, Policy},
+    jobs::{self, JobKind, JobPolicy, Jobs},
     key,
     web_push::Subscription,
 };
 
-use super::{StreamCards, require_card};
+use super::{StreamDetailsDomain, require_details};
 
 /// Most reminders in a cluster.
 pub const REMINDERS_MAX: u32 = 200_000;
-/// Most reminders of one stream. Removing its card removes them in one command.
+/// Most reminders of one stream. Removing its details removes them in one command.
 pub const REMINDERS_OF_STREAM_MAX: u32 = 10_000;
 /// Most reminders of one stream from one source: a school's, but not everybody's.
 pub const REMINDERS_OF_SOURCE_MAX: u32 = 500;
@@ -38,11 +38,11 @@ pub const TAKEN_MAX: usize = 256;
 const SEND_WITHIN: Duration = Duration::from_hours(1);
 
 /// By stream and endpoint.
-const REMINDERS: Table<Stored> = Table::of::<StreamCards>(2);
+const REMINDERS: Table<Stored> = Table::of::<StreamDetailsDomain>(2);
 /// The numbers of reminders: of all, by stream, by source, and by both. Zero has no row.
-const COUNTS: Table<u32> = Table::of::<StreamCards>(3);
+const COUNTS: Table<u32> = Table::of::<StreamDetailsDomain>(3);
 /// By the time of expiry, stream and endpoint.
-const EXPIRIES: Table<Expiry> = Table::of::<StreamCards>(4);
+const EXPIRIES: Table<Expiry> = Table::of::<StreamDetailsDomain>(4);
 
 /// A browser that waits for a stream.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,7 +92,7 @@ pub(crate) fn follow_start(tx: &mut Transaction<'_>, stream: &StreamName) {
     }
 
     let deadline = Some(tx.at + SEND_WITHIN);
-    let policy = Policy { deadline, keep_for: Duration::from_mins(1), ..Policy::default() };
+    let policy = JobPolicy { deadline, keep_for: Duration::from_mins(1), ..JobPolicy::default() };
     // With too many jobs, the reminders stay for the next start.
     let _refused = Jobs::apply(tx, jobs::create::<SendReminders>(stream.as_str(), &(), policy));
 }
@@ -103,7 +103,7 @@ pub(super) fn add(
     stream: StreamName,
     mut reminder: Reminder,
 ) -> Result<(), NodeError> {
-    let card = require_card(tx, &stream)?;
+    let details = require_details(tx, &stream)?;
 
     let endpoint = reminder.subscription.endpoint.clone();
     let row = key(&[stream.as_str(), &endpoint]);
@@ -115,7 +115,7 @@ pub(super) fn add(
         count_new(tx, &stream, reminder.source)?;
     }
 
-    let awaited = card.starts_at.unwrap_or(tx.at).clamp(tx.at, tx.at + START_AWAITED_MAX);
+    let awaited = details.starts_at.unwrap_or(tx.at).clamp(tx.at, tx.at + START_AWAITED_MAX);
     let expires_at = awaited + REMINDER_KEPT_FOR;
     EXPIRIES.put(tx, &expiry_key(expires_at, &row), &Expiry { at: expires_at, stream, endpoint });
     REMINDERS.put(tx, &row, &Stored { reminder, expires_at });

@@ -1,4 +1,4 @@
-//! Tests of cards and reminders.
+//! Tests of details and reminders.
 
 use alloc::{format, string::String, vec, vec::Vec};
 
@@ -11,14 +11,14 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    Card, Command, REMINDER_KEPT_FOR, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX,
-    Reminder, SendReminders, StreamCards, TAKEN_MAX, TITLE_BYTES_MAX, card, page, room_of,
-    stream_of,
+    REMINDER_KEPT_FOR, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX, Reminder,
+    SendReminders, StreamDetails, StreamDetailsCommand, StreamDetailsDomain, TAKEN_MAX,
+    TITLE_BYTES_MAX, details, page, room_of, stream_of,
 };
 use crate::stream_sessions::{self, Change, ChangeKind, Feed, ReportId, StreamSessions};
 
-fn titled(stream: &str, title: &str) -> Command {
-    Command::Put(Card {
+fn titled(stream: &str, title: &str) -> StreamDetailsCommand {
+    StreamDetailsCommand::Put(StreamDetails {
         stream: stream.into(),
         title: title.into(),
         description: String::new(),
@@ -27,33 +27,41 @@ fn titled(stream: &str, title: &str) -> Command {
     })
 }
 
-fn remind(stream: &str, browser: u32, source: u16) -> Command {
+fn remind(stream: &str, browser: u32, source: u16) -> StreamDetailsCommand {
     let endpoint = format!("https://push.example/{browser}");
     let subscription =
         Subscription { endpoint, p256dh: Vec::new(), auth: [0; 16], page: String::new() };
-    Command::Remind { stream: stream.into(), reminder: Reminder { subscription, source } }
+    StreamDetailsCommand::Remind {
+        stream: stream.into(),
+        reminder: Reminder { subscription, source },
+    }
 }
 
-fn refusal(replica: &mut Replica, command: &Command) -> Option<ErrorCode> {
-    replica.apply::<StreamCards>(command).err().map(|error| error.code)
+fn refusal(replica: &mut Replica, command: &StreamDetailsCommand) -> Option<ErrorCode> {
+    replica.apply::<StreamDetailsDomain>(command).err().map(|error| error.code)
 }
 
 fn take(replica: &mut Replica, stream: &str) -> usize {
-    replica.apply::<StreamCards>(&Command::TakeReminders(stream.into())).unwrap().len()
+    replica
+        .apply::<StreamDetailsDomain>(&StreamDetailsCommand::TakeReminders(stream.into()))
+        .unwrap()
+        .len()
 }
 
 #[test]
-fn a_card_is_replaced_listed_and_removed_with_its_own_reminders() {
+fn details_are_replaced_listed_and_removed_with_their_own_reminders() {
     let mut replica = Replica::new(DOMAINS);
     for command in [titled("show", "Old"), titled("show", "New"), titled("show2", "Other")] {
         assert_eq!(refusal(&mut replica, &command), None);
     }
     let too_long = titled("show", &"x".repeat(TITLE_BYTES_MAX + 1));
     assert_eq!(refusal(&mut replica, &too_long), Some(ErrorCode::FieldLength));
-    assert_eq!(card(&replica.rows, "show").unwrap().title, "New");
+    assert_eq!(details(&replica.rows, "show").unwrap().title, "New");
     assert_eq!(page(&replica.rows, "show2", 10).len(), 1);
 
-    for command in [remind("show", 1, 1), remind("show2", 1, 1), Command::Remove("show".into())] {
+    for command in
+        [remind("show", 1, 1), remind("show2", 1, 1), StreamDetailsCommand::Remove("show".into())]
+    {
         assert_eq!(refusal(&mut replica, &command), None);
     }
     assert_eq!(refusal(&mut replica, &remind("show", 1, 1)), Some(ErrorCode::NotFound));
@@ -86,7 +94,7 @@ fn a_start_queues_a_job_only_for_a_stream_that_somebody_waits_for() {
         titled("quiet", ""),
         remind("show", 1, 1),
         remind("quiet", 1, 1),
-        Command::Forget { stream: "quiet".into(), endpoint },
+        StreamDetailsCommand::Forget { stream: "quiet".into(), endpoint },
     ] {
         assert_eq!(refusal(&mut replica, &command), None);
     }
@@ -97,7 +105,9 @@ fn a_start_queues_a_job_only_for_a_stream_that_somebody_waits_for() {
     };
     let id = ReportId { node: NodeId(1), incarnation: 1, sequence: 1 };
     let changes = vec![start("show"), start("quiet")];
-    replica.apply::<StreamSessions>(&stream_sessions::Command::Report { id, changes }).unwrap();
+    replica
+        .apply::<StreamSessions>(&stream_sessions::StreamSessionCommand::Report { id, changes })
+        .unwrap();
 
     for (stream, is_queued) in [("show", true), ("quiet", false)] {
         let job = replica.apply::<Jobs>(&jobs::remove::<SendReminders>(stream)).unwrap();
@@ -128,9 +138,12 @@ fn one_network_cannot_use_up_the_reminders_of_the_cluster() {
 #[test]
 fn a_reminder_expires_unless_it_is_renewed_or_its_start_is_announced_for_later() {
     let mut replica = Replica::new(DOMAINS);
-    let Command::Put(plain) = titled("announced", "") else { panic!("it writes a card") };
-    let announced = Card { starts_at: Some(replica.at + REMINDER_KEPT_FOR), ..plain };
-    for command in [titled("old", ""), titled("renewed", ""), Command::Put(announced)] {
+    let StreamDetailsCommand::Put(plain) = titled("announced", "") else {
+        panic!("it writes a card")
+    };
+    let announced = StreamDetails { starts_at: Some(replica.at + REMINDER_KEPT_FOR), ..plain };
+    for command in [titled("old", ""), titled("renewed", ""), StreamDetailsCommand::Put(announced)]
+    {
         assert_eq!(refusal(&mut replica, &command), None);
     }
     let streams = ["old", "renewed", "announced"];
@@ -149,7 +162,9 @@ fn a_reminder_expires_unless_it_is_renewed_or_its_start_is_announced_for_later()
     replica.at = replica.at + REMINDER_KEPT_FOR;
     assert_eq!(replica.tick(&[1]), 0, "what was taken leaves nothing due");
 
-    let forget =
-        Command::Forget { stream: "old".into(), endpoint: "https://push.example/1".into() };
+    let forget = StreamDetailsCommand::Forget {
+        stream: "old".into(),
+        endpoint: "https://push.example/1".into(),
+    };
     assert_eq!(refusal(&mut replica, &forget), Some(ErrorCode::NotFound));
 }

@@ -32,13 +32,13 @@ use state_machine::{
 use self::webhooks::announce;
 pub use self::{
     model::{
-        Change, ChangeKind, Command, EndReason, Feed, ReportId, Session, SessionState, Source,
-        Vacancy, Video,
+        Change, ChangeKind, EndReason, Feed, ReportId, Session, SessionState, Source,
+        StreamSessionCommand, Vacancy, Video,
     },
     rows::{open_sessions, session},
     webhooks::WEBHOOK_FIELD,
 };
-use crate::stream_cards;
+use crate::stream_details;
 
 /// How long a session waits for a publisher: the 7 s that viewers wait, and the 3 s that the next
 /// publisher may need for its first frame.
@@ -60,38 +60,40 @@ pub struct StreamSessions;
 impl Domain for StreamSessions {
     const TAG: u8 = 21;
     const TRACE_NAME: &'static str = "state::stream_sessions::StreamSessions";
-    type Command = Command;
+    type Command = StreamSessionCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = Vacancy;
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &StreamSessionCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: StreamSessionCommand) -> Result<(), NodeError> {
         match command {
-            Command::Report { id, changes } => apply_report(tx, id, changes),
-            Command::LoseNode(node) => lose_node(tx, node),
-            Command::Expire => expire(tx),
+            StreamSessionCommand::Report { id, changes } => apply_report(tx, id, changes),
+            StreamSessionCommand::LoseNode(node) => lose_node(tx, node),
+            StreamSessionCommand::Expire => expire(tx),
         }
         Ok(())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<StreamSessionCommand> {
         let is_lost = |node: &NodeId| {
             !tick.reachable.contains(node) && !rows::published_on(tick.rows, *node, 1).is_empty()
         };
-        let mut due: Vec<Command> =
-            rows::reporters(tick.rows).filter(is_lost).map(Command::LoseNode).collect();
+        let mut due: Vec<StreamSessionCommand> = rows::reporters(tick.rows)
+            .filter(is_lost)
+            .map(StreamSessionCommand::LoseNode)
+            .collect();
         if !rows::overdue(tick.rows, tick.now, 1).is_empty() {
-            due.push(Command::Expire);
+            due.push(StreamSessionCommand::Expire);
         }
         due
     }
 }
 
-impl Growth for Command {
+impl Growth for StreamSessionCommand {
     fn adds_data(&self) -> bool {
         false
     }
@@ -164,7 +166,7 @@ fn apply_change(tx: &mut Transaction<'_>, node: NodeId, change: Change, new_id: 
 fn start(tx: &mut Transaction<'_>, session: &Session) {
     rows::put(tx, session);
     announce(tx, WebhookKind::StreamStarted, session);
-    stream_cards::follow_start(tx, &session.stream);
+    stream_details::follow_start(tx, &session.stream);
 }
 
 /// Continues a session with a reported publisher. `reported` is the session that it would start.

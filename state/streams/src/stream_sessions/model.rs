@@ -234,7 +234,7 @@ pub enum ChangeKind {
 
 /// A change of sessions. Each may be applied twice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum StreamSessionCommand {
     /// A node's changes in their order, or none as a sign of life. A new incarnation has none of
     /// the publishers of the one before.
     Report {

@@ -13,8 +13,8 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    Change, ChangeKind, Command, EndReason, Feed, KEPT_FOR, RESUME_WITHIN, ReportId, Source,
-    StreamSessions, Video, open_sessions, rows, session,
+    Change, ChangeKind, EndReason, Feed, KEPT_FOR, RESUME_WITHIN, ReportId, Source,
+    StreamSessionCommand, StreamSessions, Video, open_sessions, rows, session,
 };
 use crate::stream_bans::{self, StreamBans, Target};
 
@@ -31,7 +31,7 @@ struct Cluster {
 impl Cluster {
     fn new() -> Self {
         let mut replica = Replica::new(DOMAINS);
-        let register = outbox::Command::Register { receivers: vec![RECEIVER], seed: 1 };
+        let register = outbox::OutboxCommand::Register { receivers: vec![RECEIVER], seed: 1 };
         replica.apply::<Outbox>(&register).unwrap();
         Self { replica, incarnation: 1, sequence: 0 }
     }
@@ -40,11 +40,11 @@ impl Cluster {
         self.report_all(node, vec![change(kind)]);
     }
 
-    fn report_all(&mut self, node: u16, changes: Vec<Change>) -> Command {
+    fn report_all(&mut self, node: u16, changes: Vec<Change>) -> StreamSessionCommand {
         self.sequence += 1;
         let id =
             ReportId { node: NodeId(node), incarnation: self.incarnation, sequence: self.sequence };
-        let command = Command::Report { id, changes };
+        let command = StreamSessionCommand::Report { id, changes };
         self.replica.apply::<StreamSessions>(&command).unwrap();
         command
     }
@@ -121,7 +121,7 @@ fn a_session_without_a_publisher_ends_once_and_is_forgotten_later() {
     assert_eq!(cluster.events(), "started@1 interrupted@1");
 
     cluster.pass(seconds(1), &[1]);
-    cluster.replica.apply::<StreamSessions>(&Command::Expire).unwrap();
+    cluster.replica.apply::<StreamSessions>(&StreamSessionCommand::Expire).unwrap();
     assert_eq!(cluster.events(), "started@1 interrupted@1 ended@1");
     assert_eq!(cluster.last()["reason"], "timeout");
     assert!(open_sessions(&cluster.replica.rows).is_empty());
@@ -212,7 +212,7 @@ fn another_input_is_a_switch_and_a_slate_keeps_the_encoder_before_it() {
 
 #[test]
 fn a_disconnection_ends_the_session_whatever_is_reported_next() {
-    let disconnect = stream_bans::Command::Disconnect(Target::stream("show".into()));
+    let disconnect = stream_bans::StreamBanCommand::Disconnect(Target::stream("show".into()));
     for (before, after, events) in [
         (live(), (1, STOPPED), "started@1 ended@1"),
         (live(), (1, LOST), "started@1 ended@1"),

@@ -98,7 +98,7 @@ impl Viewing {
 
 /// A change of the history. Each may be applied twice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum StreamViewerCommand {
     /// Adds what one node has counted.
     Report {
         /// Its id.
@@ -131,31 +131,31 @@ pub struct StreamViewers;
 impl Domain for StreamViewers {
     const TAG: u8 = 22;
     const TRACE_NAME: &'static str = "state::stream_viewers::StreamViewers";
-    type Command = Command;
+    type Command = StreamViewerCommand;
     type Output = ();
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
+    fn level(_: &StreamViewerCommand) -> Level {
         Level::STORE
     }
 
-    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
+    fn apply(tx: &mut Transaction<'_>, command: StreamViewerCommand) -> Result<(), NodeError> {
         match command {
-            Command::Report { id, minutes } => apply_report(tx, id, minutes),
-            Command::Expire => expire(tx),
+            StreamViewerCommand::Report { id, minutes } => apply_report(tx, id, minutes),
+            StreamViewerCommand::Expire => expire(tx),
         }
         Ok(())
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
+    fn due(tick: &Tick<'_>) -> Vec<StreamViewerCommand> {
         let is_due = count(tick.rows) > ROWS_MAX
             || HOURS.list(tick.rows, &[], 1).iter().any(|hour| hour.is_outdated(tick.now));
-        if is_due { vec![Command::Expire] } else { Vec::new() }
+        if is_due { vec![StreamViewerCommand::Expire] } else { Vec::new() }
     }
 }
 
-impl Growth for Command {
+impl Growth for StreamViewerCommand {
     fn adds_data(&self) -> bool {
         false
     }

@@ -7,7 +7,8 @@ use state_machine::{table, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    COUNT, Command, HOURS_MAX, MINUTE_MS, Minute, ROWS_MAX, StreamViewers, Viewing, count, history,
+    COUNT, HOURS_MAX, MINUTE_MS, Minute, ROWS_MAX, StreamViewerCommand, StreamViewers, Viewing,
+    count, history,
 };
 use crate::stream_sessions::ReportId;
 
@@ -19,7 +20,7 @@ fn flv(number: u32, peak_viewers: u32, watched_s: u32) -> Minute {
 
 fn report(replica: &mut Replica, node: u16, sequence: u64, minutes: Vec<(String, Minute)>) {
     let id = ReportId { node: NodeId(node), incarnation: 7, sequence };
-    replica.apply::<StreamViewers>(&Command::Report { id, minutes }).unwrap();
+    replica.apply::<StreamViewers>(&StreamViewerCommand::Report { id, minutes }).unwrap();
 }
 
 fn numbers(replica: &Replica, from_ms: u64, to_ms: u64) -> Vec<u32> {

@@ -106,25 +106,25 @@ async fn check_new(volume: &Volume, id: &ObjectId) {
     }
 }
 
-fn file_change(event: files::Event) -> Change {
+fn file_change(event: files::FileEvent) -> Change {
     match event {
-        files::Event::Stored(file) => Change::Stored(file.into()),
-        files::Event::Gone(file, _) => Change::Gone(file.into()),
-        files::Event::Copied => Change::Other,
+        files::FileEvent::Stored(file) => Change::Stored(file.into()),
+        files::FileEvent::Gone(file, _) => Change::Gone(file.into()),
+        files::FileEvent::Copied => Change::Other,
     }
 }
 
-fn blob_change(event: blobs::Event) -> Change {
+fn blob_change(event: blobs::BlobEvent) -> Change {
     match event {
-        blobs::Event::Stored(id) => id.parse().map_or(Change::Other, Change::Stored),
-        blobs::Event::Gone(id) => id.parse().map_or(Change::Other, Change::Gone),
-        blobs::Event::Copied | blobs::Event::Upload(_) => Change::Other,
+        blobs::BlobEvent::Stored(id) => id.parse().map_or(Change::Other, Change::Stored),
+        blobs::BlobEvent::Gone(id) => id.parse().map_or(Change::Other, Change::Gone),
+        blobs::BlobEvent::Copied | blobs::BlobEvent::Upload(_) => Change::Other,
     }
 }
 
-const fn copy_change(event: objects::Event) -> Change {
+const fn copy_change(event: objects::ObjectEvent) -> Change {
     match event {
-        objects::Event::Found => Change::Other,
-        objects::Event::Unlisted => Change::Unlisted,
+        objects::ObjectEvent::Found => Change::Other,
+        objects::ObjectEvent::Unlisted => Change::Unlisted,
     }
 }

@@ -95,7 +95,7 @@ async fn refetch(volume: &Arc<Volume>, object: Object) -> io::Result<Option<Outc
     if object.nodes().len() == 1 {
         return Ok(Some(Outcome::Lost(object)));
     }
-    let unlist = objects::Command::Unlist { object: object.id, node: volume.node.id };
+    let unlist = objects::ObjectCommand::Unlist { object: object.id, node: volume.node.id };
     volume.submit::<Objects>(&unlist).await.map(|()| None).map_err(io::Error::other)
 }
 
@@ -152,7 +152,7 @@ async fn list_copy(
     to: NodeId,
 ) -> io::Result<()> {
     if object.is_lost {
-        let found = objects::Command::Found { object: object.id.clone(), node: to };
+        let found = objects::ObjectCommand::Found { object: object.id.clone(), node: to };
         return volume.submit::<Objects>(&found).await.map_err(io::Error::other);
     }
 
@@ -173,10 +173,10 @@ async fn submit_copied(
 ) -> io::Result<()> {
     let listed = match id.file() {
         Some(file) => {
-            volume.submit::<files::Files>(&files::Command::Copied { file, to, lost }).await
+            volume.submit::<files::Files>(&files::FileCommand::Copied { file, to, lost }).await
         }
         None => {
-            let copied = blobs::Command::Copied { id: id.to_string(), to, lost };
+            let copied = blobs::BlobCommand::Copied { id: id.to_string(), to, lost };
             volume.submit::<blobs::Blobs>(&copied).await
         }
     };
@@ -251,14 +251,14 @@ pub(super) async fn record_losses(volume: &Volume, lost: &[Object]) -> Result<()
     for object in lost {
         if !object.is_in_use {
             // Nobody would miss it, and nobody could delete it. Backups leave such blobs out.
-            let abandon = blobs::Command::Abandon { id: object.id.to_string() };
+            let abandon = blobs::BlobCommand::Abandon { id: object.id.to_string() };
             volume.submit::<blobs::Blobs>(&abandon).await?;
         }
 
         // Every node searches, and the first one's command is enough.
         if volume.record(&object.id).await? == Record::Stored(object.clone()) {
             tracing::error!(object = %object.id, "no node has a sound copy of a stored object");
-            let lose = objects::Command::Lose {
+            let lose = objects::ObjectCommand::Lose {
                 object: object.id.clone(),
                 listed: object.nodes().to_vec(),
                 assets: search.owners(object.id.as_str()),

@@ -81,10 +81,10 @@ async fn purge(volume: &Volume) -> Result<Duration, NodeError> {
 
     if collection == Collection::Files {
         let files = removed.iter().filter_map(ObjectId::file).collect();
-        volume.submit::<files::Files>(&files::Command::Purged { files }).await?;
+        volume.submit::<files::Files>(&files::FileCommand::Purged { files }).await?;
     } else {
         let ids = removed.into_iter().map(String::from).collect();
-        volume.submit::<blobs::Blobs>(&blobs::Command::Purged { ids }).await?;
+        volume.submit::<blobs::Blobs>(&blobs::BlobCommand::Purged { ids }).await?;
     }
     Ok(Duration::ZERO)
 }

@@ -1,4 +1,4 @@
-// A node where viewers need a signature, and the cards of its streams.
+// A node where viewers need a signature, and the details of its streams.
 
 import { createHash } from "node:crypto";
 
@@ -26,6 +26,6 @@ export const rtmp = (node, stream) => `rtmp://127.0.0.1:${node.base + 11}/live/$
 export const roomOf = (stream) => `stoa.stream.${stream}`;
 export const hostToken = (stream) => token({ roomAdmin: true, room: roomOf(stream) }, { identity: "host" });
 
-export const putCard = async (node, stream, body) =>
+export const putDetails = async (node, stream, body) =>
   ok(node, "PUT", `/streams/${stream}/card`, { token: await hostToken(stream), body });
-export const readCard = (node, stream) => ok(node, "GET", `/streams/${stream}/card?${signature(stream)}`);
+export const readDetails = (node, stream) => ok(node, "GET", `/streams/${stream}/card?${signature(stream)}`);

@@ -4,7 +4,7 @@ use livekit_protocol as pb;
 use platform_auth::KeyGrant;
 use platform_http::{Caller, Error};
 use proto::{
-    egress::{AutoEgress, Command, Layout, Selection, command::Action},
+    egress::{AutoEgress, EgressCommand, Layout, Selection, command::EgressAction},
     error::ErrorCode,
     id::RoomName,
     level::Level,
@@ -86,8 +86,9 @@ impl GatewayState {
         if is_empty || self.has_auto_egress(&auto.room).await {
             return Ok(());
         }
-        let action = Action::Automate(Box::new(auto));
-        self.submit::<Egresses>(&Command { egress: egress_id(rand::random()), action }).await?;
+        let action = EgressAction::Automate(Box::new(auto));
+        self.submit::<Egresses>(&EgressCommand { egress: egress_id(rand::random()), action })
+            .await?;
         Ok(())
     }
 

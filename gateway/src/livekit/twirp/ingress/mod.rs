@@ -6,7 +6,7 @@ mod tests;
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,
-    ingress::{Action, Ingress, IngressParticipant, Input, State},
+    ingress::{Ingress, IngressAction, IngressParticipant, Input, State},
 };
 use rooms_signal::livekit::{convert, ingress, unknown_enums};
 
@@ -78,7 +78,7 @@ impl Rpc<'_> {
             enabled: request.enabled.unwrap_or(old.enabled),
         };
         self.caller.require_ingress(Some(&guest.room))?;
-        let update = Action::Update { guest: Box::new(guest) };
+        let update = IngressAction::Update { guest: Box::new(guest) };
         let changed = shared.change_ingress(&self.caller, before.id, update).await?;
         self.show(&changed.ok_or(platform_http::Error::NotFound)?)
     }
@@ -98,7 +98,7 @@ impl Rpc<'_> {
     async fn delete_ingress(&self, request: pb::DeleteIngressRequest) -> Outcome {
         let shared = &self.api.shared;
         let ingress = shared.ingress(&self.caller, &request.ingress_id)?;
-        shared.change_ingress(&self.caller, ingress.id.clone(), Action::Delete).await?;
+        shared.change_ingress(&self.caller, ingress.id.clone(), IngressAction::Delete).await?;
         self.show(&ingress)
     }
 

@@ -105,7 +105,7 @@ fn sessions_leave_rooms_end_and_both_are_forgotten() {
     assert_eq!(world.join(&mut ada, "one more"), Err(LiveChatError::TooManyRooms));
     assert!(world.join(&mut ada, "r0").is_ok());
     world.pass(Duration::from_secs(1));
-    let (now, session) = (world.now, ada.mailbox.id);
+    let (now, session) = (world.now, ada.resume_buffer.id);
     world.live(0).leave_all(now, session);
     world.pass(Duration::from_secs(1));
     assert_eq!(world.live(0).counts(), (0, ROOMS_PER_SESSION_MAX));
@@ -186,21 +186,21 @@ fn who_is_muted_may_listen_and_who_is_sent_out_may_not_come_back() {
     let mut world = World::new(1, 1);
     let (mut ada, mut bob) = (world.enter(0, "show"), world.enter(0, "show"));
     let show = room("show");
-    let restrain = |world: &mut World, who: &str, out, until| {
-        let restraint =
+    let restrict = |world: &mut World, who: &str, out, until| {
+        let restriction =
             Restriction { who: who.to_owned(), guest: false, out, until: LogTime(until) };
         let mut lease = world.log.leases[&show].clone();
-        lease.restrictions = vec![restraint];
+        lease.restrictions = vec![restriction];
         world.log.leases.insert(show.clone(), lease.clone());
         let now = world.now;
         world.live(0).handle_lease(now, &show, &lease, true);
     };
-    restrain(&mut world, "u1", false, 100);
+    restrict(&mut world, "u1", false, 100);
     let at = |at| pb::LiveMessage { at, ..said("x", pb::Priority::High) };
     assert_eq!(world.send(&mut ada, "show", at(99)), Err(LiveChatError::Muted(100)));
     assert!(world.send(&mut bob, "show", at(99)).is_ok());
     assert!(world.send(&mut ada, "show", at(100)).is_ok(), "the time is over");
-    restrain(&mut world, "u1", true, 100);
+    restrict(&mut world, "u1", true, 100);
     ada.read();
     assert!(ada.ended);
     assert_eq!(world.send(&mut ada, "show", at(100)), Err(LiveChatError::NotJoined));
@@ -210,7 +210,7 @@ fn who_is_muted_may_listen_and_who_is_sent_out_may_not_come_back() {
     assert!(!bob.ended);
     assert_eq!(bob.audience, 1);
     // Once the room is empty the node forgets its state, and has to ask.
-    let (now, session) = (world.now, bob.mailbox.id);
+    let (now, session) = (world.now, bob.resume_buffer.id);
     world.live(0).leave_all(now, session);
     world.pass(Duration::from_secs(1));
     let rid = world.join(&mut ada, "show").unwrap();

@@ -28,7 +28,7 @@ fn users_on_all_nodes_see_the_same_in_the_same_order() {
     assert_eq!(holder(&world), id(0));
     for round in 0..4 {
         for person in &mut users {
-            let text = format!("{}-{round}", person.mailbox.owner.user);
+            let text = format!("{}-{round}", person.resume_buffer.owner.user);
             world.send(person, "show", said(&text, pb::Priority::High)).unwrap();
         }
         world.pass(SECOND / 2);
@@ -46,7 +46,7 @@ fn users_on_all_nodes_see_the_same_in_the_same_order() {
     assert!(users.iter().all(|person| person.shown == users[0].shown));
     let late = world.enter(1, "show");
     assert_eq!((late.shown, late.epoch), (users[0].shown.clone(), users[0].epoch));
-    let (now, session) = (world.now, users[2].mailbox.id);
+    let (now, session) = (world.now, users[2].resume_buffer.id);
     world.live(2).leave_all(now, session);
     world.pass(SECOND);
     users[0].read();

@@ -47,7 +47,7 @@ fn text_of(message: &pb::LiveMessage) -> String {
 /// A client that does what docs/chat/live-chat.md says.
 pub(super) struct TestClient {
     pub(super) at: usize,
-    pub(super) mailbox: Arc<ResumeBuffer>,
+    pub(super) resume_buffer: Arc<ResumeBuffer>,
     next: u32,
     pub(super) epoch: u64,
     /// What was shown in the epoch, by offset.
@@ -85,7 +85,7 @@ impl TestClient {
 
     /// Reads everything that came.
     pub(super) fn read(&mut self) {
-        while let Some(frame) = self.mailbox.take(Instant::now()) {
+        while let Some(frame) = self.resume_buffer.take(Instant::now()) {
             let frame = pb::ServerFrame::decode(frame.as_ref()).unwrap();
             let frames = match frame.body {
                 Some(Body::Batch(batch)) => batch.frames,
@@ -232,10 +232,10 @@ impl World {
             login: None,
             epoch: None,
         };
-        let mailbox = Arc::new(ResumeBuffer::new(self.count.into(), owner, Codec::Protobuf));
+        let resume_buffer = Arc::new(ResumeBuffer::new(self.count.into(), owner, Codec::Protobuf));
         TestClient {
             at,
-            mailbox,
+            resume_buffer,
             next: 0,
             epoch: 0,
             shown: BTreeMap::new(),
@@ -255,9 +255,9 @@ impl World {
         name: &str,
     ) -> Result<u32, LiveChatError> {
         person.next += 1;
-        let id = person.mailbox.owner.user.to_string();
+        let id = person.resume_buffer.owner.user.to_string();
         let speaker = ChatMember { id, may_send: true, ..ChatMember::default() };
-        let (now, who) = (self.now, (Arc::clone(&person.mailbox), person.next));
+        let (now, who) = (self.now, (Arc::clone(&person.resume_buffer), person.next));
         self.live(person.at).join(now, who, &room(name), speaker).map(|()| person.next)
     }
 
@@ -278,7 +278,7 @@ impl World {
         message: pb::LiveMessage,
     ) -> Result<u32, LiveChatError> {
         person.next += 1;
-        let (now, session) = (self.now, (person.mailbox.id, person.next));
+        let (now, session) = (self.now, (person.resume_buffer.id, person.next));
         self.live(person.at).send(now, session, &room(name), message).map(|()| person.next)
     }
 
@@ -292,7 +292,7 @@ impl World {
 
     pub(super) fn like(&mut self, person: &TestClient, name: &str, count: u32) {
         let now = self.now;
-        self.live(person.at).like(now, person.mailbox.id, &room(name), count);
+        self.live(person.at).like(now, person.resume_buffer.id, &room(name), count);
     }
 
     pub(super) fn pass(&mut self, time: Duration) {

@@ -12,7 +12,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     im::{
         ConversationId,
-        command::{Action, HistoryRow},
+        command::{ChatAction, HistoryRow},
         event::ImportResult,
         id::{ClientKey, Sequence},
         limit::IMPORT_EXTRAS_MAX,
@@ -58,16 +58,16 @@ pub(super) async fn import_messages(
     Ok(with_ignored(results.collect(), &ignored))
 }
 
-fn action(conversation: &ConversationId, rows: Vec<HistoryRow>, is_level_5: bool) -> Action {
+fn action(conversation: &ConversationId, rows: Vec<HistoryRow>, is_level_5: bool) -> ChatAction {
     let conversation = conversation.clone();
     if is_level_5 {
-        return Action::ImportHistory { conversation, rows };
+        return ChatAction::ImportHistory { conversation, rows };
     }
     let messages = rows.into_iter().filter_map(|row| match row {
         HistoryRow::Message(message, _) => Some(*message),
         HistoryRow::Unreadable { .. } => None,
     });
-    Action::ImportMessages { conversation, messages: messages.collect() }
+    ChatAction::ImportMessages { conversation, messages: messages.collect() }
 }
 
 /// What reading a row depends on.

@@ -2,7 +2,7 @@
 
 use platform_http::Error;
 use proto::{
-    im::{Action, Command, Reply, event::ImportResult},
+    im::{ChatAction, ChatCommand, ChatReply, event::ImportResult},
     store::Batch,
 };
 
@@ -32,15 +32,15 @@ impl<'a> Importer<'a> {
     pub(crate) async fn in_batches<T>(
         &mut self,
         rows: Vec<T>,
-        action: impl Fn(Vec<T>) -> Action,
+        action: impl Fn(Vec<T>) -> ChatAction,
     ) -> Result<Vec<ImportResult>, Error> {
         let mut results = Vec::with_capacity(rows.len());
         let mut left = rows.into_iter().peekable();
         while left.peek().is_some() {
             let batch: Vec<T> = left.by_ref().take(STEP).collect();
             let count = batch.len();
-            let command = Command { actor: Chat::by_backend(None), action: action(batch) };
-            let Reply::Imported(done) = self.run(command, count).await? else {
+            let command = ChatCommand { actor: Chat::by_backend(None), action: action(batch) };
+            let ChatReply::Imported(done) = self.run(command, count).await? else {
                 return Err(Error::Internal);
             };
             results.extend(done);
@@ -48,7 +48,7 @@ impl<'a> Importer<'a> {
         Ok(results)
     }
 
-    async fn run(&mut self, command: Command, rows: usize) -> Result<Reply, Error> {
+    async fn run(&mut self, command: ChatCommand, rows: usize) -> Result<ChatReply, Error> {
         let Some(mut batch) = self.rehearsed.as_mut().map(std::mem::take) else {
             return self.chat.change(command).await;
         };
@@ -64,7 +64,7 @@ impl<'a> Importer<'a> {
         self.rehearsed = Some(batch);
         // What would fail a whole request, such as a missing group, is said of each of its rows.
         Ok(output.map_or_else(
-            |reject| Reply::Imported(vec![ImportResult::Refused(reject); rows]),
+            |reject| ChatReply::Imported(vec![ImportResult::Refused(reject); rows]),
             |output| output.reply,
         ))
     }

@@ -23,7 +23,7 @@ use platform_http::{
 };
 use proto::{
     im::{
-        command::{Action, GroupAction, NewFriendship, NewGroup, NewMember, OldGroup},
+        command::{ChatAction, GroupAction, NewFriendship, NewGroup, NewMember, OldGroup},
         event::ImportResult,
         group::{Announcement, GroupInfo},
         id::{ClientKey, GroupId},
@@ -85,7 +85,7 @@ pub(super) fn router() -> Router<Chat> {
 async fn import_rows<T>(
     importer: &mut Importer<'_>,
     Rows { rows, ignored }: Rows<T>,
-    step: impl Fn(Vec<T>) -> Action,
+    step: impl Fn(Vec<T>) -> ChatAction,
 ) -> Result<Vec<pb::ImportedRow>, Error> {
     let mut results = Vec::with_capacity(rows.len());
     let mut good = Vec::new();
@@ -173,7 +173,7 @@ async fn import_friends(
 ) -> Result<Vec<pb::ImportedRow>, Error> {
     let now = importer.chat.shared.clock.now();
     let rows = body.take("friends")?.map(|row| friendship(row, now));
-    import_rows(importer, rows, |friends| Action::ImportFriends { friends }).await
+    import_rows(importer, rows, |friends| ChatAction::ImportFriends { friends }).await
 }
 
 fn friendship(one: pb::FriendshipImport, now: LogTime) -> Row<NewFriendship> {
@@ -208,7 +208,7 @@ async fn import_groups(
         return Err(Error::TooMany { what, limit: IMPORT_MAX });
     }
     let rows = given.map(|row| group(row, now));
-    import_rows(importer, rows, |groups| Action::ImportGroups { groups }).await
+    import_rows(importer, rows, |groups| ChatAction::ImportGroups { groups }).await
 }
 
 fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
@@ -260,8 +260,10 @@ async fn import_members(
 ) -> Result<Vec<pb::ImportedRow>, Error> {
     let now = importer.chat.shared.clock.now();
     let rows = body.take("members")?.map(|row| member(row, now));
-    let step =
-        |members| Action::Group { group: group.clone(), action: GroupAction::Import { members } };
+    let step = |members| ChatAction::Group {
+        group: group.clone(),
+        action: GroupAction::Import { members },
+    };
     import_rows(importer, rows, step).await
 }
 

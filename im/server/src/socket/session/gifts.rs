@@ -55,7 +55,7 @@ impl ChatConnection {
     /// The live chat that this session has joined under a name, and as whom.
     fn membership(&self, name: &str) -> Result<(LiveChatId, ChatMember), Error> {
         let room = self.joined_room(name)?;
-        let member = self.chat.live(|live| live.member(self.mailbox.id, &room).cloned());
+        let member = self.chat.live(|live| live.member(self.resume_buffer.id, &room).cloned());
         Ok((room, member.ok_or(Error::LiveNotJoined)?))
     }
 }

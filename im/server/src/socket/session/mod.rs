@@ -23,10 +23,10 @@ use im_core::{
 };
 use platform_http::{Error, rate_limit::TokenBucket};
 
-use self::node_request::{NodeRequest, ResponseFuture, asking, start};
+use self::node_request::{NodeRequest, ResponseFuture, parse_request, start};
 use super::{
-    connect::Connected,
-    frame_socket::{FrameSocket, Incoming},
+    connect::ConnectedClient,
+    frame_socket::{FrameSocket, SocketInput},
     guest::Guest,
     user_of,
 };
@@ -37,19 +37,20 @@ pub(super) const BATCH_FRAMES_MAX: usize = 64;
 /// Pings that may go unanswered.
 const MISSES_MAX: u32 = 2;
 
-type Answers = FuturesUnordered<ResponseFuture>;
+type PendingResponses = FuturesUnordered<ResponseFuture>;
 
 pub(super) struct ChatConnection {
     chat: Chat,
-    pipe: FrameSocket,
-    mailbox: Arc<ResumeBuffer>,
+    frame_socket: FrameSocket,
+    resume_buffer: Arc<ResumeBuffer>,
     /// Which of the session's sockets this is.
     socket: u64,
     opened_at: LogTime,
-    answers: Answers,
+    answers: PendingResponses,
     limits: Arc<Limits>,
     rates: ClientLimits,
     ping_at: Instant,
+    /// Pings since the client last sent anything.
     misses: u32,
     /// When the user last sent, read or typed.
     active_at: Option<Instant>,
@@ -63,12 +64,13 @@ struct ClientLimits {
     frames: TokenBucket,
     sends: TokenBucket,
     pulls: TokenBucket,
+    /// Requests refused in a row.
     refused: u32,
 }
 
 impl ChatConnection {
-    pub(super) fn new(chat: Chat, pipe: FrameSocket, admitted: Connected) -> Self {
-        let Connected { mailbox, socket, expires_at_s, guest } = admitted;
+    pub(super) fn new(chat: Chat, frame_socket: FrameSocket, admitted: ConnectedClient) -> Self {
+        let ConnectedClient { resume_buffer, socket, expires_at_s, guest } = admitted;
         let (now, limits) = (Instant::now(), chat.limits.get());
         let rates = ClientLimits {
             frames: TokenBucket::full(now, limits.frames_burst),
@@ -82,8 +84,8 @@ impl ChatConnection {
         Self {
             opened_at: chat.shared.clock.now(),
             chat,
-            pipe,
-            mailbox,
+            frame_socket,
+            resume_buffer,
             socket,
             answers,
             limits,
@@ -105,21 +107,22 @@ impl ChatConnection {
         }
         metrics::gauge!("stoa_im_sockets").decrement(1.0);
         drop(permit);
-        let Self { chat, pipe, mailbox, socket, guest, .. } = self;
+        let Self { chat, frame_socket, resume_buffer, socket, guest, .. } = self;
         let Some(close) = close else {
             // Another socket has the session; it may have missed what woke this one.
-            mailbox.wake.notify_one();
-            let name = &mailbox.owner.user;
+            resume_buffer.wake.notify_one();
+            let name = &resume_buffer.owner.user;
             chat.hub(|hub| hub.disconnected(Instant::now(), name));
-            pipe.close(Close::Replaced, None).await;
+            frame_socket.close(Close::Replaced, None).await;
             return;
         };
-        mailbox.close(close);
-        let farewell = tokio::spawn(pipe.close(close, None));
+        resume_buffer.close(close);
+        // In a task of its own, so that a client that does not read cannot delay the session's end.
+        let farewell = tokio::spawn(frame_socket.close(close, None));
         if guest.is_some() {
-            chat.live(|live| live.leave_all(Instant::now(), mailbox.id));
+            chat.live(|live| live.leave_all(Instant::now(), resume_buffer.id));
         } else {
-            end(&chat, &mailbox, socket, close).await;
+            end(&chat, &resume_buffer, socket, close).await;
         }
         let _ = farewell.await;
     }
@@ -129,23 +132,23 @@ impl ChatConnection {
         let in_flight_max = self.limits.in_flight_max;
         let mut timer = pin!(sleep_until(self.ping_at.min(self.expires_at)));
         loop {
-            if self.mailbox.socket() != self.socket {
+            if self.resume_buffer.socket() != self.socket {
                 return None;
             }
-            if let Some(close) = self.mailbox.closed() {
+            if let Some(close) = self.resume_buffer.closed() {
                 return Some(close);
             }
             // An answer and what came with it leave in one write.
             while let Some(Some((rid, body))) = self.answers.next().now_or_never() {
-                self.mailbox.put_answer(rid, body);
+                self.resume_buffer.put_answer(rid, body);
             }
-            if let Some(frame) = self.mailbox.take(Instant::now()) {
+            if let Some(frame) = self.resume_buffer.take(Instant::now()) {
                 if let Err(close) = self.write(frame).await {
                     return close;
                 }
                 continue;
             }
-            if self.mailbox.probes.take_ping()
+            if self.resume_buffer.probes.take_ping()
                 && let Err(close) = self.ping().await
             {
                 return Some(close);
@@ -154,13 +157,14 @@ impl ChatConnection {
             if timer.deadline() != due {
                 timer.as_mut().reset(due);
             }
-            let reads = self.answers.len() + self.mailbox.in_flight() < in_flight_max;
+            // Not reading slows down a client with too much in flight, and refuses nothing.
+            let may_read = self.answers.len() + self.resume_buffer.in_flight() < in_flight_max;
             tokio::select! {
-                () = self.mailbox.wake.notified() => {}
+                () = self.resume_buffer.wake.notified() => {}
                 Some((rid, body)) = self.answers.next(), if !self.answers.is_empty() => {
-                    self.mailbox.put_answer(rid, body);
+                    self.resume_buffer.put_answer(rid, body);
                 }
-                incoming = self.pipe.next(), if reads => {
+                incoming = self.frame_socket.next(), if may_read => {
                     if let Err(close) = self.on_incoming(incoming).await {
                         return Some(close);
                     }
@@ -177,7 +181,7 @@ impl ChatConnection {
     /// Writes a frame. A session that ends meanwhile does not wait for a client that does not read.
     async fn write(&mut self, frame: bytes::Bytes) -> Result<(), Option<Close>> {
         let deadline = Instant::now() + self.limits.write_after_max;
-        let mut sending = pin!(self.pipe.send(frame));
+        let mut sending = pin!(self.frame_socket.send(frame));
         loop {
             tokio::select! {
                 // Nearly every frame fits into the socket's buffer: then nothing else needs to be
@@ -185,11 +189,11 @@ impl ChatConnection {
                 biased;
                 sent = &mut sending => return sent.map_err(|_| Some(Close::Gone)),
                 () = sleep_until(deadline) => return Err(Some(Close::TooSlow)),
-                () = self.mailbox.wake.notified() => {
-                    if self.mailbox.socket() != self.socket {
+                () = self.resume_buffer.wake.notified() => {
+                    if self.resume_buffer.socket() != self.socket {
                         return Err(None);
                     }
-                    if let Some(close) = self.mailbox.closed() {
+                    if let Some(close) = self.resume_buffer.closed() {
                         return Err(Some(close));
                     }
                 }
@@ -205,8 +209,8 @@ impl ChatConnection {
         if now < self.ping_at {
             return Ok(());
         }
-        self.mailbox.trim(now);
-        self.chat.check_room_tokens(Some(self.mailbox.id));
+        self.resume_buffer.trim(now);
+        self.chat.check_room_tokens(Some(self.resume_buffer.id));
         if self.misses >= MISSES_MAX {
             return Err(Close::Idle);
         }
@@ -216,27 +220,27 @@ impl ChatConnection {
     }
 
     async fn ping(&mut self) -> Result<(), Close> {
-        match timeout(self.limits.write_after_max, self.pipe.ping()).await {
+        match timeout(self.limits.write_after_max, self.frame_socket.ping()).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(_)) => Err(Close::Gone),
             Err(_) => Err(Close::TooSlow),
         }
     }
 
-    async fn on_incoming(&mut self, incoming: Incoming) -> Result<(), Close> {
+    async fn on_incoming(&mut self, incoming: SocketInput) -> Result<(), Close> {
         self.misses = 0;
         match incoming {
-            Incoming::Alive => {
+            SocketInput::Alive => {
                 let idle_for = self.active_at.map_or(Duration::MAX, |at| at.elapsed());
-                self.mailbox.probes.on_pong(idle_for);
+                self.resume_buffer.probes.on_pong(idle_for);
                 Ok(())
             }
-            Incoming::Lost => Err(Close::Gone),
-            Incoming::Unreadable => Err(Close::BadFrame),
-            Incoming::Misread(misread) => Box::pin(self.on_misread(*misread)).await,
-            Incoming::Frame(frame) if self.is_quick(&frame) => self.on_send(*frame),
+            SocketInput::Lost => Err(Close::Gone),
+            SocketInput::Unreadable => Err(Close::BadFrame),
+            SocketInput::Misread(misread) => Box::pin(self.on_misread(*misread)).await,
+            SocketInput::Frame(frame) if self.is_quick(&frame) => self.on_send(*frame),
             // Boxed: an idle session does not carry what a request needs.
-            Incoming::Frame(frame) => Box::pin(self.on_frame(*frame)).await,
+            SocketInput::Frame(frame) => Box::pin(self.on_frame(*frame)).await,
         }
     }
 
@@ -273,15 +277,15 @@ impl ChatConnection {
             return Err(Error::GrantMissing("im"));
         }
         let guard = FrameGuard::read(&key, as_of)?;
-        let asking = asking(&self.chat, &self.mailbox, self.opened_at, guard, body)?;
-        let NodeRequest { change: Some(mut change), then: None, about } = asking else {
+        let request = parse_request(&self.chat, &self.resume_buffer, self.opened_at, guard, body)?;
+        let NodeRequest { change: Some(mut change), then: None, subject } = request else {
             return Err(Error::Internal);
         };
         if !self.chat.has_guards() {
             change.action = change.action.split_guard().1;
         }
-        let asked = || InFlight::new(&self.mailbox, (self.socket, rid), about);
-        self.chat.change_now(change, asked)
+        let in_flight = || InFlight::new(&self.resume_buffer, (self.socket, rid), subject);
+        self.chat.change_now(change, in_flight)
     }
 
     async fn on_frame(&mut self, frame: pb::ClientFrame) -> Result<(), Close> {
@@ -290,7 +294,7 @@ impl ChatConnection {
         };
         if batch.frames.len() > BATCH_FRAMES_MAX {
             let error = Error::Malformed("a batch has more than 64 frames");
-            self.mailbox.put_answer(frame.rid, ServerBody::Error(output::error(&error)));
+            self.resume_buffer.put_answer(frame.rid, ServerBody::Error(output::error(&error)));
             return Ok(());
         }
         for frame in batch.frames {
@@ -321,7 +325,7 @@ impl ChatConnection {
     ) -> Result<(), Close> {
         match result {
             Ok(None) => {}
-            Ok(Some(response)) => self.mailbox.put_answer(rid, response),
+            Ok(Some(response)) => self.resume_buffer.put_answer(rid, response),
             Err(error) => {
                 if matches!(error, Error::RateLimited { .. }) {
                     self.rates.refused += 1;
@@ -329,7 +333,7 @@ impl ChatConnection {
                         return Err(Close::TooFast);
                     }
                 }
-                self.mailbox.put_answer(rid, ServerBody::Error(output::error(&error)));
+                self.resume_buffer.put_answer(rid, ServerBody::Error(output::error(&error)));
             }
         }
         Ok(())
@@ -392,7 +396,7 @@ impl ChatConnection {
             Body::Connect(_) => Err(Error::Malformed("connected already")),
             Body::Batch(_) => Err(Error::Malformed("batches do not nest")),
             Body::Ack(ack) => {
-                self.mailbox.acknowledge(ack.push);
+                self.resume_buffer.acknowledge(ack.push);
                 Ok(None)
             }
             Body::Renew(renew) => {
@@ -403,7 +407,7 @@ impl ChatConnection {
             Body::LiveJoin(join) => {
                 let guest = self.guest.as_deref();
                 // Boxed, so that the future of every other frame stays small.
-                Box::pin(soft_state::join_live(&self.chat, &self.mailbox, guest, rid, join))
+                Box::pin(soft_state::join_live(&self.chat, &self.resume_buffer, guest, rid, join))
                     .await?;
                 Ok(None)
             }
@@ -416,17 +420,18 @@ impl ChatConnection {
             _ if self.guest.is_some() => Err(Error::GrantMissing("im")),
             Body::Typing(typing) => {
                 let conversation = requests::conversation(&typing.conversation)?;
-                let name = &self.mailbox.owner.user;
+                let name = &self.resume_buffer.owner.user;
                 Box::pin(self.chat.send_typing(name, &conversation, typing.typing)).await?;
                 Ok(None)
             }
             Body::PresenceSet(_) | Body::PresenceSubscribe(_) | Body::PresenceUnsubscribe(_) => {
-                Box::pin(soft_state::serve_presence(&self.chat, &self.mailbox, body))
+                Box::pin(soft_state::serve_presence(&self.chat, &self.resume_buffer, body))
                     .await
                     .map(Some)
             }
             other => {
-                let request = asking(&self.chat, &self.mailbox, self.opened_at, guard, other)?;
+                let request =
+                    parse_request(&self.chat, &self.resume_buffer, self.opened_at, guard, other)?;
                 let answer = start(&self.chat, rid, request).await?;
                 self.answers.push(answer);
                 Ok(None)
@@ -448,7 +453,7 @@ impl ChatConnection {
             return Ok(());
         }
         let user = user_of(&self.chat, token)?;
-        let owner = &self.mailbox.owner;
+        let owner = &self.resume_buffer.owner;
         let is_same = user.user == owner.user
             && user.device.as_ref().is_none_or(|device| *device == owner.device)
             && user.login == owner.login
@@ -466,31 +471,32 @@ impl ChatConnection {
 
 /// The session has lost its socket. It waits for its client for a while if it may, and then is
 /// over.
-async fn end(chat: &Chat, mailbox: &Arc<ResumeBuffer>, socket: u64, close: Close) {
-    let name = &mailbox.owner.user;
-    chat.live(|live| live.leave_all(Instant::now(), mailbox.id));
+async fn end(chat: &Chat, resume_buffer: &Arc<ResumeBuffer>, socket: u64, close: Close) {
+    let name = &resume_buffer.owner.user;
+    chat.live(|live| live.leave_all(Instant::now(), resume_buffer.id));
     chat.hub(|hub| hub.disconnected(Instant::now(), name));
     let until = Instant::now() + chat.limits.get().resume_after_max;
     let mut waits = close.resumable();
     while waits {
         tokio::select! {
-            () = mailbox.wake.notified() => {
-                if mailbox.socket() != socket {
-                    mailbox.wake.notify_one();
+            () = resume_buffer.wake.notified() => {
+                if resume_buffer.socket() != socket {
+                    resume_buffer.wake.notify_one();
                     return;
                 }
-                waits = mailbox.closed().is_none_or(Close::resumable);
+                waits = resume_buffer.closed().is_none_or(Close::resumable);
             }
             () = sleep_until(until) => waits = false,
         }
     }
     chat.hub(|hub| {
-        if mailbox.socket() == socket {
-            hub.detach(mailbox);
+        if resume_buffer.socket() == socket {
+            hub.detach(resume_buffer);
         }
     });
 }
 
+/// Keeps sockets that connected together from being pinged together.
 fn jittered(every: Duration) -> Duration {
     every.mul_f64(rand::rng().random_range(0.8..=1.2))
 }

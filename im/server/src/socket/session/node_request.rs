@@ -12,12 +12,12 @@ use im_core::{
 use platform_http::Error;
 use proto::{
     error::ErrorCode,
-    im::{Action, Command, Query, command::Actor},
+    im::{ChatAction, ChatCommand, Query, command::Actor},
     time::LogTime,
 };
 
 use crate::{
-    chat::{Chat, Pending},
+    chat::{Chat, PendingReply},
     review::ReviewOptions,
 };
 
@@ -25,35 +25,37 @@ pub(super) type ResponseFuture = BoxFuture<'static, (u32, ServerBody)>;
 
 /// What a request asks of the node: a change, a query, or one after the other.
 pub(super) struct NodeRequest {
-    pub(super) change: Option<Command>,
+    pub(super) change: Option<ChatCommand>,
     pub(super) then: Option<Query>,
-    pub(super) about: String,
+    /// See [`ChatRequest::subject`].
+    pub(super) subject: String,
 }
 
-pub(super) fn asking(
+/// Parses a frame's body on behalf of the session's user.
+pub(super) fn parse_request(
     chat: &Chat,
-    mailbox: &ResumeBuffer,
+    resume_buffer: &ResumeBuffer,
     opened_at: LogTime,
     guard: FrameGuard,
     body: Body,
 ) -> Result<NodeRequest, Error> {
-    let owner = &mailbox.owner;
+    let owner = &resume_buffer.owner;
     // The id of a new group is made of it, and must be the same in a repetition.
     let key = guard.key.unwrap_or_else(|| chat.mint.key(chat.shared.clock.now()));
-    let asker = RequestActor { user: &owner.user, key };
-    let asked = match mailbox.codec {
-        Codec::Protobuf => requests::read_binary(body, &asker)?,
-        Codec::Json => requests::read(body, &asker)?,
+    let request_actor = RequestActor { user: &owner.user, key };
+    let request = match resume_buffer.codec {
+        Codec::Protobuf => requests::read_binary(body, &request_actor)?,
+        Codec::Json => requests::read(body, &request_actor)?,
     };
-    let asked = asked.ok_or(Error::Unsupported("this request"))?;
-    let ChatRequest { action, ask, about } = asked.on_socket_since(opened_at).guarded(guard);
+    let request = request.ok_or(Error::Unsupported("this request"))?;
+    let ChatRequest { action, ask, subject } = request.on_socket_since(opened_at).guarded(guard);
     let (user, session, epoch) = (owner.user.clone(), owner.login, owner.epoch);
     let change = action.map(|action| {
         let actor = Actor::User { user, session, epoch };
-        Command { actor, action }
+        ChatCommand { actor, action }
     });
     let then = ask.map(|kind| Query { viewer: Some(owner.user.clone()), kind });
-    Ok(NodeRequest { change, then, about })
+    Ok(NodeRequest { change, then, subject })
 }
 
 /// Starts a change or a query, and returns its answer to come.
@@ -62,48 +64,48 @@ pub(super) async fn start(
     rid: u32,
     request: NodeRequest,
 ) -> Result<ResponseFuture, Error> {
-    let NodeRequest { change, then, about } = request;
+    let NodeRequest { change, then, subject } = request;
     match (change, then) {
         (Some(change), then) => {
-            let is_send = matches!(change.action.unguarded(), Action::Send(_));
+            let is_send = matches!(change.action.unguarded(), ChatAction::Send(_));
             let pending = chat.start_reviewed(change, ReviewOptions::default()).await?;
-            let answer = answering(chat, rid, pending, then, about);
+            let answer = response_to_command(chat, rid, pending, then, subject);
             Ok(if is_send { answer } else { final_on_full_disk(answer) })
         }
-        (None, Some(query)) => Ok(querying(chat, rid, query, about)),
+        (None, Some(query)) => Ok(response_to_query(chat, rid, query, subject)),
         (None, None) => Err(Error::Internal),
     }
 }
 
 /// The answer to what was put into the node's queue. Changes of a session keep their order.
-fn answering(
+fn response_to_command(
     chat: &Chat,
     rid: u32,
-    pending: Pending,
+    pending: PendingReply,
     then: Option<Query>,
-    about: String,
+    subject: String,
 ) -> ResponseFuture {
     let chat = chat.clone();
     match (pending, then) {
         // Most are, and it is far smaller than the others.
-        (Pending::Change(reply), None) => Box::pin(async move {
+        (PendingReply::Change(reply), None) => Box::pin(async move {
             let reply = chat.reply(reply).await;
-            (rid, response(reply.map(|reply| output::reply(reply, &about))))
+            (rid, response(reply.map(|reply| output::reply(reply, &subject))))
         }),
         (pending, then) => {
-            Box::pin(async move { (rid, response(complete(&chat, pending, then, &about).await)) })
+            Box::pin(async move { (rid, response(complete(&chat, pending, then, &subject).await)) })
         }
     }
 }
 
 /// The answer to a query, with all that any node has acknowledged before it. A query that follows a
 /// change needs no catching up, because the change was applied here.
-fn querying(chat: &Chat, rid: u32, query: Query, about: String) -> ResponseFuture {
+fn response_to_query(chat: &Chat, rid: u32, query: Query, subject: String) -> ResponseFuture {
     let chat = chat.clone();
     let answer = async move {
         chat.catch_up().await?;
         let pending = chat.start_query(query).await?;
-        complete(&chat, pending, None, &about).await
+        complete(&chat, pending, None, &subject).await
     };
     Box::pin(async move { (rid, response(answer.await)) })
 }
@@ -129,18 +131,22 @@ pub(super) fn response(result: Result<ServerBody, Error>) -> ServerBody {
 /// Waits for the node's reply and converts it to a response.
 async fn complete(
     chat: &Chat,
-    pending: Pending,
+    pending: PendingReply,
     then: Option<Query>,
-    about: &str,
+    subject: &str,
 ) -> Result<ServerBody, Error> {
     let level = chat.shared.log.level();
     let response = match pending {
-        Pending::Question(answer) => output::answer(&*chat.answer(answer).await?, about, level),
-        Pending::Change(reply) => {
+        PendingReply::Question(answer) => {
+            output::answer(&*chat.answer(answer).await?, subject, level)
+        }
+        PendingReply::Change(reply) => {
             let reply = chat.reply(reply).await?;
             match then {
-                None => Some(output::reply(reply, about)),
-                Some(query) => output::completed(&*chat.query(query).await?, &reply, about, level),
+                None => Some(output::reply(reply, subject)),
+                Some(query) => {
+                    output::completed(&*chat.query(query).await?, &reply, subject, level)
+                }
             }
         }
     };

@@ -14,27 +14,27 @@ use im_core::{
 };
 use platform_http::Error;
 use proto::im::{id::UserId, live_chat::LiveChatId};
-use state_streams::stream_cards;
+use state_streams::stream_details;
 use tokio::time::Instant;
 
 use super::{Body, ChatConnection, Guest, ServerBody};
 use crate::{
     chat::Chat,
-    review::{Kind, LiveMessage},
+    review::{LiveMessage, ReviewKind},
 };
 
 impl ChatConnection {
     /// Tells the back end that an account's socket opened or closed.
     pub(super) fn note_presence(&self, is_online: bool) {
         if self.guest.is_none() {
-            let owner = &self.mailbox.owner;
+            let owner = &self.resume_buffer.owner;
             self.chat.note_presence(&owner.user, &owner.device, is_online);
         }
     }
 
     /// Answers may come later, through the resume buffer.
     pub(super) fn serve_live(&self, rid: u32, body: Body) -> Result<Option<ServerBody>, Error> {
-        let (now, session) = (Instant::now(), self.mailbox.id);
+        let (now, session) = (Instant::now(), self.resume_buffer.id);
         match body {
             Body::LiveLeave(leave) => {
                 let room = self.joined_room(&leave.room)?;
@@ -49,9 +49,9 @@ impl ChatConnection {
                     content: Some(requests::live_content(send.content)?),
                     ..pb::LiveMessage::default()
                 };
-                if self.chat.reviewer_of(Kind::LiveMessage).is_some() {
+                if self.chat.reviewer_of(ReviewKind::LiveMessage).is_some() {
                     self.chat.send_live_reviewed(
-                        &self.mailbox,
+                        &self.resume_buffer,
                         rid,
                         LiveMessage { room, message },
                     )?;
@@ -76,7 +76,7 @@ impl ChatConnection {
     /// The live chat that this session has joined under a name.
     pub(super) fn joined_room(&self, name: &str) -> Result<LiveChatId, Error> {
         let name = live_room(name)?;
-        Ok(self.chat.live(|live| live.resolve(self.mailbox.id, name)))
+        Ok(self.chat.live(|live| live.resolve(self.resume_buffer.id, name)))
     }
 }
 
@@ -161,19 +161,20 @@ pub(super) async fn join_live(
     })?)
 }
 
-/// The chat of a stream is for those with a token for it, and only while its card has a chat.
+/// The chat of a stream is for those with a token for it, and only while its details give it one.
 async fn check_chat_of_stream(
     chat: &Chat,
     room: &LiveChatId,
     member: &ChatMember,
 ) -> Result<(), Error> {
-    let Some(stream) = stream_cards::stream_of(room.as_str()) else { return Ok(()) };
+    let Some(stream) = stream_details::stream_of(room.as_str()) else { return Ok(()) };
     if member.proof == AccessProof::Nothing {
         return Err(LiveChatError::Closed.into());
     }
 
-    let card = chat.shared.log.read(move |rows| stream_cards::card(rows, stream.as_str())).await?;
-    card.filter(|card| card.has_chat).map(drop).ok_or(Error::NotFound)
+    let details =
+        chat.shared.log.read(move |rows| stream_details::details(rows, stream.as_str())).await?;
+    details.filter(|details| details.has_chat).map(drop).ok_or(Error::NotFound)
 }
 
 /// An account as a live chat member. A room token, if given, sets its permissions.

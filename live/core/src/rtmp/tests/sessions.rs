@@ -13,7 +13,7 @@ use crate::{
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
     rtmp::{
         CHUNK_BYTES, Client, ClientEvent, Event, Request, RtmpError, Server, Target, TargetError,
-        command::Command,
+        command::RtmpCommand,
         kind, metadata,
         peer::{self, RtmpPeer, Side},
         put_message,
@@ -170,7 +170,7 @@ fn publish() -> [Vec<u8>; 2] {
 }
 
 /// The commands in all that one side has sent, from its handshake on.
-fn commands_in(bytes: &[u8]) -> Vec<Command> {
+fn commands_in(bytes: &[u8]) -> Vec<RtmpCommand> {
     let mut reader = RtmpPeer::new(Side::Server);
     reader.handle_input(bytes);
     let messages = std::iter::from_fn(|| reader.poll_message().unwrap());

@@ -170,7 +170,7 @@ fn mishap() -> impl Strategy<Value = Mishap> {
 }
 
 /// 60 frames of video, each with one of audio.
-fn film() -> Muxer {
+fn video() -> Muxer {
     let mut muxer = Muxer::with(&[H264, AAC]);
     for number in 0..60 {
         muxer.frames(number..number + 1);
@@ -218,9 +218,9 @@ proptest! {
     fn whatever_is_lost_only_whole_decodable_frames_come_out(
         mishaps in vec((any::<Index>(), mishap()), 1..5),
     ) {
-        let film = film();
-        let whole = Outcome::of(&film.bytes());
-        let outcome = demux_with(&film.packets, &mishaps);
+        let video = video();
+        let whole = Outcome::of(&video.bytes());
+        let outcome = demux_with(&video.packets, &mishaps);
 
         for kind in [MediaKind::Video, MediaKind::Audio] {
             let originals = whole.frames(kind);

@@ -141,7 +141,7 @@ impl Person {
     }
 
     /// One frame of the camera at `us`.
-    pub(crate) fn film(&mut self, us: u64) -> Vec<ToMixer> {
+    pub(crate) fn capture(&mut self, us: u64) -> Vec<ToMixer> {
         if self.camera.info.muted {
             return Vec::new();
         }

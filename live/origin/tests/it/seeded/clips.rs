@@ -1,4 +1,4 @@
-//! Tiny clips that FFmpeg encodes once, and that every seed cuts its film from.
+//! Tiny clips that FFmpeg encodes once, and that every seed cuts its test stream from.
 
 use std::sync::Arc;
 

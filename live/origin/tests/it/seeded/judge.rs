@@ -7,8 +7,8 @@ use std::{collections::BTreeMap, fmt::Write as _, path::Path};
 
 use super::{
     clips::Coding,
-    film::{Film, Plan},
     outputs::Output,
+    test_stream::{Plan, TestStream},
 };
 use crate::parts;
 
@@ -23,12 +23,16 @@ type FrameKey = (u32, u32);
 /// What FFmpeg found in one file, each with its presentation time in microseconds.
 type Listing = Vec<(FrameKey, i64)>;
 
-pub(super) async fn compare(plan: &Plan, film: &Film, outputs: &[Output]) -> Result<(), String> {
-    let video: Vec<u8> = film.video.iter().flat_map(|picture| picture.annex_b()).collect();
+pub(super) async fn compare(
+    plan: &Plan,
+    test_stream: &TestStream,
+    outputs: &[Output],
+) -> Result<(), String> {
+    let video: Vec<u8> = test_stream.video.iter().flat_map(|picture| picture.annex_b()).collect();
     let pieces = outputs.iter().flat_map(|output| &output.pieces);
     let format = if plan.coding == Coding::Hevc { "hevc" } else { "h264" };
     let mut listings = decode(format, [&video].into_iter().chain(pieces)).await?.into_iter();
-    let sent = sent_frames(film, &listings.next().unwrap());
+    let sent = sent_frames(test_stream, &listings.next().unwrap());
 
     for output in outputs {
         let listings: Vec<Listing> = listings.by_ref().take(output.pieces.len()).collect();
@@ -40,14 +44,18 @@ pub(super) async fn compare(plan: &Plan, film: &Film, outputs: &[Output]) -> Res
 }
 
 /// When the encoder wanted each frame to be shown or heard.
-fn sent_frames(film: &Film, pictures: &Listing) -> BTreeMap<FrameKey, i64> {
-    let mut shown: Vec<_> = film.video.iter().map(|it| it.picture.pts).collect();
+fn sent_frames(test_stream: &TestStream, pictures: &Listing) -> BTreeMap<FrameKey, i64> {
+    let mut shown: Vec<_> = test_stream.video.iter().map(|it| it.picture.pts).collect();
     shown.sort_unstable();
     let video = pictures.iter().map(|(key, _)| *key).zip(shown);
-    let audio = film.audio.iter().map(|(_, frame)| (key_of(&frame.data), frame.pts));
+    let audio = test_stream.audio.iter().map(|(_, frame)| (key_of(&frame.data), frame.pts));
     let sent: BTreeMap<_, _> =
         video.chain(audio).map(|(key, at)| (key, at.0.cast_signed())).collect();
-    assert_eq!(sent.len(), film.video.len() + film.audio.len(), "all frames decode, and differ");
+    assert_eq!(
+        sent.len(),
+        test_stream.video.len() + test_stream.audio.len(),
+        "all frames decode, and differ"
+    );
     sent
 }
 

@@ -4,14 +4,14 @@
 //! The node's pure parts run on a made-up clock, and FFmpeg decodes what they put out.
 //! `SEEDS=0..500` searches other seeds than CI does.
 //!
-//! Codemap: `clips` what FFmpeg encodes once; `film` what a seed makes of that; `ways` the
+//! Codemap: `clips` what FFmpeg encodes once; `test_stream` what a seed makes of that; `ways` the
 //! protocols in, with `transport_stream`; `outputs` the node; `judge` FFmpeg's decoding, and the
 //! comparison.
 
 mod clips;
-mod film;
 mod judge;
 mod outputs;
+mod test_stream;
 mod transport_stream;
 mod ways;
 
@@ -19,7 +19,7 @@ use std::ops::Range;
 
 use self::{
     clips::Clips,
-    film::{Film, Plan},
+    test_stream::{Plan, TestStream},
 };
 
 const SEEDS_OF_CI: Range<u64> = 0..8;
@@ -62,9 +62,9 @@ async fn what_goes_in_comes_out_whole_or_is_counted_as_dropped() {
     for seed in seeds() {
         let mut dice = Dice(seed);
         let plan = Plan::draw(&mut dice);
-        let film = Film::make(&plan, &clips, &mut dice);
-        let outputs = outputs::run(ways::send(&plan, &film, &mut dice));
-        if let Err(fault) = judge::compare(&plan, &film, &outputs).await {
+        let test_stream = TestStream::make(&plan, &clips, &mut dice);
+        let outputs = outputs::run(ways::send(&plan, &test_stream, &mut dice));
+        if let Err(fault) = judge::compare(&plan, &test_stream, &outputs).await {
             failures.push(format!("SEEDS={seed}..{}: {fault}\n  {plan:?}", seed + 1));
         }
     }

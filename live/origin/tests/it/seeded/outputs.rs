@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use bytes::BytesMut;
 use live_core::{
     flv,
-    gop_cache::{Chunk, Cursor, GopCache, PlayerAudio, Read},
+    gop_cache::{CursorRead, GopCache, GopChunk, PlayerAudio, ViewerCursor},
     hls::{File, Segmenter, Settings},
     media::Unit,
     record::{Naming, Recorder, Rules, Step, TEMPLATE, Template},
@@ -25,10 +25,10 @@ pub(super) struct Output {
 
 pub(super) fn run(received: Vec<(Instant, Unit)>) -> [Output; 4] {
     let mut cache = GopCache::new(Instant(0), Duration::from_millis(100));
-    let mut cursor = Cursor::ALL;
+    let mut cursor = ViewerCursor::ALL;
     let mut chunks = Vec::new();
     let mut read = |cache: &GopCache| {
-        while let Read::Chunk { chunk, .. } = cache.read(Instant(0), &mut cursor) {
+        while let CursorRead::Chunk { chunk, .. } = cache.read(Instant(0), &mut cursor) {
             chunks.push(chunk);
         }
     };
@@ -41,22 +41,22 @@ pub(super) fn run(received: Vec<(Instant, Unit)>) -> [Output; 4] {
     [http_flv(&chunks), target(&chunks), hls(&chunks), recording(&chunks)]
 }
 
-fn units(chunks: &[Arc<Chunk>]) -> impl Iterator<Item = Unit> {
+fn units(chunks: &[Arc<GopChunk>]) -> impl Iterator<Item = Unit> {
     chunks.iter().flat_map(|chunk| chunk.units()).cloned()
 }
 
-fn flv_header(chunks: &[Arc<Chunk>]) -> BytesMut {
+fn flv_header(chunks: &[Arc<GopChunk>]) -> BytesMut {
     flv::header(units(chunks).any(|unit| matches!(unit, Unit::Audio(_))), true).into()
 }
 
-fn http_flv(chunks: &[Arc<Chunk>]) -> Output {
+fn http_flv(chunks: &[Arc<GopChunk>]) -> Output {
     let mut file = flv_header(chunks);
     chunks.iter().for_each(|chunk| file.extend_from_slice(chunk.flv(PlayerAudio::Any)));
     Output { name: "FLV", pieces: vec![file.into()], dropped: 0 }
 }
 
 /// A push to a server that writes what it gets into a file.
-fn target(chunks: &[Arc<Chunk>]) -> Output {
+fn target(chunks: &[Arc<GopChunk>]) -> Output {
     let mut client = Client::push_to("rtmp://platform.invalid/live/show".parse().unwrap());
     let mut server = Server::default();
     let mut file = flv_header(chunks);
@@ -85,7 +85,7 @@ fn target(chunks: &[Arc<Chunk>]) -> Output {
 }
 
 /// As a player that reads an init segment only after a discontinuity.
-fn hls(chunks: &[Arc<Chunk>]) -> Output {
+fn hls(chunks: &[Arc<GopChunk>]) -> Output {
     let mut segmenter = Segmenter::new(Settings::default(), 0);
     for unit in units(chunks) {
         segmenter.push(unit, 0);
@@ -113,7 +113,7 @@ fn hls(chunks: &[Arc<Chunk>]) -> Output {
     Output { name: "HLS", pieces, dropped: segmenter.take_dropped().frames }
 }
 
-fn recording(chunks: &[Arc<Chunk>]) -> Output {
+fn recording(chunks: &[Arc<GopChunk>]) -> Output {
     let name = String::new;
     let template = Template::parse(TEMPLATE).unwrap();
     let naming =

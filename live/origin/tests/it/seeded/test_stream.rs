@@ -77,7 +77,7 @@ impl Plan {
 
 /// A picture with the parameter sets that it needs.
 #[derive(Clone, Debug)]
-pub(super) struct FilmPicture {
+pub(super) struct TestPicture {
     pub(super) picture: Picture,
     /// All that are in force.
     pub(super) sets: Vec<Bytes>,
@@ -85,7 +85,7 @@ pub(super) struct FilmPicture {
     pub(super) sent_sets: Vec<Bytes>,
 }
 
-impl FilmPicture {
+impl TestPicture {
     pub(super) fn nals(&self) -> impl Iterator<Item = &Bytes> {
         self.sent_sets.iter().chain(&self.picture.nals)
     }
@@ -98,12 +98,12 @@ impl FilmPicture {
 }
 
 #[derive(Debug)]
-pub(super) struct Film {
-    pub(super) video: Vec<FilmPicture>,
+pub(super) struct TestStream {
+    pub(super) video: Vec<TestPicture>,
     pub(super) audio: Vec<(Arc<AudioConfig>, Frame)>,
 }
 
-impl Film {
+impl TestStream {
     pub(super) fn make(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Self {
         let video = make_video(plan, clips, dice);
         let (first, last) = (&video[0].picture, &video[video.len() - 1].picture);
@@ -124,11 +124,11 @@ impl Film {
     }
 }
 
-fn make_video(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Vec<FilmPicture> {
+fn make_video(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Vec<TestPicture> {
     let clips = clips.video(plan.coding);
     let repeats_sets = dice.one_in(2);
     let mut has_other_pps = false;
-    let mut video: Vec<FilmPicture> = Vec::new();
+    let mut video: Vec<TestPicture> = Vec::new();
     for index in 0..GOPS * GOP_FRAMES {
         let is_resized = plan.resized_at.is_some_and(|gop| index >= gop * GOP_FRAMES);
         let clip = &clips.sizes[usize::from(is_resized)];
@@ -153,7 +153,7 @@ fn make_video(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Vec<FilmPicture> {
             Some(before) if before[..pps_at] == sets[..pps_at] => sets[pps_at..].to_vec(),
             Some(_) | None => sets.clone(),
         };
-        video.push(FilmPicture { picture, sets, sent_sets });
+        video.push(TestPicture { picture, sets, sent_sets });
     }
     video
 }

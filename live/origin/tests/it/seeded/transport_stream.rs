@@ -11,7 +11,7 @@ use live_core::{
 use super::{
     Dice,
     clips::Coding,
-    film::{Film, Plan, Sound},
+    test_stream::{Plan, Sound, TestStream},
 };
 
 const MAP_PID: u16 = 0x1000;
@@ -28,7 +28,7 @@ struct AccessUnit {
 }
 
 /// Transport packets, each run with the time at which the muxer has it.
-pub(super) fn mux(plan: &Plan, film: &Film, dice: &mut Dice) -> Vec<(Time, Vec<u8>)> {
+pub(super) fn mux(plan: &Plan, test_stream: &TestStream, dice: &mut Dice) -> Vec<(Time, Vec<u8>)> {
     // Some streams cross the wrap of the 33 bits.
     let first_ticks = dice.pick(&[0, 900_000, (1 << 33) - 200_000]);
     let mut muxer = Muxer { counters: BTreeMap::new(), first_ticks };
@@ -39,14 +39,14 @@ pub(super) fn mux(plan: &Plan, film: &Film, dice: &mut Dice) -> Vec<(Time, Vec<u
         Coding::Baseline | Coding::High => &[0, 0, 0, 1, 9, 0xF0],
         Coding::Hevc => &[0, 0, 0, 1, 0x46, 1, 0x50],
     };
-    let video = film.video.iter().map(|it| AccessUnit {
+    let video = test_stream.video.iter().map(|it| AccessUnit {
         dts: it.picture.dts,
         pts: it.picture.pts,
         bytes: [delimiter, &it.annex_b()].concat(),
     });
     runs.extend(muxer.stream(VIDEO_PID, &video.collect::<Vec<_>>(), dice));
 
-    let audio = film.audio.iter().map(|(config, frame)| AccessUnit {
+    let audio = test_stream.audio.iter().map(|(config, frame)| AccessUnit {
         dts: frame.dts,
         pts: frame.pts,
         bytes: framed(plan.sound, config, &frame.data),

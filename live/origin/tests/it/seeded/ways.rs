@@ -1,4 +1,4 @@
-//! The protocols by which a film reaches the node, over a path whose delay changes.
+//! The protocols by which a test stream reaches the node, over a path whose delay changes.
 
 use std::{ops::Range, sync::Arc};
 
@@ -18,18 +18,18 @@ use proto::{
 
 use super::{
     Dice,
-    film::{Film, Plan, Way},
+    test_stream::{Plan, TestStream, Way},
     transport_stream,
 };
 
-/// What the node's receivers make of a film, and when.
-pub(super) fn send(plan: &Plan, film: &Film, dice: &mut Dice) -> Vec<(Instant, Unit)> {
+/// What the node's receivers make of a test stream, and when.
+pub(super) fn send(plan: &Plan, test_stream: &TestStream, dice: &mut Dice) -> Vec<(Instant, Unit)> {
     let path = Path::draw(dice);
     match plan.way {
-        Way::Srt | Way::HlsPull => by_transport_stream(plan, film, path, dice),
-        Way::Rtmp => by_flv(&units(plan, film, false), path),
-        Way::RtmpWithHeaders => by_flv(&units(plan, film, true), path),
-        Way::Rtp => by_rtp(&units(plan, film, true), path, dice),
+        Way::Srt | Way::HlsPull => by_transport_stream(plan, test_stream, path, dice),
+        Way::Rtmp => by_flv(&units(plan, test_stream, false), path),
+        Way::RtmpWithHeaders => by_flv(&units(plan, test_stream, true), path),
+        Way::Rtp => by_rtp(&units(plan, test_stream, true), path, dice),
     }
 }
 
@@ -56,7 +56,7 @@ impl Path {
 
 fn by_transport_stream(
     plan: &Plan,
-    film: &Film,
+    test_stream: &TestStream,
     mut path: Path,
     dice: &mut Dice,
 ) -> Vec<(Instant, Unit)> {
@@ -66,7 +66,7 @@ fn by_transport_stream(
         let units = std::iter::from_fn(|| demuxer.poll()).filter_map(Demuxed::into_unit);
         received.extend(units.map(|unit| (now, unit)));
     };
-    for (sent, run) in transport_stream::mux(plan, film, dice) {
+    for (sent, run) in transport_stream::mux(plan, test_stream, dice) {
         for packet in run.chunks(188) {
             demuxer.handle_input(packet).unwrap();
             if plan.way == Way::HlsPull && dice.one_in(40) {
@@ -80,10 +80,11 @@ fn by_transport_stream(
     received
 }
 
-/// The film in the order of its times. `has_headers`: parameter sets are sent as configurations.
-fn units(plan: &Plan, film: &Film, has_headers: bool) -> Vec<(Time, Unit)> {
+/// The test stream in the order of its times. `has_headers`: parameter sets are sent as
+/// configurations.
+fn units(plan: &Plan, test_stream: &TestStream, has_headers: bool) -> Vec<(Time, Unit)> {
     let mut units = Vec::new();
-    for (index, it) in film.video.iter().enumerate() {
+    for (index, it) in test_stream.video.iter().enumerate() {
         let (dts, pts, keyframe) = (it.picture.dts, it.picture.pts, it.picture.keyframe);
         // A packetizer repeats a configuration only at key frames.
         let is_header = has_headers && (keyframe || plan.way != Way::Rtp);
@@ -96,10 +97,10 @@ fn units(plan: &Plan, film: &Film, has_headers: bool) -> Vec<(Time, Unit)> {
         let frame = Frame { kind: MediaKind::Video, dts, pts, keyframe, data: data.freeze() };
         units.push((dts, Unit::Frame(frame)));
     }
-    for (index, (config, frame)) in film.audio.iter().enumerate() {
+    for (index, (config, frame)) in test_stream.audio.iter().enumerate() {
         if index == 0 {
             units.insert(0, (Time(0), Unit::Audio(Arc::clone(config))));
-        } else if *config != film.audio[index - 1].0 {
+        } else if *config != test_stream.audio[index - 1].0 {
             units.push((frame.dts, Unit::Audio(Arc::clone(config))));
         }
         units.push((frame.dts, Unit::Frame(frame.clone())));
@@ -142,7 +143,7 @@ fn by_flv(units: &[(Time, Unit)], mut path: Path) -> Vec<(Instant, Unit)> {
 /// One track from its sender to the node.
 struct RtpTrack {
     packetizer: Packetizer,
-    /// Its RTP time at the film's start.
+    /// Its RTP time at the test stream's start.
     first_time: u32,
     receiver: Receiver,
 }

@@ -28,7 +28,7 @@ use proto::{
     time::LogTime,
 };
 use state_machine::egress::ExportJob;
-use state_streams::recordings::{Command, Recordings};
+use state_streams::recordings::{RecordingCommand, Recordings};
 use storage_io::Bucket;
 use storage_store::Redundancy;
 use tokio::{sync::Semaphore, task::spawn_blocking};
@@ -122,7 +122,7 @@ impl Worker for ExportWorker {
                 Err(fault)
             }
         };
-        let command = Command::Exported { egress: id, result };
+        let command = RecordingCommand::Exported { egress: id, result };
         match log.submit_until_applied::<Recordings>(&command).await {
             Ok(_) => AttemptEnd::Done(()),
             Err(_) => AttemptEnd::Retry("the log did not take the result".to_owned()),

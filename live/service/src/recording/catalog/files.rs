@@ -11,7 +11,7 @@ use proto::{level::Level, recorded_file::RecordedFile, store::View};
 use rooms_webhooks::WebhookKind;
 use state_storage::objects;
 use state_streams::recordings::{
-    self, CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload,
+    self, CatalogEntry, FileKind, NewFile, Outcome, PartHeader, RecordingCommand, Upload,
 };
 use storage_io::disk;
 use storage_store::Redundancy;
@@ -66,14 +66,14 @@ impl Catalog for ClusterCatalog {
     }
 
     fn remove<'a>(&'a self, stored: &'a StoredFile) -> Answer<'a, ()> {
-        let command = Command::Remove { id: stored.id, name: stored.file.name.clone() };
+        let command = RecordingCommand::Remove { id: stored.id, name: stored.file.name.clone() };
         async move { self.submit(&command).await.map(drop) }.boxed()
     }
 
     fn discard(&self, id: u64) -> Answer<'_, ()> {
         Box::pin(async move {
             if self.rows(move |rows| recordings::part(rows, id).is_some()).await? {
-                self.submit(&Command::Discard { id }).await?;
+                self.submit(&RecordingCommand::Discard { id }).await?;
             }
             Ok(())
         })
@@ -175,7 +175,7 @@ impl ClusterCatalog {
             location_prefix: self.address.of_recording(""),
         };
 
-        let outcome = self.submit(&Command::Add(Box::new(new))).await;
+        let outcome = self.submit(&RecordingCommand::Add(Box::new(new))).await;
         let (name, is_new) = match outcome.inspect_err(|_| self.blobs.abandon(&blob.id))? {
             Outcome::Listed(name) => (name, true),
             Outcome::Extended(name) => (name, false),

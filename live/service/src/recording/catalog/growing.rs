@@ -12,7 +12,7 @@ use bytes::Bytes;
 use live_origin::record::{OpenFile, Progress};
 use parking_lot::Mutex;
 use proto::{id::NodeId, level::Level};
-use state_streams::recordings::{self, Command, PartHeader, PartState};
+use state_streams::recordings::{self, PartHeader, PartState, RecordingCommand};
 use tokio::{
     sync::watch,
     time::{sleep, timeout},
@@ -167,7 +167,8 @@ impl FragmentSender<'_> {
         }
 
         // The next turn tries again.
-        let opened = self.catalog.submit(&Command::Open(Box::new(self.header.clone()))).await;
+        let opened =
+            self.catalog.submit(&RecordingCommand::Open(Box::new(self.header.clone()))).await;
         Ok(opened.is_ok() || part.is_some())
     }
 

@@ -27,7 +27,7 @@ use proto::{
 };
 use rooms_webhooks::Webhooks;
 use state_storage::objects::Collection;
-use state_streams::recordings::{self, Command, Outcome};
+use state_streams::recordings::{self, Outcome, RecordingCommand};
 use storage_peers::Peers;
 use storage_store::{BlobStore, Store};
 use tokio_util::sync::CancellationToken;
@@ -97,7 +97,7 @@ impl ClusterCatalog {
         self.stopping.cancel();
     }
 
-    async fn submit(&self, command: &Command) -> io::Result<Outcome> {
+    async fn submit(&self, command: &RecordingCommand) -> io::Result<Outcome> {
         let submitted = self.log.submit::<recordings::Recordings>(command).await;
         submitted.map_err(|error| io_error(error.into()))
     }

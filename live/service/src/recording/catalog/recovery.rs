@@ -8,13 +8,13 @@ use std::{collections::BTreeMap, io, time::Duration};
 
 use live_origin::record::{Label, Recordings};
 use proto::{
-    egress::{self, Thumbnails, command::Action},
+    egress::{self, Thumbnails, command::EgressAction},
     id::NodeId,
     recorded_file::RecordedFile,
 };
 use rooms_webhooks::WebhookKind;
 use state_machine::egress::Egresses;
-use state_streams::recordings::{self, Command, Outcome, PartHeader, PartState};
+use state_streams::recordings::{self, Outcome, PartHeader, PartState, RecordingCommand};
 use storage_store::RemovalHold;
 use tokio::time::{Instant, sleep};
 
@@ -140,7 +140,7 @@ impl Recovery<'_> {
             return Ok(());
         }
 
-        if self.catalog.submit(&Command::Abandon { id: part.id }).await? == Outcome::Done {
+        if self.catalog.submit(&RecordingCommand::Abandon { id: part.id }).await? == Outcome::Done {
             let name = &part.name;
             let node = part.writer.0;
             tracing::error!(name, node, "a recording is lost with its node");
@@ -160,8 +160,9 @@ impl Recovery<'_> {
         let Some(egress) = part.source.egress.clone().filter(|_| self.is_gone(part.writer)) else {
             return;
         };
-        let action = Action::FilesFinished { node: part.writer, thumbnails: Thumbnails::default() };
-        drop(self.catalog.log.submit::<Egresses>(&egress::Command { egress, action }));
+        let action =
+            EgressAction::FilesFinished { node: part.writer, thumbnails: Thumbnails::default() };
+        drop(self.catalog.log.submit::<Egresses>(&egress::EgressCommand { egress, action }));
     }
 
     /// A node that is in reach now is not gone, however long ago the last check was.

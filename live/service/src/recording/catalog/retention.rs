@@ -4,7 +4,7 @@ use std::{io, time::Duration};
 
 use live_origin::record::FileRetention;
 use proto::time::LogTime;
-use state_streams::recordings::{self, Command, FileKind};
+use state_streams::recordings::{self, FileKind, RecordingCommand};
 use tokio::time::sleep;
 
 use super::ClusterCatalog;
@@ -43,7 +43,7 @@ async fn expire(catalog: &ClusterCatalog, kind: FileKind, kept_for: Duration) ->
     let oldest =
         || catalog.rows(move |rows| recordings::expired(rows, kind, before, only_uploaded, 1));
     while !oldest().await?.is_empty() {
-        catalog.submit(&Command::Expire { kind, before, only_uploaded }).await?;
+        catalog.submit(&RecordingCommand::Expire { kind, before, only_uploaded }).await?;
     }
     Ok(())
 }

@@ -13,7 +13,9 @@ use proto::recorded_file::RecordedFile;
 use rooms_webhooks::WebhookKind;
 use state_machine::blobs;
 use state_storage::objects;
-use state_streams::recordings::{self, CatalogEntry, Command, Event, FileKind, Outcome, Upload};
+use state_streams::recordings::{
+    self, CatalogEntry, FileKind, Outcome, RecordingCommand, RecordingEvent, Upload,
+};
 use storage_io::Bucket;
 use tokio::{sync::Notify, time::timeout};
 
@@ -43,10 +45,10 @@ pub(super) async fn run(catalog: &ClusterCatalog, recordings: &Recordings) {
     let follow = async {
         loop {
             let Update::Events { events, .. } = updates.next().await else { continue };
-            if events.contains(&Event::Uploaded) {
+            if events.contains(&RecordingEvent::Uploaded) {
                 recordings.on_bucket_changed();
             }
-            if events.contains(&Event::UploadDue(catalog.log.node())) {
+            if events.contains(&RecordingEvent::UploadDue(catalog.log.node())) {
                 due.notify_one();
             }
         }
@@ -112,7 +114,8 @@ impl Uploader<'_> {
         let Some(row) = row.await? else { return Ok(()) };
 
         if holder != Some(node) {
-            let claim = Command::ClaimUpload { file: entry.version(), node, instead_of: holder };
+            let claim =
+                RecordingCommand::ClaimUpload { file: entry.version(), node, instead_of: holder };
             if self.catalog.submit(&claim).await? != Outcome::Done {
                 return Ok(());
             }
@@ -146,7 +149,7 @@ impl Uploader<'_> {
         let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
         let now = Utc::from_unix_ms(self.catalog.log.now().0).compact();
         let to = format!("{stem}_{now}.{ending}");
-        self.catalog.submit(&Command::Rename { file: entry.version(), to }).await.map(drop)
+        self.catalog.submit(&RecordingCommand::Rename { file: entry.version(), to }).await.map(drop)
     }
 
     async fn upload(&self, entry: CatalogEntry) -> io::Result<()> {
@@ -154,7 +157,7 @@ impl Uploader<'_> {
         self.bucket.put(name, self.catalog.open_blob(&entry.blob).await?).await?;
 
         let location = self.bucket.location(name);
-        let uploaded = Command::Uploaded {
+        let uploaded = RecordingCommand::Uploaded {
             file: entry.version(),
             location: location.clone(),
             keep: self.keep,

@@ -123,7 +123,7 @@ impl Library {
             let mut played = Vec::from_iter(played);
             played.sort_by_key(|(_, plays)| Reverse((plays.count, plays.bytes)));
             let named = |(asset, plays): (String, Plays)| {
-                let name = rows::asset(view, &asset).map(|row| row.about.details.name);
+                let name = rows::asset(view, &asset).map(|row| row.spec.details.name);
                 AssetPlays { asset, name, sums: plays.into() }
             };
             played.into_iter().take(limit).map(named).collect()

@@ -12,7 +12,7 @@ use crate::{
     input::BOUNDS,
     number::whole,
     plan::{
-        command::{Chain, Command},
+        command::{Chain, FfmpegCommand},
         frame::Size,
         part::Part,
         picture::{AVERAGING, enable},
@@ -114,7 +114,7 @@ impl Patch {
     }
 
     /// Hides the areas in frames that have the input's size and times.
-    pub(crate) fn apply(&self, command: &mut Command, video: Chain) -> Chain {
+    pub(crate) fn apply(&self, command: &mut FfmpegCommand, video: Chain) -> Chain {
         let Self { file, erased, region: Bounds { left, top, .. }, grid, .. } = self;
         let size = self.size();
         let input = command.own_input(&format!(
@@ -150,7 +150,7 @@ impl Patch {
 
     /// The region at the size of the grid, with its holes filled from around them. `delogo` comes
     /// as near to the hidden picture, but draws streaks, and takes only one fixed box.
-    fn fill(&self, command: &mut Command, region: Chain, holes: Chain) -> Chain {
+    fn fill(&self, command: &mut FfmpegCommand, region: Chain, holes: Chain) -> Chain {
         // Weights become tiny in the middle of a hole, and so need 16 bits.
         let mut known = holes.then("format=gray16,lut=c0='65535*lt(val,32768)'");
         known = known.then("mergeplanes=format=yuv444p16");
@@ -199,7 +199,7 @@ impl Patch {
 mod tests {
     use media_model::step::ErasedBox;
 
-    use super::{Bounds, Chain, Command, Part, Patch, Showing, Size};
+    use super::{Bounds, Chain, FfmpegCommand, Part, Patch, Showing, Size};
     use crate::plan::tests::source;
 
     fn patch(showings: &[Showing], seconds: f64) -> Patch {
@@ -237,7 +237,7 @@ mod tests {
     fn the_command_does_not_grow_with_the_cues() {
         let arguments = |count: u32| {
             let cues = (0..count).map(|at| cue(f64::from(at), f64::from(at) + 0.5, 400));
-            let mut command = Command::default();
+            let mut command = FfmpegCommand::default();
             let video =
                 patch(&cues.collect::<Vec<_>>(), 7_200.0).apply(&mut command, Chain::of(9, 0));
             command.map(video);

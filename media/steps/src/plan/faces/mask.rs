@@ -17,7 +17,7 @@ use crate::{
     input::BOUNDS,
     number::whole,
     plan::{
-        command::{Chain, Command},
+        command::{Chain, FfmpegCommand},
         frame::Size,
         picture::{AVERAGING, enable},
     },
@@ -149,7 +149,7 @@ impl Mask {
 
     /// Hides the faces in frames that have the input's size and times. The mask's last frame holds
     /// for as long as the video's last one is repeated.
-    pub(crate) fn apply(&self, command: &mut Command, video: Chain) -> Chain {
+    pub(crate) fn apply(&self, command: &mut FfmpegCommand, video: Chain) -> Chain {
         let Self { file, erased, frame, grid: Size(columns, rows), start, rate, patch, .. } = self;
         let input = command.own_input(&format!(
             "{BOUNDS} -f rawvideo -pixel_format monob -video_size {columns}x{rows} \

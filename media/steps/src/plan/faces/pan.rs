@@ -13,7 +13,7 @@ use super::{
     track::{self, Track, UNSEEN_S_MAX},
 };
 use crate::plan::{
-    command::{Chain, Command},
+    command::{Chain, FfmpegCommand},
     frame::Size,
 };
 
@@ -77,7 +77,7 @@ impl Pan {
     }
 
     /// Crops frames that have the input's size and times, as the [`Self::scripts`] say.
-    pub(crate) fn apply(&self, command: &mut Command, video: Chain) -> Chain {
+    pub(crate) fn apply(&self, command: &mut FfmpegCommand, video: Chain) -> Chain {
         let copies = command.split(video, self.panes as usize).into_iter().enumerate();
         let panes = copies.map(|(index, copy)| {
             let name = name(index);

@@ -5,7 +5,7 @@ use media_sandbox::faces::Face;
 use media_vision::faces::Frames;
 
 use super::Sightings;
-use crate::plan::{command::Command, film::limit, frame::Size, part::Part};
+use crate::plan::{assembly::limit, command::FfmpegCommand, frame::Size, part::Part};
 
 /// Where the pass lists the cuts.
 pub(crate) const CUTS_FILE: &str = "cuts";
@@ -60,8 +60,8 @@ impl<'a> Scan<'a> {
     }
 
     /// Writes the frame that is displayed at the time of each sample to standard output.
-    pub(crate) fn command(&self) -> Command {
-        let mut command = Command::default();
+    pub(crate) fn command(&self) -> FfmpegCommand {
+        let mut command = FfmpegCommand::default();
         let cuts = format!(
             "scdet=t={CUT_SCORE_MIN},settb=AVTB,\
              metadata=print:key=lavfi.scd.time:file={CUTS_FILE},fps={}:start_time=0:round=up",

@@ -10,7 +10,7 @@ use media_model::step::Loudness;
 use super::measuring;
 use crate::{
     number::whole,
-    plan::{audio::AudioPlan, command::Command, part::Part},
+    plan::{audio::AudioPlan, command::FfmpegCommand, part::Part},
 };
 
 /// Unless they are given, in LUFS and dBTP.
@@ -32,7 +32,7 @@ const PEAK_KEY: &str = "lavfi.r128.true_peak";
 
 /// Logs the loudness of each block of a part, and its true peak, for a [`Meter`]. FFmpeg's own
 /// total would start over where the audio changes its format.
-pub(crate) fn command(part: &Part<'_>, plan: &AudioPlan) -> Command {
+pub(crate) fn command(part: &Part<'_>, plan: &AudioPlan) -> FfmpegCommand {
     let print = |key| format!("ametadata=print:key={key}:direct=1:file='pipe\\:2'");
     let filters = format!("ebur128=peak=true:metadata=1,{},{}", print(BLOCK_KEY), print(PEAK_KEY));
     measuring(part, plan, &filters, "-f null -")

@@ -7,9 +7,9 @@ pub(crate) mod noise;
 
 use self::{loudness::Gain, noise::Denoiser};
 use super::{
+    assembly::limit,
     audio::AudioPlan,
-    command::{Chain, Command},
-    film::limit,
+    command::{Chain, FfmpegCommand},
     part::Part,
 };
 
@@ -36,8 +36,8 @@ impl AudioCorrection {
 
 /// A command that gives the first audio of a part, as it is corrected so far, to these filters and
 /// then to this output.
-fn measuring(part: &Part<'_>, plan: &AudioPlan, filters: &str, output: &str) -> Command {
-    let mut command = Command::default();
+fn measuring(part: &Part<'_>, plan: &AudioPlan, filters: &str, output: &str) -> FfmpegCommand {
+    let mut command = FfmpegCommand::default();
     let opened = part.open(&mut command, "");
     let stream = part.source.audio().map_or(0, |stream| stream.index);
 

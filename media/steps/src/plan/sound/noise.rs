@@ -8,7 +8,7 @@ use media_model::step::Strength;
 use super::measuring;
 use crate::{
     number::whole,
-    plan::{audio::AudioPlan, command::Command, part::Part},
+    plan::{audio::AudioPlan, command::FfmpegCommand, part::Part},
 };
 
 /// The samples of an excerpt: 43 ms at 48 kHz, which fits between two words.
@@ -38,7 +38,7 @@ pub(crate) struct Denoiser {
 }
 
 /// Writes excerpts of a part to `file`, as mono floats.
-pub(crate) fn command(part: &Part<'_>, plan: &AudioPlan, file: &str) -> Command {
+pub(crate) fn command(part: &Part<'_>, plan: &AudioPlan, file: &str) -> FfmpegCommand {
     let all = part.seconds * f64::from(plan.sample_rate) / EXCERPT_SAMPLES as f64;
     let stride = whole((all / f64::from(EXCERPTS_MAX)).ceil()).max(1);
     let filters = format!(

@@ -16,7 +16,7 @@ use crate::{
     input::{BOUNDS, Source, examine, probe},
     plan::{
         ass,
-        command::Command,
+        command::FfmpegCommand,
         frame::{SIDE_MAX, Size},
         part::Part,
         picture::{Layer, Picture, mark_sides},
@@ -143,7 +143,7 @@ async fn draw_svg(
 
     // It is drawn in proportion and stretched as a layer: newer decoders add bars instead.
     let [width, height] = [width, height].map(|side| side.unwrap_or(0).min(SIDE_MAX));
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     command.own_input(&format!(
         "{BOUNDS} -f svg_pipe -width {width} -height {height} -keep_ar 1 -i drawing"
     ));
@@ -159,7 +159,7 @@ async fn draw_svg(
 
 /// The subtitles as an ASS script.
 async fn subtitles(burnt: &BurntSubtitles, work: &StepWork<'_>) -> Result<String, Fault> {
-    let mut command = Command::default();
+    let mut command = FfmpegCommand::default();
     if let Some(input) = &burnt.file {
         work.workspace.admit(work.file(input)?, "subtitles")?;
         let bytes = work.read_start("subtitles", SUBTITLE_BYTES_MAX).await?;

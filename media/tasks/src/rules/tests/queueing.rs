@@ -10,10 +10,12 @@ use proto::{id::NodeId, time::LogTime};
 use state_library::tasks::QueuedCallback;
 
 use crate::{
-    board::{Board, Report},
+    board::{ProgressBoard, ProgressReport},
     rules::{
         outbox::{Outbox, SENDING_OF_KEY_MAX},
-        queue::{AGEING, HEAD_START, OFF_PEAK_WAIT_MAX, Queue, Room, Summary, Taker},
+        queue::{
+            AGEING, ClaimingNode, HEAD_START, NodeCapacity, OFF_PEAK_WAIT_MAX, Queue, QueuedTask,
+        },
         spec::{Need, Needs, TaskSpec},
         status::TaskStatus,
     },
@@ -28,7 +30,7 @@ struct Bench {
     is_busy: bool,
     /// What the node lacks.
     lacks: Needs,
-    board: Board,
+    board: ProgressBoard,
     tasks: Vec<(String, LogTime, TaskSpec, TaskStatus)>,
 }
 
@@ -48,13 +50,13 @@ impl Bench {
 
     fn follow(&mut self, id: usize) {
         let (key, created_at, spec, status) = &self.tasks[id];
-        let summary = Summary::new((key, id as u64, *created_at), spec, status);
+        let summary = QueuedTask::new((key, id as u64, *created_at), spec, status);
         self.queue.set(&id.to_string(), Some(summary), self.now);
     }
 
     /// Runs the next step for so many seconds.
-    fn run(&mut self, room: Room, seconds: u64) -> Option<usize> {
-        let (task, lease) = self.queue.next(&Taker {
+    fn run(&mut self, room: NodeCapacity, seconds: u64) -> Option<usize> {
+        let (task, lease) = self.queue.next(&ClaimingNode {
             node: NodeId(1),
             now: self.now,
             room,
@@ -79,7 +81,7 @@ impl Bench {
     }
 
     fn run_all(&mut self) -> Vec<usize> {
-        std::iter::from_fn(|| self.run(Room::Any, 10)).collect()
+        std::iter::from_fn(|| self.run(NodeCapacity::Any, 10)).collect()
     }
 }
 
@@ -103,9 +105,9 @@ fn an_off_peak_step_waits_for_an_idle_node_but_not_for_ever() {
     bench.now = bench.now + OFF_PEAK_WAIT_MAX / 2;
     bench.add("shop", -10);
     bench.add("school", -10);
-    assert_eq!([(); 3].map(|()| bench.run(Room::Any, 0)), [Some(2), Some(3), Some(0)]);
+    assert_eq!([(); 3].map(|()| bench.run(NodeCapacity::Any, 0)), [Some(2), Some(3), Some(0)]);
     bench.is_busy = true;
-    assert_eq!(bench.run(Room::Any, 0), None);
+    assert_eq!(bench.run(NodeCapacity::Any, 0), None);
     bench.now = bench.now + OFF_PEAK_WAIT_MAX / 2 + AGEING;
     bench.add("shop", 0);
     assert_eq!(bench.run_all(), [1, 4]);
@@ -116,11 +118,11 @@ fn an_old_backlog_does_not_shut_out_another_key() {
     let mut bench = Bench::default();
     (0..4).for_each(|_| bench.add("shop", 0));
     for _ in 0..2 {
-        bench.run(Room::Any, AGEING.as_secs() - 1);
+        bench.run(NodeCapacity::Any, AGEING.as_secs() - 1);
     }
     (0..2).for_each(|_| bench.add("school", 0));
-    assert_eq!(bench.run(Room::Any, 0), Some(4));
-    assert_eq!(bench.run(Room::Any, 0), Some(5));
+    assert_eq!(bench.run(NodeCapacity::Any, 0), Some(4));
+    assert_eq!(bench.run(NodeCapacity::Any, 0), Some(5));
 }
 
 #[test]
@@ -137,10 +139,10 @@ fn a_split_is_left_to_a_node_that_can_run_it_with_more_engines() {
     let is_taken = |lacks_of_other: &[Need], waited: Duration| {
         let mut bench = Bench { lacks: [Need::Speech, Need::Language].into(), ..Bench::default() };
         let lacks = lacks_of_other.iter().map(|need| (need.clone(), String::new())).collect();
-        bench.board.post(NodeId(2), Report { lacks, ..Report::default() });
+        bench.board.post(NodeId(2), ProgressReport { lacks, ..ProgressReport::default() });
         bench.add_with("shop", Step::Split(Split::default()), |_, _| {});
         bench.now = bench.now + waited;
-        bench.run(Room::Any, 0).is_some()
+        bench.run(NodeCapacity::Any, 0).is_some()
     };
 
     assert!(!is_taken(&[Need::Language], AGEING));
@@ -154,9 +156,9 @@ fn a_node_with_the_input_gets_a_head_start() {
     let mut bench = Bench::default();
     bench.add_with("shop", Step::Probe, |_, status| status.holders = vec![NodeId(2)]);
     bench.add_with("shop", Step::Probe, |_, status| status.holders = vec![NodeId(3)]);
-    assert_eq!((bench.run(Room::Any, 0), bench.run(Room::Any, 0)), (Some(1), None));
+    assert_eq!((bench.run(NodeCapacity::Any, 0), bench.run(NodeCapacity::Any, 0)), (Some(1), None));
     bench.now = bench.now + HEAD_START;
-    assert_eq!(bench.run(Room::Any, 0), Some(0));
+    assert_eq!(bench.run(NodeCapacity::Any, 0), Some(0));
 }
 
 #[test]
@@ -170,18 +172,27 @@ fn the_steps_of_an_asset_wait_for_its_preparation() {
 
 #[test]
 fn a_full_node_has_one_place_for_short_steps_which_a_slow_one_gives_up() {
-    let (long, short) = ((LogTime(0), Room::Any), (LogTime(0), Room::Short));
-    let room = |running: &[_], seconds: u64| Room::of(1, running, LogTime(seconds * 1_000));
-    assert_eq!((room(&[], 0), room(&[long], 0)), (Some(Room::Any), Some(Room::Short)));
-    assert_eq!((room(&[long, short], 9), room(&[long, short], 10)), (None, Some(Room::Short)));
+    let (long, short) = ((LogTime(0), NodeCapacity::Any), (LogTime(0), NodeCapacity::Short));
+    let room = |running: &[_], seconds: u64| NodeCapacity::of(1, running, LogTime(seconds * 1_000));
+    assert_eq!(
+        (room(&[], 0), room(&[long], 0)),
+        (Some(NodeCapacity::Any), Some(NodeCapacity::Short))
+    );
+    assert_eq!(
+        (room(&[long, short], 9), room(&[long, short], 10)),
+        (None, Some(NodeCapacity::Short))
+    );
     assert_eq!(
         (room(&[short], 9), room(&[long, short, short, short], 10)),
-        (Some(Room::Any), None)
+        (Some(NodeCapacity::Any), None)
     );
     let mut bench = Bench::default();
     bench.add("shop", 10);
     bench.add_with("shop", Step::Probe, |_, _| {});
-    assert_eq!((bench.run(Room::Short, 0), bench.run(Room::Short, 0)), (Some(1), None));
+    assert_eq!(
+        (bench.run(NodeCapacity::Short, 0), bench.run(NodeCapacity::Short, 0)),
+        (Some(1), None)
+    );
 }
 
 fn callback(sequence: u64, key: &str, subject: &str) -> QueuedCallback {

@@ -9,7 +9,7 @@ use proto::{id::NodeId, time::LogTime};
 use serde_json::json;
 
 use super::spec;
-use crate::rules::status::{Ending, Made, StepLease, TaskStatus};
+use crate::rules::status::{Ending, StepLease, StepProducts, TaskStatus};
 
 const fn lease(step: usize, node: u16, epoch: u32) -> StepLease {
     StepLease { step, node: NodeId(node), epoch }
@@ -102,7 +102,7 @@ fn files_beyond_the_size_of_a_row_are_counted() {
     status.end(
         &spec,
         lease(0, 1, 1),
-        Ending::Done(Box::new(Made { files, ..Made::default() })),
+        Ending::Done(Box::new(StepProducts { files, ..StepProducts::default() })),
         now,
     );
     let step = &status.steps[0];

@@ -5,7 +5,7 @@ use state_library::tasks::Mark;
 
 use crate::rules::{
     names,
-    sightings::{FORGET_AFTER, Memory, Sighting, watched_since},
+    sightings::{FORGET_AFTER, Sighting, WatchMemory, watched_since},
 };
 
 fn file(path: &str, version: &str, modified_s: u64) -> Sighting {
@@ -38,7 +38,7 @@ fn a_new_file_counts_as_new_while_log_time_is_ahead() {
 
 #[test]
 fn a_changed_file_is_new_unless_a_task_wrote_it() {
-    let mut memory = Memory::default();
+    let mut memory = WatchMemory::default();
     let written = Mark { path: "b".into(), version: None, at: LogTime(0) };
     memory.remember([file("a", "1", 0).mark(LogTime(0)), written]);
     let files = [("a", "1"), ("a", "2"), ("b", "2"), ("c", "1")];
@@ -48,7 +48,7 @@ fn a_changed_file_is_new_unless_a_task_wrote_it() {
 
 #[test]
 fn a_file_is_forgotten_only_after_it_has_been_missing_for_a_day() {
-    let (mut memory, seen) = (Memory::default(), [file("a", "1", 0)]);
+    let (mut memory, seen) = (WatchMemory::default(), [file("a", "1", 0)]);
     memory.remember([seen[0].mark(LogTime(0))]);
     let mut forgotten = |listing: &[_], days| {
         memory.forget_missing(listing, LogTime(0) + FORGET_AFTER * days).len()

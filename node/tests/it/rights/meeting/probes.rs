@@ -1,4 +1,4 @@
-//! Where the tokens and links of a meeting are tried: at the door, on routes, and in the chat.
+//! Where the tokens and links of a meeting are tried: at admission, on routes, and in the chat.
 
 use serde_json::json;
 

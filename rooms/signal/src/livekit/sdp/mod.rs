@@ -107,9 +107,9 @@ fn without_types<'a>(line: &'a str, gone: &BTreeSet<&str>) -> Cow<'a, str> {
         let kept = words.filter(|(at, word)| *at < 3 || !gone.contains(word)).map(|(_, word)| word);
         return (kept.collect::<Vec<_>>().join(" ") + "\r\n").into();
     }
-    let about =
+    let payload_attribute =
         ["a=rtpmap:", "a=fmtp:", "a=rtcp-fb:"].iter().find_map(|name| line.strip_prefix(name));
-    let pt = about.and_then(|rest| rest.split_ascii_whitespace().next());
+    let pt = payload_attribute.and_then(|rest| rest.split_ascii_whitespace().next());
     if pt.is_some_and(|pt| gone.contains(pt)) { "".into() } else { line.into() }
 }
 

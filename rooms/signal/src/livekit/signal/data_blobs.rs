@@ -18,7 +18,7 @@ use proto::{
     },
 };
 
-use super::{Output, Signal, SocketState, request::reason_of};
+use super::{Signal, SignalOutput, SocketState, request::reason_of};
 
 /// The longest key, and the longest name of a schema in characters.
 const KEY_LENGTH_MAX: usize = 256;
@@ -68,7 +68,7 @@ struct WaitingRequest {
 }
 
 impl Signal {
-    /// The answer to [`Output::DataBlob`].
+    /// The answer to [`SignalOutput::DataBlob`].
     pub fn handle_data_blob(&mut self, answer: Result<DataBlobAnswer, NodeError>) {
         let Some(WaitingRequest { id, key, .. }) = self.data_blobs.waiting.pop_front() else {
             return;
@@ -127,7 +127,7 @@ impl Signal {
             && let Some(first) = self.data_blobs.waiting.front()
         {
             self.data_blobs.is_first_in_flight = true;
-            self.outputs.push_back(Output::DataBlob {
+            self.outputs.push_back(SignalOutput::DataBlob {
                 room: self.me.room.clone(),
                 request: Box::new(first.request.clone()),
             });

@@ -20,7 +20,7 @@ use proto::{
 use super::{Signal, request::reason_of};
 use crate::{
     livekit::data_track::{self, Refusal},
-    node_api::{DataTrackMessage, Message, NodeError, ReceivedDataTrack},
+    node_api::{DataTrackMessage, NodeError, ReceivedDataTrack, SessionMessage},
 };
 
 /// One of the client's own data tracks.
@@ -223,7 +223,7 @@ impl Signal {
     }
 
     fn send_data_track_message(&mut self, message: DataTrackMessage) {
-        self.send_to_node(Message::DataTracks(message));
+        self.send_to_node(SessionMessage::DataTracks(message));
     }
 
     fn send_data_track_published(&mut self, track: &DataTrack) {

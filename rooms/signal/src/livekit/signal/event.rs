@@ -14,10 +14,14 @@ use proto::{
     room::{LeaveReason, Participant, Publication},
 };
 
-use super::{DEPARTED_MAX, Moment, Output, SelfInfo, Signal, SocketState, request::reason_of};
+use super::{
+    DEPARTED_MAX, Moment, SelfInfo, Signal, SignalOutput, SocketState, request::reason_of,
+};
 use crate::{
     livekit::{convert, data, roster_frames, sdp},
-    node_api::{Leave, Message, Moved, NodeError, RosterUpdate, Section, SessionEvent, Speaker},
+    node_api::{
+        Leave, Moved, NodeError, RosterUpdate, Section, SessionEvent, SessionMessage, Speaker,
+    },
 };
 
 /// Protocol number from which clients follow into another room.
@@ -102,7 +106,7 @@ impl Signal {
         let refused = sections.iter().filter(|section| !section.inbound);
         // The client hears of it when the node has ended them.
         for track in self.uplink.answered(refused.map(|section| section.mid).collect()) {
-            self.send_to_node(Message::Unpublish { track });
+            self.send_to_node(SessionMessage::Unpublish { track });
         }
     }
 
@@ -126,7 +130,7 @@ impl Signal {
         if request.is_none() && refusal.code == ErrorCode::CandidateMalformed {
             return;
         }
-        self.send_to_node(Message::Leave { reason: LeaveReason::MediaFailed });
+        self.send_to_node(SessionMessage::Leave { reason: LeaveReason::MediaFailed });
         self.leave(pb::DisconnectReason::MediaFailure, Action::Reconnect);
     }
 
@@ -135,7 +139,7 @@ impl Signal {
         let track = Some(convert::track_info(publication));
         self.send(Response::TrackPublished(pb::TrackPublishedResponse { cid, track }));
         if !is_possible {
-            self.send_to_node(Message::Unpublish { track: publication.sid.clone() });
+            self.send_to_node(SessionMessage::Unpublish { track: publication.sid.clone() });
         }
     }
 
@@ -316,14 +320,14 @@ impl Signal {
             self.data_sequence = rewritten.sequence;
         }
         let data::RewrittenPacket { to, to_sids, payload, .. } = rewritten;
-        self.send_to_node(Message::Data { delivery, to, to_sids, payload });
+        self.send_to_node(SessionMessage::Data { delivery, to, to_sids, payload });
     }
 
     fn on_moved(&mut self, now: Moment, moved: Moved) {
         self.me = SelfInfo::of(&moved.participant, &moved.room);
         self.uplink.rename(&moved.participant.publications);
         if self.profile.protocol < PROTOCOL_MOVES {
-            self.send_to_node(Message::Leave { reason: LeaveReason::Moved });
+            self.send_to_node(SessionMessage::Leave { reason: LeaveReason::Moved });
             self.leave(pb::DisconnectReason::Migration, Action::Disconnect);
             return;
         }
@@ -339,7 +343,7 @@ impl Signal {
         let publishers = publishers.filter(|info| !info.data_tracks.is_empty()).cloned().collect();
         let token = Box::new(self.fresh_token(now));
         let sid = self.me.sid.clone();
-        self.outputs.push_back(Output::Moved { sid, response: Box::new(response), token });
+        self.outputs.push_back(SignalOutput::Moved { sid, response: Box::new(response), token });
         // The Rust SDK reads data tracks from updates, and not from the move.
         self.update(publishers);
         self.move_data_tracks();

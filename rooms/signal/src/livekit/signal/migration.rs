@@ -9,10 +9,10 @@ use livekit_protocol as pb;
 use pb::signal_request::Message as Request;
 use proto::{media::ViewSettings, room::Participant, time::Instant};
 
-use super::{Moment, Output, Signal, SocketState, channels};
+use super::{Moment, Signal, SignalOutput, SocketState, channels};
 use crate::{
     livekit::sdp,
-    node_api::{ClientState, Message},
+    node_api::{ClientState, SessionMessage},
 };
 
 /// The claim of refreshed tokens in which a client carries its simulcast SSRCs to the next node.
@@ -72,12 +72,12 @@ impl Signal {
         let (Some(state), Some(client)) = (state, client) else {
             return self.fail_migration("mismatch");
         };
-        self.outputs.push_back(Output::Migrate(Box::new(client)));
+        self.outputs.push_back(SignalOutput::Migrate(Box::new(client)));
         self.configure_downlink();
         self.restore_data_tracks(&participant, &state);
         let tracks = state.track_sids_disabled.iter().map(|sid| sid.as_str().into()).collect();
         let settings = ViewSettings { disabled: true, ..ViewSettings::default() };
-        self.send_to_node(Message::View { tracks, settings });
+        self.send_to_node(SessionMessage::View { tracks, settings });
         for request in [Request::SyncState(state), Request::Offer(offer)].into_iter().chain(held) {
             self.handle_request(now, request);
         }
@@ -120,7 +120,7 @@ impl Signal {
     /// Rust core reconnect in full.
     pub(super) fn on_hand_over(&mut self) {
         if matches!(self.link, SocketState::Up) {
-            self.outputs.push_back(Output::Close);
+            self.outputs.push_back(SignalOutput::Close);
         }
     }
 }

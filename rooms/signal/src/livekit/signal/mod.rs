@@ -35,7 +35,7 @@ pub use self::{
     profile::{Failover, Profile},
 };
 use super::{convert, negotiate::Uplink, roster_frames};
-use crate::node_api::{ClientState, Joined, Message, RosterEntry};
+use crate::node_api::{ClientState, JoinedSession, RosterEntry, SessionMessage};
 
 mod channels;
 mod data_blobs;
@@ -104,7 +104,7 @@ pub struct Moment {
 
 /// What the session wants done, in order.
 #[derive(Debug)]
-pub enum Output {
+pub enum SignalOutput {
     /// Send this to the client.
     Send(Box<Response>),
     /// Send this encoded response to the client.
@@ -128,7 +128,7 @@ pub enum Output {
         token: Box<Token>,
     },
     /// Send this to the node.
-    Node(Box<Message>),
+    Node(Box<SessionMessage>),
     /// Ask the node for the room and its participants, then call [`Signal::handle_roster`].
     Resync,
     /// Have the node take the participant over before anything that follows; if it cannot, call
@@ -168,7 +168,7 @@ pub struct Signal {
     fault: Option<ResumeFault>,
     migration: Option<Box<Migration>>,
     missed: MissedEvents,
-    outputs: VecDeque<Output>,
+    outputs: VecDeque<SignalOutput>,
 }
 
 /// The session's own participant.
@@ -186,7 +186,11 @@ struct SelfInfo {
 #[derive(Debug)]
 enum SocketState {
     /// The first one is expected.
-    Expected { joined: Box<Joined>, opening: Vec<pb::signal_request::Message>, until: Instant },
+    Expected {
+        joined: Box<JoinedSession>,
+        opening: Vec<pb::signal_request::Message>,
+        until: Instant,
+    },
     /// There is one.
     Up,
     /// It was lost, and may come back until then.
@@ -216,7 +220,7 @@ impl Signal {
     pub fn new(
         now: Moment,
         mut profile: Profile,
-        joined: Joined,
+        joined: JoinedSession,
         opening: Vec<pb::signal_request::Message>,
     ) -> Self {
         profile.token.date_if_undated(joined.participant.joined_at.as_secs());
@@ -289,8 +293,8 @@ impl Signal {
         }
     }
 
-    /// The answer to [`Output::Resync`]: the room and its participants, as they are now.
-    pub fn handle_roster(&mut self, current: Option<&Joined>) {
+    /// The answer to [`SignalOutput::Resync`]: the room and its participants, as they are now.
+    pub fn handle_roster(&mut self, current: Option<&JoinedSession>) {
         let MissedEvents { responses, mut departed } = std::mem::take(&mut self.missed);
         let others = current.iter().flat_map(|current| &current.others);
         let others: Vec<_> = others.filter(|other| self.sees(other)).collect();
@@ -307,7 +311,7 @@ impl Signal {
             self.send_frame(roster_frames::update(&infos));
         }
 
-        if let Some(Joined { participant, room, .. }) = current {
+        if let Some(JoinedSession { participant, room, .. }) = current {
             self.me.permission = participant.permission.clone();
             self.me.description = Description::of(participant);
             self.send(Response::RoomUpdate(pb::RoomUpdate { room: Some(convert::room(room)) }));
@@ -327,7 +331,7 @@ impl Signal {
             SocketState::Expected { until, .. } | SocketState::Lost { until }
                 if *until <= now.at =>
             {
-                self.send_to_node(Message::Leave { reason: LeaveReason::SignalLost });
+                self.send_to_node(SessionMessage::Leave { reason: LeaveReason::SignalLost });
                 self.end();
             }
             SocketState::Up if self.refresh_at <= now.at => self.refresh(now),
@@ -345,7 +349,7 @@ impl Signal {
     }
 
     /// What is to be done next.
-    pub fn poll_output(&mut self) -> Option<Output> {
+    pub fn poll_output(&mut self) -> Option<SignalOutput> {
         self.outputs.pop_front()
     }
 
@@ -365,33 +369,33 @@ impl Signal {
     /// Tells the node how the client wants its video.
     fn configure_downlink(&mut self) {
         if self.profile.never_pause_video {
-            self.send_to_node(Message::DisableVideoPause);
+            self.send_to_node(SessionMessage::DisableVideoPause);
         }
         if self.profile.reads_packet_trailers {
-            self.send_to_node(Message::KeepPacketTrailers);
+            self.send_to_node(SessionMessage::KeepPacketTrailers);
         }
     }
 
     fn negotiate_channels(&mut self) {
         let channels = channels::negotiated(&self.profile);
         if !channels.is_empty() {
-            self.send_to_node(Message::NegotiateChannels(channels));
+            self.send_to_node(SessionMessage::NegotiateChannels(channels));
         }
     }
 
     fn on_resumed(&mut self, now: Moment) {
         let fault = self.fault.take();
         if fault == Some(ResumeFault::BeforeAnyMessage) {
-            self.outputs.push_back(Output::Close);
+            self.outputs.push_back(SignalOutput::Close);
             return;
         }
         self.send_reconnect();
         if fault == Some(ResumeFault::AfterReconnect) {
-            self.outputs.push_back(Output::Close);
+            self.outputs.push_back(SignalOutput::Close);
             return;
         }
-        self.outputs.push_back(Output::Resync);
-        self.send_to_node(Message::Resumed);
+        self.outputs.push_back(SignalOutput::Resync);
+        self.send_to_node(SessionMessage::Resumed);
         self.refresh(now);
     }
 
@@ -404,14 +408,14 @@ impl Signal {
         }));
     }
 
-    fn send_join(&mut self, joined: Joined) {
+    fn send_join(&mut self, joined: JoinedSession) {
         let response = Box::new(self.join_response(&joined));
         let mut others = joined.others;
         others.retain(|other| self.sees(other));
-        self.outputs.push_back(Output::Join { response, others });
+        self.outputs.push_back(SignalOutput::Join { response, others });
     }
 
-    fn join_response(&self, joined: &Joined) -> pb::JoinResponse {
+    fn join_response(&self, joined: &JoinedSession) -> pb::JoinResponse {
         let codecs = convert::codec_list(&self.profile.codecs);
         let (ping_interval, ping_timeout) = self.profile.failover.pings_s();
         pb::JoinResponse {
@@ -494,7 +498,7 @@ impl Signal {
         self.refreshed_at = Some(now.at);
         let token = self.fresh_token(now);
         if matches!(self.link, SocketState::Up) {
-            self.outputs.push_back(Output::Refresh(Box::new(token)));
+            self.outputs.push_back(SignalOutput::Refresh(Box::new(token)));
         }
     }
 
@@ -510,7 +514,7 @@ impl Signal {
 
     fn send(&mut self, response: Response) {
         match self.link {
-            SocketState::Up => self.outputs.push_back(Output::Send(Box::new(response))),
+            SocketState::Up => self.outputs.push_back(SignalOutput::Send(Box::new(response))),
             SocketState::Lost { .. } => self.missed.keep(response),
             SocketState::Expected { .. } | SocketState::Over => {}
         }
@@ -519,12 +523,12 @@ impl Signal {
     /// Sends what the full update after a resume would repeat.
     fn send_frame(&mut self, frame: Bytes) {
         if matches!(self.link, SocketState::Up) {
-            self.outputs.push_back(Output::Frame(frame));
+            self.outputs.push_back(SignalOutput::Frame(frame));
         }
     }
 
-    fn send_to_node(&mut self, message: Message) {
-        self.outputs.push_back(Output::Node(Box::new(message)));
+    fn send_to_node(&mut self, message: SessionMessage) {
+        self.outputs.push_back(SignalOutput::Node(Box::new(message)));
     }
 
     /// Sends the client away; the session is over.
@@ -535,7 +539,7 @@ impl Signal {
 
     fn end(&mut self) {
         self.link = SocketState::Over;
-        self.outputs.push_back(Output::End);
+        self.outputs.push_back(SignalOutput::End);
     }
 }
 

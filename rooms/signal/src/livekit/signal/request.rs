@@ -20,7 +20,7 @@ use proto::{
     },
 };
 
-use super::{Moment, Output, ResumeFault, Signal, UPDATES_MAX};
+use super::{Moment, ResumeFault, Signal, SignalOutput, UPDATES_MAX};
 use crate::{
     livekit::{
         convert,
@@ -28,7 +28,7 @@ use crate::{
         reserved,
         sdp::{self, SDP_BYTES_MAX},
     },
-    node_api::{Message, Pc, PublishIntent, Simulation},
+    node_api::{Pc, PublishIntent, SessionMessage, Simulation},
 };
 
 impl Signal {
@@ -43,12 +43,12 @@ impl Signal {
             Request::Subscription(subscription) => self.on_subscription(&subscription),
             Request::TrackSetting(settings) => self.on_track_setting(&settings),
             Request::Leave(leave) => {
-                self.send_to_node(Message::Leave { reason: leave_reason(&leave) });
+                self.send_to_node(SessionMessage::Leave { reason: leave_reason(&leave) });
                 self.end();
             }
             Request::SubscriptionPermission(permission) => {
                 let (audience, by_session) = audience(permission);
-                self.send_to_node(Message::SetAudience { audience, by_session });
+                self.send_to_node(SessionMessage::SetAudience { audience, by_session });
             }
             Request::SyncState(state) => self.on_sync_state(&state),
             Request::Simulate(scenario) => self.on_simulate(scenario),
@@ -71,20 +71,20 @@ impl Signal {
 
     fn on_offer(&mut self, offer: pb::SessionDescription) {
         if offer.sdp.len() > SDP_BYTES_MAX {
-            self.send_to_node(Message::Leave { reason: LeaveReason::MediaFailed });
+            self.send_to_node(SessionMessage::Leave { reason: LeaveReason::MediaFailed });
             self.leave(pb::DisconnectReason::MediaFailure, Action::Disconnect);
             return;
         }
         let (sending, next) = self.uplink.offered(sdp::sending(&offer.sdp));
         let codecs = self.uplink.preferred_codecs();
         let sdp = sdp::without_codecs(offer.sdp, &self.profile.unpublishable);
-        self.send_to_node(Message::Offer { request: offer.id, sdp, sending, codecs });
+        self.send_to_node(SessionMessage::Offer { request: offer.id, sdp, sending, codecs });
         self.publish(next);
     }
 
     fn on_answer(&mut self, answer: pb::SessionDescription) {
         if answer.sdp.len() <= SDP_BYTES_MAX {
-            self.send_to_node(Message::Answer { sdp: answer.sdp });
+            self.send_to_node(SessionMessage::Answer { sdp: answer.sdp });
         }
     }
 
@@ -100,7 +100,7 @@ impl Signal {
             Pc::Publisher
         };
         if !candidate.candidate.is_empty() {
-            self.send_to_node(Message::Candidate { pc, candidate: candidate.candidate });
+            self.send_to_node(SessionMessage::Candidate { pc, candidate: candidate.candidate });
         }
     }
 
@@ -127,13 +127,13 @@ impl Signal {
 
     pub(super) fn publish(&mut self, intents: impl IntoIterator<Item = PublishIntent>) {
         for intent in intents {
-            self.send_to_node(Message::Publish(Box::new(intent)));
+            self.send_to_node(SessionMessage::Publish(Box::new(intent)));
         }
     }
 
     fn on_mute(&mut self, mute: pb::MuteTrackRequest) {
         if self.uplink.owns(&mute.sid) {
-            self.send_to_node(Message::Mute { track: mute.sid.into(), muted: mute.muted });
+            self.send_to_node(SessionMessage::Mute { track: mute.sid.into(), muted: mute.muted });
         } else {
             self.respond(0, Reason::NotFound, "no such track of yours", Echo::Mute(mute));
         }
@@ -144,20 +144,23 @@ impl Signal {
         let tracks: BTreeSet<TrackSid> =
             subscription.track_sids.iter().chain(nested).map(|sid| sid.as_str().into()).collect();
         if !tracks.is_empty() {
-            self.send_to_node(Message::Subscribe { tracks, subscribed: subscription.subscribe });
+            self.send_to_node(SessionMessage::Subscribe {
+                tracks,
+                subscribed: subscription.subscribe,
+            });
         }
     }
 
     fn on_track_setting(&mut self, settings: &pb::UpdateTrackSettings) {
         let tracks = settings.track_sids.iter().map(|sid| sid.as_str().into()).collect();
-        self.send_to_node(Message::View { tracks, settings: view(settings) });
+        self.send_to_node(SessionMessage::View { tracks, settings: view(settings) });
     }
 
     fn on_sync_state(&mut self, state: &pb::SyncState) {
         let published = state.publish_tracks.iter().filter_map(|track| track.track.as_ref());
         for track in published {
             if !self.uplink.owns(&track.sid) {
-                self.send_to_node(Message::Leave { reason: LeaveReason::SignalLost });
+                self.send_to_node(SessionMessage::Leave { reason: LeaveReason::SignalLost });
                 self.leave(pb::DisconnectReason::StateMismatch, Action::Reconnect);
                 return;
             }
@@ -177,7 +180,7 @@ impl Signal {
         self.updates.last = self.updates.last.wrapping_add(1);
         let request = self.updates.last;
         let text = |text: &String| (!text.is_empty()).then(|| text.clone());
-        let message = Message::Update {
+        let message = SessionMessage::Update {
             request,
             name: text(&update.name),
             metadata: text(&update.metadata),
@@ -190,7 +193,10 @@ impl Signal {
     fn on_update_audio_track(&mut self, update: pb::UpdateLocalAudioTrack) {
         if self.uplink.owns(&update.track_sid) {
             let track = update.track_sid.into();
-            self.send_to_node(Message::UpdateTrack { track, audio_features: update.features });
+            self.send_to_node(SessionMessage::UpdateTrack {
+                track,
+                audio_features: update.features,
+            });
         } else {
             let echo = Echo::UpdateAudioTrack(update);
             self.respond(0, Reason::NotFound, "no such track of yours", echo);
@@ -203,28 +209,30 @@ impl Signal {
         match scenario {
             Scenario::SpeakerUpdate(seconds) => {
                 let seconds = u32::try_from(seconds).unwrap_or_default();
-                self.send_to_node(Message::Simulate(Simulation::Speakers { seconds }));
+                self.send_to_node(SessionMessage::Simulate(Simulation::Speakers { seconds }));
             }
             Scenario::NodeFailure(_) => {
-                self.send_to_node(Message::Simulate(Simulation::NodeFailure));
+                self.send_to_node(SessionMessage::Simulate(Simulation::NodeFailure));
                 self.end();
             }
             Scenario::ServerLeave(_) => {
-                self.send_to_node(Message::Leave { reason: LeaveReason::ServerShutdown });
+                self.send_to_node(SessionMessage::Leave { reason: LeaveReason::ServerShutdown });
                 self.leave(pb::DisconnectReason::ServerShutdown, Action::Disconnect);
             }
             Scenario::LeaveRequestFullReconnect(_) => {
-                self.send_to_node(Message::Leave { reason: LeaveReason::SignalLost });
+                self.send_to_node(SessionMessage::Leave { reason: LeaveReason::SignalLost });
                 self.leave(pb::DisconnectReason::UnknownReason, Action::Reconnect);
             }
             Scenario::Migration(_) | Scenario::SwitchCandidateProtocol(_) => {
                 let leave = super::leave_request(pb::DisconnectReason::Migration, Action::Resume);
                 self.send(Response::Leave(leave));
-                self.outputs.push_back(Output::Close);
+                self.outputs.push_back(SignalOutput::Close);
             }
             Scenario::SubscriberBandwidth(bps) => {
                 let bps = u64::try_from(bps).unwrap_or_default();
-                self.send_to_node(Message::Simulate(Simulation::SubscriberBandwidth { bps }));
+                self.send_to_node(SessionMessage::Simulate(Simulation::SubscriberBandwidth {
+                    bps,
+                }));
             }
             Scenario::DisconnectSignalOnResume(_) => {
                 self.fault = Some(ResumeFault::AfterReconnect);

@@ -8,15 +8,15 @@ use proto::{
     media::{Codec, Quality},
     time::Instant,
 };
-use sfu_core::{BURST_MAX, FrameInfo, Input, LinkDemand, Packet};
-use sfu_relay::{Alias, Import, Media, Request, RequestKind, Status};
+use sfu_core::{BURST_MAX, CoreInput, FrameInfo, LinkDemand, Packet};
+use sfu_relay::{Alias, Import, RelayedPacket, RequestKind, Status, TrackRequest};
 use sfu_rtp::packet::Templates;
 
 use super::Relay;
 use crate::{
-    api::{Event, RelayEvent},
+    api::{RelayEvent, ShardEvent},
     driver::state::Shard,
-    link::Message,
+    link::ShardMessage,
     metrics::DropReason,
     payload_descriptor,
     peer::BurstPacket,
@@ -36,8 +36,10 @@ impl ImportedTrack {
         self.import.poll_held(now).into_iter().map(|media| self.packet(now, media)).collect()
     }
 
-    fn packet(&mut self, now: Instant, media: Media) -> BurstPacket {
-        let Media { quality, seq, time, marker, codec, age_ms, sender_clock, content, .. } = media;
+    fn packet(&mut self, now: Instant, media: RelayedPacket) -> BurstPacket {
+        let RelayedPacket {
+            quality, seq, time, marker, codec, age_ms, sender_clock, content, ..
+        } = media;
         let (mut frame, descriptor_fields) = payload_descriptor::read(codec, &content.payload);
         if codec == Codec::Av1
             && let FrameInfo::Opaque { keyframe } = frame
@@ -89,7 +91,7 @@ impl Relay {
 }
 
 impl Shard {
-    pub(super) fn on_relayed(&mut self, index: usize, alias: Alias, media: Media) {
+    pub(super) fn on_relayed(&mut self, index: usize, alias: Alias, media: RelayedPacket) {
         let Some(imported) = self.relay.imported(index, alias) else {
             return self.refuse_alias(index, alias);
         };
@@ -125,8 +127,8 @@ impl Shard {
             return self.restart_track(track);
         };
         self.media.tracks.entry(track).and_modify(|known| known.available = Some(available));
-        self.tell_wanting_shards(track, || Message::Available { track, available });
-        self.drive_core(Input::Available { track, available });
+        self.tell_wanting_shards(track, || ShardMessage::Available { track, available });
+        self.drive_core(CoreInput::Available { track, available });
     }
 
     fn refuse_alias(&mut self, index: usize, alias: Alias) {
@@ -191,8 +193,8 @@ impl Shard {
         }
 
         if self.relay.nodes.contains_key(&node) {
-            let request = Request { shard: self.defaults.shard, alias, kind }.encode();
-            self.event(Event::Relay(RelayEvent::Request { node, track, request }));
+            let request = TrackRequest { shard: self.defaults.shard, alias, kind }.encode();
+            self.event(ShardEvent::Relay(RelayEvent::Request { node, track, request }));
         }
     }
 }

@@ -23,7 +23,7 @@ use self::inbound::ImportedTrack;
 pub(super) use self::outbound::is_node_link;
 use super::state::Shard;
 use crate::{
-    api::{Event, RelayCommand, RelayConfig, RelayEvent},
+    api::{RelayCommand, RelayConfig, RelayEvent, ShardEvent},
     metrics::DropReason,
     timers::Timers,
     udp::{FiveTuple, SendBuffer},
@@ -243,6 +243,6 @@ impl Shard {
             let Some(entry) = self.relay.links.get_mut(index) else { continue };
             stats.merge(&entry.link.take_stats());
         }
-        self.event(Event::Relay(RelayEvent::Stats { node, stats }));
+        self.event(ShardEvent::Relay(RelayEvent::Stats { node, stats }));
     }
 }

@@ -9,8 +9,8 @@ use proto::{
     media::{MediaKind, Quality, Source},
     time::Instant,
 };
-use sfu_core::{Encodings, Input, LinkDemand, LinkId};
-use sfu_relay::{Change, KeyframePart, Media, Priority, Request, RequestKind};
+use sfu_core::{CoreInput, Encodings, LinkDemand, LinkId};
+use sfu_relay::{Change, KeyframePart, Priority, RelayedPacket, RequestKind, TrackRequest};
 
 use super::Relay;
 use crate::{
@@ -60,7 +60,7 @@ impl Relay {
 
 impl Shard {
     pub(super) fn on_request(&mut self, node: NodeId, track: TrackKey, request: &[u8]) {
-        let Some(Request { shard, alias, kind }) = Request::decode(request) else {
+        let Some(TrackRequest { shard, alias, kind }) = TrackRequest::decode(request) else {
             return self.counters.drop_one(DropReason::Malformed);
         };
         // What came from another node never leaves for one, so there are no loops.
@@ -84,7 +84,7 @@ impl Shard {
             RequestKind::Stop => link.exports.stop(alias),
             RequestKind::Keyframe(quality) => {
                 if let Some(quality) = link.exports.keyframe_for(self.now.us, track, quality) {
-                    self.drive_core(Input::LinkKeyframeRequest { track, quality });
+                    self.drive_core(CoreInput::LinkKeyframeRequest { track, quality });
                 }
             }
         }
@@ -134,7 +134,7 @@ impl Shard {
             self.link_node(index, track, demand);
             for quality in (demand.map_or(Encodings::NONE, |d| d.encodings) - before).iter() {
                 if self.replay_to_node(index, track, quality, before.is_empty()).is_none() {
-                    self.drive_core(Input::LinkKeyframeRequest { track, quality });
+                    self.drive_core(CoreInput::LinkKeyframeRequest { track, quality });
                 }
             }
         }
@@ -142,7 +142,11 @@ impl Shard {
 
     pub(super) fn link_node(&mut self, index: usize, track: TrackKey, demand: Option<LinkDemand>) {
         if let Ok(index) = u32::try_from(index) {
-            self.drive_core(Input::LinkDemand { link: LinkId(FIRST_LINK + index), track, demand });
+            self.drive_core(CoreInput::LinkDemand {
+                link: LinkId(FIRST_LINK + index),
+                track,
+                demand,
+            });
         }
     }
 
@@ -165,7 +169,7 @@ impl Shard {
         let (newest, link) = (packets.last()?.packet.time, self.relay.touch(index)?);
         for source in &packets {
             let time = sfu_core::replayed_time(source.packet.time, newest);
-            link.send(now, track, Media { time, ..media(source) });
+            link.send(now, track, RelayedPacket { time, ..media(source) });
         }
         if is_first {
             link.exports.on_replay(now, track, quality);
@@ -174,11 +178,11 @@ impl Shard {
     }
 }
 
-fn media(source: &BurstPacket) -> Media {
+fn media(source: &BurstPacket) -> RelayedPacket {
     let packet = &source.packet;
     let age_ms = packet.arrived_at.0.saturating_sub(source.live_at.0) / 1_000;
     let starts = packet.starts_keyframe() && packet.codec.kind() == MediaKind::Video;
-    Media {
+    RelayedPacket {
         quality: source.quality,
         seq: packet.seq,
         time: packet.time,

@@ -44,7 +44,7 @@ fn standby(number: u32) -> Standby {
 impl World {
     fn request_with(&mut self, number: u32, standby: Standby) {
         let call = CodeCall::Standby(Box::new(standby));
-        let command = Command::RequestCodeWithCall(Box::new(request(number, number)), call);
+        let command = SmsCommand::RequestCodeWithCall(Box::new(request(number, number)), call);
         self.apply(&command).unwrap();
     }
 
@@ -61,7 +61,10 @@ impl World {
     fn ask_for_call(&mut self, number: u32, proof: Proof) -> Result<Output, ErrorCode> {
         let request =
             CodeRequest { proof, message: call(Kind::Code, number), ..request(number, number) };
-        self.apply(&Command::RequestCodeWithCall(Box::new(request), CodeCall::Now(limits(number))))
+        self.apply(&SmsCommand::RequestCodeWithCall(
+            Box::new(request),
+            CodeCall::Now(limits(number)),
+        ))
     }
 
     fn fail_sms(&mut self) {
@@ -95,10 +98,10 @@ fn what_released_programs_stored_has_the_same_bytes() {
 #[test]
 fn nothing_of_a_call_enters_the_log_before_level_4() {
     let record =
-        |delivery| Command::Record(vec![Report::Receipt(Receipt { delivery, ..receipt("x") })]);
+        |delivery| SmsCommand::Record(vec![Report::Receipt(Receipt { delivery, ..receipt("x") })]);
     let put = |usage| {
         let spec = Spec { text: "Hi".into(), usage, carrier_ids: BTreeMap::new() };
-        Command::Edit {
+        SmsCommand::Edit {
             catalog: Catalog::Templates,
             id: "t".into(),
             edit: Edit::Put { spec, is_draft: false },
@@ -107,10 +110,10 @@ fn nothing_of_a_call_enters_the_log_before_level_4() {
     let spoken_code = CodeRequest { message: call(Kind::Code, 1), ..request(1, 1) };
 
     for command in [
-        Command::Send(batch(vec![message(Kind::Notice, 1), call(Kind::Notice, 2)])),
-        Command::SendWithCalls(batch(Vec::new()), Vec::new()),
-        Command::RequestCode(Box::new(spoken_code)),
-        Command::RequestCodeWithCall(Box::new(request(1, 1)), CodeCall::Now(limits(1))),
+        SmsCommand::Send(batch(vec![message(Kind::Notice, 1), call(Kind::Notice, 2)])),
+        SmsCommand::SendWithCalls(batch(Vec::new()), Vec::new()),
+        SmsCommand::RequestCode(Box::new(spoken_code)),
+        SmsCommand::RequestCodeWithCall(Box::new(request(1, 1)), CodeCall::Now(limits(1))),
         put(Usage::Voice { kind: Kind::Notice, language: "de".into() }),
         record(Delivery::Answered { seconds: 9 }),
         record(Delivery::Failed(Cause::Busy)),
@@ -119,8 +122,8 @@ fn nothing_of_a_call_enters_the_log_before_level_4() {
         assert_eq!(Sms::level(&command), Level::STORE, "{command:?}");
     }
     for command in [
-        Command::Send(batch(vec![message(Kind::Notice, 1)])),
-        Command::RequestCode(Box::new(request(1, 1))),
+        SmsCommand::Send(batch(vec![message(Kind::Notice, 1)])),
+        SmsCommand::RequestCode(Box::new(request(1, 1))),
         put(Usage::Sms(Kind::Notice)),
         record(Delivery::Failed(Cause::Undeliverable)),
     ] {
@@ -298,11 +301,11 @@ fn a_back_end_prevents_the_call_by_cancelling_its_sms() {
     let mut world = World::new();
     let codes = batch(vec![message(Kind::Code, 1), message(Kind::Code, 2)]);
     let calls = [1, 2].map(|number| Some(CodeCall::Standby(Box::new(standby(number)))));
-    world.apply(&Command::SendWithCalls(codes, calls.into())).unwrap();
+    world.apply(&SmsCommand::SendWithCalls(codes, calls.into())).unwrap();
     let attempt = world.claim(SMS, "a", Fallback::None);
     world.answer(attempt, Outcome::Accepted, &["x"]);
 
-    assert_eq!(world.apply(&Command::Cancel(SMS)), Ok(Output::Done));
+    assert_eq!(world.apply(&SmsCommand::Cancel(SMS)), Ok(Output::Done));
     world.wait(60 * SECOND);
     let called: Vec<_> = world.calls().iter().map(|call| call.to.number).collect();
     assert_eq!(called, [digest(2)]);

@@ -36,7 +36,7 @@ pub(super) fn request(number: u32, address: u32) -> CodeRequest {
 
 impl World {
     fn request(&mut self, request: CodeRequest) -> Result<Output, NodeError> {
-        self.try_apply(&Command::RequestCode(Box::new(request)))
+        self.try_apply(&SmsCommand::RequestCode(Box::new(request)))
     }
 
     pub(super) fn request_code(&mut self, number: u32) -> Result<Output, NodeError> {
@@ -61,7 +61,7 @@ impl World {
         let sign_up =
             signs_up.then(|| SignUp { key: ClientKey([9; 16]), profile: Profile::default() });
         let log_in = LogIn { phone: phone(number), proof, user: user(name), login, sign_up };
-        self.apply(&Command::LogIn(Box::new(log_in)))
+        self.apply(&SmsCommand::LogIn(Box::new(log_in)))
     }
 
     fn owner(&self, number: u32) -> Option<UserId> {
@@ -206,6 +206,6 @@ fn another_secret_gets_no_codes_while_accounts_have_numbers() {
     world.bind("ada", 1, Authority::Backend).unwrap();
     let rotated = CodeRequest { secret: digest(0), ..request(2, 2) };
     assert_eq!(world.request(rotated.clone()).unwrap_err().code, ErrorCode::SmsNotConfigured);
-    world.apply(&Command::Unbind { user: user("ada"), authority: Authority::Backend }).unwrap();
+    world.apply(&SmsCommand::Unbind { user: user("ada"), authority: Authority::Backend }).unwrap();
     assert!(world.request(rotated).is_ok());
 }

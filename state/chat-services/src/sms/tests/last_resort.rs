@@ -19,7 +19,7 @@ fn world() -> World {
         world.bind(name, number, Authority::Backend).unwrap();
     }
     let change = SettingsChange { sms_last_resort: Some(true), ..SettingsChange::default() };
-    world.replica.apply::<Push>(&push::Command::ChangeSettings(user("bob"), change)).unwrap();
+    world.replica.apply::<Push>(&push::PushCommand::ChangeSettings(user("bob"), change)).unwrap();
     world
 }
 
@@ -34,7 +34,7 @@ impl World {
         };
         let actor = Actor::Backend { user: Some(user(sender)) };
         self.replica
-            .apply::<Chat>(&chat::Command { actor, action: Action::Send(send.into()) })
+            .apply::<Chat>(&chat::ChatCommand { actor, action: ChatAction::Send(send.into()) })
             .unwrap();
     }
 
@@ -46,7 +46,7 @@ impl World {
     fn remind(&mut self) -> u32 {
         let before = queue::length(&self.replica.rows);
         let verdict = |unread| (unread, Verdict::Send(Box::new(message(Kind::Notice, 2))));
-        let command = Command::Remind(self.unread().into_iter().map(verdict).collect());
+        let command = SmsCommand::Remind(self.unread().into_iter().map(verdict).collect());
         (0..2).for_each(|_| _ = self.apply(&command).unwrap());
         assert_eq!(self.unread(), []);
         queue::length(&self.replica.rows) - before
@@ -89,7 +89,7 @@ fn quiet_hours_put_it_off_for_at_most_a_day() {
     let mut world = world();
     world.write("ada", MessageOptions::default());
     world.wait(DAY / 2);
-    world.apply(&Command::Remind(vec![(world.unread().remove(0), Verdict::Later)])).unwrap();
+    world.apply(&SmsCommand::Remind(vec![(world.unread().remove(0), Verdict::Later)])).unwrap();
     assert_eq!(world.unread()[0].waits_since, world.replica.at);
     world.wait(DAY / 2);
     assert_eq!(world.unread(), []);

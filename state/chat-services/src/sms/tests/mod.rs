@@ -13,7 +13,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
     im::{
-        self as chat, Action, Actor, ClientKey, Credential, UserId, account::ContactRules,
+        self as chat, Actor, ChatAction, ClientKey, Credential, UserId, account::ContactRules,
         command::AccountAction,
     },
     store::space,
@@ -28,9 +28,9 @@ use state_machine::{
 use state_registry::DOMAINS;
 
 use super::{
-    Answer, AttemptId, Category, Cause, Charge, Claim, Command, Country, Decision, Delivery,
-    Digest, Dispatch, Fallback, Kind, Message, MessageId, NewMessage, Outcome, Output, Receipt,
-    Recipient, Refusal, Report, Sms, Status, carriers,
+    Answer, AttemptId, Category, Cause, Charge, Claim, Country, Decision, Delivery, Digest,
+    Dispatch, Fallback, Kind, Message, MessageId, NewMessage, Outcome, Output, Receipt, Recipient,
+    Refusal, Report, Sms, SmsCommand, Status, carriers,
     counters::{self, Counters, Day},
     messages,
     phones::{Authority, Binding, NewPhone},
@@ -109,11 +109,11 @@ impl World {
         self.epoch = Dispatch::epoch(self.replica.machine.state()).unwrap();
     }
 
-    fn try_apply(&mut self, command: &Command) -> Result<Output, NodeError> {
+    fn try_apply(&mut self, command: &SmsCommand) -> Result<Output, NodeError> {
         self.replica.apply::<Sms>(command)
     }
 
-    fn apply(&mut self, command: &Command) -> Result<Output, ErrorCode> {
+    fn apply(&mut self, command: &SmsCommand) -> Result<Output, ErrorCode> {
         self.try_apply(command).map_err(|error| error.code)
     }
 
@@ -124,7 +124,7 @@ impl World {
     }
 
     fn send_all(&mut self, batch: Batch) -> Vec<Result<MessageId, Refusal>> {
-        let Ok(Output::Queued(results)) = self.apply(&Command::Send(batch)) else { panic!() };
+        let Ok(Output::Queued(results)) = self.apply(&SmsCommand::Send(batch)) else { panic!() };
         results
     }
 
@@ -154,7 +154,7 @@ impl World {
 
     fn is_granted(&mut self, claim: &Claim) -> bool {
         let decisions = vec![Decision::Claim(claim.clone())];
-        let output = self.apply(&Command::Decide { epoch: self.epoch, decisions });
+        let output = self.apply(&SmsCommand::Decide { epoch: self.epoch, decisions });
         output == Ok(Output::Claimed(vec![true]))
     }
 
@@ -165,7 +165,7 @@ impl World {
     }
 
     fn record(&mut self, report: Report) {
-        self.apply(&Command::Record(vec![report])).unwrap();
+        self.apply(&SmsCommand::Record(vec![report])).unwrap();
     }
 
     fn answer(&mut self, attempt: AttemptId, outcome: Outcome, ids: &[&str]) {
@@ -206,8 +206,8 @@ impl World {
     }
 
     fn account(&mut self, name: &str, action: AccountAction) {
-        let action = Action::Account { user: user(name), action };
-        let command = chat::Command { actor: Actor::Backend { user: None }, action };
+        let action = ChatAction::Account { user: user(name), action };
+        let command = chat::ChatCommand { actor: Actor::Backend { user: None }, action };
         self.replica.apply::<Chat>(&command).unwrap();
     }
 
@@ -219,7 +219,7 @@ impl World {
 
     fn bind(&mut self, name: &str, number: u32, authority: Authority) -> Result<Output, ErrorCode> {
         let binding = Binding { user: user(name), phone: phone(number), authority };
-        self.apply(&Command::Bind(Box::new(binding)))
+        self.apply(&SmsCommand::Bind(Box::new(binding)))
     }
 
     fn count_rows(&self) -> usize {

@@ -18,7 +18,7 @@ fn a_repeated_batch_gets_its_first_results_and_another_cannot_use_its_key() {
     };
     let first = world.send_all(keyed(1));
     assert_eq!(world.send_all(keyed(1)), first);
-    assert_eq!(world.apply(&Command::Send(keyed(2))), Err(ErrorCode::KeyReused));
+    assert_eq!(world.apply(&SmsCommand::Send(keyed(2))), Err(ErrorCode::KeyReused));
     assert_eq!(queue::length(&world.replica.rows), 2);
 }
 
@@ -166,7 +166,7 @@ fn stop_ends_all_but_codes_even_in_the_queue_and_start_undoes_only_a_stop() {
     let mut world = World::new();
     let queued = world.send(Kind::Marketing, 1);
     world.record(Report::Stop { number: digest(1), sealed: Vec::new() });
-    world.apply(&Command::OptOut { number: digest(2), sealed: Vec::new() }).unwrap();
+    world.apply(&SmsCommand::OptOut { number: digest(2), sealed: Vec::new() }).unwrap();
     assert!(!world.is_granted(&world.next_claim(queued, "a", Fallback::None)));
     assert_eq!(world.status(queued), Status::Failed(Cause::OptedOut));
     let all =
@@ -198,7 +198,9 @@ fn a_changed_template_needs_a_new_review_and_a_refusal_stops_its_queued_messages
         (put("two"), false),
         (Edit::Review(Review::Refused("rude".into())), false),
     ] {
-        world.apply(&Command::Edit { catalog: Catalog::Templates, id: "t".into(), edit }).unwrap();
+        world
+            .apply(&SmsCommand::Edit { catalog: Catalog::Templates, id: "t".into(), edit })
+            .unwrap();
         let approved = catalog::approved(&world.replica.rows, Catalog::Templates, "t");
         assert_eq!(approved.is_ok(), is_approved);
     }
@@ -211,7 +213,7 @@ fn only_a_queued_message_can_be_cancelled() {
     let mut world = World::new();
     let (queued, left) = (world.send(Kind::Notice, 1), world.accepted(2, &["1"]));
     let results =
-        [queued, queued, left, MessageId(9)].map(|id| world.apply(&Command::Cancel(id)).err());
+        [queued, queued, left, MessageId(9)].map(|id| world.apply(&SmsCommand::Cancel(id)).err());
     assert_eq!(results, [None, None, Some(ErrorCode::TooLate), Some(ErrorCode::NotFound)]);
     assert!(!world.is_granted(&world.next_claim(queued, "a", Fallback::None)));
 }

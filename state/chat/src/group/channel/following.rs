@@ -10,7 +10,7 @@ use alloc::{
 
 use proto::{
     im::{
-        ConversationId, Entity, Event, GroupId, Member, Reject, Role, Sequence, UserId,
+        ChatEvent, ConversationId, Entity, GroupId, Member, Reject, Role, Sequence, UserId,
         event::GroupPart,
         group::Channel,
         limit::{GROUPS_MAX, IMPORT_MAX},
@@ -54,16 +54,19 @@ pub(crate) fn follow_events(tx: &mut Tx<'_>) {
     let mut groups: BTreeMap<GroupId, ChangedUsers> = BTreeMap::new();
     for event in tx.events() {
         match event {
-            Event::Joined { group, users } => {
+            ChatEvent::Joined { group, users } => {
                 groups.entry(group.clone()).or_default().joined.extend(users.iter().cloned());
             }
-            Event::Left { group, users, .. } => {
+            ChatEvent::Left { group, users, .. } => {
                 groups.entry(group.clone()).or_default().others.extend(users.iter().cloned());
             }
-            Event::GroupChanged {
-                group, part: GroupPart::Info | GroupPart::Members, user, ..
+            ChatEvent::GroupChanged {
+                group,
+                part: GroupPart::Info | GroupPart::Members,
+                user,
+                ..
             } => groups.entry(group.clone()).or_default().others.extend(user.clone()),
-            Event::Dismissed { group } => _ = groups.entry(group.clone()).or_default(),
+            ChatEvent::Dismissed { group } => _ = groups.entry(group.clone()).or_default(),
             _ => {}
         }
     }
@@ -278,5 +281,5 @@ fn update(
 fn emit_joined(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, users: Vec<UserId>) {
     open.head.version += 1;
     open.head.at = tx.at;
-    tx.emit(Event::Joined { group: open.id.clone(), users });
+    tx.emit(ChatEvent::Joined { group: open.id.clone(), users });
 }

@@ -9,7 +9,7 @@ mod following;
 use alloc::collections::BTreeSet;
 
 use proto::im::{
-    Group, GroupId, GroupKind, Reject, Reply, Role,
+    ChatReply, Group, GroupId, GroupKind, Reject, Role,
     command::{GroupAction, NewChannel, NewGroup},
     group::{Channel, GroupRules, JoinRule},
     limit::{CHANNELS_MAX, EXPIRE_ROWS_MAX, PAGE_MAX},
@@ -34,7 +34,7 @@ pub(super) fn create(
     actor: &VerifiedActor,
     id: &GroupId,
     new: &NewChannel,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     let community = GroupContext::new(tx, actor, &new.community)?;
     community.at_least(Role::Admin)?;
     if community.group.kind != GroupKind::Community || tx.has(&key::channel(community.id)) {
@@ -43,7 +43,7 @@ pub(super) fn create(
     if let Some(group) = tx.read(&key::group(id)) {
         let is_same = group.key == new.key && community_of(tx, id).as_ref() == Some(community.id);
         return if is_same {
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         } else {
             Err(Reject::GroupExists { group: id.clone() })
         };
@@ -86,19 +86,19 @@ pub(super) fn act(
     open: &mut GroupContext<'_>,
     channel: Channel,
     action: &GroupAction,
-) -> Result<Reply, Reject> {
+) -> Result<ChatReply, Reject> {
     match action {
         GroupAction::Dismiss => {
             open.at_least(Role::Admin)?;
             info::end(tx, open);
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         }
         GroupAction::MuteAll { on } => {
             open.at_least(Role::Admin)?;
             let channel = Channel { is_muted: *on, ..channel };
             tx.put(key::channel(open.id), &channel);
             following::follow_mute(tx, open, &channel);
-            Ok(Reply::Done)
+            Ok(ChatReply::Done)
         }
         _ if is_own_matter(&channel, action) => super::on_open(tx, open, action),
         _ => {

@@ -117,7 +117,7 @@ fn variants(bytes: &[u8]) -> Vec<(&'static str, u8)> {
         Rooms::TAG => {
             let outer = decode::<Rooms>(bytes).action;
             let mut found = vec![("room", variant(&outer))];
-            if let room::command::Action::Participant { action, .. } = &outer {
+            if let room::command::RoomAction::Participant { action, .. } = &outer {
                 found.push(("participant", variant(action)));
             }
             found
@@ -125,13 +125,15 @@ fn variants(bytes: &[u8]) -> Vec<(&'static str, u8)> {
         Chat::TAG => {
             let outer = decode::<Chat>(bytes).action;
             let inner = match &outer {
-                im::Action::Account { action, .. } => Some(("account", variant(action))),
-                im::Action::Relation { action, .. } => Some(("relation", variant(action))),
-                im::Action::FriendGroup(action) => Some(("friend group", variant(action))),
-                im::Action::Group { action, .. } => Some(("group", variant(action))),
-                im::Action::Message { action, .. } => Some(("message", variant(action))),
-                im::Action::Conversation { action, .. } => Some(("conversation", variant(action))),
-                im::Action::Live { action, .. } => Some(("live chat", variant(action))),
+                im::ChatAction::Account { action, .. } => Some(("account", variant(action))),
+                im::ChatAction::Relation { action, .. } => Some(("relation", variant(action))),
+                im::ChatAction::FriendGroup(action) => Some(("friend group", variant(action))),
+                im::ChatAction::Group { action, .. } => Some(("group", variant(action))),
+                im::ChatAction::Message { action, .. } => Some(("message", variant(action))),
+                im::ChatAction::Conversation { action, .. } => {
+                    Some(("conversation", variant(action)))
+                }
+                im::ChatAction::Live { action, .. } => Some(("live chat", variant(action))),
                 _ => None,
             };
             inner.into_iter().chain([("chat", variant(&outer))]).collect()

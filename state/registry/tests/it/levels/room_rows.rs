@@ -9,8 +9,8 @@ use proto::{
     level::Level,
     media::{MediaKind, PlayoutDelay, Source},
     room::{
-        Command, DataTrack, DataTrackSpec, LeaveReason, Participant, Publication, RoomSettings,
-        command::{Action, DataTrackAction, ParticipantAction},
+        DataTrack, DataTrackSpec, LeaveReason, Participant, Publication, RoomCommand, RoomSettings,
+        command::{DataTrackAction, ParticipantAction, RoomAction},
         model::Audience,
     },
     store::{Batch, space},
@@ -31,7 +31,7 @@ const MEMBER: [u8; 2] = [space::ROOMS, 11];
 const LEAVE: ParticipantAction = ParticipantAction::Leave { reason: LeaveReason::ClientInitiated };
 
 /// Applies one command, or several as a transaction, and returns what was written.
-fn apply(replica: &mut Replica, at: LogTime, level: Level, commands: &[Command]) -> Batch {
+fn apply(replica: &mut Replica, at: LogTime, level: Level, commands: &[RoomCommand]) -> Batch {
     let bytes = match commands {
         [command] => encode::<Rooms>(command),
         _ => encode::<RoomTransactions>(&commands.to_vec()),
@@ -42,13 +42,13 @@ fn apply(replica: &mut Replica, at: LogTime, level: Level, commands: &[Command])
     batch
 }
 
-fn join(identity: &str, sid: &str) -> Action {
+fn join(identity: &str, sid: &str) -> RoomAction {
     let participant = Box::new(Participant::new(sid.into(), identity.into()));
-    Action::Join { room_sid: "RM_1".into(), create: Some(RoomSettings::default()), participant }
+    RoomAction::Join { room_sid: "RM_1".into(), create: Some(RoomSettings::default()), participant }
 }
 
-fn of(identity: &str, action: ParticipantAction) -> Action {
-    Action::Participant { identity: identity.into(), sid: None, action }
+fn of(identity: &str, action: ParticipantAction) -> RoomAction {
+    RoomAction::Participant { identity: identity.into(), sid: None, action }
 }
 
 fn publish(track: TrackSid, trailer_features: Vec<i32>) -> ParticipantAction {
@@ -88,28 +88,28 @@ fn participant_action() -> impl Strategy<Value = ParticipantAction> {
     })
 }
 
-fn command() -> impl Strategy<Value = Command> {
+fn command() -> impl Strategy<Value = RoomCommand> {
     let identity = || select(&["ada", "bob", "cyd"][..]);
     let delay = PlayoutDelay { min_ms: 300, max_ms: 900 };
     let action = prop_oneof![
         2 => (identity(), any::<u64>().no_shrink()).prop_map(|(who, sid)| join(who, &format!("PA_{sid}"))),
         14 => (identity(), participant_action()).prop_map(|(who, action)| of(who, action)),
-        1 => (identity(), select(ROOMS)).prop_map(|(who, source)| Action::Forward {
+        1 => (identity(), select(ROOMS)).prop_map(|(who, source)| RoomAction::Forward {
             source: source.into(),
             identity: who.into(),
             room_sid: "RM_2".into(),
             settings: RoomSettings::default(),
         }),
         1 => select(vec![
-            Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() },
-            Action::Close,
-            Action::Expire,
-            Action::SetMetadata { metadata: "news".into() },
-            Action::SetPlayoutDelay { sid: "RM_1".into(), delay },
-            Action::Lose { node: NodeId(1), until: LogTime(u64::MAX) },
+            RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() },
+            RoomAction::Close,
+            RoomAction::Expire,
+            RoomAction::SetMetadata { metadata: "news".into() },
+            RoomAction::SetPlayoutDelay { sid: "RM_1".into(), delay },
+            RoomAction::Lose { node: NodeId(1), until: LogTime(u64::MAX) },
         ]),
     ];
-    (select(ROOMS), action).prop_map(|(room, action)| Command { room: room.into(), action })
+    (select(ROOMS), action).prop_map(|(room, action)| RoomCommand { room: room.into(), action })
 }
 
 /// Gates with a fixed seed; `PROPTEST_RNG_SEED` and `PROPTEST_CASES` make it a search.
@@ -158,7 +158,12 @@ proptest! {
 fn visit(present: usize) -> [Batch; 5] {
     let mut replica = Replica::default();
     let mut in_hall = |action| {
-        apply(&mut replica, LogTime(0), Level::STORE, &[Command { room: "hall".into(), action }])
+        apply(
+            &mut replica,
+            LogTime(0),
+            Level::STORE,
+            &[RoomCommand { room: "hall".into(), action }],
+        )
     };
     for number in 0..present {
         in_hall(join(&format!("user{number}"), &format!("PA_{number}")));

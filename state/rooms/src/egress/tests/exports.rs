@@ -6,7 +6,7 @@ use proto::{
     egress::{
         Container, Egress, EgressSpec, EgressState, EndReason, ExportFault, Exports, File,
         PendingOutput, Recording, Reject, Selection, Thumbnails,
-        command::{Action, Start},
+        command::{EgressAction, Start},
         event::EventKind,
         export::{EXPORT_TIMEOUT, Exported, FileExport},
         reject::Fault,
@@ -42,13 +42,14 @@ fn shown(house: &TestState) -> &Egress {
 fn exporting(pieces: &[File]) -> TestState {
     let mut house = TestState::new();
     house.start(0, "MX_1", of_track("TR_ada", "talk")).unwrap();
-    house.ask(0, "MX_1", Action::Claim { node: NodeId(1), instead_of: None }).unwrap();
-    house.ask(1, "MX_1", Action::Stop).unwrap();
+    house.ask(0, "MX_1", EgressAction::Claim { node: NodeId(1), instead_of: None }).unwrap();
+    house.ask(1, "MX_1", EgressAction::Stop).unwrap();
     for piece in pieces {
-        let file = Action::File { was: piece.name.clone(), file: Box::new(piece.clone()) };
+        let file = EgressAction::File { was: piece.name.clone(), file: Box::new(piece.clone()) };
         house.ask(2, "MX_1", file).unwrap();
     }
-    let finished = Action::FilesFinished { node: NodeId(1), thumbnails: Thumbnails::default() };
+    let finished =
+        EgressAction::FilesFinished { node: NodeId(1), thumbnails: Thumbnails::default() };
     house.ask(2, "MX_1", finished).unwrap();
     assert_eq!(shown(&house).outputs.waits, Some(PendingOutput::Export));
     house
@@ -79,7 +80,7 @@ fn an_export_takes_the_place_of_its_pieces_and_names_their_pauses() {
     let pieces = vec![piece("one", 0), piece("two", 9_000)];
     let mut house = exporting(&[&pieces[..], &[piece("late", 20_000)]].concat());
     let files = vec![File { name: "talk.webm".into(), ..File::default() }];
-    let exported = Action::Exported(Ok(Box::new(Exported { pieces, files, segments: 0 })));
+    let exported = EgressAction::Exported(Ok(Box::new(Exported { pieces, files, segments: 0 })));
 
     assert_eq!(house.ask(3, "MX_1", exported.clone()).unwrap()[0].kind, EventKind::Finalized);
     assert!(house.ask(4, "MX_1", exported).unwrap().is_empty());
@@ -95,8 +96,8 @@ fn an_export_takes_the_place_of_its_pieces_and_names_their_pauses() {
 fn an_export_that_never_comes_fails_its_egress_and_keeps_the_pieces() {
     let mut house = exporting(&[piece("one", 0)]);
     let timeout = (LogTime(1) + EXPORT_TIMEOUT).0;
-    assert!(house.ask(timeout - 1, "MX_1", Action::Expire).unwrap().is_empty());
-    house.ask(timeout, "MX_1", Action::Expire).unwrap();
+    assert!(house.ask(timeout - 1, "MX_1", EgressAction::Expire).unwrap().is_empty());
+    house.ask(timeout, "MX_1", EgressAction::Expire).unwrap();
 
     let failed = EgressState::Ended(EndReason::NotExported(ExportFault::TimedOut));
     assert_eq!(shown(&house).state, failed);

@@ -10,12 +10,12 @@ use alloc::{boxed::Box, string::ToString as _, vec::Vec};
 
 use proto::{
     egress::{
-        Command, EgressSpec, Event, Reject,
-        command::{Action, Quota, Start, StreamNaming},
+        EgressCommand, EgressEvent, EgressSpec, Reject,
+        command::{EgressAction, Quota, Start, StreamNaming},
     },
     id::NodeId,
     media::Source,
-    room::{Participant, command::Action as RoomAction},
+    room::{Participant, command::RoomAction},
     time::LogTime,
 };
 
@@ -33,8 +33,8 @@ fn start(room: &str, stream: &str) -> Start {
     }
 }
 
-fn of(egress: &str, action: Action) -> Command {
-    Command { egress: egress.into(), action }
+fn of(egress: &str, action: EgressAction) -> EgressCommand {
+    EgressCommand { egress: egress.into(), action }
 }
 
 /// Rooms and their egresses, as a node has them.
@@ -52,15 +52,20 @@ impl TestState {
         house
     }
 
-    fn ask(&mut self, at: u64, egress: &str, action: Action) -> Result<Vec<Event>, Reject> {
+    fn ask(
+        &mut self,
+        at: u64,
+        egress: &str,
+        action: EgressAction,
+    ) -> Result<Vec<EgressEvent>, Reject> {
         self.egresses.apply(LogTime(at), &self.rooms, &of(egress, action))
     }
 
-    fn start(&mut self, at: u64, egress: &str, start: Start) -> Result<Vec<Event>, Reject> {
-        self.ask(at, egress, Action::Start(Box::new(start)))
+    fn start(&mut self, at: u64, egress: &str, start: Start) -> Result<Vec<EgressEvent>, Reject> {
+        self.ask(at, egress, EgressAction::Start(Box::new(start)))
     }
 
-    fn room(&mut self, at: u64, action: RoomAction) -> Vec<Event> {
+    fn room(&mut self, at: u64, action: RoomAction) -> Vec<EgressEvent> {
         let events = self.rooms.apply(LogTime(at), &make::command("hall", action)).unwrap();
         let mut all = self.egresses.end_orphans(LogTime(at), &self.rooms, &events);
         all.extend(self.egresses.follow(LogTime(at), &events));

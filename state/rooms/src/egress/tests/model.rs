@@ -7,8 +7,9 @@ use std::format;
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 use proto::{
     egress::{
-        Command, Egress, EgressSpec, EgressState, Event, File, Recording, Reject, Thumbnails,
-        command::{Action, EgressHealth, Quota, Start, StreamNaming},
+        Egress, EgressCommand, EgressEvent, EgressSpec, EgressState, File, Recording, Reject,
+        Thumbnails,
+        command::{EgressAction, EgressHealth, Quota, Start, StreamNaming},
         event::EventKind,
     },
     id::{EgressId, NodeId, RoomName},
@@ -22,7 +23,7 @@ use crate::{egress::Egresses, tests::make};
 /// Something that is committed.
 #[derive(Clone, Debug)]
 enum Entry {
-    Egress(Command),
+    Egress(EgressCommand),
     Open(String),
     Close(String),
 }
@@ -53,7 +54,7 @@ fn spec() -> impl Strategy<Value = EgressSpec> {
     })
 }
 
-fn start() -> impl Strategy<Value = Action> {
+fn start() -> impl Strategy<Value = EgressAction> {
     let ids = (name("room", 2), name("stream", 4), name("key", 2));
     (ids, any::<bool>(), spec()).prop_map(|((room, stream, account), exactly, spec)| {
         let stream = stream.into();
@@ -63,7 +64,7 @@ fn start() -> impl Strategy<Value = Action> {
             StreamNaming::Again { or: stream }
         };
         let quota = Quota { egresses: 1 + u32::from(exactly), minutes: 0 };
-        Action::Start(Box::new(Start { room: room.into(), stream, account, spec, quota }))
+        EgressAction::Start(Box::new(Start { room: room.into(), stream, account, spec, quota }))
     })
 }
 
@@ -72,7 +73,7 @@ fn epoch() -> impl Strategy<Value = u64> {
     prop_oneof![3 => Just(0), 1 => 1..4_u64]
 }
 
-fn action() -> impl Strategy<Value = Action> {
+fn action() -> impl Strategy<Value = EgressAction> {
     let health = prop_oneof![
         6 => Just(EgressHealth::Live),
         3 => Just(EgressHealth::Interrupted),
@@ -81,32 +82,32 @@ fn action() -> impl Strategy<Value = Action> {
     prop_oneof![
         6 => start(),
         2 => (prop::option::of(1..3_u32), spec())
-            .prop_map(|(version, spec)| Action::Update { version, spec: Box::new(spec) }),
-        1 => Just(Action::Stop),
+            .prop_map(|(version, spec)| EgressAction::Update { version, spec: Box::new(spec) }),
+        1 => Just(EgressAction::Stop),
         8 => (1..4_u16, prop::option::of(epoch())).prop_map(
-            |(node, instead_of)| Action::Claim { node: NodeId(node), instead_of }
+            |(node, instead_of)| EgressAction::Claim { node: NodeId(node), instead_of }
         ),
-        1 => epoch().prop_map(|epoch| Action::Release { epoch }),
+        1 => epoch().prop_map(|epoch| EgressAction::Release { epoch }),
         8 => (epoch(), health).prop_map(
-            |(epoch, health)| Action::Report { epoch, health, version: 1, pushes: Vec::new() }
+            |(epoch, health)| EgressAction::Report { epoch, health, version: 1, pushes: Vec::new() }
         ),
-        4 => Just(Action::Expire),
+        4 => Just(EgressAction::Expire),
         3 => (0..3_u64, any::<bool>()).prop_map(|(bytes, is_uploading)| {
             let file = File { name: "a".into(), bytes, is_uploading, ..File::default() };
-            Action::File { was: "a".into(), file: Box::new(file) }
+            EgressAction::File { was: "a".into(), file: Box::new(file) }
         }),
         2 => (1..4_u16, 0..3_u64).prop_map(|(node, at)| {
             let thumbnails = Thumbnails { count: 1, first_at: LogTime(at), last_at: LogTime(at) };
-            Action::FilesFinished { node: NodeId(node), thumbnails }
+            EgressAction::FilesFinished { node: NodeId(node), thumbnails }
         }),
-        2 => epoch().prop_map(|epoch| Action::MissingImages { epoch, images: Vec::from(["a.png".into()]) }),
+        2 => epoch().prop_map(|epoch| EgressAction::MissingImages { epoch, images: Vec::from(["a.png".into()]) }),
     ]
 }
 
 fn history() -> impl Strategy<Value = Vec<Step>> {
     let entry = prop_oneof![
         10 => (name("MX_", 3), action())
-            .prop_map(|(egress, action)| Entry::Egress(Command { egress: egress.into(), action })),
+            .prop_map(|(egress, action)| Entry::Egress(EgressCommand { egress: egress.into(), action })),
         3 => name("room", 2).prop_map(Entry::Open),
         1 => name("room", 2).prop_map(Entry::Close),
     ];
@@ -122,13 +123,13 @@ fn history() -> impl Strategy<Value = Vec<Step>> {
 }
 
 impl TestState {
-    fn apply(&mut self, (at, entry): &Step) -> Result<Vec<Event>, Reject> {
+    fn apply(&mut self, (at, entry): &Step) -> Result<Vec<EgressEvent>, Reject> {
         // As the machine of the log does: one clock for both.
         let at = LogTime(*at).max(self.rooms.at()).max(self.egresses.at);
         let command = match entry {
             Entry::Egress(command) => return self.egresses.apply(at, &self.rooms, command),
             Entry::Open(room) => make::command(room, make::create(RoomSettings::default())),
-            Entry::Close(room) => make::command(room, room::command::Action::Close),
+            Entry::Close(room) => make::command(room, room::command::RoomAction::Close),
         };
         let events = self.rooms.apply(at, &command).unwrap_or_default();
         Ok(self.egresses.follow(at, &events))
@@ -137,12 +138,12 @@ impl TestState {
     /// The step with the epoch of the egress's holder where it says 0.
     fn meant(&self, (at, entry): &Step) -> Step {
         let mut entry = entry.clone();
-        if let Entry::Egress(Command { egress, action }) = &mut entry
+        if let Entry::Egress(EgressCommand { egress, action }) = &mut entry
             && let Some(holder) = self.egresses.egress(egress).and_then(|mix| mix.holder)
-            && let Action::Claim { instead_of: Some(epoch), .. }
-            | Action::Release { epoch }
-            | Action::Report { epoch, .. }
-            | Action::MissingImages { epoch, .. } = action
+            && let EgressAction::Claim { instead_of: Some(epoch), .. }
+            | EgressAction::Release { epoch }
+            | EgressAction::Report { epoch, .. }
+            | EgressAction::MissingImages { epoch, .. } = action
             && *epoch == 0
         {
             *epoch = holder.epoch;
@@ -204,7 +205,7 @@ proptest! {
         let mut house = TestState::default();
         let mut mirror: BTreeMap<EgressId, Egress> = BTreeMap::new();
         for step in &steps {
-            for Event { kind, egress } in house.apply(&house.meant(step)).unwrap_or_default() {
+            for EgressEvent { kind, egress } in house.apply(&house.meant(step)).unwrap_or_default() {
                 let id = egress.id.clone();
                 match kind {
                     EventKind::Forgotten => prop_assert!(mirror.remove(&id).is_some()),

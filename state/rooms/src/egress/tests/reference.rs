@@ -4,8 +4,8 @@ use alloc::vec::Vec;
 
 use proto::{
     egress::{
-        Command, EgressState, EndReason,
-        command::{Action, EgressHealth, Start, StreamNaming},
+        EgressCommand, EgressState, EndReason,
+        command::{EgressAction, EgressHealth, Start, StreamNaming},
     },
     id::{EgressId, RoomName, StreamName},
 };
@@ -58,55 +58,55 @@ impl Reference {
     pub(super) fn apply(
         &mut self,
         at: u64,
-        command: &Command,
+        command: &EgressCommand,
         open: &[RoomName],
     ) -> Result<(), Refused> {
         self.now = self.now.max(at);
         let now = self.now;
         let place = self.egresses.iter().position(|egress| egress.id == command.egress);
         let (place, action) = match (place, &command.action) {
-            (None, Action::Start(start)) => return self.start(&command.egress, start, open),
-            (None, Action::Update { .. } | Action::Stop) => return Err(Refused),
-            (None, _) | (Some(_), Action::Start(_)) => return Ok(()),
+            (None, EgressAction::Start(start)) => return self.start(&command.egress, start, open),
+            (None, EgressAction::Update { .. } | EgressAction::Stop) => return Err(Refused),
+            (None, _) | (Some(_), EgressAction::Start(_)) => return Ok(()),
             (Some(place), action) => (place, action),
         };
         let egress = &mut self.egresses[place];
         if ended(egress) {
-            if matches!(action, Action::Expire) && now >= egress.since + HOUR {
+            if matches!(action, EgressAction::Expire) && now >= egress.since + HOUR {
                 self.egresses.remove(place);
             }
-            return if matches!(action, Action::Update { .. }) { Err(Refused) } else { Ok(()) };
+            let is_update = matches!(action, EgressAction::Update { .. });
+            return if is_update { Err(Refused) } else { Ok(()) };
         }
+        let held_epoch = egress.holder.map(|(_, epoch)| epoch);
         let mut state = egress.state;
         let broken = if state == EgressState::Live { EgressState::Interrupted } else { state };
         match action {
-            Action::Update { version, spec } => {
+            EgressAction::Update { version, spec } => {
                 if version.is_some_and(|version| version != egress.version) {
                     return Err(Refused);
                 }
                 egress.version += u32::from(egress.spec != **spec);
                 egress.spec = (**spec).clone();
             }
-            Action::Stop => state = EgressState::Ended(EndReason::Stopped),
-            Action::Claim { node, instead_of } => {
-                if egress.holder.map(|(_, epoch)| epoch) == *instead_of {
+            EgressAction::Stop => state = EgressState::Ended(EndReason::Stopped),
+            EgressAction::Claim { node, instead_of } => {
+                if held_epoch == *instead_of {
                     self.epoch += 1;
                     (egress.holder, state) = (Some((node.0, self.epoch)), broken);
                 }
             }
-            Action::Release { epoch } if egress.holder.is_some_and(|(_, held)| held == *epoch) => {
+            EgressAction::Release { epoch } if held_epoch == Some(*epoch) => {
                 (egress.holder, state) = (None, broken);
             }
-            Action::Report { epoch, health, .. }
-                if egress.holder.is_some_and(|(_, held)| held == *epoch) =>
-            {
+            EgressAction::Report { epoch, health, .. } if held_epoch == Some(*epoch) => {
                 state = match health {
                     EgressHealth::Live => EgressState::Live,
                     EgressHealth::Interrupted => broken,
                     EgressHealth::Failed => EgressState::Ended(EndReason::Failed),
                 };
             }
-            Action::Expire => {
+            EgressAction::Expire => {
                 let is_silent = state != EgressState::Live && now >= egress.since + HOUR;
                 if egress.alone_since.is_some_and(|since| now >= since + MINUTE) {
                     state = EgressState::Ended(EndReason::RoomClosed);
@@ -115,14 +115,14 @@ impl Reference {
                 }
             }
             // Files and images change nothing of this.
-            Action::Release { .. }
-            | Action::Report { .. }
-            | Action::Start(_)
-            | Action::File { .. }
-            | Action::FilesFinished { .. }
-            | Action::MissingImages { .. }
-            | Action::Exported(_)
-            | Action::Automate(_) => {}
+            EgressAction::Release { .. }
+            | EgressAction::Report { .. }
+            | EgressAction::Start(_)
+            | EgressAction::File { .. }
+            | EgressAction::FilesFinished { .. }
+            | EgressAction::MissingImages { .. }
+            | EgressAction::Exported(_)
+            | EgressAction::Automate(_) => {}
         }
         if state != egress.state {
             (egress.state, egress.since) = (state, now);

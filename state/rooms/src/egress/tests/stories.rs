@@ -7,14 +7,14 @@ use proto::{
     egress::{
         EgressSpec, EgressState, EndReason, File, PendingOutput, PushState, Recording, Reject,
         Target, Thumbnails, VideoSpec,
-        command::{Action, EgressHealth, Quota, Start, StreamNaming},
+        command::{EgressAction, EgressHealth, Quota, Start, StreamNaming},
         event::EventKind,
         model::{NAME_RESERVED_FOR, ROOM_GRACE, SILENT_MAX},
         outputs::FINALIZE_TIMEOUT,
         reject::Fault,
     },
     id::NodeId,
-    room::{RoomSettings, command::Action as RoomAction},
+    room::{RoomSettings, command::RoomAction},
     time::LogTime,
 };
 
@@ -27,12 +27,12 @@ fn ms(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap()
 }
 
-fn report(epoch: u64, health: EgressHealth) -> Action {
-    Action::Report { epoch, health, version: 1, pushes: Vec::new() }
+fn report(epoch: u64, health: EgressHealth) -> EgressAction {
+    EgressAction::Report { epoch, health, version: 1, pushes: Vec::new() }
 }
 
-fn claim(node: u16, instead_of: Option<u64>) -> Action {
-    Action::Claim { node: NodeId(node), instead_of }
+fn claim(node: u16, instead_of: Option<u64>) -> EgressAction {
+    EgressAction::Claim { node: NodeId(node), instead_of }
 }
 
 impl TestState {
@@ -52,7 +52,7 @@ fn a_room_is_pushed_once_and_its_next_egress_has_the_same_stream() {
     let stream = "first".into();
     let refused = house.start(2, "MX_2", start("hall", "second"));
     assert_eq!(refused, Err(Reject::AlreadyLive { stream }));
-    house.ask(3, "MX_1", Action::Stop).unwrap();
+    house.ask(3, "MX_1", EgressAction::Stop).unwrap();
     let events = house.start(4, "MX_2", start("hall", "second")).unwrap();
     let whats: Vec<_> = events.iter().map(|event| event.kind).collect();
     assert_eq!(whats, [EventKind::Forgotten, EventKind::Started]);
@@ -66,12 +66,12 @@ fn a_name_is_kept_for_an_hour_and_then_anybodys() {
     let open = make::command("yard", make::create(RoomSettings::default()));
     house.rooms.apply(LogTime(0), &open).unwrap();
     house.start(1, "MX_1", start("hall", "first")).unwrap();
-    house.ask(2, "MX_1", Action::Stop).unwrap();
+    house.ask(2, "MX_1", EgressAction::Stop).unwrap();
     let kept = Err(Reject::StreamReserved { stream: "first".into() });
     assert_eq!(house.start(3, "MX_2", other()), kept);
-    house.ask(1 + ms(NAME_RESERVED_FOR), "MX_1", Action::Expire).unwrap();
+    house.ask(1 + ms(NAME_RESERVED_FOR), "MX_1", EgressAction::Expire).unwrap();
     assert_eq!(house.start(1 + ms(NAME_RESERVED_FOR), "MX_2", other()), kept);
-    house.ask(2 + ms(NAME_RESERVED_FOR), "MX_1", Action::Expire).unwrap();
+    house.ask(2 + ms(NAME_RESERVED_FOR), "MX_1", EgressAction::Expire).unwrap();
     house.start(2 + ms(NAME_RESERVED_FOR), "MX_2", other()).unwrap();
 }
 
@@ -81,13 +81,13 @@ fn an_egress_outlives_its_room_by_a_minute() {
     house.start(0, "MX_1", start("hall", "s")).unwrap();
     house.room(SECOND, RoomAction::Close);
     let due = SECOND + ms(ROOM_GRACE);
-    assert_eq!(house.ask(due - 1, "MX_1", Action::Expire), Ok(vec![]));
+    assert_eq!(house.ask(due - 1, "MX_1", EgressAction::Expire), Ok(vec![]));
     house.room(due - 1, make::create(RoomSettings::default()));
-    assert_eq!(house.ask(due, "MX_1", Action::Expire), Ok(vec![]), "the room is back");
+    assert_eq!(house.ask(due, "MX_1", EgressAction::Expire), Ok(vec![]), "the room is back");
     house.room(due, RoomAction::Close);
     let later = due + ms(ROOM_GRACE);
     assert!(house.egresses.due(LogTime(later)).eq([&"MX_1".into()]));
-    house.ask(later, "MX_1", Action::Expire).unwrap();
+    house.ask(later, "MX_1", EgressAction::Expire).unwrap();
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
 }
 
@@ -104,7 +104,7 @@ fn of_two_nodes_that_claim_an_egress_the_first_gets_it() {
     assert!(house.epoch("MX_1") > first);
     let late = house.ask(4, "MX_1", report(first, EgressHealth::Live));
     assert_eq!(late, Ok(vec![]), "what an earlier holder says is not heard");
-    assert_eq!(house.ask(4, "MX_1", Action::Release { epoch: first }), Ok(vec![]));
+    assert_eq!(house.ask(4, "MX_1", EgressAction::Release { epoch: first }), Ok(vec![]));
     let second = house.epoch("MX_1");
     house.ask(5, "MX_1", report(second, EgressHealth::Live)).unwrap();
     assert_eq!(house.state("MX_1"), EgressState::Live);
@@ -140,13 +140,13 @@ fn a_version_that_was_changed_meanwhile_is_told() {
         let targets = vec![Target { url: url.into() }];
         alloc::boxed::Box::new(EgressSpec { targets, ..EgressSpec::default() })
     };
-    let update = |version, url| Action::Update { version, spec: spec(url) };
+    let update = |version, url| EgressAction::Update { version, spec: spec(url) };
     house.ask(1, "MX_1", update(Some(1), "rtmp://a/live/1")).unwrap();
     let refused = house.ask(2, "MX_1", update(Some(1), "rtmp://b/live/1"));
     assert_eq!(refused, Err(Reject::VersionChanged { version: 2 }));
     house.ask(3, "MX_1", claim(1, None)).unwrap();
     let epoch = house.epoch("MX_1");
-    let push = |version| Action::Report {
+    let push = |version| EgressAction::Report {
         epoch,
         health: EgressHealth::Live,
         version,
@@ -168,7 +168,7 @@ fn size_and_rates_of_an_image_change_while_an_egress_runs_but_not_whether_there_
     let large = VideoSpec::default();
     let small = VideoSpec { width: 640, height: 360, fps: 15, ..large };
     house.start(0, "MX_1", Start { spec: spec(Some(large)), ..start("hall", "s") }).unwrap();
-    let update = |spec| Action::Update { version: None, spec: alloc::boxed::Box::new(spec) };
+    let update = |spec| EgressAction::Update { version: None, spec: alloc::boxed::Box::new(spec) };
     house.ask(1, "MX_1", update(spec(Some(small)))).unwrap();
     let egress = house.egresses.egress(&"MX_1".into()).unwrap();
     assert_eq!((egress.version, egress.spec.video), (2, Some(small)));
@@ -188,9 +188,9 @@ fn an_account_has_so_many_egresses_and_minutes() {
     let one = Quota { egresses: 1, minutes: 2 };
     house.start(0, "MX_1", named("a", one)).unwrap();
     assert_eq!(house.start(1, "MX_2", named("b", one)), Err(Reject::TooManyEgresses { limit: 1 }));
-    house.ask(60 * SECOND, "MX_1", Action::Stop).unwrap();
+    house.ask(60 * SECOND, "MX_1", EgressAction::Stop).unwrap();
     house.start(60 * SECOND, "MX_2", named("b", one)).unwrap();
-    house.ask(120 * SECOND, "MX_2", Action::Stop).unwrap();
+    house.ask(120 * SECOND, "MX_2", EgressAction::Stop).unwrap();
     let spent = Err(Reject::MinutesUsedUp { minutes: 2 });
     assert_eq!(house.start(120 * SECOND, "MX_3", named("c", one)), spent);
     let month = 31 * 24 * 3_600 * SECOND;
@@ -202,12 +202,12 @@ fn an_account_has_so_many_egresses_and_minutes() {
 fn an_egress_that_nothing_comes_out_of_fails_after_an_hour() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
-    house.ask(ms(SILENT_MAX), "MX_1", Action::Expire).unwrap();
+    house.ask(ms(SILENT_MAX), "MX_1", EgressAction::Expire).unwrap();
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::Failed));
-    let update = Action::Update { version: None, spec: alloc::boxed::Box::default() };
+    let update = EgressAction::Update { version: None, spec: alloc::boxed::Box::default() };
     let ended = Err(Reject::EgressEnded { egress: "MX_1".into() });
     assert_eq!(house.ask(ms(SILENT_MAX), "MX_1", update), ended);
-    assert_eq!(house.ask(ms(SILENT_MAX), "MX_1", Action::Stop), Ok(vec![]));
+    assert_eq!(house.ask(ms(SILENT_MAX), "MX_1", EgressAction::Stop), Ok(vec![]));
 }
 
 #[test]
@@ -224,7 +224,7 @@ fn file(name: &str, is_uploading: bool) -> File {
 /// Reports a file; returns the resulting events and the file count.
 fn tell(house: &mut TestState, at: u64, was: &str, file: File) -> (Vec<EventKind>, usize) {
     let file = alloc::boxed::Box::new(file);
-    let events = house.ask(at, "MX_1", Action::File { was: was.into(), file }).unwrap();
+    let events = house.ask(at, "MX_1", EgressAction::File { was: was.into(), file }).unwrap();
     let whats = events.iter().map(|event| event.kind).collect();
     (whats, house.egresses.egress(&"MX_1".into()).unwrap().outputs.files.len())
 }
@@ -236,12 +236,12 @@ fn a_recorded_egress_that_ended_is_settled_when_its_files_are_where_they_stay() 
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
     house.ask(1, "MX_1", claim(2, None)).unwrap();
     assert_eq!(tell(&mut house, 2, "one", file("one", true)), (vec![EventKind::Changed], 1));
-    let ended = house.ask(3, "MX_1", Action::Stop).unwrap();
+    let ended = house.ask(3, "MX_1", EgressAction::Stop).unwrap();
     assert_eq!(ended[0].egress.outputs.waits, Some(PendingOutput::Files(NodeId(2))));
     assert_eq!(tell(&mut house, 4, "two", file("two", true)), (vec![EventKind::Changed], 2));
     let filed = |node, at| {
         let thumbnails = Thumbnails { count: 3, first_at: LogTime(at), last_at: LogTime(at + 1) };
-        Action::FilesFinished { node: NodeId(node), thumbnails }
+        EgressAction::FilesFinished { node: NodeId(node), thumbnails }
     };
     house.ask(5, "MX_1", filed(1, 1)).unwrap();
     assert_eq!(
@@ -266,14 +266,14 @@ fn an_egress_waits_five_minutes_for_the_files_of_a_dead_node() {
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(0, "MX_1", Start { spec, ..start("hall", "s") }).unwrap();
     house.ask(0, "MX_1", claim(2, None)).unwrap();
-    house.ask(0, "MX_1", Action::Stop).unwrap();
+    house.ask(0, "MX_1", EgressAction::Stop).unwrap();
     let due = ms(FINALIZE_TIMEOUT);
-    assert_eq!(house.ask(due - 1, "MX_1", Action::Expire), Ok(vec![]));
-    let events = house.ask(due, "MX_1", Action::Expire).unwrap();
+    assert_eq!(house.ask(due - 1, "MX_1", EgressAction::Expire), Ok(vec![]));
+    let events = house.ask(due, "MX_1", EgressAction::Expire).unwrap();
     assert_eq!(events[0].kind, EventKind::Finalized);
-    assert_eq!(house.ask(due, "MX_1", Action::Expire), Ok(vec![]));
+    assert_eq!(house.ask(due, "MX_1", EgressAction::Expire), Ok(vec![]));
     assert_eq!(
-        house.ask(ms(NAME_RESERVED_FOR), "MX_1", Action::Expire).unwrap()[0].kind,
+        house.ask(ms(NAME_RESERVED_FOR), "MX_1", EgressAction::Expire).unwrap()[0].kind,
         EventKind::Forgotten
     );
 }
@@ -301,7 +301,7 @@ fn pictures_that_a_holder_lacks_are_told_until_it_has_them_or_they_are_not_wante
     house.start(0, "MX_1", Start { spec: spec.clone(), ..start("hall", "s") }).unwrap();
     let missing =
         |house: &TestState| house.egresses.egress(&"MX_1".into()).unwrap().missing.clone();
-    let miss = |epoch, name: &str| Action::MissingImages { epoch, images: vec![name.into()] };
+    let miss = |epoch, name: &str| EgressAction::MissingImages { epoch, images: vec![name.into()] };
     let mut epoch = 0;
     for (node, instead_of) in [(1, None), (2, Some(1))] {
         house.ask(1, "MX_1", claim(node, instead_of)).unwrap();
@@ -311,11 +311,11 @@ fn pictures_that_a_holder_lacks_are_told_until_it_has_them_or_they_are_not_wante
         assert_eq!(missing(&house), ["hall.jpg"]);
     }
     assert_eq!(
-        house.ask(3, "MX_1", Action::MissingImages { epoch: 1, images: vec![] }),
+        house.ask(3, "MX_1", EgressAction::MissingImages { epoch: 1, images: vec![] }),
         Ok(vec![])
     );
     spec.canvas.backdrop = None;
-    let update = Action::Update { version: None, spec: alloc::boxed::Box::new(spec) };
+    let update = EgressAction::Update { version: None, spec: alloc::boxed::Box::new(spec) };
     house.ask(4, "MX_1", update).unwrap();
     assert_eq!(missing(&house), [""; 0]);
     assert_eq!(house.ask(5, "MX_1", miss(epoch, "hall.jpg")), Ok(vec![]), "it was told too late");

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     number::whole,
-    plan::{command::Command, frame::Size, part::Part},
+    plan::{command::FfmpegCommand, frame::Size, part::Part},
 };
 
 /// The samples of a search, and the pixels of one. Together they take 88 MB.
@@ -50,8 +50,8 @@ impl<'a> LogoScan<'a> {
     }
 
     /// Writes the frame that is displayed at the time of each sample to `file`.
-    pub(crate) fn command(&self, file: &str) -> Command {
-        let mut command = Command::default();
+    pub(crate) fn command(&self, file: &str) -> FfmpegCommand {
+        let mut command = FfmpegCommand::default();
         let opened = self.part.open(&mut command, "");
         command.map(opened.video(self.stream).then(format_args!(
             "fps={}/1000:start_time=0:round=up,scale={}:flags=area,format=gray",

@@ -48,13 +48,13 @@ fn an_invalid_request_for_a_data_blob_does_not_reach_the_log() {
 fn a_request_for_a_data_blob_waits_for_the_one_before_it() {
     let mut bench = Bench::up(|_| ());
     bench.request(store(generic("map"), 1));
-    assert!(matches!(bench.rest.as_slice(), [Output::DataBlob { .. }]));
+    assert!(matches!(bench.rest.as_slice(), [SignalOutput::DataBlob { .. }]));
     assert!(bench.request(get(generic("map"))).rest.is_empty());
 
     bench.signal.handle_data_blob(Ok(DataBlobAnswer::Stored));
     let stored = pb::StoreDataBlobResponse { request_id: 1, key: generic("map") };
     assert_eq!(*bench.drain().said(), Response::StoreDataBlobResponse(stored));
-    assert!(matches!(bench.rest.as_slice(), [Output::DataBlob { .. }]));
+    assert!(matches!(bench.rest.as_slice(), [SignalOutput::DataBlob { .. }]));
 
     bench.signal.handle_data_blob(Err(ErrorCode::NotFound.into()));
     assert_eq!(bench.drain().reason(), Reason::NotFound);
@@ -86,5 +86,5 @@ fn a_resume_brings_the_missed_answer_and_starts_the_next_request_for_a_data_blob
     bench.connect();
     bench.signal.handle_roster(None);
     assert!(matches!(bench.drain().said(), Response::GetDataBlobResponse(_)));
-    assert!(matches!(bench.rest.as_slice(), [Output::DataBlob { .. }]));
+    assert!(matches!(bench.rest.as_slice(), [SignalOutput::DataBlob { .. }]));
 }

@@ -15,7 +15,7 @@ use super::Bench;
 use crate::{
     fixtures,
     livekit::signal::{Profile, channels},
-    node_api::{DataTrackMessage, Message, Moved, SessionEvent},
+    node_api::{DataTrackMessage, Moved, SessionEvent, SessionMessage},
 };
 
 fn publish(pub_handle: u32, name: &str) -> Request {
@@ -103,7 +103,7 @@ fn a_track_that_appears_after_its_refusal_is_ended() {
     assert_eq!(bench.event(refused).reason(), Reason::UnclassifiedError);
     assert!(matches!(
         bench.event(update(&[1])).reported.as_slice(),
-        [Message::DataTracks(DataTrackMessage::Unpublish { handle: 1 })]
+        [SessionMessage::DataTracks(DataTrackMessage::Unpublish { handle: 1 })]
     ));
 }
 
@@ -114,7 +114,7 @@ fn a_track_follows_its_publisher_into_another_room_unnoticed() {
     let moved = Moved { room: fixtures::room("lab"), participant, others: Vec::new() };
     assert!(matches!(
         bench.event(SessionEvent::Moved(Box::new(moved))).reported.as_slice(),
-        [Message::DataTracks(DataTrackMessage::Publish { sid: Some(sid), .. })] if sid.as_str() == "DTR_1"
+        [SessionMessage::DataTracks(DataTrackMessage::Publish { sid: Some(sid), .. })] if sid.as_str() == "DTR_1"
     ));
     assert!(told(bench.event(update(&[]))).is_empty());
     assert!(told(bench.event(update(&[1]))).is_empty());
@@ -127,7 +127,10 @@ fn channels_are_negotiated_from_protocol_18_on_and_with_one_connection() {
     {
         let bench =
             Bench::up(|profile| (profile.protocol, profile.single_pc) = (protocol, single_pc));
-        assert_eq!(matches!(bench.reported.first(), Some(Message::NegotiateChannels(_))), expected);
+        assert_eq!(
+            matches!(bench.reported.first(), Some(SessionMessage::NegotiateChannels(_))),
+            expected
+        );
     }
 }
 

@@ -48,7 +48,7 @@ fn a_good_bye_ends_the_session_at_once() {
     bench.request(Request::Leave(pb::LeaveRequest::default()));
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Leave { reason: LeaveReason::ClientInitiated }]
+        [SessionMessage::Leave { reason: LeaveReason::ClientInitiated }]
     ));
     assert!(bench.is_over() && bench.signal.poll_timeout().is_none());
     assert!(bench.request(Request::Ping(1)).sent.is_empty(), "nothing is heard after it");
@@ -83,7 +83,7 @@ fn a_refused_offer_makes_the_client_start_again_instead_of_waiting() {
     assert_eq!(bench.leave().1, pb::leave_request::Action::Reconnect);
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Leave { reason: LeaveReason::MediaFailed }]
+        [SessionMessage::Leave { reason: LeaveReason::MediaFailed }]
     ));
 }
 
@@ -95,7 +95,7 @@ fn a_lost_client_is_kept_and_then_signed_off() {
     bench.pass(Duration::from_secs(1));
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Leave { reason: LeaveReason::SignalLost }]
+        [SessionMessage::Leave { reason: LeaveReason::SignalLost }]
     ));
     assert!(bench.is_over());
 }
@@ -106,7 +106,7 @@ fn a_client_that_never_opens_its_socket_is_signed_off() {
     bench.pass(Duration::from_secs(15));
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Leave { reason: LeaveReason::SignalLost }]
+        [SessionMessage::Leave { reason: LeaveReason::SignalLost }]
     ));
 }
 
@@ -125,9 +125,9 @@ fn who_comes_back_hears_reconnect_first_then_everything_that_changed() {
     assert!(bench.sent.is_empty());
     bench.connect();
     assert!(matches!(bench.said(), Response::Reconnect(_)));
-    assert!(matches!(bench.rest.as_slice(), [Output::Resync]));
-    assert!(matches!(bench.reported.as_slice(), [Message::Resumed]));
-    bench.signal.handle_roster(Some(&Joined {
+    assert!(matches!(bench.rest.as_slice(), [SignalOutput::Resync]));
+    assert!(matches!(bench.reported.as_slice(), [SessionMessage::Resumed]));
+    bench.signal.handle_roster(Some(&JoinedSession {
         participant: fixtures::participant("ada", &[]),
         room: fixtures::room("standup"),
         others: vec![fixtures::participant("eve", &[]).into()],
@@ -164,7 +164,10 @@ fn a_returning_client_that_claims_unknown_tracks_joins_again() {
     let mut bench = Bench::up(|_| ());
     bench.publish("cam", "TR_cam");
     bench.request(state("TR_cam"));
-    assert!(matches!(bench.reported.as_slice(), [Message::Subscribe { subscribed: false, .. }]));
+    assert!(matches!(
+        bench.reported.as_slice(),
+        [SessionMessage::Subscribe { subscribed: false, .. }]
+    ));
     bench.request(state("TR_other"));
     assert_eq!(
         bench.leave(),
@@ -184,16 +187,16 @@ fn faults_are_simulated_only_where_that_is_allowed() {
     bench.request(scenario(Scenario::SpeakerUpdate(3)));
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Simulate(Simulation::Speakers { seconds: 3 })]
+        [SessionMessage::Simulate(Simulation::Speakers { seconds: 3 })]
     ));
     bench.request(scenario(Scenario::SubscriberBandwidth(1000)));
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Simulate(Simulation::SubscriberBandwidth { bps: 1000 })]
+        [SessionMessage::Simulate(Simulation::SubscriberBandwidth { bps: 1000 })]
     ));
     bench.request(scenario(Scenario::Migration(true)));
     assert_eq!(bench.leave().1, pb::leave_request::Action::Resume);
-    assert!(matches!(bench.rest.as_slice(), [Output::Close]));
+    assert!(matches!(bench.rest.as_slice(), [SignalOutput::Close]));
     bench.request(scenario(Scenario::NodeFailure(true)));
     assert!(bench.sent.is_empty() && bench.is_over(), "a dead node says nothing");
 
@@ -204,7 +207,9 @@ fn faults_are_simulated_only_where_that_is_allowed() {
         let mut bench = Bench::up(|_| ());
         bench.request(scenario(fault));
         assert_eq!(bench.leave().1, action);
-        assert!(matches!(bench.reported.as_slice(), [Message::Leave { .. }]) && bench.is_over());
+        assert!(
+            matches!(bench.reported.as_slice(), [SessionMessage::Leave { .. }]) && bench.is_over()
+        );
     }
 }
 
@@ -220,10 +225,10 @@ fn the_next_resume_may_be_made_to_fail_once() {
         bench.disconnect();
         bench.connect();
         assert_eq!(bench.sent.len(), messages);
-        assert!(matches!(bench.rest.as_slice(), [Output::Close]));
+        assert!(matches!(bench.rest.as_slice(), [SignalOutput::Close]));
         bench.disconnect();
         bench.connect();
-        assert!(matches!(bench.rest.as_slice(), [Output::Resync]));
+        assert!(matches!(bench.rest.as_slice(), [SignalOutput::Resync]));
     }
 }
 
@@ -236,7 +241,7 @@ fn who_is_moved_gets_the_new_room_with_a_token_for_it() {
     };
     let mut bench = Bench::up(|_| ());
     bench.event(SessionEvent::Moved(moved()));
-    let [Output::Moved { sid, response, token }] = bench.rest.as_slice() else { panic!() };
+    let [SignalOutput::Moved { sid, response, token }] = bench.rest.as_slice() else { panic!() };
     assert_eq!(
         (sid.as_str(), response.room.as_ref().unwrap().name.as_str()),
         ("PA_new", "elsewhere")

@@ -16,7 +16,7 @@ fn migrating(token: Token) -> Bench {
     let mut bench = Bench::new(|_| {});
     let profile = Profile { failover: Failover::Migrated, token, ..bench.signal.profile.clone() };
     let participant = fixtures::participant("ada", &[("TR_cam", Source::Camera)]);
-    let joined = Joined { participant, room: fixtures::room("standup"), others: Vec::new() };
+    let joined = JoinedSession { participant, room: fixtures::room("standup"), others: Vec::new() };
     bench.signal = Signal::new(bench.now, profile, joined, Vec::new());
     bench.connect();
     assert!(matches!(bench.said(), Response::Reconnect(_)));
@@ -40,7 +40,7 @@ fn sync_state(track: &str) -> Request {
 
 fn assert_rejoins(bench: &Bench) {
     assert_eq!(bench.leave().1, pb::leave_request::Action::Reconnect);
-    assert!(bench.reported.is_empty() && matches!(bench.rest.as_slice(), [Output::End]));
+    assert!(bench.reported.is_empty() && matches!(bench.rest.as_slice(), [SignalOutput::End]));
 }
 
 #[test]
@@ -52,8 +52,9 @@ fn a_session_migrates_with_its_offer_and_not_before() {
         assert!(bench.reported.is_empty() && bench.rest.is_empty());
     }
     bench.request(Request::Offer(description(OFFER)));
-    let [Output::Migrate(client)] = bench.rest.as_slice() else { panic!("{:?}", bench.rest) };
-    let [.., Message::Offer { .. }, Message::Mute { .. }] = bench.reported.as_slice() else {
+    let [SignalOutput::Migrate(client)] = bench.rest.as_slice() else { panic!("{:?}", bench.rest) };
+    let [.., SessionMessage::Offer { .. }, SessionMessage::Mute { .. }] = bench.reported.as_slice()
+    else {
         panic!("{:?}", bench.reported)
     };
     let expected = ClientState {
@@ -84,7 +85,7 @@ fn a_migration_that_the_node_refuses_gets_no_fresh_token() {
     let mut bench = migrating(token_with_ssrcs());
     bench.request(sync_state("TR_cam"));
     bench.signal.handle_request(bench.now, Request::Offer(description(OFFER)));
-    assert!(matches!(bench.signal.poll_output(), Some(Output::Migrate(_))));
+    assert!(matches!(bench.signal.poll_output(), Some(SignalOutput::Migrate(_))));
     bench.signal.fail_migration("refused");
     assert_rejoins(bench.drain());
     assert!(bench.fresh.is_empty());

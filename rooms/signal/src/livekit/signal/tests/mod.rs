@@ -34,9 +34,9 @@ struct Bench {
     signal: Signal,
     now: Moment,
     sent: Vec<Response>,
-    reported: Vec<Message>,
+    reported: Vec<SessionMessage>,
     fresh: Vec<Token>,
-    rest: Vec<Output>,
+    rest: Vec<SignalOutput>,
 }
 
 impl Bench {
@@ -55,7 +55,7 @@ impl Bench {
             ..Profile::default()
         };
         change(&mut profile);
-        let joined = Joined {
+        let joined = JoinedSession {
             participant: fixtures::participant("ada", &[]),
             room: fixtures::room("standup"),
             others: vec![fixtures::participant("bob", &[("TR_bob", Source::Camera)]).into()],
@@ -106,13 +106,13 @@ impl Bench {
         (self.sent, self.reported, self.fresh, self.rest) = Default::default();
         while let Some(output) = self.signal.poll_output() {
             match output {
-                Output::Send(response) => self.sent.push(*response),
-                Output::Frame(frame) => self.sent.push(decode(frame)),
-                Output::Join { response, others } => {
+                SignalOutput::Send(response) => self.sent.push(*response),
+                SignalOutput::Frame(frame) => self.sent.push(decode(frame)),
+                SignalOutput::Join { response, others } => {
                     self.sent.push(decode(roster_frames::join(&response, &others)));
                 }
-                Output::Node(message) => self.reported.push(*message),
-                Output::Refresh(token) => self.fresh.push(*token),
+                SignalOutput::Node(message) => self.reported.push(*message),
+                SignalOutput::Refresh(token) => self.fresh.push(*token),
                 other => self.rest.push(other),
             }
         }
@@ -144,7 +144,7 @@ impl Bench {
     }
 
     fn is_over(&self) -> bool {
-        matches!(self.rest.last(), Some(Output::End))
+        matches!(self.rest.last(), Some(SignalOutput::End))
     }
 }
 
@@ -212,7 +212,7 @@ fn what_came_with_the_join_is_handled_after_join_and_in_order() {
     assert!(matches!(bench.said(), Response::Join(_)));
     assert!(matches!(
         bench.reported.as_slice(),
-        [Message::Publish(_), Message::Offer { request: 1, .. }]
+        [SessionMessage::Publish(_), SessionMessage::Offer { request: 1, .. }]
     ));
 }
 
@@ -236,7 +236,9 @@ fn offers_are_passed_with_their_sending_sections_and_answered_with_their_id() {
     bench.request(add_track("cam"));
     let sdp = "v=0\nm=video 9 X 96\na=mid:3\na=sendonly\na=msid:s cam\n";
     bench.request(offer(7, sdp));
-    let [Message::Offer { request: 7, sending, .. }] = bench.reported.as_slice() else { panic!() };
+    let [SessionMessage::Offer { request: 7, sending, .. }] = bench.reported.as_slice() else {
+        panic!()
+    };
     assert_eq!(sending, &[(Mid::new("3").unwrap(), "cam".to_owned(), MediaKind::Video)]);
     let section = |mid, outbound| Section {
         mid: Mid::new(mid).unwrap(),
@@ -260,7 +262,7 @@ fn our_offers_are_numbered_upwards() {
         assert!(matches!(bench.said(), Response::Offer(o) if o.id == id && o.r#type == "offer"));
     }
     bench.request(Request::Answer(pb::SessionDescription::default()));
-    assert!(matches!(bench.reported.as_slice(), [Message::Answer { .. }]));
+    assert!(matches!(bench.reported.as_slice(), [SessionMessage::Answer { .. }]));
 }
 
 #[test]
@@ -282,7 +284,7 @@ fn candidates_go_to_the_connection_they_name_and_ends_are_not_passed_on() {
         let mut bench = Bench::up(|profile| profile.single_pc = single);
         bench.request(trickle(json, target));
         assert!(
-            matches!(bench.reported.as_slice(), [Message::Candidate { pc, .. }] if *pc == expected)
+            matches!(bench.reported.as_slice(), [SessionMessage::Candidate { pc, .. }] if *pc == expected)
         );
         assert!(bench.request(trickle(r#"{"candidate":""}"#, target)).reported.is_empty());
         assert!(bench.request(trickle("no json", target)).reported.is_empty());
@@ -293,7 +295,9 @@ fn candidates_go_to_the_connection_they_name_and_ends_are_not_passed_on() {
 fn a_track_is_announced_accepted_muted_and_ended() {
     let mut bench = Bench::up(|_| ());
     bench.request(add_track("cam"));
-    assert!(matches!(bench.reported.as_slice(), [Message::Publish(intent)] if intent.cid == "cam"));
+    assert!(
+        matches!(bench.reported.as_slice(), [SessionMessage::Publish(intent)] if intent.cid == "cam")
+    );
     let publication = fixtures::publication("TR_cam", Source::Camera);
     bench.event(SessionEvent::Published { cid: "cam".to_owned(), publication });
     let Response::TrackPublished(published) = bench.said() else { panic!() };
@@ -302,7 +306,7 @@ fn a_track_is_announced_accepted_muted_and_ended() {
         ("cam", "TR_cam")
     );
     bench.request(Request::Mute(pb::MuteTrackRequest { sid: "TR_cam".to_owned(), muted: true }));
-    assert!(matches!(bench.reported.as_slice(), [Message::Mute { muted: true, .. }]));
+    assert!(matches!(bench.reported.as_slice(), [SessionMessage::Mute { muted: true, .. }]));
     bench.event(SessionEvent::Muted { track: "TR_cam".into(), muted: true });
     assert!(matches!(bench.said(), Response::Mute(mute) if mute.muted));
     bench.event(SessionEvent::Unpublished { track: "TR_cam".into() });
@@ -348,7 +352,7 @@ fn only_a_host_publishes_the_whiteboard() {
         profile.token.video.get_or_insert_default().room_admin = Some(true);
     });
     host.request(named("stoa.board"));
-    assert!(matches!(host.reported.as_slice(), [Message::Publish(_)]));
+    assert!(matches!(host.reported.as_slice(), [SessionMessage::Publish(_)]));
 }
 
 #[test]
@@ -357,7 +361,7 @@ fn a_second_announcement_of_a_sent_track_is_queued_and_has_its_turn() {
     bench.publish("cam", "TR_1");
     assert_eq!(bench.request(add_track("cam")).reason(), Reason::Queued);
     bench.event(SessionEvent::Unpublished { track: "TR_1".into() });
-    assert!(matches!(bench.reported.as_slice(), [Message::Publish(_)]));
+    assert!(matches!(bench.reported.as_slice(), [SessionMessage::Publish(_)]));
 }
 
 #[test]
@@ -394,7 +398,7 @@ fn subscriptions_name_tracks_in_either_list() {
         }],
         subscribe: true,
     }));
-    let [Message::Subscribe { tracks, subscribed: true }] = bench.reported.as_slice() else {
+    let [SessionMessage::Subscribe { tracks, subscribed: true }] = bench.reported.as_slice() else {
         panic!()
     };
     assert_eq!(tracks.iter().map(TrackSid::as_str).collect::<Vec<_>>(), ["TR_a", "TR_b"]);
@@ -421,7 +425,7 @@ fn a_view_is_by_size_where_one_is_given_and_by_quality_otherwise() {
     for (request, expected) in table {
         let mut bench = Bench::up(|_| ());
         bench.request(Request::TrackSetting(request));
-        let [Message::View { settings, .. }] = bench.reported.as_slice() else { panic!() };
+        let [SessionMessage::View { settings, .. }] = bench.reported.as_slice() else { panic!() };
         assert_eq!(*settings, expected);
     }
 }
@@ -439,7 +443,7 @@ fn an_audience_is_by_identity_or_by_session() {
         all_participants: false,
         track_permissions: vec![entry("bob", true), entry("eve", false), entry("", true)],
     }));
-    let [Message::SetAudience { audience: Audience::Only(named), by_session }] =
+    let [SessionMessage::SetAudience { audience: Audience::Only(named), by_session }] =
         bench.reported.as_slice()
     else {
         panic!("{:?}", bench.reported)
@@ -467,7 +471,7 @@ fn changes_of_its_own_description_are_always_answered() {
     for (protocol, result, expected) in table {
         let mut bench = Bench::up(|profile| profile.protocol = protocol);
         bench.request(Request::UpdateMetadata(update.clone()));
-        let [Message::Update { request, name, metadata: None, attributes }] =
+        let [SessionMessage::Update { request, name, metadata: None, attributes }] =
             bench.reported.as_slice()
         else {
             panic!()
@@ -619,7 +623,7 @@ fn a_track_whose_section_is_refused_ends_in_whatever_order_it_came() {
     bench.request(offer(1, sdp));
     bench.event(answer());
     assert!(
-        matches!(bench.reported.as_slice(), [Message::Unpublish { track }] if track.as_str() == "TR_cam")
+        matches!(bench.reported.as_slice(), [SessionMessage::Unpublish { track }] if track.as_str() == "TR_cam")
     );
     bench.event(SessionEvent::Unpublished { track: "TR_cam".into() });
     assert!(matches!(bench.said(), Response::TrackUnpublished(_)));
@@ -629,7 +633,7 @@ fn a_track_whose_section_is_refused_ends_in_whatever_order_it_came() {
     bench.event(answer());
     assert!(bench.reported.is_empty());
     bench.publish("cam", "TR_cam");
-    assert!(matches!(bench.reported.as_slice(), [Message::Unpublish { .. }]));
+    assert!(matches!(bench.reported.as_slice(), [SessionMessage::Unpublish { .. }]));
 }
 
 #[test]
@@ -644,7 +648,7 @@ fn the_node_is_told_of_a_client_that_wants_no_pauses() {
     let reported = |never_pauses| {
         let mut bench = Bench::new(|profile| profile.never_pause_video = never_pauses);
         bench.connect();
-        bench.reported.iter().any(|message| matches!(message, Message::DisableVideoPause))
+        bench.reported.iter().any(|message| matches!(message, SessionMessage::DisableVideoPause))
     };
     assert!(reported(true) && !reported(false));
 }
