@@ -41,7 +41,7 @@ const EXEMPTIONS: &[(&str, CatchUp)] = &[
     // Streams are soft state, and their viewers never wait for the log.
     ("/live/*", CatchUp::Never),
     ("/v1/edge/*", CatchUp::Never),
-    ("GET /v1/streams/{stream}/card", CatchUp::Never),
+    ("GET /v1/streams/{stream}/details", CatchUp::Never),
     ("POST /v1/streams/{stream}/pass", CatchUp::Never),
     ("GET /v1/rooms/{room}/audience", CatchUp::Never),
     // Stored media.

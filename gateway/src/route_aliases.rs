@@ -1,14 +1,20 @@
 //! Released routes that have a better name today. A request for one is routed as one for the
-//! current path, and the OpenAPI document lists it as deprecated.
+//! current path, and the OpenAPI document lists it as deprecated. The path changes before any
+//! route is matched, so roles, the audit log and catching up know only the current one.
 
 /// Released paths and their current names. Parameters stand in the same order in both.
-pub(crate) const ROUTE_ALIASES: [(&str, &str); 6] = [
+pub(crate) const ROUTE_ALIASES: [(&str, &str); 11] = [
     ("/v1/rooms/{room}/bypass", "/v1/rooms/{room}/egress"),
     ("/v1/rooms/{room}/bypass/{id}", "/v1/rooms/{room}/egress/{id}"),
     ("/v1/lives", "/v1/streams"),
     ("/v1/lives/{stream}", "/v1/streams/{stream}"),
     ("/v1/lives/{stream}/pass", "/v1/streams/{stream}/pass"),
     ("/v1/recordings/running/{stream}", "/v1/streams/{stream}/recording"),
+    ("/v1/rooms/{room}/door", "/v1/rooms/{room}/admission"),
+    ("/v1/rooms/{room}/live/restraints", "/v1/rooms/{room}/live/mutes-and-bans"),
+    ("/v1/streams/{stream}/card", "/v1/streams/{stream}/details"),
+    ("/v1/stream-cards", "/v1/stream-details"),
+    ("/v1/trail", "/v1/audit-log"),
 ];
 
 /// The current form of a request's path; `None`: it is no released alias.
@@ -43,7 +49,7 @@ mod tests {
             ("/v1/rooms/a%2Fb/bypass/EG_1", "/v1/rooms/a%2Fb/egress/EG_1"),
             ("/v1/lives", "/v1/streams"),
             ("/v1/lives/lives/pass", "/v1/streams/lives/pass"),
-            ("/v1/recordings/running/film", "/v1/streams/film/recording"),
+            ("/v1/recordings/running/talk", "/v1/streams/talk/recording"),
         ] {
             assert_eq!(current_path(released).as_deref(), Some(current));
         }

@@ -122,7 +122,7 @@ pub enum ConfigError {
     #[error("operators.session_h is {0}, allowed are 1 to {SESSION_H_MAX}")]
     SessionLength(u32),
     /// The retention is out of range.
-    #[error("operators.trail_days is {0}, allowed are 0 to {AUDIT_LOG_DAYS_MAX}")]
+    #[error("operators.audit_log_days is {0}, allowed are 0 to {AUDIT_LOG_DAYS_MAX}")]
     Retention(u32),
     /// The issuer is missing, or no URL that secrets may be sent to.
     #[error("operators.oidc.issuer must be an https URL, or an http URL of this machine")]

@@ -49,7 +49,7 @@ scenario(
     const link = await shownLink(teacher);
     await teacher.page.focus("dialog[open] [type=checkbox]");
     await teacher.page.keyboard.press("Space");
-    await until("the waiting room", async () => (await manage(shared.node, room, "GET", "door")).waitingRoom);
+    await until("the waiting room", async () => (await manage(shared.node, room, "GET", "admission")).waitingRoom);
     await inspect(teacher, "invite");
     await teacher.page.keyboard.press("Escape");
 
@@ -189,7 +189,7 @@ extended(
   async ({ room, later }) => {
     const service = new RoomServiceClient(shared.node.http, KEY, SECRET);
     await service.createRoom({ name: room, maxParticipants: 2 });
-    await manage(shared.node, room, "PATCH", "door", { waitingRoom: true });
+    await manage(shared.node, room, "PATCH", "admission", { waitingRoom: true });
     const { url } = await inviteLink(shared.node, room, "guest");
     const teacher = later(await attend((await inviteLink(shared.node, room, "host")).url, "teacher"));
     const [first, second] = [later(await attend(url, "pupil-1")), later(await attend(url, "pupil-2"))];
@@ -208,7 +208,7 @@ extended(
 
     await teacher.press("Denied or removed");
     await teacher.press("Admit pupil-2");
-    await until("the admission", async () => (await manage(shared.node, room, "GET", "door")).denied === undefined);
+    await until("the admission", async () => (await manage(shared.node, room, "GET", "admission")).denied === undefined);
     await second.press("Join");
     await second.reads("The room is full.");
 
@@ -237,7 +237,7 @@ extended(
     const isHost = ({ page }) =>
       page.evaluate(async (room) => {
         const headers = { authorization: `Bearer ${window.stoa.room.engine.token}` };
-        return (await fetch(`/v1/rooms/${room}/door`, { headers })).ok;
+        return (await fetch(`/v1/rooms/${room}/admission`, { headers })).ok;
       }, room);
 
     const teacher = later(await attend(`${node.http}/?room=${room}`, "teacher"));

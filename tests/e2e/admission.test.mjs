@@ -111,7 +111,7 @@ scenario("one link gives each guest an own identity, until it is revoked", share
 
 scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, async ({ room, later }) => {
   const { node } = shared;
-  const admission = (change) => manage(node, room, change ? "PATCH" : "GET", "door", change);
+  const admission = (change) => manage(node, room, change ? "PATCH" : "GET", "admission", change);
   const decide = (identity, admitted) => manage(node, room, "PATCH", `visitors/${identity}`, { admitted });
   const [pupil, encoder, viewer, late] = await Promise.all(
     ["pupil-1", "encoder", "viewer", "late"].map((name) => joinToken(room, name)),
@@ -128,7 +128,7 @@ scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, a
   const own = await rest(node, "PATCH", `/rooms/${room}/visitors/pupil-1`, { token: pupil, body: { admitted: true } });
   assert.equal(own.body.name, "GrantMissing");
   assert.equal(
-    (await rest(node, "PATCH", `/rooms/${room}/door`, { token: await adminToken(room), body: { shut: true } })).status,
+    (await rest(node, "PATCH", `/rooms/${room}/admission`, { token: await adminToken(room), body: { shut: true } })).status,
     400,
   );
 

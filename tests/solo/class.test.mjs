@@ -130,7 +130,7 @@ scenario(
 
     // The pupils wait until the teacher admits them.
     const guests = await inviteLink(first, room, "guest");
-    await manage(first, room, "PATCH", "door", { waitingRoom: true });
+    await manage(first, room, "PATCH", "admission", { waitingRoom: true });
     const teacher = later(
       await Attendee.open(chromium, at(balancer, await inviteLink(first, room, "host")), "teacher", {
         join: 1,

@@ -25,7 +25,7 @@ use tokio::time::Instant;
 use super::request::RestRequest;
 use crate::{GatewayState, api::viewing::Viewer, viewer_tokens as tokens};
 
-const DETAILS: &str = "/v1/streams/{stream}/card";
+const DETAILS: &str = "/v1/streams/{stream}/details";
 /// Streams in a page of the list.
 const PAGE_STREAMS: usize = 200;
 
@@ -43,21 +43,21 @@ const PUT: Operation = Operation::new(
     ("PUT", DETAILS),
     Some("StreamCardSpec"),
     "StreamCardSpec",
-    "Writes a stream's card; absent fields are unchanged. Needs roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME.",
+    "Writes a stream's details; absent fields are unchanged. Needs roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME.",
 );
 const REMOVE: Operation = Operation::new(
     ("DELETE", DETAILS),
     None,
     "Done",
-    "Removes a stream's card with its chat and its reminders. Needs the same as writing it.",
+    "Removes a stream's details with its chat and its reminders. Needs the same as writing them.",
 );
 const LIST: Operation = Operation {
     query: &["cursor"],
     ..Operation::new(
-        ("GET", "/v1/stream-cards"),
+        ("GET", "/v1/stream-details"),
         None,
         "StreamCards",
-        "Lists the cards of streams. Needs roomRecord for all rooms.",
+        "Lists the details of streams. Needs roomRecord for all rooms.",
     )
 };
 

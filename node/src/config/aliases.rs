@@ -7,7 +7,7 @@ use figment::{
 };
 
 /// Released keys and their current names. All have the form `section.key`.
-const ALIASES: [(&str, &str); 7] = [
+const ALIASES: [(&str, &str); 8] = [
     ("rtc.silent_after_s", "rtc.track_timeout_s"),
     ("rtc.gone_after_s", "rtc.participant_timeout_s"),
     ("live.pull_inside", "live.pull_private_networks"),
@@ -15,6 +15,7 @@ const ALIASES: [(&str, &str); 7] = [
     ("live.mixes_per_key", "egress.active_per_key"),
     ("live.minutes_per_key", "egress.minutes_per_key"),
     ("live.images", "egress.images"),
+    ("operators.trail_days", "operators.audit_log_days"),
 ];
 
 /// A source of configuration with its released keys renamed. Each source is renamed before they

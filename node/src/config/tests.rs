@@ -149,10 +149,12 @@ fn a_key_that_goes_on_where_the_given_one_ends_is_the_nearest() {
 #[test]
 fn a_released_key_sets_what_its_current_name_sets() {
     let released = "[rtc]\nsilent_after_s = 2\ngone_after_s = 3\n[live]\npull_inside = true\n\
-        mixer = 'a'\nmixes_per_key = 4\nminutes_per_key = 5\nimages = 'b'";
+        mixer = 'a'\nmixes_per_key = 4\nminutes_per_key = 5\nimages = 'b'\n\
+        [operators]\ntrail_days = 6";
     let current = "[rtc]\ntrack_timeout_s = 2\nparticipant_timeout_s = 3\n\
         [live]\npull_private_networks = true\n\
-        [egress]\nworker = 'a'\nactive_per_key = 4\nminutes_per_key = 5\nimages = 'b'";
+        [egress]\nworker = 'a'\nactive_per_key = 4\nminutes_per_key = 5\nimages = 'b'\n\
+        [operators]\naudit_log_days = 6";
     let [released, current] = [released, current].map(|text| load(text).unwrap());
     assert_eq!(released.changes(&current).unwrap(), [""; 0]);
     assert_eq!((released.rtc.track_timeout_s, released.egress.active_per_key), (2, 4));

@@ -24,7 +24,7 @@ const EXEMPT: [&str; 31] = [
     "/whep/*",
     "/rtc*",
     // What viewers poll.
-    "/v1/streams/{stream}/card",
+    "/v1/streams/{stream}/details",
     "/v1/streams/{stream}/pass",
     "/v1/rooms/{room}/audience",
     // These catch up once they know their caller.

@@ -19,7 +19,7 @@ const LIMIT_MAX: usize = 1_000;
 const LIST: Operation = Operation {
     query: &["actor", "kind", "outcome", "text", "since", "until", "before", "limit"],
     ..Operation::new(
-        ("GET", "/v1/trail"),
+        ("GET", "/v1/audit-log"),
         None,
         "TrailEntries",
         "Lists who did what through console and API, the newest first. Needs nodeAdmin.",

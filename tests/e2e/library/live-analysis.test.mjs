@@ -68,7 +68,7 @@ async function encoder(node, stream) {
 
 /** Gives a stream a chat, and viewers in it who are spread over the nodes. */
 async function audience(nodes, stream, count, later) {
-  await (await recorder(nodes[0])).ask("PUT", `/v1/streams/${stream}/card`, { title: "Show", chat: true });
+  await (await recorder(nodes[0])).ask("PUT", `/v1/streams/${stream}/details`, { title: "Show", chat: true });
   const room = `stoa.stream.${stream}`;
   const viewers = [];
   for (let number = 0; number < count; number += 1) {

@@ -40,7 +40,7 @@ scenario(
   shared,
   async ({ room: stream, later }) => {
     const { node } = shared;
-    const path = `/streams/${stream}/card`;
+    const path = `/streams/${stream}/details`;
     const details = { title: "Evening talk", description: "About tides", startsAt: "1900000000000" };
     const host = await hostToken(stream);
     const backEnd = await token({ roomRecord: true });
@@ -61,7 +61,7 @@ scenario(
       assert.match(refused.body.detail, cause);
     }
     assert.deepEqual(await putDetails(node, stream, details), details);
-    assert.deepEqual((await ok(node, "GET", "/stream-cards", { token: backEnd })).cards[stream], details);
+    assert.deepEqual((await ok(node, "GET", "/stream-details", { token: backEnd })).cards[stream], details);
 
     for (const query of ["", signature("other")])
       assert.equal((await rest(node, "GET", `${path}?${query}`)).status, 403);
@@ -154,7 +154,7 @@ extended(
     const moderation = { token: await hostToken(stream) };
     const who = { who: rude.pass.identity, guest: true };
     await ok(first, "POST", `/rooms/${roomOf(stream)}/live/deletions`, { ...moderation, body: { ...who, at } });
-    await ok(first, "PUT", `/rooms/${roomOf(stream)}/live/restraints`, {
+    await ok(first, "PUT", `/rooms/${roomOf(stream)}/live/mutes-and-bans`, {
       ...moderation,
       body: { ...who, forMs: 600_000 },
     });

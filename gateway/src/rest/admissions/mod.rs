@@ -31,7 +31,7 @@ use crate::GatewayState;
 /// Most people in the list of those who are kept out. Hosts' pages ask for it every few seconds.
 const DENIED_LISTED_MAX: usize = 500;
 
-const ADMISSION: &str = "/v1/rooms/{room}/door";
+const ADMISSION: &str = "/v1/rooms/{room}/admission";
 const VISITOR: &str = "/v1/rooms/{room}/visitors/{identity}";
 
 const SHOW: Operation = Operation::new(

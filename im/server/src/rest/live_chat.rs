@@ -48,7 +48,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
     },
     Operation {
         method: "PUT",
-        path: "/v1/rooms/{room}/live/restraints",
+        path: "/v1/rooms/{room}/live/mutes-and-bans",
         request: Some("LiveRestrain"),
         answer: "Done",
         summary: "Temporarily mutes or bans a user in a live chat. For back ends, and for tokens with roomAdmin for the room.",
@@ -93,7 +93,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
 pub(super) fn router() -> Router<Chat> {
     Router::new()
         .route("/v1/rooms/{room}/live/messages", post(send_message))
-        .route("/v1/rooms/{room}/live/restraints", put(restrict))
+        .route("/v1/rooms/{room}/live/mutes-and-bans", put(restrict))
         .route("/v1/rooms/{room}/live/deletions", post(delete_messages))
         .route("/v1/rooms/{room}/live", get(show).delete(end))
 }

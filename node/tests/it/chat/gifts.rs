@@ -10,7 +10,7 @@ use crate::harness::{
 
 const GIFTS: &str = "/v1/rooms/show/live/gifts";
 const ENVELOPES: &str = "/v1/rooms/show/live/envelopes";
-const MUTES_AND_BANS: &str = "/v1/rooms/show/live/restraints";
+const MUTES_AND_BANS: &str = "/v1/rooms/show/live/mutes-and-bans";
 
 async fn join(members: &[&ChatSocket]) {
     for member in members {

@@ -188,7 +188,7 @@ fn a_back_end_mutes_and_bans_a_user_of_another_node() {
     simulate(async |world| {
         let [first, second, third] = world.cluster(json!({})).await;
         let restrict =
-            |restriction| second.backend().put(&format!("{LIVE}/restraints"), restriction);
+            |restriction| second.backend().put(&format!("{LIVE}/mutes-and-bans"), restriction);
         let mute = json!({ "who": "eve", "forMs": "600000" });
         assert_eq!(restrict(mute.clone()).await.status, 404, "nobody is there yet");
         let [ada] = online(&first, ["ada"]).await;

@@ -107,12 +107,12 @@ fn the_audit_log_is_filtered_and_paged_and_a_bad_query_names_its_field() {
         assert_eq!(read_audit_log(&node, "actor=night&outcome=denied").await, entries[1..=1]);
         let by_text = format!("text=USER%3Dpupil-1&until={}", newest_at + 1);
         assert_eq!(read_audit_log(&node, &by_text).await, entries[3..=3]);
-        let page = installer(&node).get("/v1/trail?actor=night&limit=3").ok().await;
+        let page = installer(&node).get("/v1/audit-log?actor=night&limit=3").ok().await;
         let rest = format!("actor=night&before={}", page["next"].as_str().unwrap());
         assert_eq!(read_audit_log(&node, &rest).await, entries[6..]);
 
         for query in ["kind=robot", "since=today", "limit=0", "before=1", "outcme=done"] {
-            let refusal = installer(&node).get(&format!("/v1/trail?{query}")).await;
+            let refusal = installer(&node).get(&format!("/v1/audit-log?{query}")).await;
             let (field, _) = query.split_once('=').unwrap();
             let detail = refusal.json["detail"].as_str().unwrap();
             assert!(detail.contains(&format!("{field}: ")), "{detail}");
@@ -175,7 +175,7 @@ fn an_entry_tells_what_was_decided_and_whom_it_hit() {
         node.user("pupil-1").post("/v1/groups", group).ok().await;
         let night = sign_in(&node, "night").await;
 
-        night.patch("/v1/rooms/hall/door", json!({ "waiting_room": true })).await;
+        night.patch("/v1/rooms/hall/admission", json!({ "waiting_room": true })).await;
         night
             .patch("/v1/rooms/hall/visitors/a%20admitted=true", json!({ "admitted": false }))
             .await;

@@ -1,5 +1,6 @@
 //! Operators: their sessions, their roles and the audit log.
 
+mod aliases;
 mod audit_log;
 mod provider;
 mod refusals;
@@ -40,6 +41,6 @@ async fn sign_in(node: &Node, name: &str) -> Client {
 
 /// The entries of the audit log that a query finds, the newest first.
 async fn read_audit_log(node: &Node, query: &str) -> Vec<Value> {
-    let page = installer(node).get(&format!("/v1/trail?{query}")).ok().await;
+    let page = installer(node).get(&format!("/v1/audit-log?{query}")).ok().await;
     page["entries"].as_array().cloned().unwrap_or_default()
 }

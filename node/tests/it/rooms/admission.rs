@@ -148,7 +148,7 @@ fn a_link_does_not_undo_a_removal_by_the_server_api() {
 fn an_admission_holds_on_every_node_and_after_the_loss_of_the_one_that_gave_it() {
     simulate(async |world| {
         let [first, second, third] = world.cluster(json!({})).await;
-        manage(&first, "PATCH", "door", json!({ "waitingRoom": true })).await;
+        manage(&first, "PATCH", "admission", json!({ "waitingRoom": true })).await;
         let [admitted, waiting] =
             LinkBearer::invite(&second, "guest", ["pupil-1", "pupil-2"]).await;
 
@@ -168,7 +168,7 @@ fn an_admission_holds_on_every_node_and_after_the_loss_of_the_one_that_gave_it()
         assert_eq!(waiting.knock(&second).await["state"], "waiting");
 
         waiting.request(&third, true).ok().await;
-        let admission = manage(&second, "GET", "door", Value::Null).await;
+        let admission = manage(&second, "GET", "admission", Value::Null).await;
         assert_eq!(admission, json!({ "waitingRoom": true }));
         first.cut_off(false);
     });

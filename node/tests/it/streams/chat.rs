@@ -9,7 +9,7 @@ use crate::harness::{ChatSocket, Client, Node, Request, SECOND, World, pass, sim
 
 const ROOM: &str = "stoa.stream.show";
 const DELETIONS: &str = "/v1/rooms/stoa.stream.show/live/deletions";
-const MUTES_AND_BANS: &str = "/v1/rooms/stoa.stream.show/live/restraints";
+const MUTES_AND_BANS: &str = "/v1/rooms/stoa.stream.show/live/mutes-and-bans";
 
 /// A node whose viewers need a signature.
 async fn start(world: &World) -> Node {
@@ -22,7 +22,7 @@ fn host_of(node: &Node, stream: &str) -> Client {
 }
 
 async fn set_chat(node: &Node, has_chat: bool) {
-    host_of(node, "show").put("/v1/streams/show/card", json!({ "chat": has_chat })).ok().await;
+    host_of(node, "show").put("/v1/streams/show/details", json!({ "chat": has_chat })).ok().await;
 }
 
 fn ask_for_pass(node: &Node, name: &str) -> Request {

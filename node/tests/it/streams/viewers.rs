@@ -41,9 +41,9 @@ async fn make_ingress(host: &Client, identity: &str) -> String {
 fn a_viewer_chats_in_a_hidden_stream_without_learning_its_name() {
     simulate(async |world| {
         let node = start(world, json!({ "allow": true, "stream": "hidden" })).await;
-        back_end(&node).put("/v1/streams/hidden/card", json!({ "chat": true })).ok().await;
+        back_end(&node).put("/v1/streams/hidden/details", json!({ "chat": true })).ok().await;
 
-        let path = format!("/v1/streams/ticket-1/card?{}", signature("ticket-1"));
+        let path = format!("/v1/streams/ticket-1/details?{}", signature("ticket-1"));
         let details = node.anonymous().get(&path).ok().await;
         let one_pass = get_pass(&node, "ticket-1").await;
         assert_eq!(details["room"], one_pass["room"]);
@@ -53,7 +53,7 @@ fn a_viewer_chats_in_a_hidden_stream_without_learning_its_name() {
         pass(SECOND).await;
         assert_eq!(other.texts(), json!(["hello"]));
 
-        back_end(&node).delete("/v1/streams/hidden/card").ok().await;
+        back_end(&node).delete("/v1/streams/hidden/details").ok().await;
         one.socket.push("liveEnded", |_| true).await;
         let tokens =
             [&one_pass["token"], &details["reminderToken"]].map(|it| claims_of(string(it)));
@@ -67,7 +67,7 @@ fn a_ban_of_a_viewer_ends_its_pass_and_its_ingress() {
     for viewer in ["viewer=eve", "address=203.0.113.7"] {
         simulate(async move |world| {
             let node = start(world, json!({ "allow": true, "viewer": "eve" })).await;
-            back_end(&node).put("/v1/streams/show/card", json!({ "chat": true })).ok().await;
+            back_end(&node).put("/v1/streams/show/details", json!({ "chat": true })).ok().await;
             let eve = node.anonymous().with_address("203.0.113.7");
             let path = format!("/v1/streams/show/pass?{}", signature("show"));
             let seat = ChatSeat::with_pass(&node, &eve.post(&path, json!({})).ok().await).await;
@@ -96,7 +96,7 @@ fn a_ban_of_a_viewer_ends_its_pass_and_its_ingress() {
 fn a_pass_and_an_ingress_last_no_longer_than_the_right_to_play() {
     simulate(async |world| {
         let node = start(world, json!({ "allow": true, "lifetime": 120 })).await;
-        back_end(&node).put("/v1/streams/show/card", json!({ "chat": true })).ok().await;
+        back_end(&node).put("/v1/streams/show/details", json!({ "chat": true })).ok().await;
         let seat = ChatSeat::with_pass(&node, &get_pass(&node, "show").await).await;
         let host = node.anonymous().with_token(&host_token("party", "eve"));
         let ingress = make_ingress(&host, "tv").await;

@@ -246,7 +246,7 @@ async fn rooms(host: &Client) -> Vec<Case> {
     }
 
     vec![
-        Case::new("PATCH /v1/rooms/{room}/door", host, "/v1/rooms/hall/door")
+        Case::new("PATCH /v1/rooms/{room}/admission", host, "/v1/rooms/hall/admission")
             .first(json!({ "locked": true, "waitingRoom": true }))
             .second(json!({ "locked": false, "waitingRoom": false })),
         Case::new("PATCH /v1/rooms/{room}/board", host, "/v1/rooms/hall/board")
@@ -302,9 +302,7 @@ async fn egresses(backend: &Client) -> Vec<Case> {
 
     vec![
         case("PATCH /v1/rooms/{room}/egress", "/v1/rooms/hall/egress"),
-        case("PATCH /v1/rooms/{room}/bypass", "/v1/rooms/hall/bypass"),
         case("PATCH /v1/rooms/{room}/egress/{id}", &egress),
-        case("PATCH /v1/rooms/{room}/bypass/{id}", &egress.replace("/egress/", "/bypass/")),
         case("PUT /v1/streams/{stream}/mix", "/v1/streams/duel/mix")
             .first(json!({ "inputs": [{ "stream": "left" }], "output": first }))
             .second(json!({ "inputs": [{ "stream": "right" }], "output": second })),
@@ -328,8 +326,8 @@ fn streams(backend: &Client) -> Vec<Case> {
         of_stream,
         ban("PUT /v1/streams/{stream}/viewers/ban", "/v1/streams/show/viewers/ban?viewer=eve")
             .untried(&["coversRecordings"]),
-        Case::new("PUT /v1/streams/{stream}/card", backend, "/v1/streams/show/card")
-            .shown_at("/v1/stream-cards")
+        Case::new("PUT /v1/streams/{stream}/details", backend, "/v1/streams/show/details")
+            .shown_at("/v1/stream-details")
             .first(json!({
                 "title": "Talk", "description": "Tides", "startsAt": now_ms() + DAY_MS, "chat": true,
             }))

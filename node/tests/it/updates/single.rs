@@ -38,7 +38,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/assets/{id}/review",
     "PUT /v1/push/reminder",
     "PUT /v1/rooms/{room}/board/pages/{page}/elements/{id}",
-    "PUT /v1/rooms/{room}/live/restraints",
+    "PUT /v1/rooms/{room}/live/mutes-and-bans",
     // No route shows a visitor's two flags. `rooms::admission` tries each of them.
     "PATCH /v1/rooms/{room}/visitors/{identity}",
 ];

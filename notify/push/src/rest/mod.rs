@@ -76,19 +76,19 @@ const REMINDER_INFO: Operation = Operation::new(
     ("GET", REMINDER),
     None,
     "PushInfo",
-    "Returns the VAPID public key. Needs the reminderToken of a stream's card.",
+    "Returns the VAPID public key. Needs the reminderToken of a stream's details.",
 );
 const PUT_REMINDER: Operation = Operation::new(
     ("PUT", REMINDER),
     Some("PushTargetSpec"),
     "Done",
-    "Has a browser told once when a stream next begins. Needs the reminderToken of its card.",
+    "Has a browser told once when a stream next begins. Needs the reminderToken of its details.",
 );
 const WITHDRAW_REMINDER: Operation = Operation::new(
     ("POST", "/v1/push/reminder/withdraw"),
     Some("PushTargetSpec"),
     "Done",
-    "Removes the reminder with this endpoint. Needs the reminderToken of the stream's card.",
+    "Removes the reminder with this endpoint. Needs the reminderToken of the stream's details.",
 );
 
 /// A user's settings and targets as the routes show them, for the export of that person.

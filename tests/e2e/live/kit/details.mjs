@@ -27,5 +27,5 @@ export const roomOf = (stream) => `stoa.stream.${stream}`;
 export const hostToken = (stream) => token({ roomAdmin: true, room: roomOf(stream) }, { identity: "host" });
 
 export const putDetails = async (node, stream, body) =>
-  ok(node, "PUT", `/streams/${stream}/card`, { token: await hostToken(stream), body });
-export const readDetails = (node, stream) => ok(node, "GET", `/streams/${stream}/card?${signature(stream)}`);
+  ok(node, "PUT", `/streams/${stream}/details`, { token: await hostToken(stream), body });
+export const readDetails = (node, stream) => ok(node, "GET", `/streams/${stream}/details?${signature(stream)}`);

@@ -46,7 +46,7 @@ impl Meeting<'_> {
             return vec![Probe::new("a knock", is_accepted(status), holds)];
         };
 
-        let route = if credential.is_host { "door" } else { "audience" };
+        let route = if credential.is_host { "admission" } else { "audience" };
         let status = client.get(&format!("/v1/rooms/{room}/{route}")).await.status;
         let joins = is_accepted(validate(self.node, &credential.token).await);
         let mut probes = vec![

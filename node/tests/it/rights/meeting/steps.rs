@@ -226,7 +226,7 @@ impl<'a> Meeting<'a> {
 
     async fn switch_lock(&mut self) -> Option<String> {
         self.model.switch_lock();
-        self.manage("PATCH", "door", json!({ "locked": self.model.is_locked })).await;
+        self.manage("PATCH", "admission", json!({ "locked": self.model.is_locked })).await;
         Some(format!("locked: {}", self.model.is_locked))
     }
 
