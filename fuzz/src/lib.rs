@@ -62,7 +62,6 @@ pub mod vision;
 
 /// A fuzz target: its name, which is also the folder of its corpus, and what it does with bytes.
 pub struct Target {
-    /// The name.
     pub name: &'static str,
     /// Must return for any input.
     pub run: fn(&[u8]),

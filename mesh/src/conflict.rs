@@ -9,7 +9,6 @@ use proto::id::NodeId;
 pub enum LinkConflict {
     /// A second process claims the id of a node that is linked.
     Duplicate {
-        /// The id.
         node: NodeId,
         /// Where the second process is.
         address: SocketAddr,
@@ -23,7 +22,6 @@ pub enum LinkConflict {
     OtherCluster {
         /// The id that it claims.
         node: NodeId,
-        /// Where it is.
         address: SocketAddr,
     },
     /// This node has no other members, and somebody keeps calling it as if it had.

@@ -41,7 +41,6 @@ pub enum LinkError {
     /// The connection does not come up.
     #[error("node {} cannot be reached: {reason}", .node.0)]
     Unreachable {
-        /// Which node.
         node: NodeId,
         /// What the transport said.
         reason: String,

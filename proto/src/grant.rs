@@ -24,7 +24,6 @@ pub struct Permission {
     pub can_update_metadata: bool,
     /// Is not shown to others.
     pub hidden: bool,
-    /// Is a recorder.
     pub recorder: bool,
 }
 

@@ -32,13 +32,11 @@ pub const KEY_BYTES_MAX: usize = 128;
 /// An input into a room for a source that is not a room client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ingress {
-    /// This ingress.
     pub id: IngressId,
     /// What comes in.
     pub input: Input,
     /// The room and participant it publishes as.
     pub guest: IngressParticipant,
-    /// The state.
     pub state: State,
     /// Since when it is so.
     pub since: LogTime,
@@ -88,20 +86,11 @@ impl Ingress {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Input {
     /// A stream that an encoder sends to the ingest endpoint with its own stream key.
-    Encoder {
-        /// The key.
-        key: StreamKey,
-    },
+    Encoder { key: StreamKey },
     /// What a client publishes by WHIP with a key in place of a token.
-    Whip {
-        /// The key.
-        key: StreamKey,
-    },
+    Whip { key: StreamKey },
     /// A live stream, whenever it is sent.
-    Stream {
-        /// Its name.
-        name: StreamName,
-    },
+    Stream { name: StreamName },
     /// What another server has at a URL, once to its end. From feature level 4 on.
     Url {
         /// The URL, [sealed](Target::sealed).
@@ -109,7 +98,6 @@ pub enum Input {
     },
     /// A live stream, for as long as the maker of the ingress may play it. From feature level 5 on.
     ViewedStream {
-        /// Its name.
         name: StreamName,
         /// The maker as its viewer.
         access: Box<ViewerAccess>,

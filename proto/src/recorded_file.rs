@@ -22,7 +22,6 @@ pub struct RecordedFile {
     pub name: String,
     /// Its length in bytes.
     pub bytes: u64,
-    /// When it began.
     pub began_at: LogTime,
     /// Its length in milliseconds.
     pub duration_ms: u32,

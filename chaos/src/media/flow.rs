@@ -42,9 +42,7 @@ pub struct Sample {
     pub at: Instant,
     /// The estimate then.
     pub estimate: Bitrate,
-    /// What was sent.
     pub sent: Bitrate,
-    /// What arrived.
     pub arrived: Bitrate,
     /// The highest one-way delay of a delivered packet.
     pub delay: Duration,

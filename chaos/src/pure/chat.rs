@@ -16,7 +16,6 @@ use crate::{fault::Fault, rng::Rng};
 /// `state-chat` and its rows.
 #[derive(Clone, Debug, Default)]
 pub struct Chat {
-    /// Its rows.
     pub rows: Memory,
     at: LogTime,
 }

@@ -38,7 +38,6 @@ pub struct Transcript {
     pub keys: BTreeMap<(ConversationId, UserId, ClientKey), u64>,
     /// Accounts that were made.
     pub users: BTreeSet<UserId>,
-    /// Members by group.
     pub members: BTreeMap<GroupId, BTreeSet<UserId>>,
     /// Groups that are no more.
     pub dismissed: BTreeSet<GroupId>,

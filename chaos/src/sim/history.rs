@@ -23,7 +23,6 @@ pub enum Outcome {
 pub enum OperationKind {
     /// To append these words.
     Write {
-        /// The words.
         words: String,
         /// The result.
         outcome: Outcome,

@@ -37,7 +37,6 @@ pub(crate) struct Node {
     /// It has joined with `cluster.learner`.
     #[serde(default)]
     pub(crate) never_votes: bool,
-    /// It leads.
     pub(crate) leads: bool,
     /// The node that answers has a link to it, or is it.
     #[serde(default)]

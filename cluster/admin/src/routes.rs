@@ -57,7 +57,6 @@ pub struct Admin {
     pub cluster: ClusterHandle,
     /// Its `cluster.voters`.
     pub voters_max: usize,
-    /// Its process.
     pub process: Arc<Process>,
     /// Its figures and vitals, which are kept for as long as the routes exist.
     pub monitor: Arc<Monitor>,

@@ -24,21 +24,11 @@ pub struct Request {
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 pub enum Credential {
     /// A token, sent only to a server under the token's CA.
-    Token {
-        /// Its id.
-        id: [u8; 4],
-        /// Its secret.
-        secret: [u8; 16],
-    },
+    Token { id: [u8; 4], secret: [u8; 16] },
     /// A proof of the shared secret for this TLS session.
     Proof([u8; 32]),
     /// [`Self::Token`] from a node that never votes, and wants no CA key.
-    LearnerToken {
-        /// Its id.
-        id: [u8; 4],
-        /// Its secret.
-        secret: [u8; 16],
-    },
+    LearnerToken { id: [u8; 4], secret: [u8; 16] },
 }
 
 /// A node that wants an id.
@@ -66,7 +56,6 @@ impl Applicant {
 pub struct Response {
     /// Its own proof of the shared secret, if the client's was right.
     pub proof: Option<[u8; 32]>,
-    /// Its answer.
     pub answer: Answer,
 }
 
@@ -75,7 +64,6 @@ pub struct Response {
 pub enum Answer {
     /// The applicant has an id. The CA lets it make its certificate, and admit others later.
     Admitted {
-        /// The id.
         node: NodeId,
         /// The CA's certificate, PEM.
         certificate: String,
@@ -97,7 +85,6 @@ pub enum Answer {
     Refused(String),
     /// The applicant has an id and a certificate, and never votes.
     AdmittedAsLearner {
-        /// The id.
         node: NodeId,
         /// The CA's certificate, PEM.
         authority: String,

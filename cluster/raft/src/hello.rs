@@ -16,7 +16,6 @@ pub struct Hello {
     pub program: String,
     /// The lowest level that it can run.
     pub lowest: Level,
-    /// The highest.
     pub highest: Level,
     /// The level of its rows.
     pub level: Level,

@@ -80,7 +80,6 @@ pub enum Incompatible {
         "log entry {index} is unreadable ({reason}): run the newest program of the cluster here. Only if no node can read it, start every node with `stoa serve --skip-entry {index}`"
     )]
     Entry {
-        /// Its index.
         index: u64,
         /// What is wrong with it.
         reason: String,
@@ -90,7 +89,6 @@ pub enum Incompatible {
         "command {command} of the log panicked ({message}). If another node has got past it, only this one is at fault: run that node's program here, and delete cluster/store in the data folder, which is rebuilt. If every node stops at it, start every node with `stoa serve --skip-command {command}`"
     )]
     Panic {
-        /// The command.
         command: CommandName,
         /// The message of the panic.
         message: String,

@@ -102,7 +102,6 @@ pub enum ChangeError {
         "node {node} is not reached at {address}: does it run, with its certificate and cluster.join, and is that UDP port open? It stays listed without a vote: add it again, with another address if that was wrong, or remove it"
     )]
     NotReached {
-        /// The node.
         node: u16,
         /// Where it was looked for.
         address: String,

@@ -20,7 +20,6 @@ use crate::{
 /// The status of this node and its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// This node.
     pub node: NodeId,
     /// The leader, if it has a quorum, as far as this node knows.
     pub leader: Option<NodeId>,

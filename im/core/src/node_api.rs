@@ -95,7 +95,6 @@ pub enum Request {
 pub struct PeerMessage {
     /// To which node; `None`: to all others.
     pub to: Option<NodeId>,
-    /// The frame.
     pub frame: Bytes,
 }
 
@@ -117,12 +116,7 @@ pub enum NodeEvent {
     /// unknown.
     Skipped,
     /// A frame of another node's gateway.
-    FromPeer {
-        /// From which node.
-        from: NodeId,
-        /// The frame.
-        frame: Bytes,
-    },
+    FromPeer { from: NodeId, frame: Bytes },
     /// A link to another node came up.
     NodeUp(NodeId),
     /// A link to another node broke: its soft state is void.

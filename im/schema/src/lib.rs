@@ -4,7 +4,6 @@
 //! They are a separate crate because a megabyte of generated code would otherwise be compiled with
 //! every change of the gateway, and once more for its tests.
 #![expect(
-    missing_docs,
     clippy::allow_attributes_without_reason,
     clippy::large_enum_variant,
     clippy::use_self,

@@ -33,9 +33,7 @@ const REQUESTS_MAX: usize = 256;
 /// A device whose socket answered a ping.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectedDevice {
-    /// Its user.
     pub user: UserId,
-    /// The device.
     pub device: DeviceId,
     /// The time since it sent, read or typed on this socket; [`Duration::MAX`] for never.
     pub idle_for: Duration,

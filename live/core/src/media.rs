@@ -100,7 +100,6 @@ impl AudioCodec {
 /// Video decoder configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VideoConfig {
-    /// The codec.
     pub codec: VideoCodec,
     /// The codec's configuration record as MP4 and FLV carry it: the body of `avcC` (ISO/IEC
     /// 14496-15 5.3.3.1), `hvcC`, `av1C` or `vpcC`; empty for VP8. A publisher that says it
@@ -115,7 +114,6 @@ pub struct VideoConfig {
 /// Audio decoder configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AudioConfig {
-    /// The codec.
     pub codec: AudioCodec,
     /// AAC: the AudioSpecificConfig (ISO/IEC 14496-3 1.6.2.1). Opus: the identification header
     /// (RFC 7845 5.1), with its magic. A publisher that says it later sends an empty one
@@ -207,7 +205,6 @@ impl PcmFormat {
 /// Audio that must be transcoded to AAC before it becomes part of a stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LegacyAudio {
-    /// The codec.
     pub codec: LegacyCodec,
     /// When the first sample, or the first frame that begins in `data`, is heard, on the clock of
     /// the publisher's other frames. The same time as before says that this follows at once.

@@ -27,7 +27,6 @@ pub enum Layer {
 /// One whole frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MpegFrame {
-    /// Its layer.
     pub layer: Layer,
     /// When it is heard; `None`: right after the frame before.
     pub pts: Option<Time>,

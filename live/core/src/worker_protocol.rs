@@ -39,10 +39,7 @@ pub enum ToMixer {
     /// A track begins, or what is known of it changed.
     Track(TrackInfo),
     /// A track ended.
-    TrackEnded {
-        /// The track.
-        track: TrackKey,
-    },
+    TrackEnded { track: TrackKey },
     /// A packet of a track, in order of arrival.
     Rtp(Packet),
     /// An image that the next specs may name: PNG or JPEG.
@@ -60,12 +57,7 @@ pub enum ToMixer {
     /// End after what is in the encoder has been sent.
     Stop,
     /// An audio track that has just begun is heard on one channel.
-    Channel {
-        /// The track.
-        track: TrackKey,
-        /// The channel.
-        channel: Channel,
-    },
+    Channel { track: TrackKey, channel: Channel },
 }
 
 /// From a mixer to its node.
@@ -75,7 +67,6 @@ pub enum FromMixer {
     Unit(Unit),
     /// A decoder cannot go on without a key frame.
     Keyframe {
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
@@ -83,7 +74,6 @@ pub enum FromMixer {
     /// Which encodings of a track are of use: the smallest that fills its box; `None`: it is not
     /// seen.
     View {
-        /// The track.
         track: TrackKey,
         /// The largest of use.
         quality_max: Option<Quality>,
@@ -105,13 +95,11 @@ pub enum FromMixer {
 /// One RTP packet, decrypted, without its header extensions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Packet {
-    /// The track.
     pub track: TrackKey,
     /// Which encoding; each has sequence numbers and RTP time of its own.
     pub quality: Quality,
     /// Extended sequence number.
     pub seq: SeqNo,
-    /// RTP time.
     pub time: RtpTime,
     /// Marker bit: the last packet of a video frame.
     pub marker: bool,

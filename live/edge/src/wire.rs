@@ -101,7 +101,6 @@ struct PlayRules {
 /// What an edge says each second, for itself and for all edges behind it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// The edges.
     pub edges: Vec<EdgeStatus>,
     /// Their viewers together.
     pub audiences: Vec<AudienceSample>,

@@ -30,7 +30,6 @@ pub(crate) struct Streams {
     pulls: Pulls,
     pub(crate) target_guard: TargetGuard,
     buckets: Buckets,
-    /// This node.
     node: NodeId,
 }
 

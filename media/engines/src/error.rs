@@ -20,7 +20,6 @@ pub enum Error {
     UnknownModel {
         /// What was asked for.
         name: String,
-        /// What there is.
         choices: String,
     },
     /// No folder has a file, and it may not be downloaded.
@@ -61,12 +60,7 @@ pub enum Error {
     },
     /// A file or folder cannot be read or written.
     #[error("{}: {cause}", .path.display())]
-    Io {
-        /// Which.
-        path: PathBuf,
-        /// Why.
-        cause: io::Error,
-    },
+    Io { path: PathBuf, cause: io::Error },
 }
 
 impl Error {

@@ -28,7 +28,6 @@ use crate::{
 
 /// A change of the library. `asset` is an asset's id, unless it says otherwise.
 #[derive(Clone, Debug)]
-#[expect(missing_docs, reason = "the variants describe their fields")]
 pub enum Change {
     /// A new asset, in the state `uploading`. Without a change for two days it expires there.
     Create { id: String, scope: Scope, asset: NewAsset, source: AssetSource },

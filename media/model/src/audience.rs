@@ -13,7 +13,6 @@ pub const AUDIENCE_FILE: &str = "audience.json";
 pub struct AudienceTimeline {
     /// The length of an interval.
     pub interval: Seconds,
-    /// The likes.
     pub likes: Vec<u32>,
     /// The chat messages.
     pub messages: Vec<u32>,

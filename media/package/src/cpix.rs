@@ -27,7 +27,6 @@ pub struct KeyRequest {
     pub content_id: String,
     /// SPEKE 2, or else 1.
     pub is_version_2: bool,
-    /// The scheme.
     pub scheme: EncryptionScheme,
     /// The systems to signal.
     pub systems: Vec<DrmSystem>,

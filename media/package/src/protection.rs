@@ -43,9 +43,7 @@ pub struct Signalling {
 /// How a track is encrypted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Protection {
-    /// The scheme.
     pub scheme: EncryptionScheme,
-    /// The key.
     pub key: ContentKey,
     /// Whether players get the key itself: always with `aes128`, else by ClearKey.
     pub is_clear_key: bool,

@@ -15,7 +15,6 @@ const SAMPLE_OVERHEAD_BYTES: u64 = 32;
 /// A track and its segments.
 #[derive(Clone, Debug)]
 pub struct Stream {
-    /// The track.
     pub track: Track,
     pub(crate) segments: Vec<Segment>,
     target_ms: u64,

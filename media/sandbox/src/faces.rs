@@ -35,7 +35,6 @@ const PREFIX: &str = "faces:";
 pub struct Face {
     /// Its middle, from the left and from the top.
     pub middle: [f64; 2],
-    /// Its side.
     pub side: f64,
     /// How sure the detector is, from 1 up. A clear face has 10 or more.
     pub score: f64,

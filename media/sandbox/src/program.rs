@@ -9,13 +9,11 @@ const GIB: u64 = 1 << 30;
 pub struct Program {
     /// A path, or a name to find in `PATH`.
     pub path: PathBuf,
-    /// Its arguments.
     pub arguments: Vec<OsString>,
     /// Variables for its environment, which inherits none of the node's.
     pub environment: Vec<(&'static str, String)>,
     /// What it may read beside the system, its own installation and the workspace.
     pub readable: Vec<PathBuf>,
-    /// Its memory.
     pub memory_bytes_max: u64,
     /// The size of each file that it writes.
     pub file_bytes_max: u64,

@@ -32,7 +32,6 @@ pub struct StepWork<'a> {
 /// A result in the workspace.
 #[derive(Clone, Debug, Default)]
 pub struct MadeFile {
-    /// Where it is.
     pub path: PathBuf,
     /// Its path in the export's location, or its name in the library.
     pub name: String,

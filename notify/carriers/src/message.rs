@@ -151,7 +151,6 @@ pub struct Inbound {
     pub from: String,
     /// The number that it was sent to.
     pub to: String,
-    /// The text.
     pub text: String,
 }
 
@@ -164,10 +163,7 @@ pub enum LinkStatus {
     Up,
     /// The last attempt failed. SMPP and CMPP answer [`Outcome::NotSent`] at once until the next
     /// succeeds; HTTP tries every submission.
-    Down {
-        /// Why.
-        cause: String,
-    },
+    Down { cause: String },
 }
 
 impl fmt::Debug for Submission {

@@ -76,7 +76,6 @@ pub enum Environment {
 /// A target as a client describes it. Fields that its kind does not have are ignored.
 #[derive(Clone, Copy)]
 pub struct Registration<'a> {
-    /// The kind.
     pub kind: Kind,
     /// The endpoint's URL, or the token.
     pub address: &'a str,

@@ -102,7 +102,6 @@ pub enum AuthError {
     KeyNotPermitted {
         /// The API key.
         key: String,
-        /// The grant.
         grant: KeyGrant,
     },
 }

@@ -20,12 +20,10 @@ pub enum LogEvent {
     Applied {
         /// Its id, on the node that proposed it.
         id: Option<u64>,
-        /// Its outcome.
         outcome: Outcome,
     },
     /// A command of this node was not applied, or its outcome is unknown.
     Refused {
-        /// Its id.
         id: u64,
         /// The reason.
         error: NodeError,

@@ -34,7 +34,6 @@ impl MetricKind {
 /// A metric family.
 #[derive(Clone, Copy, Debug)]
 pub struct Metric {
-    /// Its name.
     pub name: &'static str,
     /// Its type.
     pub kind: MetricKind,

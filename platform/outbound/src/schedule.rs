@@ -20,7 +20,6 @@ const FAILED_RETRY_EVERY: Duration = Duration::from_millis(10);
 /// The right to send the first entries of a queue.
 #[derive(Debug)]
 pub struct Turn<Q> {
-    /// The queue.
     pub queue: Q,
     /// How many turns in a row failed before it.
     pub failures: u32,

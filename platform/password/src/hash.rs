@@ -63,7 +63,6 @@ pub enum PasswordHashError {
     TooCostly {
         /// The scheme's parameter.
         parameter: &'static str,
-        /// Its value.
         value: u64,
         /// Its highest allowed value.
         limit: u32,

@@ -38,7 +38,6 @@ pub enum EgressAction {
     Stop,
     /// Acquires the lease for a node. Does nothing if another claim came first.
     Claim {
-        /// Which node.
         node: NodeId,
         /// The epoch of the holder that it takes over from.
         instead_of: Option<u64>,
@@ -70,7 +69,6 @@ pub enum EgressAction {
     },
     /// A node will make no more files of it.
     FilesFinished {
-        /// The node.
         node: NodeId,
         /// Thumbnails that it took.
         thumbnails: Thumbnails,
@@ -98,7 +96,6 @@ pub struct Start {
     pub stream: StreamNaming,
     /// The API key on whose behalf it runs.
     pub account: String,
-    /// Its spec.
     pub spec: EgressSpec,
     /// What the account may use.
     pub quota: Quota,

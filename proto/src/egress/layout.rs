@@ -36,9 +36,7 @@ pub struct Region {
     pub x: u16,
     /// Upper edge.
     pub y: u16,
-    /// Width.
     pub width: u16,
-    /// Height.
     pub height: u16,
     /// Larger lies on top.
     pub z: u8,

@@ -36,7 +36,6 @@ pub fn is_off_air(stream: &str) -> bool {
 /// One room made into one stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Egress {
-    /// This egress.
     pub id: EgressId,
     /// What is mixed.
     pub room: RoomName,
@@ -44,11 +43,9 @@ pub struct Egress {
     pub stream: StreamName,
     /// The API key on whose behalf it runs.
     pub account: String,
-    /// Its spec.
     pub spec: EgressSpec,
     /// Rises with every change of `spec`; 1 at first.
     pub version: u32,
-    /// The state.
     pub state: EgressState,
     /// Since when it is so.
     pub since: LogTime,
@@ -99,9 +96,7 @@ pub enum EndReason {
 /// How the push to one target is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Push {
-    /// The state.
     pub state: PushState,
-    /// Since when.
     pub since: LogTime,
 }
 

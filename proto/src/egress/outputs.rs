@@ -39,7 +39,6 @@ pub struct File {
     pub name: String,
     /// Its length in bytes.
     pub bytes: u64,
-    /// When it began.
     pub began_at: LogTime,
     /// Its length in milliseconds.
     pub duration_ms: u32,
@@ -53,7 +52,6 @@ pub struct File {
 /// A summary of the thumbnails taken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thumbnails {
-    /// The count.
     pub count: u32,
     /// When the first was taken.
     pub first_at: LogTime,

@@ -25,22 +25,13 @@ pub enum Reject {
     },
     /// The egress is over.
     #[error("egress {egress} has ended")]
-    EgressEnded {
-        /// The egress.
-        egress: EgressId,
-    },
+    EgressEnded { egress: EgressId },
     /// Another egress is being sent under this name.
     #[error("the stream {stream} is live already")]
-    AlreadyLive {
-        /// The name.
-        stream: StreamName,
-    },
+    AlreadyLive { stream: StreamName },
     /// The name is kept for another room.
     #[error("the stream {stream} is reserved for another room")]
-    StreamReserved {
-        /// The name.
-        stream: StreamName,
-    },
+    StreamReserved { stream: StreamName },
     /// The account or the cluster has reached its egress limit.
     #[error("{limit} egresses exist, which is the limit")]
     TooManyEgresses {

@@ -23,12 +23,7 @@ pub enum Selection {
         screen_share: bool,
     },
     /// An audio track and a video track, of any participants.
-    Tracks {
-        /// The audio track.
-        audio: Option<TrackSid>,
-        /// The video track.
-        video: Option<TrackSid>,
-    },
+    Tracks { audio: Option<TrackSid>, video: Option<TrackSid> },
     /// One track, as it is sent.
     Track(TrackSid),
 }

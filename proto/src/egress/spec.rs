@@ -133,7 +133,6 @@ pub struct VideoSpec {
     pub bitrate: Bitrate,
     /// Time between key frames, 1..=5 s.
     pub keyframe_every: Duration,
-    /// Which encoder.
     pub encoder: Encoder,
 }
 
@@ -198,7 +197,6 @@ pub struct Canvas {
 pub struct Logo {
     /// The name of its file.
     pub image: String,
-    /// Where it is.
     pub corner: Corner,
     /// Its width in percent of the canvas's, 1..=100.
     pub width_percent: u8,
@@ -235,11 +233,8 @@ impl Canvas {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Colour {
-    /// Red.
     pub red: u8,
-    /// Green.
     pub green: u8,
-    /// Blue.
     pub blue: u8,
 }
 

@@ -35,7 +35,6 @@ pub struct Account {
     pub key: ClientKey,
     /// Its live logins, oldest first.
     pub sessions: Vec<SessionId>,
-    /// Its contact rules.
     pub rules: ContactRules,
 }
 
@@ -183,7 +182,6 @@ pub enum Visibility {
 /// A field that the application defines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomField {
-    /// Its value.
     pub value: String,
     /// Who may see it.
     pub visibility: Visibility,
@@ -211,13 +209,10 @@ pub struct Profile {
 /// An account to be made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewAccount {
-    /// Its id.
     pub user: super::id::UserId,
-    /// Its credential.
     pub credential: Credential,
     /// Its first profile.
     pub profile: Profile,
-    /// Its contact rules.
     pub rules: ContactRules,
 }
 
@@ -254,7 +249,6 @@ impl Default for Settings {
 /// How many of each an account has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountCounts {
-    /// Friends.
     pub friends: u32,
     /// Blocked accounts.
     pub blocks: u32,
@@ -277,7 +271,6 @@ pub struct AccountCounts {
 /// A login as shown in lists: nothing secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceInfo {
-    /// The device.
     pub device: DeviceId,
     /// The login.
     pub session: SessionId,

@@ -72,20 +72,11 @@ pub enum ChatReply {
         failed: Vec<(UserId, Reject)>,
     },
     /// The attribute's new version; 0 when it was removed.
-    Attribute {
-        /// The version.
-        version: u64,
-    },
+    Attribute { version: u64 },
     /// The counter's new value.
-    Counter {
-        /// The value.
-        value: i64,
-    },
+    Counter { value: i64 },
     /// The conversation's new revision.
-    Revised {
-        /// The revision.
-        revision: u64,
-    },
+    Revised { revision: u64 },
     /// Housekeeping: how many rows were touched.
     Expired {
         /// The row count.
@@ -179,24 +170,16 @@ pub enum GroupPart {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChatEvent {
     /// A message came. Its sender has read up to it, or up to its `sender_read`.
-    Message {
-        /// In which conversation.
-        conversation: ConversationId,
-        /// The message.
-        message: Box<Message>,
-    },
+    Message { conversation: ConversationId, message: Box<Message> },
     /// An existing message was changed.
     MessageChanged {
-        /// In which conversation.
         conversation: ConversationId,
         /// Its new whole.
         message: Box<Message>,
     },
     /// A user has read, or received, up to somewhere.
     Receipt {
-        /// In which conversation.
         conversation: ConversationId,
-        /// The user.
         user: UserId,
         /// Has read up to here.
         read: Sequence,
@@ -205,28 +188,23 @@ pub enum ChatEvent {
     },
     /// A thing of a user has changed.
     Changed {
-        /// The user.
         user: UserId,
         /// The sequence number in its change log.
         user_seq: UserSeq,
-        /// The entity.
         entity: Entity,
     },
     /// A login has ended: its sockets close.
     SessionEnded {
-        /// The user.
         user: UserId,
         /// On which device.
         device: DeviceId,
         /// The login.
         session: SessionId,
-        /// The reason.
         reason: SessionEnd,
     },
     /// Tokens of earlier epochs are void, or the account's state changed: sockets of older tokens
     /// close.
     AccountChanged {
-        /// The user.
         user: UserId,
         /// The new state.
         state: AccountState,
@@ -234,25 +212,17 @@ pub enum ChatEvent {
         epoch: u32,
     },
     /// Members came into a group. Precedes any system message about it.
-    Joined {
-        /// Which group.
-        group: GroupId,
-        /// The users.
-        users: Vec<UserId>,
-    },
+    Joined { group: GroupId, users: Vec<UserId> },
     /// Members are gone from a group. Follows any system message about it, so that they see it,
     /// too.
     Left {
-        /// Which group.
         group: GroupId,
-        /// The users.
         users: Vec<UserId>,
         /// By whom they were removed; `None`: left, or the back end.
         by: Option<UserId>,
     },
     /// A group changed.
     GroupChanged {
-        /// The group.
         group: GroupId,
         /// Which part of it.
         part: GroupPart,
@@ -264,13 +234,9 @@ pub enum ChatEvent {
         key: Option<String>,
     },
     /// A group was dismissed and has no members any more.
-    Dismissed {
-        /// The group.
-        group: GroupId,
-    },
+    Dismissed { group: GroupId },
     /// Messages before this one are gone.
     Trimmed {
-        /// In which conversation.
         conversation: ConversationId,
         /// The first that is kept.
         first: Sequence,
@@ -280,14 +246,12 @@ pub enum ChatEvent {
     /// A live chat's lease was acquired, by another node or the same one again: state of earlier
     /// epochs is void. With an unchanged epoch: its restrictions changed.
     LiveHeld {
-        /// Which room.
         room: LiveChatId,
         /// The holder and its epoch.
         lease: LiveChatLease,
     },
     /// A live chat is over.
     LiveEnded {
-        /// The live chat.
         room: LiveChatId,
         /// What was its epoch.
         epoch: u64,
@@ -296,7 +260,6 @@ pub enum ChatEvent {
     },
     /// A user's profile changed.
     ProfileChanged {
-        /// The user.
         user: UserId,
         /// The profile's new version.
         version: u64,
@@ -312,7 +275,6 @@ pub enum ChatEvent {
     Unscheduled {
         /// Its sender.
         user: UserId,
-        /// Its key.
         key: ClientKey,
     },
     /// A user's oldest cursor in a thread made room for a new one.
@@ -321,7 +283,6 @@ pub enum ChatEvent {
     ScheduleFailed {
         /// Its sender.
         user: UserId,
-        /// Its key.
         key: ClientKey,
         /// Where it was to go.
         conversation: ConversationId,
@@ -330,9 +291,7 @@ pub enum ChatEvent {
     },
     /// A user has read a thread up to somewhere.
     ThreadRead {
-        /// In which conversation.
         conversation: ConversationId,
-        /// The user.
         user: UserId,
         /// The thread's root.
         root: Sequence,
@@ -348,7 +307,6 @@ pub enum ChatEvent {
     /// Messages were changed at once, since all that a user wrote is removed. It stands for their
     /// `MessageChanged`, of which clients would get too many.
     MessagesChanged {
-        /// In which conversation.
         conversation: ConversationId,
         /// Their new wholes.
         messages: Vec<Message>,

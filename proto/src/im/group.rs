@@ -91,7 +91,6 @@ pub struct Announcement {
     pub text: String,
     /// Who wrote them; `None`: the back end.
     pub by: Option<UserId>,
-    /// The time.
     pub at: LogTime,
 }
 
@@ -117,7 +116,6 @@ pub struct Group {
 /// What makes a group a channel of a community.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Channel {
-    /// The community.
     pub community: GroupId,
     /// Only those members of the community are in it who were invited.
     pub is_private: bool,
@@ -205,7 +203,6 @@ pub struct Ban {
 /// A group's attribute.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attribute {
-    /// Its value.
     pub value: String,
     /// The group's version that it was last changed with, never 0; used for compare-and-set.
     pub version: u64,
@@ -216,6 +213,5 @@ pub struct Attribute {
 pub struct Pin {
     /// Who pinned it; `None`: the back end.
     pub by: Option<UserId>,
-    /// The time.
     pub at: LogTime,
 }

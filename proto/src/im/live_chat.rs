@@ -68,14 +68,12 @@ pub struct Restriction {
     pub guest: bool,
     /// May not be in it either.
     pub out: bool,
-    /// Until when.
     pub until: LogTime,
 }
 
 /// The lease of a live chat's sequencer node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveChatLease {
-    /// The node.
     pub holder: NodeId,
     /// Never used twice, in any room; a later one is greater.
     pub epoch: u64,
@@ -97,12 +95,7 @@ pub enum LiveChatAction {
         instead_of: Option<u64>,
     },
     /// Keeps it. Answered with the lease as it is then.
-    Renew {
-        /// The holder.
-        holder: NodeId,
-        /// By which epoch.
-        epoch: u64,
-    },
+    Renew { holder: NodeId, epoch: u64 },
     /// Ends it: the room is over.
     End {
         /// Only if it is held by this epoch; `None`: in any case.

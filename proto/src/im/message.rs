@@ -64,11 +64,9 @@ pub enum Body {
     Content(Content),
     /// Nothing any more.
     Gone {
-        /// The reason.
         how: RemovalReason,
         /// Who did it; `None`: the back end or time.
         by: Option<UserId>,
-        /// The time.
         at: LogTime,
     },
 }
@@ -94,21 +92,18 @@ pub enum Content {
     },
     /// An image.
     Image {
-        /// Where it is.
         file: File,
         /// Its size on the screen.
         preview: Preview,
     },
     /// A voice message.
     Voice {
-        /// Where it is.
         file: File,
         /// How long it is.
         duration_ms: u32,
     },
     /// A video.
     Video {
-        /// Where it is.
         file: File,
         /// Its size on the screen.
         preview: Preview,
@@ -116,10 +111,7 @@ pub enum Content {
         duration_ms: u32,
     },
     /// Any file.
-    File {
-        /// Where it is.
-        file: File,
-    },
+    File { file: File },
     /// A location.
     Location {
         /// Degrees north, in millionths.
@@ -154,7 +146,6 @@ pub enum Content {
 pub struct File {
     /// Its address.
     pub url: String,
-    /// Its name.
     pub name: String,
     /// Its media type.
     pub mime: String,
@@ -180,7 +171,6 @@ pub struct Preview {
 pub struct MergedItem {
     /// Who sent it, as shown.
     pub sender: String,
-    /// The time.
     pub at: LogTime,
     /// Its content as words.
     pub text: String,
@@ -204,10 +194,7 @@ pub enum SystemMessage {
         by: Option<UserId>,
     },
     /// A member left.
-    Left {
-        /// The user.
-        user: UserId,
-    },
+    Left { user: UserId },
     /// Members were removed.
     Removed {
         /// The first few of the users.
@@ -224,7 +211,6 @@ pub enum SystemMessage {
     },
     /// A member's role changed.
     RoleChanged {
-        /// The user.
         user: UserId,
         /// The new role.
         role: Role,
@@ -269,7 +255,6 @@ pub enum Priority {
 pub struct Mentions {
     /// All group members; needs permission.
     pub all: bool,
-    /// The users.
     pub users: BTreeSet<UserId>,
 }
 
@@ -302,7 +287,6 @@ pub struct MessageOptions {
 pub struct Edit {
     /// What it held.
     pub content: Content,
-    /// Until when.
     pub until: LogTime,
 }
 

@@ -52,11 +52,9 @@ pub enum QueryKind {
     /// Whether a token is good: its login lives, its epoch holds, its account is active. Back end
     /// only.
     Access {
-        /// The user.
         user: UserId,
         /// Which login.
         session: Option<SessionId>,
-        /// Which epoch.
         epoch: Option<u32>,
         /// When a token without an epoch was issued, in seconds since 1970, if it says so.
         issued_at_s: Option<u64>,
@@ -78,7 +76,6 @@ pub enum QueryKind {
     },
     /// Which of some accounts have blocked a user. Back end only.
     Blockers {
-        /// The user.
         user: UserId,
         /// The accounts.
         peers: BTreeSet<UserId>,
@@ -116,7 +113,6 @@ pub enum QueryKind {
     Sync(Box<SyncFrom>),
     /// Messages.
     History {
-        /// Of which conversation.
         conversation: ConversationId,
         /// From here on, inclusive. Going down, 0 means the last.
         from: Sequence,
@@ -127,7 +123,6 @@ pub enum QueryKind {
     },
     /// Messages that were changed after a revision, in order of change, one row each.
     Revisions {
-        /// Of which conversation.
         conversation: ConversationId,
         /// After this revision.
         after: u64,
@@ -174,7 +169,6 @@ pub enum QueryKind {
     Search(Box<Search>),
     /// The replies in a thread, as `History` pages them.
     Replies {
-        /// Of which conversation.
         conversation: ConversationId,
         /// The thread's root.
         root: Sequence,
@@ -216,7 +210,6 @@ pub struct SearchCursor {
     /// At this time. `None` within one conversation, and in the cursors of earlier releases, which
     /// go on in their order: conversations by id, messages of each from the last down.
     pub at: Option<LogTime>,
-    /// In this conversation.
     pub conversation: ConversationId,
     /// Before this message.
     pub before: Sequence,
@@ -248,7 +241,6 @@ pub struct ListCursor {
 /// A device's sync position. Repeat with the returned cursors until `more` is false.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyncFrom {
-    /// The user.
     pub user: UserId,
     /// The last change it knows; 0 for none.
     pub after: UserSeq,
@@ -328,7 +320,6 @@ pub enum Value {
 /// A conversation as one user sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConversationView {
-    /// The conversation.
     pub conversation: ConversationId,
     /// Where it stands.
     pub head: Head,
@@ -361,7 +352,6 @@ pub struct ConversationView {
 /// A profile as another user may see it, with what the viewer needs beside it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProfileView {
-    /// The user.
     pub user: UserId,
     /// Whether the account may be used.
     pub state: AccountState,
@@ -372,9 +362,7 @@ pub struct ProfileView {
 /// A group as the viewer may see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupView {
-    /// The group.
     pub group: GroupId,
-    /// What it is.
     pub value: Group,
     /// Where its conversation stands: counts, version, whether all are muted.
     pub head: Head,

@@ -179,10 +179,7 @@ pub enum Reject {
     },
     /// The account is switched off.
     #[error("account is disabled: {user}")]
-    AccountDisabled {
-        /// The user.
-        user: UserId,
-    },
+    AccountDisabled { user: UserId },
     /// The login has ended, or its tokens are void.
     #[error("the session has ended")]
     SessionEnded,
@@ -200,19 +197,13 @@ pub enum Reject {
     Oneself,
     /// They are not friends.
     #[error("not a friend: {user}")]
-    NotFriends {
-        /// The user.
-        user: UserId,
-    },
+    NotFriends { user: UserId },
     /// No such request waits, or no longer.
     #[error("there is no such request")]
     RequestNotFound,
     /// The account takes no requests, messages or invitations from this one.
     #[error("{user} does not accept this")]
-    ContactRefused {
-        /// The user.
-        user: UserId,
-    },
+    ContactRefused { user: UserId },
     /// One of them blocked the other.
     #[error("blocked")]
     Blocked,
@@ -233,23 +224,16 @@ pub enum Reject {
     },
     /// The account is not a member.
     #[error("{user} is not a member")]
-    NotMember {
-        /// The user.
-        user: UserId,
-    },
+    NotMember { user: UserId },
     /// The account is a member already.
     #[error("{user} is a member")]
-    AlreadyMember {
-        /// The user.
-        user: UserId,
-    },
+    AlreadyMember { user: UserId },
     /// The group does not allow this method of joining.
     #[error("the group does not allow this join method")]
     JoinClosed,
     /// The account is banned from the group.
     #[error("{user} is banned")]
     Banned {
-        /// The user.
         user: UserId,
         /// Until when; `None`: for ever.
         until: Option<LogTime>,
@@ -336,10 +320,7 @@ pub enum Reject {
     AlreadySent,
     /// A channel takes this from its community.
     #[error("a channel follows its community in this; do it in {community}")]
-    FollowsCommunity {
-        /// The community.
-        community: GroupId,
-    },
+    FollowsCommunity { community: GroupId },
 }
 
 impl From<Reject> for NodeError {

@@ -40,7 +40,6 @@ pub struct FriendRequest {
 /// A blocked account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Block {
-    /// Since when.
     pub since: LogTime,
 }
 

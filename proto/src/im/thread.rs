@@ -26,7 +26,6 @@ pub struct ThreadSummary {
 /// A thread as one user sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ThreadView {
-    /// Its conversation.
     pub conversation: ConversationId,
     /// The sequence number of its root.
     pub root: Sequence,
@@ -49,7 +48,6 @@ pub struct ThreadView {
 pub struct ThreadListCursor {
     /// When the reply was committed.
     pub last_at: LogTime,
-    /// Its conversation.
     pub conversation: ConversationId,
     /// Its sequence number.
     pub last_seq: Sequence,

@@ -68,13 +68,11 @@ pub enum RoomAction {
         identity: Identity,
         /// Only this session, when given: a message of an older session changes nothing.
         sid: Option<ParticipantSid>,
-        /// The action.
         action: ParticipantAction,
     },
     /// Removes the participants of a lost node. Those who joined later stay: the node was back by
     /// then.
     Lose {
-        /// Which node.
         node: NodeId,
         /// When the last of those who go joined.
         until: LogTime,
@@ -121,7 +119,6 @@ pub struct RevokedTokens {
 pub struct TokenDates {
     /// When it was issued (`nbf` or `iat` of RFC 7519), if it says so.
     pub issued_at_s: Option<u64>,
-    /// When it expires.
     pub expires_at_s: u64,
 }
 
@@ -151,10 +148,7 @@ pub enum ParticipantAction {
     /// Media is up.
     Activate,
     /// Goes away, or is sent away.
-    Leave {
-        /// The reason.
-        reason: LeaveReason,
-    },
+    Leave { reason: LeaveReason },
     /// Changes what others see of it.
     Update {
         /// New display name, if any.
@@ -177,20 +171,15 @@ pub enum ParticipantAction {
         publication: alloc::boxed::Box<Publication>,
     },
     /// Ends a track.
-    Unpublish {
-        /// The track.
-        track: TrackSid,
-    },
+    Unpublish { track: TrackSid },
     /// Mutes or unmutes a track.
     SetMuted {
-        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
     },
     /// Changes what is known of a track.
     UpdateTrack {
-        /// The track.
         track: TrackSid,
         /// The received codec, if changed.
         codec: Option<Codec>,
@@ -221,7 +210,6 @@ pub enum ParticipantAction {
     LeaveFrom {
         /// The node that takes itself for the host.
         node: NodeId,
-        /// The reason.
         reason: LeaveReason,
     },
     /// `Publish` for a track whose frames have packet trailers.

@@ -56,7 +56,6 @@ pub enum DataEncoding {
 /// Names the schema of a data track's frames.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DataSchema {
-    /// Its name.
     pub name: String,
     /// The language of its definition.
     pub encoding: Option<DataEncoding>,

@@ -16,7 +16,6 @@ pub struct Device {
     pub os: String,
     /// The operating system's version.
     pub os_version: String,
-    /// The browser.
     pub browser: String,
     /// The browser's version.
     pub browser_version: String,

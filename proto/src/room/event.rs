@@ -35,7 +35,6 @@ pub enum LeaveReason {
 /// What happened, in the order it happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomEvent {
-    /// In which room.
     pub room: RoomName,
     /// The kind of event.
     pub kind: EventKind,
@@ -63,19 +62,12 @@ pub enum EventKind {
     /// A track ended.
     TrackUnpublished(Identity, Publication),
     /// What `subscriber` receives may have changed for these tracks; empty means for all.
-    SubscriptionsChanged {
-        /// The subscriber.
-        subscriber: Identity,
-        /// Which tracks.
-        tracks: Vec<TrackSid>,
-    },
+    SubscriptionsChanged { subscriber: Identity, tracks: Vec<TrackSid> },
     /// A publisher allowed or forbade a subscriber one of its tracks.
     AccessChanged {
         /// Whose track.
         publisher: ParticipantSid,
-        /// The subscriber.
         subscriber: Identity,
-        /// The track.
         track: TrackSid,
         /// Whether it is allowed now.
         allowed: bool,

@@ -64,7 +64,6 @@ impl Default for RoomSettings {
 pub struct Room {
     /// This opening.
     pub sid: RoomSid,
-    /// Its name.
     pub name: RoomName,
     /// What it was created with, or changed to.
     pub settings: RoomSettings,
@@ -111,7 +110,6 @@ pub struct Participant {
     pub state: ParticipantState,
     /// What it may do.
     pub permission: Permission,
-    /// When it joined.
     pub joined_at: LogTime,
     /// Rises with every change, so that late updates can be distinguished from new ones.
     pub version: u32,
@@ -121,7 +119,6 @@ pub struct Participant {
     pub auto_subscribe: bool,
     /// What its client can do with other clients.
     pub client: ClientTraits,
-    /// Its publications.
     pub publications: BTreeMap<TrackSid, Publication>,
     /// Who may subscribe to its publications.
     pub audience: Audience,

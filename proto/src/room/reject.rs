@@ -72,10 +72,7 @@ pub enum Reject {
     },
     /// Another participant of the room publishes under this sid: its proposer minted it twice.
     #[error("track sid is taken: {track}")]
-    TrackSidTaken {
-        /// The sid.
-        track: TrackSid,
-    },
+    TrackSidTaken { track: TrackSid },
     /// A list in the command, or what it would make of one, has too many entries.
     #[error("a list has {entries} entries, the limit is {limit}")]
     ListTooLong {
@@ -116,16 +113,10 @@ pub enum Reject {
     },
     /// The destination of a forwarding has another participant of this identity.
     #[error("the destination room has another participant with the identity {identity}")]
-    IdentityTaken {
-        /// The identity.
-        identity: Identity,
-    },
+    IdentityTaken { identity: Identity },
     /// A forwarded participant can only be removed.
     #[error("{identity} is forwarded from another room, and can only be removed from this one")]
-    ParticipantForwarded {
-        /// Its identity.
-        identity: Identity,
-    },
+    ParticipantForwarded { identity: Identity },
     /// The participant cannot be forwarded to a further room.
     #[error("the participant is forwarded to {limit} rooms, which is the limit")]
     TooManyForwards {

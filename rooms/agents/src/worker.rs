@@ -15,7 +15,6 @@ pub struct Worker {
     pub pool: Pool,
     /// The version of its SDK.
     pub version: String,
-    /// When it registered.
     pub registered_at: LogTime,
     /// Its load by its own measure, from 0 to 1.
     pub load: f32,

@@ -30,7 +30,6 @@ pub enum IngressRequest {
     Message {
         /// The sending session.
         session: ParticipantSid,
-        /// The message.
         message: SessionMessage,
     },
 }

@@ -20,9 +20,7 @@ pub(crate) const VIEWS_MAX: usize = 4096;
 /// A participant whose signalling and media are on this node.
 #[derive(Debug)]
 pub(crate) struct LocalParticipant {
-    /// Its room.
     pub(crate) room: RoomName,
-    /// Its identity.
     pub(crate) identity: Identity,
     /// Its session id.
     pub(crate) sid: ParticipantSid,

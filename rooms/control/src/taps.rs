@@ -24,7 +24,6 @@ pub enum TapRequest {
     Attach {
         /// Chosen by the caller; never reused.
         tap: TapId,
-        /// Which room.
         room: RoomName,
         /// Receives the room's participants and tracks.
         scene: watch::Sender<Scene>,
@@ -35,14 +34,12 @@ pub enum TapRequest {
     View {
         /// The requesting tap.
         tap: TapId,
-        /// Which track.
         track: TrackKey,
         /// The largest; `None`: none.
         quality_max: Option<Quality>,
     },
     /// A key frame is needed.
     Keyframe {
-        /// Of which track.
         track: TrackKey,
         /// Of which encoding.
         quality: Quality,

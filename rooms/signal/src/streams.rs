@@ -133,7 +133,6 @@ impl<'a> StreamClient<'a> {
 /// A live stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stream {
-    /// Its name.
     pub name: StreamName,
     /// Whether media is arriving.
     pub live: bool,

@@ -111,7 +111,6 @@ pub struct OfferSection {
     pub mid: Mid,
     /// What it carries.
     pub kind: MediaKind,
-    /// Its direction.
     pub direction: Direction,
     /// The client's track id, the second word of `a=msid`, if it is there and usable.
     pub track: Option<String>,

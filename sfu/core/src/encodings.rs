@@ -120,7 +120,6 @@ impl LinkDemand {
 /// The encodings that a track's origin can send on demand.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Availability {
-    /// The encodings.
     pub encodings: Encodings,
     /// Their rates by quality; zero for one that does not flow.
     pub rates: [Bitrate; 3],

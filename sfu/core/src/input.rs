@@ -28,7 +28,6 @@ pub enum CoreInput<'a> {
     /// A packet arrived on an encoding of a track. It gets the next index of the burst, from 0
     /// after each drain.
     Rtp {
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
@@ -37,102 +36,72 @@ pub enum CoreInput<'a> {
     },
     /// A track begins here.
     AddTrack {
-        /// Its key.
         track: TrackKey,
         /// The track's properties.
         spec: Track,
     },
     /// A track ends, with its subscriptions and links.
-    RemoveTrack {
-        /// The track.
-        track: TrackKey,
-    },
+    RemoveTrack { track: TrackKey },
     /// When any packet last arrived from a track's publisher. Reported periodically for timeout
     /// detection; tracks for which it is never reported are not monitored.
     PublisherActivity {
-        /// The track.
         track: TrackKey,
         /// Time of the last activity.
         at: Instant,
     },
     /// A track is muted: nothing is forwarded, nothing is allocated.
     Mute {
-        /// The track.
         track: TrackKey,
         /// The new state.
         muted: bool,
     },
     /// Adds a subscriber.
-    AddSubscriber {
-        /// The subscriber.
-        subscriber: SubscriberId,
-    },
+    AddSubscriber { subscriber: SubscriberId },
     /// The subscriber prefers late video to none: its lowest encodings are forwarded even without
     /// bandwidth for them.
-    NeverPauseVideo {
-        /// The subscriber.
-        subscriber: SubscriberId,
-    },
+    NeverPauseVideo { subscriber: SubscriberId },
     /// Removes a subscriber and its slots.
-    RemoveSubscriber {
-        /// The subscriber.
-        subscriber: SubscriberId,
-    },
+    RemoveSubscriber { subscriber: SubscriberId },
     /// A subscriber is to receive a track.
     Subscribe {
-        /// The subscriber.
         subscriber: SubscriberId,
         /// The slot's id.
         slot: SlotId,
-        /// The track.
         track: TrackKey,
     },
     /// A slot ends.
-    Unsubscribe {
-        /// The slot.
-        slot: SlotId,
-    },
+    Unsubscribe { slot: SlotId },
     /// What a slot's viewer wants.
     View {
-        /// The slot.
         slot: SlotId,
         /// The viewer's settings.
         settings: ViewSettings,
     },
     /// A link is to receive a track's encodings up to a quality; `None`: no longer any.
     Link {
-        /// The link.
         link: LinkId,
-        /// The track.
         track: TrackKey,
         /// Up to which encoding.
         quality_max: Option<Quality>,
     },
     /// A link is to receive a set of a track's encodings.
     LinkDemand {
-        /// The link.
         link: LinkId,
-        /// The track.
         track: TrackKey,
         /// `None`: no longer any.
         demand: Option<LinkDemand>,
     },
     /// What the node that a track comes from can send of it.
     Available {
-        /// The track.
         track: TrackKey,
         /// Its encodings there.
         available: Availability,
     },
     /// A track has another origin, with unrelated sequence numbers. Its slots go on with the next
     /// key frame, and its demand is reported again.
-    Restart {
-        /// The track.
-        track: TrackKey,
-    },
+    Restart { track: TrackKey },
     /// A subscriber's bandwidth estimate.
     Estimate {
-        /// The subscriber.
         subscriber: SubscriberId,
         /// Estimate of everything that can be sent to it; `None`: unknown, send what is wanted.
         estimate: Option<Bitrate>,
@@ -141,7 +110,6 @@ pub enum CoreInput<'a> {
     /// last key frame, in sequence order, as if they all arrived now. If empty, or not a key
     /// frame and its successors, a new key frame is requested.
     CachedGop {
-        /// The slot.
         slot: SlotId,
         /// The encoding.
         quality: Quality,
@@ -149,22 +117,15 @@ pub enum CoreInput<'a> {
         packets: &'a [Packet],
     },
     /// A subscriber asks for a key frame on a slot (PLI or FIR).
-    KeyframeRequest {
-        /// The slot.
-        slot: SlotId,
-    },
+    KeyframeRequest { slot: SlotId },
     /// A link asks for a key frame of an encoding.
     LinkKeyframeRequest {
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
     },
     /// A viewer that is still connecting will subscribe to a track.
-    ExpectViewer {
-        /// The track.
-        track: TrackKey,
-    },
+    ExpectViewer { track: TrackKey },
     /// Time passed.
     Timeout,
 }
@@ -188,7 +149,6 @@ pub struct Track {
 /// A packet without its payload, as the core sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Packet {
-    /// When it arrived.
     pub arrived_at: Instant,
     /// Extended sequence number.
     pub seq: SeqNo,

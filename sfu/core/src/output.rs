@@ -20,64 +20,48 @@ pub enum CoreOutput {
     Forward(Forward),
     /// Send a packet without content, so that the subscriber learns of a muted track. It comes
     /// only before the slot's first [`Self::Forward`].
-    Filler {
-        /// The subscriber.
-        subscriber: SubscriberId,
-        /// The slot.
-        slot: SlotId,
-    },
+    Filler { subscriber: SubscriberId, slot: SlotId },
     /// Hand a packet of the burst to a link, unchanged.
     Relay {
-        /// The link.
         link: LinkId,
         /// Index in the burst.
         packet: u16,
     },
     /// Pass in an encoding's cached GOP as [`crate::CoreInput::CachedGop`], before any other input.
     ReplayGop {
-        /// The slot.
         slot: SlotId,
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
     },
     /// Ask the publisher (or the home shard) for a key frame; already throttled.
     RequestKeyframe {
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
     },
     /// A slot was paused by congestion, or goes on.
     StreamState {
-        /// The slot.
         slot: SlotId,
         /// Whether it is paused.
         paused: bool,
     },
     /// The encodings of a track wanted by this core's slots and links changed.
     WantedLayers {
-        /// The track.
         track: TrackKey,
         /// The highest wanted; `None`: none is wanted.
         quality_max: Option<Quality>,
     },
     /// What this core's slots and links need of a track from elsewhere changed.
     Demand {
-        /// The track.
         track: TrackKey,
         /// `None`: nothing.
         demand: Option<LinkDemand>,
     },
     /// An encoding of a track with links appeared or stopped: see [`crate::Core::availability`].
-    EncodingsChanged {
-        /// The track.
-        track: TrackKey,
-    },
+    EncodingsChanged { track: TrackKey },
     /// Target rates for a subscriber's estimator.
     Bitrates {
-        /// The subscriber.
         subscriber: SubscriberId,
         /// Rate to sustain with padding, so that the next layer can start.
         minimum: Bitrate,
@@ -86,14 +70,12 @@ pub enum CoreOutput {
     },
     /// A track that should be sending timed out, or resumed.
     TrackTimeout {
-        /// The track.
         track: TrackKey,
         /// Whether it has timed out.
         is_silent: bool,
     },
     /// Audio level of a speaking track changed.
     Speaker {
-        /// The track.
         track: TrackKey,
         /// Audio level, 0..=8 eighths of full scale.
         eighths: u8,
@@ -122,9 +104,7 @@ pub enum WakeReason {
 /// One packet to one subscriber, in its own sequence number, timestamp and picture id space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Forward {
-    /// The subscriber.
     pub subscriber: SubscriberId,
-    /// The slot.
     pub slot: SlotId,
     /// Index in the burst.
     pub packet: u16,

@@ -95,7 +95,6 @@ pub struct Endpoint {
     pub is_initiator: bool,
     /// The version that they speak.
     pub version: u8,
-    /// This shard.
     pub shard: ShardId,
 }
 

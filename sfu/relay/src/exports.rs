@@ -60,7 +60,6 @@ pub enum Priority {
 /// A change of what a link is to be handed of a track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// The track.
     pub track: TrackKey,
     /// The encodings until now. Others have to begin with a key frame.
     pub before: Encodings,

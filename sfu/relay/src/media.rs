@@ -55,7 +55,6 @@ pub struct RelayedPacket {
     pub quality: Quality,
     /// Extended sequence number. It arrives folded into 32 bits: steps and jumps are kept.
     pub seq: SeqNo,
-    /// RTP time.
     pub time: RtpTime,
     /// Marker bit.
     pub marker: bool,

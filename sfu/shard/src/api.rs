@@ -94,14 +94,10 @@ pub enum ShardCommand {
         config: PeerConfig,
     },
     /// Removes a peer; everything it published or received ends.
-    Close {
-        /// The peer.
-        peer: PeerId,
-    },
+    Close { peer: PeerId },
     /// The client's offer on its publisher connection. Answered by [`ShardEvent::Answer`] or
     /// [`ShardEvent::Refused`].
     Offer {
-        /// The peer.
         peer: PeerId,
         /// Echoed in the answer.
         request: u32,
@@ -112,29 +108,22 @@ pub enum ShardCommand {
     },
     /// The client's answer to the shard's last offer.
     Answer {
-        /// The peer.
         peer: PeerId,
         /// The description.
         sdp: String,
     },
     /// A candidate of the client, in `candidate:` form; an empty one is ignored.
     Candidate {
-        /// The peer.
         peer: PeerId,
         /// The connection.
         pc: Pc,
-        /// The candidate.
         candidate: String,
     },
     /// The client lost its network or signalling: in dual mode the shard offers again with new ICE
     /// credentials.
-    Restart {
-        /// The peer.
-        peer: PeerId,
-    },
+    Restart { peer: PeerId },
     /// Before the first offer: the client's one connection comes from another node.
     Restore {
-        /// The peer.
         peer: PeerId,
         /// The name of the track that it receives in each section.
         sections: Vec<(Mid, String)>,
@@ -144,15 +133,11 @@ pub enum ShardCommand {
         ssrcs: String,
     },
     /// [`Self::Close`] without a word to the client, which goes on at another node.
-    Abandon {
-        /// The peer.
-        peer: PeerId,
-    },
+    Abandon { peer: PeerId },
     /// What arrives on `mid` of the publisher connection is `track`. May come before the offer that
     /// makes the section. A known track changes its origin or its section, as with
     /// [`Self::RelayTrack`].
     Publish {
-        /// The peer.
         peer: PeerId,
         /// The media section's id.
         mid: Mid,
@@ -162,22 +147,16 @@ pub enum ShardCommand {
         spec: TrackSpec,
     },
     /// A track ends; every subscription to it ends too.
-    Unpublish {
-        /// The track.
-        track: TrackKey,
-    },
+    Unpublish { track: TrackKey },
     /// The publisher or a moderator mutes or unmutes a track.
     Mute {
-        /// The track.
         track: TrackKey,
         /// The new state.
         muted: bool,
     },
     /// A peer of this shard is to receive a track that may be published on another shard.
     Subscribe {
-        /// The peer.
         peer: PeerId,
-        /// The track.
         track: TrackKey,
         /// Where it is published.
         home: ShardId,
@@ -189,45 +168,28 @@ pub enum ShardCommand {
         codec: Option<Codec>,
     },
     /// A peer no longer receives a track.
-    Unsubscribe {
-        /// The peer.
-        peer: PeerId,
-        /// The track.
-        track: TrackKey,
-    },
+    Unsubscribe { peer: PeerId, track: TrackKey },
     /// A track's codec, for its subscribers on this shard. Those that lack it are reported by
     /// [`ShardEvent::CodecMissing`]; they stay subscribed, and receive the track when its codec
     /// changes to one they support.
-    Codec {
-        /// The track.
-        track: TrackKey,
-        /// Its codec.
-        codec: Codec,
-    },
+    Codec { track: TrackKey, codec: Codec },
     /// To every shard: a track has other encodings than it began with.
     Encodings {
-        /// The track.
         track: TrackKey,
         /// Smallest first.
         encodings: Vec<Encoding>,
     },
     /// What a peer wants of a track.
     View {
-        /// The peer.
         peer: PeerId,
-        /// The track.
         track: TrackKey,
         /// The viewer's settings.
         settings: ViewSettings,
     },
     /// The peer prefers late video to none: it is never paused for lack of bandwidth.
-    NeverPauseVideo {
-        /// The peer.
-        peer: PeerId,
-    },
+    NeverPauseVideo { peer: PeerId },
     /// Bounds the playout delay of the video that a peer receives.
     PlayoutDelay {
-        /// The peer.
         peer: PeerId,
         /// `None`: it follows the path alone.
         delay: Option<PlayoutDelay>,
@@ -246,23 +208,18 @@ pub enum ShardCommand {
     },
     /// Says where the packets of a data track go from this shard, in place of what was said before.
     RouteDataTrack {
-        /// The track.
         track: DataTrackId,
         /// `None`: the shard has nothing to do with it any more.
         route: Option<Box<DataRoute>>,
     },
     /// Before the first offer: the client does not open its data channels in band (RFC 8832).
     NegotiateChannels {
-        /// The peer.
         peer: PeerId,
         /// Label and SCTP stream of each.
         channels: Vec<(String, u16)>,
     },
     /// The peer reads packet trailers, so they stay on the video that it receives.
-    KeepPacketTrailers {
-        /// The peer.
-        peer: PeerId,
-    },
+    KeepPacketTrailers { peer: PeerId },
     /// Opens a tap: a consumer outside the shards that receives unmodified packets. One id may be
     /// opened on every shard, with clones of one queue; a full queue loses packets, which are
     /// counted. It ends when its receiver is dropped.
@@ -275,25 +232,19 @@ pub enum ShardCommand {
     /// A tap is to get a track of this shard, published already or not. Nothing comes while it is
     /// muted, and nothing after it ended.
     TapTrack {
-        /// The tap.
         tap: TapId,
-        /// The track.
         track: TrackKey,
         /// All encodings up to this; `None`: no longer any.
         quality_max: Option<Quality>,
     },
     /// A tap needs a key frame of a track of this shard.
     TapKeyframe {
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
     },
     /// A tap ends.
-    Untap {
-        /// The tap.
-        tap: TapId,
-    },
+    Untap { tap: TapId },
     /// A track begins here that no peer publishes: its packets come by
     /// [`ShardCommand::InjectPackets`]. It is subscribed to, muted and ended as any other.
     InjectTrack {
@@ -304,7 +255,6 @@ pub enum ShardCommand {
     },
     /// Packets of an injected track, in order.
     InjectPackets {
-        /// The track.
         track: TrackKey,
         /// The packets; best a whole frame at once, at most a few hundred.
         packets: Vec<InjectedPacket>,
@@ -328,14 +278,12 @@ pub enum ShardCommand {
     },
     /// To every shard: a track has begun at another home. Its taps must be set up again there.
     MoveTrack {
-        /// The track.
         track: TrackKey,
         /// Its new home.
         home: ShardId,
     },
     /// A fault for tests and demonstrations: caps what the peer is sent. `None` lifts the cap.
     LimitBandwidth {
-        /// The peer.
         peer: PeerId,
         /// The cap.
         limit: Option<Bitrate>,
@@ -362,7 +310,6 @@ pub struct Section {
 pub enum ShardEvent {
     /// The answer to [`ShardCommand::Offer`]. Names of outbound tracks are already in the text.
     Answer {
-        /// The peer.
         peer: PeerId,
         /// The request id.
         request: u32,
@@ -373,7 +320,6 @@ pub enum ShardEvent {
     },
     /// A description could not be used.
     Refused {
-        /// The peer.
         peer: PeerId,
         /// Of which request; `None` for an answer or candidate.
         request: Option<u32>,
@@ -382,7 +328,6 @@ pub enum ShardEvent {
     },
     /// The shard's offer on the subscriber connection. One is outstanding at a time.
     Offer {
-        /// The peer.
         peer: PeerId,
         /// The description.
         sdp: String,
@@ -392,7 +337,6 @@ pub enum ShardEvent {
     /// In single mode the client must add this many receiving sections and offer again; 0 and 0:
     /// only offer again.
     SectionsNeeded {
-        /// The peer.
         peer: PeerId,
         /// Number of audio sections.
         audio: u32,
@@ -401,28 +345,24 @@ pub enum ShardEvent {
     },
     /// A connection came up (ICE and DTLS).
     Connected {
-        /// The peer.
         peer: PeerId,
         /// The connection.
         pc: Pc,
     },
     /// A connection was up and lost its path; it may come back.
     Disconnected {
-        /// The peer.
         peer: PeerId,
         /// The connection.
         pc: Pc,
     },
     /// The peer's transport failed for good; the shard has dropped it.
     Failed {
-        /// The peer.
         peer: PeerId,
         /// The cause.
         error: crate::Error,
     },
     /// A data message from a peer.
     Data {
-        /// The peer.
         peer: PeerId,
         /// Reliable or lossy.
         delivery: Delivery,
@@ -434,7 +374,6 @@ pub enum ShardEvent {
     },
     /// The first packet of an encoding arrived.
     MediaStarted {
-        /// The track.
         track: TrackKey,
         /// The encoding.
         quality: Quality,
@@ -448,7 +387,6 @@ pub enum ShardEvent {
     },
     /// A track's wanted encodings changed (dynacast).
     WantedLayers {
-        /// The track.
         track: TrackKey,
         /// The highest wanted encoding; `None`: none is wanted.
         quality_max: Option<Quality>,
@@ -456,55 +394,35 @@ pub enum ShardEvent {
     /// A track that should be sending timed out, or resumed. Muted tracks, static screen shares and
     /// pauses in speech do not time out.
     TrackTimeout {
-        /// The track.
         track: TrackKey,
         /// Whether it has timed out.
         is_silent: bool,
     },
     /// Congestion paused a subscription, or it goes on.
     StreamState {
-        /// The peer.
         peer: PeerId,
-        /// The track.
         track: TrackKey,
         /// Whether it is paused.
         paused: bool,
     },
     /// A peer's simulcast encodings have new SSRCs.
     SimulcastSsrcs {
-        /// The peer.
         peer: PeerId,
         /// All of them, for [`ShardCommand::Restore`].
         ssrcs: String,
     },
     /// A peer does not receive a track because it has not offered its codec.
-    CodecMissing {
-        /// The peer.
-        peer: PeerId,
-        /// The track.
-        track: TrackKey,
-        /// The codec.
-        codec: Codec,
-    },
+    CodecMissing { peer: PeerId, track: TrackKey, codec: Codec },
     /// A viewer of an injected track waits for a key frame.
-    InjectedKeyframeRequest {
-        /// The track.
-        track: TrackKey,
-    },
+    InjectedKeyframeRequest { track: TrackKey },
     /// A subscriber is ready for a track's packets. Agents send none before they hear of it.
-    Subscribed {
-        /// The peer.
-        peer: PeerId,
-        /// The track.
-        track: TrackKey,
-    },
+    Subscribed { peer: PeerId, track: TrackKey },
     /// Concerns the links to another node.
     Relay(RelayEvent),
     /// The connections of some peers over the last seconds. It may be lost.
     Measured(Vec<(PeerId, Measurement)>),
     /// Connection quality of a peer changed.
     Quality {
-        /// The peer.
         peer: PeerId,
         /// How good it is.
         quality: ConnectionQuality,

@@ -70,7 +70,6 @@ pub struct DataRoute {
 /// The publisher of a data track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DataSource {
-    /// Its peer.
     pub peer: PeerId,
     /// The handle in its packets.
     pub handle: u16,

@@ -81,11 +81,9 @@ impl Shards {
 /// A handle to one media thread. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct ShardHandle {
-    /// The shard.
     pub shard: ShardId,
     /// Where its UDP socket is bound.
     pub udp: SocketAddr,
-    /// Its metrics.
     pub counters: Arc<ShardMetrics>,
     queue: queue::Sender,
     waker: Arc<Waker>,

@@ -23,13 +23,11 @@ pub struct TapBurst {
 /// A packet of a tapped track, with the numbers its publisher gave it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TapPacket {
-    /// The track.
     pub track: TrackKey,
     /// Which encoding; each has sequence numbers and RTP time of its own.
     pub quality: Quality,
     /// Extended sequence number.
     pub seq: SeqNo,
-    /// RTP time.
     pub time: RtpTime,
     /// Marker bit.
     pub marker: bool,

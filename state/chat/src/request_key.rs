@@ -46,7 +46,6 @@ pub(crate) enum Outcome {
 pub struct KeyedRequest {
     /// In whose name it is made.
     pub user: UserId,
-    /// Its key.
     pub request: RequestKey,
 }
 

@@ -35,9 +35,7 @@ const TABLES: [u8; 4] = [table::GROUP, table::JOIN_REQUEST, table::MESSAGE, tabl
 pub struct Trace {
     /// Who wrote it.
     pub user: UserId,
-    /// Where.
     pub conversation: ConversationId,
-    /// What.
     pub kind: TraceKind,
 }
 

@@ -77,7 +77,6 @@ pub struct Breakout {
 /// What a room remembers about one person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Visitor {
-    /// Who it is.
     pub identity: Identity,
     /// Their name when they were last seen, which may be empty.
     pub name: String,
@@ -105,7 +104,6 @@ pub enum VisitorStatus {
 /// Somebody in the waiting room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingVisitor {
-    /// Who it is.
     pub identity: Identity,
     /// The name that they gave.
     pub name: String,

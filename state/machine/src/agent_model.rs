@@ -106,7 +106,6 @@ pub struct Dispatch {
 /// The dispatches of one room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomDispatches {
-    /// The room.
     pub room: RoomName,
     /// The room has yet to get the dispatch of the unnamed agent. That is made only when such a
     /// worker exists, so that rooms cost nothing here in a cluster without one.
@@ -121,7 +120,6 @@ pub struct RoomDispatches {
 /// Names a job.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct JobKey {
-    /// Its room.
     pub room: RoomName,
     /// `AJ_` and 12 characters.
     pub id: String,
@@ -174,7 +172,6 @@ pub enum Status {
         assignment: Option<Assignment>,
         /// Since when.
         at: LogTime,
-        /// How.
         outcome: Outcome,
     },
 }

@@ -27,11 +27,8 @@ pub struct Chat;
 
 /// An accepted chat command, for [`Domain::follow_chat`].
 pub struct ChatChange<'a> {
-    /// The command.
     pub command: &'a ChatCommand,
-    /// Its reply.
     pub reply: &'a ChatReply,
-    /// Its events.
     pub events: &'a [ChatEvent],
 }
 

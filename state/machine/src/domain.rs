@@ -78,13 +78,11 @@ pub struct Tick<'a> {
     pub now: LogTime,
     /// The cluster's level.
     pub level: Level,
-    /// The leader.
     pub leader: NodeId,
     /// The leader and the nodes it has a link to.
     pub reachable: &'a BTreeSet<NodeId>,
     /// The state in memory.
     pub state: &'a State,
-    /// The rows.
     pub rows: &'a dyn View,
 }
 

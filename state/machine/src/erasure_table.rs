@@ -19,7 +19,6 @@ pub const PURGES: Table<u64> = Table::with_tag(TAG, 4);
 /// The erasure of a person. The row stays for good, since a restore needs it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Erasure {
-    /// Their id.
     pub user: UserId,
     /// When it was asked for.
     pub requested_at: LogTime,

@@ -45,7 +45,6 @@ pub enum RoomDomainEvent {
     Dismissed(ParticipantSid),
     /// A data message for every participant of a room; see [`announce`].
     Announced {
-        /// The room.
         room: RoomName,
         /// The event's name.
         event: &'static str,

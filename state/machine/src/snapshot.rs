@@ -46,9 +46,7 @@ pub struct State {
     pub rooms: Rooms,
     /// Running and recently ended egresses.
     pub egresses: Egresses,
-    /// Ingresses.
     pub ingresses: Ingresses,
-    /// Jobs.
     pub jobs: JobTable,
     /// Subscriptions to after-callbacks.
     pub callbacks: Subscriptions,

@@ -17,7 +17,6 @@ use crate::{
 /// What counts of a verified token that names a room and an identity.
 #[derive(Clone, Copy, Debug)]
 pub struct RoomCredential<'a> {
-    /// The room.
     pub room: &'a RoomName,
     /// The bearer.
     pub identity: &'a Identity,

@@ -16,9 +16,7 @@ use crate::{
 
 /// A machine with its rows and a clock.
 pub struct Replica {
-    /// The machine.
     pub machine: Machine,
-    /// Its rows.
     pub rows: Memory,
     /// The time of the next command.
     pub at: LogTime,

@@ -36,7 +36,6 @@ pub struct DataSubscription<'a> {
     pub subscriber: &'a Participant,
     /// The track's owner.
     pub publisher: &'a Participant,
-    /// The track.
     pub track: &'a DataTrack,
 }
 

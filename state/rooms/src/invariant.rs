@@ -36,10 +36,7 @@ pub enum Violation {
     },
     /// A room is filed under another name than its own.
     #[error("room {room} is misfiled")]
-    RoomMisfiled {
-        /// Its name.
-        room: RoomName,
-    },
+    RoomMisfiled { room: RoomName },
     /// The expiry index does not say what the rooms say.
     #[error("the expiry of room {room} is misfiled")]
     ExpiryMisfiled {
@@ -48,40 +45,22 @@ pub enum Violation {
     },
     /// A participant is filed under another identity than its own, or is disconnected but present.
     #[error("participant {identity} is misfiled")]
-    ParticipantMisfiled {
-        /// Its identity.
-        identity: Identity,
-    },
+    ParticipantMisfiled { identity: Identity },
     /// A track is filed under another sid or owner than its own, or under two owners.
     #[error("track {track} is misfiled")]
-    TrackMisfiled {
-        /// Its sid.
-        track: TrackSid,
-    },
+    TrackMisfiled { track: TrackSid },
     /// A participant publishes what it may not.
     #[error("track {track} is published without permission")]
-    TrackForbidden {
-        /// Its sid.
-        track: TrackSid,
-    },
+    TrackForbidden { track: TrackSid },
     /// A forwarded participant has no session, or shows other tracks than its session has.
     #[error("the forwarding of participant {sid} is misfiled")]
-    ForwardMisfiled {
-        /// Its sid.
-        sid: ParticipantSid,
-    },
+    ForwardMisfiled { sid: ParticipantSid },
     /// Something in a room lies after the last command.
     #[error("room {room} has a time that has not come")]
-    TimeAhead {
-        /// Its name.
-        room: RoomName,
-    },
+    TimeAhead { room: RoomName },
     /// The counts of a room are not those of its roster.
     #[error("the counts of room {room} are wrong")]
-    Miscounted {
-        /// Its name.
-        room: RoomName,
-    },
+    Miscounted { room: RoomName },
 }
 
 impl Rooms {

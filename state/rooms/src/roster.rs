@@ -50,7 +50,6 @@ pub(crate) struct MemberCounts {
     pub(crate) participants: u32,
     /// Those with at least one publication.
     pub(crate) publishers: u32,
-    /// Recorders.
     pub(crate) recorders: u32,
     /// Those for whom the room stays open.
     pub(crate) keepers: u32,

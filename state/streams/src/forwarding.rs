@@ -38,7 +38,6 @@ pub struct TargetsReport {
 /// The state of a target whose stream is published.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TargetStatus {
-    /// The state.
     pub state: TargetState,
     /// Since when it is so.
     pub since: LogTime,

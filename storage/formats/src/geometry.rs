@@ -43,7 +43,6 @@ pub struct Region {
     pub x: u32,
     /// Its first row.
     pub y: u32,
-    /// Its size.
     pub size: Size,
 }
 

@@ -33,9 +33,7 @@ pub enum Operation {
 /// Something that went wrong with an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// When.
     pub at: LogTime,
-    /// The object.
     pub object: ObjectId,
     /// What was being done.
     pub operation: Operation,

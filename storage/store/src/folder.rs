@@ -43,7 +43,6 @@ pub enum FolderError {
     Unusable {
         /// The key that names it.
         key: &'static str,
-        /// Its path.
         folder: PathBuf,
         /// The system's error.
         cause: io::Error,
@@ -59,7 +58,6 @@ pub enum FolderError {
     OfBackups {
         /// The key that names it.
         key: &'static str,
-        /// Its path.
         folder: PathBuf,
     },
     /// A process with this node's id uses it.
@@ -67,7 +65,6 @@ pub enum FolderError {
     InUse {
         /// The key that names it.
         key: &'static str,
-        /// Its path.
         folder: PathBuf,
     },
     /// Another node uses it.

@@ -26,7 +26,6 @@ const ROW_WITHIN: Duration = Duration::from_secs(2);
 /// A request on the channel of chat's files. Their service listens there, and passes `Read` and
 /// `Copy` on to [`Volume::answer_read`] and [`Volume::answer_copy`].
 #[derive(Debug, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the variants describe their fields")]
 pub enum FilesRequest {
     /// A request of tus.
     Advance { file: FileId, chunk: Option<Chunk> },

@@ -43,7 +43,6 @@ pub struct Status {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CollectionStatus {
-    /// Which.
     pub collection: Collection,
     /// The configured number of copies.
     pub copies: usize,
@@ -102,7 +101,6 @@ pub struct NodeReport {
     pub scrubbed_at: Option<LogTime>,
     /// Its latest failures, the oldest first.
     pub failures: Vec<Failure>,
-    /// Its region.
     pub region: Option<String>,
     /// The collections of which it takes no copies, because a disk hangs or its rows are unsound.
     pub stands_aside: BTreeSet<Collection>,
@@ -116,7 +114,6 @@ pub struct NodeReport {
 pub struct LostObject {
     /// Its id; in chat, the file's.
     pub object: ObjectId,
-    /// Its collection.
     pub collection: Collection,
     /// When the loss was noticed.
     pub since: LogTime,

@@ -11,12 +11,14 @@
 //! - [`names`]: metrics and standard terms
 //! - [`dead`]: Rust files that no module names
 //! - [`rebuilds`]: how many crates an edit of a domain recompiles
+//! - [`doc_comments`]: public items without documentation
 //! - [`parts`]: tests and crates that `test --changed` would forget
 //! - [`targets`]: the settings of crates that keep builds small
 
 mod budget;
 mod cycles;
 mod dead;
+mod doc_comments;
 pub(crate) mod edges;
 mod layers;
 mod links;
@@ -71,6 +73,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(rebuilds::over_budget(&graph, rebuilds::FOLDER, rebuilds::BUDGETS));
     broken.extend(cycles::across_folders(&files));
     broken.extend(text::check(&files));
+    broken.extend(doc_comments::missing(&files));
     broken.extend(links::dangling(&files));
     broken.extend(links::unlisted(&files));
     broken.extend(dead::unreachable(&files, &graph.roots));

@@ -17,7 +17,6 @@ pub enum Severity {
 /// One thing that is wrong. Its `kind` and its fields let a page say it in another language.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
-#[expect(missing_docs, reason = "the sentences in `words` say what each field is")]
 pub enum Trouble {
     NoQuorum { reached: usize, voters: usize },
     NoLeader { node: u16 },

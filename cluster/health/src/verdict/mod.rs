@@ -68,7 +68,6 @@ pub struct Fault {
 pub struct Disk {
     /// What the node may still write.
     pub free_bytes: u64,
-    /// Its size.
     pub size_bytes: u64,
     /// The free bytes below which it counts as full. A node of 0.3.0 reports none.
     #[serde(default)]

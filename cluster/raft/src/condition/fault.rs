@@ -51,7 +51,6 @@ pub enum DataFault {
     },
     /// The disk has no room for another copy of the rows, which a snapshot or a merge needs.
     DiskFull {
-        /// What is free.
         free_bytes: u64,
         /// What must be.
         needed_bytes: u64,

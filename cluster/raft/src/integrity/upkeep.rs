@@ -57,7 +57,6 @@ pub enum UpkeepError {
     /// A new file must be written before the old one goes, and does not fit.
     #[error("the disk has {} MiB free, which is too little for a copy of {} MiB of rows", .free_bytes >> 20, .row_bytes.div_ceil(1 << 20))]
     NoRoom {
-        /// What is free.
         free_bytes: u64,
         /// What would be copied.
         row_bytes: u64,

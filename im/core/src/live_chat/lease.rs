@@ -12,7 +12,6 @@ const IN_FLIGHT_MAX: usize = 64;
 /// A lease request to the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseRequest {
-    /// The live chat.
     pub room: LiveChatId,
     /// The lease operation.
     pub action: LiveChatAction,

@@ -42,7 +42,6 @@ pub struct ChatRequest {
 /// The user on whose behalf a request is parsed.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestActor<'a> {
-    /// The user.
     pub user: &'a UserId,
     /// A fresh key, for requests that bring none.
     pub key: ClientKey,

@@ -87,7 +87,6 @@ impl SendClass {
 pub enum Summary {
     /// The conversation moved on to this message; older ones may have changed.
     Hint {
-        /// The conversation.
         conversation: ConversationId,
         /// Its last message.
         head: Sequence,
@@ -103,7 +102,6 @@ pub enum Summary {
 pub enum DequeuedItem {
     /// A frame as it was put in. `kept`: it gets a push number and is kept for resuming.
     Frame {
-        /// The frame.
         frame: Bytes,
         /// Whether it is kept for resuming.
         kept: bool,

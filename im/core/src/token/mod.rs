@@ -31,7 +31,6 @@ pub struct Access {
     pub user: UserId,
     /// The installation.
     pub device: DeviceId,
-    /// The login.
     pub login: SessionId,
     /// The account's epoch.
     pub epoch: u32,

@@ -7,7 +7,6 @@ use storage_formats::{MediaType, Size};
 /// An upload that is ready to be kept.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prepared {
-    /// What it is.
     pub media_type: MediaType,
     /// The file to keep: the upload itself if it had no metadata, else a cleaned copy.
     pub path: PathBuf,
@@ -56,7 +55,6 @@ pub struct Thumbnail {
     pub variant: Variant,
     /// JPEG, or PNG if it has transparency.
     pub media_type: MediaType,
-    /// Its size.
     pub size: Size,
     /// Its file.
     pub path: PathBuf,

@@ -129,7 +129,6 @@ impl ReviewSubject<'_> {
 /// An account to be created. `Debug` leaves out its phone number.
 #[derive(Clone)]
 pub struct SignUp {
-    /// Its id.
     pub user: UserId,
     /// Its profile, which the back end may rewrite.
     pub profile: Profile,
@@ -169,7 +168,6 @@ pub struct Upload {
 /// A member's message to a live chat.
 #[derive(Clone, Debug)]
 pub struct LiveMessage {
-    /// The live chat.
     pub room: LiveChatId,
     /// The message with its sender. The back end may rewrite its content.
     pub message: pb::LiveMessage,

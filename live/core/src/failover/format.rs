@@ -26,7 +26,6 @@ pub struct Format {
 /// The codec, size and shape of video.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct VideoFormat {
-    /// The codec.
     pub codec: VideoCodec,
     /// Pixels; 0 if not known.
     pub width: u32,
@@ -41,7 +40,6 @@ pub struct VideoFormat {
 /// The codec, rate and channels of audio.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AudioFormat {
-    /// The codec.
     pub codec: AudioCodec,
     /// Samples a second.
     pub rate_hz: u32,

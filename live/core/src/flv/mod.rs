@@ -26,9 +26,7 @@ mod tests;
 /// State that a tag needs and a unit lacks: the codecs, and the timestamp for configurations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Context {
-    /// The video codec.
     pub video: VideoCodec,
-    /// The audio codec.
     pub audio: AudioCodec,
     /// The latest time at which something was decoded.
     pub at: Time,

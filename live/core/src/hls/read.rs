@@ -16,7 +16,6 @@ pub enum Playlist {
     Multivariant {
         /// The variant.
         stream: String,
-        /// Its audio.
         audio: Option<String>,
     },
     /// A stream.

@@ -48,7 +48,6 @@ pub enum ReceiverEvent {
     /// tracks of that sender, which begins at the arrival of its first packet. They do not go
     /// back.
     Frame {
-        /// The frame.
         frame: Frame,
         /// When to show or play it, on the clock of `now`; in the past when it came late.
         play_at: Instant,

@@ -98,7 +98,6 @@ pub enum CloseReason {
 /// Counts of packets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Statistics {
-    /// Delivered.
     pub delivered: u64,
     /// Missing when a later one arrived, and asked for.
     pub missed: u64,

@@ -95,7 +95,6 @@ pub trait Catalog: fmt::Debug + Send + Sync {
 pub struct StoredFile {
     /// Tells files of the same name apart.
     pub id: u64,
-    /// The file.
     pub file: RecordedFile,
     /// The blob with its bytes.
     pub blob: String,
@@ -108,18 +107,15 @@ pub struct StoredFile {
 /// A file that another node writes.
 #[derive(Clone, Debug)]
 pub struct RemoteFile {
-    /// Its id.
     pub id: u64,
     /// The name that it has while it grows.
     pub name: String,
-    /// That node.
     pub writer: NodeId,
 }
 
 /// A finished file in the folder.
 #[derive(Debug)]
 pub struct QueuedFile {
-    /// Where it is.
     pub path: PathBuf,
     /// The file, with its source.
     pub file: RecordedFile,
@@ -134,13 +130,11 @@ pub struct QueuedFile {
 /// A file that this node writes.
 #[derive(Debug)]
 pub struct OpenFile {
-    /// Its id.
     pub id: u64,
     /// The name that it has while it grows.
     pub name: String,
     /// What is recorded.
     pub source: RecordingSource,
-    /// When it began.
     pub began_at: LogTime,
     /// To be read by position.
     pub file: Arc<File>,

@@ -18,9 +18,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_hours(1);
 /// How long finished files stay on the disks; zero: for good.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FileRetention {
-    /// Of recordings.
     pub recordings: Duration,
-    /// Of screenshots.
     pub screenshots: Duration,
 }
 

@@ -28,7 +28,6 @@ pub(super) const JOINING: &str = ".joining";
 /// Some of the recordings, in order of their names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Page {
-    /// The recordings.
     pub(super) recordings: Vec<RecordedFile>,
     /// After which name the next page begins, if there is one.
     pub(super) next: Option<String>,

@@ -46,7 +46,6 @@ impl AddAssign for ViewerCounts {
 /// The viewers that one stream has on this node and at its edges.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AudienceSample {
-    /// The stream.
     pub stream: StreamName,
     /// Its viewers now.
     pub viewers: ViewerCounts,

@@ -24,7 +24,6 @@ pub enum ViewerId {
 /// The subject of a ban.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Banned {
-    /// The stream.
     pub stream: StreamName,
     /// Who may not play it. `None`: nobody may publish it.
     pub viewer: Option<ViewerId>,

@@ -93,7 +93,6 @@ pub struct PublisherStatus {
     pub on_air: Option<failover::Source>,
     /// The video codec, with width and height in pixels.
     pub video: Option<(VideoCodec, u32, u32)>,
-    /// The audio codec.
     pub audio: Option<AudioCodec>,
 }
 
@@ -117,7 +116,6 @@ pub enum PublisherChange {
 /// A change of one stream's publisher.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PublisherEvent {
-    /// The stream.
     pub stream: StreamName,
     /// When it happened.
     pub at: tokio::time::Instant,

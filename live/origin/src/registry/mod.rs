@@ -215,7 +215,6 @@ struct RegistryInner {
 /// What is known of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamInfo {
-    /// Its name.
     pub name: StreamName,
     /// Whether it has a publisher now.
     pub live: bool,
@@ -225,7 +224,6 @@ pub struct StreamInfo {
     pub viewers: usize,
     /// The video codec, with width and height in pixels.
     pub video: Option<(VideoCodec, u32, u32)>,
-    /// The audio codec.
     pub audio: Option<AudioCodec>,
     /// Human-readable reasons why media cannot be forwarded, segmented or recorded.
     pub faults: Vec<String>,

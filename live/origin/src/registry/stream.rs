@@ -58,7 +58,6 @@ impl FaultStage {
 /// A stream began to lose media.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamFault {
-    /// The stream.
     pub stream: StreamName,
     /// Where the media is lost.
     pub stage: FaultStage,

@@ -35,7 +35,6 @@ pub struct ListedViewer {
 pub struct Departure {
     /// What it watched.
     pub stream: StreamName,
-    /// Who it was.
     pub viewer: ListedViewer,
     /// For how long it watched.
     pub watched_ms: u64,

@@ -26,6 +26,7 @@ const LOOK_EVERY_MIN: Duration = Duration::from_millis(500);
 /// A stream in whose playlist nothing is new for so long has gone.
 const STILL_FOR_MAX: Duration = Duration::from_secs(30);
 
+/// A stream that is pulled by HLS.
 pub struct Segments {
     playlist: Url,
     /// It was chosen of several.

@@ -49,7 +49,6 @@ enum PullProtocol {
 
 /// Why a pull failed. Messages are user-facing and contain no secrets.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages say what the variants are")]
 pub enum PullError {
     #[error(
         "the address resolves to this machine or a private network; live.pull_private_networks allows it"

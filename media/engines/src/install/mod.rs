@@ -246,7 +246,6 @@ impl<'a> Installer<'a> {
 /// An engine that is whole and not yet in place, so that it can be tested first.
 #[derive(Debug)]
 pub struct Staged {
-    /// Which.
     pub engine: Engine,
     /// Its files, until it is committed.
     pub installed: Installed,

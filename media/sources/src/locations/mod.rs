@@ -25,7 +25,6 @@ const REASON_CHARS_MAX: usize = 400;
 /// A file in a bucket or folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Object {
-    /// Where it is.
     pub path: ObjectPath,
     /// Its size.
     pub bytes: u64,

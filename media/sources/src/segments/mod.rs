@@ -27,7 +27,6 @@ const KEY_BYTES: usize = 16;
 /// A file, or a part of one. Its URI may be relative to the manifest's.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resource<'a> {
-    /// Where it is.
     pub uri: &'a str,
     /// Never empty; `None`: the whole file.
     pub range: Option<Range<u64>>,

@@ -45,7 +45,6 @@ pub struct Overlay {
     pub time: Range<u32>,
     /// What it says.
     pub text: String,
-    /// Where it is.
     pub area: Area,
 }
 

@@ -23,11 +23,9 @@ pub enum AccountAction {
     Create {
         /// The request's key.
         key: ClientKey,
-        /// Its credential.
         credential: Credential,
         /// Its first profile.
         profile: Box<Profile>,
-        /// Its contact rules.
         rules: ContactRules,
     },
     /// Switches it on or off; off ends all its logins. Back end only; `Deleted` is not a state to
@@ -57,7 +55,6 @@ pub enum AccountAction {
     /// Gives a device a new refresh token for the present one. Back end only (the endpoint has
     /// hashed both).
     Refresh {
-        /// The device.
         device: DeviceId,
         /// The login.
         session: SessionId,
@@ -79,7 +76,6 @@ pub enum AccountAction {
     ChangeRules(ContactRulesChange),
     /// `UpdateProfile` in which some custom fields are given only in part.
     UpdateProfileKeeping {
-        /// The change.
         change: Box<ProfileChange>,
         /// The part of each of those fields that stays as it is.
         kept: BTreeMap<String, FieldPart>,
@@ -107,7 +103,6 @@ pub enum Keep {
 /// A device logs in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Login {
-    /// The device.
     pub device: DeviceId,
     /// The new login.
     pub session: SessionId,

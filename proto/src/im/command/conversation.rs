@@ -31,7 +31,6 @@ pub struct Send {
 pub struct ScheduledMessage {
     /// What will be sent.
     pub send: Send,
-    /// When.
     pub at: LogTime,
     /// The back end scheduled it. Below level 5 its rights apply. From then on, this only lets a
     /// sender write to a group without being a member.
@@ -45,10 +44,7 @@ pub struct ScheduledMessage {
 pub enum MessageAction {
     /// Takes its content away for all members: `Recalled` or `Deleted`. The sender for a while,
     /// administrators always.
-    Withdraw {
-        /// The reason.
-        how: RemovalReason,
-    },
+    Withdraw { how: RemovalReason },
     /// Gives it another content. The sender, for a while. The content it has: nothing more happens.
     Edit {
         /// The new content.
@@ -56,7 +52,6 @@ pub enum MessageAction {
     },
     /// Adds or removes the acting user's reaction.
     React {
-        /// The reaction.
         reaction: String,
         /// Adds it, or removes it.
         on: bool,
@@ -153,7 +148,6 @@ pub struct SettingsChange {
     pub pinned: Option<bool>,
     /// No push until then.
     pub muted_until: Option<LogTime>,
-    /// Marks.
     pub marks: Option<u32>,
     /// What the user began to write.
     pub draft: Option<String>,

@@ -38,41 +38,31 @@ pub enum GroupAction {
     CancelJoin,
     /// Answers a request to join. Administrators.
     AnswerJoin {
-        /// The user.
         user: UserId,
         /// Whether it is let in.
         accept: bool,
     },
     /// Brings users in, at most `PAGE_MAX`, of the back end `IMPORT_MAX`. Those who cannot be are
     /// named in the reply.
-    Invite {
-        /// The users.
-        users: BTreeSet<UserId>,
-    },
+    Invite { users: BTreeSet<UserId> },
     /// Leaves.
     Leave,
     /// Removes members, at most `PAGE_MAX`. Needs a higher role.
     Remove {
-        /// The users.
         users: BTreeSet<UserId>,
         /// Bans them until then, too; `LogTime(u64::MAX)`: for ever.
         ban_until: Option<LogTime>,
     },
     /// Bans a user who is not a member. Administrators.
     Ban {
-        /// The user.
         user: UserId,
         /// Until when; `None`: for ever.
         until: Option<LogTime>,
     },
     /// Ends that. Administrators.
-    Unban {
-        /// The user.
-        user: UserId,
-    },
+    Unban { user: UserId },
     /// Makes a member an administrator, or no longer. Owner.
     SetRole {
-        /// The user.
         user: UserId,
         /// `Admin` or `Member`.
         role: Role,
@@ -83,12 +73,7 @@ pub enum GroupAction {
         to: UserId,
     },
     /// Mutes a member until a time; a past time unmutes. Needs a higher role.
-    Mute {
-        /// The user.
-        user: UserId,
-        /// Until when.
-        until: LogTime,
-    },
+    Mute { user: UserId, until: LogTime },
     /// Mutes all members except administrators. Administrators.
     MuteAll {
         /// Whether it is on.
@@ -96,7 +81,6 @@ pub enum GroupAction {
     },
     /// Changes a member's card and fields: its own, or who stands higher.
     UpdateMember {
-        /// The user.
         user: UserId,
         /// The card; `None` stays.
         card: Option<String>,
@@ -105,7 +89,6 @@ pub enum GroupAction {
     },
     /// Changes an attribute.
     SetAttribute {
-        /// Its key.
         key: String,
         /// Its value; `None` removes it.
         value: Option<String>,
@@ -150,7 +133,6 @@ pub enum GroupAction {
 pub struct NewGroup {
     /// The request's key.
     pub key: ClientKey,
-    /// What kind.
     pub kind: GroupKind,
     /// Its profile.
     pub info: GroupInfo,
@@ -165,7 +147,6 @@ pub struct NewGroup {
 pub struct NewChannel {
     /// The request's key.
     pub key: ClientKey,
-    /// The community.
     pub community: GroupId,
     /// Its profile.
     pub info: GroupInfo,
@@ -178,7 +159,6 @@ pub struct NewChannel {
 /// A change of a group's profile. Fields that are `None` stay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupChange {
-    /// Name.
     pub name: Option<String>,
     /// Avatar URL.
     pub avatar: Option<String>,

@@ -23,7 +23,6 @@ use crate::{
 /// Two who were friends elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewFriendship {
-    /// The one.
     pub user: UserId,
     /// The other.
     pub peer: UserId,
@@ -41,11 +40,8 @@ pub struct NewFriendship {
 /// nothing is said in it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OldGroup {
-    /// Its id.
     pub group: GroupId,
-    /// Whose it is.
     pub owner: UserId,
-    /// What it is.
     pub new: NewGroup,
     /// Since when; `LogTime(0)`: now.
     pub created_at: LogTime,
@@ -54,7 +50,6 @@ pub struct OldGroup {
 /// A member of a group that was elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewMember {
-    /// The user.
     pub user: UserId,
     /// `Admin` or `Member`; the owner is one already.
     pub role: Role,
@@ -69,7 +64,6 @@ pub struct NewMember {
 /// A message that was sent elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedMessage {
-    /// The sender.
     pub sender: UserId,
     /// Its key: known, the message is left as it is.
     pub key: ClientKey,
@@ -88,7 +82,6 @@ pub enum HistoryRow {
     Message(Box<ImportedMessage>, MessageExtras),
     /// A message that could not be read. Its place is kept, as for one that is refused.
     Unreadable {
-        /// Its key.
         key: ClientKey,
         /// Its time, or if that is unknown the next message's.
         at: LogTime,

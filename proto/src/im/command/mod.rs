@@ -66,12 +66,7 @@ pub enum Actor {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChatAction {
     /// About an account.
-    Account {
-        /// The user.
-        user: UserId,
-        /// The action.
-        action: AccountAction,
-    },
+    Account { user: UserId, action: AccountAction },
     /// Makes several accounts, at most `IMPORT_MAX`. Back end only.
     ImportAccounts {
         /// The records; one that exists is left as it is.
@@ -81,36 +76,23 @@ pub enum ChatAction {
     Relation {
         /// The other.
         peer: UserId,
-        /// The action.
         action: RelationAction,
     },
     /// About the acting user's friend groups.
     FriendGroup(FriendGroupAction),
     /// About a group.
-    Group {
-        /// The group.
-        group: GroupId,
-        /// The action.
-        action: GroupAction,
-    },
+    Group { group: GroupId, action: GroupAction },
     /// A message of the acting user.
     Send(Box<Send>),
     /// About an existing message.
     Message {
-        /// In which conversation.
         conversation: ConversationId,
         /// Which message.
         seq: Sequence,
-        /// The action.
         action: MessageAction,
     },
     /// About what the acting user keeps of a conversation.
-    Conversation {
-        /// The conversation.
-        conversation: ConversationId,
-        /// The action.
-        action: ConversationAction,
-    },
+    Conversation { conversation: ConversationId, action: ConversationAction },
     /// Replaces the settings of the installation. Back end only.
     Configure(Settings),
     /// Housekeeping: does what is due, about `rows` rows of it, at most `EXPIRE_ROWS_MAX`. Back end
@@ -138,12 +120,7 @@ pub enum ChatAction {
         messages: Vec<ImportedMessage>,
     },
     /// About a live chat's lease. Back end only.
-    Live {
-        /// Which room.
-        room: LiveChatId,
-        /// The action.
-        action: LiveChatAction,
-    },
+    Live { room: LiveChatId, action: LiveChatAction },
     /// The acting user has received several conversations up to these messages, at most `PAGE_MAX`.
     /// Those that the user is not in are skipped.
     DeliveredMany(BTreeMap<ConversationId, Sequence>),

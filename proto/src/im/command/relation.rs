@@ -35,7 +35,6 @@ pub enum RelationAction {
     Unfriend,
     /// Changes what the user keeps about a friend. `None` stays.
     SetFriend {
-        /// The remark.
         remark: Option<String>,
         /// The friend groups.
         groups: Option<BTreeSet<u16>>,
@@ -55,20 +54,13 @@ pub enum RelationAction {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FriendGroupAction {
     /// Makes one; if there is one of that name, answers with it.
-    Create {
-        /// Its name.
-        name: String,
-    },
+    Create { name: String },
     /// Gives one another name.
     Rename {
-        /// Its number.
         number: u16,
         /// Its new name.
         name: String,
     },
     /// Removes one; the friends stay friends.
-    Remove {
-        /// Its number.
-        number: u16,
-    },
+    Remove { number: u16 },
 }

@@ -96,7 +96,6 @@ impl OtherNodes {
 /// A data message, as nodes pass it on.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct DataMessage {
-    /// In which room.
     pub(super) room: RoomName,
     /// The delivery mode.
     pub(super) delivery: Delivery,
@@ -104,7 +103,6 @@ pub(crate) struct DataMessage {
     pub(super) to: Vec<Identity>,
     /// For which sessions.
     pub(super) to_sids: Vec<ParticipantSid>,
-    /// The payload.
     pub(super) payload: Bytes,
 }
 

@@ -39,7 +39,6 @@ pub struct Caption {
 /// A final caption, and the packets that it came in.
 #[derive(Debug)]
 pub struct FinalCaption {
-    /// The caption.
     pub caption: Caption,
     /// Its last packet, without a value.
     envelope: pb::DataPacket,

@@ -15,7 +15,6 @@ use proto::{
 pub enum AdminCall {
     /// Opens a room, or finds the open one. Answer: [`AdminAnswer::Room`].
     CreateRoom {
-        /// Its name.
         room: RoomName,
         /// What to open it with.
         settings: RoomSettings,
@@ -23,30 +22,19 @@ pub enum AdminCall {
     /// Whether the node can take new sessions; refused if not. Answer: [`AdminAnswer::Done`].
     Ready,
     /// Lists open rooms; empty: all. Answer: [`AdminAnswer::Rooms`].
-    ListRooms {
-        /// The room names.
-        names: Vec<RoomName>,
-    },
+    ListRooms { names: Vec<RoomName> },
     /// Closes a room. Answer: [`AdminAnswer::Done`].
-    DeleteRoom {
-        /// The room.
-        room: RoomName,
-    },
+    DeleteRoom { room: RoomName },
     /// Lists a room's participants. Answer: [`AdminAnswer::Participants`].
-    ListParticipants {
-        /// The room.
-        room: RoomName,
-    },
+    ListParticipants { room: RoomName },
     /// Finds one participant. Answer: [`AdminAnswer::Participant`].
     Participant {
-        /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
     },
     /// Removes a participant and refuses its tokens from then on. Answer: [`AdminAnswer::Done`].
     RemoveParticipant {
-        /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
@@ -56,18 +44,15 @@ pub enum AdminCall {
     },
     /// Mutes or unmutes a participant's track. Answer: [`AdminAnswer::Track`].
     MuteTrack {
-        /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
-        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
     },
     /// Changes a participant. Answer: [`AdminAnswer::Participant`].
     UpdateParticipant {
-        /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
@@ -82,25 +67,21 @@ pub enum AdminCall {
     },
     /// Subscribes a participant to tracks or takes them away. Answer: [`AdminAnswer::Done`].
     UpdateSubscriptions {
-        /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
-        /// The tracks.
         tracks: BTreeSet<TrackSid>,
         /// The new state.
         subscribed: bool,
     },
     /// Replaces a room's metadata. Answer: [`AdminAnswer::Room`].
     UpdateRoomMetadata {
-        /// The room.
         room: RoomName,
         /// The new metadata.
         metadata: String,
     },
     /// Sends data to participants. Answer: [`AdminAnswer::Done`].
     SendData {
-        /// The room.
         room: RoomName,
         /// Reliable or lossy.
         delivery: Delivery,
@@ -118,17 +99,14 @@ pub enum AdminCall {
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
-        /// The destination room.
         destination: RoomName,
     },
     /// Moves a participant to another room, which is opened if need be. Answer:
     /// [`AdminAnswer::Done`].
     MoveParticipant {
-        /// The room.
         room: RoomName,
         /// The participant's identity.
         identity: Identity,
-        /// The destination room.
         destination: RoomName,
     },
 }

@@ -34,7 +34,6 @@ pub enum DataTrackMessage {
 pub struct ReceivedDataTrack {
     /// The handle in its packets.
     pub handle: u16,
-    /// The track.
     pub sid: TrackSid,
     /// Its publisher's session.
     pub publisher: ParticipantSid,

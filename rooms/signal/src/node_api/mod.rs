@@ -74,7 +74,6 @@ pub enum ControlLoopRequest {
     },
     /// Whether a stopping node leaves a resuming session to another node.
     Release {
-        /// The session.
         session: ParticipantSid,
         /// The resume came through another node.
         is_forwarded: bool,
@@ -83,14 +82,12 @@ pub enum ControlLoopRequest {
     },
     /// What a resuming session would find if it joined now.
     Resync {
-        /// The session.
         session: ParticipantSid,
         /// Answered at once; `None` if the session has ended.
         reply: Reply<Option<JoinedSession>>,
     },
     /// Whether a join would be admitted; nothing changes.
     Validate {
-        /// The room.
         room: RoomName,
         /// The joining identity.
         identity: Identity,
@@ -102,15 +99,9 @@ pub enum ControlLoopRequest {
         reply: Reply<()>,
     },
     /// A message of a session that joined. Not answered; results come as [`SessionEvent`]s.
-    Session {
-        /// The session.
-        session: ParticipantSid,
-        /// The message.
-        message: SessionMessage,
-    },
+    Session { session: ParticipantSid, message: SessionMessage },
     /// A call of an administrator or back end; rights were already checked.
     Api {
-        /// The call.
         call: AdminCall,
         /// Answered when done.
         reply: Reply<AdminAnswer>,
@@ -119,7 +110,6 @@ pub enum ControlLoopRequest {
     Traced {
         /// The parent of its proposals' spans.
         parent: platform_traces::Parent,
-        /// The request.
         request: Box<Self>,
     },
 }
@@ -168,7 +158,6 @@ pub struct Join {
 pub struct JoinedSession {
     /// The joined participant.
     pub participant: Participant,
-    /// Its room.
     pub room: Room,
     /// All other visible participants.
     pub others: Vec<RosterEntry>,
@@ -201,7 +190,6 @@ pub enum SessionMessage {
     Offer {
         /// Echoed in [`SessionEvent::Answer`].
         request: u32,
-        /// The SDP.
         sdp: String,
         /// Sections the client sends on, with its track id and kind.
         sending: Vec<(Mid, String, MediaKind)>,
@@ -209,10 +197,7 @@ pub enum SessionMessage {
         codecs: Vec<(Mid, Codec)>,
     },
     /// The client's answer to the node's last offer.
-    Answer {
-        /// The SDP.
-        sdp: String,
-    },
+    Answer { sdp: String },
     /// A candidate of the client.
     Candidate {
         /// For which connection.
@@ -224,27 +209,21 @@ pub enum SessionMessage {
     /// [`SessionEvent::PublishRefused`].
     Publish(Box<PublishIntent>),
     /// A track of its own ends.
-    Unpublish {
-        /// The track.
-        track: TrackSid,
-    },
+    Unpublish { track: TrackSid },
     /// A track of its own is muted or unmuted.
     Mute {
-        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
     },
     /// Subscribes or unsubscribes.
     Subscribe {
-        /// The tracks.
         tracks: BTreeSet<TrackSid>,
         /// The new state.
         subscribed: bool,
     },
     /// What it wants of tracks it receives.
     View {
-        /// The tracks.
         tracks: Vec<TrackSid>,
         /// The subscription settings.
         settings: ViewSettings,
@@ -278,7 +257,6 @@ pub enum SessionMessage {
     },
     /// Audio features of a track of its own.
     UpdateTrack {
-        /// The track.
         track: TrackSid,
         /// As the client numbers them.
         audio_features: Vec<i32>,
@@ -291,17 +269,13 @@ pub enum SessionMessage {
         to: Vec<Identity>,
         /// To which sessions.
         to_sids: Vec<ParticipantSid>,
-        /// The payload.
         payload: Bytes,
     },
     /// The client resumed on a new socket: an ICE restart follows from its side, or is wanted from
     /// ours in dual mode.
     Resumed,
     /// The participant leaves.
-    Leave {
-        /// The reason.
-        reason: LeaveReason,
-    },
+    Leave { reason: LeaveReason },
     /// A fault for demonstrations, only in `--dev`.
     Simulate(Simulation),
 }
@@ -343,14 +317,12 @@ pub enum SessionEvent {
     Answer {
         /// The request id.
         request: u32,
-        /// The SDP.
         sdp: String,
         /// What each section carries, in SDP order.
         sections: Vec<Section>,
     },
     /// The node's offer (dual mode).
     Offer {
-        /// The SDP.
         sdp: String,
         /// What each section carries, in SDP order.
         sections: Vec<Section>,
@@ -367,7 +339,6 @@ pub enum SessionEvent {
     NegotiationRefused {
         /// Of which request, for an offer.
         request: Option<u32>,
-        /// The error.
         refusal: NodeError,
     },
     /// A track of its own was accepted.
@@ -381,17 +352,12 @@ pub enum SessionEvent {
     PublishRefused {
         /// The client's own id.
         cid: String,
-        /// The error.
         refusal: NodeError,
     },
     /// A track of its own ended by decision of the node or a moderator.
-    Unpublished {
-        /// The track.
-        track: TrackSid,
-    },
+    Unpublished { track: TrackSid },
     /// A moderator muted or unmuted a track of its own.
     Muted {
-        /// The track.
         track: TrackSid,
         /// The new state.
         muted: bool,
@@ -412,36 +378,24 @@ pub enum SessionEvent {
     /// Congestion paused tracks it receives, or they go on.
     StreamState(Vec<(ParticipantSid, TrackSid, bool)>),
     /// One of its tracks got its first subscriber.
-    FirstSubscriber {
-        /// The track.
-        track: TrackSid,
-    },
+    FirstSubscriber { track: TrackSid },
     /// The highest quality of one of its tracks that any subscriber needs (dynacast); `None` if
     /// there is no demand.
     SubscribedQuality {
-        /// The track.
         track: TrackSid,
-        /// Of which codec.
         codec: Option<Codec>,
         /// The largest wanted.
         quality_max: Option<Quality>,
     },
     /// A publisher allowed or forbade it a track.
     Access {
-        /// The publisher.
         publisher: ParticipantSid,
-        /// The track.
         track: TrackSid,
         /// Whether it is allowed.
         allowed: bool,
     },
     /// A subscription cannot be served.
-    SubscriptionRefused {
-        /// The track.
-        track: TrackSid,
-        /// The error.
-        refusal: NodeError,
-    },
+    SubscriptionRefused { track: TrackSid, refusal: NodeError },
     /// The answer to [`SessionMessage::Update`].
     Updated {
         /// The request id.
@@ -454,14 +408,12 @@ pub enum SessionEvent {
     DataFromClient {
         /// How it came.
         delivery: Delivery,
-        /// The payload.
         payload: Bytes,
     },
     /// One of its data tracks could not be published or unpublished.
     DataTrackRefused {
         /// The client's handle.
         handle: u16,
-        /// The error.
         refusal: NodeError,
     },
     /// All data tracks that it receives from now on.
@@ -491,7 +443,6 @@ pub struct Moved {
 /// How loud a participant is.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Speaker {
-    /// The participant.
     pub sid: ParticipantSid,
     /// Loudness, 0.0..=1.0.
     pub level: f32,
@@ -502,7 +453,6 @@ pub struct Speaker {
 /// How a session ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leave {
-    /// The reason.
     pub reason: LeaveReason,
     /// Whether the client should join again by itself.
     pub rejoin: bool,

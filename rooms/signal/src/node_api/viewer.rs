@@ -8,7 +8,6 @@ use super::Reply;
 pub enum ViewerMessage {
     /// The client's offer, or the same one again with new ICE credentials.
     Offer {
-        /// The SDP.
         sdp: String,
         /// The description that answers it.
         reply: Reply<String>,

@@ -34,7 +34,6 @@ const WRITE_WITHIN: Duration = Duration::from_secs(60);
 pub struct ArchiveObject {
     /// The name of its bucket or folder.
     pub location: String,
-    /// Its path there.
     pub path: String,
     /// JSON Lines.
     pub content: Vec<u8>,

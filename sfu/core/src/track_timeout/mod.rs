@@ -15,7 +15,6 @@ pub(crate) struct TrackActivity {
     pub(crate) heard_at: Instant,
     /// When its last packet came; `None`: none ever did.
     pub(crate) packet_at: Option<Instant>,
-    /// It is muted.
     pub(crate) muted: bool,
     /// It must send continuously: a camera whose video is wanted.
     pub(crate) is_steady: bool,

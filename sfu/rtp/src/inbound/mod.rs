@@ -58,7 +58,6 @@ const AHEAD_MAX: u64 = 1_000;
 /// One media packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MediaPacket<'p> {
-    /// Its encoding.
     pub encoding: EncodingId,
     /// Its SSRC; a new one has its own sequence numbers and timestamps.
     pub ssrc: Ssrc,

@@ -7,7 +7,6 @@ use proto::media::MediaKind;
 pub enum Payload {
     /// Audio or video.
     Media {
-        /// The media kind.
         kind: MediaKind,
         /// Ticks of its clock in a second.
         clock_hz: u32,

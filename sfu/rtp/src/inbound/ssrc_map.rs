@@ -20,7 +20,6 @@ pub enum Role {
 /// The encoding and role of an SSRC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SsrcRoute {
-    /// The encoding.
     pub encoding: EncodingId,
     /// Media or repair stream.
     pub role: Role,

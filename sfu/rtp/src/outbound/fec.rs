@@ -21,9 +21,7 @@ use crate::{
 /// FEC send parameters, if negotiated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FecConfig {
-    /// Its SSRC.
     pub ssrc: Ssrc,
-    /// Its payload type.
     pub payload_type: u8,
 }
 

@@ -62,7 +62,6 @@ pub struct StreamId(pub u16);
 /// Send parameters of a stream.
 #[derive(Clone, Debug)]
 pub struct SendSpec {
-    /// Its SSRC.
     pub ssrc: Ssrc,
     /// Its RTX SSRC (RFC 4588), if negotiated.
     pub rtx: Option<Ssrc>,
@@ -133,7 +132,6 @@ pub struct OutboundPacket<'a> {
     pub red_type: Option<u8>,
     /// Extended sequence number; the first of a stream is below 65536.
     pub seq: SeqNo,
-    /// RTP time.
     pub time: RtpTime,
     /// Marker bit.
     pub marker: bool,
@@ -174,7 +172,6 @@ pub struct SendContext<'a, D> {
 pub struct CongestionControl {
     /// The bandwidth estimator.
     pub estimator: Estimator,
-    /// The pacer.
     pub pacer: Pacer,
 }
 

@@ -27,7 +27,6 @@ pub struct Block<'p> {
     /// How much earlier it was sampled, in ticks of the packet's clock, 0..=16383; 0: it is the
     /// packet itself.
     pub ticks_back: u32,
-    /// The payload.
     pub payload: &'p [u8],
 }
 

@@ -34,10 +34,7 @@ pub enum Packet<'p> {
         blocks: Blocks<'p>,
     },
     /// SSRCs that have ended.
-    Goodbye {
-        /// Their SSRCs.
-        ssrcs: Ssrcs<'p>,
-    },
+    Goodbye { ssrcs: Ssrcs<'p> },
     /// Generic NACK.
     Nack {
         /// The SSRC they are of.

@@ -121,7 +121,6 @@ fn sections(sdp: &str) -> impl Iterator<Item = &str> {
 pub struct SsrcLine {
     /// The media section's id.
     pub mid: Mid,
-    /// The SSRC.
     pub ssrc: Ssrc,
     /// It is the repair stream of another SSRC (`FID`, RFC 5576 section 4.2).
     pub is_repair: bool,
@@ -378,7 +377,6 @@ fn silence_line(out: &mut String, line: &str) {
 pub struct Credentials {
     /// User name fragment.
     pub ufrag: String,
-    /// Password.
     pub password: String,
 }
 

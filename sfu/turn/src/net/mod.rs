@@ -50,7 +50,6 @@ pub enum Http {
 /// The HTTPS port. If TURN's TCP port has the same number, they are one listener at this address.
 #[derive(Clone, Copy, Debug)]
 pub struct Https {
-    /// Its address.
     pub address: SocketAddr,
     /// The kernel closes a connection whose bytes stay unacknowledged for this long.
     pub send_timeout: Duration,

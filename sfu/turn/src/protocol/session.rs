@@ -29,7 +29,6 @@ pub struct Context<'a> {
     pub quotas: &'a Quotas,
     /// The allowed peers.
     pub peers: &'a Peers,
-    /// The time.
     pub now: LogTime,
 }
 

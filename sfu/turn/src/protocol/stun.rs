@@ -20,7 +20,6 @@ pub type Key = [u8; 16];
 pub type Transaction = [u8; 12];
 
 /// Methods.
-#[expect(missing_docs, reason = "the names are IANA's")]
 pub mod method {
     pub const BINDING: u16 = 1;
     pub const ALLOCATE: u16 = 3;
@@ -32,7 +31,6 @@ pub mod method {
 }
 
 /// Attribute types.
-#[expect(missing_docs, reason = "the names are IANA's")]
 pub mod attribute {
     pub const USERNAME: u16 = 0x06;
     pub const MESSAGE_INTEGRITY: u16 = 0x08;
@@ -76,9 +74,7 @@ pub enum Class {
 pub struct Message<'a> {
     /// One of [`method`], or an unknown one.
     pub method: u16,
-    /// Its class.
     pub class: Class,
-    /// Its transaction.
     pub transaction: Transaction,
     /// Everything before MESSAGE-INTEGRITY. Attributes after it are unsigned, and ignored.
     signed: &'a [u8],

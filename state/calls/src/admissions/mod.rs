@@ -91,7 +91,6 @@ pub enum AdmissionAction {
     OpenBreakouts(Vec<Breakout>),
     /// Notes where somebody belongs, so that they find back after a reload.
     Assign {
-        /// Who.
         identity: Identity,
         /// A breakout room, or the main room.
         destination: RoomName,

@@ -67,7 +67,6 @@ const DUE_MAX: usize = 256;
 pub enum AgentCommand {
     /// Adds a dispatch to a room.
     CreateDispatch {
-        /// The room.
         room: RoomName,
         /// Opens it if necessary; `None`: it must be open.
         opening: Option<Opening>,
@@ -79,7 +78,6 @@ pub enum AgentCommand {
     /// Adds the dispatches whose agents a room has not asked for yet. In a room that this command
     /// opens, they replace the dispatch of the unnamed agent.
     EnsureDispatches {
-        /// The room.
         room: RoomName,
         /// Opens it if necessary; `None`: it must be open.
         opening: Option<Opening>,
@@ -87,12 +85,7 @@ pub enum AgentCommand {
         specs: Vec<DispatchSpec>,
     },
     /// Deletes a dispatch and cancels its jobs.
-    DeleteDispatch {
-        /// Its room.
-        room: RoomName,
-        /// Its id.
-        id: String,
-    },
+    DeleteDispatch { room: RoomName, id: String },
     /// Makes a pool known, with jobs for the rooms that are open.
     AddPool(Pool),
     /// Forgets a pool that has no workers, and the jobs that wait for it. Their dispatches stay.
@@ -104,9 +97,7 @@ pub enum AgentCommand {
 /// What a room is opened with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Opening {
-    /// Its sid.
     pub sid: RoomSid,
-    /// Its settings.
     pub settings: RoomSettings,
     /// Its playout delay, which encoded settings lack.
     pub playout_delay: Option<PlayoutDelay>,
@@ -117,7 +108,6 @@ pub struct Opening {
 pub enum JobAction {
     /// Gives a waiting job to the worker that accepted it.
     Assign {
-        /// The worker.
         worker: String,
         /// The node of its socket.
         node: NodeId,
@@ -125,10 +115,7 @@ pub enum JobAction {
         identity: Identity,
     },
     /// Lets a job wait again whose assignment did not reach its worker. That is no failure.
-    Release {
-        /// The worker.
-        worker: String,
-    },
+    Release { worker: String },
     /// Notes the new socket of a running job's worker, if the former one is gone.
     Reattach {
         /// The worker's new id.
@@ -138,14 +125,12 @@ pub enum JobAction {
     },
     /// Notes that the socket of a running job's worker is gone.
     Detach {
-        /// The worker.
         worker: String,
         /// The worker's side broke off; see [`WorkerSocket`].
         by_worker: bool,
     },
     /// Ends a job as a worker says: any worker while it waits, and else its own.
     Finish {
-        /// The worker.
         worker: String,
         /// How it ended.
         outcome: Outcome,

@@ -81,7 +81,6 @@ pub enum Kind {
 /// What an element looks like.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shape {
-    /// What it is.
     pub kind: Kind,
     /// As `#rrggbb`.
     pub color: String,
@@ -143,31 +142,18 @@ pub enum BoardAction {
     /// Adds a page at the end. Of a page that exists, it replaces the slide if it has one.
     SetPage(Page),
     /// Removes a page with its elements.
-    RemovePage {
-        /// The page.
-        page: String,
-    },
+    RemovePage { page: String },
     /// Adds an element, or replaces its shape.
     Draw {
-        /// Its page.
         page: String,
-        /// Its id.
         id: String,
         /// What it looks like.
         shape: Shape,
     },
     /// Removes an element, if it is there.
-    Erase {
-        /// Its page.
-        page: String,
-        /// Its id.
-        id: String,
-    },
+    Erase { page: String, id: String },
     /// Removes the elements of a page.
-    Clear {
-        /// The page.
-        page: String,
-    },
+    Clear { page: String },
     /// As [`Self::SetPage`] for a participant's slide, which must fit into the meeting's share.
     SetPageWithinShare(Page),
 }

@@ -16,7 +16,6 @@ const FROZEN_MS: u64 = 2_000;
 /// Something that the participant will have noticed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// What it was.
     pub kind: FindingKind,
     /// When it began.
     pub from: LogTime,

@@ -99,7 +99,6 @@ pub struct Session {
     pub kind: ParticipantKind,
     /// Empty until its node has reported it.
     pub device: Device,
-    /// When it joined.
     pub joined_at: LogTime,
     /// When its media came up, if it did.
     pub connected_at: Option<LogTime>,
@@ -169,7 +168,6 @@ impl Session {
 /// The end of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Departure {
-    /// When.
     pub at: LogTime,
     /// The reason that the room gave.
     pub(super) reason: LeaveReason,
@@ -226,7 +224,6 @@ pub enum CallHistoryCommand {
 /// What a node knows of some of its sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// The node.
     pub node: NodeId,
     /// It is shutting down, so its disappearance will be no death.
     pub is_stopping: bool,
@@ -237,7 +234,6 @@ pub struct Report {
 /// What is new of one session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionReport {
-    /// The session.
     pub session: ParticipantSid,
     /// Its device, in the first report.
     pub device: Option<Device>,

@@ -30,9 +30,7 @@ const BLOBS: Table<DataBlob> = Table::of::<DataBlobs>(0);
 /// The participant who stores or fetches a blob.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Requester {
-    /// Its room.
     pub room: RoomName,
-    /// Its identity.
     pub identity: Identity,
     /// Its session.
     pub sid: ParticipantSid,

@@ -47,7 +47,6 @@ pub struct Note {
 pub struct NoteCommand {
     /// Its room, which must be open.
     pub room: RoomName,
-    /// Its id.
     pub id: String,
     /// The change.
     pub action: NoteAction,
@@ -57,12 +56,7 @@ pub struct NoteCommand {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NoteAction {
     /// Pins it, or replaces its text. The same text again changes nothing.
-    Pin {
-        /// The text.
-        text: String,
-        /// Its author.
-        author: String,
-    },
+    Pin { text: String, author: String },
     /// Removes it.
     Unpin,
 }

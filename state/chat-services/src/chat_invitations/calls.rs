@@ -56,7 +56,6 @@ pub struct Call {
     pub conversation: ConversationId,
     /// Its message.
     pub seq: Sequence,
-    /// Its room.
     pub room: RoomName,
     /// Who began it.
     pub caller: UserId,
@@ -77,7 +76,6 @@ pub struct Call {
 /// A change of a conversation's call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChatCallCommand {
-    /// The conversation.
     pub conversation: ConversationId,
     /// The change.
     pub action: ChatCallAction,
@@ -98,12 +96,7 @@ pub enum ChatCallAction {
         is_video: bool,
     },
     /// Answers the ringing. Of a user's devices, only the first succeeds.
-    Answer {
-        /// The user.
-        user: UserId,
-        /// The device.
-        device: DeviceId,
-    },
+    Answer { user: UserId, device: DeviceId },
     /// Joins, whether or not it rings for the user.
     Join(UserId),
     /// Declines the ringing. The caller cancels a call that nobody has answered.

@@ -46,7 +46,6 @@ pub struct Link {
 /// Replaces or removes a group's link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupLinkCommand {
-    /// The group.
     pub group: GroupId,
     /// Who does it; `None`: the back end.
     pub by: Option<UserId>,

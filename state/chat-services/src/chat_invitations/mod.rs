@@ -32,7 +32,6 @@ pub enum ChatInvitationCommand {
     CallByLogin {
         /// Starts, answers or joins.
         command: calls::ChatCallCommand,
-        /// The user.
         user: UserId,
         /// The login; `None` with a token of the back end.
         login: Option<SessionId>,

@@ -11,7 +11,6 @@ use crate::audience::{Person, Words};
 /// Names an envelope.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EnvelopeId {
-    /// Its live chat.
     pub room: LiveChatId,
     /// Chosen by the back end, unique in the live chat.
     pub name: String,
@@ -37,9 +36,7 @@ pub struct Terms {
 /// A red envelope.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Envelope {
-    /// Its id.
     pub id: EnvelopeId,
-    /// Its terms.
     pub terms: Terms,
     /// What the audience reads.
     pub words: Words,
@@ -58,7 +55,6 @@ pub struct Envelope {
 pub struct Share {
     /// Counts the envelope's shares from 1.
     pub number: u32,
-    /// The person.
     pub claimer: Person,
     /// At least 1.
     pub amount: u64,
@@ -73,9 +69,7 @@ pub enum EnvelopeCommand {
     Create(EnvelopeId, Box<Terms>, Words),
     /// Gives a person a share, unless they have one.
     Claim {
-        /// The envelope.
         id: EnvelopeId,
-        /// The person.
         claimer: Person,
         /// A random number of the node, which decides the share.
         luck: u64,

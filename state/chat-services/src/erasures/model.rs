@@ -16,7 +16,6 @@ use super::{Erasure, Round};
 /// A user whose messages are being removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removal {
-    /// The user.
     pub user: UserId,
     /// `None`: everywhere.
     pub group: Option<GroupId>,
@@ -67,7 +66,6 @@ pub enum ErasureCommand {
     RemoveMessages {
         /// One who stands above the user in the group, or a back end.
         actor: Actor,
-        /// The user.
         user: UserId,
         /// `None`: everywhere.
         group: Option<GroupId>,
@@ -88,7 +86,6 @@ pub enum ErasureCommand {
     },
     /// A node has compacted its files.
     Purged {
-        /// The node.
         node: NodeId,
         /// [`last_erased`](super::last_erased) before it began.
         up_to: u64,

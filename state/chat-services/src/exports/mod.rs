@@ -98,7 +98,6 @@ pub enum ExportCommand {
     Request(ExportId),
     /// Announces the file of an attempt, and deletes that of the one before.
     Begin {
-        /// The export.
         id: ExportId,
         /// The epoch of the attempt's lease.
         epoch: u64,
@@ -109,7 +108,6 @@ pub enum ExportCommand {
     },
     /// Completes an export, unless a later attempt has begun.
     Finish {
-        /// The export.
         id: ExportId,
         /// The attempt's file.
         file: FileId,

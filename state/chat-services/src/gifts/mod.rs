@@ -79,7 +79,6 @@ pub enum GiftCommand {
 /// A ranking has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GiftEvent {
-    /// Its live chat.
     pub room: LiveChatId,
     /// The gifts whose count has risen. None: it was reset.
     pub gifts: Vec<Gift>,

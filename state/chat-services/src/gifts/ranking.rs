@@ -44,7 +44,6 @@ pub struct Ranking {
 /// What one sender has given.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// The sender.
     pub sender: Person,
     /// A guest's name in the latest gift.
     pub name: String,

@@ -38,7 +38,6 @@ struct Progress {
 /// A range of a conversation's members who may have been told of its messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClaimedPage {
-    /// The conversation.
     pub conversation: ConversationId,
     /// The last of the messages.
     pub up_to: Sequence,
@@ -51,7 +50,6 @@ pub struct ClaimedPage {
 /// A target that has missed pushes. What it gets instead follows from the state at the retry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retry {
-    /// The target.
     pub id: TargetId,
     /// It has missed what came from this time on.
     pub since: LogTime,
@@ -62,7 +60,6 @@ pub struct Retry {
 /// A push that failed for good.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// Its target.
     pub id: TargetId,
     /// The target's kind.
     pub kind: Kind,

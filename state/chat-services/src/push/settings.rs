@@ -88,7 +88,6 @@ pub struct QuietPeriod {
 
 /// New values for fields of [`Settings`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the fields are those of Settings")]
 pub struct SettingsChange {
     pub enabled: Option<bool>,
     pub preview: Option<Preview>,

@@ -35,9 +35,7 @@ const COUNTS: Table<u64> = Table::of::<Push>(2);
 /// Names a target.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct TargetId {
-    /// Its user.
     pub user: UserId,
-    /// Its device.
     pub device: DeviceId,
 }
 
@@ -84,7 +82,6 @@ pub enum Address {
     Webhook {
         /// Who issued it.
         vendor: String,
-        /// The token.
         token: String,
     },
 }

@@ -21,7 +21,6 @@ pub struct Report {
     pub reason: Reason,
     /// The reporter's own words; may be empty.
     pub comment: String,
-    /// When.
     pub reported_at: LogTime,
     /// Who is reported, or sent the message.
     pub accused: UserId,
@@ -43,7 +42,6 @@ pub enum Subject {
 /// A message as it was when it was reported.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedMessage {
-    /// Its conversation.
     pub conversation: ConversationId,
     /// Its place there.
     pub seq: Sequence,
@@ -60,7 +58,6 @@ pub struct ReportedMessage {
 /// What a user says about a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Complaint {
-    /// The user.
     pub reporter: UserId,
     /// The message's conversation.
     pub conversation: ConversationId,
@@ -75,7 +72,6 @@ pub struct Complaint {
 /// What a user says about another user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserComplaint {
-    /// The user.
     pub reporter: UserId,
     /// The other one.
     pub accused: UserId,
@@ -128,7 +124,6 @@ pub enum ReportCommand {
     RemoveMessages {
         /// The report.
         id: u64,
-        /// Where.
         scope: Scope,
     },
     /// Another command, unless this request has succeeded before.

@@ -41,7 +41,6 @@ pub enum Link {
 /// What is known of a carrier.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CarrierState {
-    /// Its link.
     pub link: Link,
     /// When that last changed.
     pub since: LogTime,

@@ -56,7 +56,6 @@ pub struct Entry {
     pub id: String,
     /// What it says.
     pub spec: Spec,
-    /// Its review.
     pub review: Review,
     /// When either last changed.
     pub updated_at: LogTime,
@@ -65,7 +64,6 @@ pub struct Entry {
 /// What a signature or a template says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spec {
-    /// The text.
     pub text: String,
     /// What it is used as.
     pub usage: Usage,
@@ -83,7 +81,6 @@ pub enum Usage {
     Sms(Kind),
     /// The template of a call.
     Voice {
-        /// Its kind.
         kind: Kind,
         /// The BCP 47 tag of the language that it is spoken in.
         language: String,

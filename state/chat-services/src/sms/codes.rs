@@ -57,7 +57,6 @@ pub struct Proof {
 /// A new code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CodeRequest {
-    /// Its purpose.
     pub purpose: Purpose,
     /// What must be presented.
     pub proof: Proof,
@@ -132,7 +131,6 @@ pub struct LogIn {
     pub proof: Proof,
     /// The account that the submitter expects, because the refresh token names it.
     pub user: UserId,
-    /// The login.
     pub login: Login,
     /// How to create that account if the number has none.
     pub sign_up: Option<SignUp>,
@@ -143,7 +141,6 @@ pub struct LogIn {
 pub struct SignUp {
     /// Random, so that it is never taken for the repetition of another sign-up.
     pub key: ClientKey,
-    /// Its profile.
     pub profile: Profile,
 }
 

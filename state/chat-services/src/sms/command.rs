@@ -51,7 +51,6 @@ pub enum SmsCommand {
     Edit {
         /// Which of the two.
         catalog: Catalog,
-        /// Its id.
         id: String,
         /// The change.
         edit: Edit,
@@ -71,7 +70,6 @@ pub enum SmsCommand {
     },
     /// Opts a number out, for a back end.
     OptOut {
-        /// The number.
         number: Digest,
         /// The number, sealed.
         sealed: Vec<u8>,
@@ -145,7 +143,6 @@ pub struct NewMessage {
 /// A cost and the daily budgets that it must fit, all in millionths of one unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Charge {
-    /// The cost.
     pub cost: u64,
     /// The budget of all countries together.
     pub total_max: u64,
@@ -190,7 +187,6 @@ pub enum Report {
     Receipt(Receipt),
     /// A phone replied STOP.
     Stop {
-        /// Its number.
         number: Digest,
         /// The number, sealed.
         sealed: Vec<u8>,
@@ -212,7 +208,6 @@ impl Report {
 /// The end of a submission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
-    /// The attempt.
     pub attempt: AttemptId,
     /// How it ended.
     pub outcome: Outcome,

@@ -60,7 +60,6 @@ pub struct Row {
     pub category: Category,
     /// Empty for messages that failed in the queue.
     pub carrier: String,
-    /// The counters.
     pub counters: Counters,
 }
 
@@ -71,7 +70,6 @@ pub struct Counters {
     pub attempts: u32,
     /// Taken by the carrier.
     pub accepted: u32,
-    /// Delivered.
     pub delivered: u32,
     /// Delivered within 10 s of being due.
     pub delivered_quickly: u32,

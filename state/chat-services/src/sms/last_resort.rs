@@ -35,9 +35,7 @@ const BY_TIME: ExpiringTable<Unread> = ExpiringTable::new(Number::UnreadByTime);
 /// A conversation in which a user has something unread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unread {
-    /// The user.
     pub user: UserId,
-    /// The conversation.
     pub conversation: ConversationId,
     /// The latest message for the user.
     pub seq: Sequence,

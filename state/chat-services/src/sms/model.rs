@@ -72,7 +72,6 @@ impl FromStr for MessageId {
 /// Names an attempt. Carriers that echo a reference get it as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AttemptId {
-    /// Its message.
     pub message: MessageId,
     /// How many attempts came before it.
     pub number: u32,
@@ -153,14 +152,12 @@ pub struct Recipient {
     pub number: Digest,
     /// Its last six digits, which every notation in a receipt has.
     pub suffix: Digest,
-    /// Its country.
     pub country: Country,
 }
 
 /// One text for one number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
-    /// Its id.
     pub id: MessageId,
     /// Its kind and channel.
     pub category: Category,
@@ -299,7 +296,6 @@ pub struct Attempt {
     pub carrier: String,
     /// The epoch of the holder that claimed it.
     pub epoch: u64,
-    /// When that was.
     pub claimed_at: LogTime,
     /// When `progress` last changed.
     pub updated_at: LogTime,

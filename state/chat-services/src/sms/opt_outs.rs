@@ -24,13 +24,11 @@ const OPT_OUTS: Table<OptOut> = table(Number::OptOuts);
 /// A number that has opted out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OptOut {
-    /// The number.
     pub number: Digest,
     /// The number, sealed.
     pub sealed: Vec<u8>,
     /// Who said so.
     pub source: Source,
-    /// When.
     pub since: LogTime,
 }
 

@@ -29,7 +29,6 @@ const OWNERS: Table<UserId> = table(Number::Owners);
 /// The number of an account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Phone {
-    /// The number.
     pub number: Digest,
     /// Its last six digits.
     pub suffix: Digest,
@@ -42,7 +41,6 @@ pub struct Phone {
 /// A number that an account is to get.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewPhone {
-    /// The number.
     pub number: Digest,
     /// Its last six digits.
     pub suffix: Digest,

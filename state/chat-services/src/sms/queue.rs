@@ -58,9 +58,7 @@ pub struct Entry {
     pub category: Category,
     /// When it is due.
     pub due_at: LogTime,
-    /// The message.
     pub id: MessageId,
-    /// Its country.
     pub country: Country,
 }
 

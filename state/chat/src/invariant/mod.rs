@@ -74,7 +74,6 @@ pub enum Rule {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{rule:?} is broken at {}", Bytes(.key))]
 pub struct Violation {
-    /// Which rule.
     pub rule: Rule,
     /// The key, or prefix, of the rows where it shows.
     pub key: Vec<u8>,

@@ -49,7 +49,6 @@ impl Subject {
 /// The latest certificate of a subject.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Certificate {
-    /// Its subject.
     pub subject: Subject,
     /// PEM, the leaf first.
     pub chain: String,
@@ -161,7 +160,6 @@ pub struct Progress {
 /// A proof of control over a domain (RFC 8555 section 8).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Challenge {
-    /// The domain.
     pub domain: String,
     /// The CA's token.
     pub token: String,

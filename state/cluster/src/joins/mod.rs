@@ -44,7 +44,6 @@ pub struct TokenDigest {
 /// A join token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {
-    /// Which one.
     pub digest: TokenDigest,
     /// Its expiry; `None` is never.
     pub expires_at: Option<LogTime>,
@@ -80,7 +79,6 @@ pub struct Claim {
 /// A node that has an id and no vote yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Admission {
-    /// The id.
     pub node: NodeId,
     /// What it was given for.
     pub claim: Claim,
@@ -95,7 +93,6 @@ pub enum JoinCommand {
     Revoke([u8; 4]),
     /// Uses a token and assigns an id. The same claim again gets the same id.
     Admit {
-        /// The claim.
         claim: Claim,
         /// The highest id that a member ever had.
         above: NodeId,
@@ -104,7 +101,6 @@ pub enum JoinCommand {
     Finish(NodeId),
     /// [`Self::Admit`] for a node that never votes.
     AdmitLearner {
-        /// The claim.
         claim: Claim,
         /// The highest id that a member ever had.
         above: NodeId,

@@ -14,9 +14,7 @@ pub enum LibraryCommand {
     Change(Vec<Change>),
     /// Creates a category, or renames or moves it.
     PutCategory {
-        /// Its library.
         library: String,
-        /// Its id.
         id: String,
         /// Unique among its siblings.
         name: String,
@@ -27,9 +25,7 @@ pub enum LibraryCommand {
     },
     /// Deletes a category without assets and children.
     DeleteCategory {
-        /// Its library.
         library: String,
-        /// Its id.
         id: String,
         /// The version that it must have.
         version: Option<u64>,
@@ -106,7 +102,6 @@ pub enum AssetAction {
     Ready {
         /// What it holds, as JSON.
         info: String,
-        /// Its duration.
         duration_ms: u64,
     },
     /// It becomes [`Stage::Failed`] with this JSON as its fault, unless it is ready.
@@ -301,7 +296,6 @@ pub struct Usage {
     pub assets: u64,
     /// The size of their files.
     pub bytes: u64,
-    /// Their duration.
     pub duration_ms: u64,
 }
 

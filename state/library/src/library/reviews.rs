@@ -24,7 +24,6 @@ pub enum Verdict {
 /// A verdict with its reasons.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judgement {
-    /// The verdict.
     pub verdict: Verdict,
     /// As the API shows it, a JSON object without the time.
     pub json: String,

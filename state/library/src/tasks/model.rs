@@ -17,22 +17,12 @@ pub enum TaskCommand {
     /// Queues a callback, unless its id is queued.
     CallBack(Box<Callback>),
     /// Removes a callback that was delivered or given up.
-    CallbackEnded {
-        /// Its id.
-        id: String,
-    },
+    CallbackEnded { id: String },
     /// Stores a definition, if its version follows the stored one. A new one has version 1 and a
     /// number above all earlier ones.
     Define(Box<Definition>),
     /// Removes a definition.
-    Undefine {
-        /// Its library.
-        library: String,
-        /// Its kind.
-        kind: String,
-        /// Its number.
-        number: u32,
-    },
+    Undefine { library: String, kind: String, number: u32 },
     /// Changes what a watch remembers.
     Mark {
         /// Its [`Watch::id`].
@@ -69,9 +59,7 @@ pub struct Document {
 /// A task to create.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewTask {
-    /// Its id.
     pub id: String,
-    /// Its library.
     pub library: String,
     /// The API key whose limit it counts against.
     pub key: String,
@@ -86,9 +74,7 @@ pub struct NewTask {
 /// A stored task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskRecord {
-    /// Its id.
     pub id: String,
-    /// Its library.
     pub library: String,
     /// The API key whose limit it counts against.
     pub key: String,
@@ -164,11 +150,9 @@ pub struct Callback {
 /// A callback's place in the queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueuedCallback {
-    /// Its id.
     pub id: String,
     /// Its API key.
     pub key: String,
-    /// Its subject.
     pub subject: String,
     /// Its place in the order of queueing.
     pub sequence: u64,
@@ -179,9 +163,7 @@ pub struct QueuedCallback {
 /// A template or an orchestration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Definition {
-    /// Its library.
     pub library: String,
-    /// Its kind.
     pub kind: String,
     /// Unique among all definitions.
     pub number: u32,

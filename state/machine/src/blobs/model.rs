@@ -15,7 +15,6 @@ pub struct Blob {
     pub bytes: u64,
     /// Its checksum.
     pub sha256: [u8; 32],
-    /// Where it is.
     pub place: Place,
     /// Whether all its copies were written. Until then it cannot be retained.
     pub is_stored: bool,
@@ -103,7 +102,6 @@ pub enum BlobCommand {
     Copied {
         /// The blob.
         id: String,
-        /// That node.
         to: NodeId,
         /// The nodes whose copies no longer count.
         lost: Vec<NodeId>,
@@ -119,16 +117,12 @@ pub enum BlobCommand {
     BeginUpload(Upload),
     /// Replaces an upload's row, if it is still at a node.
     ChangeUpload {
-        /// That node.
         at: NodeId,
         /// The new row.
         upload: Upload,
     },
     /// Forgets an upload, complete or not.
-    EndUpload {
-        /// Its asset.
-        asset: String,
-    },
+    EndUpload { asset: String },
 }
 
 /// What every node learns.

@@ -63,7 +63,6 @@ pub enum CallbackCommand {
     Presence(Vec<PresenceChange>),
     /// Applies a chat command, whose events carry a text of the caller.
     WithContext {
-        /// The command.
         command: Box<im::ChatCommand>,
         /// The text.
         context: String,
@@ -73,9 +72,7 @@ pub enum CallbackCommand {
 /// A device's socket opened or closed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PresenceChange {
-    /// The user.
     pub user: UserId,
-    /// The device.
     pub device: DeviceId,
     /// Whether it opened.
     pub is_online: bool,

@@ -64,7 +64,6 @@ pub struct Entry {
 pub struct Waiting {
     /// [`Entry::number`].
     pub number: u64,
-    /// Its queue.
     pub queue: String,
     /// [`Entry::at`].
     pub at: LogTime,
@@ -104,7 +103,6 @@ pub struct Front {
 /// The back end has a queue's events up to a position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ack {
-    /// The queue.
     pub queue: String,
     /// [`Entry::position`].
     pub position: u64,

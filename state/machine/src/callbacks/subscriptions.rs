@@ -53,7 +53,6 @@ pub struct Terms {
 /// An address that gets events.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Subscription {
-    /// Its id.
     pub id: SubscriptionId,
     /// What it gets.
     pub terms: Terms,

@@ -70,9 +70,7 @@ impl Variant {
 /// A variant of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Address {
-    /// The file.
     pub file: FileId,
-    /// The variant.
     pub variant: Variant,
 }
 
@@ -104,7 +102,6 @@ impl fmt::Display for Address {
 /// An uploaded thumbnail as a message's preview stores it: `ADDRESS[;animated][#BLURHASH]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Thumbnail {
-    /// Where it is.
     pub address: Address,
     /// It shows the first of several frames.
     pub is_animated: bool,

@@ -11,7 +11,6 @@ use super::{FileId, Variant};
 /// A file, from the creation of its upload to its deletion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
-    /// Its id.
     pub id: FileId,
     /// Who uploads it; `None`: a back end.
     pub owner: Option<UserId>,
@@ -113,7 +112,6 @@ impl Stored {
 /// The bytes of one variant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
-    /// Which.
     pub variant: Variant,
     /// Its media type.
     pub mime: String,
@@ -167,7 +165,6 @@ pub struct NewFile {
     pub owner: Option<UserId>,
     /// As [`File::name`].
     pub name: String,
-    /// Its upload.
     pub upload: Upload,
     /// As [`File::lifetimes`].
     pub lifetimes: Lifetimes,
@@ -188,7 +185,6 @@ pub enum FileCommand {
     SetLength {
         /// The upload.
         file: FileId,
-        /// Its length.
         length: u64,
     },
     /// Restarts an upload at another node, unless it has left `from` already.
@@ -213,7 +209,6 @@ pub enum FileCommand {
     },
     /// Records a further copy.
     Copied {
-        /// The file.
         file: FileId,
         /// The node that has it now.
         to: NodeId,
@@ -221,15 +216,9 @@ pub enum FileCommand {
         lost: Vec<NodeId>,
     },
     /// Deletes a file or an upload, whether or not messages hold it.
-    Delete {
-        /// The file.
-        file: FileId,
-    },
+    Delete { file: FileId },
     /// These deleted files have left S3.
-    Purged {
-        /// The files.
-        files: Vec<FileId>,
-    },
+    Purged { files: Vec<FileId> },
     /// Housekeeping: releases the files of messages that are gone, and deletes what has expired.
     Expire,
 }

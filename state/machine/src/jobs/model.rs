@@ -158,7 +158,6 @@ impl Job {
 /// A command about a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobCommand {
-    /// The job.
     pub job: JobId,
     /// The change.
     pub action: JobAction,
@@ -190,7 +189,6 @@ pub enum JobAction {
     Report {
         /// The holder's epoch.
         epoch: u64,
-        /// The report.
         report: AttemptReport,
     },
     /// Fails it after its deadline, or forgets its result after [`JobPolicy::keep_for`].

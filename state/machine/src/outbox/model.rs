@@ -76,13 +76,10 @@ pub enum Subject {
     None,
     /// A room, or something in it.
     Room {
-        /// The room.
         room: Room,
-        /// The participant.
         participant: Option<Box<Participant>>,
         /// Why the participant left.
         reason: Option<LeaveReason>,
-        /// The track.
         track: Option<Box<Publication>>,
     },
     /// A room that is not open.
@@ -100,7 +97,6 @@ pub struct Entry {
     pub sequence: u64,
     /// How many webhooks of its queue were lost right before it.
     pub dropped_before: u32,
-    /// The webhook.
     pub webhook: Webhook,
 }
 
@@ -118,7 +114,6 @@ pub struct Ack {
 pub enum OutboxCommand {
     /// Stores webhooks for these receivers from now on, as far as there is room for receivers.
     Register {
-        /// The receivers.
         receivers: Vec<ReceiverId>,
         /// Randomness for the ids of later webhooks.
         seed: u64,
@@ -133,14 +128,12 @@ pub enum OutboxCommand {
     /// Adds what a node held in memory before a receiver was registered: after earlier imports, and
     /// ahead of all other entries.
     Import {
-        /// The receiver.
         receiver: ReceiverId,
         /// The entries, in order. They get new sequence numbers.
         entries: Vec<Entry>,
     },
     /// Removes answered entries. It needs no epoch: an answer holds whichever node got it.
     Acknowledge {
-        /// The receiver.
         receiver: ReceiverId,
         /// The answers, in the order of each queue.
         acks: Vec<Ack>,
@@ -155,9 +148,7 @@ pub enum OutboxEvent {
     /// A command caused webhooks. The leader delivers them from memory to those of its receivers
     /// that are not registered: at level 0, to all.
     Caused {
-        /// When.
         at: LogTime,
-        /// The cause.
         cause: Arc<Cause>,
         /// The receivers for which the outbox took them.
         registered: Vec<ReceiverId>,

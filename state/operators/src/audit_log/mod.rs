@@ -145,9 +145,7 @@ pub enum AuditShare {
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditEntry {
-    /// When.
     pub position: AuditPosition,
-    /// Who.
     pub actor: AuditActor,
     /// The client's IP address.
     pub address: String,
@@ -194,7 +192,6 @@ impl AuditEntry {
 pub enum AuditCommand {
     /// Adds a node's entries.
     Append {
-        /// The entries.
         entries: Vec<AuditEntry>,
         /// How long all entries are kept from now on.
         retention: Duration,

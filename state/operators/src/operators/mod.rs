@@ -34,7 +34,6 @@ const PROVIDER_CLAIMS: Table<ProviderClaims> = Table::of::<Operators>(2);
 /// What an administrator changes; `None` leaves a field as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// The role.
     pub role: Option<Role>,
     /// Whether the operator is kept from signing in.
     pub is_disabled: Option<bool>,
@@ -74,9 +73,7 @@ pub struct ProviderClaims {
 pub enum OperatorCommand {
     /// Adds an operator who signs in by password.
     Add {
-        /// Its name.
         name: String,
-        /// Its role.
         role: Role,
         /// The hash of its password.
         password_hash: String,

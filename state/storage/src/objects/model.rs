@@ -172,7 +172,6 @@ impl fmt::Display for ObjectId {
 /// What a part is called on disk, in S3 and in backups: `ID`, or `ID.VARIANT` for a thumbnail.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartName {
-    /// The object.
     pub object: ObjectId,
     /// Which of its parts.
     pub variant: Variant,
@@ -202,7 +201,6 @@ impl fmt::Display for PartName {
 /// Bytes that never change, in one or more parts that are kept together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Object {
-    /// Its id.
     pub id: ObjectId,
     /// The original, and the thumbnails of a file in chat.
     pub parts: Vec<Part>,
@@ -234,7 +232,6 @@ impl Object {
 /// One file of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
-    /// Which.
     pub variant: Variant,
     /// Its size.
     pub bytes: u64,
@@ -259,15 +256,9 @@ pub enum Record {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ObjectCommand {
     /// A node's copy is missing or damaged. The only node of a row is not unlisted.
-    Unlist {
-        /// The object.
-        object: ObjectId,
-        /// The node.
-        node: NodeId,
-    },
+    Unlist { object: ObjectId, node: NodeId },
     /// No node has a sound copy. Its assets fail.
     Lose {
-        /// The object.
         object: ObjectId,
         /// The nodes of its row when the search began. With others the command does nothing.
         listed: Vec<NodeId>,
@@ -275,12 +266,7 @@ pub enum ObjectCommand {
         assets: Vec<String>,
     },
     /// A node has a sound copy of a lost object, and becomes its only holder.
-    Found {
-        /// The object.
-        object: ObjectId,
-        /// The node.
-        node: NodeId,
-    },
+    Found { object: ObjectId, node: NodeId },
 }
 
 /// What every node learns.

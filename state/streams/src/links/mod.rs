@@ -88,14 +88,10 @@ pub enum LinkCommand {
     End {
         /// One of its rooms.
         room: RoomName,
-        /// Its id.
         id: String,
     },
     /// Forwards hosts who have come back, or ends a link that is over.
-    Review {
-        /// Its id.
-        id: String,
-    },
+    Review { id: String },
 }
 
 /// The link domain.

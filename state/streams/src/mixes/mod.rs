@@ -45,7 +45,6 @@ const OVER: Table<(StreamName, EgressId)> = Table::of::<Mixes>(1);
 /// A stream that is mixed from others.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mix {
-    /// Its name.
     pub stream: StreamName,
     /// The egress that publishes it.
     pub egress: EgressId,

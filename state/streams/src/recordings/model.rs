@@ -171,40 +171,29 @@ pub enum RecordingCommand {
         id: u64,
     },
     /// Deletes a file on request.
-    Remove {
-        /// Its id.
-        id: u64,
-        /// Its name.
-        name: String,
-    },
+    Remove { id: u64, name: String },
     /// Deletes some of the files that were finished before a time.
     Expire {
-        /// Their kind.
         kind: FileKind,
-        /// That time.
         before: LogTime,
         /// Files that are not in the bucket stay.
         only_uploaded: bool,
     },
     /// Gives a pending upload to a node, unless another claim came first.
     ClaimUpload {
-        /// The file.
         file: FileVersion,
-        /// That node.
         node: NodeId,
         /// The node that had it.
         instead_of: Option<NodeId>,
     },
     /// Renames a pending file whose name is taken in the bucket.
     Rename {
-        /// The file.
         file: FileVersion,
         /// The name that is wished for.
         to: String,
     },
     /// A file is in the bucket.
     Uploaded {
-        /// The file.
         file: FileVersion,
         /// Such as `s3://bucket/folder/name`.
         location: String,
@@ -215,7 +204,6 @@ pub enum RecordingCommand {
     Forget,
     /// The export of an egress is made and takes the place of its pieces, or cannot be made.
     Exported {
-        /// The egress.
         egress: EgressId,
         /// What was made, or why nothing was.
         result: Result<Box<Exported>, ExportFault>,

@@ -44,7 +44,6 @@ const COVERING: Table<StreamName> = Table::of::<StreamBans>(3);
 /// Whom a ban or a disconnection is for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
-    /// The stream.
     pub stream: StreamName,
     /// Some of its viewers; `None`: its publishers.
     pub viewer: Option<Viewer>,
@@ -76,14 +75,7 @@ pub struct Ban {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StreamBanCommand {
     /// Bans, or changes the end and the reason of a ban.
-    Ban {
-        /// Whom.
-        target: Target,
-        /// Until when.
-        until: LogTime,
-        /// Why.
-        reason: String,
-    },
+    Ban { target: Target, until: LogTime, reason: String },
     /// Ends a ban.
     Lift(Target),
     /// Disconnects on every node.
@@ -94,11 +86,8 @@ pub enum StreamBanCommand {
     Expire,
     /// As [`Self::Ban`] for a stream, and sets what that leaves as it is.
     BanStream {
-        /// The stream.
         stream: StreamName,
-        /// Until when.
         until: LogTime,
-        /// Why.
         reason: String,
         /// Whether its viewers lose its recorded past too.
         covers_recordings: bool,

@@ -44,7 +44,6 @@ const COUNT: Table<u32> = Table::of::<StreamDetailsDomain>(1);
 /// What a host says about a stream. It outlasts the stream's sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StreamDetails {
-    /// The stream.
     pub stream: StreamName,
     /// Plain text; may be empty.
     pub title: String,
@@ -64,15 +63,9 @@ pub enum StreamDetailsCommand {
     /// Removes a stream's details with its reminders.
     Remove(StreamName),
     /// Adds a reminder for a stream that has details, in place of one with the same endpoint.
-    Remind {
-        /// The stream.
-        stream: StreamName,
-        /// The reminder.
-        reminder: Reminder,
-    },
+    Remind { stream: StreamName, reminder: Reminder },
     /// Removes a reminder. Without one it is rejected, so that it need not enter the log.
     Forget {
-        /// The stream.
         stream: StreamName,
         /// The endpoint of its subscription.
         endpoint: String,

@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 pub struct Session {
     /// `SS_` and 16 hexadecimal digits.
     pub id: String,
-    /// The stream.
     pub stream: StreamName,
     /// The node of its latest publisher.
     pub node: NodeId,
@@ -159,7 +158,6 @@ pub struct Feed {
     pub source: Option<Source>,
     /// For a stream with failover: `primary`, `backup` or `slate`.
     pub input: Option<String>,
-    /// Its video.
     pub video: Option<Video>,
     /// The name of its audio codec.
     pub audio: Option<String>,
@@ -191,7 +189,6 @@ pub struct Video {
 /// next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportId {
-    /// The node.
     pub node: NodeId,
     /// A random number, which is new whenever the node has forgotten what it reported.
     pub incarnation: u64,
@@ -209,7 +206,6 @@ impl ReportId {
 /// What happened to the publisher of one stream on the reporting node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// The stream.
     pub stream: StreamName,
     /// How long before the report it happened. Unlike a time, this needs no common clock.
     pub age_ms: u64,
@@ -237,12 +233,7 @@ pub enum ChangeKind {
 pub enum StreamSessionCommand {
     /// A node's changes in their order, or none as a sign of life. A new incarnation has none of
     /// the publishers of the one before.
-    Report {
-        /// Its id.
-        id: ReportId,
-        /// The changes.
-        changes: Vec<Change>,
-    },
+    Report { id: ReportId, changes: Vec<Change> },
     /// A node has lost its publishers: the leader does not reach it, or it stops.
     LoseNode(NodeId),
     /// Ends the sessions for which no publisher came, and forgets those that ended long ago.

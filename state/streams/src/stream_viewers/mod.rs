@@ -101,7 +101,6 @@ impl Viewing {
 pub enum StreamViewerCommand {
     /// Adds what one node has counted.
     Report {
-        /// Its id.
         id: ReportId,
         /// Streams, each with one minute.
         minutes: Vec<(String, Minute)>,

@@ -26,13 +26,11 @@ const ALPHA: [&[u8]; 2] =
 /// The main image of a HEIC or AVIF file.
 #[derive(Debug)]
 pub struct HeifImage<'a> {
-    /// The colours.
     pub colour: HeifLayer<'a>,
     /// The transparency, in the luma of a second image.
     pub alpha: Option<HeifLayer<'a>>,
     /// Whether the colours are multiplied by their alpha.
     pub is_premultiplied: bool,
-    /// The ICC profile.
     pub icc_profile: Option<&'a [u8]>,
     /// The colour description, which overrides that of the tiles' bitstreams.
     pub code_points: Option<CodePoints>,
@@ -52,7 +50,6 @@ pub struct HeifLayer<'a> {
 pub struct HeifTile<'a> {
     /// Its place in the layer.
     pub region: Region,
-    /// Its codec.
     pub codec: HeifCodec,
     configuration: &'a [u8],
     extents: Vec<&'a [u8]>,

@@ -12,9 +12,7 @@ pub struct Area {
     pub x: u32,
     /// Upper edge.
     pub y: u32,
-    /// Width.
     pub width: u32,
-    /// Height.
     pub height: u32,
 }
 

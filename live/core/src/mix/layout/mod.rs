@@ -21,7 +21,6 @@ const STRIP_MAX: usize = 5;
 pub struct Tile {
     /// The participant's identity.
     pub identity: Identity,
-    /// Their name.
     pub name: String,
     /// The video track; `None`: the name is shown instead.
     pub track: Option<TrackKey>,

@@ -21,7 +21,6 @@ pub struct PacketizedPayload {
     pub time: RtpTime,
     /// The last packet of a video frame.
     pub marker: bool,
-    /// The codec.
     pub codec: Codec,
     /// The frame's `pts`.
     pub pts: Time,

@@ -124,7 +124,6 @@ pub enum SignalOutput {
         sid: ParticipantSid,
         /// The response without its token.
         response: Box<pb::RoomMovedResponse>,
-        /// The token.
         token: Box<Token>,
     },
     /// Send this to the node.
@@ -139,7 +138,6 @@ pub enum SignalOutput {
     DataBlob {
         /// The participant's room.
         room: RoomName,
-        /// Its request.
         request: Box<DataBlobRequest>,
     },
     /// Close the socket after what was sent; the session goes on.

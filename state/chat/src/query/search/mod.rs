@@ -37,7 +37,6 @@ const LONG_BYTES: usize = 1_024;
 pub struct MessagePlace {
     /// When it was sent.
     pub at: LogTime,
-    /// Its conversation.
     pub conversation: ConversationId,
     /// Its sequence number.
     pub seq: Sequence,

@@ -21,7 +21,6 @@ const MESSAGES_END: [u8; 2] = [space::IM, table::MESSAGE + 1];
 /// A message that a command wrote or removed. Unlike events, these include imports and purges.
 #[derive(Debug)]
 pub struct MessageWrite {
-    /// Its conversation.
     pub conversation: ConversationId,
     /// Its sequence number.
     pub seq: Sequence,
@@ -55,7 +54,6 @@ impl MessageWrite {
 /// Which messages a conversation has, and since when.
 #[derive(Debug)]
 pub struct ConversationExtent {
-    /// The conversation.
     pub conversation: ConversationId,
     /// The messages that are kept.
     pub seqs: RangeInclusive<Sequence>,
