@@ -208,7 +208,10 @@ extended(
 
     await teacher.press("Denied or removed");
     await teacher.press("Admit pupil-2");
-    await until("the admission", async () => (await manage(shared.node, room, "GET", "admission")).denied === undefined);
+    await until(
+      "the admission",
+      async () => (await manage(shared.node, room, "GET", "admission")).denied === undefined,
+    );
     await second.press("Join");
     await second.reads("The room is full.");
 

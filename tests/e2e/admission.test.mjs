@@ -128,7 +128,8 @@ scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, a
   const own = await rest(node, "PATCH", `/rooms/${room}/visitors/pupil-1`, { token: pupil, body: { admitted: true } });
   assert.equal(own.body.name, "GrantMissing");
   assert.equal(
-    (await rest(node, "PATCH", `/rooms/${room}/admission`, { token: await adminToken(room), body: { shut: true } })).status,
+    (await rest(node, "PATCH", `/rooms/${room}/admission`, { token: await adminToken(room), body: { shut: true } }))
+      .status,
     400,
   );
 
