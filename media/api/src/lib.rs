@@ -1,8 +1,8 @@
 //! What the services of the media library share: the parts of the node, the caller of a request,
 //! and JSON bodies.
 //!
-//! Codemap: [`MediaContext`]; [`Scope`] whose library a request is about; [`LibraryRequest`] and
-//! [`LibraryCaller`] extractors; [`id`] identifiers; `response` bodies and their schemas.
+//! Codemap: [`MediaContext`]; [`Scope`] whose library a request is about; [`LibraryCaller`] with
+//! the rights of routes; [`LibraryJson`] bodies; [`id`] identifiers; `response` bodies and schemas.
 
 mod context;
 mod endpoint;
@@ -12,13 +12,13 @@ mod response;
 
 pub use platform_http::{
     Error,
-    endpoint::{ApiRequest, Created, Endpoint, Reply, schema_generator},
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Created, Endpoint, Reply, Unread, Upload, schema_generator},
+    rest::{Endpoints, PathParameters},
 };
 
 pub use self::{
     context::{Access, MediaContext, Scope},
     endpoint::{LibraryJson, LibraryRequestExt},
-    request::{LibraryCaller, LibraryRequest, Right, invalid},
-    response::{created, json},
+    request::{LibraryCaller, Right, invalid},
+    response::json,
 };

@@ -2,7 +2,6 @@
 
 use axum::{
     Json,
-    http::StatusCode,
     response::{IntoResponse as _, Response},
 };
 use serde::Serialize;
@@ -38,13 +37,8 @@ fn mask_urls(value: &mut Value) {
     }
 }
 
-/// 201 with a body.
-pub fn created(body: &impl Serialize) -> Response {
-    (StatusCode::CREATED, Json(body)).into_response()
-}
-
-/// The argument of [`Endpoints::with_schemas`](crate::Endpoints::with_schemas) for these types and
-/// all that they hold. Their names must differ from those of the chat schema.
+/// The argument of [`Endpoints::with_schemas`](crate::Endpoints::with_schemas) for types that no
+/// route names, and all that they hold. Their names must differ from those of the chat schema.
 #[macro_export]
 macro_rules! schemas {
     ($($body:ty),+ $(,)?) => {

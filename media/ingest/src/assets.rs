@@ -1,19 +1,21 @@
 //! `POST /v1/assets`, and `PUT /v1/assets/{id}/original`.
 
 use axum::{
-    extract::{FromRequestParts as _, Request, State},
+    Json,
+    extract::{FromRequestParts as _, State},
     http::{HeaderMap, StatusCode, header, request::Parts},
-    response::{IntoResponse as _, Response},
+    response::Response,
 };
 use media_api::{
-    Endpoints, Error, LibraryCaller, LibraryRequest, Operation, PathParameters, Right, Scope,
-    invalid, json, schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryRequestExt as _,
+    PathParameters, Reply, Right, Scope, Upload, invalid, json,
 };
 use media_library::{Change, check_new};
 use media_model::{
     asset::{Asset, AssetSource, AssetState, NewAsset},
     location::MediaInput,
 };
+use platform_http::endpoint::Anonymous;
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde_json::Value;
@@ -33,6 +35,19 @@ use crate::{
 };
 
 const ORIGINAL: &str = "/v1/assets/{id}/original";
+
+/// The caller of an upload is authenticated in the task that outlives its connection, and waits
+/// there while it is over its rate limit.
+pub(crate) const UPLOADER: platform_http::endpoint::Right<Anonymous> =
+    Anonymous::token_in_handler("library: write");
+
+const CREATE: Endpoint<LibraryCaller> = Endpoint::post("/v1/assets", LibraryCaller::WRITE, "Creates an asset that waits for its original. With a source it is fetched, and the answer is 202.").idempotency_key();
+const PUT: Endpoint<Anonymous> = Endpoint::put(
+    ORIGINAL,
+    UPLOADER,
+    "Uploads an asset's original as the body. The answer means that it is durable.",
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::AssetNotReady, ErrorCode::UploadExpired]);
 
 /// A new asset, and where its original comes from.
 #[derive(JsonSchema)]
@@ -60,19 +75,19 @@ impl AssetCreation {
 }
 
 pub(crate) fn endpoints() -> Endpoints<Api> {
-    let summary = "Creates an asset that waits for its original. With a source it is fetched, and the answer is 202.";
-    let creation = Operation::new(("POST", "/v1/assets"), Some("AssetCreation"), "Asset", summary);
-    let summary = "Uploads an asset's original as the body. The answer means that it is durable.";
     Endpoints::default()
-        .route(Operation { keyed: true, created: true, ..creation }, create)
-        .route(Operation::new(("PUT", ORIGINAL), Operation::FILE, "Asset", summary), put)
+        .serve(CREATE, create)
+        .serve(PUT, put)
         .with_uploads(ORIGINAL, HeaderMap::new)
-        .with_schemas(schemas!(AssetCreation, Asset))
 }
 
-async fn create(State(api): State<Api>, request: LibraryRequest) -> Result<Response, Error> {
-    let (scope, id) = (request.caller.require(Right::Write)?, request.new_id("AS")?);
-    let AssetCreation { asset, source } = AssetCreation::read(request.fields.clone())?;
+async fn create(
+    State(api): State<Api>,
+    request: ApiRequest<LibraryCaller, Json<AssetCreation>>,
+) -> Result<Reply<Created<Json<Asset>>>, Error> {
+    let scope = request.caller.scope();
+    let id = request.new_id("AS")?;
+    let AssetCreation { asset, source } = AssetCreation::read(request.fields.into())?;
     let status = match source {
         None => {
             api.create_asset(&id, scope, asset, "", AssetSource::Upload).await?;
@@ -84,14 +99,18 @@ async fn create(State(api): State<Api>, request: LibraryRequest) -> Result<Respo
         }
     };
     let location = [(header::LOCATION, format!("/v1/assets/{id}"))];
-    Ok((status, location, json(&api.library.record(&id).await?.asset)).into_response())
+    let asset = api.library.record(&id).await?.asset;
+    Ok(Reply::new(Created(Json(asset))).with(location).with_status(status))
 }
 
-async fn put(State(api): State<Api>, request: Request) -> Result<Response, Error> {
-    let served = detached(api, request, count_received, |api, parts, body| {
+async fn put(
+    State(api): State<Api>,
+    request: ApiRequest<Anonymous, Upload>,
+) -> Result<Reply<Json<Asset>>, Error> {
+    let served = detached(api, request.into_http(), count_received, |api, parts, body| {
         Box::pin(take_body(api, parts, body))
     });
-    served.await.inspect_err(count_refusal)
+    served.await.inspect_err(count_refusal).map(Reply::encoded)
 }
 
 async fn take_body(api: &Api, parts: &mut Parts, body: &mut Pieces) -> Result<Response, Error> {

@@ -43,7 +43,7 @@ mod watermark;
 mod withholding;
 
 pub use self::{
-    audience::Audience,
+    audience::{Audience, Reactions},
     model::{
         LiveCaption, LiveCaptioned, LiveCaptions, LiveFile, LiveFinding, LiveInspect,
         LivePassageList, LivePassages, LivePiece, LiveRecord, LiveRecorded, LiveReview,

@@ -216,7 +216,7 @@ pub(crate) fn recover(node: &Arc<Node>) -> io::Result<()> {
     };
     for path in folders.map(|entry| entry.map(|entry| entry.path())) {
         let (node, path) = (Arc::clone(node), path?);
-        tokio::spawn(async move {
+        spawn::task(async move {
             if let Err(error) = recover_folder(&node, &path).await {
                 tracing::warn!(folder = %path.display(), %error, "a recording cannot be recovered");
             }
@@ -229,7 +229,7 @@ async fn recover_folder(node: &Arc<Node>, path: &Path) -> io::Result<()> {
     if !path.join(FILES).exists() {
         return tokio::fs::remove_dir_all(path).await;
     }
-    let label = serde_json::from_slice(&tokio::fs::read(path.join(LABEL)).await?)?;
+    let label = serde_json::from_str(&tokio::fs::read_to_string(path.join(LABEL)).await?)?;
     let registry = StreamRegistry::new(registry::Config::default());
     let closed = CancellationToken::new();
     closed.cancel();
@@ -268,7 +268,8 @@ impl Folder {
         notes: Option<Notes>,
     ) -> JoinHandle<Option<Result<(), Fault>>> {
         let delivering = self.deliver(Arc::clone(node), closed, notes);
-        node.deliveries.spawn(node.stopped.clone().run_until_cancelled_owned(delivering))
+        node.deliveries
+            .spawn(spawn::boxed(node.stopped.clone().run_until_cancelled_owned(delivering)))
     }
 
     /// Delivers files as they are finished, and deletes the folder after the last.
@@ -318,7 +319,7 @@ impl Folder {
         let Label { spec, epoch, is_first, purpose } = &self.label;
         let folder = self.path.join(FILES);
         let listed = folder.clone();
-        let listing = tokio::task::spawn_blocking(move || finished_in(&listed));
+        let listing = spawn::blocking(move || finished_in(&listed));
         for recorded in listing.await.map_err(io::Error::other)?? {
             let is_first = *is_first && recorded.name.split('.').next() == Some(FIRST);
             let path = folder.join(&recorded.name);

@@ -1,24 +1,57 @@
 //! The routes below `/v1/streams/{stream}/tasks`.
 
 use axum::{
+    Json,
     extract::{FromRef, State},
-    response::Response,
+    http::StatusCode,
 };
 use media_api::{
-    Endpoints, Error, LibraryRequest, MediaContext, Operation, PathParameters, Right, Scope,
-    created, json, schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+    LibraryRequestExt as _, MediaContext, PathParameters, Reply, Right, Scope, schemas,
 };
 use media_model::{inspection::Inspect, live::Record};
+use platform_http::endpoint;
 use proto::error::{ErrorCode, NodeError};
 
 use crate::{
     ID_PREFIX, LiveCaptioned, LiveFinding, LivePassageList, LiveRecorded, LiveReviewed,
-    LiveSnapshotTaken, LiveTask, LiveTaskList, LiveTasks, NewLiveTask,
+    LiveSnapshotTaken, LiveTask, LiveTaskList, LiveTasks, NewLiveTask, captions,
 };
 
 const ALL: &str = "/v1/streams/{stream}/tasks";
 const ONE: &str = "/v1/streams/{stream}/tasks/{task}";
 const PASSAGES: &str = "/v1/streams/{stream}/tasks/{task}/passages";
+
+/// Who may start and end tasks. Streams belong to no library, so a token that may only upload must
+/// not record them.
+const MANAGER: endpoint::Right<LibraryCaller> = endpoint::Right::new(
+    "library: admin, or library: write with roomRecord for all rooms",
+    |caller, _| {
+        caller.require(Right::Write)?;
+        if caller.require(Right::Admin).is_ok() { Ok(()) } else { caller.require_record_all() }
+    },
+);
+
+const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
+    ALL,
+    MANAGER.and_in_handler("roomRecord for all rooms to review a stream of the cluster"),
+    "Starts a task on a live stream, such as a recording, captions or a review.",
+)
+.idempotency_key()
+.errors(&[ErrorCode::TooManyTasks]);
+const LIST: Endpoint<LibraryCaller> =
+    Endpoint::get(ALL, LibraryCaller::READ, "Lists a stream's tasks.");
+const READ: Endpoint<LibraryCaller> =
+    Endpoint::get(ONE, LibraryCaller::READ, "Reads a stream's task.")
+        .errors(&[ErrorCode::TaskNotFound]);
+const END: Endpoint<LibraryCaller> =
+    Endpoint::delete(ONE, MANAGER, "Ends a stream's task.").errors(&[ErrorCode::TaskNotFound]);
+const READ_PASSAGES: Endpoint<LibraryCaller> = Endpoint::get(
+    PASSAGES,
+    LibraryCaller::READ,
+    "Reads the parts and highlights that a stream's task has found.",
+)
+.errors(&[ErrorCode::TaskNotFound]);
 
 impl FromRef<LiveTasks> for MediaContext {
     fn from_ref(tasks: &LiveTasks) -> Self {
@@ -27,39 +60,22 @@ impl FromRef<LiveTasks> for MediaContext {
 }
 
 pub(crate) fn endpoints() -> Endpoints<LiveTasks> {
-    let summary = "Starts a task on a live stream, such as a recording, captions or a review.";
-    let creation = Operation::new(("POST", ALL), Some("NewLiveTask"), "LiveTask", summary);
-    let summary = "Reads the parts and highlights that a stream's task has found.";
-    let found = Operation::new(("GET", PASSAGES), None, "LivePassageList", summary);
     Endpoints::default()
-        .route(Operation { keyed: true, created: true, ..creation }, create)
-        .route(Operation::new(("GET", ALL), None, "LiveTaskList", "Lists a stream's tasks."), list)
-        .route(Operation::new(("GET", ONE), None, "LiveTask", "Reads a stream's task."), read)
-        .route(Operation::new(("DELETE", ONE), None, "LiveTask", "Ends a stream's task."), end)
-        .route(found, passages)
+        .serve(CREATE, create)
+        .serve(LIST, list)
+        .serve(READ, read)
+        .serve(END, end)
+        .serve(READ_PASSAGES, passages)
+        .describe(captions::ROUTE)
         .with_schemas(schemas!(
-            NewLiveTask,
-            LiveTaskList,
             LiveCaptioned,
             LiveFinding,
-            LivePassageList,
             LiveRecorded,
             LiveReviewed,
             LiveSnapshotTaken,
             Inspect,
             Record
         ))
-}
-
-/// The scope of a caller who may start and end tasks. Streams belong to no library, so a token that
-/// may only upload must not record them.
-fn manager<'a>(tasks: &LiveTasks, request: &'a LibraryRequest) -> Result<&'a Scope, Error> {
-    let scope = request.caller.require(Right::Write)?;
-    if request.caller.require(Right::Admin).is_err() {
-        platform_http::rest::admit(&tasks.node.context.api, &request.parts)?
-            .require_record_all()?;
-    }
-    Ok(scope)
 }
 
 async fn of_stream(
@@ -75,52 +91,53 @@ async fn of_stream(
 async fn create(
     State(tasks): State<LiveTasks>,
     PathParameters(stream): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let (scope, id) = (manager(&tasks, &request)?, request.new_id(ID_PREFIX)?);
-    let new: NewLiveTask = request.body()?;
+    request: ApiRequest<LibraryCaller, LibraryJson<NewLiveTask>>,
+) -> Result<Reply<Created<Json<LiveTask>>>, Error> {
+    let scope = request.caller.scope();
+    let id = request.new_id(ID_PREFIX)?;
+    let new = request.body()?;
     // A review may ban the stream.
     if new.review.is_some() && new.url.is_none() {
-        platform_http::rest::admit(&tasks.node.context.api, &request.parts)?
-            .require_record_all()?;
+        request.caller.require_record_all()?;
     }
     let (task, is_new) = tasks.create(scope, &id, &stream, new).await?;
-    Ok(if is_new { created(&task) } else { json(&task) })
+    let status = if is_new { StatusCode::CREATED } else { StatusCode::OK };
+    Ok(Reply::new(Created(Json(task))).with_status(status))
 }
 
 async fn list(
     State(tasks): State<LiveTasks>,
     PathParameters(stream): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let tasks = tasks.list(request.caller.require(Right::Read)?, Some(&stream)).await?;
-    Ok(json(&LiveTaskList { tasks }))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<LiveTaskList>, Error> {
+    let tasks = tasks.list(request.caller.scope(), Some(&stream)).await?;
+    Ok(Json(LiveTaskList { tasks }))
 }
 
 async fn read(
     State(tasks): State<LiveTasks>,
     PathParameters((stream, id)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    Ok(json(&of_stream(&tasks, request.caller.require(Right::Read)?, &stream, &id).await?))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<LiveTask>, Error> {
+    Ok(Json(of_stream(&tasks, request.caller.scope(), &stream, &id).await?))
 }
 
 async fn passages(
     State(tasks): State<LiveTasks>,
     PathParameters((stream, id)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<LivePassageList>, Error> {
+    let scope = request.caller.scope();
     of_stream(&tasks, scope, &stream, &id).await?;
-    Ok(json(&LivePassageList { pieces: tasks.passages(scope, &id).await? }))
+    Ok(Json(LivePassageList { pieces: tasks.passages(scope, &id).await? }))
 }
 
 async fn end(
     State(tasks): State<LiveTasks>,
     PathParameters((stream, id)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = manager(&tasks, &request)?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<LiveTask>, Error> {
+    let scope = request.caller.scope();
     of_stream(&tasks, scope, &stream, &id).await?;
-    Ok(json(&tasks.end(scope, &id).await?))
+    Ok(Json(tasks.end(scope, &id).await?))
 }

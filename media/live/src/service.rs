@@ -107,7 +107,7 @@ impl LiveTasks {
         let starter = service.clone();
         let start = move |stream, task| starter.clone().create_configured(stream, task);
         let supervising = service.reviews().supervise(start);
-        tokio::spawn(service.stopping.clone().run_until_cancelled_owned(supervising));
+        spawn::task(service.stopping.clone().run_until_cancelled_owned(supervising));
         Ok(service)
     }
 

@@ -46,6 +46,8 @@ pub struct ReviewReport {
 /// Consecutive snapshots that did not pass, because of the same label.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+// Its released name in the OpenAPI document, where `Finding` is that of an inspection.
+#[schemars(rename = "Finding2")]
 pub struct Finding {
     /// The time of the first.
     pub at: Seconds,

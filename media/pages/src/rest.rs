@@ -1,22 +1,39 @@
 //! `/v1/pages`.
 
 use axum::{
+    Json,
     extract::{FromRef, State},
-    http::header,
+    http::{StatusCode, header},
     response::{IntoResponse as _, Response},
 };
 use media_api::{
-    Endpoints, Error, LibraryRequest, MediaContext, Operation, PathParameters, Right, created,
-    invalid, json, schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+    LibraryRequestExt as _, MediaContext, PathParameters, Reply, invalid,
 };
 use media_model::FieldError;
+use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{ID_PREFIX, NewPageRecording, PageAction, PageRecording, PageState, Pages};
 
 const LIMIT_MAX: usize = 500;
-const ONE: &str = "PageRecording";
+const ALL: &str = "/v1/pages";
+const NOT_FOUND: &[ErrorCode] = &[ErrorCode::TaskNotFound];
+
+const CREATE: Endpoint<LibraryCaller> =
+    Endpoint::post(ALL, LibraryCaller::WRITE, "Records a web page.").idempotency_key();
+const LIST: Endpoint<LibraryCaller> =
+    Endpoint::get(ALL, LibraryCaller::READ, "Lists page recordings.")
+        .query(&["state", "after", "limit"]);
+const READ: Endpoint<LibraryCaller> =
+    Endpoint::get("/v1/pages/{id}", LibraryCaller::READ, "A page recording.").errors(NOT_FOUND);
+const PICTURE: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/pages/{id}/picture",
+    LibraryCaller::READ,
+    "What the page of a recording shows now, as a JPEG.",
+)
+.errors(NOT_FOUND);
 
 /// Page recordings, newest first.
 #[derive(Serialize, JsonSchema)]
@@ -34,43 +51,50 @@ impl FromRef<Pages> for MediaContext {
 }
 
 pub(crate) fn endpoints(pages: &Pages) -> Endpoints<()> {
-    let start = ("POST", "/v1/pages");
-    let start = Operation::new(start, Some("NewPageRecording"), ONE, "Records a web page.");
-    let all = ("GET", "/v1/pages");
-    let all = Operation::new(all, None, "PageRecordingList", "Lists page recordings.");
-    let image = "What the page of a recording shows now, as a JPEG.";
     let mut endpoints = Endpoints::default()
-        .route(Operation { keyed: true, created: true, ..start }, create)
-        .route(Operation { query: &["state", "after", "limit"], ..all }, list)
-        .route(Operation::new(("GET", "/v1/pages/{id}"), None, ONE, "A page recording."), read)
-        .route(Operation::new(("GET", "/v1/pages/{id}/picture"), None, "", image), picture);
+        .serve(CREATE, create)
+        .serve(LIST, list)
+        .serve(READ, read)
+        .serve(PICTURE, picture);
     for (path, action, summary) in [
         ("/v1/pages/{id}/pause", PageAction::Pause, "Pauses a page recording."),
         ("/v1/pages/{id}/resume", PageAction::Resume, "Resumes a page recording without a gap."),
         ("/v1/pages/{id}/refresh", PageAction::Refresh, "Loads the page of a recording again."),
         ("/v1/pages/{id}/stop", PageAction::Stop, "Ends a page recording."),
     ] {
-        let handler = move |pages, id, request| control(pages, id, request, action);
-        endpoints = endpoints.route(Operation::new(("POST", path), None, ONE, summary), handler);
+        let handler = move |pages: State<Pages>,
+                            id: PathParameters<String>,
+                            request: ApiRequest<LibraryCaller>| {
+            control(pages, id, request, action)
+        };
+        let endpoint = Endpoint::post(path, LibraryCaller::WRITE, summary).errors(NOT_FOUND);
+        endpoints = endpoints.serve(endpoint, handler);
     }
-    endpoints.with_schemas(schemas!(NewPageRecording, PageRecordingList)).with_state(pages.clone())
+    endpoints.with_state(pages.clone())
 }
 
-async fn create(State(pages): State<Pages>, request: LibraryRequest) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Write)?;
+async fn create(
+    State(pages): State<Pages>,
+    request: ApiRequest<LibraryCaller, LibraryJson<NewPageRecording>>,
+) -> Result<Reply<Created<Json<PageRecording>>>, Error> {
+    let scope = request.caller.scope();
     let (page, is_new) = pages.create(scope, &request.new_id(ID_PREFIX)?, request.body()?).await?;
-    Ok(if is_new { created(&page) } else { json(&page) })
+    let status = if is_new { StatusCode::CREATED } else { StatusCode::OK };
+    Ok(Reply::new(Created(Json(page))).with_status(status))
 }
 
-async fn list(State(pages): State<Pages>, request: LibraryRequest) -> Result<Response, Error> {
+async fn list(
+    State(pages): State<Pages>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<PageRecordingList>, Error> {
     #[derive(Deserialize)]
     struct Query {
         state: Option<PageState>,
         after: Option<String>,
         limit: Option<usize>,
     }
-    let scope = request.caller.require(Right::Read)?;
-    let mut query = request.query(&["state", "after", "limit"])?;
+    let scope = request.caller.scope();
+    let mut query = request.query()?;
     query.retain(|_, value| !value.is_empty());
     let query: Query = media_model::json::read(&serde_json::json!(query)).map_err(invalid)?;
     let limit = query.limit.unwrap_or(50);
@@ -87,23 +111,23 @@ async fn list(State(pages): State<Pages>, request: LibraryRequest) -> Result<Res
     let next = rows.get(limit - 1).filter(|_| rows.len() > limit).map(|last| last.page.id.clone());
     rows.truncate(limit);
     let pages = pages.host.all_current(rows).await.into_iter().map(|row| row.page).collect();
-    Ok(json(&PageRecordingList { pages, next }))
+    Ok(Json(PageRecordingList { pages, next }))
 }
 
 async fn read(
     State(pages): State<Pages>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    Ok(json(&pages.page(request.caller.require(Right::Read)?, &id).await?))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<PageRecording>, Error> {
+    Ok(Json(pages.page(request.caller.scope(), &id).await?))
 }
 
 async fn picture(
     State(pages): State<Pages>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
+    request: ApiRequest<LibraryCaller>,
 ) -> Result<Response, Error> {
-    let jpeg = pages.picture(request.caller.require(Right::Read)?, &id).await?;
+    let jpeg = pages.picture(request.caller.scope(), &id).await?;
     let head = [(header::CONTENT_TYPE, "image/jpeg"), (header::CACHE_CONTROL, "no-store")];
     Ok((head, jpeg).into_response())
 }
@@ -111,8 +135,8 @@ async fn picture(
 async fn control(
     State(pages): State<Pages>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
+    request: ApiRequest<LibraryCaller>,
     action: PageAction,
-) -> Result<Response, Error> {
-    Ok(json(&pages.control(request.caller.require(Right::Write)?, &id, action).await?))
+) -> Result<Json<PageRecording>, Error> {
+    Ok(Json(pages.control(request.caller.scope(), &id, action).await?))
 }

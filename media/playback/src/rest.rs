@@ -1,12 +1,8 @@
 //! The REST API: signed URLs, downloads for back ends, and an asset's encryption.
 
-use axum::{
-    extract::State,
-    http::StatusCode,
-    response::{IntoResponse as _, Response},
-};
+use axum::{Json, extract::State, http::StatusCode, response::Response};
 use media_api::{
-    Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, invalid, json, schemas,
+    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, invalid,
 };
 use media_library::{AssetRecord, Change};
 use media_model::{
@@ -33,58 +29,59 @@ use crate::{
 /// How long a signature lasts by default, beyond the asset's duration.
 const SIGNED_FOR_S: u64 = 2 * 3_600;
 
-const PLAY: Operation = Operation {
-    query: &["seconds"],
-    ..Operation::new(
-        ("GET", "/v1/assets/{id}/play"),
-        None,
-        "PlaybackUrls",
-        "Returns signed URLs that last for `seconds`; by default two hours more than the asset.",
-    )
-};
-const PREVIEW: Operation = Operation {
-    query: PLAY.query,
-    ..Operation::new(
-        ("GET", "/v1/assets/{id}/review/play"),
-        None,
-        "PlaybackUrls",
-        "Returns URLs that also open a held or blocked asset and its evidence. Needs `library: write`.",
-    )
-};
-const DOWNLOAD: Operation = Operation::new(
-    ("GET", "/v1/assets/{id}/files/{file}/content"),
-    None,
-    "",
-    "Returns a file as it is stored, of an encrypted asset too. Needs `library: write`. Takes Range.",
-);
 const ENCRYPTION: &str = "/v1/assets/{id}/encryption";
-const SHOW: Operation = Operation::new(
-    ("GET", ENCRYPTION),
-    None,
-    "Encryption",
+
+const PLAY: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/assets/{id}/play",
+    LibraryCaller::READ,
+    "Returns signed URLs that last for `seconds`; by default two hours more than the asset.",
+)
+.query(&["seconds"])
+.errors(&[
+    ErrorCode::AssetNotFound,
+    ErrorCode::AssetNotReady,
+    ErrorCode::AssetWithheld,
+    ErrorCode::RoleMissing,
+]);
+const PREVIEW: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/assets/{id}/review/play",
+    LibraryCaller::WRITE,
+    "Returns URLs that also open a held or blocked asset and its evidence.",
+)
+.query(PLAY.operation.query)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::AssetNotReady, ErrorCode::RoleMissing]);
+const DOWNLOAD: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/assets/{id}/files/{file}/content",
+    LibraryCaller::WRITE,
+    "Returns a file as it is stored, of an encrypted asset too. Takes Range.",
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound]);
+const SHOW: Endpoint<LibraryCaller> = Endpoint::get(
+    ENCRYPTION,
+    LibraryCaller::READ,
     "Returns how an asset's playback is encrypted, without secrets.",
-);
-const ENCRYPT: Operation = Operation::new(
-    ("PUT", ENCRYPTION),
-    Some("Encryption"),
-    "Encryption",
-    "Encrypts an asset's playback from now on; absent fields are unchanged. A key server is asked at once.",
-);
-const DECRYPT: Operation =
-    Operation::new(("DELETE", ENCRYPTION), None, "", "Ends the encryption of an asset's playback.");
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::NotFound]);
+const ENCRYPT: Endpoint<LibraryCaller> = Endpoint::put(ENCRYPTION, LibraryCaller::WRITE, "Encrypts an asset's playback from now on; absent fields are unchanged. A key server is asked at once.").errors(&[ErrorCode::AssetNotFound]);
+const DECRYPT: Endpoint<LibraryCaller> = Endpoint::delete(
+    ENCRYPTION,
+    LibraryCaller::WRITE,
+    "Ends the encryption of an asset's playback.",
+)
+.errors(&[ErrorCode::AssetNotFound]);
 
 impl Playback {
-    /// Its REST API.
+    /// Its REST API, and the description of [`Self::routes`].
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
         Endpoints::default()
-            .route(PLAY, play)
-            .route(PREVIEW, preview)
-            .route(DOWNLOAD, download)
-            .route(SHOW, show)
-            .route(ENCRYPT, encrypt)
-            .route(DECRYPT, decrypt)
-            .with_schemas(schemas!(PlaybackUrls, Encryption))
+            .serve(PLAY, play)
+            .serve(PREVIEW, preview)
+            .serve(DOWNLOAD, download)
+            .serve(SHOW, show)
+            .serve(ENCRYPT, encrypt)
+            .serve(DECRYPT, decrypt)
+            .merge(routes::descriptions())
             .with_state(self.clone())
     }
 
@@ -111,21 +108,12 @@ fn usual_lifetime_s(record: &AssetRecord) -> u64 {
     SIGNED_FOR_S + record.asset.info.as_ref().map_or(0, |info| info.duration.duration().as_secs())
 }
 
-async fn find(
-    playback: &Playback,
-    request: &LibraryRequest,
-    right: Right,
-    id: &str,
-) -> Result<AssetRecord, Error> {
-    Ok(playback.library.find(request.caller.require(right)?, id).await?)
-}
-
 async fn play(
     State(playback): State<Playback>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let record = find(&playback, &request, Right::Read, &id).await?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<PlaybackUrls>, Error> {
+    let record = playback.library.find(request.caller.scope(), &id).await?;
     check_may_hear(&request, &record)?;
     signed_urls(&playback, &request, &record, Gate::sign)
 }
@@ -133,9 +121,9 @@ async fn play(
 async fn preview(
     State(playback): State<Playback>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let record = find(&playback, &request, Right::Write, &id).await?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<PlaybackUrls>, Error> {
+    let record = playback.library.find(request.caller.scope(), &id).await?;
     // A moderator's own decision is no reason, or every recording would be open to them.
     let classified = record.asset.review.as_ref().and_then(|review| review.classifier.as_ref());
     if classified.is_none_or(|classified| classified.report.verdict == Verdict::Pass) {
@@ -145,7 +133,7 @@ async fn preview(
 }
 
 /// Of the operators, only admins listen to recorded calls. A task may have been given one.
-fn check_may_hear(request: &LibraryRequest, record: &AssetRecord) -> Result<(), Error> {
+fn check_may_hear(request: &ApiRequest<LibraryCaller>, record: &AssetRecord) -> Result<(), Error> {
     if request.is_of_lower_role() && is_for_admins(&record.asset) {
         let message = "the recording of a call, or the result of a task, needs the role admin";
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
@@ -161,17 +149,16 @@ fn is_for_admins(asset: &Asset) -> bool {
 
 fn signed_urls(
     playback: &Playback,
-    request: &LibraryRequest,
+    request: &ApiRequest<LibraryCaller>,
     record: &AssetRecord,
     sign: fn(&Gate, &str, u64) -> Pass,
-) -> Result<Response, Error> {
-    let seconds =
-        match request.query(PLAY.query)?.get("seconds").map(|text| text.parse::<Seconds>()) {
-            None => usual_lifetime_s(record),
-            Some(Ok(seconds)) if seconds.0 >= 1.0 => seconds.duration().as_secs(),
-            Some(Ok(_)) => return Err(Error::field("seconds", "must be at least 1")),
-            Some(Err(error)) => return Err(Error::field("seconds", error)),
-        };
+) -> Result<Json<PlaybackUrls>, Error> {
+    let seconds = match request.query()?.get("seconds").map(|text| text.parse::<Seconds>()) {
+        None => usual_lifetime_s(record),
+        Some(Ok(seconds)) if seconds.0 >= 1.0 => seconds.duration().as_secs(),
+        Some(Ok(_)) => return Err(Error::field("seconds", "must be at least 1")),
+        Some(Err(error)) => return Err(Error::field("seconds", error)),
+    };
     // A signature cannot be taken back when its operator is removed.
     if request.is_of_lower_role() && seconds > usual_lifetime_s(record) {
         let message =
@@ -180,15 +167,15 @@ fn signed_urls(
     }
 
     let pass = sign(&playback.gate(), &record.asset.id, playback.now_s() + seconds);
-    Ok(json(&urls::playback_urls(record, &pass, &playback.base_url())?))
+    Ok(Json(urls::playback_urls(record, &pass, &playback.base_url())?))
 }
 
 async fn download(
     State(playback): State<Playback>,
     PathParameters((id, file)): PathParameters<(String, String)>,
-    request: LibraryRequest,
+    request: ApiRequest<LibraryCaller>,
 ) -> Result<Response, Error> {
-    let record = find(&playback, &request, Right::Write, &id).await?;
+    let record = playback.library.find(request.caller.scope(), &id).await?;
     let stored = selection::by_id(&record, &file).ok_or(ErrorCode::FileNotFound)?;
     let (method, headers) = (&request.parts.method, &request.parts.headers);
     let response =
@@ -199,12 +186,12 @@ async fn download(
 async fn show(
     State(playback): State<Playback>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let encryption = find(&playback, &request, Right::Read, &id).await?.encryption;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Encryption>, Error> {
+    let encryption = playback.library.find(request.caller.scope(), &id).await?.encryption;
     let encryption = encryption
         .ok_or_else(|| NodeError::new(ErrorCode::NotFound, "the asset is not encrypted"))?;
-    Ok(json(&encryption::shown(&encryption)))
+    Ok(Json(encryption::shown(&encryption)))
 }
 
 /// Keys come from one place, so a request that names a place takes them from the others.
@@ -221,9 +208,9 @@ fn without_other_keys(present: Encryption, given: &Encryption) -> Encryption {
 async fn encrypt(
     State(playback): State<Playback>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let mut record = find(&playback, &request, Right::Write, &id).await?;
+    request: ApiRequest<LibraryCaller, LibraryJson<Encryption>>,
+) -> Result<Json<Encryption>, Error> {
+    let mut record = playback.library.find(request.caller.scope(), &id).await?;
     let present = record.encryption.take().unwrap_or_default();
     let wanted = request.body_over(&without_other_keys(present, &request.body()?))?;
     encryption::check(&wanted).map_err(invalid)?;
@@ -234,7 +221,7 @@ async fn encrypt(
         .library
         .commit(vec![Change::Encrypt { asset: record.asset.id, encryption: record.encryption }])
         .await?;
-    Ok(json(&shown))
+    Ok(Json(shown))
 }
 
 /// Refuses an encryption under which the asset would not play.
@@ -254,14 +241,14 @@ async fn try_out(playback: &Playback, record: &AssetRecord) -> Result<(), Error>
 async fn decrypt(
     State(playback): State<Playback>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let record = find(&playback, &request, Right::Write, &id).await?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<StatusCode, Error> {
+    let record = playback.library.find(request.caller.scope(), &id).await?;
     playback
         .library
         .commit(vec![Change::Encrypt { asset: record.asset.id, encryption: None }])
         .await?;
-    Ok(StatusCode::NO_CONTENT.into_response())
+    Ok(StatusCode::NO_CONTENT)
 }
 
 #[cfg(test)]

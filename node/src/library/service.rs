@@ -1,6 +1,7 @@
 //! The services of the media library, wired together.
 
 use std::{
+    collections::BTreeMap,
     sync::{Arc, Weak},
     time::Duration,
 };
@@ -19,7 +20,8 @@ use media_compat::{Compat, Css, Vod};
 use media_ingest::{Ingest, mirror::Mirror};
 use media_library::{Library, blobs::Blobs};
 use media_live::{
-    Audience, LiveTasks, StreamReviews, failover::Failovers, recorded_assets::RecordedAssets,
+    Audience, LiveTasks, Reactions, StreamReviews, failover::Failovers,
+    recorded_assets::RecordedAssets,
 };
 use media_model::location::ObjectPath;
 use media_pages::Pages;
@@ -34,6 +36,7 @@ use mesh::Mesh;
 use platform_auth::{Keys, Reloadable};
 use platform_http::ApiState;
 use platform_log::LogClient;
+use proto::im::live_chat::LiveChatId;
 use rooms_signal::web_egress::WebEgresses;
 use rooms_webhooks::{ArchiveObject, Webhooks};
 use sfu_shard::ShardHandle;
@@ -96,7 +99,7 @@ impl MediaService {
         let Parts { log, mesh, store, api, keys, live, chat, shards } = parts;
         let (access, data) = (Reloadable::new(settings.access()), settings.data.to_owned());
         let context = MediaContext { log, mesh, api, keys, access, data, is_dev: settings.is_dev };
-        let audience = Audience::start(&context, move || chat.take_reactions());
+        let audience = Audience::start(&context, move || take_reactions(&chat));
         let workers = media_sandbox::Settings {
             folder: settings.data.join("work"),
             reserve_bytes: settings.library.storage.reserve_bytes.min(WORK_RESERVE_BYTES_MAX),
@@ -291,6 +294,14 @@ impl Assets {
         let ingest = Ingest::start(&config.ingest, context, &library, &blobs, &sources)?;
         Ok(Self { blobs, sources, library, classifier, ingest })
     }
+}
+
+/// The likes and messages in this node's live chats since the last call.
+fn take_reactions(chat: &Chat) -> BTreeMap<LiveChatId, Reactions> {
+    let counts = chat.take_reactions().into_iter();
+    counts
+        .map(|(id, count)| (id, Reactions { likes: count.likes, messages: count.messages }))
+        .collect()
 }
 
 /// Lets uploads name only orchestrations that exist.

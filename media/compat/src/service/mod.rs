@@ -20,8 +20,12 @@ use media_pages::Pages;
 use media_sources::Sources;
 use media_tasks::{CallbackEvent, Tasks};
 use platform_auth::KeyGrant;
-use platform_http::handoff;
-use serde_json::{Value, json};
+use platform_http::{
+    endpoint::{Anonymous, Content, Endpoint},
+    handoff,
+    rest::ACTIONS_PATH,
+};
+use serde_json::{Map, Value, json};
 
 use crate::{
     Authorization, Buckets, Failure,
@@ -34,6 +38,14 @@ use crate::{
 };
 
 const VERSION: &str = "2019-06-12";
+
+const ACTIONS: Endpoint<Anonymous> = Endpoint::post(
+    ACTIONS_PATH,
+    Anonymous::proof_in_handler("a TC3-HMAC-SHA256 signature by an API key"),
+    "Carries out the action of Tencent Cloud's API that X-TC-Action names. A refusal is a 200 too.",
+)
+.accepts(Content::json::<Map<String, Value>>())
+.returns(Content::json::<Map<String, Value>>());
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -74,15 +86,15 @@ impl Compat {
         }
     }
 
-    /// Its REST API.
+    /// Its REST API, and the description of [`Self::routes`].
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
-        pages::endpoints().with_state(self.clone())
+        pages::endpoints().describe(ACTIONS).with_state(self.clone())
     }
 
     /// Its route outside the REST API.
     pub fn routes(&self) -> Router {
-        Router::new().route(platform_http::rest::ACTIONS_PATH, any(serve)).with_state(self.clone())
+        Router::new().route(ACTIONS_PATH, any(serve)).with_state(self.clone())
     }
 
     async fn answer(&self, request: Request) -> Result<Value, Failure> {

@@ -1,8 +1,14 @@
 //! `POST /v1/pages/action`.
 
-use axum::{extract::State, response::Response};
-use media_api::{Endpoints, Error, LibraryRequest, Operation, Right, Scope, json};
-use serde_json::{Map, json};
+use std::borrow::Cow;
+
+use axum::{Json, extract::State};
+use media_api::{
+    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryRequestExt as _, Right, Scope,
+};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::Compat;
 use crate::{
@@ -11,40 +17,64 @@ use crate::{
     table::Reader,
 };
 
+const ACT: Endpoint<LibraryCaller> = Endpoint::post(
+    "/v1/pages/action",
+    LibraryCaller::READ.and_in_handler("library: write for all but Describe"),
+    "Starts, controls or describes a page recording, with the bodies of Tencent Cloud's recorder.",
+)
+.idempotency_key();
+
+/// The body of a request, which the tables of `mapping` read.
+enum PageActionRequest {}
+
+/// The body of a response, which they write.
+#[derive(Serialize)]
+struct PageActionStatus(Value);
+
+impl JsonSchema for PageActionRequest {
+    fn schema_name() -> Cow<'static, str> {
+        "PageActionRequest".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        let actions = ["Start", "Pause", "Resume", "Refresh", "Stop", "Describe"];
+        json_schema!({
+            "type": "object",
+            "properties": {"Action": {"type": "string", "enum": actions}, "Data": {"type": "object"}},
+        })
+    }
+}
+
+impl JsonSchema for PageActionStatus {
+    fn schema_name() -> Cow<'static, str> {
+        "PageActionStatus".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "type": "object",
+            "properties": {
+                "TaskID": {"type": "string"},
+                "Status": {"type": "string"},
+                "Videos": {"type": "array", "items": {"type": "object"}},
+            },
+        })
+    }
+}
+
 pub(super) fn endpoints() -> Endpoints<Compat> {
-    let summary = "Starts, controls or describes a page recording, with the bodies of Tencent Cloud's \
-        recorder. Needs library: write, or read for Describe.";
-    let operation = Operation::new(
-        ("POST", "/v1/pages/action"),
-        Some("PageActionRequest"),
-        "PageActionStatus",
-        summary,
-    );
-    Endpoints::default().route(Operation { keyed: true, ..operation }, act).with_schemas(schemas)
+    Endpoints::default().serve(ACT, act)
 }
 
-fn schemas() -> Map<String, serde_json::Value> {
-    let actions = ["Start", "Pause", "Resume", "Refresh", "Stop", "Describe"];
-    let request = json!({
-        "type": "object",
-        "properties": {"Action": {"type": "string", "enum": actions}, "Data": {"type": "object"}},
-    });
-    let status = json!({
-        "type": "object",
-        "properties": {
-            "TaskID": {"type": "string"},
-            "Status": {"type": "string"},
-            "Videos": {"type": "array", "items": {"type": "object"}},
-        },
-    });
-    Map::from_iter([("PageActionRequest".into(), request), ("PageActionStatus".into(), status)])
-}
-
-async fn act(State(compat): State<Compat>, request: LibraryRequest) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
+async fn act(
+    State(compat): State<Compat>,
+    request: ApiRequest<LibraryCaller, Json<PageActionRequest>>,
+) -> Result<Json<PageActionStatus>, Error> {
+    let scope = request.caller.scope();
     let default_bucket = compat.sources.only_writable_bucket(scope);
     let reader = Reader::new(&compat.sources);
-    let asked = pages::request(reader, &request.fields, default_bucket.as_deref())?;
+    let fields = Value::Object(request.fields.clone());
+    let asked = pages::request(reader, &fields, default_bucket.as_deref())?;
     if !matches!(asked, PageRequest::Describe(_)) {
         request.caller.require(Right::Write)?;
     }
@@ -58,7 +88,7 @@ async fn act(State(compat): State<Compat>, request: LibraryRequest) -> Result<Re
         PageRequest::Describe(id) => compat.pages.page(scope, &id).await?,
         PageRequest::Control(id, action) => compat.pages.control(scope, &id, action).await?,
     };
-    Ok(json(&pages::describe(&page)))
+    Ok(Json(PageActionStatus(pages::describe(&page))))
 }
 
 async fn orchestration(compat: &Compat, scope: &Scope, name: &str) -> Result<u32, Error> {

@@ -1,11 +1,12 @@
 //! The routes of tus: `/v1/assets/uploads`.
 
 use axum::{
-    extract::{Request, State},
+    extract::State,
     http::{Method, StatusCode, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
-use media_api::{Endpoints, Error, LibraryCaller, Operation, Right, Scope};
+use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, Scope, Unread};
+use platform_http::endpoint::Anonymous;
 use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
     Pieces,
@@ -14,6 +15,7 @@ use storage_peers::{
 
 use super::chunks::progress;
 use crate::{
+    assets::UPLOADER,
     counters::{count_received, count_refusal},
     service::{Api, from_tus},
 };
@@ -34,18 +36,21 @@ const OPERATIONS: [((&str, &str), &str); 5] = [
 
 pub(crate) fn endpoints(bytes_max: u64) -> Endpoints<Api> {
     let mut endpoints = Endpoints::default().with_uploads(ALL, move || tus::describe(bytes_max));
-    for (route, summary) in OPERATIONS {
-        let operation = Operation::new(route, None, "", summary);
-        endpoints = endpoints.route(Operation { headers: tus::REQUIRED, ..operation }, handle);
+    for ((method, path), summary) in OPERATIONS {
+        let endpoint = Endpoint::new(method, path, UPLOADER, summary).headers(tus::REQUIRED);
+        endpoints = endpoints.serve(endpoint, handle);
     }
     endpoints
 }
 
-async fn handle(State(api): State<Api>, request: Request) -> Response {
-    let served = detached(api, request, count_received, |api, parts, body| {
+async fn handle(
+    State(api): State<Api>,
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Response, Error> {
+    let served = detached(api, request.into_http(), count_received, |api, parts, body| {
         Box::pin(serve(api, parts, body))
     });
-    tus::with_version(served.await.inspect_err(count_refusal).into_response())
+    Ok(tus::with_version(served.await.inspect_err(count_refusal).into_response()))
 }
 
 async fn serve(api: &Api, parts: &mut Parts, body: &mut Pieces) -> Result<Response, Error> {

@@ -1,8 +1,9 @@
 //! `/v1/assets`: search, reading, editing and deleting; and the usage by API key.
 
-use axum::{extract::State, http::HeaderMap, response::Response};
+use axum::{Json, extract::State, http::HeaderMap};
 use media_api::{
-    Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, invalid, json, schemas,
+    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
+    invalid,
 };
 use media_model::{
     asset::{Asset, FileRole},
@@ -13,10 +14,29 @@ use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::conditional::{patch, required_version, tagged};
+use super::conditional::{patch, required_version, with_version};
 use crate::{AssetEdit, AssetList, AssetRecord, Change, Library, Search, search::PARAMETERS};
 
 const ONE: &str = "/v1/assets/{id}";
+
+const SEARCH: Endpoint<LibraryCaller> =
+    Endpoint::get("/v1/assets", LibraryCaller::READ, "Searches the library.").query(PARAMETERS);
+const GET: Endpoint<LibraryCaller> =
+    Endpoint::get(ONE, LibraryCaller::READ, "An asset.").errors(&[ErrorCode::AssetNotFound]);
+const EDIT: Endpoint<LibraryCaller> =
+    Endpoint::patch(ONE, LibraryCaller::WRITE, "Changes an asset; takes If-Match.").errors(&[
+        ErrorCode::AssetNotFound,
+        ErrorCode::FileNotFound,
+        ErrorCode::VersionChanged,
+    ]);
+const DELETE: Endpoint<LibraryCaller> =
+    Endpoint::delete(ONE, LibraryCaller::WRITE, "Deletes an asset with its files.")
+        .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
+const USAGE: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/library/usage",
+    LibraryCaller::READ,
+    "The space and duration of the library, by API key.",
+);
 
 /// What the assets of a library take.
 #[derive(Serialize, JsonSchema)]
@@ -39,22 +59,12 @@ struct LibraryKeyUsage {
 }
 
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let search = Operation::new(("GET", "/v1/assets"), None, "AssetList", "Searches the library.");
-    let summary = "Changes an asset; takes If-Match.";
-    let usage_summary = "The space and duration of the library, by API key.";
     Endpoints::default()
-        .route(Operation { query: PARAMETERS, ..search }, list)
-        .route(Operation::new(("GET", ONE), None, "Asset", "An asset."), get)
-        .route(Operation::new(("PATCH", ONE), Some("AssetEdit"), "Asset", summary), edit)
-        .route(
-            Operation::new(("DELETE", ONE), None, "Asset", "Deletes an asset with its files."),
-            delete,
-        )
-        .route(
-            Operation::new(("GET", "/v1/library/usage"), None, "LibraryUsage", usage_summary),
-            usage,
-        )
-        .with_schemas(schemas!(Asset, AssetEdit, AssetList, LibraryUsage))
+        .serve(SEARCH, list)
+        .serve(GET, get)
+        .serve(EDIT, edit)
+        .serve(DELETE, delete)
+        .serve(USAGE, usage)
 }
 
 /// Applies changes to an asset that was just read, under the request's `If-Match`.
@@ -70,29 +80,32 @@ pub(super) async fn change(
     library.context.submit::<state_library::library::Library>(&command).await
 }
 
-async fn list(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
+async fn list(
+    State(library): State<Library>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<AssetList>, Error> {
+    let scope = request.caller.scope();
     let parameters = query_of(request.parts.uri.query(), PARAMETERS)?;
     let search = Search::read(parameters.iter().map(|(name, value)| (&**name, &**value)));
-    Ok(json(&library.search(scope, search.map_err(invalid)?).await?))
+    Ok(Json(library.search(scope, search.map_err(invalid)?).await?))
 }
 
 async fn get(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let asset = library.find_to_edit(request.caller.require(Right::Read)?, &id).await?.asset;
-    Ok(tagged(asset.version, json(&asset)))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<Asset>>, Error> {
+    let asset = library.find_to_edit(request.caller.scope(), &id).await?.asset;
+    Ok(with_version(asset.version, Json(asset)))
 }
 
 async fn edit(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Write)?;
-    let edit: AssetEdit = patch(request.fields)?;
+    request: ApiRequest<LibraryCaller, LibraryJson<AssetEdit>>,
+) -> Result<Reply<Json<Asset>>, Error> {
+    let scope = request.caller.scope();
+    let edit: AssetEdit = patch(request.fields.into())?;
     let record = library.find_to_edit(scope, &id).await?;
     if let Some(cover) = edit.cover.as_deref().map(str::trim).filter(|id| !id.is_empty()) {
         check_cover(&record, cover)?;
@@ -100,7 +113,7 @@ async fn edit(
     let changes = vec![Change::Edit { asset: id.clone(), edit }];
     change(&library, &request.parts.headers, &record.asset, changes).await?;
     let asset = library.find_to_edit(scope, &id).await?.asset;
-    Ok(tagged(asset.version, json(&asset)))
+    Ok(with_version(asset.version, Json(asset)))
 }
 
 fn check_cover(record: &AssetRecord, id: &str) -> Result<(), Error> {
@@ -118,15 +131,18 @@ fn check_cover(record: &AssetRecord, id: &str) -> Result<(), Error> {
 async fn delete(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let asset = library.find_to_edit(request.caller.require(Right::Write)?, &id).await?.asset;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Asset>, Error> {
+    let asset = library.find_to_edit(request.caller.scope(), &id).await?.asset;
     change(&library, &request.parts.headers, &asset, vec![Change::Delete { asset: id }]).await?;
-    Ok(json(&asset))
+    Ok(Json(asset))
 }
 
-async fn usage(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
-    let name = request.caller.require(Right::Read)?.library.clone();
+async fn usage(
+    State(library): State<Library>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<LibraryUsage>, Error> {
+    let name = request.caller.scope().library.clone();
     let rows = library.read(move |view| state_library::library::usage(view, &name)).await?;
     let keys = rows.into_iter().map(|row| LibraryKeyUsage {
         key: row.key,
@@ -134,5 +150,5 @@ async fn usage(State(library): State<Library>, request: LibraryRequest) -> Resul
         bytes: row.bytes,
         duration: Seconds(row.duration_ms as f64 / 1_000.0),
     });
-    Ok(json(&LibraryUsage { keys: keys.collect() }))
+    Ok(Json(LibraryUsage { keys: keys.collect() }))
 }

@@ -1,9 +1,6 @@
 //! Entity tags, and the fields that a patch removes.
 
-use axum::{
-    http::{HeaderMap, header},
-    response::{IntoResponse as _, Response},
-};
+use axum::http::{HeaderMap, header};
 use media_api::{Error, invalid};
 use media_model::json::{self, is_same_name};
 use platform_http::endpoint::{Reply, ResponseBody};
@@ -12,11 +9,6 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 /// A response with a version as its entity tag.
-pub(super) fn tagged(version: u64, response: Response) -> Response {
-    ([(header::ETAG, format!("\"{version}\""))], response).into_response()
-}
-
-/// The same for a typed endpoint.
 pub(super) fn with_version<R: ResponseBody>(version: u64, body: R) -> Reply<R> {
     Reply::new(body).with([(header::ETAG, format!("\"{version}\""))])
 }

@@ -3,12 +3,13 @@
 //! Neither says anything of an asset: the page asks for it with the signature in its address.
 
 use axum::{
+    Json,
     extract::State,
-    http::{HeaderMap, Uri, header},
+    http::{HeaderMap, Uri, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
-use media_api::{Endpoints, Error, Operation, json, schemas};
-use platform_http::rest::query_of;
+use media_api::{ApiRequest, Endpoint, Endpoints, Error, Unread};
+use platform_http::{endpoint::Anonymous, rest::query_of};
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::{Url, form_urlencoded};
@@ -18,6 +19,14 @@ use crate::{Embedded, Library};
 const PARAMETERS: &[&str] = &["url", "maxwidth", "maxheight", "format"];
 /// Of the frame, which is 16:9.
 const WIDTH_DEFAULT: u32 = 640;
+
+const ASSET_PAGE: Endpoint<Anonymous> =
+    Endpoint::get("/embed/{asset}", Anonymous::PUBLIC, "The player's page for an asset.");
+const STREAM_PAGE: Endpoint<Anonymous> =
+    Endpoint::get("/embed/live/{stream}", Anonymous::PUBLIC, "The player's page for a stream.");
+const OEMBED: Endpoint<Anonymous> =
+    Endpoint::get("/v1/oembed", Anonymous::PUBLIC, "The frame for the URL of a player's page.")
+        .query(PARAMETERS);
 
 /// An oEmbed response.
 #[derive(Serialize, JsonSchema)]
@@ -37,27 +46,17 @@ struct OembedVideo {
 }
 
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let public = |path, answer, summary| Operation {
-        secured: false,
-        ..Operation::new(("GET", path), None, answer, summary)
-    };
-    let page = |embedded| {
-        move |State(library): State<Library>, uri: Uri, headers: HeaderMap| async move {
-            page(&library, embedded, &uri, &headers).await
+    let page_of = |embedded: Embedded| {
+        move |State(library): State<Library>, request: ApiRequest<Anonymous, Unread>| async move {
+            Ok::<_, Error>(
+                page(&library, embedded, &request.parts.uri, &request.parts.headers).await,
+            )
         }
     };
-    let describe = public("/v1/oembed", "OembedVideo", "The frame for the URL of a player's page.");
     Endpoints::default()
-        .route(
-            public("/embed/{asset}", "", "The player's page for an asset."),
-            page(Embedded::Asset),
-        )
-        .route(
-            public("/embed/live/{stream}", "", "The player's page for a stream."),
-            page(Embedded::Live),
-        )
-        .route(Operation { query: PARAMETERS, ..describe }, oembed)
-        .with_schemas(schemas!(OembedVideo))
+        .serve(ASSET_PAGE, page_of(Embedded::Asset))
+        .serve(STREAM_PAGE, page_of(Embedded::Live))
+        .serve(OEMBED, oembed)
 }
 
 async fn page(library: &Library, embedded: Embedded, uri: &Uri, headers: &HeaderMap) -> Response {
@@ -85,9 +84,9 @@ fn origin(library: &Library, uri: &Uri, headers: &HeaderMap) -> String {
 
 async fn oembed(
     State(library): State<Library>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Error> {
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Json<OembedVideo>, Error> {
+    let Parts { uri, headers, .. } = request.parts;
     let (mut page, mut width) = (None, WIDTH_DEFAULT);
     for (name, value) in query_of(uri.query(), PARAMETERS)? {
         let pixels =
@@ -115,7 +114,7 @@ async fn oembed(
          allow=\"autoplay; encrypted-media; fullscreen; picture-in-picture\" style=\"border:0\"></iframe>"
     );
     let (version, r#type, provider_name) = ("1.0", "video", "Stoa");
-    Ok(json(&OembedVideo { version, r#type, provider_name, html, width, height }))
+    Ok(Json(OembedVideo { version, r#type, provider_name, html, width, height }))
 }
 
 /// HTTP/2 has it in the URI.

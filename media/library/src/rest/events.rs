@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use axum::{extract::State, response::Response};
-use media_api::{Endpoints, Error, LibraryRequest, Operation, Right, invalid, json, schemas};
+use axum::{Json, extract::State};
+use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, invalid};
 use media_model::unit::{Seconds, Timestamp};
 use platform_log::{Subscription, Update};
 use schemars::JsonSchema;
@@ -23,6 +23,13 @@ const LIMIT_MAX: usize = 500;
 /// Within the gateway's time limit for a request.
 const WAIT_MAX: Duration = Duration::from_secs(25);
 
+const LIST: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/events",
+    LibraryCaller::READ,
+    "Events after a sequence number, or after `latest`; waits up to `wait` seconds.",
+)
+.query(PARAMETERS);
+
 /// A page of events.
 #[derive(Serialize, JsonSchema)]
 struct LibraryEventList {
@@ -35,16 +42,15 @@ struct LibraryEventList {
 }
 
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let summary = "Events after a sequence number, or after `latest`; waits up to `wait` seconds.";
-    let list_events = Operation::new(("GET", "/v1/events"), None, "LibraryEventList", summary);
-    Endpoints::default()
-        .route(Operation { query: PARAMETERS, ..list_events }, list)
-        .with_schemas(schemas!(LibraryEventList))
+    Endpoints::default().serve(LIST, list)
 }
 
-async fn list(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
-    let name = &request.caller.require(Right::Read)?.library;
-    let query = request.query(PARAMETERS)?;
+async fn list(
+    State(library): State<Library>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<LibraryEventList>, Error> {
+    let name = &request.caller.scope().library;
+    let query = request.query()?;
     let limit = parameter(&query, "limit")?.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
     let wait = parameter::<Seconds>(&query, "wait")?.unwrap_or_default().duration();
     let deadline = Instant::now() + wait.min(WAIT_MAX);
@@ -57,7 +63,7 @@ async fn list(State(library): State<Library>, request: LibraryRequest) -> Result
         let page = read(&library, name.clone(), after, limit).await?;
         let recorded = library.stopping.run_until_cancelled(until_recorded(&mut changes));
         if !page.events.is_empty() || timeout_at(deadline, recorded).await != Ok(Some(())) {
-            return Ok(json(&page));
+            return Ok(Json(page));
         }
         after = Some(page.next);
     }

@@ -3,14 +3,14 @@
 use std::io::Cursor;
 
 use axum::{
+    Json,
     body::{Body, Bytes},
     extract::State,
     http::{HeaderMap, StatusCode},
-    response::{IntoResponse as _, Response},
 };
 use media_api::{
-    Endpoints, Error, LibraryCaller, LibraryRequest, Operation, PathParameters, Right, id, json,
-    schemas,
+    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
+    Upload, id,
 };
 use media_model::{
     Fault,
@@ -26,6 +26,38 @@ use crate::{AssetEdit, AssetRecord, Change, Library, StoredFile, check_version, 
 
 const COVER_BYTES_MAX: usize = 10 << 20;
 const PLAYED: &str = "/v1/assets/{id}/played";
+
+const LIST: Endpoint<LibraryCaller> =
+    Endpoint::get("/v1/assets/{id}/files", LibraryCaller::READ, "The files of an asset.")
+        .errors(&[ErrorCode::AssetNotFound]);
+const DELETE: Endpoint<LibraryCaller> =
+    Endpoint::delete("/v1/assets/{id}/files/{file}", LibraryCaller::WRITE, "Deletes a file.")
+        .errors(&[
+            ErrorCode::AssetNotFound,
+            ErrorCode::FileNotFound,
+            ErrorCode::StillInUse,
+            ErrorCode::VersionChanged,
+        ]);
+const PUT_COVER: Endpoint<LibraryCaller> = Endpoint::put(
+    "/v1/assets/{id}/cover",
+    LibraryCaller::WRITE,
+    "Makes the body, a JPEG, PNG, WebP, GIF or AVIF image, the asset's cover.",
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
+const PUT_PLAYED: Endpoint<LibraryCaller> = Endpoint::put(
+    PLAYED,
+    LibraryCaller::WRITE,
+    "Lets viewers and later steps get a transcode in place of the original.",
+)
+.errors(&[
+    ErrorCode::AssetNotFound,
+    ErrorCode::FileNotFound,
+    ErrorCode::AssetNotReady,
+    ErrorCode::VersionChanged,
+]);
+const DELETE_PLAYED: Endpoint<LibraryCaller> =
+    Endpoint::delete(PLAYED, LibraryCaller::WRITE, "Lets the original play again.")
+        .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 
 /// The files of an asset.
 #[derive(Serialize, JsonSchema)]
@@ -51,38 +83,29 @@ struct PlayedVersion {
 }
 
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let of_file = |route, summary| Operation::new(route, None, "AssetFile", summary);
-    let upload = |route, summary| Operation::new(route, Operation::FILE, "AssetFile", summary);
-    let all = ("GET", "/v1/assets/{id}/files");
-    let cover = "Makes the body, a JPEG, PNG, WebP, GIF or AVIF image, the asset's cover.";
-    let play = "Lets viewers and later steps get a transcode in place of the original.";
-    let play = Operation::new(("PUT", PLAYED), Some("NewPlayedVersion"), "PlayedVersion", play);
-    let revert = Operation::new(("DELETE", PLAYED), None, "", "Lets the original play again.");
     Endpoints::default()
-        .route(Operation::new(all, None, "AssetFileList", "The files of an asset."), list)
-        .route(of_file(("DELETE", "/v1/assets/{id}/files/{file}"), "Deletes a file."), delete)
-        .route(upload(("PUT", "/v1/assets/{id}/cover"), cover), put_cover)
-        .route(play, put_played)
-        .route(revert, delete_played)
-        .with_schemas(schemas!(AssetFileList, NewPlayedVersion, PlayedVersion))
+        .serve(LIST, list)
+        .serve(DELETE, delete)
+        .serve(PUT_COVER, put_cover)
+        .serve(PUT_PLAYED, put_played)
+        .serve(DELETE_PLAYED, delete_played)
 }
 
 async fn list(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    caller: LibraryCaller,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Read)?, &id).await?;
-    Ok(json(&AssetFileList { files: record.files.into_iter().map(|it| it.file).collect() }))
+    request: ApiRequest<LibraryCaller, Unread>,
+) -> Result<Json<AssetFileList>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
+    Ok(Json(AssetFileList { files: record.files.into_iter().map(|it| it.file).collect() }))
 }
 
 async fn delete(
     State(library): State<Library>,
     PathParameters((id, file)): PathParameters<(String, String)>,
-    caller: LibraryCaller,
-    headers: HeaderMap,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
+    request: ApiRequest<LibraryCaller, Unread>,
+) -> Result<Json<AssetFile>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
     let doomed = record.file(&file).ok_or(ErrorCode::FileNotFound)?;
     if record.played_version().is_some_and(|version| version.file.id == file) {
         let message = "viewers would get the original again; choose that first, or another version";
@@ -92,8 +115,8 @@ async fn delete(
         let message = "the asset plays from this file; delete the asset instead";
         return Err(NodeError::new(ErrorCode::StillInUse, message).into());
     }
-    change(&library, &headers, &record.asset, vec![removal(doomed)]).await?;
-    Ok(json(&doomed.file))
+    change(&library, &request.parts.headers, &record.asset, vec![removal(doomed)]).await?;
+    Ok(Json(doomed.file.clone()))
 }
 
 /// The main file never goes, so two deletions at once cannot leave an asset without media.
@@ -107,18 +130,16 @@ fn is_needed(record: &AssetRecord, file: &AssetFile) -> bool {
 async fn put_cover(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    caller: LibraryCaller,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
-    let (media_type, image) = clean_image(&read(body, COVER_BYTES_MAX).await?)?;
+    mut request: ApiRequest<LibraryCaller, Upload>,
+) -> Result<Json<AssetFile>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
+    let (media_type, image) = clean_image(&read(request.take_body(), COVER_BYTES_MAX).await?)?;
     let name = format!("cover.{}", media_type.trim_start_matches("image/"));
     let file = new_file(FileRole::Cover, name, media_type);
     let edit = AssetEdit { cover: Some(file.id.clone()), ..AssetEdit::default() };
     let mut changes: Vec<Change> = record.files_of(FileRole::Cover).map(removal).collect();
     changes.push(Change::Edit { asset: id, edit });
-    add(&library, &headers, &record, file, image, changes).await
+    add(&library, &request.parts.headers, &record, file, image, changes).await
 }
 
 /// Its media type, and the image without its metadata: a cover is public, and a photo may say where
@@ -138,9 +159,9 @@ fn clean_image(upload: &[u8]) -> Result<(&'static str, Vec<u8>), Error> {
 async fn put_played(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(request.caller.require(Right::Write)?, &id).await?;
+    request: ApiRequest<LibraryCaller, LibraryJson<NewPlayedVersion>>,
+) -> Result<Json<PlayedVersion>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
     let NewPlayedVersion { file } = request.body()?;
     let version = record.file(&file).ok_or(ErrorCode::FileNotFound)?;
     let info = record.asset.info.as_ref().ok_or(ErrorCode::AssetNotReady)?;
@@ -154,22 +175,22 @@ async fn put_played(
     let has_lost_cover = record.asset.cover.is_some() && record.shown_cover().is_none();
     let no_cover = "viewers get no cover until one is uploaded, or a snapshot is taken";
     let warnings = missed.into_iter().chain(has_lost_cover.then(|| no_cover.into())).collect();
-    Ok(json(&PlayedVersion { file, warnings }))
+    Ok(Json(PlayedVersion { file, warnings }))
 }
 
 async fn delete_played(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(request.caller.require(Right::Write)?, &id).await?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<StatusCode, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
     let mut changes = unpinning(&record, FileRole::Transcode);
     if record.played_version().is_some() {
         let streamed = record.files.iter().filter(|it| versions::streams_transcode(&it.file));
         changes.extend(streamed.map(removal));
     }
     change(&library, &request.parts.headers, &record.asset, changes).await?;
-    Ok(StatusCode::NO_CONTENT.into_response())
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// The changes after which no file of a role is pinned.
@@ -206,7 +227,7 @@ pub(super) async fn add(
     file: AssetFile,
     content: Vec<u8>,
     mut changes: Vec<Change>,
-) -> Result<Response, Error> {
+) -> Result<Json<AssetFile>, Error> {
     library.blobs.require_room(content.len() as u64)?;
     let (id, path) = (file.id.clone(), library.incoming.join(&file.id));
     let stored: Result<_, Fault> = async {
@@ -220,5 +241,5 @@ pub(super) async fn add(
     let blob = stored.map_err(NodeError::from)?;
     changes.insert(0, Change::AddFile { asset: record.asset.id.clone(), file, blob });
     change(library, headers, &record.asset, changes).await?;
-    Ok(json(&library.find_file(&record.scope, &id).await?.file))
+    Ok(Json(library.find_file(&record.scope, &id).await?.file))
 }

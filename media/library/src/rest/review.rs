@@ -1,17 +1,32 @@
 //! `/v1/assets/{id}/review`: a person's decision, which outranks the classifier.
 
-use axum::{extract::State, response::Response};
+use axum::{Json, extract::State, http::HeaderMap};
 use media_api::{
-    Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, json, schemas,
+    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
+    Scope,
 };
-use media_model::review::Verdict;
+use media_model::{asset::Asset, review::Verdict};
+use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{assets::change, conditional::tagged};
+use super::{assets::change, conditional::with_version};
 use crate::{Change, Library};
 
 const PATH: &str = "/v1/assets/{id}/review";
+
+const DECIDE: Endpoint<LibraryCaller> = Endpoint::put(
+    PATH,
+    LibraryCaller::WRITE,
+    "Passes, marks or blocks an asset, whatever the classifier says; takes If-Match.",
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
+const WITHDRAW: Endpoint<LibraryCaller> = Endpoint::delete(
+    PATH,
+    LibraryCaller::WRITE,
+    "Withdraws the decision, so that the classifier's verdict counts again.",
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 
 /// A person's decision about an asset.
 #[derive(Deserialize, JsonSchema)]
@@ -24,42 +39,39 @@ struct NewReviewDecision {
 }
 
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let decides = "Passes, marks or blocks an asset, whatever the classifier says; takes If-Match.";
-    let withdraws = "Withdraws the decision, so that the classifier's verdict counts again.";
-    Endpoints::default()
-        .route(Operation::new(("PUT", PATH), Some("NewReviewDecision"), "Asset", decides), decide)
-        .route(Operation::new(("DELETE", PATH), None, "Asset", withdraws), withdraw)
-        .with_schemas(schemas!(NewReviewDecision))
+    Endpoints::default().serve(DECIDE, decide).serve(WITHDRAW, withdraw)
 }
 
 async fn decide(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let key = request.caller.require(Right::Write)?.key.clone();
+    request: ApiRequest<LibraryCaller, LibraryJson<NewReviewDecision>>,
+) -> Result<Reply<Json<Asset>>, Error> {
+    let scope = request.caller.scope();
     let NewReviewDecision { verdict, note } = request.body()?;
-    apply(&library, &request, &id, Change::Decide { asset: id.clone(), verdict, note, key }).await
+    let decision = Change::Decide { asset: id.clone(), verdict, note, key: scope.key.clone() };
+    apply(&library, scope, &request.parts.headers, &id, decision).await
 }
 
 async fn withdraw(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    apply(&library, &request, &id, Change::WithdrawDecision { asset: id.clone() }).await
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<Asset>>, Error> {
+    let withdrawal = Change::WithdrawDecision { asset: id.clone() };
+    apply(&library, request.caller.scope(), &request.parts.headers, &id, withdrawal).await
 }
 
 async fn apply(
     library: &Library,
-    request: &LibraryRequest,
+    scope: &Scope,
+    headers: &HeaderMap,
     id: &str,
     decision: Change,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Write)?;
+) -> Result<Reply<Json<Asset>>, Error> {
     let before = library.find_to_edit(scope, id).await?.asset;
-    change(library, &request.parts.headers, &before, vec![decision]).await?;
+    change(library, headers, &before, vec![decision]).await?;
 
     let asset = library.find_to_edit(scope, id).await?.asset;
-    Ok(tagged(asset.version, json(&asset)))
+    Ok(with_version(asset.version, Json(asset)))
 }

@@ -1,14 +1,14 @@
 //! An asset's subtitles and chapters: listing, uploading, naming and choosing them.
 
 use axum::{
-    body::{Body, Bytes},
+    Json,
+    body::Bytes,
     extract::State,
     http::{HeaderMap, Uri, header},
-    response::Response,
 };
 use media_api::{
-    Endpoints, Error, LibraryCaller, LibraryRequest, Operation, PathParameters, Right, json,
-    schemas,
+    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
+    Upload,
 };
 use media_model::{
     asset::{AssetFile, FileRole},
@@ -31,36 +31,32 @@ use crate::{AssetRecord, Library, StoredFile};
 
 const UPLOAD_BYTES_MAX: usize = 4 << 20;
 
-const LIST: Operation = Operation::new(
-    ("GET", "/v1/assets/{id}/tracks"),
-    None,
-    "AssetTrackList",
+const LIST: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/assets/{id}/tracks",
+    LibraryCaller::READ,
     "The subtitles and chapters of an asset, with their origins.",
-);
-const EDIT: Operation = Operation::new(
-    ("PATCH", "/v1/assets/{id}/tracks/{file}"),
-    Some("AssetTrackEdit"),
-    "AssetTrack",
+)
+.errors(&[ErrorCode::AssetNotFound]);
+const EDIT: Endpoint<LibraryCaller> = Endpoint::patch(
+    "/v1/assets/{id}/tracks/{file}",
+    LibraryCaller::WRITE,
     "Names a track, corrects its language, or pins it as the chosen one.",
-);
-const PUT_SUBTITLES: Operation = Operation {
-    query: &["label"],
-    ..Operation::new(
-        ("PUT", "/v1/assets/{id}/subtitles/{language}"),
-        Operation::FILE,
-        "AssetFile",
-        "Makes the body, WebVTT, SRT, ASS or TTML, the asset's subtitles in a language.",
-    )
-};
-const PUT_CHAPTERS: Operation = Operation {
-    query: &["label", "language"],
-    ..Operation::new(
-        ("PUT", "/v1/assets/{id}/chapters"),
-        Operation::FILE,
-        "AssetFile",
-        "Makes the body, a subtitle file or lines such as `1:30 Title`, the asset's chapters.",
-    )
-};
+)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound, ErrorCode::VersionChanged]);
+const PUT_SUBTITLES: Endpoint<LibraryCaller> = Endpoint::put(
+    "/v1/assets/{id}/subtitles/{language}",
+    LibraryCaller::WRITE,
+    "Makes the body, WebVTT, SRT, ASS or TTML, the asset's subtitles in a language.",
+)
+.query(&["label"])
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
+const PUT_CHAPTERS: Endpoint<LibraryCaller> = Endpoint::put(
+    "/v1/assets/{id}/chapters",
+    LibraryCaller::WRITE,
+    "Makes the body, a subtitle file or lines such as `1:30 Title`, the asset's chapters.",
+)
+.query(&["label", "language"])
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 
 /// The tracks of an asset.
 #[derive(Serialize, JsonSchema)]
@@ -113,21 +109,20 @@ struct AssetTrackEdit {
 
 pub(super) fn endpoints() -> Endpoints<Library> {
     Endpoints::default()
-        .route(LIST, list)
-        .route(EDIT, edit)
-        .route(PUT_SUBTITLES, put_subtitles)
-        .route(PUT_CHAPTERS, put_chapters)
-        .with_schemas(schemas!(AssetTrackList, AssetTrack, AssetTrackEdit))
+        .serve(LIST, list)
+        .serve(EDIT, edit)
+        .serve(PUT_SUBTITLES, put_subtitles)
+        .serve(PUT_CHAPTERS, put_chapters)
 }
 
 async fn list(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    caller: LibraryCaller,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Read)?, &id).await?;
+    request: ApiRequest<LibraryCaller, Unread>,
+) -> Result<Json<AssetTrackList>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
     let subtitles = tracks(&record, FileRole::Subtitles);
-    Ok(json(&AssetTrackList { subtitles, chapters: tracks(&record, FileRole::Chapters) }))
+    Ok(Json(AssetTrackList { subtitles, chapters: tracks(&record, FileRole::Chapters) }))
 }
 
 fn tracks(record: &AssetRecord, role: FileRole) -> Vec<AssetTrack> {
@@ -153,10 +148,10 @@ fn tracks(record: &AssetRecord, role: FileRole) -> Vec<AssetTrack> {
 async fn edit(
     State(library): State<Library>,
     PathParameters((id, file)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Write)?;
-    let AssetTrackEdit { label, language, pinned } = patch(request.fields)?;
+    request: ApiRequest<LibraryCaller, LibraryJson<AssetTrackEdit>>,
+) -> Result<Json<AssetTrack>, Error> {
+    let scope = request.caller.scope();
+    let AssetTrackEdit { label, language, pinned } = patch(request.fields.into())?;
     let record = library.find_to_edit(scope, &id).await?;
     let stored = record.file(&file).filter(|stored| stored.file.is_track());
     let stored = stored.ok_or(ErrorCode::FileNotFound)?;
@@ -175,22 +170,20 @@ async fn edit(
 
     let record = library.find_to_edit(scope, &id).await?;
     let track = tracks(&record, role).into_iter().find(|track| track.file == file);
-    Ok(json(&track.ok_or(ErrorCode::FileNotFound)?))
+    Ok(Json(track.ok_or(ErrorCode::FileNotFound)?))
 }
 
 /// The upload replaces all subtitles of its language that have the times of the asset.
 async fn put_subtitles(
     State(library): State<Library>,
     PathParameters((id, language)): PathParameters<(String, String)>,
-    caller: LibraryCaller,
-    (uri, headers): (Uri, HeaderMap),
-    body: Body,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
+    mut request: ApiRequest<LibraryCaller, Upload>,
+) -> Result<Json<AssetFile>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
     let language = checked_language(&language)?;
-    let label = parameter(&uri, &PUT_SUBTITLES, "label", checked_label)?;
-    let upload = read(body, UPLOAD_BYTES_MAX).await?;
-    let webvtt = convert(upload, &headers, &language, "subtitles", to_webvtt).await?;
+    let label = parameter(&request.parts.uri, &PUT_SUBTITLES, "label", checked_label)?;
+    let upload = read(request.take_body(), UPLOAD_BYTES_MAX).await?;
+    let webvtt = convert(upload, &request.parts.headers, &language, "subtitles", to_webvtt).await?;
 
     let subtitles = record.files_of(FileRole::Subtitles).filter(|it| !it.file.has_own_timeline());
     let compared = shortest_tag(&language).into_owned();
@@ -205,32 +198,31 @@ async fn put_subtitles(
         ..file
     };
     let changes = replaced.into_iter().map(removal).collect();
-    add(&library, &headers, &record, file, webvtt.into(), changes).await
+    add(&library, &request.parts.headers, &record, file, webvtt.into(), changes).await
 }
 
 /// The upload replaces the chapters that were uploaded before, and becomes the chosen ones.
 async fn put_chapters(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    caller: LibraryCaller,
-    (uri, headers): (Uri, HeaderMap),
-    body: Body,
-) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
-    let label = parameter(&uri, &PUT_CHAPTERS, "label", checked_label)?;
+    mut request: ApiRequest<LibraryCaller, Upload>,
+) -> Result<Json<AssetFile>, Error> {
+    let record = library.find_to_edit(request.caller.scope(), &id).await?;
+    let label = parameter(&request.parts.uri, &PUT_CHAPTERS, "label", checked_label)?;
     let chapters = || record.files_of(FileRole::Chapters);
     let replaced: Vec<_> =
         chapters().filter(|old| old.file.track_origin() == TrackOrigin::Person).collect();
-    let language = parameter(&uri, &PUT_CHAPTERS, "language", checked_language)?
+    let language = parameter(&request.parts.uri, &PUT_CHAPTERS, "language", checked_language)?
         .or_else(|| Some(replaced.last()?.file.language.clone()))
         .unwrap_or_default();
 
     let duration = record.asset.info.as_ref().map(|info| info.duration.duration());
     let duration_ms = duration.and_then(|duration| u64::try_from(duration.as_millis()).ok());
-    let upload = read(body, UPLOAD_BYTES_MAX).await?;
-    let webvtt = convert(upload, &headers, &language, "chapters", move |upload, hints| {
-        to_chapters(upload, hints, duration_ms)
-    });
+    let upload = read(request.take_body(), UPLOAD_BYTES_MAX).await?;
+    let webvtt =
+        convert(upload, &request.parts.headers, &language, "chapters", move |upload, hints| {
+            to_chapters(upload, hints, duration_ms)
+        });
     let webvtt = webvtt.await?;
 
     let file = AssetFile {
@@ -241,7 +233,7 @@ async fn put_chapters(
     };
     let mut changes = unpinning(&record, FileRole::Chapters);
     changes.extend(replaced.into_iter().map(removal));
-    add(&library, &headers, &record, file, webvtt.into(), changes).await
+    add(&library, &request.parts.headers, &record, file, webvtt.into(), changes).await
 }
 
 /// A correction keeps the name that a person gave.
@@ -252,11 +244,11 @@ fn earlier_label(replaced: &[&StoredFile]) -> String {
 
 fn parameter(
     uri: &Uri,
-    operation: &Operation,
+    endpoint: &Endpoint<LibraryCaller>,
     name: &str,
     check: fn(&str) -> Result<String, Error>,
 ) -> Result<Option<String>, Error> {
-    let query = query_of(uri.query(), operation.query)?;
+    let query = query_of(uri.query(), endpoint.operation.query)?;
     query.into_iter().find(|(given, _)| given == name).map(|(_, value)| check(&value)).transpose()
 }
 
@@ -283,7 +275,7 @@ async fn convert(
 ) -> Result<String, Error> {
     let charset = charset(headers).map(str::to_owned);
     let language = language.to_owned();
-    let converted = tokio::task::spawn_blocking(move || {
+    let converted = spawn::blocking(move || {
         converter(&upload, EncodingHints { charset: charset.as_deref(), language: &language })
     });
     converted.await.map_err(|_| Error::Internal)?.map_err(|error| Error::field(field, error))

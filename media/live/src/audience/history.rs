@@ -5,11 +5,12 @@ use std::{
     ops::Range,
 };
 
-use im_core::live_chat::Reactions;
 use live_origin::record::Excerpt;
 use media_model::{audience::AudienceTimeline, unit::Seconds};
 use proto::im::live_chat::LiveChatId;
 use serde::{Deserialize, Serialize};
+
+use super::Reactions;
 
 /// No recorded file lasts longer, in seconds.
 const KEPT_S: u32 = 25 * 3_600;

@@ -11,7 +11,6 @@ mod history;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use im_core::live_chat::Reactions;
 use live_origin::record::{Excerpt, Interruption};
 use media_api::MediaContext;
 use media_model::audience::AudienceTimeline;
@@ -41,6 +40,15 @@ const CHATS_MAX: usize = 128;
 /// A stream is back for this many milliseconds when its first fragment is written.
 const FRAGMENT_MS: u64 = 1_000;
 
+/// How many people reacted in a live chat.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Reactions {
+    /// Those who liked it.
+    pub likes: u16,
+    /// Those who wrote a message.
+    pub messages: u16,
+}
+
 /// The counts on one node. Cheap to clone.
 #[derive(Clone)]
 pub struct Audience {
@@ -68,7 +76,7 @@ impl Audience {
         let stopped = CancellationToken::new();
         let audience = Self { context: context.clone(), history: Arc::default(), stopped };
         let counting = audience.clone().count(take);
-        tokio::spawn(audience.stopped.clone().run_until_cancelled_owned(counting));
+        spawn::task(audience.stopped.clone().run_until_cancelled_owned(counting));
         audience
     }
 
@@ -80,10 +88,10 @@ impl Audience {
     /// Notes when a recorder's streams return, for as long as that recorder exists.
     pub(crate) fn follow(&self, mut interruptions: broadcast::Receiver<Arc<Interruption>>) {
         let audience = self.clone();
-        tokio::spawn(self.stopped.clone().run_until_cancelled_owned(async move {
+        spawn::task(self.stopped.clone().run_until_cancelled_owned(async move {
             loop {
                 match interruptions.recv().await {
-                    Ok(it) => drop(tokio::spawn(audience.clone().await_return(it))),
+                    Ok(it) => drop(spawn::task(audience.clone().await_return(it))),
                     Err(RecvError::Lagged(missed)) => lost().increment(missed),
                     Err(RecvError::Closed) => return,
                 }

@@ -14,5 +14,5 @@ mod track;
 pub(crate) use self::{
     burn_in::CaptionScreen,
     captioner::{AudioFeed, Captioner},
-    routes::router,
+    routes::{ROUTE, router},
 };

@@ -5,7 +5,7 @@
 //! from the captions in the log, and the others relay it.
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     ops::Range,
     sync::{Arc, Weak},
     time::Duration,
@@ -27,8 +27,9 @@ use live_core::{
     mp4::read::{BoxWalker, FileSection},
     url_signing::is_name,
 };
-use live_origin::{Error, Hls, hls::Captions};
+use live_origin::{Error, Hls, hls::Captions, http::viewer_route};
 use parking_lot::{Mutex, MutexGuard};
+use platform_http::endpoint::{Anonymous, Endpoint};
 use state_machine::jobs::{Job, JobId, JobKind as _};
 use tokio::time::Instant;
 
@@ -41,6 +42,12 @@ use crate::{
     node::{self, Node},
 };
 
+/// The route, as the OpenAPI document describes it.
+pub(crate) const ROUTE: Endpoint<Anonymous> = viewer_route(
+    "/live/{stream}/captions/{file}",
+    "Returns a stream's HLS with a text track: all.m3u8, index.m3u8, or a WebVTT segment.",
+);
+
 /// A track is forgotten this long after its last playlist. There is one at most for each stream
 /// that the origin has served in this time.
 const KEPT_FOR: Duration = Duration::from_secs(120);
@@ -50,7 +57,7 @@ type Answer = axum::http::Response<Bytes>;
 struct Tracks {
     node: Arc<Node>,
     hls: Hls,
-    streams: Mutex<BTreeMap<String, Watched>>,
+    streams: Mutex<HashMap<String, Watched>>,
 }
 
 struct Watched {
@@ -71,7 +78,7 @@ pub(crate) fn router(node: &Arc<Node>, hls: Hls) -> Router {
     let tracks = Arc::new(Tracks { node: Arc::clone(node), hls, streams: Mutex::default() });
     let served: Weak<Tracks> = Arc::downgrade(&tracks);
     tracks.hls.set_captions(served);
-    Router::new().route("/live/{stream}/captions/{file}", get(serve)).with_state(tracks)
+    Router::new().route(ROUTE.operation.path, get(serve)).with_state(tracks)
 }
 
 async fn serve(
@@ -189,7 +196,7 @@ impl Tracks {
         oldest.or_else(|| suits(known?))
     }
 
-    fn streams(&self) -> MutexGuard<'_, BTreeMap<String, Watched>> {
+    fn streams(&self) -> MutexGuard<'_, HashMap<String, Watched>> {
         self.streams.lock()
     }
 }

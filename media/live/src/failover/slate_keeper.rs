@@ -107,7 +107,7 @@ impl SlateKeeper {
         };
         let slates = Arc::clone(&self.slates);
         let scope = spec.scope.clone();
-        self.making = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+        self.making = Some(AbortOnDropHandle::new(spawn::task(async move {
             sleep(pause).await;
             slates.get(&scope, &source, format).await
         })));

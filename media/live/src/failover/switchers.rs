@@ -72,7 +72,7 @@ impl Switchers {
         });
         // Before any encoder is admitted, for it would take the name of its switcher.
         switchers.reload();
-        tokio::spawn(Arc::clone(&switchers).follow());
+        spawn::task(Arc::clone(&switchers).follow());
         switchers
     }
 
@@ -180,7 +180,7 @@ impl Switchers {
             entry.progress.clone(),
             resumed,
         );
-        entry.task = Some(AbortOnDropHandle::new(tokio::spawn(switching.run())));
+        entry.task = Some(AbortOnDropHandle::new(spawn::task(switching.run())));
     }
 
     /// Whether a stream was on air when its switcher died, and no encoder's node will go on.

@@ -3,19 +3,19 @@
 use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
 use axum::{
+    Json,
     extract::{FromRef, State},
-    response::Response,
 };
 use live_origin::record::{DiskReserve, Excerpt};
 use live_service::LiveService;
 use media_api::{
-    Endpoints, Error, LibraryRequest, MediaContext, Operation, PathParameters, Right, Scope,
-    created, id, invalid, schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+    LibraryRequestExt as _, MediaContext, PathParameters, Scope, id, invalid,
 };
 use media_library::{Change, Library, check_new};
 use media_model::{
     Fault, FaultKind, FieldError,
-    asset::{AssetFile, AssetSource, NewAsset},
+    asset::{Asset, AssetFile, AssetSource, NewAsset},
     audience::AUDIENCE_FILE,
     unit::{Seconds, Timestamp},
 };
@@ -39,6 +39,14 @@ const FINISH_WITHIN: Duration = Duration::from_mins(30);
 /// How long a result is kept for the request that waits for it.
 const KEEP_FOR: Duration = Duration::from_secs(60);
 const FAILURES_MAX: u32 = 3;
+
+const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
+    "/v1/streams/{stream}/clips",
+    LibraryCaller::WRITE,
+    "Makes an asset of a span of a stream that is being recorded.",
+)
+.idempotency_key()
+.errors(&[ErrorCode::StreamNotFound, ErrorCode::ProcessingFailed]);
 
 /// A span of a stream that is being recorded: `last`, or `from`.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -87,26 +95,23 @@ pub(crate) struct Clips {
 }
 
 pub(crate) fn endpoints() -> Endpoints<Clips> {
-    let route = ("POST", "/v1/streams/{stream}/clips");
-    let summary = "Makes an asset of a span of a stream that is being recorded.";
-    let operation = Operation::new(route, Some("NewLiveClip"), "Asset", summary);
-    Endpoints::default()
-        .route(Operation { keyed: true, created: true, ..operation }, create)
-        .with_schemas(schemas!(NewLiveClip))
+    Endpoints::default().serve(CREATE, create)
 }
 
 async fn create(
     State(clips): State<Clips>,
     PathParameters(stream): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Write)?;
-    let (mut new, now): (NewLiveClip, _) = (request.body()?, clips.context.now());
-    let (id, span_ms) = (request.new_id("AS")?, new.span_ms(now).map_err(invalid)?);
+    request: ApiRequest<LibraryCaller, LibraryJson<NewLiveClip>>,
+) -> Result<Created<Json<Asset>>, Error> {
+    let scope = request.caller.scope();
+    let mut new = request.body()?;
+    let now = clips.context.now();
+    let id = request.new_id("AS")?;
+    let span_ms = new.span_ms(now).map_err(invalid)?;
     check_new(&new.asset, now).map_err(|error| invalid(error.within("asset")))?;
     match clips.library.find(scope, &id).await {
         Err(error) if error.code == ErrorCode::AssetNotFound => {}
-        repeated => return Ok(created(&repeated?.asset)),
+        repeated => return Ok(Created(Json(repeated?.asset))),
     }
     let not_recorded =
         || NodeError::new(ErrorCode::StreamNotFound, "the stream is not being recorded");
@@ -116,7 +121,7 @@ async fn create(
     }
     let asset = serde_json::json!(new.asset).to_string();
     clips.run_job(&id, &ClipSpec { node, stream, span_ms, scope: scope.clone(), asset }).await?;
-    Ok(created(&clips.library.find(scope, &id).await?.asset))
+    Ok(Created(Json(clips.library.find(scope, &id).await?.asset)))
 }
 
 impl NewLiveClip {

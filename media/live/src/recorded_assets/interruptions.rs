@@ -47,7 +47,7 @@ impl Interruptions {
         loop {
             match all.recv().await {
                 Ok(one) if self.pieces.is_enabled() => {
-                    running.spawn(Arc::clone(&self).handle(one));
+                    running.spawn(spawn::boxed(Arc::clone(&self).handle(one)));
                 }
                 Ok(_) => {}
                 Err(broadcast::error::RecvError::Lagged(missed)) => refusals().increment(missed),

@@ -65,8 +65,8 @@ impl RecordedAssets {
         audience.follow(recordings.interruptions());
         let interruptions = Interruptions::new(Arc::clone(&pieces), sandbox.clone());
         let following = interruptions.follow(recordings.interruptions());
-        running.spawn(stopping.clone().run_until_cancelled_owned(following));
-        running.spawn(Collector::new(pieces, live).run(stopping.clone()));
+        running.spawn(spawn::boxed(stopping.clone().run_until_cancelled_owned(following)));
+        running.spawn(spawn::boxed(Collector::new(pieces, live).run(stopping.clone())));
         running.close();
         Ok(Self { clips, clip_runner, stopping, running })
     }

@@ -1,10 +1,10 @@
 //! What a task remembers of the classifier's answers, and how a stream's list shows that. Pure.
 
-use im_core::wire::pb;
 use media_model::{
     Fault,
     review::{ScoredLabel, Verdict},
 };
+use platform_protojson::pb;
 
 use crate::LiveReviewState;
 

@@ -1,8 +1,11 @@
 //! Gives the configured streams their tasks, and finds the review of any stream.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+    time::Duration,
+};
 
-use im_core::wire::pb;
 use live_core::failover::Input;
 use live_origin::StreamRegistry;
 use media_api::{Error, MediaContext};
@@ -13,6 +16,7 @@ use media_model::{
 };
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
+use platform_protojson::pb;
 use proto::id::StreamName;
 use serde_json::Map;
 use state_machine::jobs::{JobId, JobKind as _};
@@ -49,9 +53,9 @@ pub struct StreamReviews {
 struct Index {
     /// Every live task. Only those that review one of the cluster's streams have a value.
     tasks: BTreeMap<String, Option<Arc<Spec>>>,
-    by_stream: BTreeMap<String, Vec<Arc<Spec>>>,
+    by_stream: HashMap<String, Vec<Arc<Spec>>>,
     /// When this node last started a task for a stream that is published to it, and why in vain.
-    started: BTreeMap<StreamName, (Instant, Option<String>)>,
+    started: HashMap<StreamName, (Instant, Option<String>)>,
 }
 
 impl StreamReviews {

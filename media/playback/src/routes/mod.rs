@@ -1,5 +1,6 @@
 //! The routes below `/library/{asset}/`, for the holder of a signature.
 
+mod descriptions;
 pub(crate) mod files;
 mod keys;
 mod manifests;
@@ -19,6 +20,7 @@ use media_api::Error;
 use media_library::{AssetRecord, StoredFile};
 use proto::error::ErrorCode;
 
+pub(crate) use self::descriptions::descriptions;
 use crate::{
     Playback,
     access::{MANIFEST_AGE_S_MAX, Pass, Visit},
@@ -33,14 +35,14 @@ impl Playback {
     /// Its routes outside the REST API.
     pub fn routes(&self) -> Router {
         Router::new()
-            .route("/library/{asset}/play.json", get(play))
-            .route("/library/{asset}/index.m3u8", get(manifests::hls))
-            .route("/library/{asset}/index.mpd", get(manifests::dash))
-            .route("/library/{asset}/cover", get(files::cover))
-            .route("/library/{asset}/key", get(keys::key))
-            .route("/library/{asset}/licence", post(keys::licence))
-            .route("/library/{asset}/{file}/{name}", get(files::whole))
-            .route("/library/{asset}/{file}/{name}/{part}", get(segments::part))
+            .route(descriptions::PLAY.operation.path, get(play))
+            .route(descriptions::HLS.operation.path, get(manifests::hls))
+            .route(descriptions::DASH.operation.path, get(manifests::dash))
+            .route(descriptions::COVER.operation.path, get(files::cover))
+            .route(descriptions::KEY.operation.path, get(keys::key))
+            .route(descriptions::LICENCE.operation.path, post(keys::licence))
+            .route(descriptions::FILE.operation.path, get(files::whole))
+            .route(descriptions::PART.operation.path, get(segments::part))
             .layer(middleware::map_response(protect))
             .with_state(self.clone())
     }

@@ -1,13 +1,15 @@
 //! `/v1/templates` and `/v1/orchestrations`.
 
-use axum::{extract::State, response::Response};
+use axum::{Json, extract::State};
 use media_api::{
-    Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, created, json, schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+    LibraryRequestExt as _, PathParameters, Reply, schemas,
 };
 use media_model::{
     live::Record,
     task::{NewTemplate, Orchestration, Template},
 };
+use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,6 +20,40 @@ const TEMPLATES: &str = "/v1/templates/{kind}";
 const TEMPLATE: &str = "/v1/templates/{kind}/{number}";
 const ORCHESTRATIONS: &str = "/v1/orchestrations";
 const ORCHESTRATION: &str = "/v1/orchestrations/{number}";
+
+const LIST_TEMPLATES: Endpoint<LibraryCaller> =
+    Endpoint::get(TEMPLATES, LibraryCaller::READ, "Lists the templates of a kind.");
+const CREATE_TEMPLATE: Endpoint<LibraryCaller> =
+    Endpoint::post(TEMPLATES, LibraryCaller::ADMIN, "Creates a template.");
+const GET_TEMPLATE: Endpoint<LibraryCaller> =
+    Endpoint::get(TEMPLATE, LibraryCaller::READ, "A template.")
+        .errors(&[ErrorCode::TemplateNotFound]);
+const PATCH_TEMPLATE: Endpoint<LibraryCaller> =
+    Endpoint::patch(TEMPLATE, LibraryCaller::ADMIN, "Changes a template by a JSON merge patch.")
+        .errors(&[ErrorCode::TemplateNotFound]);
+const DELETE_TEMPLATE: Endpoint<LibraryCaller> =
+    Endpoint::delete(TEMPLATE, LibraryCaller::ADMIN, "Deletes a template, and returns it.")
+        .errors(&[ErrorCode::TemplateNotFound]);
+
+const LIST_ORCHESTRATIONS: Endpoint<LibraryCaller> =
+    Endpoint::get(ORCHESTRATIONS, LibraryCaller::READ, "Lists the orchestrations.");
+const CREATE_ORCHESTRATION: Endpoint<LibraryCaller> =
+    Endpoint::post(ORCHESTRATIONS, LibraryCaller::ADMIN, "Creates an orchestration.");
+const GET_ORCHESTRATION: Endpoint<LibraryCaller> =
+    Endpoint::get(ORCHESTRATION, LibraryCaller::READ, "An orchestration.")
+        .errors(&[ErrorCode::OrchestrationNotFound]);
+const PATCH_ORCHESTRATION: Endpoint<LibraryCaller> = Endpoint::patch(
+    ORCHESTRATION,
+    LibraryCaller::ADMIN,
+    "Changes an orchestration by a JSON merge patch.",
+)
+.errors(&[ErrorCode::OrchestrationNotFound]);
+const DELETE_ORCHESTRATION: Endpoint<LibraryCaller> = Endpoint::delete(
+    ORCHESTRATION,
+    LibraryCaller::ADMIN,
+    "Deletes an orchestration, and returns it.",
+)
+.errors(&[ErrorCode::OrchestrationNotFound]);
 
 /// The templates of a kind.
 #[derive(Serialize, JsonSchema)]
@@ -34,146 +70,119 @@ struct OrchestrationList {
 }
 
 pub(super) fn endpoints() -> Endpoints<Tasks> {
-    template_endpoints().merge(orchestration_endpoints()).with_schemas(schemas!(
-        NewTemplate,
-        MediaTemplateList,
-        OrchestrationList,
-        Record
-    ))
-}
-
-fn template_endpoints() -> Endpoints<Tasks> {
-    let of_one = |route, request, summary| Operation::new(route, request, "Template", summary);
-    let listing = "Lists the templates of a kind. Needs library: read.";
-    let creating = of_one(
-        ("POST", TEMPLATES),
-        Some("NewTemplate"),
-        "Creates a template. Needs library: admin.",
-    );
-    let patching = "Changes a template by a JSON merge patch. Needs library: admin.";
-    let deleting = "Deletes a template, and returns it. Needs library: admin.";
     Endpoints::default()
-        .route(Operation::new(("GET", TEMPLATES), None, "MediaTemplateList", listing), templates)
-        .route(Operation { created: true, ..creating }, create_template)
-        .route(of_one(("GET", TEMPLATE), None, "A template. Needs library: read."), template)
-        .route(of_one(("PATCH", TEMPLATE), Some("NewTemplate"), patching), patch_template)
-        .route(of_one(("DELETE", TEMPLATE), None, deleting), delete_template)
-}
-
-fn orchestration_endpoints() -> Endpoints<Tasks> {
-    let of_one = |route, request, summary| Operation::new(route, request, "Orchestration", summary);
-    let listing = "Lists the orchestrations. Needs library: read.";
-    let creating = "Creates an orchestration. Needs library: admin.";
-    let creating = of_one(("POST", ORCHESTRATIONS), Some("Orchestration"), creating);
-    let reading = "An orchestration. Needs library: read.";
-    let patching = "Changes an orchestration by a JSON merge patch. Needs library: admin.";
-    let deleting = "Deletes an orchestration, and returns it. Needs library: admin.";
-    Endpoints::default()
-        .route(
-            Operation::new(("GET", ORCHESTRATIONS), None, "OrchestrationList", listing),
-            orchestrations,
-        )
-        .route(Operation { created: true, ..creating }, create_orchestration)
-        .route(of_one(("GET", ORCHESTRATION), None, reading), orchestration)
-        .route(
-            of_one(("PATCH", ORCHESTRATION), Some("Orchestration"), patching),
-            patch_orchestration,
-        )
-        .route(of_one(("DELETE", ORCHESTRATION), None, deleting), delete_orchestration)
+        .serve(LIST_TEMPLATES, templates)
+        .serve(CREATE_TEMPLATE, create_template)
+        .serve(GET_TEMPLATE, template)
+        .serve(PATCH_TEMPLATE, patch_template)
+        .serve(DELETE_TEMPLATE, delete_template)
+        .serve(LIST_ORCHESTRATIONS, orchestrations)
+        .serve(CREATE_ORCHESTRATION, create_orchestration)
+        .serve(GET_ORCHESTRATION, orchestration)
+        .serve(PATCH_ORCHESTRATION, patch_orchestration)
+        .serve(DELETE_ORCHESTRATION, delete_orchestration)
+        .with_schemas(schemas!(Record))
 }
 
 async fn templates(
     State(tasks): State<Tasks>,
     PathParameters(kind): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<MediaTemplateList>>, Error> {
+    let scope = request.caller.scope();
     let templates = tasks.templates(scope, value("kind", &kind)?).await?;
-    Ok(request.answer_with_urls(&MediaTemplateList { templates }))
+    Ok(request.reply_with_urls(&MediaTemplateList { templates }))
 }
 
 async fn create_template(
     State(tasks): State<Tasks>,
     PathParameters(kind): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let (scope, kind) = (request.caller.require(Right::Admin)?, value("kind", &kind)?);
-    Ok(created(&tasks.put_template(scope, kind, None, request.body()?).await?))
+    request: ApiRequest<LibraryCaller, LibraryJson<NewTemplate>>,
+) -> Result<Created<Json<Template>>, Error> {
+    let scope = request.caller.scope();
+    let kind = value("kind", &kind)?;
+    Ok(Created(Json(tasks.put_template(scope, kind, None, request.body()?).await?)))
 }
 
 async fn template(
     State(tasks): State<Tasks>,
     PathParameters((kind, number)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
-    let (kind, number) = (value("kind", &kind)?, value("number", &number)?);
-    Ok(json(&tasks.template(scope, kind, number).await?))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Template>, Error> {
+    let scope = request.caller.scope();
+    let kind = value("kind", &kind)?;
+    let number = value("number", &number)?;
+    Ok(Json(tasks.template(scope, kind, number).await?))
 }
 
 async fn patch_template(
     State(tasks): State<Tasks>,
     PathParameters((kind, number)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Admin)?;
-    let (kind, number) = (value("kind", &kind)?, value("number", &number)?);
-    Ok(json(&tasks.patch_template(scope, kind, number, &request.fields).await?))
+    request: ApiRequest<LibraryCaller, LibraryJson<NewTemplate>>,
+) -> Result<Json<Template>, Error> {
+    let scope = request.caller.scope();
+    let kind = value("kind", &kind)?;
+    let number = value("number", &number)?;
+    Ok(Json(tasks.patch_template(scope, kind, number, &request.fields.into()).await?))
 }
 
 async fn delete_template(
     State(tasks): State<Tasks>,
     PathParameters((kind, number)): PathParameters<(String, String)>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Admin)?;
-    let (kind, number) = (value("kind", &kind)?, value("number", &number)?);
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Template>, Error> {
+    let scope = request.caller.scope();
+    let kind = value("kind", &kind)?;
+    let number = value("number", &number)?;
     let template = tasks.template(scope, kind, number).await?;
     tasks.delete_template(scope, kind, number).await?;
-    Ok(json(&template))
+    Ok(Json(template))
 }
 
 async fn orchestrations(
     State(tasks): State<Tasks>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let orchestrations = tasks.orchestrations(request.caller.require(Right::Read)?).await?;
-    Ok(request.answer_with_urls(&OrchestrationList { orchestrations }))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<OrchestrationList>>, Error> {
+    let orchestrations = tasks.orchestrations(request.caller.scope()).await?;
+    Ok(request.reply_with_urls(&OrchestrationList { orchestrations }))
 }
 
 async fn create_orchestration(
     State(tasks): State<Tasks>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Admin)?;
-    Ok(created(&tasks.create_orchestration(scope, request.body()?).await?))
+    request: ApiRequest<LibraryCaller, LibraryJson<Orchestration>>,
+) -> Result<Created<Json<Orchestration>>, Error> {
+    let scope = request.caller.scope();
+    Ok(Created(Json(tasks.create_orchestration(scope, request.body()?).await?)))
 }
 
 async fn orchestration(
     State(tasks): State<Tasks>,
     PathParameters(number): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let (scope, number) = (request.caller.require(Right::Read)?, value("number", &number)?);
-    Ok(json(&tasks.orchestration(scope, number).await?))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Orchestration>, Error> {
+    let scope = request.caller.scope();
+    let number = value("number", &number)?;
+    Ok(Json(tasks.orchestration(scope, number).await?))
 }
 
 async fn patch_orchestration(
     State(tasks): State<Tasks>,
     PathParameters(number): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let (scope, number) = (request.caller.require(Right::Admin)?, value("number", &number)?);
-    Ok(json(&tasks.patch_orchestration(scope, number, &request.fields).await?))
+    request: ApiRequest<LibraryCaller, LibraryJson<Orchestration>>,
+) -> Result<Json<Orchestration>, Error> {
+    let scope = request.caller.scope();
+    let number = value("number", &number)?;
+    Ok(Json(tasks.patch_orchestration(scope, number, &request.fields.into()).await?))
 }
 
 async fn delete_orchestration(
     State(tasks): State<Tasks>,
     PathParameters(number): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let (scope, number) = (request.caller.require(Right::Admin)?, value("number", &number)?);
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Orchestration>, Error> {
+    let scope = request.caller.scope();
+    let number = value("number", &number)?;
     let orchestration = tasks.orchestration(scope, number).await?;
     tasks.delete_orchestration(scope, number).await?;
-    Ok(json(&orchestration))
+    Ok(Json(orchestration))
 }

@@ -2,16 +2,17 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use axum::{extract::State, response::Response};
+use axum::{Json, extract::State};
 use media_api::{
-    Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, created, invalid, json,
-    schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+    LibraryRequestExt as _, PathParameters, Reply, invalid, schemas,
 };
 use media_model::{
     step::Step,
     task::{NewTask, Task},
     unit::Seconds,
 };
+use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -19,8 +20,38 @@ use crate::{requests::TaskQuery, service::Tasks};
 
 /// Longer waits end here, before the gateway would cut the request off.
 const WAIT_MAX: Duration = Duration::from_secs(25);
-const LIST_QUERY: &[&str] = &["state", "asset", "prepare", "after", "limit"];
-const WAIT_QUERY: &[&str] = &["wait"];
+const ALL: &str = "/v1/tasks";
+const ONE: &str = "/v1/tasks/{id}";
+
+const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
+    ALL,
+    LibraryCaller::WRITE,
+    "Starts a task, and with wait answers at its end, within 25 s.",
+)
+.query(&["wait"])
+.idempotency_key();
+const LIST: Endpoint<LibraryCaller> = Endpoint::get(
+    ALL,
+    LibraryCaller::READ,
+    "Lists tasks, newest first; with prepare=true, preparations.",
+)
+.query(&["state", "asset", "prepare", "after", "limit"]);
+const READ: Endpoint<LibraryCaller> = Endpoint::get(
+    ONE,
+    LibraryCaller::READ,
+    "A task; with wait, at its end or after that time, at most 25 s.",
+)
+.query(&["wait"])
+.errors(&[ErrorCode::TaskNotFound]);
+const CANCEL: Endpoint<LibraryCaller> =
+    Endpoint::delete(ONE, LibraryCaller::WRITE, "Cancels the steps that wait or run.")
+        .errors(&[ErrorCode::TaskNotFound]);
+const RESTART: Endpoint<LibraryCaller> = Endpoint::post(
+    "/v1/tasks/{id}/restart",
+    LibraryCaller::WRITE,
+    "Repeats the steps that failed or were cancelled.",
+)
+.errors(&[ErrorCode::TaskNotFound]);
 
 /// A page of tasks.
 #[derive(Serialize, JsonSchema)]
@@ -33,45 +64,34 @@ struct TaskList {
 }
 
 pub(super) fn endpoints() -> Endpoints<Tasks> {
-    let of_task = |route, request, summary| Operation::new(route, request, "Task", summary);
-    let creating = of_task(
-        ("POST", "/v1/tasks"),
-        Some("NewTask"),
-        "Starts a task, and with wait answers at its end, within 25 s. Needs library: write.",
-    );
-    let listing = Operation::new(
-        ("GET", "/v1/tasks"),
-        None,
-        "TaskList",
-        "Lists tasks, newest first; with prepare=true, preparations. Needs library: read.",
-    );
-    let reading = of_task(
-        ("GET", "/v1/tasks/{id}"),
-        None,
-        "A task; with wait, at its end or after that time, at most 25 s. Needs library: read.",
-    );
-    let cancelling = "Cancels the steps that wait or run. Needs library: write.";
-    let restarting = "Repeats the steps that failed or were cancelled. Needs library: write.";
     Endpoints::default()
-        .route(Operation { keyed: true, created: true, query: WAIT_QUERY, ..creating }, create)
-        .route(Operation { query: LIST_QUERY, ..listing }, list)
-        .route(Operation { query: WAIT_QUERY, ..reading }, read)
-        .route(of_task(("DELETE", "/v1/tasks/{id}"), None, cancelling), cancel)
-        .route(of_task(("POST", "/v1/tasks/{id}/restart"), None, restarting), restart)
-        .with_schemas(schemas!(NewTask, TaskList, Step))
+        .serve(CREATE, create)
+        .serve(LIST, list)
+        .serve(READ, read)
+        .serve(CANCEL, cancel)
+        .serve(RESTART, restart)
+        .with_schemas(schemas!(Step))
 }
 
-async fn create(State(tasks): State<Tasks>, request: LibraryRequest) -> Result<Response, Error> {
-    let (scope, wait) = (request.caller.require(Right::Write)?, wait(&request)?);
+async fn create(
+    State(tasks): State<Tasks>,
+    request: ApiRequest<LibraryCaller, LibraryJson<NewTask>>,
+) -> Result<Created<Json<Task>>, Error> {
+    let scope = request.caller.scope();
+    let wait = wait(&request.query()?)?;
     let (mut task, _) = tasks.create(scope, &request.new_id("TK")?, request.body()?).await?;
     if let Some(within) = wait {
         task = tasks.wait(scope, &task.id, within).await?;
     }
-    Ok(created(&task))
+    Ok(Created(Json(task)))
 }
 
-async fn list(State(tasks): State<Tasks>, request: LibraryRequest) -> Result<Response, Error> {
-    let (scope, given) = (request.caller.require(Right::Read)?, request.query(LIST_QUERY)?);
+async fn list(
+    State(tasks): State<Tasks>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<TaskList>>, Error> {
+    let scope = request.caller.scope();
+    let given = request.query()?;
     let states = given.get("state").into_iter().flat_map(|states| states.split(','));
     let states = states.filter(|state| !state.is_empty()).map(|state| value("state", state));
     let query = TaskQuery {
@@ -82,16 +102,16 @@ async fn list(State(tasks): State<Tasks>, request: LibraryRequest) -> Result<Res
     };
     let is_preparation = parameter(&given, "prepare")?.unwrap_or_default();
     let (tasks, next) = tasks.list_class(scope, &query, is_preparation).await?;
-    Ok(request.answer_with_urls(&TaskList { tasks, next }))
+    Ok(request.reply_with_urls(&TaskList { tasks, next }))
 }
 
 async fn read(
     State(tasks): State<Tasks>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
-    Ok(request.answer_with_urls(&match wait(&request)? {
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<Task>>, Error> {
+    let scope = request.caller.scope();
+    Ok(request.reply_with_urls(&match wait(&request.query()?)? {
         Some(within) => tasks.wait(scope, &id, within).await?,
         None => tasks.task(scope, &id).await?,
     }))
@@ -100,21 +120,21 @@ async fn read(
 async fn cancel(
     State(tasks): State<Tasks>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    Ok(json(&tasks.cancel(request.caller.require(Right::Write)?, &id).await?))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Task>, Error> {
+    Ok(Json(tasks.cancel(request.caller.scope(), &id).await?))
 }
 
 async fn restart(
     State(tasks): State<Tasks>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    Ok(json(&tasks.restart(request.caller.require(Right::Write)?, &id).await?))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<Task>, Error> {
+    Ok(Json(tasks.restart(request.caller.scope(), &id).await?))
 }
 
-fn wait(request: &LibraryRequest) -> Result<Option<Duration>, Error> {
-    let wait: Option<Seconds> = parameter(&request.query(WAIT_QUERY)?, "wait")?;
+fn wait(query: &BTreeMap<String, String>) -> Result<Option<Duration>, Error> {
+    let wait: Option<Seconds> = parameter(query, "wait")?;
     Ok(wait.map(|wait| wait.duration().min(WAIT_MAX)))
 }
 

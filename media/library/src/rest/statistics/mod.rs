@@ -5,8 +5,8 @@
 mod query;
 mod sums;
 
-use axum::{extract::State, response::Response};
-use media_api::{Endpoints, Error, LibraryRequest, Operation, Right, invalid, json, schemas};
+use axum::{Json, extract::State};
+use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, invalid};
 
 use self::{
     query::{PARAMETERS, Query},
@@ -14,17 +14,22 @@ use self::{
 };
 use crate::Library;
 
+const SHOW: Endpoint<LibraryCaller> = Endpoint::get(
+    "/v1/library/statistics",
+    LibraryCaller::READ,
+    "Plays, their duration and bytes by day, and the most played assets.",
+)
+.query(PARAMETERS);
+
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let summary = "Plays, their duration and bytes by day, and the most played assets.";
-    let operation =
-        Operation::new(("GET", "/v1/library/statistics"), None, "PlayStatistics", summary);
-    Endpoints::default()
-        .route(Operation { query: PARAMETERS, ..operation }, show)
-        .with_schemas(schemas!(PlayStatistics))
+    Endpoints::default().serve(SHOW, show)
 }
 
-async fn show(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Read)?;
-    let query = Query::read(&request.query(PARAMETERS)?, library.context.log.log_time());
-    Ok(json(&library.statistics(scope, query.map_err(invalid)?).await?))
+async fn show(
+    State(library): State<Library>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<PlayStatistics>, Error> {
+    let scope = request.caller.scope();
+    let query = Query::read(&request.query()?, library.context.log.log_time());
+    Ok(Json(library.statistics(scope, query.map_err(invalid)?).await?))
 }
