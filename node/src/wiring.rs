@@ -10,7 +10,7 @@ use im_core::resume_buffer::Close;
 use im_server::{Chat, Mint};
 use live_service::LiveService;
 use operators::OperatorService;
-use platform_http::{Clock, handoff::Handoff};
+use platform_http::{Clock, endpoint::Endpoints, handoff::Handoff};
 use platform_log::LogClient;
 use platform_tls::Tls;
 use proto::{egress::command::Quota, media::Codec};
@@ -77,7 +77,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let upkeep = crate::upkeep::settings(&config, &join, &tls, index, services.erase_files());
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
-    let gateway = gateway.with_mesh(cluster.mesh()).with_slides(&store);
+    let gateway = gateway.with_mesh(cluster.mesh()).with_slides(crate::slides::kept_in(&store));
     let library =
         start_library(&config, &gateway, &cluster, &chat, &store, &live, &shards, &shared)?;
     library.archive_events(&webhooks);
@@ -88,9 +88,10 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     announce(&config, &addresses, &metrics);
     let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
     let routes = metrics.router(webhooks.clone(), live.registry(), log.clone());
-    let admin = admin_routes(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
-    let routes = routes.merge(admin).merge(join.router(shared.keys.clone())).merge(live.routes());
-    let routes = routes.merge(library.routes()).merge(edge_routes(&live, &process));
+    let admin = admin_endpoints(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
+    let extras = admin.merge(join.endpoints(shared.keys.clone())).merge(live.endpoints());
+    let (gateway, extras) = with_descriptions(gateway, extras);
+    let routes = routes.merge(extras).merge(library.routes()).merge(edge_routes(&live, &process));
     let mut http = HttpServer::spawn(gateway.clone(), listener, routes);
     let reloader = Reloader {
         shared,
@@ -104,7 +105,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
         tls,
         turn: turn.as_ref().map(sfu_turn::Turn::issuer),
     };
-    let reloader = tokio::spawn(reloader.run(config.clone(), hangups, reload_requests));
+    let reloader = spawn::task(reloader.run(config.clone(), hangups, reload_requests));
     let removal = follow_removal(&store, &gateway, &live, Arc::clone(&process));
     systemd::ready(Arc::clone(&process), shards.clone());
 
@@ -158,6 +159,13 @@ fn with_streams(
     gateway.with_endpoints(endpoints).with_files(live.files())
 }
 
+/// Lets the gateway document endpoints, and returns their routes. Inside its own REST API they
+/// would answer a wrong method with a problem, and they were released with an empty 405.
+fn with_descriptions(gateway: Gateway, mut endpoints: Endpoints<()>) -> (Gateway, axum::Router) {
+    let routes = std::mem::take(&mut endpoints.router);
+    (gateway.with_endpoints(endpoints), routes)
+}
+
 /// The routes for edges, which prefer a node that is ready.
 fn edge_routes(live: &LiveService, process: &Arc<Process>) -> axum::Router {
     let process = Arc::clone(process);
@@ -199,7 +207,7 @@ impl HttpServer {
     fn spawn(gateway: Gateway, listener: TcpListener, routes: axum::Router) -> Self {
         let (stop, stopped) = watch::channel(false);
         let serve = async move { gateway.serve(listener, routes, wait_for(stopped)).await };
-        Self { task: tokio::spawn(serve), stop }
+        Self { task: spawn::task(serve), stop }
     }
 
     async fn stop_when_empty(self, mut gauges: watch::Receiver<NodeGauges>) {
@@ -243,7 +251,7 @@ fn clock(log: &LogClient) -> Clock {
     Clock::new(move || log.now())
 }
 
-fn admin_routes(
+fn admin_endpoints(
     config: &Config,
     shared: &SharedSettings,
     cluster: &ClusterHandle,
@@ -252,12 +260,12 @@ fn admin_routes(
     process: &Arc<Process>,
     probe: MetricsProbe,
     mut upkeep: UpkeepSettings,
-) -> anyhow::Result<axum::Router> {
+) -> anyhow::Result<Endpoints<()>> {
     let warnings = shared.warnings.clone();
     let monitor = Monitor::start(probe, process, cluster.clone(), warnings, &config.data);
     upkeep.files.push(monitor.files());
 
-    Ok(cluster_admin::router(cluster_admin::Admin {
+    Ok(cluster_admin::endpoints(cluster_admin::Admin {
         monitor,
         upkeep: Upkeep::start(upkeep, cluster.clone(), &log, Arc::clone(process)),
         recordings_bucket: config.recordings_bucket()?,
@@ -318,7 +326,7 @@ fn start_chat(
     im_server::log::run_removals(log);
     im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
     let chat = Chat::new(&gateway.state().api, config, requests, Mint::system());
-    tokio::spawn(chat.clone().run(events));
+    spawn::task(chat.clone().run(events));
     chat
 }
 
@@ -345,7 +353,7 @@ fn start_library(
     let library = MediaService::start(&config.library_settings(), parts)?;
     gateway.state().set_web_egresses(library.web_egresses());
     let reviews = library.stream_reviews();
-    gateway.state().set_stream_reviews(move |stream| reviews.find(stream));
+    gateway.state().live_api.set_stream_reviews(move |stream| reviews.find(stream));
     Ok(library)
 }
 
@@ -421,7 +429,7 @@ fn follow_removal(
 ) -> JoinHandle<()> {
     let api = gateway.state().clone();
     let streams = live.registry();
-    tokio::spawn(store.clone().follow_removal(move |is_leaving| {
+    spawn::task(store.clone().follow_removal(move |is_leaving| {
         api.set_leaving(is_leaving);
         streams.set_leaving(is_leaving);
         process.set_leaving(is_leaving);

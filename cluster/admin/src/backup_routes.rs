@@ -8,11 +8,14 @@ use std::{
 
 use axum::{
     body::{Body, Bytes},
-    extract::{Query, State, rejection::QueryRejection},
+    extract::{FromRequest as _, Query, State, rejection::QueryRejection},
     http::StatusCode,
     response::{IntoResponse as _, Response},
 };
-use platform_http::Error;
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
+};
 use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
 use state_cluster::backups::{BackupCommand, Backups, StoredBackup};
@@ -22,6 +25,7 @@ use tokio::io::AsyncReadExt as _;
 
 use crate::{
     Admin,
+    api::{AdminApi, Refusal},
     cancellation::{WhileAwaited, run_while_awaited},
     model::{BackupReport, LastBackup},
     routes::{RETRY_AFTER, refused},
@@ -35,6 +39,17 @@ const KEPT_FOR_LOG_BYTES: u64 = 128 << 20;
 /// Bytes of one piece.
 const PIECE_BYTES: usize = 1 << 18;
 
+const ROWS: Endpoint<Caller> =
+    Endpoint::get("/v1/backup", Caller::NODE_ADMIN, "Returns the rows of a backup.")
+        .query(&["withoutLeader"])
+        .returns(Content::Bytes("application/octet-stream"));
+const RECORD: Endpoint<Caller> = Endpoint::post(
+    "/v1/backup/stored",
+    Caller::NODE_ADMIN,
+    "Records that a backup of this cluster is stored.",
+)
+.accepts(Content::json::<BackupReport>());
+
 /// The query of a backup.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -42,6 +57,10 @@ pub(crate) struct BackupQuery {
     /// Sends the rows even if no leader confirms them.
     #[serde(default)]
     without_leader: bool,
+}
+
+pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+    Endpoints::default().serve(ROWS, rows).serve(RECORD, record)
 }
 
 impl Admin {
@@ -83,9 +102,10 @@ impl Admin {
 
 /// The rows. They are written to disk first, as fast as the disk takes them, because the export
 /// keeps every row that changes meanwhile: a reader that stalls must not fill the disk.
-pub(crate) async fn rows(
+async fn rows(
     State(admin): State<Arc<Admin>>,
     query: Result<Query<BackupQuery>, QueryRejection>,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Error> {
     let Query(query) = query.map_err(|error| malformed(error.body_text()))?;
     let confirmed = admin.confirm_rows().await;
@@ -120,10 +140,11 @@ pub(crate) async fn rows(
 }
 
 /// Records that a backup of this cluster is whole and stored.
-pub(crate) async fn record(
+async fn record(
     State(admin): State<Arc<Admin>>,
-    body: Bytes,
-) -> Result<StatusCode, Error> {
+    request: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let body = Bytes::from_request(request.into_http(), &()).await?;
     let BackupReport { cluster, index, sum, incomplete } =
         serde_json::from_slice(&body).map_err(|error| malformed(error.to_string()))?;
     let sum = if sum.is_empty() { Ok(0) } else { u64::from_str_radix(&sum, 16) };
@@ -131,18 +152,16 @@ pub(crate) async fn record(
     admin.log.linearizable().await?;
 
     if admin.cluster.identity().is_none_or(|identity| identity.id.to_string() != cluster) {
-        return Err(malformed("cluster: this is not the id of this cluster".into()));
+        return Err(malformed("cluster: this is not the id of this cluster".into()).into());
     }
     // An index from the future would hide every later backup.
     if admin.cluster.status().last.is_none_or(|last| last < index) {
-        return Err(malformed(format!("index: the log has no entry {index}")));
+        return Err(malformed(format!("index: the log has no entry {index}")).into());
     }
 
     let backup = StoredBackup { at: admin.cluster.now(), index };
-    admin
-        .log
-        .submit::<Backups>(&BackupCommand::Record { backup, sum, is_whole: !incomplete })
-        .await?;
+    let record = BackupCommand::Record { backup, sum, is_whole: !incomplete };
+    admin.log.submit::<Backups>(&record).await.map_err(Error::from)?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -1,14 +1,15 @@
 //! The operator's HTTP API for nodes, stored bytes, backups, jobs and the feature level, and its
 //! client.
 //!
-//! Codemap: `routes`, `storage_routes` and `backup_routes` the server; `model` its JSON; `client`
-//! requests to it; `commands` and `storage_commands` what `stoa cluster` does; `backup` backups and
-//! their restoring; `cancellation` of their export; `output` what they print; `upgrade` rolling
-//! upgrades; `process` status and restart of a node's process; `monitor` and `monitor_routes` its
-//! health and figures; `build_info` the version line; `site` where a node is; `regions` the nearest
-//! nodes, which anybody may ask for; `faults` what is wrong with a node's data; `upkeep` its scrub
-//! and compaction, with `upkeep_routes` and `upkeep_commands`.
+//! Codemap: `api` the server, with `routes`, `storage_routes` and `backup_routes`; `model` its
+//! JSON; `client` requests to it; `commands` and `storage_commands` what `stoa cluster` does;
+//! `backup` backups and their restoring; `cancellation` of their export; `output` what they print;
+//! `upgrade` rolling upgrades; `process` status and restart of a node's process; `monitor` and
+//! `monitor_routes` its health and figures; `build_info` the version line; `site` where a node is;
+//! `regions` the nearest nodes, which anybody may ask for; `faults` what is wrong with a node's
+//! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`.
 
+mod api;
 pub mod backup;
 mod backup_routes;
 mod build_info;
@@ -32,6 +33,7 @@ mod upkeep_commands;
 mod upkeep_routes;
 
 pub use self::{
+    api::{Refusal, endpoints},
     build_info::BuildInfo,
     client::Client,
     faults::FAULT_KINDS,
@@ -39,7 +41,7 @@ pub use self::{
     monitor::{MetricsProbe, Monitor},
     output::say,
     process::{EnginesProbe, Process, ReadinessProbe, round_trips_between, site_report_of},
-    routes::{Admin, router},
+    routes::Admin,
     site::{Coordinates, Site, SiteReport},
     upgrade::Upgrade,
     upkeep::{EraseFiles, NodeFiles, Upkeep, UpkeepSettings},

@@ -1,11 +1,12 @@
 //! JSON bodies of the admin API. Fields that older nodes lack have defaults.
 
 use proto::level::Level;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs;
 
 /// A node that is to become part of the cluster.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AddNodeRequest {
     /// Its id.
     pub node: u16,
@@ -20,8 +21,9 @@ pub struct AddNodeRequest {
 }
 
 /// One node, as operators see it.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "ClusterNode")]
 pub(crate) struct Node {
     /// Its id.
     pub(crate) node: u16,
@@ -57,7 +59,7 @@ pub(crate) struct Node {
 }
 
 /// What a node says about its process. It crosses the mesh, so new fields need defaults.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ProcessStatus {
     /// Differs after every start.
@@ -67,6 +69,7 @@ pub(crate) struct ProcessStatus {
     /// The program that a restart would run.
     pub(crate) version_on_disk: Option<String>,
     pub(crate) commit_on_disk: Option<String>,
+    #[schemars(with = "Option<u16>")]
     pub(crate) level_on_disk: Option<Level>,
     /// Why those three are missing.
     pub(crate) error_on_disk: Option<String>,
@@ -84,7 +87,7 @@ pub(crate) struct ProcessStatus {
 }
 
 /// Whether a node has one of the engines of media processing.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct EngineStatus {
     /// `ffmpeg`, `speech`, `language`, `faces` or `text`.
     pub name: String,
@@ -96,8 +99,9 @@ pub struct EngineStatus {
 }
 
 /// What starts a process again after it exits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "NodeSupervisor")]
 pub(crate) enum Supervisor {
     Systemd,
     Kubernetes,
@@ -116,8 +120,9 @@ pub(crate) struct RestartQuery {
 }
 
 /// The cluster, as one node sees it.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "ClusterStatus")]
 pub(crate) struct Status {
     /// The node that answers.
     pub(crate) node: u16,
@@ -163,7 +168,7 @@ pub(crate) struct Status {
 }
 
 /// The last whole backup that was stored.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LastBackup {
     /// When, in milliseconds since the Unix epoch.
@@ -174,7 +179,7 @@ pub(crate) struct LastBackup {
 }
 
 /// A backup that the command has stored.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct BackupReport {
     /// The id of its cluster.
@@ -190,7 +195,8 @@ pub(crate) struct BackupReport {
 }
 
 /// Some recordings in the bucket of `live.store`, by name.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "UploadedRecordingList")]
 pub(crate) struct UploadedPage {
     pub(crate) recordings: Vec<UploadedRecording>,
     /// The `after` of the next page; `None` at the end.
@@ -198,7 +204,7 @@ pub(crate) struct UploadedPage {
 }
 
 /// One version of a recording or screenshot in that bucket.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct UploadedRecording {
     pub(crate) name: String,
     pub(crate) bytes: u64,
@@ -207,13 +213,14 @@ pub(crate) struct UploadedRecording {
 }
 
 /// The nodes that have begun to check their copies.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "StorageScrubStarted")]
 pub(crate) struct ScrubStarted {
     pub(crate) nodes: Vec<u16>,
 }
 
 /// Until a change of voters is finished, writes need a majority of both.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct VoterChange {
     /// The old voters.
     pub(crate) from: Vec<u16>,
@@ -222,32 +229,39 @@ pub(crate) struct VoterChange {
 }
 
 /// The feature levels that a program can run.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "NodeLevels")]
 pub(crate) struct Levels {
+    #[schemars(with = "u16")]
     pub(crate) lowest: Level,
+    #[schemars(with = "u16")]
     pub(crate) highest: Level,
 }
 
 /// The cluster's feature level.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LevelStatus {
+    #[schemars(with = "u16")]
     pub(crate) current: Level,
     /// The highest that any node knows.
+    #[schemars(with = "u16")]
     pub(crate) highest: Level,
     /// What the next level waits for, if there is one.
     pub(crate) waits_for: Option<String>,
 }
 
 /// Every job, by kind and name.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "ClusterJobList")]
 pub(crate) struct Jobs {
     pub(crate) jobs: Vec<Job>,
 }
 
 /// A job without its spec, which may hold addresses with credentials.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "ClusterJob")]
 pub(crate) struct Job {
     pub(crate) kind: String,
     pub(crate) name: String,

@@ -12,21 +12,38 @@ use cluster_health::{
 };
 use cluster_raft::Role;
 use futures_util::future::join_all;
-use platform_http::Error;
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiRequest, Endpoint, Endpoints, Unread},
+};
 use proto::{
     error::{ErrorCode, Retry},
     id::NodeId,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
-use crate::{Admin, model::LastBackup, routes::refused};
+use crate::{Admin, api::AdminApi, model::LastBackup, routes::refused};
 
 /// A frozen node delays each step of the count, and the verdict is most needed then.
 const COUNTED_WITHIN: Duration = Duration::from_secs(3);
 
+const HEALTH: Endpoint<Caller> = Endpoint::get(
+    "/v1/health",
+    Caller::NODE_ADMIN,
+    "Says how the cluster is doing, and what to do.",
+);
+const FIGURES: Endpoint<Caller> = Endpoint::get(
+    "/v1/figures",
+    Caller::NODE_ADMIN,
+    "Returns the figures of every member, from up to a day.",
+)
+.query(&["to", "seconds", "step"]);
+
 /// How the cluster is doing, as one node sees it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ClusterHealth")]
 pub(crate) struct Health {
     #[serde(flatten)]
     verdict: Verdict,
@@ -42,7 +59,7 @@ pub(crate) struct Health {
     last_backup: Option<LastBackup>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct NodeLink {
     node: u16,
     /// Where clients are sent.
@@ -60,14 +77,15 @@ pub(crate) struct FiguresQuery {
 }
 
 /// The figures of every member.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ClusterFigures")]
 pub(crate) struct Figures {
     #[serde(flatten)]
     window: Window,
     nodes: Vec<NodeFigures>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct NodeFigures {
     node: u16,
     /// If not, its series is empty.
@@ -76,11 +94,18 @@ struct NodeFigures {
     series: Series,
 }
 
-pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
+pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+    Endpoints::default().serve(HEALTH, health).serve(FIGURES, figures)
+}
+
+async fn health(
+    State(admin): State<Arc<Admin>>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<Health>, Error> {
     let ids = admin.cluster.members();
     let asked = join_all(ids.iter().map(|node| admin.process.vitals_of(*node)));
     // A task of its own finishes a slow count, which the next request then finds done.
-    let counting = tokio::spawn(objects_and_notices(Arc::clone(&admin)));
+    let counting = spawn::task(objects_and_notices(Arc::clone(&admin)));
     let faults = admin.process.faults_of(ids.clone());
     let (answers, faults, counted) = tokio::join!(asked, faults, timeout(COUNTED_WITHIN, counting));
     let (objects, notices) = counted.ok().and_then(Result::ok).unwrap_or_else(|| {
@@ -111,7 +136,7 @@ pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
         objects,
         notices,
     };
-    Json(Health {
+    Ok(Json(Health {
         verdict: facts.verdict(),
         node: status.node.0,
         leader: status.leader.map(|leader| leader.0),
@@ -120,7 +145,7 @@ pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
         participants: facts.reports().map(|(_, vitals)| vitals.participants).sum(),
         viewers: facts.reports().map(|(_, vitals)| vitals.viewers).sum(),
         last_backup: admin.last_backup(),
-    })
+    }))
 }
 
 /// The state of the stored objects, and the warnings of `GET /v1/nodes` that the verdict does not
@@ -147,9 +172,10 @@ async fn objects_and_notices(admin: Arc<Admin>) -> (Objects, Vec<String>) {
     (objects, notices)
 }
 
-pub(crate) async fn figures(
+async fn figures(
     State(admin): State<Arc<Admin>>,
     query: Result<Query<FiguresQuery>, QueryRejection>,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<Figures>, Error> {
     let malformed = |cause: String| refused(ErrorCode::MalformedRequest, cause, Retry::Never);
     let Query(FiguresQuery { to, seconds, step }) =

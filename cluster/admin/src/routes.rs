@@ -1,4 +1,4 @@
-//! Routes of the admin API. All but those of `regions` require a token with the claim `nodeAdmin`.
+//! Routes of the admin API about members, the feature level and jobs.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -7,22 +7,22 @@ use std::{
 };
 
 use axum::{
-    Extension, Json, Router,
+    Json,
     body::Bytes,
     extract::{
-        Path, Query, Request, State,
+        FromRequest as _, Path, Query, State,
         rejection::{PathRejection, QueryRejection},
     },
     http::StatusCode,
-    middleware::{self, Next},
-    response::Response,
-    routing::{delete, get, post},
 };
 use cluster_raft::{ChangeError, ClusterHandle, Hello, Member, Role};
 use futures_util::future::join_all;
 use mesh::Peers;
 use platform_auth::Keys;
-use platform_http::{Authenticator, Caller, Error};
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
+};
 use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
@@ -33,23 +33,57 @@ use state_cluster::joins::{self, Joins};
 use storage_store::Store;
 
 use crate::{
-    backup_routes,
+    api::{AdminApi, Refusal},
     model::{
         AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status, VoterChange,
     },
     monitor::Monitor,
-    monitor_routes,
     process::Process,
-    regions, storage_routes,
     upgrade::check_restart,
     upkeep::Upkeep,
-    upkeep_routes,
 };
 
 /// The status is most needed when a disk hangs, so it does without the rows after this long.
 const ROWS_READ_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
 /// After this long a refused change may be tried again.
 pub(crate) const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
+
+const NODES: Endpoint<Caller> = Endpoint::get(
+    "/v1/nodes",
+    Caller::NODE_ADMIN,
+    "Returns the members, the feature level, the stored bytes and warnings.",
+);
+const ADD: Endpoint<Caller> = Endpoint::post(
+    "/v1/nodes",
+    Caller::NODE_ADMIN,
+    "Adds a node to the cluster, or changes whether it votes.",
+)
+.accepts(Content::json::<AddNodeRequest>())
+.errors(&[ErrorCode::ClusterUnchanged]);
+const DRAIN: Endpoint<Caller> = Endpoint::post(
+    "/v1/nodes/drain",
+    Caller::NODE_ADMIN,
+    "Has this node give up the leadership, if it leads.",
+)
+.errors(&[ErrorCode::ClusterUnchanged]);
+const RESTART: Endpoint<Caller> = Endpoint::post(
+    "/v1/nodes/{node}/restart",
+    Caller::NODE_ADMIN,
+    "Has a node drain and exit, so that its supervisor starts the program on its disk.",
+)
+.query(&["supervised", "instance"])
+.errors(&[ErrorCode::ClusterUnchanged]);
+const HOLD: Endpoint<Caller> =
+    Endpoint::post("/v1/level/hold", Caller::NODE_ADMIN, "Keeps the feature level from rising.")
+        .errors(&[ErrorCode::ClusterUnchanged]);
+const RELEASE: Endpoint<Caller> =
+    Endpoint::post("/v1/level/release", Caller::NODE_ADMIN, "Lets the feature level rise again.")
+        .errors(&[ErrorCode::ClusterUnchanged]);
+const RAISE: Endpoint<Caller> =
+    Endpoint::post("/v1/level/raise", Caller::NODE_ADMIN, "Raises the feature level.")
+        .errors(&[ErrorCode::ClusterUnchanged]);
+const JOBS: Endpoint<Caller> =
+    Endpoint::get("/v1/jobs", Caller::NODE_ADMIN, "Lists the cluster's jobs.");
 
 /// What the routes work with.
 pub struct Admin {
@@ -77,11 +111,6 @@ pub struct Admin {
 }
 
 type Hellos = BTreeMap<NodeId, Hello>;
-type Shared = State<Arc<Admin>>;
-
-/// The authorized caller's name, for the log.
-#[derive(Clone)]
-pub(crate) struct Operator(pub(crate) String);
 
 /// The kinds of learners, which raft does not tell apart.
 #[derive(Default)]
@@ -90,47 +119,16 @@ struct Learners {
     never_voting: BTreeSet<NodeId>,
 }
 
-/// The routes.
-pub fn router(admin: Admin) -> Router {
-    let authenticator = Authenticator::new(admin.keys.clone(), admin.log.clone());
-    let guard = middleware::from_fn_with_state(authenticator, authorize);
-    let public = regions::router(admin.cluster.clone(), Arc::clone(&admin.process));
-    let routes = [
-        ("/v1/nodes", get(nodes).post(add)),
-        ("/v1/nodes/drain", post(drain)),
-        ("/v1/nodes/{node}", delete(storage_routes::remove)),
-        ("/v1/nodes/{node}/restart", post(restart)),
-        ("/v1/nodes/{node}/scrub", post(upkeep_routes::scrub)),
-        ("/v1/nodes/{node}/compact", post(upkeep_routes::compact)),
-        ("/v1/nodes/{node}/upkeep", get(upkeep_routes::status)),
-        ("/v1/level/hold", post(hold)),
-        ("/v1/level/release", post(release)),
-        ("/v1/level/raise", post(raise)),
-        ("/v1/health", get(monitor_routes::health)),
-        ("/v1/figures", get(monitor_routes::figures)),
-        ("/v1/jobs", get(jobs)),
-        ("/v1/backup", get(backup_routes::rows)),
-        ("/v1/backup/stored", post(backup_routes::record)),
-        ("/v1/storage", get(storage_routes::status)),
-        ("/v1/storage/scrub", post(storage_routes::scrub)),
-        ("/v1/storage/take-over", post(storage_routes::take_over)),
-        ("/v1/storage/objects/{name}", get(storage_routes::object)),
-        ("/v1/storage/uploaded", get(storage_routes::uploaded)),
-        ("/v1/storage/uploaded/{name}", get(storage_routes::uploaded_recording)),
-    ];
-    routes
-        .into_iter()
-        .fold(Router::new(), |router, (path, methods)| {
-            router.route(path, methods.route_layer(guard.clone()))
-        })
-        .with_state(Arc::new(admin))
-        .merge(public)
-}
-
-async fn authorize(caller: Caller, mut request: Request, next: Next) -> Result<Response, Error> {
-    caller.require_node_admin()?;
-    request.extensions_mut().insert(Operator(caller.name().to_owned()));
-    Ok(next.run(request).await)
+pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+    Endpoints::default()
+        .serve(NODES, nodes)
+        .serve(ADD, add)
+        .serve(DRAIN, drain)
+        .serve(RESTART, restart)
+        .serve(HOLD, hold)
+        .serve(RELEASE, release)
+        .serve(RAISE, raise)
+        .serve(JOBS, jobs)
 }
 
 impl Admin {
@@ -268,11 +266,18 @@ impl Admin {
     }
 }
 
-async fn nodes(State(admin): Shared) -> Json<Status> {
+async fn nodes(
+    State(admin): State<Arc<Admin>>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<Status>, Error> {
+    Ok(Json(cluster_status(&admin).await))
+}
+
+async fn cluster_status(admin: &Admin) -> Status {
     let (hellos, mut warnings, cluster_id) =
         tokio::join!(admin.cluster.hellos(), admin.data_warnings(), admin.cluster_id());
     let processes = join_all(hellos.keys().map(|node| admin.process.status_of(*node)));
-    let storage = storage_status(&admin, &hellos);
+    let storage = storage_status(admin, &hellos);
     let (processes, storage, learners) =
         tokio::join!(processes, storage, in_time(admin.learners()));
     let mut processes: BTreeMap<_, _> = hellos.keys().copied().zip(processes).collect();
@@ -315,7 +320,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
             process: processes.remove(&id).flatten(),
         }
     };
-    Json(Status {
+    Status {
         node: status.node.0,
         cluster_id,
         leader: status.leader.map(|leader| leader.0),
@@ -337,7 +342,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
         last_backup: admin.last_backup(),
         nodes: status.nodes.into_iter().map(node).collect(),
         level: Some(LevelStatus { current, highest, waits_for }),
-    })
+    }
 }
 
 async fn storage_status(
@@ -347,7 +352,7 @@ async fn storage_status(
     let store = admin.store.clone();
     let answering = hellos.keys().copied().collect();
     // A task of its own finishes a slow count, which the next request then finds done.
-    let counting = tokio::spawn(async move { store.status(&answering).await });
+    let counting = spawn::task(async move { store.status(&answering).await });
     in_time(async { counting.await.map_err(|error| NodeError::new(ErrorCode::Internal, error))? })
         .await
 }
@@ -397,10 +402,11 @@ pub(crate) fn listed(nodes: &[NodeId]) -> String {
 }
 
 async fn add(
-    State(admin): Shared,
-    Extension(Operator(by)): Extension<Operator>,
-    body: Bytes,
-) -> Result<StatusCode, Error> {
+    State(admin): State<Arc<Admin>>,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let by = request.caller.name().to_owned();
+    let body = Bytes::from_request(request.into_http(), &()).await?;
     let newcomer: AddNodeRequest = serde_json::from_slice(&body)
         .map_err(|error| refused(ErrorCode::MalformedRequest, error.to_string(), Retry::Never))?;
     let member = Member { address: newcomer.address, http: newcomer.http };
@@ -419,20 +425,19 @@ async fn add(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Has a node drain and exit, so that its supervisor starts the program on its disk.
 async fn restart(
-    State(admin): Shared,
-    Extension(Operator(by)): Extension<Operator>,
-    node: Result<Path<u16>, PathRejection>,
-    query: Result<Query<RestartQuery>, QueryRejection>,
+    State(admin): State<Arc<Admin>>,
+    (node, query): (Result<Path<u16>, PathRejection>, Result<Query<RestartQuery>, QueryRejection>),
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
     let malformed = |cause| refused(ErrorCode::MalformedRequest, cause, Retry::Never);
     let Path(node) = node.map_err(|_| malformed("a node's id is a number up to 65535".into()))?;
     let Query(query) = query.map_err(|error| malformed(error.body_text()))?;
-    let Json(status) = nodes(State(Arc::clone(&admin))).await;
+    let status = cluster_status(&admin).await;
     let process = check_restart(&status, node, query.supervised)
         .map_err(|obstacle| unchanged(ChangeError::Refused(obstacle.to_string())))?;
     let instance = query.instance.unwrap_or_else(|| process.instance.clone());
+    let by = request.caller.name().to_owned();
     if admin.process.restart_node(NodeId(node), instance, by).await {
         return Ok(StatusCode::ACCEPTED);
     }
@@ -440,40 +445,49 @@ async fn restart(
     Err(refused(ErrorCode::OutcomeUnknown, message, Retry::After(RETRY_AFTER)))
 }
 
-async fn drain(State(admin): Shared) -> Result<StatusCode, Error> {
+async fn drain(
+    State(admin): State<Arc<Admin>>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Error> {
     admin.cluster.drain().await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn hold(
-    State(admin): Shared,
-    Extension(Operator(by)): Extension<Operator>,
+    State(admin): State<Arc<Admin>>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let by = request.caller.name();
     tracing::info!(by, "holding the feature level");
     admin.cluster.hold_level().await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn release(
-    State(admin): Shared,
-    Extension(Operator(by)): Extension<Operator>,
+    State(admin): State<Arc<Admin>>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let by = request.caller.name();
     tracing::info!(by, "releasing the feature level");
     admin.cluster.release_level().await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn raise(
-    State(admin): Shared,
-    Extension(Operator(by)): Extension<Operator>,
+    State(admin): State<Arc<Admin>>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let by = request.caller.name();
     tracing::info!(by, "raising the feature level");
     admin.cluster.raise_level().await.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn jobs(State(admin): Shared) -> Json<Jobs> {
-    Json(Jobs { jobs: admin.log.state().jobs.all().map(Job::from).collect() })
+async fn jobs(
+    State(admin): State<Arc<Admin>>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<Jobs>, Error> {
+    Ok(Json(Jobs { jobs: admin.log.state().jobs.all().map(Job::from).collect() }))
 }
 
 pub(crate) fn unchanged(error: ChangeError) -> Error {

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use axum::{
-    Extension, Json,
+    Json,
     body::Body,
     extract::{
         Path, Query, State,
@@ -13,7 +13,10 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use cluster_raft::{ChangeError, Role};
-use platform_http::Error;
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, Reply, Unread},
+};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
@@ -26,8 +29,9 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     Admin,
+    api::{AdminApi, Refusal, answers_accepted},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
-    routes::{Operator, RETRY_AFTER, listed, refused, unchanged},
+    routes::{RETRY_AFTER, listed, refused, unchanged},
 };
 
 /// How long a request to remove a node waits for its hand-over, before it reports the progress.
@@ -36,6 +40,52 @@ const HANDED_OVER_WITHIN: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// Keys of the bucket that one request reads.
 const UPLOADED_PAGE_MAX: usize = 1_000;
+
+const REMOVE: Endpoint<Caller> = Endpoint::delete(
+    "/v1/nodes/{node}",
+    Caller::NODE_ADMIN,
+    "Removes a node once the others have all that it holds; with `force`, at once.",
+)
+.query(&["force"])
+.errors(&[ErrorCode::ClusterUnchanged]);
+const STATUS: Endpoint<Caller> = Endpoint::get(
+    "/v1/storage",
+    Caller::NODE_ADMIN,
+    "Returns the numbers of stored objects and of their copies.",
+);
+const SCRUB: Endpoint<Caller> = Endpoint::post(
+    "/v1/storage/scrub",
+    Caller::NODE_ADMIN,
+    "Has the members check their copies: all, or those of one `object`.",
+)
+.query(&["object"])
+.amend(answers_accepted);
+const TAKE_OVER: Endpoint<Caller> = Endpoint::post(
+    "/v1/storage/take-over",
+    Caller::NODE_ADMIN,
+    "Stamps the buckets and the nodes' folders with this cluster's id.",
+);
+const OBJECT: Endpoint<Caller> = Endpoint::get(
+    "/v1/storage/objects/{name}",
+    Caller::NODE_ADMIN,
+    "Returns a part of a stored object, from wherever it is.",
+)
+.returns(Content::Bytes("application/octet-stream"))
+.errors(&[ErrorCode::FileNotFound]);
+const UPLOADED: Endpoint<Caller> = Endpoint::get(
+    "/v1/storage/uploaded",
+    Caller::NODE_ADMIN,
+    "Lists the recordings in the bucket of live.store; none without one.",
+)
+.query(&["after"])
+.errors(&[ErrorCode::StorageUnavailable]);
+const UPLOADED_RECORDING: Endpoint<Caller> = Endpoint::get(
+    "/v1/storage/uploaded/{name}",
+    Caller::NODE_ADMIN,
+    "Returns a recording in the bucket of live.store.",
+)
+.returns(Content::Bytes("application/octet-stream"))
+.errors(&[ErrorCode::FileNotFound, ErrorCode::StorageUnavailable]);
 
 /// The query of a removal.
 #[derive(Debug, Deserialize)]
@@ -60,6 +110,17 @@ pub(crate) struct ScrubQuery {
 pub(crate) struct UploadedQuery {
     #[serde(default)]
     after: String,
+}
+
+pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+    Endpoints::default()
+        .serve(REMOVE, remove)
+        .serve(STATUS, status)
+        .serve(SCRUB, scrub)
+        .serve(TAKE_OVER, take_over)
+        .serve(OBJECT, object)
+        .serve(UPLOADED, uploaded)
+        .serve(UPLOADED_RECORDING, uploaded_recording)
 }
 
 impl Admin {
@@ -122,12 +183,13 @@ impl Admin {
     }
 }
 
-pub(crate) async fn remove(
+async fn remove(
     State(admin): State<Arc<Admin>>,
-    Extension(Operator(by)): Extension<Operator>,
-    Path(node): Path<u16>,
-    query: Result<Query<RemoveQuery>, QueryRejection>,
-) -> Result<StatusCode, Error> {
+    (node, query): (Result<Path<u16>, PathRejection>, Result<Query<RemoveQuery>, QueryRejection>),
+    request: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let by = request.caller.name();
+    let Path(node) = node?;
     let Query(RemoveQuery { force }) = query.map_err(|error| malformed(error.body_text()))?;
     tracing::info!(node, by, force, "removing a node");
 
@@ -136,43 +198,45 @@ pub(crate) async fn remove(
     }
 
     // This task outlives a caller that hangs up, so that the node is not left refusing clients.
-    let removal = tokio::spawn(async move { admin.remove_node(NodeId(node)).await });
+    let removal = spawn::task(async move { admin.remove_node(NodeId(node)).await });
     removal.await.map_err(|_| Error::Internal)?.map_err(unchanged)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(crate) async fn status(
+async fn status(
     State(admin): State<Arc<Admin>>,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<storage_store::Status>, Error> {
     Ok(Json(admin.store.status(&admin.answering().await).await?))
 }
 
-pub(crate) async fn scrub(
+async fn scrub(
     State(admin): State<Arc<Admin>>,
-    Extension(Operator(by)): Extension<Operator>,
     query: Result<Query<ScrubQuery>, QueryRejection>,
-) -> Result<(StatusCode, Json<ScrubStarted>), Error> {
+    request: ApiRequest<Caller, Unread>,
+) -> Result<Reply<Json<ScrubStarted>>, Error> {
+    let by = request.caller.name();
     let Query(ScrubQuery { object }) = query.map_err(|error| malformed(error.body_text()))?;
     let nodes = admin.store.scrub(&admin.answering().await, object).await;
 
     tracing::info!(nodes = listed(&nodes), by, "checking stored copies");
     let nodes = nodes.into_iter().map(|node| node.0).collect();
-    Ok((StatusCode::ACCEPTED, Json(ScrubStarted { nodes })))
+    Ok(Reply::new(Json(ScrubStarted { nodes })).with_status(StatusCode::ACCEPTED))
 }
 
-/// Stamps the buckets and the nodes' folders with this cluster's id.
-pub(crate) async fn take_over(
+async fn take_over(
     State(admin): State<Arc<Admin>>,
-    Extension(Operator(by)): Extension<Operator>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<Json<storage_store::TakenOver>, Error> {
+    let by = request.caller.name();
     tracing::info!(by, "taking over the buckets and folders of files");
     Ok(Json(admin.store.take_over(&admin.answering().await).await?))
 }
 
-/// The bytes of a part of an object, from wherever they are.
-pub(crate) async fn object(
+async fn object(
     State(admin): State<Arc<Admin>>,
     name: Result<Path<String>, PathRejection>,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Error> {
     let Path(name) = name.map_err(|error| malformed(error.body_text()))?;
     let name: PartName =
@@ -189,10 +253,10 @@ pub(crate) async fn object(
     Ok(download(part.bytes, Body::from_stream(pieces)))
 }
 
-/// The recordings in the bucket of `live.store`; none without one.
-pub(crate) async fn uploaded(
+async fn uploaded(
     State(admin): State<Arc<Admin>>,
     query: Result<Query<UploadedQuery>, QueryRejection>,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<UploadedPage>, Error> {
     let Query(UploadedQuery { mut after }) = query.map_err(|error| malformed(error.body_text()))?;
     let Some(bucket) = &admin.recordings_bucket else { return Ok(Json(UploadedPage::default())) };
@@ -218,10 +282,10 @@ pub(crate) async fn uploaded(
     }
 }
 
-/// The bytes of a recording in the bucket of `live.store`.
-pub(crate) async fn uploaded_recording(
+async fn uploaded_recording(
     State(admin): State<Arc<Admin>>,
     name: Result<Path<String>, PathRejection>,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Error> {
     let Path(name) = name.map_err(|error| malformed(error.body_text()))?;
     let bucket = admin.recordings_bucket.as_ref().filter(|_| is_name(&name));

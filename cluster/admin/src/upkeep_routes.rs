@@ -3,11 +3,14 @@
 use std::sync::Arc;
 
 use axum::{
-    Extension, Json,
+    Json,
     extract::{Path, State, rejection::PathRejection},
     http::StatusCode,
 };
-use platform_http::Error;
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiRequest, Endpoint, Endpoints, Reply, Unread},
+};
 use proto::{
     error::{ErrorCode, Retry},
     id::NodeId,
@@ -15,31 +18,58 @@ use proto::{
 
 use crate::{
     Admin,
-    routes::{Operator, RETRY_AFTER, refused},
+    api::{AdminApi, answers_accepted},
+    routes::{RETRY_AFTER, refused},
     upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
 };
 
+const SCRUB: Endpoint<Caller> = Endpoint::post(
+    "/v1/nodes/{node}/scrub",
+    Caller::NODE_ADMIN,
+    "Has a node read all its files, and mend what is damaged.",
+)
+.errors(&[ErrorCode::ClusterUnchanged])
+.amend(answers_accepted);
+const COMPACT: Endpoint<Caller> = Endpoint::post(
+    "/v1/nodes/{node}/compact",
+    Caller::NODE_ADMIN,
+    "Has a node write its files again without what was deleted.",
+)
+.errors(&[ErrorCode::ClusterUnchanged])
+.amend(answers_accepted);
+const STATUS: Endpoint<Caller> = Endpoint::get(
+    "/v1/nodes/{node}/upkeep",
+    Caller::NODE_ADMIN,
+    "Says how far a node's scrub or compaction is.",
+)
+.errors(&[ErrorCode::ClusterUnchanged]);
+
 type NodePath = Result<Path<u16>, PathRejection>;
 
-pub(crate) async fn scrub(
-    State(admin): State<Arc<Admin>>,
-    Extension(Operator(by)): Extension<Operator>,
-    node: NodePath,
-) -> Result<(StatusCode, Json<UpkeepRun>), Error> {
-    begin(&admin, member(&admin, node)?, UpkeepTask::Scrub, by).await
+pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+    Endpoints::default().serve(SCRUB, scrub).serve(COMPACT, compact).serve(STATUS, status)
 }
 
-pub(crate) async fn compact(
+async fn scrub(
     State(admin): State<Arc<Admin>>,
-    Extension(Operator(by)): Extension<Operator>,
     node: NodePath,
-) -> Result<(StatusCode, Json<UpkeepRun>), Error> {
-    begin(&admin, member(&admin, node)?, UpkeepTask::Compact, by).await
+    request: ApiRequest<Caller, Unread>,
+) -> Result<Reply<Json<UpkeepRun>>, Error> {
+    begin(&admin, member(&admin, node)?, UpkeepTask::Scrub, request.caller.name()).await
 }
 
-pub(crate) async fn status(
+async fn compact(
     State(admin): State<Arc<Admin>>,
     node: NodePath,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<Reply<Json<UpkeepRun>>, Error> {
+    begin(&admin, member(&admin, node)?, UpkeepTask::Compact, request.caller.name()).await
+}
+
+async fn status(
+    State(admin): State<Arc<Admin>>,
+    node: NodePath,
+    _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<UpkeepStatus>, Error> {
     let node = member(&admin, node)?;
     admin.process.upkeep_of(node).await.map(Json).ok_or_else(|| unanswered(&admin, node))
@@ -49,8 +79,8 @@ async fn begin(
     admin: &Admin,
     node: NodeId,
     task: UpkeepTask,
-    by: String,
-) -> Result<(StatusCode, Json<UpkeepRun>), Error> {
+    by: &str,
+) -> Result<Reply<Json<UpkeepRun>>, Error> {
     let mut statuses = admin.upkeep.of_others().await;
     statuses.insert(admin.cluster.node(), admin.upkeep.status());
     let now = admin.cluster.now();
@@ -60,8 +90,8 @@ async fn begin(
         }
     }
 
-    match admin.process.begin_upkeep_at(node, task, by).await {
-        Some(Ok(run)) => Ok((StatusCode::ACCEPTED, Json(run))),
+    match admin.process.begin_upkeep_at(node, task, by.to_owned()).await {
+        Some(Ok(run)) => Ok(Reply::new(Json(run)).with_status(StatusCode::ACCEPTED)),
         Some(Err(UpkeepRefusal::Busy(task))) => Err(busy(node, task)),
         Some(Err(UpkeepRefusal::Obstacle(obstacle))) => {
             Err(lasting(format!("node {} cannot begin: {obstacle}", node.0)))

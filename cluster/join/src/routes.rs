@@ -3,18 +3,22 @@
 use std::time::Duration;
 
 use axum::{
-    Extension, Json, Router,
+    Json,
     body::Bytes,
-    extract::Path,
+    extract::{FromRef, FromRequest as _, Path, State, rejection::PathRejection},
     http::StatusCode,
-    routing::{delete, get},
 };
+use cluster_admin::Refusal;
 use platform_auth::Keys;
-use platform_http::{Authenticator, Caller, Error};
+use platform_http::{
+    Authenticator, Caller, Error,
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, Right, Unread},
+};
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_cluster::joins::{self, JoinCommand, Joins, TokenDigest};
 
@@ -25,9 +29,24 @@ use crate::{
 
 pub(crate) const PATH: &str = "/v1/join-tokens";
 
+/// A path or a body that cannot be read is refused before the right.
+const OPERATOR: Right<Caller> =
+    Right::new("a token", |_: &Caller, _| Ok(())).and_in_handler("nodeAdmin");
+
+const CREATE: Endpoint<Caller> =
+    Endpoint::post(PATH, OPERATOR, "Creates a token with which nodes join the cluster.")
+        .accepts(Content::json::<Limits>())
+        .errors(&[ErrorCode::FeatureNotYet, ErrorCode::ClusterUnchanged]);
+const LIST: Endpoint<Caller> =
+    Endpoint::get(PATH, Caller::NODE_ADMIN, "Lists the join tokens that can still be used.");
+const REVOKE: Endpoint<Caller> =
+    Endpoint::delete("/v1/join-tokens/{id}", OPERATOR, "Revokes a join token.")
+        .errors(&[ErrorCode::NotFound]);
+
 /// The limits of a new token; 0 is none.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "JoinTokenSpec")]
 pub(crate) struct Limits {
     pub(crate) uses: u32,
     pub(crate) ttl_seconds: u32,
@@ -39,7 +58,8 @@ impl Default for Limits {
     }
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "JoinToken")]
 pub(crate) struct Created {
     pub(crate) id: String,
     pub(crate) token: String,
@@ -47,36 +67,53 @@ pub(crate) struct Created {
     pub(crate) address: String,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "JoinTokenList")]
 pub(crate) struct List {
     pub(crate) tokens: Vec<Listed>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "ListedJoinToken")]
 pub(crate) struct Listed {
     pub(crate) id: String,
     pub(crate) uses_left: Option<u32>,
     pub(crate) expires_in_seconds: Option<u64>,
 }
 
+/// The state of the endpoints.
+#[derive(Clone)]
+struct JoinApi {
+    service: JoinService,
+    authenticator: Authenticator,
+}
+
+impl FromRef<JoinApi> for Authenticator {
+    fn from_ref(api: &JoinApi) -> Self {
+        api.authenticator.clone()
+    }
+}
+
 impl JoinService {
-    /// The routes.
-    pub fn router(&self, keys: Keys) -> Router {
-        let (log, service) = (self.log.clone(), Extension(self.clone()));
-        Router::new()
-            .route(PATH, get(list).post(create))
-            .route(&format!("{PATH}/{{id}}"), delete(revoke))
-            .route_layer(service)
-            .with_state(Authenticator::new(keys, log))
+    /// The endpoints.
+    #[must_use]
+    pub fn endpoints(&self, keys: Keys) -> Endpoints<()> {
+        let authenticator = Authenticator::new(keys, self.log.clone());
+        Endpoints::default()
+            .serve(CREATE, create)
+            .serve(LIST, list)
+            .serve(REVOKE, revoke)
+            .with_state(JoinApi { service: self.clone(), authenticator })
     }
 }
 
 async fn create(
-    caller: Caller,
-    service: Extension<JoinService>,
-    body: Bytes,
-) -> Result<Json<Created>, Error> {
+    State(JoinApi { service, .. }): State<JoinApi>,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<Json<Created>, Refusal> {
+    let caller = request.caller.clone();
+    let body = Bytes::from_request(request.into_http(), &()).await?;
     caller.require_node_admin()?;
     let limits =
         if body.is_empty() { Ok(Limits::default()) } else { serde_json::from_slice(&body) };
@@ -98,7 +135,7 @@ async fn create(
             .then(|| log.log_time() + Duration::from_secs(ttl_seconds.into())),
         uses_left: (uses > 0).then_some(uses),
     };
-    log.submit::<Joins>(&JoinCommand::Create(row)).await?;
+    log.submit::<Joins>(&JoinCommand::Create(row)).await.map_err(Error::from)?;
     let id = hex::encode(token.id);
     tracing::info!(id, uses, ttl_seconds, by = caller.name(), "join token created");
     Ok(Json(Created { id, token: token.reveal(), address: service.address() }))
@@ -108,8 +145,10 @@ async fn mint(service: &JoinService) -> anyhow::Result<Token> {
     Ok(Token { authority: service.open().await?, id: random()?, secret: random()? })
 }
 
-async fn list(caller: Caller, service: Extension<JoinService>) -> Result<Json<List>, Error> {
-    caller.require_node_admin()?;
+async fn list(
+    State(JoinApi { service, .. }): State<JoinApi>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<List>, Error> {
     service.log.linearizable().await?;
     let rows = service.log.read(joins::tokens).await?;
     let now = service.log.log_time();
@@ -122,12 +161,14 @@ async fn list(caller: Caller, service: Extension<JoinService>) -> Result<Json<Li
 }
 
 async fn revoke(
-    caller: Caller,
-    service: Extension<JoinService>,
-    Path(id): Path<String>,
-) -> Result<StatusCode, Error> {
+    State(JoinApi { service, .. }): State<JoinApi>,
+    id: Result<Path<String>, PathRejection>,
+    ApiRequest { caller, .. }: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let Path(id) = id?;
     caller.require_node_admin()?;
-    service.log.submit::<Joins>(&JoinCommand::Revoke(unhex(&id).ok_or(Error::NotFound)?)).await?;
+    let revocation = JoinCommand::Revoke(unhex(&id).ok_or(Error::NotFound)?);
+    service.log.submit::<Joins>(&revocation).await.map_err(Error::from)?;
     tracing::info!(id, by = caller.name(), "join token revoked");
     Ok(StatusCode::NO_CONTENT)
 }

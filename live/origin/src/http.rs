@@ -7,16 +7,48 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
-use platform_http::files::FileResponse;
+use platform_http::{
+    endpoint::{Anonymous, Endpoint, Endpoints},
+    files::FileResponse,
+};
+use proto::error::ErrorCode;
 
 use crate::{Error, Hls, StreamRegistry, flv, hls, request::StreamRequest};
+
+const STREAM: Endpoint<Anonymous> =
+    viewer_route("/live/{file}", "Plays a stream: NAME.flv as HTTP-FLV, and NAME.m3u8 as HLS.");
+const FILE: Endpoint<Anonymous> = viewer_route(
+    "/live/{stream}/{file}",
+    "Returns a playlist, a segment or a part of a stream's HLS.",
+);
+const RENDITION_FILE: Endpoint<Anonymous> = viewer_route(
+    "/live/{stream}/{rendition}/{file}",
+    "Returns a playlist, a segment or a part of one rendition of a stream.",
+);
+
+/// Describes a route for viewers. Those are served without the typed endpoint, which would cost
+/// each segment an allocation.
+#[must_use]
+pub const fn viewer_route(path: &'static str, summary: &'static str) -> Endpoint<Anonymous> {
+    let right =
+        Anonymous::proof_in_handler("what the rules for playing ask for, such as a signed URL");
+    Endpoint::get(path, right, summary)
+        .query(&["txSecret", "txTime"])
+        .errors(&[ErrorCode::StreamNotFound, ErrorCode::StreamDenied])
+}
+
+/// The descriptions of [`router`].
+#[must_use]
+pub fn descriptions() -> Endpoints<()> {
+    Endpoints::default().describe(STREAM).describe(FILE).describe(RENDITION_FILE)
+}
 
 /// Routes for HTTP playback.
 pub fn router(registry: StreamRegistry, hls: Hls) -> Router {
     Router::new()
-        .route("/live/{file}", get(by_extension))
-        .route("/live/{stream}/{file}", get(of_stream))
-        .route("/live/{stream}/{rendition}/{file}", get(of_rendition))
+        .route(STREAM.operation.path, get(by_extension))
+        .route(FILE.operation.path, get(of_stream))
+        .route(RENDITION_FILE.operation.path, get(of_rendition))
         .with_state((registry, hls))
 }
 

@@ -1,21 +1,40 @@
-//! Checks that the endpoints of streams share.
+//! What the endpoints of streams share: checks, refusals and the form of schemas.
 
 use std::net::IpAddr;
 
-use axum::{extract::Request, middleware::Next, response::Response};
+use axum::{
+    extract::rejection::{BytesRejection, PathRejection, QueryRejection},
+    response::{IntoResponse, Response},
+};
 use live_core::url_signing::{Network, is_name};
-use platform_http::{Caller, Error};
+use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
+use schemars::Schema;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 
-/// Admits back ends: a token with `roomRecord` and no room.
-pub(crate) async fn authorize(
-    caller: Caller,
-    request: Request,
-    next: Next,
-) -> Result<Response, Error> {
-    caller.require_record_all()?;
-    Ok(next.run(request).await)
+/// Why a request about pulls or recordings is refused. These routes were released with axum's own
+/// plain refusals of a path, a query and a body.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub(crate) enum Refusal {
+    Problem(#[from] Error),
+    File(#[from] live_origin::Error),
+    Path(#[from] PathRejection),
+    Query(#[from] QueryRejection),
+    Body(#[from] BytesRejection),
+}
+
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        match self {
+            Self::Problem(error) => error.into_response(),
+            Self::File(error) => error.into_response(),
+            Self::Path(rejection) => rejection.into_response(),
+            Self::Query(rejection) => rejection.into_response(),
+            Self::Body(rejection) => rejection.into_response(),
+        }
+    }
 }
 
 /// Reads a body, whatever type it says it has: `curl -d` says that it is a form.
@@ -40,4 +59,41 @@ pub(crate) fn subscriber(text: &str) -> Result<Network, Error> {
 /// The refusal of a name that the client has chosen.
 pub(crate) fn unknown(name: &str, cause: &str) -> Error {
     Error::field(&name.chars().take(64).collect::<String>(), cause)
+}
+
+/// Gives the schema of a struct the form that generated clients know: no field is required, and
+/// none is null.
+pub(crate) fn optional_fields(schema: &mut Schema) {
+    schema.remove("required");
+    let Some(Value::Object(fields)) = schema.get_mut("properties") else { return };
+    for kinds in fields.values_mut().filter_map(|field| field.get_mut("type")) {
+        // That of an `Option` is a list of its own type and null.
+        if let Some(kind) = kinds.get(0).cloned() {
+            *kinds = kind;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use schemars::{JsonSchema, schema_for};
+    use serde::Serialize;
+    use serde_json::json;
+
+    use super::optional_fields;
+
+    #[test]
+    fn a_released_schema_requires_no_field_and_has_no_null() {
+        #[derive(Serialize, JsonSchema)]
+        #[schemars(transform = optional_fields)]
+        struct Ban {
+            stream: String,
+            viewer: Option<String>,
+        }
+
+        let schema = schema_for!(Ban);
+        let text = json!({ "type": "string" });
+        assert_eq!(schema.get("required"), None);
+        assert_eq!(schema.get("properties"), Some(&json!({ "stream": text, "viewer": text })));
+    }
 }

@@ -8,7 +8,6 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, middleware};
 use futures_util::future::join_all;
 use live_core::{mp4::OpenDemuxer, name_rules::OutputRule};
 use live_edge::EdgeServer;
@@ -43,11 +42,11 @@ use crate::{
     node_questions::NodeQuestions,
     pull::{self, Pulls},
     recording::{
-        self, ClusterCatalog, FileReports, Joins, PublicAddress, RecordingJobs, Thumbnailer,
+        self, ClusterCatalog, FileReports, Joins, PublicAddress, RecordingApi, RecordingJobs,
+        Thumbnailer,
     },
     remote_streams,
     reporter::Reporter,
-    request,
     sessions::StreamReports,
     streams::Streams,
     viewers::DepartureReporter,
@@ -99,7 +98,7 @@ pub struct LiveService {
     origin: Arc<Streams>,
     registry: StreamRegistry,
     rtmp_server: rtmp::RtmpServer,
-    routes: Router,
+    endpoints: Endpoints<()>,
     hls: Hls,
     inspector: Inspector,
     has_worker: bool,
@@ -196,7 +195,7 @@ impl LiveService {
         let auth = Authenticator::new(parts.api_keys, log.clone());
         let edges = EdgeServer::for_node(&registry, &hls, &settings.edge_keys);
         let service = Self {
-            routes: routes(&registry, &hls, recordings, &jobs, &joins, &pulls, auth),
+            endpoints: endpoints(&registry, &hls, recordings, &jobs, &joins, &pulls, auth),
             stream_reports: start_reports(&registry, &reloadable.viewer_events, cluster),
             inspector: Inspector::start(&log, nodes, edges, &jobs, forwarder),
             rtmp_server: serve_rtmp(listener, &registry, settings.rtmp_per_address),
@@ -289,9 +288,10 @@ impl LiveService {
         self.has_worker
     }
 
-    /// The HTTP routes of playback, pulls and recordings.
-    pub fn routes(&self) -> Router {
-        self.routes.clone()
+    /// The endpoints of playback, pulls and recordings.
+    #[must_use]
+    pub fn endpoints(&self) -> Endpoints<()> {
+        self.endpoints.clone()
     }
 
     /// The endpoints that look into streams, disconnect and ban.
@@ -344,7 +344,7 @@ fn serve_rtmp(
     per_address_max: usize,
 ) -> rtmp::RtmpServer {
     let server = rtmp::RtmpServer::new(registry.clone(), per_address_max);
-    tokio::spawn(server.serve(listener));
+    spawn::task(server.serve(listener));
     server
 }
 
@@ -359,7 +359,7 @@ async fn start_streams(
     let streams = registry::Config { key_digest: stream_keys::digest, aac_transcoders, ..streams };
     let registry = StreamRegistry::new(streams);
     let hls = Hls::new(registry.clone(), hls);
-    tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));
+    spawn::task(faults::report(registry.subscribe_faults(), webhooks.clone()));
 
     let levels = log.clone();
     let upgraded = async move { levels.until_level(Level::STORE).await };
@@ -382,7 +382,7 @@ fn start_reports(
     })
 }
 
-fn routes(
+fn endpoints(
     registry: &StreamRegistry,
     hls: &Hls,
     recordings: &Recordings,
@@ -390,13 +390,21 @@ fn routes(
     joins: &Joins,
     pulls: &Pulls,
     auth: Authenticator,
-) -> Router {
-    recording::router(recordings, Arc::clone(jobs), joins.clone())
-        .route_layer(middleware::from_fn_with_state(auth.clone(), request::authorize))
-        .merge(pull::router(pulls.clone(), auth))
-        .merge(http::router(registry.clone(), hls.clone()))
-        .merge(recordings.time_shift_router())
-        .merge(recording::stills::router(registry, hls, jobs))
+) -> Endpoints<()> {
+    let recording_api = RecordingApi {
+        recordings: recordings.clone(),
+        jobs: Arc::clone(jobs),
+        joins: joins.clone(),
+        authenticator: auth.clone(),
+    };
+    let playback = http::router(registry.clone(), hls.clone());
+
+    recording_api
+        .endpoints()
+        .merge(pull::endpoints(pulls.clone(), auth))
+        .merge(http::descriptions().map_router(|router| router.merge(playback)))
+        .merge(recordings.time_shift_endpoints())
+        .merge(recording::stills::endpoints(registry, hls, jobs))
 }
 
 /// The parts of the node through which streams and recorded files reach the cluster.

@@ -7,6 +7,7 @@ use proto::{
     error::{ErrorCode, NodeError, Retry},
     time::LogTime,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_storage::objects::{Collection, ObjectId};
 use storage_peers::RETRY_AFTER;
@@ -17,8 +18,9 @@ const FAILURES_MAX: usize = 100;
 const REASON_CHARS_MAX: usize = 300;
 
 /// What was being done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StorageOperation")]
 pub enum Operation {
     /// Making a copy, on a node or in S3.
     Copy,
@@ -31,9 +33,12 @@ pub enum Operation {
 }
 
 /// Something that went wrong with an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "StorageFailure")]
 pub struct Failure {
+    #[schemars(with = "u64")]
     pub at: LogTime,
+    #[schemars(with = "String")]
     pub object: ObjectId,
     /// What was being done.
     pub operation: Operation,

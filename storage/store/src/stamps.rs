@@ -15,6 +15,7 @@ use proto::{
     id::NodeId,
     level::Level,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_storage::objects::{self, ObjectId, Record};
 use storage_io::{Bucket, Ownership};
@@ -35,8 +36,9 @@ const TRUSTED_FOR: Duration = Duration::from_secs(10);
 const STAMP_WITHIN: Duration = Duration::from_secs(2);
 
 /// What a take-over has stamped.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StorageTakeOver")]
 pub struct TakenOver {
     /// The locations of the buckets' folders.
     pub buckets: Vec<String>,

@@ -7,6 +7,7 @@ use std::{
 
 use futures_util::future::join_all;
 use proto::{error::NodeError, id::NodeId, time::LogTime};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_storage::objects::{self, Collection, ObjectId};
 use tokio::time::timeout;
@@ -25,8 +26,9 @@ const LOST_LISTED_MAX: usize = 100;
 const FAILURES_REPORTED_MAX: usize = 5;
 
 /// The store in the whole cluster.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StorageStatus")]
 pub struct Status {
     /// Each collection.
     pub collections: Vec<CollectionStatus>,
@@ -40,9 +42,11 @@ pub struct Status {
 }
 
 /// The objects of one collection. Each is counted in at most one of the last five fields.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StorageCollectionStatus")]
 pub struct CollectionStatus {
+    #[schemars(with = "String")]
     pub collection: Collection,
     /// The configured number of copies.
     pub copies: usize,
@@ -64,8 +68,9 @@ pub struct CollectionStatus {
 }
 
 /// What one member holds.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StorageNodeStatus")]
 pub struct NodeStatus {
     /// Its id.
     pub node: u16,
@@ -78,10 +83,12 @@ pub struct NodeStatus {
 }
 
 /// What a node says of its own copies. It crosses the mesh, so new fields need defaults.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(rename = "StorageNodeReport")]
 pub struct NodeReport {
     /// The bytes that it may still write beside its reserve, by collection.
+    #[schemars(with = "BTreeMap<String, u64>")]
     pub room_bytes: BTreeMap<Collection, u64>,
     /// It is comparing its disk with the rows, which may list copies that it lacks.
     pub checking: bool,
@@ -98,24 +105,29 @@ pub struct NodeReport {
     /// That has broken off, and goes on within ten minutes.
     pub scrub_interrupted: bool,
     /// When it last finished that.
+    #[schemars(with = "Option<u64>")]
     pub scrubbed_at: Option<LogTime>,
     /// Its latest failures, the oldest first.
     pub failures: Vec<Failure>,
     pub region: Option<String>,
     /// The collections of which it takes no copies, because a disk hangs or its rows are unsound.
+    #[schemars(with = "BTreeSet<String>")]
     pub stands_aside: BTreeSet<Collection>,
     /// The stamps of its folders that are another cluster's.
     pub foreign_folders: BTreeSet<String>,
 }
 
 /// An object of which no member has a sound copy.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LostObject {
     /// Its id; in chat, the file's.
+    #[schemars(with = "String")]
     pub object: ObjectId,
+    #[schemars(with = "String")]
     pub collection: Collection,
     /// When the loss was noticed.
+    #[schemars(with = "u64")]
     pub since: LogTime,
     /// The assets that have failed by it.
     pub assets: Vec<String>,

@@ -11,21 +11,22 @@ mod tests;
 use std::{hash::RandomState, sync::Arc, time::Duration};
 
 use axum::{
-    Json, Router,
+    Json,
     extract::{Query, State, rejection::QueryRejection},
     http::{HeaderMap, HeaderName, header},
-    response::IntoResponse,
-    routing::get,
 };
 use cluster_raft::ClusterHandle;
 use futures_util::future::join_all;
-use platform_http::Error;
+use platform_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Reply, Unread},
+};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tokio::time::timeout;
 
 use self::{
@@ -46,6 +47,17 @@ const RELEARN_AFTER: Duration = Duration::from_secs(3);
 /// A CDN must not give one client's answer to another.
 const UNCACHED: [(HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
 
+const QUERY: &[&str] = &["region", "latitude", "longitude"];
+const NEAREST: Endpoint<Anonymous> =
+    Endpoint::get("/v1/nearest", Anonymous::PUBLIC, "Lists the ready nodes, nearest first.")
+        .query(QUERY);
+const LIVEKIT_REGIONS: Endpoint<Anonymous> = Endpoint::get(
+    "/settings/regions",
+    Anonymous::PUBLIC,
+    "Lists the ready nodes for LiveKit's clients, nearest first.",
+)
+.query(QUERY);
+
 #[derive(Clone)]
 struct Regions {
     cluster: ClusterHandle,
@@ -61,46 +73,61 @@ struct NearestQuery {
     longitude: Option<f64>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "NearNodeList")]
 struct Nearest {
     /// `coordinates`, `region` or `node`.
     measured_from: &'static str,
     nodes: Vec<NearNode>,
 }
 
-pub(crate) fn router(cluster: ClusterHandle, process: Arc<Process>) -> Router {
+/// LiveKit's list of regions.
+#[derive(Debug, Serialize, JsonSchema)]
+struct RegionSettings {
+    regions: Vec<RegionInfo>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct RegionInfo {
+    /// In metres. In LiveKit's JSON a 64-bit number is a string.
+    distance: String,
+    region: String,
+    url: String,
+}
+
+pub(crate) fn endpoints(cluster: ClusterHandle, process: Arc<Process>) -> Endpoints<()> {
     let regions = Regions { cluster, process, surveys: SurveyCache::default() };
     if regions.process.site().region.is_some() {
-        tokio::spawn(regions.clone().learn_sites());
+        spawn::task(regions.clone().learn_sites());
     }
 
-    Router::new()
-        .route("/v1/nearest", get(nearest))
-        .route("/settings/regions", get(livekit_regions))
+    Endpoints::default()
+        .serve(NEAREST, nearest)
+        .serve(LIVEKIT_REGIONS, livekit_regions)
         .with_state(regions)
 }
 
 async fn nearest(
     State(regions): State<Regions>,
     query: Result<Query<NearestQuery>, QueryRejection>,
-    headers: HeaderMap,
-) -> Result<impl IntoResponse, Error> {
-    Ok((UNCACHED, Json(regions.nearest(query, &headers).await?)))
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Reply<Json<Nearest>>, Error> {
+    let nearest = regions.nearest(query, &request.parts.headers).await?;
+    Ok(Reply::new(Json(nearest)).with(UNCACHED))
 }
 
-/// LiveKit's `RegionSettings`, in whose JSON a 64-bit number is a string.
 async fn livekit_regions(
     State(regions): State<Regions>,
     query: Result<Query<NearestQuery>, QueryRejection>,
-    headers: HeaderMap,
-) -> Result<impl IntoResponse, Error> {
-    let nearest = regions.nearest(query, &headers).await?;
-    let entries = nearest.nodes.iter().map(|node| {
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Reply<Json<RegionSettings>>, Error> {
+    let nearest = regions.nearest(query, &request.parts.headers).await?;
+    let entries = nearest.nodes.into_iter().map(|node| {
         let metres = u64::from(node.distance_km.unwrap_or(0)) * 1_000;
-        json!({ "region": node.region, "url": node.url, "distance": metres.to_string() })
+        RegionInfo { distance: metres.to_string(), region: node.region, url: node.url }
     });
-    Ok((UNCACHED, Json(json!({ "regions": entries.collect::<Vec<_>>() }))))
+    Ok(Reply::new(Json(RegionSettings { regions: entries.collect() })).with(UNCACHED))
 }
 
 impl Regions {

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::survey::Survey;
@@ -21,7 +22,7 @@ pub(super) enum Position<'a> {
 }
 
 /// A ready node, or several behind one URL, as anybody may see it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct NearNode {
     pub(super) url: String,

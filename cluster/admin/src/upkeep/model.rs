@@ -4,10 +4,11 @@ use std::fmt;
 
 use cluster_health::verdict::Fault;
 use proto::time::LogTime;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// What a node can be asked to do with its files.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum UpkeepTask {
     /// Read them all, and mend what is damaged.
@@ -36,7 +37,7 @@ impl fmt::Display for UpkeepTask {
 }
 
 /// One node's upkeep.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct UpkeepStatus {
     /// The current or last run since the node started.
@@ -50,10 +51,11 @@ pub(crate) struct UpkeepStatus {
 }
 
 /// One scrub or compaction of one node.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct UpkeepRun {
     pub(crate) task: UpkeepTask,
+    #[schemars(with = "u64")]
     pub(crate) started_at: LogTime,
     /// The steps that have begun, in words.
     pub(crate) steps: Vec<String>,
@@ -62,7 +64,7 @@ pub(crate) struct UpkeepRun {
 }
 
 /// How a run has ended.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct UpkeepOutcome {
     /// The size of the files that a scrub has read.

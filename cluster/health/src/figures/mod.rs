@@ -6,6 +6,7 @@ mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::sample::{Counters, Gauges, Reading, Sample};
@@ -27,7 +28,7 @@ pub struct History {
 }
 
 /// A stretch of time, cut into steps that end at multiples of their length.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Window {
     /// The beginning, in seconds since the Unix epoch.
     pub from: u64,
@@ -38,7 +39,7 @@ pub struct Window {
 }
 
 /// A node's figures in a window. Steps in which the node did not run are left out.
-#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Series {
     /// The end of each step, in seconds since the Unix epoch.
     pub at: Vec<u64>,

@@ -1,10 +1,12 @@
 //! What can be wrong with a cluster, how bad it is, and what to do.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// How bad things are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "HealthSeverity")]
 pub enum Severity {
     /// Nothing was found.
     Ok,
@@ -15,7 +17,7 @@ pub enum Severity {
 }
 
 /// One thing that is wrong. Its `kind` and its fields let a page say it in another language.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Trouble {
     NoQuorum { reached: usize, voters: usize },
@@ -43,7 +45,8 @@ pub enum Trouble {
 }
 
 /// A trouble with its weight and its words.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "HealthFinding")]
 pub struct Finding {
     /// What it is.
     #[serde(flatten)]

@@ -8,6 +8,7 @@ mod tests;
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::finding::{Finding, Severity, Trouble};
@@ -51,8 +52,9 @@ pub struct Vitals {
 
 /// Something that is wrong with a node's data, disk or links. It crosses the mesh, so new fields
 /// need defaults.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "NodeFault")]
 pub struct Fault {
     /// A stable name, such as `disk_hangs`. It is text, so that later programs can add others.
     pub kind: String,
@@ -131,7 +133,8 @@ pub struct Facts {
 }
 
 /// How a cluster is doing.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "HealthVerdict")]
 pub struct Verdict {
     /// That of the worst finding.
     pub status: Severity,

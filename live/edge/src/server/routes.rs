@@ -10,7 +10,10 @@ use axum::{
 use bytes::Bytes;
 use live_origin::registry::StreamError;
 use platform_auth::stream_keys;
-use platform_http::Error;
+use platform_http::{
+    Error,
+    endpoint::{Anonymous, Content, Endpoint, Endpoints},
+};
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
@@ -19,6 +22,8 @@ use proto::{
 use super::{EdgeServer, Readiness, copy, link::ServedLink, refusals};
 use crate::wire::{self, Question};
 
+/// [`wire::STREAMS_PATH`] with its parameter.
+const STREAM_PATH: &str = "/v1/edge/streams/{stream}";
 /// Longest question or path of a file. Both come from the head of a viewer's request.
 const REQUEST_BYTES_MAX: usize = 256 * 1024;
 /// Longest report: 100 000 streams and 10 000 edges.
@@ -27,6 +32,28 @@ const REPORT_BYTES_MAX: usize = 16 << 20;
 const READ_BYTES: usize = 16 * 1024;
 
 impl EdgeServer {
+    /// The descriptions of [`Self::router`].
+    #[must_use]
+    pub fn descriptions() -> Endpoints<()> {
+        let key = Anonymous::proof_in_handler("one of live.edge_keys as the bearer");
+        let postcard = Content::Bytes("application/octet-stream");
+        let post =
+            |path, summary| Endpoint::post(path, key, summary).accepts(postcard).returns(postcard);
+        Endpoints::default()
+            .describe(Endpoint::get(
+                wire::LINK_PATH,
+                key,
+                "For edges: the WebSocket of rules and reports.",
+            ))
+            .describe(Endpoint::get(
+                STREAM_PATH,
+                key,
+                "For edges: a WebSocket with the frames of a stream.",
+            ))
+            .describe(post(wire::HLS_PATH, "For edges: returns a file of a stream's HLS."))
+            .describe(post(wire::ADMISSION_PATH, "For edges: asks the back end about a viewer."))
+    }
+
     /// The routes for edges.
     pub fn router(&self, readiness: Readiness) -> Router {
         let link = move |State(server), edge, upgrade| {
@@ -34,7 +61,7 @@ impl EdgeServer {
         };
         Router::new()
             .route(wire::LINK_PATH, get(link))
-            .route(&format!("{}{{stream}}", wire::STREAMS_PATH), get(open_copy))
+            .route(STREAM_PATH, get(open_copy))
             .route(wire::HLS_PATH, post(relay_hls))
             .route(wire::ADMISSION_PATH, post(ask_back_end))
             .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))

@@ -1,17 +1,15 @@
-//! HTTP endpoints for recordings. Requests are authorised before they get here.
+//! What the routes of finished recordings do. Their callers are authorized before they get here.
 
 use std::{collections::BTreeMap, io};
 
 use axum::{
-    Json, Router,
-    extract::{Path, Query, State},
     http::{HeaderMap, StatusCode},
     response::Response,
-    routing::get,
 };
 use live_core::record::is_name;
 use proto::error::{ErrorCode, NodeError};
-use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct as _};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use super::{
     Label, RecordedFile, Recordings, RecordingsInner, download, location::retry_if_moved,
@@ -22,8 +20,9 @@ use crate::Error;
 /// Most recordings on a page.
 const PAGE_MAX: usize = 100;
 
+/// Which recordings a page lists.
 #[derive(Debug, Deserialize)]
-struct ListQuery {
+pub struct ListQuery {
     /// Only names that begin like this, such as with a stream's name.
     #[serde(default)]
     prefix: String,
@@ -33,51 +32,101 @@ struct ListQuery {
     limit: Option<usize>,
 }
 
-/// A file as the endpoints for recordings show it.
-#[derive(Debug)]
-pub struct FileJson(pub RecordedFile);
-
-impl Serialize for FileJson {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut json = serializer.serialize_struct("File", 4)?;
-        json.serialize_field("name", &self.0.name)?;
-        json.serialize_field("bytes", &self.0.bytes)?;
-        json.serialize_field("began_s", &self.0.began_at.as_secs())?;
-        json.serialize_field("lasts_ms", &self.0.duration_ms)?;
-        json.end()
-    }
+/// A recorded file.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "RecordingFile")]
+pub struct FileJson {
+    name: String,
+    bytes: u64,
+    /// When it began, in seconds since 1970.
+    began_s: u64,
+    /// Its duration, in milliseconds.
+    lasts_ms: u32,
 }
 
-#[derive(Debug, Serialize)]
-struct PageJson {
+/// Recorded files, by name.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "RecordingList")]
+pub struct PageJson {
     recordings: Vec<ListedJson>,
+    /// The `after` of the next page, if there is one.
     next: Option<String>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ListedRecording")]
 struct ListedJson {
     #[serde(flatten)]
     file: FileJson,
     /// No node has its bytes.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     lost: bool,
 }
 
-impl Recordings {
-    /// `GET /v1/recordings?prefix=&after=&limit=`, `GET` and `DELETE /v1/recordings/{name}`.
-    pub fn router(&self) -> Router {
-        Router::new()
-            .route("/v1/recordings", get(list))
-            .route("/v1/recordings/{name}", get(download).delete(delete))
-            .with_state(self.clone())
+impl From<RecordedFile> for FileJson {
+    fn from(file: RecordedFile) -> Self {
+        Self {
+            name: file.name,
+            bytes: file.bytes,
+            began_s: file.began_at.as_secs(),
+            lasts_ms: file.duration_ms,
+        }
     }
 }
 
-async fn list(
-    State(recordings): State<Recordings>,
-    Query(which): Query<ListQuery>,
-) -> Result<Json<PageJson>, Error> {
-    listed(&recordings, which).await.map(Json).map_err(|error| failed(&error))
+impl Recordings {
+    /// A page of the finished files.
+    ///
+    /// # Errors
+    /// The folder, the catalog or the bucket cannot be read.
+    pub async fn page(&self, which: ListQuery) -> Result<PageJson, Error> {
+        listed(self, which).await.map_err(|error| failed(&error))
+    }
+
+    /// The response with a file, or with the part of it that `headers` ask for.
+    ///
+    /// # Errors
+    /// There is no such file, or it cannot be read.
+    pub async fn download(&self, name: &str, headers: &HeaderMap) -> Result<Response, Error> {
+        known(name)?;
+        let shared = &self.shared;
+        let found =
+            || async { download::download(shared, &shared.find(name).await?, headers).await };
+        retry_if_moved(found).await.map_err(|error| failed(&error))
+    }
+
+    /// Deletes a file, wherever it is.
+    ///
+    /// # Errors
+    /// There is no such file, or it cannot be deleted.
+    pub async fn delete(&self, name: &str) -> Result<(), Error> {
+        known(name)?;
+        // A deletion that another cluster's stamp forbids must not be done by half.
+        if let Some(store) = &self.shared.store
+            && store.len(name).await.is_ok()
+        {
+            store.check_deletable().await.map_err(|error| failed(&error))?;
+        }
+
+        let here = match delete_from_disks(&self.shared, name).await {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(&error)),
+            here => here,
+        };
+        let deleted = match &self.shared.store {
+            // S3 reports success for a missing object too.
+            Some(store) => match (here, store.len(name).await) {
+                (here, Ok(_)) => {
+                    here.or_else(missing).map_err(|error| failed(&error))?;
+                    store.delete(name).await
+                }
+                (Ok(()), Err(error)) => missing(error),
+                (Err(error), Err(_)) => Err(error),
+            },
+            None => here,
+        };
+        self.shared.store_listing.on_changed();
+        deleted.map_err(|error| failed(&error))
+    }
 }
 
 /// What is in the folder, the catalog and the bucket, which are asked in the order in which files
@@ -86,7 +135,7 @@ async fn listed(recordings: &Recordings, which: ListQuery) -> io::Result<PageJso
     let limit = which.limit.unwrap_or(PAGE_MAX).clamp(1, PAGE_MAX);
     let ListQuery { prefix, after, .. } = which;
     let listed =
-        |file: RecordedFile, lost| (file.name.clone(), ListedJson { file: FileJson(file), lost });
+        |file: RecordedFile, lost| (file.name.clone(), ListedJson { file: file.into(), lost });
 
     let query = (prefix.clone(), after.clone());
     let here = recordings.blocking(move |shared| shared.list(&query.0, &query.1, limit)).await?;
@@ -109,38 +158,6 @@ async fn listed(recordings: &Recordings, which: ListQuery) -> io::Result<PageJso
     let last = files.keys().nth(limit - 1).filter(|_| files.len() > limit);
     let next = last.cloned().or(here.next);
     Ok(PageJson { recordings: files.into_values().take(limit).collect(), next })
-}
-
-async fn delete(
-    State(recordings): State<Recordings>,
-    Path(name): Path<String>,
-) -> Result<StatusCode, Error> {
-    known(&name)?;
-    // A deletion that another cluster's stamp forbids must not be done by half.
-    if let Some(store) = &recordings.shared.store
-        && store.len(&name).await.is_ok()
-    {
-        store.check_deletable().await.map_err(|error| failed(&error))?;
-    }
-
-    let here = match delete_from_disks(&recordings.shared, &name).await {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(&error)),
-        here => here,
-    };
-    let deleted = match &recordings.shared.store {
-        // S3 reports success for a missing object too.
-        Some(store) => match (here, store.len(&name).await) {
-            (here, Ok(_)) => {
-                here.or_else(missing).map_err(|error| failed(&error))?;
-                store.delete(&name).await
-            }
-            (Ok(()), Err(error)) => missing(error),
-            (Err(error), Err(_)) => Err(error),
-        },
-        None => here,
-    };
-    recordings.shared.store_listing.on_changed();
-    deleted.map(|()| StatusCode::NO_CONTENT).map_err(|error| failed(&error))
 }
 
 /// Deletes a file from the catalog or the folder.
@@ -174,17 +191,6 @@ async fn delete_from_disks(shared: &RecordingsInner, name: &str) -> io::Result<(
 /// What is not there is deleted.
 fn missing(error: io::Error) -> io::Result<()> {
     if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) }
-}
-
-async fn download(
-    State(recordings): State<Recordings>,
-    Path(name): Path<String>,
-    headers: HeaderMap,
-) -> Result<Response, Error> {
-    known(&name)?;
-    let shared = &recordings.shared;
-    let found = || async { download::download(shared, &shared.find(&name).await?, &headers).await };
-    retry_if_moved(found).await.map_err(|error| failed(&error))
 }
 
 /// Nothing but recordings is ever looked for on the disk.

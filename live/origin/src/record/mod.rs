@@ -32,7 +32,7 @@ mod time_shift;
 mod upload;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     io,
     path::PathBuf,
     sync::{Arc, Weak},
@@ -66,7 +66,7 @@ pub use self::{
     events::Event,
     expire::FileRetention,
     handover::Handover,
-    http::FileJson,
+    http::{FileJson, ListQuery, PageJson},
     interruption::Interruption,
     join::FilePlace,
     label::Label,
@@ -165,7 +165,7 @@ struct RecordingsInner {
     /// The sources of the files that are being written.
     writing: Mutex<Vec<Weak<RecordingSource>>>,
     /// Segment indexes of recently played files.
-    chapters: Mutex<BTreeMap<String, Arc<VodSegmentIndex>>>,
+    chapters: Mutex<HashMap<String, Arc<VodSegmentIndex>>>,
 }
 
 /// A running recording. It ends with [`Recording::stop`], or when this is dropped.
@@ -232,13 +232,13 @@ impl Recordings {
         let recordings = Self { shared };
         recordings.blocking(RecordingsInner::repair_all).await?;
         if let Some(store) = recordings.shared.store.clone() {
-            tokio::spawn(upload::run(Arc::downgrade(&recordings.shared), store));
+            spawn::task(upload::run(Arc::downgrade(&recordings.shared), store));
         }
         if recordings.shared.config.catalog.is_some() {
-            tokio::spawn(queue::run(Arc::downgrade(&recordings.shared)));
+            spawn::task(queue::run(Arc::downgrade(&recordings.shared)));
         }
         if recordings.shared.config.retention != FileRetention::default() {
-            tokio::spawn(expire::run(Arc::downgrade(&recordings.shared)));
+            spawn::task(expire::run(Arc::downgrade(&recordings.shared)));
         }
         Ok(recordings)
     }
@@ -264,7 +264,7 @@ impl Recordings {
         let stop = self.shared.closing.child_token();
         let follower =
             task::RecordingTask::new(Arc::clone(&self.shared), stream.clone(), subject, recorder);
-        let task = self.shared.running.spawn(follower.run(stop.clone()));
+        let task = self.shared.running.spawn(spawn::boxed(follower.run(stop.clone())));
         Recording { stop: stop.drop_guard(), task }
     }
 
@@ -291,10 +291,10 @@ impl Recordings {
             return self.shared.emit(Event::Over { subject, thumbnails });
         }
         let recordings = self.clone();
-        self.shared.running.spawn(async move {
+        self.shared.running.spawn(spawn::boxed(async move {
             recordings.until_announced(&subject).await;
             recordings.shared.emit(Event::Over { subject, thumbnails });
-        });
+        }));
     }
 
     /// Saves a JPEG screenshot of a stream.
@@ -341,7 +341,7 @@ impl RecordingsInner {
         work: impl FnOnce(&Self) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let shared = Arc::clone(self);
-        tokio::task::spawn_blocking(move || work(&shared)).await.map_err(io::Error::other)?
+        spawn::blocking(move || work(&shared)).await.map_err(io::Error::other)?
     }
 
     /// The catalog, once the cluster has one.

@@ -18,6 +18,7 @@ use live_core::{
     url_signing::Protocol,
     utc::Utc,
 };
+use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
 
 use super::{
     Recordings, download,
@@ -26,6 +27,7 @@ use super::{
 use crate::{
     Error,
     hls::CACHE_LATEST,
+    http::viewer_route,
     registry::StreamError,
     request::{StreamRequest, caching},
 };
@@ -41,14 +43,29 @@ const LOOKS_MAX: usize = 16;
 /// Longest query that is carried on to all addresses, in bytes.
 const CARRIED_BYTES_MAX: usize = 1_024;
 
+const INDEX: Endpoint<Anonymous> = viewer_route(
+    "/live/{stream}/recorded/index.m3u8",
+    "Returns a playlist of a stream's recordings from `start` to `end`, in seconds since 1970.",
+)
+.query(&["txSecret", "txTime", "start", "end"]);
+const FILE: Endpoint<Anonymous> = viewer_route(
+    "/live/{stream}/recorded/{start}",
+    "Returns a recorded file that such a playlist names. Takes Range.",
+);
+
 impl Recordings {
     /// `GET /live/{stream}/recorded/index.m3u8?start=&end=`, in seconds since 1970, and the files
     /// that it names. The stream's play rules apply.
-    pub fn time_shift_router(&self) -> Router {
-        Router::new()
-            .route("/live/{stream}/recorded/index.m3u8", get(index))
-            .route("/live/{stream}/recorded/{start}", get(file))
-            .with_state(self.clone())
+    #[must_use]
+    pub fn time_shift_endpoints(&self) -> Endpoints<()> {
+        let routes = Router::new()
+            .route(INDEX.operation.path, get(index))
+            .route(FILE.operation.path, get(file))
+            .with_state(self.clone());
+        Endpoints::default()
+            .describe(INDEX)
+            .describe(FILE)
+            .map_router(|router| router.merge(routes))
     }
 
     async fn refuse_if_blocked(&self, stream: &str) -> Result<(), Error> {

@@ -2,6 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
+use axum::{Router, http::HeaderMap, routing::get};
 use live_core::{
     media::Unit,
     record::{Rules, is_name},
@@ -88,20 +89,23 @@ async fn a_recording_is_whole_in_several_files_and_joined_in_one() {
     assert!(joined.duration_ms.abs_diff(10_000) < 100, "{joined:?}");
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/v1/recordings", listener.local_addr().unwrap());
-    tokio::spawn(async move { axum::serve(listener, recordings.router()).await });
+    let served = recordings.clone();
+    let download = |headers: HeaderMap| async move { served.download("all.mp4", &headers).await };
+    let router = Router::new().route("/v1/recordings/all.mp4", get(download));
+    tokio::spawn(async move { axum::serve(listener, router).await });
     let [video, audio] = probe(&format!("{url}/all.mp4")).await;
     assert_eq!(video.len(), 300);
     check_times(&video, 0.002);
     // Audio that crosses a file boundary restarts at its rounded timestamp.
     check_times(&audio, 0.002);
-    let listed = parts::run("curl", &["-s", &format!("{url}?prefix=show&limit=2")]).await;
-    let listed: serde_json::Value = serde_json::from_slice(&listed.stdout).unwrap();
+    let query = serde_json::from_str(r#"{"prefix": "show", "limit": 2}"#).unwrap();
+    let listed = serde_json::json!(recordings.page(query).await.unwrap());
     assert_eq!(
         (listed["recordings"].as_array().unwrap().len(), listed["next"].is_string()),
         (2, true),
         "{listed}"
     );
-    parts::run("curl", &["-s", "-X", "DELETE", &format!("{url}/all.mp4")]).await;
+    recordings.delete("all.mp4").await.unwrap();
     assert!(!folder.path().join("all.mp4").exists());
 }
 

@@ -2,13 +2,14 @@
 
 use axum::{
     Json,
-    extract::{FromRequest, Request, State},
-    http::StatusCode,
+    extract::{FromRef, State},
+    http::{StatusCode, request::Parts},
 };
 use live_origin::{StreamRegistry, registry::ViewerInquiry};
 use platform_http::{
     ApiState, Error,
-    rest::{Endpoints, Operation, PathParameters, admit, object, pairs},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
+    rest::pairs,
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -16,14 +17,15 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state_streams::stream_bans::{self, Ban, StreamBanCommand, Target, Viewer};
 
 use super::{BanTerms, StreamControl};
 use crate::{
     inspection::{Inspector, parse_viewer_id},
-    request::{check_stream_name, subscriber, unknown},
+    request::{check_stream_name, optional_fields, subscriber, unknown},
     withholding::withholds_recordings,
 };
 
@@ -42,35 +44,46 @@ const PAGE_MAX: usize = 1_000;
 /// The latest end of a ban: the year 9999, in milliseconds since 1970.
 const UNTIL_MAX: u64 = 253_402_300_799_999;
 
+const DISCONNECT_PUBLISHER: Endpoint<ApiCaller> =
+    Endpoint::delete(PUBLISHER, ApiCaller::RECORD_ALL, "Disconnects a stream's publisher.");
+const BAN_STREAM: Endpoint<ApiCaller> =
+    Endpoint::put(STREAM_BAN, ApiCaller::RECORD_ALL, "Ends a stream, and refuses its publishers.");
+const SHOW_STREAM_BAN: Endpoint<ApiCaller> =
+    Endpoint::get(STREAM_BAN, ApiCaller::RECORD_ALL, "Reads a stream's ban.");
+const LIFT_STREAM_BAN: Endpoint<ApiCaller> =
+    Endpoint::delete(STREAM_BAN, ApiCaller::RECORD_ALL, "Lifts a stream's ban.");
+const DISCONNECT_VIEWERS: Endpoint<ApiCaller> =
+    Endpoint::delete(VIEWERS, ApiCaller::RECORD_ALL, "Disconnects some viewers, or all.")
+        .query(&["viewer", "address", "id"])
+        .errors(&[ErrorCode::NotFound]);
+const BAN_VIEWER: Endpoint<ApiCaller> =
+    Endpoint::put(VIEWER_BAN, ApiCaller::RECORD_ALL, "Disconnects a viewer, and refuses it.")
+        .query(VIEWER_QUERY);
+const SHOW_VIEWER_BAN: Endpoint<ApiCaller> =
+    Endpoint::get(VIEWER_BAN, ApiCaller::RECORD_ALL, "Reads a viewer's ban.").query(VIEWER_QUERY);
+const LIFT_VIEWER_BAN: Endpoint<ApiCaller> =
+    Endpoint::delete(VIEWER_BAN, ApiCaller::RECORD_ALL, "Lifts a viewer's ban.")
+        .query(VIEWER_QUERY);
+const LIST: Endpoint<ApiCaller> =
+    Endpoint::get(BANS, ApiCaller::RECORD_ALL, "Lists the bans of streams and viewers.")
+        .query(LIST_QUERY);
+
 /// The endpoints of one node.
 pub(crate) fn endpoints(
     api: &ApiState,
     registry: &StreamRegistry,
     inspector: &Inspector,
 ) -> Endpoints<()> {
-    let action = |path, summary| Operation::new(("DELETE", path), None, "", summary);
-    let put =
-        |path, summary| Operation::new(("PUT", path), Some("StreamBanSpec"), "StreamBan", summary);
-    let other = |route, summary| Operation::new(route, None, "StreamBan", summary);
-    let of_viewers = |operation| Operation { query: VIEWER_QUERY, ..operation };
-    let disconnection = action(VIEWERS, "Disconnects some viewers, or all.");
-    let summary = "Lists the bans of streams and viewers.";
-    let listing = Operation::new(("GET", BANS), None, "StreamBanList", summary);
-
     Endpoints::default()
-        .route(action(PUBLISHER, "Disconnects a stream's publisher."), disconnect_publisher)
-        .route(put(STREAM_BAN, "Ends a stream, and refuses its publishers."), ban::<false>)
-        .route(other(("GET", STREAM_BAN), "Reads a stream's ban."), show::<false>)
-        .route(other(("DELETE", STREAM_BAN), "Lifts a stream's ban."), lift::<false>)
-        .route(
-            Operation { query: &["viewer", "address", "id"], ..disconnection },
-            disconnect_viewers,
-        )
-        .route(of_viewers(put(VIEWER_BAN, "Disconnects a viewer, and refuses it.")), ban::<true>)
-        .route(of_viewers(other(("GET", VIEWER_BAN), "Reads a viewer's ban.")), show::<true>)
-        .route(of_viewers(other(("DELETE", VIEWER_BAN), "Lifts a viewer's ban.")), lift::<true>)
-        .route(Operation { query: LIST_QUERY, ..listing }, list)
-        .with_schemas(schemas)
+        .serve(DISCONNECT_PUBLISHER, disconnect_publisher)
+        .serve(BAN_STREAM, ban::<false>)
+        .serve(SHOW_STREAM_BAN, show::<false>)
+        .serve(LIFT_STREAM_BAN, lift::<false>)
+        .serve(DISCONNECT_VIEWERS, disconnect_viewers)
+        .serve(BAN_VIEWER, ban::<true>)
+        .serve(SHOW_VIEWER_BAN, show::<true>)
+        .serve(LIFT_VIEWER_BAN, lift::<true>)
+        .serve(LIST, list)
         .with_state(ControlApi {
             api: api.clone(),
             control: StreamControl::new(&api.log, registry),
@@ -85,31 +98,57 @@ struct ControlApi {
     inspector: Inspector,
 }
 
-/// The request of a back end that manages all streams.
-struct ControlRequest {
-    query: Vec<(String, String)>,
-    fields: Map<String, Value>,
+impl FromRef<ControlApi> for ApiState {
+    fn from_ref(state: &ControlApi) -> Self {
+        state.api.clone()
+    }
 }
 
-/// A ban as the API shows it.
-#[derive(Serialize)]
+/// The parameters of a request, of which none is ignored.
+struct StrictQuery(Vec<(String, String)>);
+
+/// The terms of a ban.
+#[derive(Default, JsonSchema)]
+#[schemars(rename_all = "camelCase", transform = optional_fields)]
+struct StreamBanSpec {
+    /// The end, in milliseconds since 1970. The default is in seven days.
+    until: Option<u64>,
+    /// A note of at most 2048 bytes, which clients do not see.
+    reason: Option<String>,
+    /// For a stream's ban: whether its viewers lose its recorded past too.
+    covers_recordings: Option<bool>,
+}
+
+/// A ban of a stream, or of some of its viewers.
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(transform = optional_fields)]
 struct StreamBan {
+    /// The stream's name.
+    #[schemars(with = "String")]
     stream: StreamName,
+    /// The label of the viewers who may not play it.
     #[serde(skip_serializing_if = "Option::is_none")]
     viewer: Option<String>,
+    /// The IPv4 address or IPv6 network of the viewers who may not play it.
     #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<String>,
+    /// A note of at most 2048 bytes, which clients do not see.
     reason: String,
+    /// The beginning, in milliseconds since 1970.
     created_at: u64,
+    /// The end, in milliseconds since 1970.
     until: u64,
+    /// For a stream's ban: whether its viewers lose its recorded past too.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     covers_recordings: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(transform = optional_fields)]
 struct StreamBanList {
     bans: Vec<StreamBan>,
+    /// The cursor of the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
@@ -117,23 +156,25 @@ struct StreamBanList {
 async fn disconnect_publisher(
     State(ControlApi { control, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: ControlRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Result<StatusCode, Error> {
-    request.check_body_is_empty()?;
-    control.disconnect_publisher(&request.target(stream, false)?.stream).await?;
+    let query = StrictQuery::of(&request.parts)?;
+    check_body_is_empty(&request.fields)?;
+    control.disconnect_publisher(&query.target(stream, false)?.stream).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn disconnect_viewers(
     State(ControlApi { control, inspector, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: ControlRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Result<StatusCode, Error> {
-    request.check_body_is_empty()?;
+    let query = StrictQuery::of(&request.parts)?;
+    check_body_is_empty(&request.fields)?;
     check_stream_name(stream.as_str())?;
 
-    if let Some(id) = request.parameter("id") {
-        if request.query.len() > 1 {
+    if let Some(id) = query.parameter("id") {
+        if query.0.len() > 1 {
             return Err(Error::Malformed("the query may have one viewer, one address or one id"));
         }
         let id =
@@ -142,7 +183,7 @@ async fn disconnect_viewers(
         return Ok(StatusCode::NO_CONTENT);
     }
 
-    let command = match request.viewer()? {
+    let command = match query.viewer()? {
         None => StreamBanCommand::DisconnectAudience(stream),
         viewer => StreamBanCommand::Disconnect(Target { stream, viewer }),
     };
@@ -172,13 +213,14 @@ async fn disconnect_one(
 async fn ban<const IS_FOR_VIEWER: bool>(
     State(ControlApi { api, control, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: ControlRequest,
+    request: ApiRequest<ApiCaller, Json<StreamBanSpec>>,
 ) -> Result<Json<StreamBan>, Error> {
-    let target = request.target(stream, IS_FOR_VIEWER)?;
-    let terms = request.terms()?;
-    if IS_FOR_VIEWER && terms.covers_recordings.is_some() {
+    let target = StrictQuery::of(&request.parts)?.target(stream, IS_FOR_VIEWER)?;
+    let StreamBanSpec { until, reason, covers_recordings } = StreamBanSpec::read(request.fields)?;
+    if IS_FOR_VIEWER && covers_recordings.is_some() {
         return Err(Error::field("coversRecordings", "a viewer's ban always does"));
     }
+    let terms = BanTerms { until: until.map(LogTime), reason, covers_recordings };
     let ban = control.ban_or_amend(target, terms).await?;
     Ok(Json(api.log.read(move |rows| StreamBan::read(rows, ban)).await?))
 }
@@ -186,9 +228,10 @@ async fn ban<const IS_FOR_VIEWER: bool>(
 async fn show<const IS_FOR_VIEWER: bool>(
     State(ControlApi { api, control, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: ControlRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Result<Json<StreamBan>, Error> {
-    let ban = control.find(request.target(stream, IS_FOR_VIEWER)?).await?;
+    let query = StrictQuery::of(&request.parts)?;
+    let ban = control.find(query.target(stream, IS_FOR_VIEWER)?).await?;
     let ban = ban.ok_or_else(stream_bans::not_banned)?;
     Ok(Json(api.log.read(move |rows| StreamBan::read(rows, ban)).await?))
 }
@@ -196,21 +239,23 @@ async fn show<const IS_FOR_VIEWER: bool>(
 async fn lift<const IS_FOR_VIEWER: bool>(
     State(ControlApi { control, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: ControlRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Result<Json<StreamBan>, Error> {
-    request.check_body_is_empty()?;
-    Ok(Json(control.lift(request.target(stream, IS_FOR_VIEWER)?).await?.into()))
+    let query = StrictQuery::of(&request.parts)?;
+    check_body_is_empty(&request.fields)?;
+    Ok(Json(control.lift(query.target(stream, IS_FOR_VIEWER)?).await?.into()))
 }
 
 async fn list(
     State(ControlApi { api, .. }): State<ControlApi>,
-    request: ControlRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Result<Json<StreamBanList>, Error> {
-    request.check_query(LIST_QUERY)?;
-    let stream = request.parameter("stream").map(StreamName::from);
-    let from = decode_cursor(request.parameter("cursor").unwrap_or_default());
+    let query = StrictQuery::of(&request.parts)?;
+    query.check(LIST_QUERY)?;
+    let stream = query.parameter("stream").map(StreamName::from);
+    let from = decode_cursor(query.parameter("cursor").unwrap_or_default());
     let from = from.ok_or_else(|| Error::field("cursor", "is not the next of a page"))?;
-    let limit = request.parameter("limit").map_or(Some(PAGE_USUAL), |text| text.parse().ok());
+    let limit = query.parameter("limit").map_or(Some(PAGE_USUAL), |text| text.parse().ok());
     let limit = limit.filter(|limit| (1..=PAGE_MAX).contains(limit));
     let limit = limit.ok_or_else(|| Error::field("limit", format!("must be 1 to {PAGE_MAX}")))?;
 
@@ -224,42 +269,29 @@ async fn list(
     Ok(Json(list.await?))
 }
 
-impl FromRequest<ControlApi> for ControlRequest {
-    type Rejection = Error;
-
-    async fn from_request(request: Request, state: &ControlApi) -> Result<Self, Error> {
-        let (parts, fields, _) = object(request).await?;
-        admit(&state.api, &parts)?.require_record_all()?;
-
+impl StrictQuery {
+    fn of(parts: &Parts) -> Result<Self, Error> {
         let mut query = pairs(parts.uri.query())?;
         query.retain(|(name, _)| name != "access_token");
-        Ok(Self { query, fields })
+        Ok(Self(query))
     }
-}
 
-impl ControlRequest {
     fn parameter(&self, name: &str) -> Option<&str> {
-        self.query.iter().find(|(own, _)| own == name).map(|(_, value)| value.as_str())
+        self.0.iter().find(|(own, _)| own == name).map(|(_, value)| value.as_str())
     }
 
     /// Unknown parameters are refused: a misspelt selection would disconnect everybody.
-    fn check_query(&self, known: &[&str]) -> Result<(), Error> {
-        match self.query.iter().find(|(name, _)| !known.contains(&name.as_str())) {
+    fn check(&self, known: &[&str]) -> Result<(), Error> {
+        match self.0.iter().find(|(name, _)| !known.contains(&name.as_str())) {
             Some((name, _)) => Err(unknown(name, "there is no such parameter")),
             None => Ok(()),
         }
     }
 
-    /// For the same reason, a selection in the body is refused.
-    fn check_body_is_empty(&self) -> Result<(), Error> {
-        let first = self.fields.keys().next();
-        first.map_or(Ok(()), |name| Err(unknown(name, "this request takes no body")))
-    }
-
     fn target(&self, stream: StreamName, is_for_viewer: bool) -> Result<Target, Error> {
         check_stream_name(stream.as_str())?;
         if !is_for_viewer {
-            self.check_query(&[])?;
+            self.check(&[])?;
             return Ok(Target::stream(stream));
         }
 
@@ -269,30 +301,36 @@ impl ControlRequest {
 
     /// The viewers that the query selects; `None`: it selects none.
     fn viewer(&self) -> Result<Option<Viewer>, Error> {
-        self.check_query(VIEWER_QUERY)?;
-        match self.query.as_slice() {
+        self.check(VIEWER_QUERY)?;
+        match self.0.as_slice() {
             [] => Ok(None),
             [(name, label)] if name == "viewer" => Ok(Some(Viewer::Label(label.clone()))),
             [(_, address)] => Ok(Some(Viewer::Address(subscriber(address)?.to_string()))),
             _ => Err(Error::Malformed("the query may have one viewer or one address")),
         }
     }
+}
 
-    fn terms(self) -> Result<BanTerms, Error> {
-        let mut until = None;
-        let mut reason = None;
-        let mut covers_recordings = None;
-        for (name, value) in self.fields {
+/// A selection in the body is refused, like a misspelt one in the query.
+fn check_body_is_empty(fields: &Map<String, Value>) -> Result<(), Error> {
+    let first = fields.keys().next();
+    first.map_or(Ok(()), |name| Err(unknown(name, "this request takes no body")))
+}
+
+impl StreamBanSpec {
+    fn read(fields: Map<String, Value>) -> Result<Self, Error> {
+        let mut spec = Self::default();
+        for (name, value) in fields {
             match (name.as_str(), value) {
                 ("until" | "reason" | "coversRecordings", Value::Null) => {}
                 ("until", value) => {
                     let ms = value.as_u64().or_else(|| value.as_str()?.parse().ok());
                     let wrong = || Error::field("until", "must be milliseconds since 1970");
-                    until = Some(LogTime(ms.filter(|ms| *ms <= UNTIL_MAX).ok_or_else(wrong)?));
+                    spec.until = Some(ms.filter(|ms| *ms <= UNTIL_MAX).ok_or_else(wrong)?);
                 }
-                ("reason", Value::String(text)) => reason = Some(text),
+                ("reason", Value::String(text)) => spec.reason = Some(text),
                 ("reason", _) => return Err(Error::field("reason", "must be a text")),
-                ("coversRecordings", Value::Bool(covers)) => covers_recordings = Some(covers),
+                ("coversRecordings", Value::Bool(covers)) => spec.covers_recordings = Some(covers),
                 ("coversRecordings", _) => {
                     return Err(Error::field(&name, "must be true or false"));
                 }
@@ -302,7 +340,7 @@ impl ControlRequest {
                 }
             }
         }
-        Ok(BanTerms { until, reason, covers_recordings })
+        Ok(spec)
     }
 }
 
@@ -344,41 +382,4 @@ fn encode_cursor(key: &[u8]) -> String {
 fn decode_cursor(text: &str) -> Option<Vec<u8>> {
     let byte = |at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
     (0..text.len()).step_by(2).map(byte).collect()
-}
-
-fn schemas() -> Map<String, Value> {
-    let text = |description: &str| json!({ "type": "string", "description": description });
-    let time = |description: &str| json!({ "type": "integer", "description": description });
-    let reason = text("A note of at most 2048 bytes, which clients do not see.");
-    let covers_recordings = json!({
-        "type": "boolean",
-        "description": "For a stream's ban: whether its viewers lose its recorded past too.",
-    });
-
-    let spec = json!({
-        "until": time("The end, in milliseconds since 1970. The default is in seven days."),
-        "reason": reason,
-        "coversRecordings": covers_recordings,
-    });
-    let ban = json!({
-        "stream": text("The stream's name."),
-        "viewer": text("The label of the viewers who may not play it."),
-        "address": text("The IPv4 address or IPv6 network of the viewers who may not play it."),
-        "reason": reason,
-        "createdAt": time("The beginning, in milliseconds since 1970."),
-        "until": time("The end, in milliseconds since 1970."),
-        "coversRecordings": covers_recordings,
-    });
-    let list = json!({
-        "bans": { "type": "array", "items": { "$ref": "#/components/schemas/StreamBan" } },
-        "next": text("The cursor of the next page, if there is one."),
-    });
-
-    let schema = |(name, properties): (&str, Value)| {
-        (name.to_owned(), json!({ "type": "object", "properties": properties }))
-    };
-    [("StreamBanSpec", spec), ("StreamBan", ban), ("StreamBanList", list)]
-        .into_iter()
-        .map(schema)
-        .collect()
 }

@@ -2,23 +2,31 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use axum::{Json, extract::State, http::request::Parts};
+use axum::{
+    Json,
+    extract::{FromRef, State},
+};
 use futures_util::future::join_all;
 use live_edge::{EdgeServer, wire::EdgeStatus};
 use mesh::{Channel, LinkError, Mesh, NodeStream};
 use platform_http::{
     ApiState, Error,
-    rest::{Endpoints, Operation, admit},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Unread},
 };
 use proto::id::NodeId;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Map, Value, json};
 use tokio::time::timeout;
+
+use crate::request::optional_fields;
 
 /// Its messages carry the counts of viewers, and its streams these questions.
 const CHANNEL: Channel = Channel::Viewers;
 /// A node that takes longer is listed as unreached.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(2);
+
+const LIST: Endpoint<ApiCaller> =
+    Endpoint::get("/v1/edges", ApiCaller::RECORD_ALL, "Lists the edges that serve live streams.");
 
 #[derive(Clone)]
 struct EdgesApi {
@@ -27,25 +35,43 @@ struct EdgesApi {
     server: EdgeServer,
 }
 
-#[derive(Serialize)]
+impl FromRef<EdgesApi> for ApiState {
+    fn from_ref(state: &EdgesApi) -> Self {
+        state.api.clone()
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(transform = optional_fields)]
 struct EdgeList {
     edges: Vec<Edge>,
+    /// The nodes that did not answer. Their edges are missing.
     unreached_nodes: Vec<u16>,
 }
 
-/// An edge as the API shows it.
-#[derive(Serialize)]
+/// A server that passes streams on to viewers.
+#[derive(Serialize, JsonSchema)]
+#[schemars(transform = optional_fields)]
 struct Edge {
+    /// Names the edge until it restarts.
     id: String,
+    /// Its edge.name.
     name: String,
+    /// The version of its program.
     version: String,
+    /// The node at which its chain ends.
     node: u16,
+    /// The id of the edge above it, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     upstream: Option<String>,
+    /// Its place in its chain, from 1.
     tier: usize,
+    /// Whether it is about to stop.
     draining: bool,
+    /// The streams that it pulls or has viewers of.
     streams: usize,
+    /// Its own viewers.
     viewers: usize,
 }
 
@@ -54,22 +80,22 @@ struct Edge {
 pub fn endpoints(api: &ApiState, mesh: &Mesh, server: &EdgeServer) -> Endpoints<()> {
     let mut questions = mesh.incoming_streams(CHANNEL);
     let answering = server.clone();
-    tokio::spawn(async move {
+    spawn::task(async move {
         while let Some((_, line)) = questions.recv().await {
-            tokio::spawn(answer(line, answering.clone()));
+            spawn::task(answer(line, answering.clone()));
         }
     });
 
-    let summary = "Lists the edges that serve live streams.";
     Endpoints::default()
-        .route(Operation::new(("GET", "/v1/edges"), None, "EdgeList", summary), list)
-        .with_schemas(schemas)
+        .serve(LIST, list)
         .with_state(EdgesApi { api: api.clone(), mesh: mesh.clone(), server: server.clone() })
+        .merge(EdgeServer::descriptions())
 }
 
-async fn list(State(state): State<EdgesApi>, parts: Parts) -> Result<Json<EdgeList>, Error> {
-    admit(&state.api, &parts)?.require_record_all()?;
-
+async fn list(
+    State(state): State<EdgesApi>,
+    _: ApiRequest<ApiCaller, Unread>,
+) -> Result<Json<EdgeList>, Error> {
     let nodes = state.api.log.members();
     let answers = join_all(nodes.iter().map(|node| state.edges_behind(*node))).await;
 
@@ -120,30 +146,4 @@ impl Edge {
             viewers: status.viewers,
         }
     }
-}
-
-fn schemas() -> Map<String, Value> {
-    let field = |kind: &str, text: &str| json!({ "type": kind, "description": text });
-    let edge = json!({
-        "id": field("string", "Names the edge until it restarts."),
-        "name": field("string", "Its edge.name."),
-        "version": field("string", "The version of its program."),
-        "node": field("integer", "The node at which its chain ends."),
-        "upstream": field("string", "The id of the edge above it, if there is one."),
-        "tier": field("integer", "Its place in its chain, from 1."),
-        "draining": field("boolean", "Whether it is about to stop."),
-        "streams": field("integer", "The streams that it pulls or has viewers of."),
-        "viewers": field("integer", "Its own viewers."),
-    });
-    let list = json!({
-        "edges": { "type": "array", "items": { "$ref": "#/components/schemas/Edge" } },
-        "unreachedNodes": {
-            "type": "array",
-            "items": { "type": "integer" },
-            "description": "The nodes that did not answer. Their edges are missing.",
-        },
-    });
-
-    let object = |properties: Value| json!({ "type": "object", "properties": properties });
-    Map::from_iter([("Edge".to_owned(), object(edge)), ("EdgeList".to_owned(), object(list))])
 }

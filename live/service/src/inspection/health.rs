@@ -2,43 +2,124 @@
 
 use std::time::Duration;
 
-use axum::{Json, extract::State, http::request::Parts};
+use axum::{Json, extract::State};
 use live_core::{failover::Input, srt::SrtHealth};
 use live_origin::registry::PublisherHealth;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters, admit},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
 use proto::{
     error::{ErrorCode, NodeError},
     id::{NodeId, StreamName},
 };
-use serde_json::{Map, Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 use state_streams::forwarding::{TargetState, TargetStatus};
 
 use super::{InspectionApi, Inspector, OriginHealth};
 use crate::{
     node_questions::{ANSWERS_WITHIN, Question},
-    request::check_stream_name,
+    request::{check_stream_name, optional_fields},
 };
 
-const SHOW: Operation = Operation::new(
-    ("GET", "/v1/streams/{stream}/health"),
-    None,
-    "StreamHealth",
-    "Returns the bit rate, frame rate and key frame interval of a live stream, and the loss and round trip of SRT. Needs roomRecord without a room.",
-);
+const SHOW: Endpoint<ApiCaller> = Endpoint::get("/v1/streams/{stream}/health", ApiCaller::RECORD_ALL, "Returns the bit rate, frame rate and key frame interval of a live stream, and the loss and round trip of SRT.").errors(&[ErrorCode::StreamNotFound, ErrorCode::StreamNotReady]);
 
-pub(super) fn endpoints(endpoints: Endpoints<InspectionApi>) -> Endpoints<InspectionApi> {
-    endpoints.route(SHOW, show).with_schemas(schemas)
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(transform = optional_fields)]
+struct StreamHealth {
+    /// The stream's name.
+    #[schemars(with = "String")]
+    stream: StreamName,
+    #[serde(flatten)]
+    publisher: StreamPublisherHealth,
+    /// What a failover has on air: primary, backup or slate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on_air: Option<&'static str>,
+    /// The connected encoders of a failover.
+    encoders: Vec<StreamEncoderHealth>,
+    /// Whether a request, a rule or an answer has it recorded.
+    recording: bool,
+    /// Where those have it forwarded to.
+    targets: Vec<StreamTargetHealth>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(transform = optional_fields)]
+struct StreamEncoderHealth {
+    /// primary or backup.
+    input: &'static str,
+    #[serde(flatten)]
+    publisher: StreamPublisherHealth,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(transform = optional_fields)]
+struct StreamPublisherHealth {
+    /// The node that it is published to.
+    node: u16,
+    /// Bits a second that arrived in the last 10 s.
+    video_bitrate: u64,
+    /// The same for audio.
+    audio_bitrate: u64,
+    /// Video frames a second that arrived in the last 10 s.
+    frame_rate: f64,
+    /// Between the last two key frames, or since the last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key_frame_interval_ms: Option<u64>,
+    /// The time since the last frame.
+    silent_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "StreamSrtHealth")]
+    srt: Option<StreamSrtHealth>,
+    /// Why media is lost on that node.
+    faults: Vec<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(transform = optional_fields)]
+struct StreamSrtHealth {
+    /// The smoothed round-trip time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    round_trip_ms: Option<f64>,
+    /// How long packets are held for their repair.
+    latency_ms: u64,
+    /// Packets of the last 10 s that were asked for again.
+    missed_percent: f64,
+    /// Packets of the last 10 s that were given up.
+    lost_percent: f64,
+    /// Packets delivered since the connection began.
+    packets: u64,
+    /// Packets asked for again since then.
+    packets_missed: u64,
+    /// Packets given up since then.
+    packets_lost: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(transform = optional_fields)]
+struct StreamTargetHealth {
+    /// Without its stream key.
+    url: String,
+    /// connecting, live or failed.
+    state: &'static str,
+    /// Why it has failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fault: Option<String>,
+}
+
+pub(super) fn endpoints() -> Endpoints<InspectionApi> {
+    Endpoints::default().serve(SHOW, show)
 }
 
 async fn show(
-    State(InspectionApi { api, inspector }): State<InspectionApi>,
+    State(InspectionApi { inspector, .. }): State<InspectionApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    parts: Parts,
-) -> Result<Json<Value>, Error> {
-    admit(&api, &parts)?.require_record_all()?;
+    _: ApiRequest<ApiCaller, Unread>,
+) -> Result<Json<StreamHealth>, Error> {
     check_stream_name(stream.as_str())?;
 
     let of_input = |input: Input| inspector.health(input.of_stream(stream.as_str()));
@@ -52,16 +133,17 @@ async fn show(
     // An encoder whose node does not answer is left out, as one that is not connected.
     let encoders = Input::ALL.into_iter().zip([primary, backup]).filter_map(|(input, found)| {
         let (node, health) = found.ok()?;
-        Some(object(publisher_json(node, &health.publisher), json!({ "input": input.name() })))
+        let publisher = StreamPublisherHealth::new(node, health.publisher);
+        Some(StreamEncoderHealth { input: input.name(), publisher })
     });
-    let of_stream = json!({
-        "stream": stream,
-        "onAir": health.on_air.map(|source| source.name()),
-        "encoders": encoders.collect::<Vec<_>>(),
-        "recording": health.is_recorded,
-        "targets": health.targets.iter().map(target_json).collect::<Vec<_>>(),
-    });
-    Ok(Json(object(publisher_json(node, &health.publisher), of_stream)))
+    Ok(Json(StreamHealth {
+        stream,
+        publisher: StreamPublisherHealth::new(node, health.publisher),
+        on_air: health.on_air.map(|source| source.name()),
+        encoders: encoders.collect(),
+        recording: health.is_recorded,
+        targets: health.targets.into_iter().map(StreamTargetHealth::new).collect(),
+    }))
 }
 
 impl Inspector {
@@ -83,47 +165,44 @@ impl Inspector {
     }
 }
 
-fn publisher_json(node: NodeId, PublisherHealth { rates, srt, faults }: &PublisherHealth) -> Value {
-    json!({
-        "node": node.0,
-        "videoBitrate": rates.video_bps,
-        "audioBitrate": rates.audio_bps,
-        "frameRate": rounded(rates.frame_rate),
-        "keyFrameIntervalMs": rates.key_frame_interval.map(whole_ms),
-        "silentMs": whole_ms(rates.silent_for),
-        "srt": srt.as_ref().map(srt_json),
-        "faults": faults,
-    })
+impl StreamPublisherHealth {
+    fn new(node: NodeId, PublisherHealth { rates, srt, faults }: PublisherHealth) -> Self {
+        Self {
+            node: node.0,
+            video_bitrate: rates.video_bps,
+            audio_bitrate: rates.audio_bps,
+            frame_rate: rounded(rates.frame_rate),
+            key_frame_interval_ms: rates.key_frame_interval.map(whole_ms),
+            silent_ms: whole_ms(rates.silent_for),
+            srt: srt.as_ref().map(StreamSrtHealth::new),
+            faults,
+        }
+    }
 }
 
-fn srt_json(health: &SrtHealth) -> Value {
-    let recent = json!({
-        "roundTripMs": health.round_trip.map(|time| rounded(time.as_secs_f64() * 1_000.0)),
-        "latencyMs": whole_ms(health.latency),
-        "missedPercent": rounded(health.missed_share * 100.0),
-        "lostPercent": rounded(health.lost_share * 100.0),
-    });
-    let totals = json!({
-        "packets": health.delivered,
-        "packetsMissed": health.missed,
-        "packetsLost": health.lost,
-    });
-    object(recent, totals)
+impl StreamSrtHealth {
+    fn new(health: &SrtHealth) -> Self {
+        Self {
+            round_trip_ms: health.round_trip.map(|time| rounded(time.as_secs_f64() * 1_000.0)),
+            latency_ms: whole_ms(health.latency),
+            missed_percent: rounded(health.missed_share * 100.0),
+            lost_percent: rounded(health.lost_share * 100.0),
+            packets: health.delivered,
+            packets_missed: health.missed,
+            packets_lost: health.lost,
+        }
+    }
 }
 
-fn target_json((url, status): &(String, TargetStatus)) -> Value {
-    let state = match &status.state {
-        TargetState::Connecting => json!({ "state": "connecting" }),
-        TargetState::Live => json!({ "state": "live" }),
-        TargetState::Failed { reason } => json!({ "state": "failed", "fault": reason }),
-    };
-    object(json!({ "url": url }), state)
-}
-
-/// The fields of two objects, without the absent ones.
-fn object(one: Value, other: Value) -> Value {
-    let fields = |value| if let Value::Object(fields) = value { fields } else { Map::new() };
-    fields(one).into_iter().chain(fields(other)).filter(|(_, value)| !value.is_null()).collect()
+impl StreamTargetHealth {
+    fn new((url, status): (String, TargetStatus)) -> Self {
+        let (state, fault) = match status.state {
+            TargetState::Connecting => ("connecting", None),
+            TargetState::Live => ("live", None),
+            TargetState::Failed { reason } => ("failed", Some(reason)),
+        };
+        Self { url, state, fault }
+    }
 }
 
 fn whole_ms(time: Duration) -> u64 {
@@ -132,54 +211,4 @@ fn whole_ms(time: Duration) -> u64 {
 
 fn rounded(number: f64) -> f64 {
     (number * 100.0).round() / 100.0
-}
-
-fn schemas() -> Map<String, Value> {
-    let field = |kind: &str, text: &str| json!({ "type": kind, "description": text });
-    let named = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
-    let list = |items: Value, text: &str| object(field("array", text), json!({ "items": items }));
-
-    let srt = json!({
-        "roundTripMs": field("number", "The smoothed round-trip time."),
-        "latencyMs": field("integer", "How long packets are held for their repair."),
-        "missedPercent": field("number", "Packets of the last 10 s that were asked for again."),
-        "lostPercent": field("number", "Packets of the last 10 s that were given up."),
-        "packets": field("integer", "Packets delivered since the connection began."),
-        "packetsMissed": field("integer", "Packets asked for again since then."),
-        "packetsLost": field("integer", "Packets given up since then."),
-    });
-    let publisher = json!({
-        "node": field("integer", "The node that it is published to."),
-        "videoBitrate": field("integer", "Bits a second that arrived in the last 10 s."),
-        "audioBitrate": field("integer", "The same for audio."),
-        "frameRate": field("number", "Video frames a second that arrived in the last 10 s."),
-        "keyFrameIntervalMs": field("integer", "Between the last two key frames, or since the last."),
-        "silentMs": field("integer", "The time since the last frame."),
-        "srt": named("StreamSrtHealth"),
-        "faults": list(json!({ "type": "string" }), "Why media is lost on that node."),
-    });
-    let encoder = json!({ "input": field("string", "primary or backup.") });
-    let target = json!({
-        "url": field("string", "Without its stream key."),
-        "state": field("string", "connecting, live or failed."),
-        "fault": field("string", "Why it has failed."),
-    });
-    let stream = json!({
-        "stream": field("string", "The stream's name."),
-        "onAir": field("string", "What a failover has on air: primary, backup or slate."),
-        "encoders": list(named("StreamEncoderHealth"), "The connected encoders of a failover."),
-        "recording": field("boolean", "Whether a request, a rule or an answer has it recorded."),
-        "targets": list(named("StreamTargetHealth"), "Where those have it forwarded to."),
-    });
-
-    let schemas = [
-        ("StreamHealth", object(publisher.clone(), stream)),
-        ("StreamEncoderHealth", object(publisher, encoder)),
-        ("StreamSrtHealth", srt),
-        ("StreamTargetHealth", target),
-    ];
-    let schema = |(name, properties): (&str, Value)| {
-        (name.to_owned(), json!({ "type": "object", "properties": properties }))
-    };
-    schemas.into_iter().map(schema).collect()
 }

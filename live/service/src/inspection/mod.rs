@@ -9,6 +9,7 @@ mod viewers;
 
 use std::sync::Arc;
 
+use axum::extract::FromRef;
 use futures_util::future::join_all;
 use live_core::failover::Source;
 use live_edge::{EDGES_ANSWER_WITHIN, EdgeServer, wire::InquiryAnswer};
@@ -54,6 +55,12 @@ struct InspectionApi {
     inspector: Inspector,
 }
 
+impl FromRef<InspectionApi> for ApiState {
+    fn from_ref(state: &InspectionApi) -> Self {
+        state.api.clone()
+    }
+}
+
 impl Inspector {
     /// Answers the other nodes from now on.
     pub(crate) fn start(
@@ -67,9 +74,9 @@ impl Inspector {
         let recordings = Arc::clone(recordings);
         let inspector = Self { log: log.clone(), nodes, edges, recordings, forwarder };
         let answering = inspector.clone();
-        tokio::spawn(async move {
+        spawn::task(async move {
             while let Some((_, line)) = questions.recv().await {
-                tokio::spawn(answering.clone().answer(line));
+                spawn::task(answering.clone().answer(line));
             }
         });
         inspector
@@ -78,7 +85,7 @@ impl Inspector {
     /// The endpoints that only read.
     pub(crate) fn endpoints(&self, api: &ApiState) -> Endpoints<()> {
         let state = InspectionApi { api: api.clone(), inspector: self.clone() };
-        viewers::endpoints(health::endpoints(Endpoints::default())).with_state(state)
+        viewers::endpoints().merge(health::endpoints()).with_state(state)
     }
 
     /// The answer of each member for itself and its edges; `None`: it has given none.

@@ -1,55 +1,64 @@
 //! `GET /v1/streams/{stream}/viewers`, and a viewer as the API and webhooks show it.
 
-use axum::{Json, extract::State, http::request::Parts};
+use axum::{Json, extract::State};
 use live_origin::registry::{ListedViewer, ViewerId, ViewerInquiry};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters, admit, pairs},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
+    rest::pairs,
 };
 use proto::id::{NodeId, StreamName};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Map, Value, json};
 
 use super::InspectionApi;
-use crate::request::{check_stream_name, subscriber, unknown};
+use crate::request::{check_stream_name, optional_fields, subscriber, unknown};
 
 /// Viewers in a page, unless `limit` says otherwise, and the most that it may say.
 const PAGE_USUAL: usize = 100;
 const PAGE_MAX: usize = 1_000;
 const ID_PREFIX: &str = "VW_";
 
-const LIST: Operation = Operation {
-    query: &["viewer", "address", "cursor", "limit"],
-    ..Operation::new(
-        ("GET", "/v1/streams/{stream}/viewers"),
-        None,
-        "StreamViewerList",
-        "Lists who watches a stream, on all nodes and edges. Needs roomRecord without a room.",
-    )
-};
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/streams/{stream}/viewers",
+    ApiCaller::RECORD_ALL,
+    "Lists who watches a stream, on all nodes and edges.",
+)
+.query(&["viewer", "address", "cursor", "limit"]);
 
 /// A viewer as the API and webhooks show it.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StreamViewer", transform = optional_fields)]
 pub(crate) struct ViewerJson {
+    /// Names one connection, or one HLS player.
     id: String,
+    /// rtmp, rtmps, flv, hls or whep.
     protocol: String,
+    /// The label that the back end gave it.
     #[serde(skip_serializing_if = "Option::is_none")]
     viewer: Option<String>,
+    /// Its IPv4 address or IPv6 network.
     #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<String>,
+    /// The node that serves it, or at which its edge's chain ends.
     node: u16,
+    /// The name of the edge that serves it.
     #[serde(skip_serializing_if = "Option::is_none")]
     edge: Option<String>,
+    /// When it began, in milliseconds since 1970.
     started_at: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "StreamViewerList", transform = optional_fields)]
 struct ViewerList {
     viewers: Vec<ViewerJson>,
+    /// The cursor of the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
+    /// The nodes that did not answer, or one of whose edges did not.
     unreached_nodes: Vec<u16>,
 }
 
@@ -73,18 +82,17 @@ pub(crate) fn parse_viewer_id(text: &str) -> Option<u64> {
     u64::from_str_radix(text.strip_prefix(ID_PREFIX)?, 16).ok()
 }
 
-pub(super) fn endpoints(endpoints: Endpoints<InspectionApi>) -> Endpoints<InspectionApi> {
-    endpoints.route(LIST, list).with_schemas(schemas)
+pub(super) fn endpoints() -> Endpoints<InspectionApi> {
+    Endpoints::default().serve(LIST, list)
 }
 
 async fn list(
-    State(InspectionApi { api, inspector }): State<InspectionApi>,
+    State(InspectionApi { inspector, .. }): State<InspectionApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    parts: Parts,
+    request: ApiRequest<ApiCaller, Unread>,
 ) -> Result<Json<ViewerList>, Error> {
-    admit(&api, &parts)?.require_record_all()?;
     check_stream_name(stream.as_str())?;
-    let Selection { only, from, limit } = Selection::read(parts.uri.query())?;
+    let Selection { only, from, limit } = Selection::read(request.parts.uri.query())?;
 
     // One more shows whether there is a next page.
     let inquiry = ViewerInquiry::List { stream, only, from, limit: limit + 1 };
@@ -139,30 +147,4 @@ impl Selection {
         }
         Ok(selection)
     }
-}
-
-fn schemas() -> Map<String, Value> {
-    let field = |kind: &str, text: &str| json!({ "type": kind, "description": text });
-    let viewer = json!({
-        "id": field("string", "Names one connection, or one HLS player."),
-        "protocol": field("string", "rtmp, rtmps, flv, hls or whep."),
-        "viewer": field("string", "The label that the back end gave it."),
-        "address": field("string", "Its IPv4 address or IPv6 network."),
-        "node": field("integer", "The node that serves it, or at which its edge's chain ends."),
-        "edge": field("string", "The name of the edge that serves it."),
-        "startedAt": field("integer", "When it began, in milliseconds since 1970."),
-    });
-    let list = json!({
-        "viewers": { "type": "array", "items": { "$ref": "#/components/schemas/StreamViewer" } },
-        "next": field("string", "The cursor of the next page, if there is one."),
-        "unreachedNodes": {
-            "type": "array",
-            "items": { "type": "integer" },
-            "description": "The nodes that did not answer, or one of whose edges did not.",
-        },
-    });
-
-    let object = |properties: Value| json!({ "type": "object", "properties": properties });
-    let schemas = [("StreamViewer", object(viewer)), ("StreamViewerList", object(list))];
-    schemas.into_iter().map(|(name, schema)| (name.to_owned(), schema)).collect()
 }

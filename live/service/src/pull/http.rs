@@ -1,23 +1,41 @@
 //! HTTP endpoints for stream pulls, authorized like those for recordings.
 
 use axum::{
-    Router,
-    extract::{FromRef, Path, State},
+    extract::{FromRef, FromRequest as _, Path, State, rejection::PathRejection},
     http::StatusCode,
-    routing::{delete, post},
 };
 use bytes::Bytes;
-use platform_http::{Authenticator, Caller, Error};
+use platform_http::{
+    Authenticator, Caller, Error,
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, Right, Unread},
+};
 use proto::error::{ErrorCode, Retry};
 use rooms_signal::node_api::NodeError;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Pulls, StartResult};
-use crate::request::{check_stream_name, read_body};
+use crate::request::{Refusal, check_stream_name, read_body};
 
-/// A pull request body.
-#[derive(Debug, Deserialize)]
+/// A path or a body that cannot be read is refused before the right.
+const BACK_END: Right<Caller> =
+    Right::new("a token", |_: &Caller, _| Ok(())).and_in_handler("roomRecord for all rooms");
+
+const BEGIN: Endpoint<Caller> = Endpoint::post(
+    "/v1/streams",
+    BACK_END,
+    "Pulls a stream from another server. The answer is 201, or 200 if that pull exists.",
+)
+.accepts(Content::json::<PullSpec>())
+.errors(&[ErrorCode::StreamBusy]);
+const END: Endpoint<Caller> =
+    Endpoint::delete("/v1/streams/{stream}", BACK_END, "Ends the pull of a stream.")
+        .errors(&[ErrorCode::NotFound]);
+
+/// A stream to pull from another server.
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "StreamPullSpec")]
 struct PullSpec {
     /// The local stream name.
     stream: String,
@@ -38,18 +56,16 @@ impl FromRef<Api> for Authenticator {
 }
 
 /// `POST /v1/streams` and `DELETE /v1/streams/{stream}`; the gateway serves the listing.
-pub(crate) fn router(pulls: Pulls, auth: Authenticator) -> Router {
-    Router::new()
-        .route("/v1/streams", post(begin))
-        .route("/v1/streams/{stream}", delete(end))
-        .with_state(Api { pulls, auth })
+pub(crate) fn endpoints(pulls: Pulls, auth: Authenticator) -> Endpoints<()> {
+    Endpoints::default().serve(BEGIN, begin).serve(END, end).with_state(Api { pulls, auth })
 }
 
 async fn begin(
     State(Api { pulls, .. }): State<Api>,
-    caller: Caller,
-    body: Bytes,
-) -> Result<StatusCode, Error> {
+    request: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let caller = request.caller.clone();
+    let body = Bytes::from_request(request.into_http(), &()).await?;
     caller.require_record_all()?;
     let PullSpec { stream, source } = read_body(&body)?;
     check_stream_name(&stream)?;
@@ -61,16 +77,17 @@ async fn begin(
             let message =
                 "the stream is pulled from another source: stop that pull first".to_owned();
             let (code, retry) = (ErrorCode::StreamBusy, Retry::Never);
-            Err(NodeError { code, message, retry }.into())
+            Err(Error::from(NodeError { code, message, retry }).into())
         }
     }
 }
 
 async fn end(
     State(Api { pulls, .. }): State<Api>,
-    caller: Caller,
-    Path(stream): Path<String>,
-) -> Result<StatusCode, Error> {
-    caller.require_record_all()?;
-    if pulls.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
+    stream: Result<Path<String>, PathRejection>,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let Path(stream) = stream?;
+    request.caller.require_record_all()?;
+    if pulls.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
 }

@@ -24,7 +24,7 @@ use proto::id::{NodeId, StreamName};
 use rooms_signal::streams::Pull;
 use state_machine::jobs::{self, Job, JobPolicy};
 
-pub(crate) use self::http::router;
+pub(crate) use self::http::endpoints;
 pub use self::source::{PullError, PullReader, PullUrl};
 use self::{
     seal::SealingKeys,

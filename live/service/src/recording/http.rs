@@ -1,38 +1,94 @@
-//! HTTP endpoints for recordings on request and joins. Requests are authorized before they get
-//! here.
+//! The endpoints of recordings on request, of their finished files, and of joins.
 
 use std::sync::Arc;
 
 use axum::{
-    Json, Router,
-    extract::{Path, State},
-    http::StatusCode,
-    response::ErrorResponse,
-    routing::{delete, get, put},
+    Json,
+    extract::{
+        FromRef, FromRequest as _, Path, Query, State,
+        rejection::{PathRejection, QueryRejection},
+    },
+    http::{StatusCode, request::Parts},
+    response::Response,
 };
 use bytes::Bytes;
 use live_core::record::is_name;
 use live_origin::{
     Error as FileError,
-    record::{FileJson, Recordings},
+    record::{FileJson, ListQuery, PageJson, Recordings},
 };
-use platform_http::Error;
-use proto::error::ErrorCode;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use platform_http::{
+    Authenticator, Caller, Error,
+    endpoint::{ApiRequest, Content, Created, Endpoint, Endpoints, OperationSpec, Unread},
+};
+use proto::{error::ErrorCode, id::StreamName};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 use super::{
     jobs::RecordingJobs,
-    joins::{JoinFault, Joins},
+    joins::{JoinFault, Joins, PendingJoin},
     spec::RecordingSpec,
 };
-use crate::request::{check_stream_name, read_body};
+use crate::request::{Refusal, check_stream_name, read_body};
 
 /// Most recordings that are joined into one.
 const JOINED_MAX: usize = 100;
 
-#[derive(Debug, Deserialize)]
+const OF_STREAM: &str = "/v1/streams/{stream}/recording";
+const FILE: &str = "/v1/recordings/{name}";
+const JOINS: &str = "/v1/recordings/join";
+
+const RUNNING: Endpoint<Caller> = Endpoint::get(
+    "/v1/recordings/running",
+    Caller::RECORD_ALL,
+    "Lists the streams that are recorded by a request, a rule or an answer.",
+);
+const START: Endpoint<Caller> = Endpoint::put(OF_STREAM, Caller::RECORD_ALL, "Records a stream whenever it is published. The answer is 201, or 200 if it is recorded already.").accepts(Content::json::<RecordingSpec>()).errors(&[ErrorCode::LiveDisabled]).amend(body_is_optional);
+const STOP: Endpoint<Caller> =
+    Endpoint::delete(OF_STREAM, Caller::RECORD_ALL, "Ends the recording of a stream.")
+        .errors(&[ErrorCode::NotFound]);
+const LIST: Endpoint<Caller> =
+    Endpoint::get("/v1/recordings", Caller::RECORD_ALL, "Lists the finished files, by name.")
+        .query(&["prefix", "after", "limit"]);
+const DOWNLOAD: Endpoint<Caller> =
+    Endpoint::get(FILE, Caller::RECORD_ALL, "Returns a recorded file. Takes Range.")
+        .errors(&[ErrorCode::NotFound, ErrorCode::FileLost]);
+const DELETE: Endpoint<Caller> =
+    Endpoint::delete(FILE, Caller::RECORD_ALL, "Deletes a recorded file.")
+        .errors(&[ErrorCode::NotFound]);
+const JOIN: Endpoint<Caller> =
+    Endpoint::post(JOINS, Caller::RECORD_ALL, "Joins recorded files into a new one.")
+        .accepts(Content::json::<Join>())
+        .errors(&[
+            ErrorCode::NotFound,
+            ErrorCode::FileLost,
+            ErrorCode::StorageFull,
+            ErrorCode::UnsupportedRequest,
+        ]);
+const PENDING_JOINS: Endpoint<Caller> =
+    Endpoint::get(JOINS, Caller::RECORD_ALL, "Lists the joins that have not finished.");
+const CANCEL_JOIN: Endpoint<Caller> =
+    Endpoint::delete("/v1/recordings/join/{id}", Caller::RECORD_ALL, "Cancels a join.")
+        .errors(&[ErrorCode::NotFound]);
+
+/// It is read after the right is checked.
+type Name = Result<Path<String>, PathRejection>;
+
+/// The state of the endpoints.
+#[derive(Clone)]
+pub(crate) struct RecordingApi {
+    pub(crate) recordings: Recordings,
+    pub(crate) jobs: Arc<RecordingJobs>,
+    pub(crate) joins: Joins,
+    pub(crate) authenticator: Authenticator,
+}
+
+/// Recorded files that are to become one.
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "RecordingJoinSpec")]
 struct Join {
     /// In the order in which they follow each other.
     recordings: Vec<String>,
@@ -40,50 +96,121 @@ struct Join {
     name: String,
 }
 
-/// The routes of the jobs, and those of finished files.
-pub(crate) fn router(recordings: &Recordings, jobs: Arc<RecordingJobs>, joins: Joins) -> Router {
-    Router::new()
-        .route("/v1/recordings/running", get(running))
-        .route("/v1/streams/{stream}/recording", put(start).delete(stop))
-        .with_state(jobs)
-        .route("/v1/recordings/join", get(pending_joins).post(join))
-        .route("/v1/recordings/join/{id}", delete(cancel_join))
-        .with_state(joins)
-        .merge(recordings.router())
+#[derive(Serialize, JsonSchema)]
+struct RecordedStreamList {
+    #[schemars(with = "Vec<String>")]
+    streams: Vec<StreamName>,
 }
 
-async fn running(State(jobs): State<Arc<RecordingJobs>>) -> Json<Value> {
-    Json(json!({ "streams": jobs.streams() }))
+#[derive(Serialize, JsonSchema)]
+struct RecordingJoinList {
+    joins: Vec<PendingJoin>,
+}
+
+impl FromRef<RecordingApi> for Authenticator {
+    fn from_ref(api: &RecordingApi) -> Self {
+        api.authenticator.clone()
+    }
+}
+
+impl RecordingApi {
+    pub(crate) fn endpoints(self) -> Endpoints<()> {
+        // Here even a wrong method is refused for its token first.
+        let authenticator = self.authenticator.clone();
+        let wrong_method = move |parts: Parts| async move {
+            authenticator.authenticate(&parts)?.require_record_all()?;
+            Ok::<_, Error>(StatusCode::METHOD_NOT_ALLOWED)
+        };
+
+        Endpoints::default()
+            .serve(RUNNING, running)
+            .serve(START, start)
+            .serve(STOP, stop)
+            .serve(LIST, list)
+            .serve(DOWNLOAD, download)
+            .serve(DELETE, delete)
+            .serve(JOIN, join)
+            .serve(PENDING_JOINS, pending_joins)
+            .serve(CANCEL_JOIN, cancel_join)
+            .with_state(self)
+            .map_router(|router| router.method_not_allowed_fallback(wrong_method))
+    }
+}
+
+fn body_is_optional(_: &OperationSpec, operation: &mut Map<String, Value>) {
+    if let Some(Value::Object(body)) = operation.get_mut("requestBody") {
+        body.insert("required".to_owned(), false.into());
+    }
+}
+
+async fn running(
+    State(api): State<RecordingApi>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<RecordedStreamList>, Error> {
+    Ok(Json(RecordedStreamList { streams: api.jobs.streams() }))
 }
 
 async fn start(
-    State(jobs): State<Arc<RecordingJobs>>,
-    Path(stream): Path<String>,
-    body: Bytes,
-) -> Result<StatusCode, Error> {
+    State(RecordingApi { jobs, .. }): State<RecordingApi>,
+    stream: Name,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let Path(stream) = stream?;
+    let body = Bytes::from_request(request.into_http(), &()).await?;
     check_stream_name(&stream)?;
     let spec: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
     if let Some(fault) = spec.as_ref().and_then(RecordingSpec::fault) {
-        return Err(Error::Malformed(fault));
+        return Err(Error::Malformed(fault).into());
     }
     let screenshots = spec.as_ref().and_then(RecordingSpec::screenshots_every);
     if screenshots.is_some() && !jobs.thumbnailer.has_worker() {
-        return Err(ErrorCode::LiveDisabled.into());
+        return Err(Error::from(ErrorCode::LiveDisabled).into());
     }
     Ok(if jobs.begin(&stream, spec).await? { StatusCode::CREATED } else { StatusCode::OK })
 }
 
 async fn stop(
-    State(jobs): State<Arc<RecordingJobs>>,
-    Path(stream): Path<String>,
-) -> Result<StatusCode, Error> {
-    if jobs.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
+    State(RecordingApi { jobs, .. }): State<RecordingApi>,
+    stream: Name,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let Path(stream) = stream?;
+    if jobs.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
+}
+
+async fn list(
+    State(api): State<RecordingApi>,
+    query: Result<Query<ListQuery>, QueryRejection>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<PageJson>, Refusal> {
+    let Query(query) = query?;
+    Ok(Json(api.recordings.page(query).await?))
+}
+
+async fn download(
+    State(api): State<RecordingApi>,
+    name: Name,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<Response, Refusal> {
+    let Path(name) = name?;
+    Ok(api.recordings.download(&name, &request.parts.headers).await?)
+}
+
+async fn delete(
+    State(api): State<RecordingApi>,
+    name: Name,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let Path(name) = name?;
+    api.recordings.delete(&name).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 async fn join(
-    State(joins): State<Joins>,
-    body: Bytes,
-) -> Result<(StatusCode, Json<FileJson>), ErrorResponse> {
+    State(RecordingApi { joins, .. }): State<RecordingApi>,
+    request: ApiRequest<Caller, Unread>,
+) -> Result<Created<Json<FileJson>>, Refusal> {
+    let body = Bytes::from_request(request.into_http(), &()).await?;
     let Join { recordings, name } = read_join(&body)?;
     let file = joins.join(recordings, name).await?.map_err(|fault| match fault {
         JoinFault::Missing(why) => FileError::new(StatusCode::NOT_FOUND, ErrorCode::NotFound, why),
@@ -95,7 +222,7 @@ async fn join(
             FileError::new(StatusCode::CONFLICT, ErrorCode::UnsupportedRequest, why)
         }
     })?;
-    Ok((StatusCode::CREATED, Json(FileJson(file))))
+    Ok(Created(Json(file.into())))
 }
 
 fn read_join(body: &[u8]) -> Result<Join, FileError> {
@@ -111,13 +238,18 @@ fn read_join(body: &[u8]) -> Result<Join, FileError> {
     Ok(join)
 }
 
-async fn pending_joins(State(joins): State<Joins>) -> Json<Value> {
-    Json(json!({ "joins": joins.pending() }))
+async fn pending_joins(
+    State(api): State<RecordingApi>,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<Json<RecordingJoinList>, Error> {
+    Ok(Json(RecordingJoinList { joins: api.joins.pending() }))
 }
 
 async fn cancel_join(
-    State(joins): State<Joins>,
-    Path(id): Path<String>,
-) -> Result<StatusCode, Error> {
-    if joins.cancel(&id).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
+    State(RecordingApi { joins, .. }): State<RecordingApi>,
+    id: Name,
+    _: ApiRequest<Caller, Unread>,
+) -> Result<StatusCode, Refusal> {
+    let Path(id) = id?;
+    if joins.cancel(&id).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
 }

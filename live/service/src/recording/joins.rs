@@ -14,6 +14,7 @@ use proto::{
     id::NodeId,
     recorded_file::RecordedFile,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{self, Job, JobKind, JobPolicy, Jobs};
 use tokio::time::timeout;
@@ -63,12 +64,14 @@ pub(super) enum JoinFault {
 }
 
 /// An unfinished join, as it is listed.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "RecordingJoin")]
 pub(super) struct PendingJoin {
     pub(super) id: String,
     name: String,
     recordings: Vec<String>,
     /// The node that runs it now.
+    #[schemars(with = "Option<u16>")]
     node: Option<NodeId>,
 }
 
@@ -139,7 +142,7 @@ impl Joins {
     ) -> Result<Result<RecordedFile, JoinFault>, Error> {
         let (id, this) = (mint::job_name(), self.clone());
         let job = id.clone();
-        let queued = tokio::spawn(async move { this.enqueue(&job, recordings, name).await });
+        let queued = spawn::task(async move { this.enqueue(&job, recordings, name).await });
         if let Some(missing) = queued.await.map_err(|_| Error::Internal)?? {
             return Ok(Err(JoinFault::Missing(format!("there is no recording {missing}"))));
         }

@@ -22,6 +22,6 @@ mod tests;
 mod thumbnails;
 
 pub(crate) use self::{
-    catalog::ClusterCatalog, http::router, jobs::RecordingJobs, joins::Joins,
+    catalog::ClusterCatalog, http::RecordingApi, jobs::RecordingJobs, joins::Joins,
     public_address::PublicAddress, reports::FileReports, thumbnails::Thumbnailer,
 };

@@ -5,6 +5,7 @@ use std::{ops::RangeInclusive, time::Duration};
 use live_core::record::{Rules, Template};
 use live_origin::record::RecordingOptions;
 use proto::egress::recording::is_pattern;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::mint::random_suffix;
@@ -13,8 +14,9 @@ use crate::mint::random_suffix;
 const THUMBNAILS_EVERY_S: RangeInclusive<u32> = 1..=3_600;
 
 /// How a stream is to be recorded.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(rename = "StreamRecordingSpec")]
 pub(super) struct RecordingSpec {
     /// Only the audio.
     audio_only: bool,
@@ -29,8 +31,9 @@ pub(super) struct RecordingSpec {
 }
 
 /// Periodic screenshots.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(rename = "StreamRecordingScreenshots")]
 struct Screenshots {
     /// Seconds between them.
     every_seconds: u32,

@@ -3,7 +3,7 @@
 //! It is made at the first request and shared by those that follow, so the number of viewers does
 //! not decide how much is decoded.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -13,8 +13,9 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use live_origin::{Error, Hls, StreamRegistry, registry::StreamError};
+use live_origin::{Error, Hls, StreamRegistry, http::viewer_route, registry::StreamError};
 use parking_lot::Mutex;
+use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
 use proto::{error::ErrorCode, id::StreamName};
 use tokio::{
     sync::{Semaphore, watch},
@@ -22,6 +23,9 @@ use tokio::{
 };
 
 use super::{RecordingJobs, thumbnails::take_jpeg};
+
+const STILL: Endpoint<Anonymous> =
+    viewer_route("/live/{stream}/still.jpg", "Returns a recent frame of a stream as a JPEG.");
 
 /// Most streams whose still a node is making or keeps.
 const STILLS_MAX: usize = 64;
@@ -38,11 +42,15 @@ struct Stills {
     worker: Option<Arc<std::path::Path>>,
     /// Apart from those of recordings, whose screenshots viewers must not hold up.
     turns: Semaphore,
-    recent: Mutex<BTreeMap<StreamName, Still>>,
+    recent: Mutex<HashMap<StreamName, Still>>,
 }
 
 /// The route. It decodes with the same program as the screenshots of `jobs`.
-pub(crate) fn router(registry: &StreamRegistry, hls: &Hls, jobs: &RecordingJobs) -> Router {
+pub(crate) fn endpoints(
+    registry: &StreamRegistry,
+    hls: &Hls,
+    jobs: &RecordingJobs,
+) -> Endpoints<()> {
     let stills = Stills {
         registry: registry.clone(),
         hls: hls.clone(),
@@ -50,7 +58,8 @@ pub(crate) fn router(registry: &StreamRegistry, hls: &Hls, jobs: &RecordingJobs)
         turns: Semaphore::new(1),
         recent: Mutex::default(),
     };
-    Router::new().route("/live/{stream}/still.jpg", get(serve)).with_state(Arc::new(stills))
+    let route = Router::new().route(STILL.operation.path, get(serve)).with_state(Arc::new(stills));
+    Endpoints::default().describe(STILL).map_router(|router| router.merge(route))
 }
 
 async fn serve(
@@ -92,7 +101,7 @@ impl Stills {
 
         // A task of its own, so that a client who hangs up does not make the next begin again.
         let stills = Arc::clone(self);
-        tokio::spawn(async move {
+        spawn::task(async move {
             let jpeg = match take_jpeg(viewer, &worker, &stills.turns).await {
                 Ok(jpeg) => jpeg.ok_or_else(|| no_still("the stream has sent no key frame")),
                 Err(error) => {

@@ -2,6 +2,7 @@
 
 mod chat;
 mod on_air;
+mod routes;
 mod viewers;
 
 use serde_json::{Value, json};

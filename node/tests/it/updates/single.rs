@@ -10,6 +10,11 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/assets/{id}/subtitles/{language}",
     "PUT /v1/rooms/{room}/board/pages/{page}",
     "PUT /v1/rooms/{room}/board/pages/{page}/slide",
+    // The body is a fragment of SDP.
+    "PATCH /whep/live/{stream}/{session}",
+    "PATCH /whep/{room}/{session}",
+    "PATCH /whip/live/{stream}/{session}",
+    "PATCH /whip/{room}/{session}",
     // It sets one value.
     "PATCH /v1/accounts/{user}/state",
     "PUT /v1/accounts/{user}/password",
@@ -39,6 +44,8 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/push/reminder",
     "PUT /v1/rooms/{room}/board/pages/{page}/elements/{id}",
     "PUT /v1/rooms/{room}/live/mutes-and-bans",
+    // A body replaces all settings, as released, and no route shows them.
+    "PUT /v1/streams/{stream}/recording",
     // No route shows a visitor's two flags. `rooms::admission` tries each of them.
     "PATCH /v1/rooms/{room}/visitors/{identity}",
 ];
