@@ -10,9 +10,11 @@ use parking_lot::Mutex;
 use proto::media::MediaKind;
 
 use crate::{
-    feed::{Feed, INPUT, Inputs},
-    fragments::Head,
-    journal::{Note, Notes},
+    input::{
+        feed::{Feed, INPUT, Inputs},
+        fragments::Head,
+    },
+    tasks::journal::{Note, Notes},
 };
 
 /// The fragments that wait for a worker: four minutes of the stream.

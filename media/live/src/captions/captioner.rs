@@ -20,11 +20,15 @@ use tokio_util::sync::CancellationToken;
 use super::{CaptionScreen, backlog::Backlog};
 use crate::{
     LiveCaption,
-    feed::{Feed, INPUT, Inputs},
-    fragments::Head,
-    job::Spec,
-    journal::{Note, Notes},
-    node::{self, Node},
+    input::{
+        feed::{Feed, INPUT, Inputs},
+        fragments::Head,
+    },
+    tasks::{
+        job::Spec,
+        journal::{Note, Notes},
+        node::{self, Node},
+    },
 };
 
 /// The fragments that wait for the decoder: a minute of the stream.

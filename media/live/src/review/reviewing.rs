@@ -18,11 +18,13 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    job::Spec,
-    journal::{Answer, Note, Notes},
-    node::Node,
+    review::withholding,
     snapshots::{self, KeyFrame, KeyFrames},
-    withholding,
+    tasks::{
+        job::Spec,
+        journal::{Answer, Note, Notes},
+        node::Node,
+    },
 };
 
 /// The long side of what the classifier gets, in pixels.

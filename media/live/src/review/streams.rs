@@ -24,8 +24,8 @@ use tokio::time::Instant;
 
 use crate::{
     LiveReview, LiveReviewState, LiveTask, NewLiveTask,
-    job::{LiveJob, Spec},
     review::{StreamReviewConfig, reviewing, state::severity},
+    tasks::job::{LiveJob, Spec},
 };
 
 /// How often a node looks for streams without a task, unless one begins.

@@ -1,4 +1,8 @@
 //! Turns key frames into images with the step `snapshots`, and stores and announces each.
+//!
+//! Codemap: `sampler` chooses the frames.
+
+mod sampler;
 
 use std::{
     collections::BTreeMap,
@@ -25,11 +29,13 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     LiveSnapshot, LiveSnapshotTaken, LiveSnapshots, LiveTask,
-    images::Images,
-    job::Spec,
-    journal::{Note, Notes},
-    node::{self, Node},
-    sampler::Sampler,
+    snapshots::sampler::Sampler,
+    tasks::{
+        job::Spec,
+        journal::{Note, Notes},
+        node::{self, Node},
+    },
+    watermark::images::Images,
 };
 
 const NAME: &str = "{taskId}/{streamId}_snapshot_{number}.{format}";

@@ -9,7 +9,7 @@ use media_model::{Fault, FaultKind};
 use proto::id::StreamName;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::node::Node;
+use crate::tasks::node::Node;
 
 /// How often a URL is tried at least.
 const URL_TRIES: u32 = 3;

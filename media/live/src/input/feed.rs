@@ -22,8 +22,8 @@ use tokio::{
 };
 
 use crate::{
-    fragments::{Fragments, Head, Piece},
-    node,
+    input::fragments::{Fragments, Head, Piece},
+    tasks::node,
 };
 
 /// Opens fragmented MP4 on standard input with its own times, and within bounds.

@@ -24,11 +24,14 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     Audience, ID_PREFIX, LivePassages, LiveTask, NewLiveTask, StreamReviewConfig, StreamReviews,
-    attempt::LiveWorker,
-    captions,
-    job::{EndRequest, LiveJob, Spec},
-    node::{self, Node},
-    passages, recording, request, rest,
+    captions, recording,
+    recording::passages,
+    tasks::{
+        attempt::LiveWorker,
+        job::{EndRequest, LiveJob, Spec},
+        node::{self, Node},
+        request, rest,
+    },
 };
 
 /// The tasks of a cluster that have not ended.

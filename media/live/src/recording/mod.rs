@@ -2,6 +2,13 @@
 //!
 //! The stream passes a registry of its own, so it need not be published to this node, and one from
 //! a URL cannot be watched. A folder stays until its files are delivered, also across restarts.
+//!
+//! Codemap: `delivery` stores the files, and exports them under the `names` asked for; `passages`
+//! has recorded pieces split and searched for highlights.
+
+mod delivery;
+mod names;
+pub(crate) mod passages;
 
 use std::{
     fs, io,
@@ -33,10 +40,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::{
     Audience,
-    delivery::Delivery,
-    job::Spec,
-    journal::{Note, Notes},
-    node::Node,
+    recording::delivery::Delivery,
+    tasks::{
+        job::Spec,
+        journal::{Note, Notes},
+        node::Node,
+    },
 };
 
 /// In the node's data folder.

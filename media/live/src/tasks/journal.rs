@@ -18,11 +18,13 @@ use tokio::{
 use crate::{
     LiveCaption, LiveCaptioned, LiveFile, LiveFinding, LivePassages, LivePiece, LiveReviewed,
     LiveSnapshot, LiveTask,
-    job::{LiveJob, Progress, Spec},
-    node::{self, Node},
-    passages,
-    transcript::BATCH_MAX,
-    withholding::{self, TRIES_MAX},
+    captions::transcript::BATCH_MAX,
+    recording::passages,
+    review::withholding::{self, TRIES_MAX},
+    tasks::{
+        job::{LiveJob, Progress, Spec},
+        node::{self, Node},
+    },
 };
 
 /// The notes that wait for the log.

@@ -22,9 +22,11 @@ use serde_json::{Map, Value};
 use crate::{
     LiveCaptions, LiveInspect, LiveRecord, LiveReview, LiveSnapshots, LiveStep, LiveTask,
     NewLiveTask,
-    job::{Secrets, Spec},
-    node::Node,
-    passages::PIECE_USUAL,
+    recording::passages::PIECE_USUAL,
+    tasks::{
+        job::{Secrets, Spec},
+        node::Node,
+    },
 };
 
 /// How long a task waits for one of the cluster's streams to begin.

@@ -20,9 +20,11 @@ use state_machine::jobs::JobKind as _;
 
 use crate::{
     LivePassages, LiveTask, audience,
-    job::{LiveJob, Spec},
-    node::{Node, fault},
-    passages,
+    recording::passages,
+    tasks::{
+        job::{LiveJob, Spec},
+        node::{Node, fault},
+    },
 };
 
 /// The open recordings, and the assets of each library, that a block looks at.

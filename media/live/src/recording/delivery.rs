@@ -23,13 +23,17 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     LiveFile, LiveRecord, LiveRecorded, LiveTask, audience,
-    job::Spec,
-    journal::Notes,
-    names::{self, Variables},
-    node::{self, Node, fault},
-    passages::{self, PIECE_KEPT_FOR},
-    recording::Purpose,
-    withholding,
+    recording::{
+        Purpose,
+        names::{self, Variables},
+        passages::{self, PIECE_KEPT_FOR},
+    },
+    review::withholding,
+    tasks::{
+        job::Spec,
+        journal::Notes,
+        node::{self, Node, fault},
+    },
 };
 
 /// How often an asset that is being prepared is looked at.

@@ -1,4 +1,8 @@
 //! Publishes a task's stream again under another name, encoded with watermarks or captions.
+//!
+//! Codemap: `images` fetches those that watermarks name, also for snapshots.
+
+pub(crate) mod images;
 
 use std::{convert::Infallible, io};
 
@@ -13,11 +17,12 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     LiveWatermark,
     captions::CaptionScreen,
-    feed::{Feed, INPUT, Inputs},
-    fragments::Head,
-    images::Images,
-    job::Spec,
-    node::Node,
+    input::{
+        feed::{Feed, INPUT, Inputs},
+        fragments::Head,
+    },
+    tasks::{job::Spec, node::Node},
+    watermark::images::Images,
 };
 
 /// The fragments that wait for the encoder: 16 s, by which viewers may fall behind.

@@ -20,9 +20,11 @@ use proto::recorded_file::RecordedFile;
 
 use crate::{
     LivePassages, LivePiece, LiveTask,
-    job::Spec,
-    node::{self, Node, fault},
-    withholding,
+    review::withholding,
+    tasks::{
+        job::Spec,
+        node::{self, Node, fault},
+    },
 };
 
 /// How long a piece is, unless the request says.

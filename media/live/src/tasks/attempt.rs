@@ -14,15 +14,19 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     captions::{AudioFeed, CaptionScreen, Captioner},
-    feed::Feed,
+    input::{
+        feed::Feed,
+        source::{End, Reader, Source},
+    },
     inspection::{Feeder, Inspection},
-    job::{EndRequest, LiveJob, Progress, Spec},
-    journal::{Journal, Note, Notes},
-    node::Node,
     recording::{Purpose, Recorder},
     review::Reviewing,
     snapshots::Snapshotter,
-    source::{End, Reader, Source},
+    tasks::{
+        job::{EndRequest, LiveJob, Progress, Spec},
+        journal::{Journal, Note, Notes},
+        node::Node,
+    },
     watermark::Watermarker,
 };
 
