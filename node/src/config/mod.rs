@@ -12,6 +12,7 @@ mod files;
 mod filter;
 mod history;
 mod log_targets;
+mod reader;
 #[cfg(test)]
 mod reference;
 mod secrets;
@@ -133,8 +134,7 @@ impl Config {
         }
         figment = figment.merge(CurrentKeys(environment::Variables { known: &known }));
         reject_unknown(&figment, &known)?;
-        let mut config: Self =
-            figment.extract().map_err(files::redacted).context("reading the configuration")?;
+        let mut config: Self = reader::extract(&figment).context("reading the configuration")?;
         if let Ok(level) = std::env::var("STOA_LOG")
             && !level.trim().is_empty()
         {
