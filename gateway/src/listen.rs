@@ -97,7 +97,7 @@ pub(crate) async fn serve(
             continue;
         };
         let (services, closing) = (services.clone(), closing.clone());
-        open.spawn(async move {
+        open.spawn(spawn::boxed(async move {
             let served = match socket {
                 Accepted::Tcp(socket) => {
                     let peer = ClientAddress { address, is_proxy: services.behind_proxy };
@@ -113,7 +113,7 @@ pub(crate) async fn serve(
                 tracing::debug!(%address, %error, "connection failed");
             }
             drop(permit);
-        });
+        }));
     }
     drop(listener);
     closing.cancel();

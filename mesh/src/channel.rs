@@ -92,7 +92,7 @@ impl Channels {
                 None => {
                     let (sender, waiting) = mpsc::channel(WAITING_MAX);
                     ends.outgoing.insert(node, sender.clone());
-                    tokio::spawn(Arc::clone(self).deliver(node, waiting));
+                    spawn::task(Arc::clone(self).deliver(node, waiting));
                     sender
                 }
             }

@@ -43,7 +43,7 @@ impl Mesh {
     pub fn in_memory(network: &MemoryNetwork, node: NodeId) -> Self {
         let (transport, incoming) = network.connect(node);
         let mesh = Self::new(node, Arc::new(transport));
-        tokio::spawn(mesh.clone().serve(incoming, |_, _, _| async { Ok(()) }));
+        spawn::task(mesh.clone().serve(incoming, |_, _, _| async { Ok(()) }));
         mesh
     }
 
@@ -141,11 +141,11 @@ impl Mesh {
                 opened = incoming.recv() => match opened {
                     Some((from, stream)) if streams.len() < STREAMS_MAX => {
                         let served = self.clone().dispatch(from, stream, handler.clone());
-                        streams.spawn(async move {
+                        streams.spawn(spawn::boxed(async move {
                             if let Err(error) = served.await {
                                 tracing::debug!(node = from.0, %error, "a stream ended early");
                             }
-                        });
+                        }));
                     }
                     Some((from, _)) => tracing::warn!(node = from.0, "too many streams"),
                     None => return,

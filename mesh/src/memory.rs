@@ -2,7 +2,7 @@
 //! partitioned.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
@@ -28,7 +28,7 @@ const STREAM_BYTES: usize = 1 << 20;
 
 #[derive(Default)]
 struct Nodes {
-    incoming: BTreeMap<NodeId, mpsc::Sender<(NodeId, Stream)>>,
+    incoming: HashMap<NodeId, mpsc::Sender<(NodeId, Stream)>>,
     cut_off: watch::Sender<BTreeSet<NodeId>>,
     /// Which connection of each node it is.
     lives: BTreeMap<NodeId, u64>,

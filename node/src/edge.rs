@@ -58,7 +58,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
 
     let rtmp = RtmpServer::new(registry.clone(), live.rtmp_per_address);
     crate::live::rtmps::start(&config, &tls, &rtmp).await?;
-    tokio::spawn(rtmp.serve(rtmp_listener));
+    spawn::task(rtmp.serve(rtmp_listener));
 
     let settings = config.edge.uplink_settings(telemetry::version())?;
     let uplink =
@@ -67,7 +67,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         .merge(uplink.router())
         .merge(telemetry::edge_metrics(shards.clone(), registry.clone())?);
     let gateway = EdgeGateway::new(http, playback, health(uplink.clone(), registry));
-    let mut server = tokio::spawn(gateway.serve(http_listener, routes, hls.files()));
+    let mut server = spawn::task(gateway.serve(http_listener, routes, hls.files()));
 
     tracing::info!(http = %config.http(), rtmp = %config.rtmp(), ?addresses, "serving as an edge");
     for warning in config.warnings() {

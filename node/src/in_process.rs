@@ -57,7 +57,7 @@ impl InProcessNode {
             simulation: Some(cluster),
             exit_deadline: ExitDeadline::Ignored,
         };
-        let serving = tokio::spawn(wiring::serve(config, host));
+        let serving = spawn::task(wiring::serve(config, host));
         Ok(Self { connections, stop: stop.drop_guard(), serving })
     }
 

@@ -62,7 +62,7 @@ pub(crate) async fn start(
     let dispatcher = Dispatcher::of(&replica);
     let (cluster, mut events) = cluster_raft::start(config, Domains { replica, feed }).await?;
     let log = LogClient::new(Arc::new(RaftLog(cluster.clone())), Arc::clone(&dispatcher));
-    let dispatcher = tokio::spawn(async move {
+    let dispatcher = spawn::task(async move {
         while let Some(round) = events.next_batch().await {
             dispatcher.dispatch(round.into_iter().map(log_event));
         }

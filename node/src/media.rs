@@ -156,6 +156,6 @@ pub(crate) async fn stop_shards(
             tracing::warn!(shard = shard.shard.0, "media thread did not accept the stop command");
         }
     }
-    tokio::task::spawn_blocking(move || threads.join()).await?;
+    spawn::blocking(move || threads.join()).await?;
     Ok(())
 }

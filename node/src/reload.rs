@@ -83,7 +83,7 @@ impl Reloader {
     async fn reload(&self, started: &Config, current: &mut Config) -> anyhow::Result<ConfigReload> {
         let Source { file, flags } = started.source.clone();
         let load = move || Config::load(file.as_deref(), flags).and_then(checked);
-        let mut next = tokio::task::spawn_blocking(load).await??;
+        let mut next = spawn::blocking(load).await??;
         // It implies an API key and open streams, which must not reach a public listener.
         anyhow::ensure!(next.dev == started.dev, "dev can only change at a restart");
         next.key_history = current.key_history.with(&next.keys);

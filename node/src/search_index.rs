@@ -37,7 +37,7 @@ impl SearchIndexer {
     pub(crate) async fn stop(self) {
         if let Some(indexer) = self.0 {
             // Without its last changes, the index catches up at the next start.
-            let _panicked = tokio::task::spawn_blocking(|| indexer.stop()).await;
+            let _panicked = spawn::blocking(|| indexer.stop()).await;
         }
     }
 }

@@ -14,7 +14,7 @@ const GRACE: Duration = Duration::from_secs(30);
 /// Extends the start timeout while `work` runs: rebuilding rows and joining have no upper bound.
 pub(crate) async fn while_starting<T>(work: impl Future<Output = T>) -> T {
     // A task of its own, since `work` may block on the disk.
-    let extending = tokio::spawn(async {
+    let extending = spawn::task(async {
         loop {
             notify(&[Status("starting: reading the log or joining"), Custom(&extension(GRACE))]);
             sleep(NOTIFY_EVERY).await;
@@ -33,7 +33,7 @@ pub(crate) fn ready(process: Arc<Process>, shards: Vec<ShardHandle>) {
     }
     listening();
     let every = sd_notify::watchdog_enabled().map_or(NOTIFY_EVERY, |max| NOTIFY_EVERY.min(max / 4));
-    tokio::spawn(async move {
+    spawn::task(async move {
         loop {
             let turns: Vec<_> = shards.iter().map(|shard| shard.counters.turns.get()).collect();
             shards.iter().for_each(ShardHandle::wake);

@@ -9,7 +9,6 @@ use futures_util::future::BoxFuture;
 use im_search::Index;
 use media_engines::{Engine, Engines};
 use platform_tls::Tls;
-use tokio::task::spawn_blocking;
 
 use crate::config::Config;
 
@@ -46,7 +45,7 @@ impl NodeFiles for MeshKeys {
 
     fn scrub(&self) -> BoxFuture<'_, anyhow::Result<ScrubReport>> {
         let join = self.0.clone();
-        Box::pin(async move { Ok(spawn_blocking(move || join.scrub_identity()).await?) })
+        Box::pin(async move { Ok(spawn::blocking(move || join.scrub_identity()).await?) })
     }
 }
 
@@ -84,7 +83,7 @@ impl NodeFiles for SearchFiles {
     fn scrub(&self) -> BoxFuture<'_, anyhow::Result<ScrubReport>> {
         let index = self.index.clone();
         Box::pin(async move {
-            let found = spawn_blocking(move || index.verify()).await??;
+            let found = spawn::blocking(move || index.verify()).await??;
             let mended = found.damage.map(|damage| DataFault::Mended {
                 what: format!("{} is built again ({damage})", self.folder.display()),
             });
@@ -94,7 +93,7 @@ impl NodeFiles for SearchFiles {
 
     fn erase_deleted(&self) -> Option<BoxFuture<'_, anyhow::Result<()>>> {
         let index = self.index.clone();
-        Some(Box::pin(async move { Ok(spawn_blocking(move || index.erase_removed()).await??) }))
+        Some(Box::pin(async move { Ok(spawn::blocking(move || index.erase_removed()).await??) }))
     }
 }
 

@@ -20,7 +20,7 @@ pub(crate) async fn run_while_awaited<T: Send + 'static>(
     let awaiting = Arc::new(());
     let request = Arc::downgrade(&awaiting);
 
-    let running = tokio::task::spawn_blocking(move || {
+    let running = spawn::blocking(move || {
         let _turn = turn;
         work(request)
     });

@@ -54,7 +54,7 @@ pub(crate) async fn serve(
                     count("rate_limited");
                     let reason = "too many refused requests from this address; wait a minute";
                     let answer = Answer::Deferred(reason.to_owned());
-                    sending.spawn(send(exchange, Response { proof: None, answer }));
+                    sending.spawn(spawn::boxed(send(exchange, Response { proof: None, answer })));
                 }
                 Some(Arrival::Request(exchange)) => {
                     let (responder, secret) = (Arc::clone(&responder), secret.clone());
@@ -65,7 +65,7 @@ pub(crate) async fn serve(
             },
             Some(Ok((response, exchange))) = deciding.join_next() => {
                 record(&exchange, &response.answer, &mut refusals);
-                sending.spawn(send(exchange, response));
+                sending.spawn(spawn::boxed(send(exchange, response)));
             }
             Some(_) = sending.join_next() => {}
             _ = windows.tick() => refusals = Refusals::default(),

@@ -84,7 +84,7 @@ pub(crate) async fn run(
             let node = admission.node;
             let voters = Arc::clone(&voters);
             tasks.entry(node).or_insert_with(|| {
-                tokio::spawn(async move {
+                spawn::task(async move {
                     if let Err(error) = advance(&voters, &admission, replace_after).await {
                         tracing::debug!(node = node.0, %error, "join not yet complete");
                     }

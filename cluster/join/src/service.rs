@@ -53,7 +53,7 @@ impl JoinService {
         let region = local.settings.site()?.region;
         let dead_after = local.settings.dead_voter_after();
         let watch = dead_after.map(|after| DeadVoterWatch::new(cluster.node(), region, after));
-        tokio::spawn(promotion::run(Arc::new(voters), local.settings.replace_after(), watch));
+        spawn::task(promotion::run(Arc::new(voters), local.settings.replace_after(), watch));
 
         cluster.set_seeds(local.settings.peers()?);
         let is_clustered = local.settings.secret()?.is_some();
@@ -70,7 +70,7 @@ impl JoinService {
         } else if let Some(quic) = service.cluster.quic().filter(|quic| quic.address().is_none()) {
             quic.watch_for_callers(service.local.mesh);
         }
-        tokio::spawn(service.clone().advertise());
+        spawn::task(service.clone().advertise());
         Ok(service)
     }
 
@@ -159,7 +159,7 @@ impl JoinService {
         quic.accept_joins(acceptor);
         let registrar =
             Registrar { cluster: self.cluster.clone(), log: self.log.clone(), authority };
-        tokio::spawn(admission::serve(arrivals, secret, Responder::Member(registrar)));
+        spawn::task(admission::serve(arrivals, secret, Responder::Member(registrar)));
         Ok(sha256(identity.authority()))
     }
 
@@ -181,7 +181,7 @@ impl JoinService {
         }
         if !has_identity {
             let install = move || identity::install(&dir, node, &Authority::generate()?);
-            tokio::task::spawn_blocking(install).await??;
+            spawn::blocking(install).await??;
             self.remember_identity()?;
             tracing::info!(address = self.address(), "cluster CA created; other nodes can join");
         }

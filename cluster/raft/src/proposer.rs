@@ -166,7 +166,7 @@ impl<O: Send + 'static> Proposer<O> {
                 let pending = Arc::clone(&self.pending);
                 let notices = state.notices.clone();
                 let reader =
-                    tokio::spawn(read_refusals(receiver, pending, leadership, number, notices));
+                    spawn::task(read_refusals(receiver, pending, leadership, number, notices));
                 state.route =
                     Some(ProposalRoute { number, leadership, sender: Some(sender), reader });
             }
@@ -201,7 +201,7 @@ impl<O: Send + 'static> Proposer<O> {
                     && let Some(route) = &mut state.route
                     && let Some(sender) = route.sender.take()
                 {
-                    tokio::spawn(sender.finish());
+                    spawn::task(sender.finish());
                 }
             }
             RouteEvent::Ended { route } if current == Some(*route) => {

@@ -2,10 +2,7 @@
 
 use std::{io, thread};
 
-use tokio::{
-    sync::{mpsc, oneshot},
-    task::spawn_blocking,
-};
+use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::TimeSource;
 
@@ -51,7 +48,7 @@ pub(crate) fn spawn(
             })?;
         }
         TimeSource::Runtime { .. } => {
-            tokio::spawn(async move {
+            spawn::task(async move {
                 run_on_the_blocking_pool(worker).await;
                 drop(running);
             });
@@ -69,7 +66,7 @@ fn run_on_this_thread(mut worker: impl QueueWorker) {
 
 async fn run_on_the_blocking_pool(mut worker: impl QueueWorker) {
     while let Some(task) = worker.queue().recv().await {
-        let Ok(Some(next)) = spawn_blocking(move || worker.work(task)).await else { return };
+        let Ok(Some(next)) = spawn::blocking(move || worker.work(task)).await else { return };
         worker = next;
     }
 }

@@ -201,7 +201,7 @@ impl Server {
         let mut unfinished = Unfinished(Some(path.clone()));
         receive_file(&mut receiver, &path).await?;
         let file = BufReader::new(File::open(&path)?);
-        let inspected = tokio::task::spawn_blocking(|| inspect(file)).await;
+        let inspected = spawn::blocking(|| inspect(file)).await;
         // An error in the install would stop this node for the damage of another.
         let header = inspected.map_err(std::io::Error::other)?.map(|found| found.header);
         let header = header.map_err(|error| {
@@ -329,7 +329,7 @@ fn batch_number(batch: &Bytes) -> u64 {
 /// Reads frames in a task, because half a frame must not be lost when something else happens first.
 fn read_ahead(mut receiver: FrameReceiver) -> mpsc::Receiver<Bytes> {
     let (sender, frames) = mpsc::channel(READ_AHEAD);
-    tokio::spawn(async move {
+    spawn::task(async move {
         while let Ok(Some(frame)) = receiver.receive().await {
             if sender.send(frame).await.is_err() {
                 return;

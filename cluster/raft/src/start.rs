@@ -91,7 +91,7 @@ fn connect(config: &Config, level: Level) -> Result<Connected, StartError> {
 }
 
 async fn open_off_the_reactor(config: Config) -> Result<OpenFolder, StartError> {
-    tokio::task::spawn_blocking(move || folder::open(&config)).await.map_err(io::Error::other)?
+    spawn::blocking(move || folder::open(&config)).await.map_err(io::Error::other)?
 }
 
 fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flusher> {
@@ -243,7 +243,7 @@ async fn replay<M: StateMachine>(
     let (live, level) = (Arc::clone(&parts.live), Arc::clone(&parts.level));
     let condition = Arc::clone(&parts.condition);
     let time = config.time;
-    let started = tokio::task::spawn_blocking(move || machine::start(time, machine, parts));
+    let started = spawn::blocking(move || machine::start(time, machine, parts));
     let (host, applier) = started.await.map_err(io::Error::other)??;
     let flusher = start_flusher(&folder.store, level.failed.clone())?;
     let running = ClusterTasks { tasks: VitalTasks::new(level.failed.clone()), applier, flusher };

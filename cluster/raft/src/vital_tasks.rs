@@ -23,12 +23,12 @@ impl VitalTasks {
 
     pub(crate) fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let failed = self.failed.clone();
-        self.running.spawn(async move {
+        self.running.spawn(spawn::boxed(async move {
             if AssertUnwindSafe(task).catch_unwind().await.is_err() {
                 tracing::error!("a task of the log has panicked; the node must stop");
                 failed.send_replace(true);
             }
-        });
+        }));
     }
 
     pub(crate) async fn shutdown(&mut self) {

@@ -1,7 +1,7 @@
 //! The registry of signalling sessions, in which a client that resumes finds its own, and the
 //! calls of back ends that wait for an answer from one of them.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use axum::extract::ws::WebSocket;
 use bytes::Bytes;
@@ -31,9 +31,9 @@ pub(crate) struct Arrival {
 /// Sessions by participant, for resuming.
 #[derive(Debug, Default)]
 pub(crate) struct Registry {
-    sessions: Mutex<BTreeMap<ParticipantSid, Handle>>,
+    sessions: Mutex<HashMap<ParticipantSid, Handle>>,
     /// By the made-up identity of the caller, which only the callee learns.
-    rpcs: Mutex<BTreeMap<Identity, mpsc::Sender<Bytes>>>,
+    rpcs: Mutex<HashMap<Identity, mpsc::Sender<Bytes>>>,
 }
 
 /// A back end's call of a participant's method. Dropping it ends the wait.

@@ -38,7 +38,7 @@ impl Upstream {
         let (mut sender, connection) =
             http1::handshake(TokioIo::new(self.stream.into_io())).await?;
         let permit = Arc::clone(&self.permit);
-        tokio::spawn(async move {
+        spawn::task(async move {
             // The response or its body reports the error.
             let _ = connection.with_upgrades().await;
             drop(permit);
@@ -46,7 +46,7 @@ impl Upstream {
         let client = upgrade::on(&mut request);
         let mut response = sender.send_request(request).await?;
         if response.status() == StatusCode::SWITCHING_PROTOCOLS {
-            tokio::spawn(tunnel(client, upgrade::on(&mut response), self.permit));
+            spawn::task(tunnel(client, upgrade::on(&mut response), self.permit));
         }
         Ok(response.map(Body::new))
     }

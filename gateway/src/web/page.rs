@@ -78,7 +78,7 @@ async fn gzip(path: &str) -> Option<Bytes> {
         GzEncoder::new(&*plain, Compression::best()).read_to_end(&mut gzipped).ok()?;
         (gzipped.len() < plain.len()).then(|| gzipped.into())
     };
-    tokio::task::spawn_blocking(compress).await.ok()?
+    spawn::blocking(compress).await.ok()?
 }
 
 /// The answer of a page to other methods than GET and HEAD. It is good, because health checks use

@@ -232,7 +232,7 @@ impl Viewers {
         let (viewers, name, connection) = (Arc::clone(self), id.clone(), messages.clone());
         let viewer = Viewer { messages, ice: tokio::sync::Mutex::new(ice), _seat: seat };
         self.lock().insert(id.clone(), Arc::new(viewer));
-        tokio::spawn(async move {
+        spawn::task(async move {
             tokio::select! {
                 () = connection.closed() => { viewers.lock().remove(&name); }
                 _ = left => {}

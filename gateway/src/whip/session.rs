@@ -1,6 +1,6 @@
 //! Task of a WHIP or WHEP resource: joins, negotiates, and handles node events and HTTP requests.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use platform_http::{Caller, Error};
 use proto::{
@@ -89,7 +89,7 @@ pub(super) struct WhipResource {
     /// Announced tracks the node has not accepted yet.
     unaccepted: BTreeSet<String>,
     /// Tracks the node accepted, by the client's id.
-    published: BTreeMap<String, TrackSid>,
+    published: HashMap<String, TrackSid>,
     /// Sections the node refused to receive on.
     refused: BTreeSet<Mid>,
     viewer: Option<Viewer>,
@@ -180,7 +180,7 @@ impl WhipResource {
             events,
             negotiation,
             unaccepted: BTreeSet::new(),
-            published: BTreeMap::new(),
+            published: HashMap::new(),
             refused: BTreeSet::new(),
             viewer,
             roster: publishers(&others).collect(),

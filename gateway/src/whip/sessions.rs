@@ -1,6 +1,6 @@
 //! Registry of WHIP and WHEP sessions by secret resource id.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::HashMap, sync::Arc};
 
 use parking_lot::Mutex;
 use platform_http::Error;
@@ -30,7 +30,7 @@ pub(super) struct Handle {
 /// Every session of this gateway.
 #[derive(Debug, Default)]
 pub(super) struct SessionTable {
-    sessions: Mutex<BTreeMap<String, Handle>>,
+    sessions: Mutex<HashMap<String, Handle>>,
 }
 
 /// A session's entry in the table, removed on drop.
@@ -76,7 +76,7 @@ impl SessionTable {
         self.lock().get(id).cloned()
     }
 
-    fn lock(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, Handle>> {
+    fn lock(&self) -> parking_lot::MutexGuard<'_, HashMap<String, Handle>> {
         self.sessions.lock()
     }
 }

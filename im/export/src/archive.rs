@@ -16,7 +16,6 @@ use proto::{
 };
 use serde_json::Value;
 use storage_store::Volume;
-use tokio::task::spawn_blocking;
 use zip::{CompressionMethod, DateTime, ZipWriter, write::SimpleFileOptions};
 
 type Writer = ZipWriter<BufWriter<File>>;
@@ -77,7 +76,7 @@ impl Archive {
     /// Completes and syncs the file, and returns its size.
     pub(crate) async fn finish(self) -> Result<u64, NodeError> {
         let writer = self.writer.ok_or(ErrorCode::Internal)?;
-        let finished = spawn_blocking(move || -> io::Result<u64> {
+        let finished = spawn::blocking(move || -> io::Result<u64> {
             let file = writer.finish()?.into_inner().map_err(IntoInnerError::into_error)?;
             file.sync_data()?;
             Ok(file.metadata()?.len())
@@ -90,7 +89,7 @@ impl Archive {
         change: impl FnOnce(&mut Writer) -> io::Result<()> + Send + 'static,
     ) -> Result<(), NodeError> {
         let mut writer = self.writer.take().ok_or(ErrorCode::Internal)?;
-        let changed = spawn_blocking(move || change(&mut writer).map(|()| writer));
+        let changed = spawn::blocking(move || change(&mut writer).map(|()| writer));
         self.writer = Some(changed.await.map_err(disk_failure)?.map_err(disk_failure)?);
         Ok(())
     }

@@ -71,7 +71,7 @@ impl Service {
             return Ok(cached);
         }
 
-        let filled = tokio::spawn(Arc::clone(self).fill_cache(source.clone()));
+        let filled = spawn::task(Arc::clone(self).fill_cache(source.clone()));
         if source.part.bytes <= AWAITED_BYTES_MAX
             && let Ok(Ok(Err(error))) = timeout(AWAITED_FOR_MAX, filled).await
         {

@@ -27,7 +27,7 @@ pub(crate) fn start(service: &Arc<Service>) {
 }
 
 fn spawn(service: &Service, task: impl Future<Output = ()> + Send + 'static) {
-    service.upkeep.spawn(service.stopping.clone().run_until_cancelled_owned(task));
+    service.upkeep.spawn(spawn::boxed(service.stopping.clone().run_until_cancelled_owned(task)));
 }
 
 /// Acts on each event, and notifies `gap` when some were skipped.

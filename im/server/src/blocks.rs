@@ -58,7 +58,7 @@ impl Chat {
             return;
         };
         if hub.is_watching(watcher, watched) {
-            tokio::spawn(self.clone().check_subscription(watcher.clone(), watched.clone()));
+            spawn::task(self.clone().check_subscription(watcher.clone(), watched.clone()));
         }
     }
 

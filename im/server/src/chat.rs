@@ -330,7 +330,7 @@ impl Chat {
         drop(live);
         self.send_to_peers(relays);
         for lease in leases {
-            tokio::spawn(self.clone().ask_lease(lease));
+            spawn::task(self.clone().ask_lease(lease));
         }
         self.hurry(before, after);
         answer

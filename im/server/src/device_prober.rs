@@ -53,7 +53,7 @@ impl DeviceProber {
     pub fn start(context: &ServiceContext) -> Self {
         let calls = Arc::new(Semaphore::new(CALLS_MAX));
         let prober = Self { chat: context.chat.clone(), mesh: context.mesh.clone(), calls };
-        tokio::spawn(prober.clone().serve(prober.mesh.incoming_streams(Channel::DeviceProbes)));
+        spawn::task(prober.clone().serve(prober.mesh.incoming_streams(Channel::DeviceProbes)));
         prober
     }
 
@@ -89,7 +89,7 @@ impl DeviceProber {
             tokio::select! {
                 stream = streams.recv(), if requests.len() < REQUESTS_MAX => {
                     let Some((_, stream)) = stream else { return };
-                    requests.spawn(timeout(NODE_WITHIN, self.clone().answer(stream)));
+                    requests.spawn(spawn::boxed(timeout(NODE_WITHIN, self.clone().answer(stream))));
                 }
                 Some(_) = requests.join_next() => {}
             }

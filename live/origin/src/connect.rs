@@ -8,7 +8,6 @@ use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::TcpStream,
     sync::OnceCell,
-    task::spawn_blocking,
     time::timeout,
 };
 use tokio_rustls::TlsConnector;
@@ -73,7 +72,7 @@ async fn system_tls() -> io::Result<Arc<ClientConfig>> {
         let builder = builder.with_safe_default_protocol_versions()?.with_platform_verifier()?;
         Ok(builder.with_no_client_auth())
     };
-    let tls = spawn_blocking(read).await?.map_err(|error| {
+    let tls = spawn::blocking(read).await?.map_err(|error| {
         io::Error::other(format!("the system's certificates cannot be read: {error}"))
     })?;
     Ok(Arc::new(tls))

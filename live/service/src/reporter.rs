@@ -21,7 +21,7 @@ pub(crate) struct Reporter<D: Domain> {
 impl<D: Domain<Command: Send + Sync>> Reporter<D> {
     pub(crate) fn start(log: &LogClient) -> Self {
         let (log, (queue, mut reports)) = (log.clone(), mpsc::channel(REPORTS_MAX));
-        tokio::spawn(async move {
+        spawn::task(async move {
             while let Some((report, _pending)) = reports.recv().await {
                 // A rejected report is about something that is gone.
                 if let Err(SubmitError::Refused(error)) =

@@ -34,7 +34,7 @@ impl<T: Serialize + 'static> SavedJobs<T> {
     pub(crate) fn new(queue: JobQueue, file: PathBuf, to_entry: ToEntry<T>) -> Arc<Self> {
         let jobs = Arc::new(Self { queue, file: Mutex::new(file), to_entry });
         let imported = Arc::clone(&jobs);
-        tokio::spawn(async move {
+        spawn::task(async move {
             if imported.queue.is_replicated().wait_for(|is| *is).await.is_ok() {
                 // A failure is logged, and the next change tries again.
                 let _ = imported.save().await;
@@ -70,7 +70,7 @@ impl<T: Serialize + 'static> SavedJobs<T> {
     }
 
     async fn save(self: Arc<Self>) -> Result<(), Error> {
-        let saved = tokio::task::spawn_blocking(move || {
+        let saved = spawn::blocking(move || {
             let file = self.file.lock();
             let is_replicated = *self.queue.is_replicated().borrow();
             let saved = if is_replicated { remove(&file) } else { self.write(&file) };

@@ -26,7 +26,7 @@ pub fn megabytes(bytes: u64) -> String {
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, Error> + Send + 'static,
 ) -> Result<T, Error> {
-    let ended = tokio::task::spawn_blocking(work).await;
+    let ended = spawn::blocking(work).await;
     ended.map_err(|error| Error::Interrupted(error.to_string()))?
 }
 

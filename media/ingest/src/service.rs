@@ -70,7 +70,7 @@ impl Service {
 
     /// Runs a task until the service stops.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        tokio::spawn(self.stopping.clone().run_until_cancelled_owned(task));
+        spawn::task(self.stopping.clone().run_until_cancelled_owned(task));
     }
 
     /// Refuses the length of an upload that is too large or empty.

@@ -1,7 +1,7 @@
 //! The library as the other services of a node use it.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     io,
     path::PathBuf,
     sync::{Arc, OnceLock},
@@ -74,7 +74,7 @@ pub struct Library {
     pub(crate) reporter: Arc<Reporter>,
     holds_new_assets: Arc<OnceLock<HoldsNewAssets>>,
     index: Arc<tokio::sync::Mutex<Index>>,
-    progress: Arc<Mutex<BTreeMap<String, f64>>>,
+    progress: Arc<Mutex<HashMap<String, f64>>>,
 }
 
 impl Library {
@@ -91,7 +91,7 @@ impl Library {
             (Arc::new(Reporter::new(&context.log)), CancellationToken::new());
         let reporting = Arc::clone(&reporter);
         let reporting = async move { reporting.keep_reporting().await };
-        tokio::spawn(stopping.clone().run_until_cancelled_owned(reporting));
+        spawn::task(stopping.clone().run_until_cancelled_owned(reporting));
         Ok(Self {
             context: context.clone(),
             blobs: blobs.clone(),

@@ -66,7 +66,7 @@ pub(crate) async fn serve(host: Arc<Host>, mut streams: mpsc::Receiver<(NodeId, 
         if answers.len() >= QUESTIONS_MAX {
             answers.join_next().await;
         }
-        answers.spawn(timeout(REPLY_WITHIN, answer(Arc::clone(&host), stream)));
+        answers.spawn(spawn::boxed(timeout(REPLY_WITHIN, answer(Arc::clone(&host), stream))));
     }
 }
 

@@ -62,7 +62,7 @@ impl Pages {
         });
         let peers = peers::serve(Arc::clone(&host), context.mesh.incoming_streams(Channel::Pages));
         let runner = Runner::start(&context.log, Arc::clone(&host));
-        Ok(Self { host, runner, _peers: Arc::new(AbortOnDropHandle::new(tokio::spawn(peers))) })
+        Ok(Self { host, runner, _peers: Arc::new(AbortOnDropHandle::new(spawn::task(peers))) })
     }
 
     /// What serves web egress to the server API, for as long as this service runs.

@@ -1,7 +1,10 @@
 //! Values that are costly to make: each is made once for all who wait for it, and the least
 //! recently used ones give way.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 use media_api::Error;
 use parking_lot::{Mutex, MutexGuard};
@@ -21,12 +24,12 @@ type Outcome<V> = watch::Receiver<Option<Result<V, Error>>>;
 pub(crate) struct Cache<V>(Arc<Mutex<Entries<V>>>);
 
 struct Entries<V> {
-    ready: BTreeMap<String, Entry<V>>,
+    ready: HashMap<String, Entry<V>>,
     /// The keys of `ready`, by their last use.
     uses: BTreeMap<u64, String>,
     clock: u64,
     bytes: usize,
-    pending: BTreeMap<String, Outcome<V>>,
+    pending: HashMap<String, Outcome<V>>,
 }
 
 struct Entry<V> {
@@ -81,9 +84,9 @@ impl<V: Clone + Send + Sync + 'static> Cache<V> {
         make: impl Future<Output = Result<(V, usize), Error>> + Send + 'static,
     ) -> Outcome<V> {
         let (cache, (done, outcome)) = (self.clone(), watch::channel(None));
-        tokio::spawn(async move {
+        spawn::task(async move {
             // In a task of its own, so that not even a panic leaves the key pending.
-            let made = tokio::spawn(make).await.unwrap_or(Err(Error::Internal));
+            let made = spawn::task(make).await.unwrap_or(Err(Error::Internal));
             let mut entries = cache.lock();
             entries.pending.remove(&key);
             if let Ok((value, bytes)) = &made {

@@ -79,7 +79,7 @@ impl Redactor {
         };
         let inspect = async move {
             let _turn = turns.acquire().await.map_err(|_| Error::Draining)?;
-            let found = tokio::task::spawn_blocking(move || RedactedFile::of(&mut reader)).await;
+            let found = spawn::blocking(move || RedactedFile::of(&mut reader)).await;
             let file = found.map_err(|_| Error::Internal)?.map_err(read_failure)?;
             let memory = file.as_ref().map_or(0, |file| size_of_val(file.spans.as_slice()));
             Ok((file.map(Arc::new), memory))

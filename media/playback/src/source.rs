@@ -60,6 +60,6 @@ impl Source {
 async fn blocking<T: Send + 'static, E: Into<Fault> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, Fault> {
-    let ended = tokio::task::spawn_blocking(work).await;
+    let ended = spawn::blocking(work).await;
     ended.map_err(|error| Fault::new(FaultKind::WorkerDied, error))?.map_err(Into::into)
 }

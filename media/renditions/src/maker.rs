@@ -88,7 +88,7 @@ impl Makers {
         let feed = Arc::new(Feed::new());
         let subscription = feed.subscribe();
         streams.insert(stream.clone(), Making::Running(renditions.clone(), Arc::clone(&feed)));
-        tokio::spawn(Arc::clone(self).keep(stream.clone(), source, renditions, feed));
+        spawn::task(Arc::clone(self).keep(stream.clone(), source, renditions, feed));
         Some(subscription)
     }
 

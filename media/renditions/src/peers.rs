@@ -55,7 +55,7 @@ pub(crate) async fn serve(makers: Arc<Makers>, mut lines: mpsc::Receiver<(NodeId
         if answers.len() >= ANSWERS_MAX {
             answers.join_next().await;
         }
-        answers.spawn(answer(Arc::clone(&makers), line));
+        answers.spawn(spawn::boxed(answer(Arc::clone(&makers), line)));
     }
 }
 

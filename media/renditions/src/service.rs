@@ -32,7 +32,7 @@ impl Renditions {
         let served: Weak<Viewings> = Arc::downgrade(&viewings);
         hls.set_renditions(served);
         let peers = peers::serve(Arc::clone(&makers), mesh.incoming_streams(Channel::Renditions));
-        let peers = Arc::new(AbortOnDropHandle::new(tokio::spawn(peers)));
+        let peers = Arc::new(AbortOnDropHandle::new(spawn::task(peers)));
         Self { makers, _viewings: viewings, _peers: peers }
     }
 

@@ -1,7 +1,7 @@
 //! The renditions that this node's viewers watch, wherever they are made.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     sync::{Arc, OnceLock},
     time::Duration,
 };
@@ -45,7 +45,7 @@ pub(crate) struct Viewings {
     makers: Arc<Makers>,
     hls: Hls,
     mesh: Mesh,
-    streams: Arc<Mutex<BTreeMap<StreamName, Arc<Viewing>>>>,
+    streams: Arc<Mutex<HashMap<StreamName, Arc<Viewing>>>>,
 }
 
 impl hls::Renditions for Viewings {
@@ -119,7 +119,7 @@ impl Viewings {
             has_ended: OnceLock::new(),
         });
         streams.insert(stream.clone(), Arc::clone(&viewing));
-        tokio::spawn(self.clone().keep(stream.clone(), Arc::clone(&viewing), source, writers));
+        spawn::task(self.clone().keep(stream.clone(), Arc::clone(&viewing), source, writers));
         Ok(viewing)
     }
 
@@ -133,7 +133,7 @@ impl Viewings {
     ) {
         let serving = async {
             let (maker, (sender, messages)) = (self.maker_of(&stream), mpsc::channel(MESSAGES_MAX));
-            let fetching = tokio::spawn(self.clone().fetch(stream.clone(), maker, sender));
+            let fetching = spawn::task(self.clone().fetch(stream.clone(), maker, sender));
             let fetching = AbortOnDropHandle::new(fetching);
             let aligner = Aligner::new(writers.keys().copied(), maker.is_none());
             if segment(source, messages, aligner, writers).await {
@@ -165,7 +165,7 @@ impl Viewings {
         Instant::now() + Duration::from_secs(self.makers.config.idle_s)
     }
 
-    fn streams(&self) -> MutexGuard<'_, BTreeMap<StreamName, Arc<Viewing>>> {
+    fn streams(&self) -> MutexGuard<'_, HashMap<StreamName, Arc<Viewing>>> {
         self.streams.lock()
     }
 }

@@ -73,7 +73,7 @@ impl Sandbox {
         let (sender, admission) = watch::channel(WorkerAllowance::Open);
         let has_calls = Arc::new(AtomicBool::new(false));
         if settings.calls_first {
-            tokio::spawn(govern(sender, Arc::clone(&has_calls), seconds, forwarded));
+            spawn::task(govern(sender, Arc::clone(&has_calls), seconds, forwarded));
         }
         let (has_landlock, workspaces) = (OnceLock::new(), AtomicU64::new(0));
         Ok(Self(Arc::new(Inner { settings, has_landlock, admission, has_calls, workspaces })))

@@ -118,7 +118,7 @@ fn criteria(wishes: &Highlights) -> Criteria {
 async fn computed<T: Send + 'static>(
     compute: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
-    Ok(tokio::task::spawn_blocking(compute).await?)
+    Ok(spawn::blocking(compute).await?)
 }
 
 /// The scores by the signals that need no words.

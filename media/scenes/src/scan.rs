@@ -5,7 +5,7 @@ use std::{io, ops::Range};
 use media_model::{Fault, FaultKind, unit::Seconds};
 use media_sandbox::Program;
 use media_steps::{Decoding, Source, StepWork};
-use tokio::{io::AsyncReadExt as _, task::spawn_blocking};
+use tokio::io::AsyncReadExt as _;
 
 use crate::{
     number::milliseconds,
@@ -99,7 +99,7 @@ async fn measure<Meter: Default + Send + 'static>(
                 return Ok::<_, Fault>(meter);
             }
 
-            let taking = spawn_blocking(move || {
+            let taking = spawn::blocking(move || {
                 batch.chunks_exact(record_bytes).for_each(|record| take(&mut meter, record));
                 meter
             });

@@ -167,7 +167,7 @@ impl Sources {
         media_type: &str,
     ) -> Result<Object, Fault> {
         let path = self.context.data.join(format!(".outgoing-{:016x}", rand::random::<u64>()));
-        let file = tokio::task::spawn_blocking(move || unnamed_file(&path, &content));
+        let file = spawn::blocking(move || unnamed_file(&path, &content));
         let file = file.await.map_err(io::Error::other)??.into();
         self.locations.put(file, object, media_type, self.limits.reserve_bytes).await
     }

@@ -10,7 +10,6 @@ use std::{
 use media_model::{Fault, FaultKind};
 use media_sandbox::{Program, Workspace};
 use media_steps::StepWork;
-use tokio::task::spawn_blocking;
 
 use crate::{
     silence::{self, Batch, FRAME_MS},
@@ -54,7 +53,7 @@ impl Audio {
     pub(crate) async fn measure(&self, workspace: &Workspace) -> io::Result<(Vec<u16>, Voice)> {
         let path = self.0.clone();
         let cancel = workspace.cancel().clone();
-        spawn_blocking(move || {
+        spawn::blocking(move || {
             let mut file = BufReader::with_capacity(1 << 20, File::open(path)?);
             let (mut frame, mut levels) = ([0; (FRAME_MS * BYTES_PER_MS) as usize], Vec::new());
             let mut meter = VoiceMeter::new();
@@ -74,7 +73,7 @@ impl Audio {
     pub(crate) async fn wav(&self, batch: &Batch) -> io::Result<Vec<u8>> {
         let (path, spans) = (self.0.clone(), batch.0.clone());
         let mut wav = wav_header(batch.duration_ms() * BYTES_PER_MS);
-        spawn_blocking(move || {
+        spawn::blocking(move || {
             let (mut file, bytes) =
                 (File::open(path)?, |ms| u64::from(ms) * u64::from(BYTES_PER_MS));
             for span in spans {

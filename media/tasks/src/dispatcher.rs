@@ -164,7 +164,7 @@ impl Dispatcher {
             repairs.extend(self.hopeless_steps());
             repairs.truncate(REPAIRS_MAX);
             if !repairs.is_empty() {
-                self.repairs.spawn(repair_all(self.tasks.clone(), repairs));
+                self.repairs.spawn(spawn::boxed(repair_all(self.tasks.clone(), repairs)));
             }
         }
     }
@@ -251,7 +251,7 @@ impl Dispatcher {
             progress: sender,
             waiting_for: wait_sender,
         };
-        let id = self.attempts.spawn(attempt.run()).id();
+        let id = self.attempts.spawn(spawn::boxed(attempt.run())).id();
         let running =
             RunningAttempt { task, lease, since: now, room, cancel, progress, waiting_for };
         self.running.insert(id, running);

@@ -34,9 +34,9 @@ impl Tasks {
             runners: Arc::default(),
         };
         dispatcher::register_metrics();
-        tasks.loops.spawn(Dispatcher::new(tasks.clone()).run());
+        tasks.loops.spawn(spawn::boxed(Dispatcher::new(tasks.clone()).run()));
         let arrivals = arrivals::follow(tasks.clone());
-        tasks.loops.spawn(tasks.stopping.clone().run_until_cancelled_owned(arrivals));
+        tasks.loops.spawn(spawn::boxed(tasks.stopping.clone().run_until_cancelled_owned(arrivals)));
         tasks.loops.close();
         tasks.runners.get_or_init(|| {
             let courier = Runner::start(&context.log, Arc::new(CallbackSender::new(tasks.clone())));

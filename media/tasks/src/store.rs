@@ -266,9 +266,10 @@ pub(crate) fn open<T: DeserializeOwned>(
         let message = "its secrets were sealed with another library.secret; give them again";
         NodeError::new(ErrorCode::ProcessingFailed, message)
     })?;
-    let mut value = parse(&document.json)?;
+    let mut value: Value = parse(&document.json)?;
     secrets::restore(&mut value, serde_json::from_slice(&opened).map_err(unreadable)?);
-    serde_json::from_value(value).map_err(unreadable)
+    // As text, so that each type has one reader: a second one would be half a megabyte of code.
+    parse(&value.to_string())
 }
 
 /// Reads stored JSON.

@@ -34,7 +34,7 @@ impl QuicTransport {
         let Ok(socket) = UdpSocket::bind(address) else { return };
         if socket.set_nonblocking(true).is_ok() {
             *self.links.unbound_socket.lock() = Some(socket);
-            tokio::spawn(watch(Arc::downgrade(&self.links)));
+            spawn::task(watch(Arc::downgrade(&self.links)));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Connection failures: rate-limited logging and redial backoff. A node with a wrong certificate
 //! may retry for days.
 
-use std::{collections::BTreeMap, net::IpAddr, time::Duration};
+use std::{collections::HashMap, net::IpAddr, time::Duration};
 
 use proto::id::NodeId;
 use quinn::ConnectionError;
@@ -54,7 +54,7 @@ struct Count {
 /// Counts refused links, so that each kind has one line a minute.
 #[derive(Default)]
 pub(super) struct Refusals {
-    counted: BTreeMap<(IpAddr, String), Count>,
+    counted: HashMap<(IpAddr, String), Count>,
 }
 
 impl Refusals {
@@ -99,7 +99,7 @@ struct DialFailure {
 /// Nodes that could not be reached.
 #[derive(Default)]
 pub(super) struct DialFailures {
-    of: BTreeMap<NodeId, DialFailure>,
+    of: HashMap<NodeId, DialFailure>,
 }
 
 impl DialFailures {

@@ -14,7 +14,7 @@ pub mod join;
 mod socket;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     net::{IpAddr, SocketAddr, UdpSocket},
     ops::RangeInclusive,
     sync::{Arc, OnceLock, Weak},
@@ -77,7 +77,7 @@ struct Links {
     incoming: mpsc::Sender<(NodeId, Stream)>,
     nodes: Mutex<BTreeMap<NodeId, String>>,
     /// Where each node last proved its certificate.
-    last_seen: Mutex<BTreeMap<NodeId, SocketAddr>>,
+    last_seen: Mutex<HashMap<NodeId, SocketAddr>>,
     connections: Mutex<BTreeMap<(NodeId, ConnectionClass), Connection>>,
     /// One node is dialled once at a time; one that does not answer holds up no other.
     dialling: Mutex<BTreeMap<(NodeId, ConnectionClass), DialPermit>>,
@@ -88,7 +88,7 @@ struct Links {
     troubles: Mutex<DialFailures>,
     refusals: Mutex<Refusals>,
     introduction: Mutex<Introduction>,
-    processes: Mutex<BTreeMap<NodeId, LinkedProcess>>,
+    processes: Mutex<HashMap<NodeId, LinkedProcess>>,
     conflicts: Mutex<Conflicts>,
     /// Has the port for a while if the transport is not bound; see [`callers`].
     unbound_socket: Mutex<Option<UdpSocket>>,
@@ -98,7 +98,7 @@ struct Links {
 #[derive(Default)]
 struct LiveConnections {
     begun: u64,
-    of: BTreeMap<NodeId, usize>,
+    of: HashMap<NodeId, usize>,
 }
 
 /// QUIC links of one node.
@@ -160,11 +160,11 @@ impl QuicTransport {
         let bind = |source| QuicError::Bind { address, source };
         *self.links.unbound_socket.lock() = None;
         let endpoint = socket::endpoint(server, address).map_err(bind)?;
-        tokio::spawn(Arc::clone(&self.links).accept(endpoint.clone()));
+        spawn::task(Arc::clone(&self.links).accept(endpoint.clone()));
         let identity = identity.clone();
         *self.links.bound.lock() = Some(Bound { endpoint, client, prober, identity });
         self.links.was_bound.send_replace(true);
-        tokio::spawn(maintain_mesh(Arc::downgrade(&self.links)));
+        spawn::task(maintain_mesh(Arc::downgrade(&self.links)));
         Ok(())
     }
 
@@ -207,7 +207,7 @@ async fn maintain_mesh(links: Weak<Links>) {
         };
         for node in missing {
             let links = Arc::clone(&links);
-            tokio::spawn(async move {
+            spawn::task(async move {
                 if links.me > node {
                     sleep(MESH_EVERY).await;
                 }
@@ -232,7 +232,7 @@ impl Links {
                 continue;
             }
             let links = Arc::clone(&self);
-            tokio::spawn(async move {
+            spawn::task(async move {
                 let remote = canonical(dialled.remote_address());
                 let (reason, may_pass) = match timeout(HELLO_TIMEOUT, links.greet(dialled)).await {
                     Ok(Ok(Some((node, lane, connection)))) => {
@@ -388,7 +388,7 @@ impl Links {
         })?;
         self.connections.lock().insert((node, lane), connection.clone());
         drop(dialling);
-        tokio::spawn(Arc::clone(self).serve_dialled(node, lane, connection.clone()));
+        spawn::task(Arc::clone(self).serve_dialled(node, lane, connection.clone()));
         Ok(connection)
     }
 
@@ -444,7 +444,7 @@ impl Transport for QuicTransport {
             let stays = self.links.admits(&nodes, *node);
             if !stays {
                 let connection = connection.clone();
-                tokio::spawn(async move {
+                spawn::task(async move {
                     sleep(REMOVED_STAYS).await;
                     connection.close(VarInt::from_u32(2), b"removed");
                 });

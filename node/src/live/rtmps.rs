@@ -46,6 +46,6 @@ pub(crate) async fn start(config: &Config, tls: &Tls, rtmp: &RtmpServer) -> anyh
     };
 
     tracing::info!(%address, "listening for RTMPS");
-    tokio::spawn(rtmp.serve_tls(listener, server_config));
+    spawn::task(rtmp.serve_tls(listener, server_config));
     Ok(())
 }

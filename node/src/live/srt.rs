@@ -47,6 +47,6 @@ pub(crate) async fn start(config: &Config, live: &LiveService) -> anyhow::Result
     };
 
     tracing::info!(%address, "listening for SRT");
-    tokio::spawn(server.serve());
+    spawn::task(server.serve());
     Ok(())
 }

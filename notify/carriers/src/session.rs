@@ -3,7 +3,7 @@
 //! Call one `handle_*`, drain [`Session::poll`], and sleep until [`Session::wakes_at`].
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, HashMap, VecDeque},
     sync::Arc,
     time::Duration,
 };
@@ -85,7 +85,7 @@ pub(crate) struct Session {
     /// By sequence number, with the deadline; at most a window.
     unanswered: BTreeMap<u32, (Ticket, Duration)>,
     /// Bounded by the driver, which declines at once what it cannot hand over.
-    unacked: BTreeMap<ReportId, Replies>,
+    unacked: HashMap<ReportId, Replies>,
     last_sequence: u32,
     last_report: ReportId,
     reference: u8,
@@ -106,7 +106,7 @@ impl Session {
             queue: Queue::new(config),
             received: BytesMut::new(),
             unanswered: BTreeMap::new(),
-            unacked: BTreeMap::new(),
+            unacked: HashMap::new(),
             last_sequence: 0,
             last_report: 0,
             reference,

@@ -74,8 +74,8 @@ impl Push {
         let (service, stop) = (Service::new(config, context)?, CancellationToken::new());
         let reminders = Runner::start(&context.log, Arc::new(ReminderWorker(service.clone())));
         let worker = DispatchWorker::new(service);
-        tokio::spawn(stop.clone().run_until_cancelled_owned(remote::serve(worker.clone())));
-        tokio::spawn(stop.clone().run_until_cancelled_owned(ringing::follow(worker.clone())));
+        spawn::task(stop.clone().run_until_cancelled_owned(remote::serve(worker.clone())));
+        spawn::task(stop.clone().run_until_cancelled_owned(ringing::follow(worker.clone())));
         let runner = Runner::start(&context.log, Arc::new(worker.clone()));
         Ok(Self { worker, runner, reminders, stop })
     }

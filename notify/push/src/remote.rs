@@ -78,7 +78,7 @@ pub(crate) async fn serve(worker: DispatchWorker) {
         tokio::select! {
             stream = incoming.recv(), if served.len() < SERVED_MAX => {
                 let Some((_, stream)) = stream else { return };
-                served.spawn(timeout(ANSWER_WITHIN, serve_one(worker.clone(), stream)));
+                served.spawn(spawn::boxed(timeout(ANSWER_WITHIN, serve_one(worker.clone(), stream))));
             }
             Some(_) = served.join_next() => {}
         }

@@ -54,7 +54,7 @@ impl Service {
         }
         let (setup, new) = (setup(&self.context, self.seed().await?), Arc::clone(&config));
         let secret = Secret::from(setup.vapid_seed);
-        let made = tokio::task::spawn_blocking(move || Providers::new(&new.providers, &setup));
+        let made = spawn::blocking(move || Providers::new(&new.providers, &setup));
         let providers = match (made.await.map_err(|_| Error::Internal)?, known.as_ref()) {
             (Ok(providers), _) => providers,
             (Err(error), Some(former)) => {

@@ -2,7 +2,7 @@
 //! conversations that had an event since are read again.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     time::Duration,
 };
 
@@ -31,10 +31,10 @@ pub(crate) struct Badge {
 /// The kept counts of all users.
 #[derive(Debug, Default)]
 pub(crate) struct UnreadCounts {
-    users: BTreeMap<UserId, UserCounts>,
+    users: HashMap<UserId, UserCounts>,
     /// The `version` of each group's last event. Members compare it when they are counted, so that
     /// a message costs the same in a group of any size.
-    group_versions: BTreeMap<ConversationId, u64>,
+    group_versions: HashMap<ConversationId, u64>,
     /// Counts the events of groups.
     version: u64,
     insertions: usize,

@@ -86,7 +86,7 @@ impl Sms {
             stopping: CancellationToken::new(),
             tasks: TaskTracker::new(),
         };
-        sms.tasks.spawn(sms.clone().run());
+        sms.tasks.spawn(spawn::boxed(sms.clone().run()));
         sms.tasks.close();
         Ok(sms)
     }

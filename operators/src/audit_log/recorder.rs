@@ -65,7 +65,7 @@ impl AuditRecorder {
             meetings: RequestLimits::default(),
             reads: RequestLimits::default(),
         });
-        tokio::spawn(Arc::clone(&recorder).run());
+        spawn::task(Arc::clone(&recorder).run());
         recorder
     }
 

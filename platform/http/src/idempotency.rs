@@ -4,7 +4,7 @@
 //! messages, groups and accounts are created with a key derived from the idempotency key.
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{HashMap, VecDeque},
     time::Duration,
 };
 
@@ -28,7 +28,7 @@ pub type Name = [u8; 32];
 
 #[derive(Debug, Default)]
 struct Entries {
-    answers: BTreeMap<Name, (Name, Bytes)>,
+    answers: HashMap<Name, (Name, Bytes)>,
     order: VecDeque<(Instant, Name)>,
 }
 

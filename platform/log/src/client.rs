@@ -1,6 +1,6 @@
 //! Submitting commands and reading the state.
 
-use std::{fmt, ops::Deref, sync::Arc, time::Duration};
+use std::{any::Any, fmt, ops::Deref, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use platform_traces::Span;
@@ -25,6 +25,9 @@ use crate::{
 const READS_MAX: usize = 1_024;
 /// Freeing space takes an operator minutes, and every client with a message to send tries again.
 const DISK_FULL_RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// A read of rows without its types.
+type ErasedRead = Box<dyn FnOnce(&dyn View) -> Box<dyn Any + Send> + Send>;
 
 /// Why a command has no output.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -74,9 +77,9 @@ impl LogClient {
             (Arc::new(Semaphore::new(READS_MAX)), tokio::time::Instant::now());
         let catch_ups = CatchUpRounds::default();
         let inner = Arc::new(Inner { log, dispatcher, reads, catch_ups, started_at });
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+        if tokio::runtime::Handle::try_current().is_ok() {
             let dispatcher = Arc::clone(&inner.dispatcher);
-            runtime.spawn(timers::run(Arc::downgrade(&inner), dispatcher, started_at));
+            spawn::task(timers::run(Arc::downgrade(&inner), dispatcher, started_at));
         }
         Self(inner)
     }
@@ -152,12 +155,14 @@ impl LogClient {
         &self,
         look: impl FnOnce(&dyn View) -> T + Send + 'static,
     ) -> Result<T, NodeError> {
-        let Ok(permit) = Arc::clone(&self.0.reads).try_acquire_owned() else {
+        downcast(self.read_erased(self.read_permit()?, erase(look)).await)
+    }
+
+    fn read_permit(&self) -> Result<OwnedSemaphorePermit, NodeError> {
+        Arc::clone(&self.0.reads).try_acquire_owned().map_err(|_| {
             metrics::counter!("stoa_im_reads_refused_total").increment(1);
-            let retry = Retry::After(timers::TICK);
-            return Err(NodeError { retry, ..ErrorCode::NodeOverloaded.into() });
-        };
-        self.read_with(permit, look).await
+            NodeError { retry: Retry::After(timers::TICK), ..ErrorCode::NodeOverloaded.into() }
+        })
     }
 
     /// As [`Self::read`], with a place among the reads that are under way.
@@ -166,8 +171,17 @@ impl LogClient {
         permit: OwnedSemaphorePermit,
         look: impl FnOnce(&dyn View) -> T + Send + 'static,
     ) -> Result<T, NodeError> {
+        downcast(self.read_erased(permit, erase(look)).await)
+    }
+
+    /// Hundreds of places read rows, and this is compiled once for them all.
+    async fn read_erased(
+        &self,
+        permit: OwnedSemaphorePermit,
+        look: ErasedRead,
+    ) -> Result<Box<dyn Any + Send>, NodeError> {
         let log = Arc::clone(&self.0.log);
-        let read = tokio::task::spawn_blocking(move || {
+        let read = spawn::blocking(move || {
             let (_permit, mut look, mut seen) = (permit, Some(look), None);
             log.view(&mut |rows| seen = look.take().map(|look| look(rows))).map(|()| seen)
         });
@@ -237,6 +251,18 @@ impl Deref for LogClient {
 impl fmt::Debug for LogClient {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "log client of node {}", self.node().0)
+    }
+}
+
+fn erase<T: Send + 'static>(look: impl FnOnce(&dyn View) -> T + Send + 'static) -> ErasedRead {
+    Box::new(|rows| Box::new(look(rows)))
+}
+
+/// Restores the type of a read's result.
+fn downcast<T: 'static>(result: Result<Box<dyn Any + Send>, NodeError>) -> Result<T, NodeError> {
+    match result?.downcast() {
+        Ok(value) => Ok(*value),
+        Err(_) => Err(ErrorCode::Internal.into()),
     }
 }
 

@@ -146,7 +146,7 @@ impl HashQueue {
         };
         let running = Arc::clone(&self.running).acquire_owned().await;
         let runs = running.map_err(|_| Error::Internal)?;
-        let done = tokio::task::spawn_blocking(move || {
+        let done = spawn::blocking(move || {
             // Held until the work is done, even if the caller is gone.
             let _held = (waits, runs);
             work()

@@ -30,7 +30,7 @@ pub(crate) async fn serve(listener: TcpListener, https_port: u16, log: LogClient
         let (socket, _) = descriptors::accept(&listener, "HTTP").await;
         while tasks.try_join_next().is_some() {}
         if tasks.len() < CONNECTIONS_MAX {
-            tasks.spawn(serve_connection(socket, https_port, log.clone()));
+            tasks.spawn(spawn::boxed(serve_connection(socket, https_port, log.clone())));
         } else {
             refused("capacity").increment(1);
         }

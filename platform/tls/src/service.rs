@@ -12,7 +12,7 @@ use mesh::Mesh;
 use platform_log::LogClient;
 use rustls::{ServerConfig, crypto::aws_lc_rs::default_provider};
 use state_cluster::certificates::Certificates;
-use tokio::{net::TcpListener, sync::watch, task::spawn_blocking, time::sleep};
+use tokio::{net::TcpListener, sync::watch, time::sleep};
 
 use crate::{
     acme::{Acme, KeyScrub, KeyScrubber},
@@ -57,7 +57,7 @@ impl Tls {
             let listener = TcpListener::bind(address).await.with_context(|| {
                 format!("listening on {address} (tls.redirect_port; 0 turns it off)")
             })?;
-            tokio::spawn(redirect::serve(listener, config.port, log.clone()));
+            spawn::task(redirect::serve(listener, config.port, log.clone()));
         }
         let resolver = Arc::new(Resolver::new(Some(log.clone())));
         let acme = Acme::start(settings.clone(), folder, log, mesh, Arc::clone(&resolver));
@@ -66,7 +66,7 @@ impl Tls {
             None => load_files(config, &resolver).await?,
         }
         let keys = Some(acme.key_scrubber());
-        tokio::spawn(keep_current(settings, acme, Arc::clone(&resolver), log.clone()));
+        spawn::task(keep_current(settings, acme, Arc::clone(&resolver), log.clone()));
         let mut server = server_config(resolver)?;
         server.alpn_protocols.push(ACME_ALPN.into());
         Ok(Self { config: sender, server: Some(Arc::new(server)), keys })
@@ -86,7 +86,7 @@ impl Tls {
         let resolver = Arc::new(Resolver::new(None));
         load_files(config.clone(), &resolver).await?;
         let server = server_config(Arc::clone(&resolver))?;
-        tokio::spawn(async move {
+        spawn::task(async move {
             let mut last_error = None;
             loop {
                 sleep(POLL_EVERY).await;
@@ -176,7 +176,7 @@ async fn keep_current(
 }
 
 async fn load_files(config: Config, resolver: &Resolver) -> Result<()> {
-    let read = spawn_blocking(move || Identity::read(&config.certificate, &config.key));
+    let read = spawn::blocking(move || Identity::read(&config.certificate, &config.key));
     resolver.install(read.await??);
     Ok(())
 }

@@ -74,7 +74,7 @@ impl AgentService {
             vacant_pools: BTreeMap::new(),
             is_idle: false,
         };
-        tokio::spawn(service.run(queue, updates));
+        spawn::task(service.run(queue, updates));
         Self { requests }
     }
 

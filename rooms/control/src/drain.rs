@@ -3,7 +3,10 @@
 //! Only signalling sockets are closed; media goes on. A session is released when its resume arrives
 //! through another node, so a client that knows no other address just resumes here.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Duration,
+};
 
 use proto::{
     id::{ParticipantSid, RoomName},
@@ -35,9 +38,9 @@ pub(super) struct Drain {
     running: Option<(LogTime, Reply<()>)>,
     batch: usize,
     /// How often each socket was closed, and when it may be again.
-    attempts: BTreeMap<ParticipantSid, (u8, LogTime)>,
+    attempts: HashMap<ParticipantSid, (u8, LogTime)>,
     /// Participants on their way to another node, with their deadlines.
-    released: BTreeMap<ParticipantSid, LogTime>,
+    released: HashMap<ParticipantSid, LogTime>,
     /// A client has reached another node, so there is one address in front.
     is_balanced: bool,
 }

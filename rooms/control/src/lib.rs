@@ -41,7 +41,7 @@ mod taps;
 mod tick;
 mod track_timeout;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use platform_auth::Reloadable;
 use platform_log::{LogClient, Subscription};
@@ -80,7 +80,7 @@ use self::{other_nodes::OtherNodes, relay::Relay, session::LocalParticipant, tap
 /// Starts the loop, which runs until the gateway stops.
 #[must_use]
 pub fn start(parts: ControlParts) -> JoinHandle<()> {
-    tokio::spawn(Control::run(parts))
+    spawn::task(Control::run(parts))
 }
 
 /// What the loop is started with.
@@ -231,12 +231,12 @@ struct Control {
 /// Lookup tables for sessions and tracks.
 #[derive(Debug, Default)]
 struct ControlIndex {
-    peers: BTreeMap<PeerId, ParticipantSid>,
+    peers: HashMap<PeerId, ParticipantSid>,
     rooms: BTreeMap<RoomName, BTreeMap<Identity, ParticipantSid>>,
     /// The number of sessions on each shard.
-    shard_loads: BTreeMap<ShardId, usize>,
+    shard_loads: HashMap<ShardId, usize>,
     tracks: BTreeMap<TrackKey, Track>,
-    keys: BTreeMap<TrackSid, TrackKey>,
+    keys: HashMap<TrackSid, TrackKey>,
     /// The node that each remote track comes from.
     origins: BTreeMap<TrackKey, NodeId>,
 }

@@ -1,7 +1,7 @@
 //! Notification fan-out to sessions, coalesced per applied batch: three changes of a participant
 //! give one update.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use proto::{
     egress::{Egress, EgressState},
@@ -32,7 +32,7 @@ pub(super) struct Notifications {
     /// Changed participants as they see themselves. They hear of it at once in any room.
     own: BTreeMap<ParticipantSid, Participant>,
     rooms: BTreeMap<RoomName, Room>,
-    permissions: BTreeMap<ParticipantSid, Permission>,
+    permissions: HashMap<ParticipantSid, Permission>,
     simulated: Vec<(RoomName, LogTime)>,
     /// Tracks that have timed out, or whose node is unreachable.
     pub(super) silent: BTreeSet<TrackSid>,

@@ -3,7 +3,7 @@
 //! Telling n sessions of each of n joins takes n squared frames. So a large room collects the
 //! changes of listeners, for a time that grows with its sessions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use proto::{
     grant::ParticipantKind,
@@ -39,7 +39,7 @@ struct RosterBatch {
     /// The first departure of each identity that has come back, as after reloading a page.
     replaced: BTreeMap<Identity, RosterEntry>,
     /// Who has joined, with the sessions that were told so ahead of the batch.
-    newcomers: BTreeMap<Identity, BTreeSet<ParticipantSid>>,
+    newcomers: HashMap<Identity, BTreeSet<ParticipantSid>>,
     has_room_changed: bool,
     urgency: Urgency,
     ticks: usize,

@@ -1,6 +1,6 @@
 //! Node-local state of a participant's session, beside its replicated state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use proto::{
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackSid},
@@ -102,7 +102,7 @@ pub(crate) struct Downlink {
     /// Subscriptions that the shard knows.
     pub(crate) tracks: BTreeSet<TrackSid>,
     /// What the client wants of tracks, subscribed or not yet.
-    pub(crate) views: BTreeMap<TrackSid, ViewSettings>,
+    pub(crate) views: HashMap<TrackSid, ViewSettings>,
     /// The playout delay that the shard knows.
     pub(crate) playout_delay: Option<PlayoutDelay>,
 }

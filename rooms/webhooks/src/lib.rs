@@ -83,7 +83,9 @@ impl Webhooks {
         let (endpoints, counters) = (Arc::new(Endpoints::new(config, keys)?), Arc::default());
         let (sender, messages) = mpsc::channel(UNSUBMITTED_MAX);
         let (stop, task) = (CancellationToken::new(), TaskTracker::new());
-        task.spawn(Intake::new(log, &endpoints, &counters, messages).run(stop.clone()));
+        task.spawn(spawn::boxed(
+            Intake::new(log, &endpoints, &counters, messages).run(stop.clone()),
+        ));
         task.close();
         Ok(Self { log: log.clone(), endpoints, counters, intake: sender, stop, task })
     }

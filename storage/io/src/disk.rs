@@ -159,7 +159,7 @@ pub async fn remove(path: &Path) -> io::Result<()> {
 /// The file system does not tell.
 pub async fn free_bytes(path: &Path) -> io::Result<u64> {
     let path = path.to_owned();
-    tokio::task::spawn_blocking(move || Ok(space(&path)?.free)).await?
+    spawn::blocking(move || Ok(space(&path)?.free)).await?
 }
 
 /// The size of a file system, in bytes.

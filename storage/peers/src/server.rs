@@ -38,14 +38,14 @@ pub fn serve<R, F>(
 {
     let mut incoming = mesh.incoming_streams(channel);
     let (answer, permits) = (Arc::new(answer), Arc::new(Semaphore::new(REQUESTS_MAX)));
-    tokio::spawn(async move {
+    spawn::task(async move {
         while let Some((from, stream)) = incoming.recv().await {
             let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
                 count_refusal(&Error::Overloaded);
                 continue;
             };
             let answer = Arc::clone(&answer);
-            tokio::spawn(async move {
+            spawn::task(async move {
                 if let Err(error) = greet_and_answer(from, stream, &*answer).await {
                     tracing::debug!(node = from.0, %error, "a request about a file ended early");
                 }

@@ -37,7 +37,7 @@ pub async fn detached<S: Send + Sync + 'static>(
     let (mut parts, body) = request.into_parts();
     let body = body.into_data_stream().inspect_ok(move |piece| count(piece.len() as u64));
     let mut body = body.map_err(io::Error::other).fuse().boxed();
-    let served = tokio::spawn(async move {
+    let served = spawn::task(async move {
         let served = serve(&state, &mut parts, &mut body).await;
         if served.is_err() && !parts.headers.contains_key(header::EXPECT) {
             let drained = body.try_for_each(|_| std::future::ready(Ok(())));

@@ -245,7 +245,7 @@ impl Folder {
         let expected: Vec<_> = objects.iter().map(sizes_of).collect();
 
         let compare = move || expected.iter().map(|files| have_sizes(files)).collect();
-        tokio::task::spawn_blocking(compare).await?
+        spawn::blocking(compare).await?
     }
 
     /// A range of a copy that is too new for its row to have a checksum. With `bytes`, it must have
@@ -286,7 +286,7 @@ impl Folder {
             let _in_flight = in_flight;
             read()
         };
-        tokio::task::spawn_blocking(watched).await?
+        spawn::blocking(watched).await?
     }
 
     /// Whether the disk has stopped answering.
@@ -421,7 +421,7 @@ pub async fn stems_in<Id: FromStr + Ord + Send + 'static>(folder: PathBuf) -> io
         ids.dedup();
         Ok(ids)
     };
-    tokio::task::spawn_blocking(list).await?
+    spawn::blocking(list).await?
 }
 
 /// Where a node keeps its copies of a collection. That is the collection's folder, except that

@@ -213,7 +213,7 @@ impl Volume {
         let suspect = object.clone();
         let pieces = disk::verified(pieces, part.bytes, part.sha256).inspect_err(move |error| {
             if is_damage(error) {
-                tokio::spawn(Arc::clone(&volume).suspect_holders(suspect.clone()));
+                spawn::task(Arc::clone(&volume).suspect_holders(suspect.clone()));
             }
         });
         with_first_piece(pieces.boxed()).await
@@ -268,7 +268,7 @@ impl Volume {
 
         let ask = move |piece| {
             let read = Arc::clone(&volume).read_piece(source.clone(), name.clone(), bytes, piece);
-            let task = AbortOnDropHandle::new(tokio::spawn(read));
+            let task = AbortOnDropHandle::new(spawn::task(read));
             async { task.await? }
         };
         stream::iter(pieces).map(ask).buffered(PIECES_AHEAD_MAX).boxed()

@@ -74,7 +74,7 @@ impl Space {
         let measure = async {
             let turn = Arc::clone(&self.measuring).acquire_owned().await.ok()?;
             let folder = self.folder.clone();
-            let free = tokio::task::spawn_blocking(move || {
+            let free = spawn::blocking(move || {
                 let _turn = turn;
                 free_bytes(&folder)
             });

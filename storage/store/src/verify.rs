@@ -149,7 +149,7 @@ impl Volume {
 
         let (verdict, check) = watch::channel(None);
         checks.insert(name.clone(), check.clone());
-        tokio::spawn(Arc::clone(self).run_check(name.clone(), *part, verdict));
+        spawn::task(Arc::clone(self).run_check(name.clone(), *part, verdict));
         Some(check)
     }
 

@@ -113,7 +113,7 @@ impl Lock {
         let now_ms = lease.renew().await.with_context(writing)?;
         let rival = find_rival(bucket, &lease.key, now_ms).await.with_context(writing);
 
-        let renewing = tokio::spawn(keep_renewing(Arc::clone(&lease)));
+        let renewing = spawn::task(keep_renewing(Arc::clone(&lease)));
         let lock = Self::Lease { lease, renewing };
         if matches!(rival, Ok(None)) {
             return Ok(lock);

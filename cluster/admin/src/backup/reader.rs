@@ -105,7 +105,7 @@ impl Reader {
             Ok(file) => {
                 let reader = self.clone();
                 let decode = move || Ok(reader.decode(file, &mut into)?.map(|read| (read, into)));
-                tokio::task::spawn_blocking(decode).await?
+                spawn::blocking(decode).await?
             }
         };
         let read: io::Result<io::Result<_>> = read;

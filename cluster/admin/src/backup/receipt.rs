@@ -45,7 +45,7 @@ pub(super) async fn read(
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.with_context(|| format!("opening {shown}"))?,
     };
-    let read = tokio::task::spawn_blocking(move || {
+    let read = spawn::blocking(move || {
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map(|_| bytes)
     });

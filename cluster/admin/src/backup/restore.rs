@@ -88,7 +88,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
     let domains = into.domains;
-    let rows_restored = tokio::task::spawn_blocking(move || {
+    let rows_restored = spawn::blocking(move || {
         cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
             // First, because an erasure causes events.
             let batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);

@@ -17,10 +17,7 @@ use cluster_raft::{ClusterHandle, ScrubReport};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use tokio::{
-    task::spawn_blocking,
-    time::{Instant, sleep},
-};
+use tokio::time::{Instant, sleep};
 
 use self::file::FiguresFile;
 use crate::{NodeFiles, Process};
@@ -65,7 +62,7 @@ impl Monitor {
         });
 
         process.attach(&monitor);
-        tokio::spawn(take_samples(Arc::downgrade(&monitor)));
+        spawn::task(take_samples(Arc::downgrade(&monitor)));
         monitor
     }
 
@@ -127,14 +124,14 @@ impl NodeFiles for SavedFigures {
             let samples: Vec<Sample> = monitor.history.lock().samples().copied().collect();
             file.scrub(&samples)
         };
-        Box::pin(async move { Ok(spawn_blocking(scrub).await??) })
+        Box::pin(async move { Ok(spawn::blocking(scrub).await??) })
     }
 }
 
 /// Ends with the monitor.
 async fn take_samples(monitor: Weak<Monitor>) -> Option<()> {
     let first = monitor.upgrade()?;
-    let (mut before, _) = spawn_blocking(move || (first.probe)()).await.ok()?;
+    let (mut before, _) = spawn::blocking(move || (first.probe)()).await.ok()?;
     let mut since = Instant::now();
 
     loop {
@@ -144,6 +141,6 @@ async fn take_samples(monitor: Weak<Monitor>) -> Option<()> {
         let elapsed = since.elapsed();
         since += elapsed;
         let monitor = monitor.upgrade()?;
-        before = spawn_blocking(move || monitor.sample(&before, elapsed)).await.ok()?;
+        before = spawn::blocking(move || monitor.sample(&before, elapsed)).await.ok()?;
     }
 }

@@ -20,7 +20,6 @@ use mesh::Mesh;
 use proto::error::NodeError;
 use tokio::{
     sync::{Semaphore, watch},
-    task::spawn_blocking,
     time::timeout,
 };
 
@@ -94,7 +93,7 @@ impl Process {
             disk_questions: Arc::new(Semaphore::new(DISK_QUESTIONS_MAX)),
             faults: NodeFaults::new(cluster.clone()),
         });
-        tokio::spawn(Arc::clone(&process).serve());
+        spawn::task(Arc::clone(&process).serve());
         process
     }
 
@@ -141,7 +140,7 @@ impl Process {
     ) -> Option<T> {
         let asked = async {
             let permit = Arc::clone(&self.disk_questions).acquire_owned().await.ok()?;
-            let (answer, _permit) = spawn_blocking(move || (question(), permit)).await.ok()?;
+            let (answer, _permit) = spawn::blocking(move || (question(), permit)).await.ok()?;
             Some(answer)
         };
         timeout(DISK_WITHIN, asked).await.ok()?

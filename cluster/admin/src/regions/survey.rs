@@ -44,7 +44,7 @@ impl SurveyCache {
         }
 
         // In a task, or else each caller that hangs up would have the next one start over.
-        let refresh = tokio::spawn(async move {
+        let refresh = spawn::task(async move {
             let mut survey = ask_members.await;
             keep_silent_sites(&mut survey, &cached.survey);
             *cached = CachedSurvey { survey: Arc::new(survey), taken_at: Some(Instant::now()) };

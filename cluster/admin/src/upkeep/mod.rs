@@ -26,7 +26,7 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_log::LogClient;
 use proto::time::LogTime;
-use tokio::{sync::mpsc, task::spawn_blocking};
+use tokio::sync::mpsc;
 
 use self::{
     model::{UpkeepOutcome, UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
@@ -110,9 +110,9 @@ impl Upkeep {
         });
 
         upkeep.process.attach_upkeep(&upkeep);
-        tokio::spawn(purge::purge_when_due(Arc::downgrade(&upkeep), log.subscribe(), purge_within));
+        spawn::task(purge::purge_when_due(Arc::downgrade(&upkeep), log.subscribe(), purge_within));
         if scrub_every.is_some() {
-            tokio::spawn(schedule::scrub_when_due(Arc::downgrade(&upkeep)));
+            spawn::task(schedule::scrub_when_due(Arc::downgrade(&upkeep)));
         }
         upkeep
     }
@@ -133,7 +133,7 @@ impl Upkeep {
         by: &str,
     ) -> Result<UpkeepRun, UpkeepRefusal> {
         let run = self.claim(task, by)?;
-        tokio::spawn(self.work(task, run.started_at));
+        spawn::task(self.work(task, run.started_at));
         Ok(run)
     }
 
@@ -165,7 +165,7 @@ impl Upkeep {
     async fn work(self: Arc<Self>, task: UpkeepTask, started_at: LogTime) {
         // In a task of its own, a panic ends the run too, which would otherwise hold up all nodes.
         let upkeep = Arc::clone(&self);
-        let worked = tokio::spawn(async move {
+        let worked = spawn::task(async move {
             match task {
                 UpkeepTask::Scrub => upkeep.scrub().await,
                 UpkeepTask::Compact => upkeep.compact().await,
@@ -267,7 +267,7 @@ impl Upkeep {
     async fn used_bytes(&self) -> u64 {
         let folder = self.cluster_folder.clone();
         // It fails only while the node stops, which the run's error says.
-        spawn_blocking(move || allocated_bytes(&folder)).await.unwrap_or(0)
+        spawn::blocking(move || allocated_bytes(&folder)).await.unwrap_or(0)
     }
 }
 

@@ -51,7 +51,7 @@ impl ClusterHandle {
     pub async fn scrub(&self) -> Result<ScrubReport, UpkeepError> {
         let (upkeep, checkups) =
             (Arc::clone(&self.shared.upkeep), Arc::clone(&self.shared.checkups));
-        let scrubbed = tokio::spawn(async move {
+        let scrubbed = spawn::task(async move {
             let mut report = upkeep.scrub().await?;
             checkups.ask_voters().await;
             let differs = |fault: &DataFault| matches!(fault, DataFault::RowsDiffer { .. });
@@ -75,9 +75,10 @@ impl ClusterHandle {
             .await
             .map_err(|_| UpkeepError::Stalled("the node reaches no leader"))?;
         let upkeep = Arc::clone(&self.shared.upkeep);
-        let reclaimed = tokio::spawn(async move {
-            upkeep.reclaim_space(|step| drop(progress.try_send(step))).await
-        });
+        let reclaimed =
+            spawn::task(
+                async move { upkeep.reclaim_space(|step| drop(progress.try_send(step))).await },
+            );
         reclaimed.await.map_err(std::io::Error::other)?
     }
 }

@@ -59,7 +59,7 @@ impl ClusterTasks {
     pub(crate) async fn stop(mut self, store: Store, flush: bool) {
         self.tasks.shutdown().await;
         let Self { applier, flusher, .. } = self;
-        let ended = tokio::task::spawn_blocking(move || {
+        let ended = spawn::blocking(move || {
             applier.join();
             if flush {
                 flusher.stop();
@@ -302,7 +302,7 @@ impl ClusterHandle {
     /// half-finished change can cost the quorum.
     async fn change_here(&self, change: Change) -> Result<(), ChangeError> {
         let administrator = self.shared.administrator.clone();
-        let changed = tokio::spawn(async move { administrator.change(change).await });
+        let changed = spawn::task(async move { administrator.change(change).await });
         changed.await.unwrap_or(Err(ChangeError::NoLeader))
     }
 

@@ -138,7 +138,7 @@ impl Checkups {
     /// Writes the folder's marker, and returns whether that worked.
     async fn mark(&self, marker: Marker) -> bool {
         let dir = self.condition.dir.clone();
-        let written = tokio::task::spawn_blocking(move || marker.write(&dir)).await;
+        let written = spawn::blocking(move || marker.write(&dir)).await;
         let written = written.map_err(std::io::Error::other).flatten();
         written
             .inspect_err(

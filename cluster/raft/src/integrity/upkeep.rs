@@ -377,5 +377,5 @@ async fn until<F: Future<Output = bool>>(
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, UpkeepError> + Send + 'static,
 ) -> Result<T, UpkeepError> {
-    tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
+    spawn::blocking(work).await.map_err(io::Error::other)?
 }

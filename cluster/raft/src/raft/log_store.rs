@@ -48,7 +48,7 @@ impl LogStore {
             self.log.read(range, bytes_max)?
         } else {
             let log = self.log.clone();
-            tokio::task::spawn_blocking(move || log.read(range, bytes_max))
+            spawn::blocking(move || log.read(range, bytes_max))
                 .await
                 .map_err(io::Error::other)??
         };

@@ -220,7 +220,7 @@ impl Client {
     /// The current snapshot, if it is sound: a damaged one would stop an older program.
     async fn open_snapshot(&self) -> Result<File, LinkError> {
         let (snapshots, cluster) = (self.snapshots.clone(), self.condition.log.cluster());
-        let opened = tokio::task::spawn_blocking(move || snapshots.open_verified(cluster)).await;
+        let opened = spawn::blocking(move || snapshots.open_verified(cluster)).await;
         let file = opened.map_err(std::io::Error::other)?;
         if file.is_err() {
             self.condition.upkeep_wanted.notify_one();
@@ -313,7 +313,7 @@ impl RaftNetworkV2<Types> for Client {
             let log = self.heartbeats.is_none().then(|| self.condition.log.clone());
             let unanswered = Arc::new(AtomicU64::new(0));
             let sent = Arc::clone(&unanswered);
-            let writer = tokio::spawn(async move {
+            let writer = spawn::task(async move {
                 while let Some(request) = input.next().await {
                     sent.fetch_add(1, Ordering::AcqRel);
                     if log.as_ref().is_some_and(|log| is_held_up_by_damage(log, &request)) {

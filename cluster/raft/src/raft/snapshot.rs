@@ -339,7 +339,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
 
         let store = self.store.clone();
         let snapshots = self.snapshots.clone();
-        let built = tokio::task::spawn_blocking(move || snapshots.build(&store));
+        let built = spawn::blocking(move || snapshots.build(&store));
         let (meta, snapshot) = built.await.map_err(io::Error::other)?.map_err(io::Error::other)?;
         Ok(Snapshot { meta, snapshot })
     }

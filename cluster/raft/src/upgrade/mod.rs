@@ -238,7 +238,7 @@ impl Upgrader {
 async fn blocking(
     work: impl FnOnce() -> Result<(), StoreError> + Send + 'static,
 ) -> Result<(), String> {
-    let done = tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())?;
+    let done = spawn::blocking(work).await.map_err(|error| error.to_string())?;
     done.map_err(|error| error_chain(&error))
 }
 

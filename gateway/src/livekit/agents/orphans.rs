@@ -23,7 +23,7 @@ pub(crate) fn watch(
     room: RoomName,
     session: ParticipantSid,
 ) -> AbortOnDropHandle<()> {
-    AbortOnDropHandle::new(tokio::spawn(async move {
+    AbortOnDropHandle::new(spawn::task(async move {
         loop {
             tokio::time::sleep(CHECK_EVERY).await;
             if is_orphan(&shared, &room, &session) {

@@ -35,7 +35,7 @@ impl Session {
         let requester = Requester { room, identity, sid: self.registered.sid.clone() };
         let shared = self.shared.clone();
 
-        let task = tokio::spawn(async move {
+        let task = spawn::task(async move {
             let answer = carry_out(&shared, requester, request);
             timeout(shared.limits.answer_after_max, answer).await.map_err(|_| overloaded())?
         });

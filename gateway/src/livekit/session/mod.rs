@@ -88,7 +88,7 @@ pub(crate) fn start(shared: &GatewayState, entry: Entry) -> mpsc::Sender<Arrival
         orphan_watch: None,
         data_blob_task: DataBlobTask::default(),
     };
-    tokio::spawn(session.run());
+    spawn::task(session.run());
     arrivals_tx
 }
 
@@ -255,7 +255,7 @@ impl Session {
                     if self.send_to_node(*message).await == Flow::Over {
                         return Flow::Over;
                     }
-                    captions.into_iter().for_each(|review| drop(tokio::spawn(review.run())));
+                    captions.into_iter().for_each(|review| drop(spawn::task(review.run())));
                 }
                 SignalOutput::Resync => self.resync().await,
                 SignalOutput::Migrate(client) => self.migrate(*client).await,

@@ -82,7 +82,7 @@ impl SignalSocket {
         let (sink, reader) = socket.split();
         let (send_queue, queue) = mpsc::channel(limits.send_queue_messages_max.max(1));
         let waiting = Arc::new(AtomicUsize::new(0));
-        let writer = AbortOnDropHandle::new(tokio::spawn(write(sink, queue, Arc::clone(&waiting))));
+        let writer = AbortOnDropHandle::new(spawn::task(write(sink, queue, Arc::clone(&waiting))));
         let now = Instant::now();
         let bucket = TokenBucket::full(now, limits.frames_per_second.saturating_mul(BURST_S));
         let limits = *limits;
@@ -116,7 +116,7 @@ impl SignalSocket {
         let Self { mut reader, send_queue, writer, permit, .. } = self;
         let _ = send_queue.try_send(Outgoing::Close);
         drop(send_queue);
-        tokio::spawn(async move {
+        spawn::task(async move {
             let drained = async {
                 let _ = writer.await;
                 while let Some(Ok(_)) = reader.next().await {}

@@ -1,6 +1,6 @@
 //! Idempotency of `SendData`: deduplication by recent nonces, so that a back end can retry safely.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{HashSet, VecDeque};
 
 use parking_lot::Mutex;
 use proto::id::RoomName;
@@ -14,7 +14,7 @@ type Key = (RoomName, [u8; NONCE_BYTES]);
 
 #[derive(Debug, Default)]
 struct Window {
-    seen: BTreeSet<Key>,
+    seen: HashSet<Key>,
     order: VecDeque<Key>,
 }
 

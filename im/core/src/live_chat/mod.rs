@@ -13,7 +13,7 @@
 //! sequencing until the log confirms its lease.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
     time::Duration,
 };
@@ -203,7 +203,7 @@ pub struct LiveChats {
     edges: BTreeMap<LiveChatId, Edge>,
     sequencers: BTreeMap<LiveChatId, Sequencer>,
     /// Rooms of each session.
-    joined: BTreeMap<u128, Vec<LiveChatId>>,
+    joined: HashMap<u128, Vec<LiveChatId>>,
     /// Nodes with a link.
     up: BTreeSet<NodeId>,
     has_quorum: bool,
@@ -228,7 +228,7 @@ struct Dirty {
 #[derive(Debug, Default)]
 struct Wakes {
     at: BTreeSet<(Instant, LiveChatId)>,
-    of: BTreeMap<LiveChatId, Instant>,
+    of: HashMap<LiveChatId, Instant>,
 }
 
 impl Wakes {
@@ -254,7 +254,7 @@ impl LiveChats {
             me,
             edges: BTreeMap::new(),
             sequencers: BTreeMap::new(),
-            joined: BTreeMap::new(),
+            joined: HashMap::new(),
             up: BTreeSet::new(),
             has_quorum: true,
             post: NodeBatches::default(),

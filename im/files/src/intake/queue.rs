@@ -9,7 +9,7 @@ use std::{
 };
 
 use storage_formats::Kind;
-use tokio::{sync::Semaphore, task};
+use tokio::sync::Semaphore;
 
 use crate::intake::{Error, Prepared, disk, worker};
 
@@ -88,7 +88,7 @@ impl Intake {
     ) -> Result<T, Error> {
         // The thread holds the permit, because it goes on when the caller gives up.
         let turn = Arc::clone(&self.cleaners).acquire_owned().await.map_err(|_| Error::Busy)?;
-        let thread = task::spawn_blocking(move || {
+        let thread = spawn::blocking(move || {
             let _turn = turn;
             work()
         });

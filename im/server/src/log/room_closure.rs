@@ -20,7 +20,7 @@ use state_machine::{
 pub fn end_live_chats_with_rooms(log: &LogClient, live_in_calls: bool) {
     Runner::start(log, Arc::new(Ender { live_in_calls }));
     if live_in_calls {
-        tokio::spawn(end_at_level_0(log.clone()));
+        spawn::task(end_at_level_0(log.clone()));
     }
 }
 

@@ -48,7 +48,7 @@ impl Searches {
 
         // The semaphore is never closed.
         let _running = Arc::clone(&self.running).acquire_owned().await;
-        let answer = tokio::task::spawn_blocking(move || self.run(viewer.as_ref(), &search));
+        let answer = spawn::blocking(move || self.run(viewer.as_ref(), &search));
         answer.await.map_err(|_| NodeError::from(ErrorCode::Internal))?
     }
 

@@ -1,6 +1,6 @@
 //! Asks the edges behind a server about their viewers, when somebody wants to know.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::HashMap, time::Duration};
 
 use futures_util::future::join_all;
 use live_core::url_signing::is_name;
@@ -34,7 +34,7 @@ struct Pending {
     /// Whether the edge has shown that it reads inquiries.
     is_understood: bool,
     last_number: u64,
-    replies: BTreeMap<u64, oneshot::Sender<InquiryAnswer>>,
+    replies: HashMap<u64, oneshot::Sender<InquiryAnswer>>,
 }
 
 impl LinkInquiries {

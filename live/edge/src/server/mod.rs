@@ -91,7 +91,7 @@ impl EdgeServer {
             refusals(reason).increment(0);
         }
 
-        tokio::spawn(server.clone().follow_streams());
+        spawn::task(server.clone().follow_streams());
         server
     }
 

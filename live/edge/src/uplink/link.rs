@@ -146,7 +146,7 @@ impl Follower<'_> {
         // An inquiry that gets no answer makes the upstream's list incomplete.
         let Ok(place) = self.answers.clone().try_reserve_owned() else { return };
         let server = self.state.server.clone();
-        tokio::spawn(async move { place.send((number, server.inquire(&inquiry).await)) });
+        spawn::task(async move { place.send((number, server.inquire(&inquiry).await)) });
     }
 
     fn apply_terms(&self, terms: Terms) -> Result<(), UpstreamError> {

@@ -108,8 +108,8 @@ impl Uplink {
 
         registry.set_back_end(uplink.0.clone());
         hls.set_remote_origins(uplink.0.clone());
-        tokio::spawn(pull::pull_all(Arc::clone(&uplink.0), registry.remote_pulls()));
-        tokio::spawn(failover::stay_linked(Arc::clone(&uplink.0)));
+        spawn::task(pull::pull_all(Arc::clone(&uplink.0), registry.remote_pulls()));
+        spawn::task(failover::stay_linked(Arc::clone(&uplink.0)));
         Ok(uplink)
     }
 

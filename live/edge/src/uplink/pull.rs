@@ -31,7 +31,7 @@ pub(super) async fn pull_all(state: Arc<UplinkState>, mut wanted: mpsc::Receiver
             watched_at: Instant::now(),
             failing_since: None,
         };
-        tokio::spawn(pull.run());
+        spawn::task(pull.run());
     }
 }
 

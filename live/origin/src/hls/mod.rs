@@ -13,7 +13,7 @@ mod serve;
 mod stream_segmenter;
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     fmt,
     sync::{Arc, OnceLock, Weak, atomic::AtomicUsize},
     time::Duration,
@@ -82,7 +82,7 @@ struct HlsInner {
     registry: StreamRegistry,
     config: Config,
     clock: Clock,
-    streams: Mutex<BTreeMap<StreamName, Arc<StreamSegmenter>>>,
+    streams: Mutex<HashMap<StreamName, Arc<StreamSegmenter>>>,
     waiting: AtomicUsize,
     renditions: OnceLock<Weak<dyn Renditions>>,
     captions: OnceLock<Weak<dyn Captions>>,
@@ -106,7 +106,7 @@ impl Hls {
             relay_caches: Mutex::default(),
         });
         if config.always {
-            tokio::spawn(follow_all(Arc::downgrade(&shared)));
+            spawn::task(follow_all(Arc::downgrade(&shared)));
         }
         Self { shared }
     }
@@ -147,7 +147,7 @@ impl Hls {
                 let making = Arc::new(StreamSegmenter::new(self.shared.config.settings));
                 making.touch(self.shared.clock.now());
                 streams.insert(name.clone(), Arc::clone(&making));
-                tokio::spawn(self.clone().follow(name.clone(), Arc::clone(&making), viewer));
+                spawn::task(self.clone().follow(name.clone(), Arc::clone(&making), viewer));
                 Ok(making)
             }
             // One that has ended can be watched to its end.
@@ -201,7 +201,7 @@ impl Hls {
         }
     }
 
-    fn streams_locked(&self) -> MutexGuard<'_, BTreeMap<StreamName, Arc<StreamSegmenter>>> {
+    fn streams_locked(&self) -> MutexGuard<'_, HashMap<StreamName, Arc<StreamSegmenter>>> {
         self.shared.streams.lock()
     }
 }

@@ -287,7 +287,7 @@ impl Hls {
 
         let cache = Arc::new(RelayCache::new(self.shared.config.settings.bytes_max));
         caches.insert(stream.into(), Arc::clone(&cache));
-        tokio::spawn(self.clone().sweep_until_idle(stream.into(), Arc::downgrade(&cache)));
+        spawn::task(self.clone().sweep_until_idle(stream.into(), Arc::downgrade(&cache)));
         Ok(cache)
     }
 

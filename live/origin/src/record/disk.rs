@@ -99,7 +99,7 @@ impl Disk {
     /// Starts an fsync without waiting for it.
     pub(super) fn sync(&self) {
         if let Some(file) = self.open.as_ref().map(|open| Arc::clone(&open.file)) {
-            tokio::task::spawn_blocking(move || {
+            spawn::blocking(move || {
                 if let Err(error) = file.sync_data() {
                     tracing::error!(%error, "recording fsync failed");
                 }
@@ -157,7 +157,7 @@ impl Open {
 
         // After a power failure, the label tells that the file and its mirror are the same.
         let path = self.path.clone();
-        tokio::task::spawn_blocking(move || Label::sync(&path));
+        spawn::blocking(move || Label::sync(&path));
 
         let name = self.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         catalog.on_opened(OpenFile {

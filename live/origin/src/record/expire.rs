@@ -33,7 +33,7 @@ pub(super) async fn run(shared: Weak<RecordingsInner>) {
             let Config { folder, retention: keep, store, .. } = &shared.config;
             expire(folder, (*keep, store.is_some()), now)
         };
-        match tokio::task::spawn_blocking(work).await {
+        match spawn::blocking(work).await {
             Ok(Ok(0)) => {}
             Ok(Ok(deleted)) => {
                 tracing::info!(deleted, "deleted expired recordings and screenshots");

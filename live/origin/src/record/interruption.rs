@@ -65,9 +65,7 @@ impl Interruption {
     /// The disk is full or failed, or the file was finished meanwhile.
     pub async fn finished_copy(self: &Arc<Self>) -> io::Result<PathBuf> {
         let this = Arc::clone(self);
-        tokio::task::spawn_blocking(move || this.write_copy())
-            .await
-            .map_err(io::Error::other)??;
+        spawn::blocking(move || this.write_copy()).await.map_err(io::Error::other)??;
         Ok(self.copy.clone())
     }
 

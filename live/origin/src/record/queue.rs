@@ -85,11 +85,11 @@ impl RecordingsInner {
         };
         let hold = catalog.hold_removal();
         let storing = Storing::begin(&shared, finished.label.source.clone());
-        self.running.spawn(async move {
+        self.running.spawn(spawn::boxed(async move {
             store_new(&shared, finished).await;
             drop((writing, storing, hold));
             shared.handed_over.notify_one();
-        });
+        }));
     }
 
     /// As [`Self::deliver`], and returns the file under the name that it keeps.
@@ -300,7 +300,7 @@ async fn sweep(
     let inner = Arc::clone(shared);
     let attempts = names.into_iter().filter_map(move |name| {
         let claim = inner.claims.try_claim(&name)?;
-        Some(tokio::spawn(store(Arc::clone(&inner), claim, None)))
+        Some(spawn::task(store(Arc::clone(&inner), claim, None)))
     });
     let mut attempts = stream::iter(attempts).buffer_unordered(SWEPT_MAX);
 

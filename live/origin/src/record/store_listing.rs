@@ -1,7 +1,7 @@
 //! Cache of S3 listings for time-shift playback: S3 is slow and bills every request.
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -27,7 +27,7 @@ pub(super) struct StoreListingCache {
     /// Counts what this node has put into the store or taken away.
     changes: AtomicU64,
     /// By what names begin with, and after which.
-    answers: Mutex<BTreeMap<[String; 2], Arc<tokio::sync::Mutex<Answer>>>>,
+    answers: Mutex<HashMap<[String; 2], Arc<tokio::sync::Mutex<Answer>>>>,
 }
 
 #[derive(Debug, Default)]

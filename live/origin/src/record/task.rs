@@ -168,7 +168,7 @@ impl RecordingTask {
         }
         let (mut disk, shared) = (mem::take(&mut self.disk), Arc::clone(&self.shared));
         let subject = self.subject.clone();
-        let written = tokio::task::spawn_blocking(move || {
+        let written = spawn::blocking(move || {
             let result =
                 steps.into_iter().try_for_each(|step| disk.follow(&shared, &subject, step));
             if result.is_err() {

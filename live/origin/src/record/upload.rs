@@ -25,7 +25,7 @@ pub(super) async fn run(shared: Weak<RecordingsInner>, store: Bucket) {
     loop {
         let Some(shared) = shared.upgrade() else { return };
         let folder = shared.config.folder.clone();
-        let waiting = tokio::task::spawn_blocking(move || waiting(&folder)).await;
+        let waiting = spawn::blocking(move || waiting(&folder)).await;
         for name in waiting.ok().and_then(Result::ok).unwrap_or_default() {
             if let Some(catalog) = shared.catalog()
                 && catalog.has_room(&name, 0).await.unwrap_or(true)

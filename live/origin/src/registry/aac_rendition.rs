@@ -34,7 +34,7 @@ impl AacRendition {
             config: None,
             reported: None,
         };
-        tokio::spawn(task.run_until(stop.clone()));
+        spawn::task(task.run_until(stop.clone()));
 
         let rendition = Arc::new(Self { _stop: stop.drop_guard() });
         *held = Arc::downgrade(&rendition);

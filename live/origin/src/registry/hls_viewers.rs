@@ -3,7 +3,7 @@
 //! They are counted by an estimate, which has no limit. This table lists them, and times them.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     hash::{BuildHasher as _, RandomState},
     sync::Arc,
 };
@@ -38,7 +38,7 @@ pub(super) struct HlsViewers {
 #[derive(Default)]
 struct Players {
     by_key: BTreeMap<PlayerKey, HlsViewer>,
-    per_address: BTreeMap<Option<Network>, usize>,
+    per_address: HashMap<Option<Network>, usize>,
 }
 
 /// One player.

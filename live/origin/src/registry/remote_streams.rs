@@ -4,7 +4,7 @@
 //! invisible to recorders, pushes and other nodes: the stream's origin node serves those.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     sync::{
         Arc,
         atomic::{AtomicUsize, Ordering},
@@ -40,7 +40,7 @@ pub struct RemotePull {
 pub(super) struct RemoteStreams {
     streams: BTreeMap<StreamName, NodeId>,
     /// Streams that are announced no more: by which node last, and until when.
-    former: BTreeMap<StreamName, (NodeId, Instant)>,
+    former: HashMap<StreamName, (NodeId, Instant)>,
     fetches: Option<mpsc::Sender<RemotePull>>,
     copies: Arc<AtomicUsize>,
     copies_max: usize,
@@ -56,7 +56,7 @@ impl RemoteStreams {
     pub(super) fn new(copies_max: usize) -> Self {
         Self {
             streams: BTreeMap::new(),
-            former: BTreeMap::new(),
+            former: HashMap::new(),
             fetches: None,
             copies: Arc::default(),
             copies_max,

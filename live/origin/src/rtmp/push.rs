@@ -105,7 +105,7 @@ impl Pusher {
             state,
             stop: stop.clone(),
         };
-        tokio::spawn(task.run());
+        spawn::task(task.run());
         Ok(Push { state: watched, _stop: stop.drop_guard() })
     }
 }

@@ -91,10 +91,10 @@ impl RtmpServer {
             metrics::counter!("stoa_rtmp_connections_total").increment(1);
             let _ = socket.set_nodelay(true);
             let connection = serve(socket, client, self.registry.clone());
-            connections.spawn(async move {
+            connections.spawn(spawn::boxed(async move {
                 connection.await;
                 drop((permit, address_permit));
-            });
+            }));
         }
     }
 }

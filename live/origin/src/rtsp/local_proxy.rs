@@ -66,7 +66,7 @@ impl LocalProxy {
 
         let rewriter = RequestRewriter::new(&url, &server, credentials);
         let since = Arc::new(AtomicUsize::new(0));
-        let task = tokio::spawn(carry(listener, far, server, rewriter, Arc::clone(&since)));
+        let task = spawn::task(carry(listener, far, server, rewriter, Arc::clone(&since)));
         Ok(Self { url, since, _task: AbortOnDropHandle::new(task) })
     }
 

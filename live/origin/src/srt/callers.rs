@@ -1,6 +1,9 @@
 //! The table of SRT callers, with its limits in all and for each address.
 
-use std::{collections::BTreeMap, net::SocketAddr};
+use std::{
+    collections::{BTreeMap, HashMap},
+    net::SocketAddr,
+};
 
 use live_core::{srt::SocketId, url_signing::Network};
 use tokio::sync::mpsc::{self, error::TrySendError};
@@ -13,14 +16,14 @@ const QUEUE_MAX: usize = 1_024;
 /// The queue to the task of each caller.
 pub(super) struct Callers {
     queues: BTreeMap<(SocketAddr, SocketId), mpsc::Sender<Vec<u8>>>,
-    counts: BTreeMap<Network, usize>,
+    counts: HashMap<Network, usize>,
     per_address_max: usize,
 }
 
 impl Callers {
     /// 0: any number from one address.
-    pub(super) const fn new(per_address_max: usize) -> Self {
-        Self { queues: BTreeMap::new(), counts: BTreeMap::new(), per_address_max }
+    pub(super) fn new(per_address_max: usize) -> Self {
+        Self { queues: BTreeMap::new(), counts: HashMap::new(), per_address_max }
     }
 
     /// Adds a caller that is not in the table, and returns its queue. `None`: a limit is reached.

@@ -9,7 +9,6 @@ use live_core::{
 use proto::time::Instant;
 use tokio::{
     sync::mpsc,
-    task::spawn_blocking,
     time::{sleep, timeout},
 };
 
@@ -147,7 +146,8 @@ async fn negotiate(
 
     let context = Arc::clone(context);
     let request = request.clone();
-    let negotiated = spawn_blocking(move || request.negotiate(context.passphrase.as_deref())).await;
+    let negotiated =
+        spawn::blocking(move || request.negotiate(context.passphrase.as_deref())).await;
     negotiated.unwrap_or(Err(Rejection::Overloaded))
 }
 

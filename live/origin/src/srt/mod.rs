@@ -122,7 +122,8 @@ impl SrtServer {
         match self.callers.insert(path.remote, request.socket()) {
             Some(datagrams) => {
                 let context = Arc::clone(&self.context);
-                self.tasks.spawn(connection::serve(context, path, request, datagrams));
+                self.tasks
+                    .spawn(spawn::boxed(connection::serve(context, path, request, datagrams)));
             }
             None => self.context.socket.send(path, &request.reject(Rejection::Overloaded)),
         }

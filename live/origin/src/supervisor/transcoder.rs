@@ -153,7 +153,7 @@ where
 
         let (inputs, to_write) = mpsc::channel(MESSAGES_MAX);
         let (read, outputs) = mpsc::channel(MESSAGES_MAX);
-        tokio::spawn(async move {
+        spawn::task(async move {
             if let Err(error) = pump(&mut process, to_write, read).await {
                 tracing::error!(%error, "transcoder speaks another protocol version");
             }

@@ -55,7 +55,7 @@ pub(crate) fn start(
         streams: BTreeMap::new(),
         decision,
     };
-    tokio::spawn(decider.run(rules.subscribe()));
+    spawn::task(decider.run(rules.subscribe()));
     followed
 }
 

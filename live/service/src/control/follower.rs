@@ -24,7 +24,7 @@ pub(crate) async fn start(log: &LogClient, registry: &StreamRegistry) {
     let follower = Follower { log: log.clone(), registry: registry.clone() };
     follower.load().await;
 
-    tokio::spawn(async move {
+    spawn::task(async move {
         loop {
             match updates.next().await {
                 Update::Events { events, .. } => {

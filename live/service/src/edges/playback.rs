@@ -21,6 +21,6 @@ pub fn start_playback(
     let (whep, mut for_rooms) = Whep::start(registry.clone(), transcoders, shards, events);
 
     // An edge has no rooms, but a full queue would hold up the events of viewers.
-    tokio::spawn(async move { while for_rooms.recv().await.is_some() {} });
+    spawn::task(async move { while for_rooms.recv().await.is_some() {} });
     Box::new(whep)
 }

@@ -60,7 +60,7 @@ impl ImageUploads {
             has_failed: false,
         };
         let (queue, images) = mpsc::channel(WAITING_MAX);
-        let uploader = tokio::spawn(uploader.run(next_index, images));
+        let uploader = spawn::task(uploader.run(next_index, images));
         Some(Self { queue, next_index, uploader })
     }
 

@@ -14,7 +14,7 @@ use proto::{
     time::LogTime,
 };
 use storage_io::Bucket;
-use tokio::{fs, task::spawn_blocking, time::sleep};
+use tokio::{fs, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::EgressContext;
@@ -69,7 +69,7 @@ impl SegmentUploader {
             export,
         };
         let stop = CancellationToken::new();
-        tokio::spawn(stop.clone().run_until_cancelled_owned(uploader.run()));
+        spawn::task(stop.clone().run_until_cancelled_owned(uploader.run()));
         Some(stop.drop_guard())
     }
 
@@ -127,7 +127,7 @@ impl SegmentUploader {
     /// `None`: its head is not written yet, or it has just been finished.
     async fn open(&self, name: String) -> Option<FollowedPiece> {
         let file = fs::File::open(self.folder.join(&name)).await.ok()?.into_std().await;
-        let piece = spawn_blocking(move || Piece::open(file)).await.ok()?.ok()?;
+        let piece = spawn::blocking(move || Piece::open(file)).await.ok()?.ok()?;
         let is_first = self.is_first_holder && self.playlist.pieces() == 0;
         Some(FollowedPiece { name, piece: Arc::new(piece), is_first, index: None, uploaded: 0 })
     }
@@ -138,7 +138,7 @@ impl SegmentUploader {
         };
         let piece = Arc::clone(&current.piece);
         let known = current.index.take();
-        let index = spawn_blocking(move || piece.index(known)).await??;
+        let index = spawn::blocking(move || piece.index(known)).await??;
         let segments = if is_growing {
             index.whole_segments_of(export.duration)
         } else {
@@ -186,6 +186,6 @@ async fn upload(
     range: Range<u64>,
 ) -> io::Result<()> {
     let piece = Arc::clone(piece);
-    let bytes = spawn_blocking(move || piece.read(range)).await??;
+    let bytes = spawn::blocking(move || piece.read(range)).await??;
     bucket.put_bytes(key, bytes.into(), "video/mp4").await
 }

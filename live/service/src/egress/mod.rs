@@ -132,8 +132,8 @@ impl EgressService {
     pub(crate) fn start(log: &LogClient, context: EgressContext) -> Self {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (assigned, held) = watch::channel(AssignedEgresses::new());
-        tasks.spawn(assignment::follow(log.clone(), assigned, stop.clone()));
-        tasks.spawn(run(Arc::new(context), held, tasks.clone()));
+        tasks.spawn(spawn::boxed(assignment::follow(log.clone(), assigned, stop.clone())));
+        tasks.spawn(spawn::boxed(run(Arc::new(context), held, tasks.clone())));
         tasks.close();
         Self { stop, tasks }
     }
@@ -160,7 +160,7 @@ async fn run(
             let Some(holder) = egress.holder else { continue };
             let task = || EgressTask::new(Arc::clone(&shared), held.clone(), egress, holder);
             let name = (egress.id.clone(), holder.epoch);
-            tasks.entry(name).or_insert_with(|| tracker.spawn(task().run()));
+            tasks.entry(name).or_insert_with(|| tracker.spawn(spawn::boxed(task().run())));
         }
         metrics::gauge!("stoa_egress_active")
             .set(f64::from(u32::try_from(tasks.len()).unwrap_or(0)));

@@ -116,7 +116,7 @@ impl Pushes {
         });
         let push = push.ok()?;
         let (mut states, news) = (push.states(), Arc::clone(&self.news));
-        tokio::spawn(async move {
+        spawn::task(async move {
             while states.changed().await.is_ok() {
                 news.notify_one();
             }

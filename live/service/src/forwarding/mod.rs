@@ -50,7 +50,7 @@ pub(crate) fn start(
         pushes: Mutex::default(),
     });
     let runner = Runner::start(log, Arc::clone(&forwarder));
-    tokio::spawn(Arc::clone(&forwarder).follow(runner.clone()));
+    spawn::task(Arc::clone(&forwarder).follow(runner.clone()));
     (runner, forwarder)
 }
 

@@ -63,7 +63,7 @@ pub(crate) fn start(
     let keys = IngressKeys::start(log, &registry);
     let shared =
         IngressContext { registry, keys, transcoders, shards, asks, log: log.clone(), reports };
-    tokio::spawn(run(Arc::new(shared), targets::follow(log.subscribe())));
+    spawn::task(run(Arc::new(shared), targets::follow(log.subscribe())));
 }
 
 async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTargets>) {
@@ -89,7 +89,7 @@ async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTarg
             berths.entry(id.clone()).or_insert_with(|| {
                 let carrier = IngressWorker::new(Arc::clone(&shared), plans.clone(), id, plan);
                 let ends = Arc::clone(&ends);
-                let task = tokio::spawn(async move {
+                let task = spawn::task(async move {
                     carrier.run().await;
                     ends.notify_one();
                 });

@@ -25,7 +25,7 @@ pub(super) struct IngressTarget {
 /// The targets, kept up to date.
 pub(super) fn follow(mut updates: Subscription<Ingresses>) -> watch::Receiver<IngressTargets> {
     let (targets, watched) = watch::channel(all(updates.state()));
-    tokio::spawn(async move {
+    spawn::task(async move {
         while !targets.is_closed() {
             match updates.next().await {
                 Update::Events { events, .. } => {

@@ -39,10 +39,10 @@ impl Mp4Reader {
     pub(super) fn start(url: Url, allows_private: bool, open_demuxer: OpenDemuxer) -> Self {
         let (out, units) = mpsc::channel(AHEAD_MAX);
         let mut task = JoinSet::new();
-        task.spawn(async move {
+        task.spawn(spawn::boxed(async move {
             let Err(end) = read(url, allows_private, open_demuxer, &out).await;
             let _ = out.send(Err(end)).await;
-        });
+        }));
         Self { units, _task: task }
     }
 

@@ -181,8 +181,8 @@ impl Renditions {
     fn fetch(video: Segments, audio: Segments) -> Self {
         let (out, pieces) = mpsc::channel(WAITING_MAX);
         let mut tasks = JoinSet::new();
-        tasks.spawn(pass(video, MediaKind::Video, out.clone()));
-        tasks.spawn(pass(audio, MediaKind::Audio, out));
+        tasks.spawn(spawn::boxed(pass(video, MediaKind::Video, out.clone())));
+        tasks.spawn(spawn::boxed(pass(audio, MediaKind::Audio, out)));
         Self { pieces, video_fault: None, audio_fault: None, _tasks: tasks }
     }
 

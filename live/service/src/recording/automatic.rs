@@ -44,7 +44,7 @@ pub(super) fn start(log: &LogClient, registry: &StreamRegistry, decision: &Decis
         registry: registry.clone(),
         decision: decision.clone(),
     });
-    tokio::spawn(Arc::clone(&holder).make_jobs());
+    spawn::task(Arc::clone(&holder).make_jobs());
     Runner::start(log, holder)
 }
 

@@ -128,7 +128,7 @@ impl RecordingJobs {
             thumbnailer,
             recorders: Mutex::default(),
         });
-        tokio::spawn(Arc::clone(&this).follow());
+        spawn::task(Arc::clone(&this).follow());
         Ok(this)
     }
 

@@ -45,7 +45,7 @@ impl FileReports {
         let listeners = Listeners { log: log.clone(), webhooks, egresses, place, has_store };
         let (queue, mut events) = mpsc::channel(EVENTS_MAX);
         let (flushes, mut waiting) = mpsc::channel(1);
-        tokio::spawn(async move {
+        spawn::task(async move {
             loop {
                 tokio::select! {
                     biased;

@@ -80,7 +80,7 @@ impl Thumbnailer {
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let failures = metrics::counter!("stoa_live_screenshot_failures_total");
         let mut supervisor = Supervisor::new(RETRIES, failures);
-        Some(ThumbnailJob(tokio::spawn(async move {
+        Some(ThumbnailJob(spawn::task(async move {
             loop {
                 turns.tick().await;
                 if !supervisor.try_start() {

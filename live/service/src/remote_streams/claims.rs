@@ -45,7 +45,7 @@ pub(super) async fn serve(
     registry: StreamRegistry,
 ) {
     while let Some((_, line)) = lines.recv().await {
-        tokio::spawn(answer(line, registry.clone()));
+        spawn::task(answer(line, registry.clone()));
     }
 }
 

@@ -53,7 +53,7 @@ impl RemoteOrigins for HlsClient {
 /// Answers other nodes.
 pub(super) async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, hls: Hls) {
     while let Some((_, line)) = lines.recv().await {
-        tokio::spawn(answer(line, hls.clone()));
+        spawn::task(answer(line, hls.clone()));
     }
 }
 

@@ -77,27 +77,27 @@ pub(crate) fn start(
     upgraded: impl Future<Output = ()> + Send + 'static,
 ) {
     let (known, announcements) = watch::channel(Announcements::new());
-    tokio::spawn(announce(mesh.clone(), registry.clone()));
-    tokio::spawn(receive_announcements(
+    spawn::task(announce(mesh.clone(), registry.clone()));
+    spawn::task(receive_announcements(
         mesh.subscribe_channel(LIVE),
         mesh.peers(),
         registry.clone(),
         known,
     ));
-    tokio::spawn(serve(mesh.incoming_streams(LIVE), registry.clone()));
-    tokio::spawn(fetch_all(mesh.clone(), registry.remote_pulls()));
+    spawn::task(serve(mesh.incoming_streams(LIVE), registry.clone()));
+    spawn::task(fetch_all(mesh.clone(), registry.remote_pulls()));
 
     registry.set_remote_publishers(Arc::new(ClaimClient(mesh.clone())));
-    tokio::spawn(claims::serve(mesh.incoming_streams(Channel::Publishers), registry.clone()));
-    tokio::spawn(claims::settle_duplicates(mesh.clone(), registry.clone(), announcements));
+    spawn::task(claims::serve(mesh.incoming_streams(Channel::Publishers), registry.clone()));
+    spawn::task(claims::settle_duplicates(mesh.clone(), registry.clone(), announcements));
 
     let hls_client = Arc::new(HlsClient::new(mesh.clone()));
     hls.set_remote_origins(hls_client.clone());
-    tokio::spawn(hls_relay::serve(mesh.incoming_streams(Channel::HlsRelay), hls.clone()));
+    spawn::task(hls_relay::serve(mesh.incoming_streams(Channel::HlsRelay), hls.clone()));
 
     registry.set_copies_max(RELEASED_COPIES_MAX);
     let registry = registry.clone();
-    tokio::spawn(async move {
+    spawn::task(async move {
         upgraded.await;
         registry.set_copies_max(COPIES_MAX);
         hls_client.raise_limit();
@@ -205,7 +205,7 @@ fn locations(known: &Announcements) -> BTreeMap<StreamName, NodeId> {
 async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, registry: StreamRegistry) {
     while let Some((node, line)) = lines.recv().await {
         let registry = registry.clone();
-        tokio::spawn(async move {
+        spawn::task(async move {
             if let Err(error) = send_stream(&registry, line).await {
                 tracing::debug!(node = node.0, %error, "stream relay to another node ended");
             }
@@ -243,7 +243,7 @@ async fn fetch_all(mesh: Mesh, mut fetches: mpsc::Receiver<RemotePull>) {
         }
 
         let mesh = mesh.clone();
-        tokio::spawn(async move {
+        spawn::task(async move {
             let (stream, from) = (fetch.into.name().clone(), fetch.from.0);
             if let Err(error) = pull_stream(&mesh, fetch).await {
                 tracing::info!(%stream, from, %error, "stream relay from another node interrupted");

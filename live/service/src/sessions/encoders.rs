@@ -21,7 +21,7 @@ pub(super) struct Encoders {
 impl Encoders {
     /// Also answers the other nodes.
     pub(super) fn start(mesh: &Mesh, registry: &StreamRegistry) -> Self {
-        tokio::spawn(serve(mesh.incoming_streams(Channel::Encoders), registry.clone()));
+        spawn::task(serve(mesh.incoming_streams(Channel::Encoders), registry.clone()));
         Self { mesh: mesh.clone(), registry: registry.clone() }
     }
 
@@ -51,7 +51,7 @@ pub(super) fn to_stored(source: PublisherSource) -> Source {
 
 async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, registry: StreamRegistry) {
     while let Some((_, line)) = lines.recv().await {
-        tokio::spawn(answer(line, registry.clone()));
+        spawn::task(answer(line, registry.clone()));
     }
 }
 

@@ -58,15 +58,20 @@ impl StreamReports {
         let stop = CancellationToken::new();
         let encoders = Encoders::start(mesh, registry);
 
-        tasks.spawn(run(log.clone(), registry.clone(), encoders, stop.clone()));
-        tasks.spawn(viewers::count(log.clone(), mesh.clone(), registry.clone(), stop.clone()));
+        tasks.spawn(spawn::boxed(run(log.clone(), registry.clone(), encoders, stop.clone())));
+        tasks.spawn(spawn::boxed(viewers::count(
+            log.clone(),
+            mesh.clone(),
+            registry.clone(),
+            stop.clone(),
+        )));
         tasks.close();
         Self { tasks, stop }
     }
 
     /// Also reports the viewers who leave.
     pub(crate) fn with_departures(self, departures: DepartureReporter) -> Self {
-        self.tasks.spawn(departures.run(self.stop.clone()));
+        self.tasks.spawn(spawn::boxed(departures.run(self.stop.clone())));
         self
     }
 

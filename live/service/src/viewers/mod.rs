@@ -47,7 +47,7 @@ pub(crate) async fn count(
     registry: StreamRegistry,
     stop: CancellationToken,
 ) {
-    tokio::spawn(receive_shares(mesh.clone(), registry.clone()));
+    spawn::task(receive_shares(mesh.clone(), registry.clone()));
 
     let mut history = History::start(&log);
     let mut announcer = Announcer { mesh, latest: Share::new(), announced_at: Instant::now() };

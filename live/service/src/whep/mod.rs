@@ -14,7 +14,7 @@ mod viewer;
 mod whip_publisher;
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     fmt,
     sync::{
         Arc,
@@ -67,8 +67,8 @@ struct WhepInner {
     registry: StreamRegistry,
     shards: Vec<ShardHandle>,
     next: AtomicU64,
-    viewers: Mutex<BTreeMap<PeerId, mpsc::Sender<ShardEvent>>>,
-    feeds: Mutex<BTreeMap<StreamName, Arc<RtpFeed>>>,
+    viewers: Mutex<HashMap<PeerId, mpsc::Sender<ShardEvent>>>,
+    feeds: Mutex<HashMap<StreamName, Arc<RtpFeed>>>,
     transcoders: Transcoders,
 }
 
@@ -90,7 +90,7 @@ impl Whep {
         };
         let whep = Self(Arc::new(shared));
         let (out, rest) = mpsc::channel(EVENTS_MAX);
-        tokio::spawn(dispatch(events, whep.clone(), out));
+        spawn::task(dispatch(events, whep.clone(), out));
         (whep, rest)
     }
 
@@ -109,7 +109,7 @@ impl Whep {
         self.0.viewers.lock().insert(peer, events_out);
         let (messages_out, messages) = mpsc::channel(MESSAGES_MAX);
         let viewer = Viewer::new(Arc::clone(&self.0), peer, feed, state);
-        tokio::spawn(viewer.run(seat, messages, events));
+        spawn::task(viewer.run(seat, messages, events));
         Ok(messages_out)
     }
 
@@ -128,7 +128,7 @@ impl Whep {
         self.0.viewers.lock().insert(peer, events_out);
         let (messages_out, messages) = mpsc::channel(MESSAGES_MAX);
         let encoder = WhipPublisher::new(Arc::clone(&self.0), peer, publisher);
-        tokio::spawn(encoder.run(messages, events));
+        spawn::task(encoder.run(messages, events));
         Ok(messages_out)
     }
 }
@@ -191,7 +191,7 @@ impl WhepInner {
         let feed = Arc::new(RtpFeed::new(stream.clone(), self));
         let state = feed.subscribe(query);
         feeds.insert(stream.clone(), Arc::clone(&feed));
-        tokio::spawn(FeedTask::new(Arc::clone(self), Arc::clone(&feed)).run(follower));
+        spawn::task(FeedTask::new(Arc::clone(self), Arc::clone(&feed)).run(follower));
         Ok((feed, state))
     }
 

@@ -6,7 +6,7 @@ use md5::{Digest as _, Md5};
 use media_live::{LiveCaptioned, LiveFinding, LivePassages, LiveRecorded, LiveTask};
 use media_model::{task::Task, unit::Timestamp};
 use media_tasks::CallbackEvent;
-use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::{id::TaskType, live, pages, requests::SESSION_LABEL, results};
@@ -20,6 +20,11 @@ const VALID_S: u64 = 600;
 
 const PARSE: Table = &[value("Content", "content", Text).required()];
 
+/// Reads the body as text, because the readers of that are compiled already.
+fn read_body<T: DeserializeOwned>(event: &CallbackEvent) -> Option<T> {
+    serde_json::from_str(&event.body.to_string()).ok()
+}
+
 /// The signed body of one attempt; `None`: the API has no such event.
 pub(crate) fn write(
     buckets: &dyn Buckets,
@@ -28,31 +33,30 @@ pub(crate) fn write(
     now: Timestamp,
 ) -> Option<Value> {
     let mut body = match event.field.as_str() {
-        "task" => of_task(buckets, &Task::deserialize(&event.body).ok()?),
+        "task" => of_task(buckets, &read_body::<Task>(event)?),
         "inspection" => {
-            let found = LiveFinding::deserialize(&event.body).ok()?;
+            let found = read_body::<LiveFinding>(event)?;
             let info = json!({"AiQualityControlResultInfo": live::finding(&found)});
             of_live("AiQualityControlResult", info, &found.task, &found.context, &found.labels)
         }
         "recording" => {
-            let LiveRecorded { task, context, labels, file, .. } =
-                LiveRecorded::deserialize(&event.body).ok()?;
+            let LiveRecorded { task, context, labels, file, .. } = read_body(event)?;
             let info = json!({"LiveRecordResultInfo": {"RecordOver": 0, "FileResults": [live::file(&file)]}});
             of_live("LiveRecordResult", info, &task, &context, &labels)
         }
         "transcript" => {
-            let said = LiveCaptioned::deserialize(&event.body).ok()?;
+            let said = read_body::<LiveCaptioned>(event)?;
             let (kind, info) = live::captions(&said);
             of_live(kind, info, &said.task, &said.context, &said.labels)
         }
         "passages" => {
-            let found = LivePassages::deserialize(&event.body).ok()?;
+            let found = read_body::<LivePassages>(event)?;
             let info = json!({"AiAnalysisResultInfo": live::passages(&found)?});
             of_live("AiAnalysisResult", info, &found.task, &found.context, &found.labels)
         }
-        "liveTask" => of_ended_live(&LiveTask::deserialize(&event.body).ok()?),
+        "liveTask" => of_ended_live(&read_body::<LiveTask>(event)?),
         media_pages::EVENT_FIELD => {
-            return Some(pages::describe(&Deserialize::deserialize(&event.body).ok()?));
+            return Some(pages::describe(&read_body(event)?));
         }
         _ => return None,
     };

@@ -85,7 +85,7 @@ impl Mirror {
             Ok(record) if record.asset.state == AssetState::Ready => Ok(self.url_in(&record, form)),
             Err(error) if error.code == ErrorCode::AssetNotFound => {
                 if let Some(lookup) = Lookup::begin(self, path) {
-                    tokio::spawn(lookup.finish());
+                    spawn::task(lookup.finish());
                 }
                 Ok(None)
             }

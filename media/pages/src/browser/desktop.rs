@@ -74,7 +74,7 @@ impl Desktop {
             let cause = format!("{} did not start: {error}", program.display());
             Fault::new(FaultKind::WorkerDied, cause)
         })?;
-        Ok(Process { log: tokio::spawn(last_lines(child.stderr.take())), child })
+        Ok(Process { log: spawn::task(last_lines(child.stderr.take())), child })
     }
 
     async fn start_display(&self) -> Result<String, Fault> {

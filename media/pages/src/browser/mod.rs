@@ -70,7 +70,7 @@ impl Browser {
     pub(crate) fn start(programs: Programs, guard: Arc<Guard>, page: Page) -> Self {
         let ((sender, events), reload) = (mpsc::channel(EVENTS_MAX), Arc::new(Notify::new()));
         let reloads = Arc::clone(&reload);
-        let task = tokio::spawn(async move {
+        let task = spawn::task(async move {
             let Err(fault) = run(programs, guard, page, &reloads, &sender).await;
             let _has_ended = sender.send(Event::Input(Input::Crashed(fault))).await;
         });
@@ -93,8 +93,7 @@ async fn run(
     let _has_ended = events.send(Event::Desktop(Arc::clone(&desktop))).await;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = listener.local_addr()?;
-    let _proxy =
-        AbortOnDropHandle::new(tokio::spawn(proxy::serve(listener, guard, events.clone())));
+    let _proxy = AbortOnDropHandle::new(spawn::task(proxy::serve(listener, guard, events.clone())));
     let mut browser = desktop.spawn(Path::new("/bin/sh"), arguments(&desktop, address))?;
     let _pipe_closed =
         drive(&mut browser.child, DevTools::new(page, address), reloads, events).await;

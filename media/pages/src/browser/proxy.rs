@@ -33,7 +33,7 @@ pub(super) async fn serve(listener: TcpListener, guard: Arc<Guard>, events: mpsc
         let (client, _) = descriptors::accept(&listener, "SOCKS").await;
         while connections.try_join_next().is_some() {}
         if connections.len() < CONNECTIONS_MAX {
-            connections.spawn(relay(client, Arc::clone(&guard), events.clone()));
+            connections.spawn(spawn::boxed(relay(client, Arc::clone(&guard), events.clone())));
         } else {
             Limit::Connections.count();
             let line = format!("proxy: the page has more than {CONNECTIONS_MAX} connections");

@@ -57,7 +57,7 @@ impl Output {
                 stored: report,
             };
             let (steps, taken) = mpsc::channel(STEPS_MAX);
-            host.writers.spawn(writer.run(taken));
+            host.writers.spawn(spawn::boxed(writer.run(taken)));
             let piece = Duration::from_secs(host.config.piece_s);
             recorder = Some((self::recorder(piece.max(plan.max_duration / PIECES_MAX)), steps));
         }

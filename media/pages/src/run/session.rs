@@ -168,7 +168,7 @@ impl<'a> Session<'a> {
         let place = Arc::clone(&self.pictures).try_acquire_owned();
         let place = place.inspect_err(|_| Limit::Requests.count());
         let (Some(desktop), Ok(place)) = (self.desktop.clone(), place) else { return };
-        tokio::spawn(async move {
+        spawn::task(async move {
             let _has_left =
                 caller.send(desktop.picture().await.map_or(Reply::Absent, Reply::Picture));
             drop(place);

@@ -39,7 +39,7 @@ pub(crate) async fn fetch(
     progress: &watch::Sender<f64>,
 ) -> Result<(), Fault> {
     let read = move || read_manifest(&manifest.text, manifest.base.as_str());
-    let read = tokio::task::spawn_blocking(read).await.map_err(std::io::Error::other)?;
+    let read = spawn::blocking(read).await.map_err(std::io::Error::other)?;
     let Presentation { main, audio } = read?;
     let main = track(client, &main).await?;
     let audio = match &audio {

@@ -9,7 +9,6 @@ use std::{
 
 use futures_util::{StreamExt as _, stream::BoxStream};
 use storage_io::{Bucket, disk};
-use tokio::task::spawn_blocking;
 
 use super::{
     Entry, OBJECTS_MAX,
@@ -86,10 +85,10 @@ impl Store {
                 Ok::<_, io::Error>((draft, copied))
             };
             let copied;
-            (draft, copied) = spawn_blocking(copy).await??;
+            (draft, copied) = spawn::blocking(copy).await??;
             if copied < SLICE_BYTES {
                 let path = path.clone();
-                return spawn_blocking(move || draft.publish(&name, &path)).await?;
+                return spawn::blocking(move || draft.publish(&name, &path)).await?;
             }
         }
     }
@@ -133,5 +132,5 @@ async fn in_folder<T: Send + 'static>(
     work: impl FnOnce(Root, &InnerPath) -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     let (root, path) = (root.to_owned(), path.clone());
-    spawn_blocking(move || work(Root::open(&root).map_err(io::Error::other)?, &path)).await?
+    spawn::blocking(move || work(Root::open(&root).map_err(io::Error::other)?, &path)).await?
 }

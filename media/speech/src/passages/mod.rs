@@ -227,7 +227,7 @@ impl<'a, M: LanguageModel> Reader<'a, M> {
         let rules = Rules { lengths: shortest..=longest, end_ms: self.end_ms, proposed };
 
         let cues = self.cues.clone();
-        let dividing = tokio::task::spawn_blocking(move || cohesion::boundaries(&cues, &rules));
+        let dividing = spawn::blocking(move || cohesion::boundaries(&cues, &rules));
 
         Ok((dividing.await.map_err(io::Error::from)?, begun))
     }

@@ -32,7 +32,7 @@ pub(super) struct PackagedTracks {
 impl PackagedTracks {
     /// Reads the index, but no samples.
     pub(super) async fn of_file(path: PathBuf) -> Result<Self, Fault> {
-        let indexing = tokio::task::spawn_blocking(move || index(&File::open(path)?));
+        let indexing = spawn::blocking(move || index(&File::open(path)?));
         let tracks = indexing.await.map_err(|error| Fault::new(FaultKind::WorkerDied, error))??;
 
         let video = tracks.iter().flatten().find(|track| track.is_video());

@@ -76,7 +76,7 @@ async fn denoiser(
     let excerpts = work.read_start(EXCERPTS_FILE, EXCERPTS_BYTES_MAX).await?;
     let sample_rate = plan.sample_rate;
     let measure = move || Denoiser::measure(&excerpts, sample_rate, strength);
-    Ok(tokio::task::spawn_blocking(measure).await.map_err(io::Error::from)?)
+    Ok(spawn::blocking(measure).await.map_err(io::Error::from)?)
 }
 
 /// The gain, and the LUFS that it gives. `None`: the audio is silent.

@@ -114,7 +114,7 @@ async fn read(
 ) -> Result<Option<(String, String)>, Fault> {
     let file = work.read_start(&track_file(stream), TRACK_BYTES_MAX).await?;
     let language = track_language_tag(&stream.language).unwrap_or_else(|| "und".into());
-    let converted = tokio::task::spawn_blocking(move || {
+    let converted = spawn::blocking(move || {
         let webvtt = to_webvtt(&file, EncodingHints { charset: None, language: &language }).ok()?;
         (!webvtt.lines().any(is_position)).then_some((language, webvtt))
     });

@@ -79,8 +79,7 @@ async fn put(
         return Ok(None);
     }
     let path = file.path.clone();
-    let md5 =
-        tokio::task::spawn_blocking(|| md5_of(path)).await.map_err(std::io::Error::from)??;
+    let md5 = spawn::blocking(|| md5_of(path)).await.map_err(std::io::Error::from)??;
     Ok(Some(StepFile {
         role: file.role,
         object: Some(written.path),

@@ -380,7 +380,7 @@ async fn cut(
     let cues_min = if has_chapters { 2 } else { 1 };
 
     let heirs = heirs.to_vec();
-    let cutting = tokio::task::spawn_blocking(move || {
+    let cutting = spawn::blocking(move || {
         let read = |(input, webvtt): (_, Vec<u8>)| {
             Some((input, CueList::read(&String::from_utf8_lossy(&webvtt)).ok()?))
         };

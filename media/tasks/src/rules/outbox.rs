@@ -1,7 +1,7 @@
 //! When each callback is attempted: in order for its subject, with growing pauses.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
     time::Duration,
 };
 
@@ -24,7 +24,7 @@ pub(crate) struct Outbox {
 #[derive(Debug, Default)]
 struct Lines {
     /// By subject: the failures of its first callback, and its callbacks.
-    subjects: BTreeMap<String, (u32, VecDeque<QueuedCallback>)>,
+    subjects: HashMap<String, (u32, VecDeque<QueuedCallback>)>,
     /// The subjects without an attempt under way. First attempts come first.
     due: BTreeSet<(LogTime, u64, String)>,
 }

@@ -132,7 +132,7 @@ impl Search {
         }
 
         let search = *self;
-        let sorting = tokio::task::spawn_blocking(move || search.sort(samples, sightings));
+        let sorting = spawn::blocking(move || search.sort(samples, sightings));
         Ok(sorting.await.map_err(std::io::Error::from)?)
     }
 

@@ -126,7 +126,7 @@ impl Acceptor {
         };
         let read = Exchange::read(incoming, Arc::clone(&self.config), permit);
         let arrivals = self.arrivals.clone();
-        tokio::spawn(async move {
+        spawn::task(async move {
             if let Ok(Ok(exchange)) = timeout(STEP_WITHIN, read).await {
                 let _stopping = arrivals.send(Arrival::Request(exchange)).await;
             }
@@ -150,7 +150,7 @@ impl Listener {
         let endpoint = Endpoint::server(ServerConfig::clone(&acceptor.config), address);
         let endpoint = endpoint.map_err(|source| QuicError::Bind { address, source })?;
         let accepting = endpoint.clone();
-        tokio::spawn(async move {
+        spawn::task(async move {
             while let Some(incoming) = accepting.accept().await {
                 if is_join(&incoming) { acceptor.accept(incoming) } else { incoming.refuse() }
             }

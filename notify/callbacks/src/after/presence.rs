@@ -23,7 +23,7 @@ pub(super) struct Presence {
 impl Presence {
     pub(super) fn start(log: &LogClient) -> Self {
         let (changes, unsubmitted) = mpsc::channel(UNSUBMITTED_MAX);
-        tokio::spawn(submit(log.clone(), unsubmitted));
+        spawn::task(submit(log.clone(), unsubmitted));
         Self { log: log.clone(), changes }
     }
 

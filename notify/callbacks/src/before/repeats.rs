@@ -1,7 +1,7 @@
 //! Messages that are sent again, about which the back end is not asked again.
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{HashMap, VecDeque},
     sync::Arc,
     time::Duration,
 };
@@ -26,7 +26,7 @@ pub(super) type Verdict = Result<Option<ChatAction>, NodeError>;
 /// Verdicts on messages that are not stored: under review, on their way to the log, or refused.
 #[derive(Default)]
 pub(super) struct Verdicts {
-    by_digest: BTreeMap<Vec<u8>, Arc<OnceCell<Verdict>>>,
+    by_digest: HashMap<Vec<u8>, Arc<OnceCell<Verdict>>>,
     by_age: VecDeque<(Instant, Vec<u8>)>,
 }
 

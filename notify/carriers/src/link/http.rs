@@ -24,7 +24,7 @@ pub(crate) fn spawn_http(
     let (open_until_closed, reports) = mpsc::channel(1);
     let (queue, clock, requests) = (Queue::new(config), Clock::start(), JoinSet::new());
     let driver = Driver { api, client, callers, queue, clock, requests, closes_at: None };
-    tokio::spawn(async move {
+    spawn::task(async move {
         driver.run().await;
         drop(open_until_closed);
     });

@@ -5,7 +5,7 @@ mod dial;
 mod http;
 mod socket;
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -108,7 +108,7 @@ impl Drop for Ack {
 struct Callers {
     carrier: String,
     requests: mpsc::Receiver<Request>,
-    replies: BTreeMap<Ticket, oneshot::Sender<Outcome>>,
+    replies: HashMap<Ticket, oneshot::Sender<Outcome>>,
     last_ticket: Ticket,
     status: watch::Sender<LinkStatus>,
     closing: CancellationToken,
@@ -121,7 +121,7 @@ impl Callers {
         let (status, watcher) = watch::channel(status);
         let closing = CancellationToken::new();
         let link = Link { requests: sender, status: watcher, closing: closing.clone() };
-        let (carrier, replies) = (carrier.to_owned(), BTreeMap::new());
+        let (carrier, replies) = (carrier.to_owned(), HashMap::new());
         let callers =
             Self { carrier, requests, replies, last_ticket: 0, status, closing, is_closed: false };
         (link, callers)

@@ -29,7 +29,7 @@ pub(crate) fn spawn_socket(name: &str, session: Session, endpoint: Endpoint) -> 
     let (ack_sender, acks) = mpsc::channel(REPORTS_MAX);
     let (clock, socket) = (Clock::start(), Socket::None);
     let driver = Driver { session, endpoint, callers, clock, socket, reports, ack_sender, acks };
-    tokio::spawn(driver.run());
+    spawn::task(driver.run());
     (link, stream)
 }
 

@@ -5,7 +5,7 @@ pub(crate) mod encrypt;
 pub(crate) mod payload;
 mod vapid;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::HashMap, time::Duration};
 
 use parking_lot::{Mutex, MutexGuard};
 use proto::time::LogTime;
@@ -28,7 +28,7 @@ pub(crate) struct WebPush {
     vapid: Vapid,
     private_networks: bool,
     client: Client,
-    services: Mutex<BTreeMap<Audience, Service>>,
+    services: Mutex<HashMap<Audience, Service>>,
 }
 
 /// Whom a token is for: the service's origin, and our contact.
@@ -127,7 +127,7 @@ impl WebPush {
         }
     }
 
-    fn services(&self) -> MutexGuard<'_, BTreeMap<Audience, Service>> {
+    fn services(&self) -> MutexGuard<'_, HashMap<Audience, Service>> {
         self.services.lock()
     }
 }

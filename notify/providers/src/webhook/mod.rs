@@ -80,9 +80,9 @@ impl Webhook {
         waiting.push(push);
         if waiting.len() >= BATCH_MAX {
             let batch = mem::take(&mut *waiting);
-            tokio::spawn(async move { this.deliver(batch, now).await });
+            spawn::task(async move { this.deliver(batch, now).await });
         } else if waiting.len() == 1 {
-            tokio::spawn(async move {
+            spawn::task(async move {
                 tokio::time::sleep(GATHER_FOR).await;
                 let batch = mem::take(&mut *this.waiting());
                 this.deliver(batch, now).await;

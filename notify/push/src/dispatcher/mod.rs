@@ -8,7 +8,7 @@ mod direct;
 mod token;
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     sync::{
         Arc, Weak,
         atomic::{AtomicU64, Ordering},
@@ -109,7 +109,7 @@ pub(crate) struct Dispatcher {
     requests: Semaphore,
     reads: Semaphore,
     /// By service, while it has pushes: its share of the requests.
-    lanes: Mutex<BTreeMap<String, Arc<Semaphore>>>,
+    lanes: Mutex<HashMap<String, Arc<Semaphore>>>,
     /// Held while the APNs token is compared with the stored one.
     token_turn: tokio::sync::Mutex<()>,
 }
@@ -207,14 +207,14 @@ impl Dispatcher {
         while batches.len() < BATCHES_MAX
             && let Some(batch) = holder.poll_batch(now)
         {
-            batches.spawn(Arc::clone(self).run_batch(batch));
+            batches.spawn(spawn::boxed(Arc::clone(self).run_batch(batch)));
         }
         // One at a time, since each builds on the one before.
         if settling.is_empty()
             && let Some(settlement) = holder.poll_settlement(now)
         {
             let (this, action) = (Arc::clone(self), HolderAction::Settle(settlement));
-            settling.spawn(async move { this.submit(action).await.map(drop) });
+            settling.spawn(spawn::boxed(async move { this.submit(action).await.map(drop) }));
         }
     }
 

@@ -38,7 +38,12 @@ impl Links {
         let (mut links, mut readers) = (BTreeMap::new(), JoinSet::new());
         for carrier in &setup.carriers {
             let ((link, reports), name) = (carrier.connect(), carrier.name().to_owned());
-            readers.spawn(read_reports(Arc::clone(setup), name.clone(), reports, recorder.clone()));
+            readers.spawn(spawn::boxed(read_reports(
+                Arc::clone(setup),
+                name.clone(),
+                reports,
+                recorder.clone(),
+            )));
             let reconnects =
                 matches!(carrier.protocol(), Protocol::Smpp | Protocol::Cmpp2 | Protocol::Cmpp3);
             links.insert(name, Connected { link, reconnects, published: None });

@@ -194,7 +194,7 @@ impl CatchUpRounds {
         drop(schedule);
 
         if !was_running {
-            tokio::spawn(run_rounds(Arc::clone(&self.schedule), run));
+            spawn::task(run_rounds(Arc::clone(&self.schedule), run));
         }
         round
     }

@@ -49,7 +49,7 @@ impl JobQueue {
             cluster: log.clone(),
         };
         if !is_replicated {
-            queue.mover.spawn(queue.clone().replicate(log.clone(), worker));
+            queue.mover.spawn(spawn::boxed(queue.clone().replicate(log.clone(), worker)));
         }
         queue.mover.close();
         queue

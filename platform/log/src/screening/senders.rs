@@ -108,7 +108,7 @@ impl SenderQueues {
         queue.commands.push(held);
         drop(senders);
         if !has_queue {
-            tokio::spawn(self.clone().screen_queue(log.clone(), sender.key));
+            spawn::task(self.clone().screen_queue(log.clone(), sender.key));
         }
     }
 

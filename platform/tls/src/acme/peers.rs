@@ -42,7 +42,7 @@ impl Peers {
     pub(super) fn start(files: KeyFiles, mesh: Mesh, log: LogClient) -> Self {
         let incoming = mesh.incoming_streams(Channel::Certificates);
         let peers = Self { files, mesh, log };
-        tokio::spawn(peers.clone().serve(incoming));
+        spawn::task(peers.clone().serve(incoming));
         peers
     }
 
@@ -100,7 +100,7 @@ impl Peers {
         while let Some((_, stream)) = incoming.recv().await {
             while tasks.try_join_next().is_some() {}
             if tasks.len() < REQUESTS_MAX {
-                tasks.spawn(timeout(ANSWER_WITHIN, self.clone().answer(stream)));
+                tasks.spawn(spawn::boxed(timeout(ANSWER_WITHIN, self.clone().answer(stream))));
             } else {
                 refused("capacity").increment(1);
             }

@@ -44,7 +44,7 @@ impl Recorder {
     /// Starts the task that writes to the log. It ends with the recorder.
     pub(super) fn start(log: &LogClient, policy: &Reloadable<RoomPolicy>) -> Self {
         let (reports, waiting) = mpsc::channel(WAITING_MAX);
-        tokio::spawn(writer::run(log.clone(), policy.clone(), waiting));
+        spawn::task(writer::run(log.clone(), policy.clone(), waiting));
         Self { pending: BTreeMap::new(), reports, ticks: 0, is_stopping: false }
     }
 

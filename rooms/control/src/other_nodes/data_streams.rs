@@ -5,7 +5,12 @@
 //! never block on a slow receiver. A node of an earlier version opens no streams; it gets
 //! best-effort messages.
 
-use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, HashMap},
+    mem,
+    sync::Arc,
+    time::Duration,
+};
 
 use bytes::Bytes;
 use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
@@ -41,8 +46,8 @@ struct State {
     last: u64,
     routes: BTreeMap<NodeId, Route>,
     /// Incoming streams per node. A node that opens streams also accepts ours.
-    heard: BTreeMap<NodeId, usize>,
-    arrived: BTreeMap<NodeId, Arc<PendingAcks>>,
+    heard: HashMap<NodeId, usize>,
+    arrived: HashMap<NodeId, Arc<PendingAcks>>,
 }
 
 /// The route to one node.
@@ -67,10 +72,10 @@ pub fn connect(mesh: &Mesh) -> NodeChannels {
     let (out, frames) = mpsc::channel(WAITING_MAX);
     let (taken, incoming) = mpsc::channel(WAITING_MAX);
     let routes = Routes::default();
-    tokio::spawn(receive_legacy(mesh.subscribe_channel(Channel::RoomData), taken.clone()));
-    tokio::spawn(accept(mesh.incoming_streams(Channel::RoomData), routes.clone(), taken));
-    tokio::spawn(follow(mesh.clone(), routes.clone()));
-    tokio::spawn(send(mesh.clone(), routes, frames));
+    spawn::task(receive_legacy(mesh.subscribe_channel(Channel::RoomData), taken.clone()));
+    spawn::task(accept(mesh.incoming_streams(Channel::RoomData), routes.clone(), taken));
+    spawn::task(follow(mesh.clone(), routes.clone()));
+    spawn::task(send(mesh.clone(), routes, frames));
     NodeChannels { peers: mesh.peers(), out, incoming }
 }
 
@@ -105,7 +110,7 @@ async fn follow(mesh: Mesh, routes: Routes) {
     loop {
         let seen = peers.borrow_and_update().clone();
         for (node, queue) in routes.renew(&seen) {
-            tokio::spawn(run_sender(mesh.clone(), node, routes.clone(), queue));
+            spawn::task(run_sender(mesh.clone(), node, routes.clone(), queue));
         }
         if peers.changed().await.is_err() {
             return;
@@ -160,7 +165,7 @@ async fn accept(
     taken: mpsc::Sender<(NodeId, Bytes)>,
 ) {
     while let Some((node, stream)) = streams.recv().await {
-        tokio::spawn(receive_messages(node, stream, (routes.clone(), taken.clone())));
+        spawn::task(receive_messages(node, stream, (routes.clone(), taken.clone())));
     }
 }
 

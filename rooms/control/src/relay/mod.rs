@@ -12,7 +12,7 @@ mod tracks;
 mod wire;
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     net::SocketAddr,
 };
 
@@ -40,7 +40,7 @@ pub(super) struct Relay {
     /// Every node that was ever introduced.
     links: BTreeMap<NodeId, Link>,
     /// Tracks that have timed out at another node.
-    timed_out: BTreeMap<TrackSid, NodeId>,
+    timed_out: HashMap<TrackSid, NodeId>,
     addresses: watch::Sender<MediaAddresses>,
     ticks: u32,
 }
@@ -69,8 +69,8 @@ impl Link {
 }
 
 impl Relay {
-    pub(super) const fn new(addresses: watch::Sender<MediaAddresses>) -> Self {
-        Self { links: BTreeMap::new(), timed_out: BTreeMap::new(), addresses, ticks: 0 }
+    pub(super) fn new(addresses: watch::Sender<MediaAddresses>) -> Self {
+        Self { links: BTreeMap::new(), timed_out: HashMap::new(), addresses, ticks: 0 }
     }
 
     /// Whether a node can relay media and is connected.

@@ -70,7 +70,7 @@ impl RelayChannels {
         let (sender, events) = mpsc::channel(WAITING_MAX);
         let hello = Hello::new(shards, announced, relay);
         let streams = Streams { mesh: mesh.clone(), hello, events: sender };
-        tokio::spawn(streams.supervise(mesh.incoming_streams(Channel::RelayControl)));
+        spawn::task(streams.supervise(mesh.incoming_streams(Channel::RelayControl)));
         Self { events, addresses: watch::Sender::default() }
     }
 
@@ -106,7 +106,7 @@ impl Streams {
                     for (node, connection) in &current {
                         if self.mesh.node() < *node && known.get(node) != Some(connection) {
                             cancel(tasks.remove(node)).await;
-                            tasks.insert(*node, tokio::spawn(self.clone().initiate(*node)));
+                            tasks.insert(*node, spawn::task(self.clone().initiate(*node)));
                         }
                     }
                     known = current;
@@ -114,7 +114,7 @@ impl Streams {
                 accepted = incoming.recv() => {
                     let Some((node, stream)) = accepted else { break };
                     cancel(tasks.remove(&node)).await;
-                    tasks.insert(node, tokio::spawn(self.clone().accept(node, stream)));
+                    tasks.insert(node, spawn::task(self.clone().accept(node, stream)));
                 }
             }
         }

@@ -4,7 +4,7 @@
 //! connection that died without a word. It still writes what has arrived and waits in buffers.
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     io,
     path::{Path, PathBuf},
     sync::{Arc, Weak},
@@ -44,7 +44,7 @@ const UNVERIFIED: &str = "unverified";
 #[derive(Debug)]
 pub struct Uploads {
     folder: PathBuf,
-    turns: Mutex<BTreeMap<String, Turn>>,
+    turns: Mutex<HashMap<String, Turn>>,
 }
 
 /// The writers of one upload.

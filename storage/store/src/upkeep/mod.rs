@@ -50,11 +50,11 @@ pub(crate) fn start(store: &Store) {
     spawn(store, stamps::run(store.clone()));
 
     // Requests need it until the node stops.
-    tokio::spawn(async move { node.presence.follow(&node.mesh).await });
+    spawn::task(async move { node.presence.follow(&node.mesh).await });
 }
 
 fn spawn(store: &Store, task: impl Future<Output = ()> + Send + 'static) {
-    store.0.upkeep.spawn(store.0.stopping.clone().run_until_cancelled_owned(task));
+    store.0.upkeep.spawn(spawn::boxed(store.0.stopping.clone().run_until_cancelled_owned(task)));
 }
 
 async fn keep_volume(volume: Arc<Volume>) {

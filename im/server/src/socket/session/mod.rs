@@ -118,7 +118,7 @@ impl ChatConnection {
         };
         resume_buffer.close(close);
         // In a task of its own, so that a client that does not read cannot delay the session's end.
-        let farewell = tokio::spawn(frame_socket.close(close, None));
+        let farewell = spawn::task(frame_socket.close(close, None));
         if guest.is_some() {
             chat.live(|live| live.leave_all(Instant::now(), resume_buffer.id));
         } else {

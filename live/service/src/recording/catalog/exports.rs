@@ -31,7 +31,7 @@ use state_machine::egress::ExportJob;
 use state_streams::recordings::{RecordingCommand, Recordings};
 use storage_io::Bucket;
 use storage_store::Redundancy;
-use tokio::{sync::Semaphore, task::spawn_blocking};
+use tokio::sync::Semaphore;
 
 use super::{ClusterCatalog, files::derived_id, io_error};
 use crate::{
@@ -350,7 +350,7 @@ impl Drop for Scratch {
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
-    spawn_blocking(work).await?
+    spawn::blocking(work).await?
 }
 
 /// A key as a name of the catalog, which has neither folders nor hidden files.

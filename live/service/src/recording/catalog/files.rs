@@ -39,7 +39,7 @@ impl Catalog for ClusterCatalog {
     }
 
     fn on_opened(self: Arc<Self>, file: OpenFile) {
-        tokio::spawn(self.follow(file));
+        spawn::task(self.follow(file));
     }
 
     fn has_room<'a>(&'a self, name: &'a str, id: u64) -> Answer<'a, bool> {

@@ -48,7 +48,7 @@ impl GrowingFiles {
         let len = range.end.saturating_sub(range.start).min(PIECE_BYTES);
         let mut bytes = vec![0; usize::try_from(len).map_err(io::Error::other)?];
         let read = move || file.read_exact_at(&mut bytes, range.start).map(|()| bytes.into());
-        tokio::task::spawn_blocking(read).await?
+        spawn::blocking(read).await?
     }
 }
 

@@ -1,7 +1,7 @@
 //! This node's copies of the files that other nodes are writing.
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     fs::{self, File, OpenOptions},
     io,
     os::unix::fs::FileExt as _,
@@ -27,7 +27,7 @@ const WHOLE: &str = "whole";
 pub(super) struct Mirrors {
     folder: PathBuf,
     /// When each last grew, if it has since the start.
-    appended_at: Mutex<BTreeMap<u64, Instant>>,
+    appended_at: Mutex<HashMap<u64, Instant>>,
     /// Shared by appends.
     appending: RwLock<()>,
 }
@@ -62,7 +62,7 @@ impl Mirrors {
             }
             Ok(file.metadata()?.len())
         };
-        tokio::task::spawn_blocking(write).await?
+        spawn::blocking(write).await?
     }
 
     /// The ids of all mirrors.
@@ -77,7 +77,7 @@ impl Mirrors {
                 |entry: fs::DirEntry| u64::from_str_radix(entry.file_name().to_str()?, 16).ok();
             Ok(entries.flatten().filter_map(id).collect())
         };
-        tokio::task::spawn_blocking(list).await?
+        spawn::blocking(list).await?
     }
 
     /// Whether a mirror has not grown for so long.

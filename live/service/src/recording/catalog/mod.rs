@@ -82,7 +82,7 @@ impl ClusterCatalog {
     pub(crate) fn start(self: &Arc<Self>, recordings: &Recordings) {
         let catalog = Arc::clone(self);
         let recordings = recordings.clone();
-        tokio::spawn(self.stopping.clone().run_until_cancelled_owned(async move {
+        spawn::task(self.stopping.clone().run_until_cancelled_owned(async move {
             catalog.log.until_level(Level::STORE).await;
             tokio::join!(
                 recovery::run(&catalog, &recordings),

@@ -74,7 +74,7 @@ impl ClusterCatalog {
                 let file = self.growing.get(id);
                 let read =
                     move || file.and_then(|(file, len)| Outline::read(&file, whole, len).ok());
-                exchange.reply(&tokio::task::spawn_blocking(read).await.ok().flatten()).await
+                exchange.reply(&spawn::blocking(read).await.ok().flatten()).await
             }
         }
     }

@@ -127,7 +127,7 @@ async fn logos(
         std::fs::remove_file(&path)?;
         Ok(footage.logos(area))
     };
-    Ok(tokio::task::spawn_blocking(search).await.map_err(io::Error::from)??)
+    Ok(spawn::blocking(search).await.map_err(io::Error::from)??)
 }
 
 /// A showing for each cue.
@@ -170,6 +170,6 @@ async fn add(
         file.flush()?;
         Ok(patch)
     };
-    erasure.patches.push(tokio::task::spawn_blocking(write).await.map_err(io::Error::from)??);
+    erasure.patches.push(spawn::blocking(write).await.map_err(io::Error::from)??);
     Ok(())
 }

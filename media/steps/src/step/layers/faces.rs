@@ -57,7 +57,7 @@ pub(super) async fn plan(
     }
     let seen = scan.sightings(samples, &work.read(CUTS_FILE).await?);
     let (filters, folder) = (filters.clone(), work.workspace.path(""));
-    let writing = tokio::task::spawn_blocking(move || write(&filters, &seen, result, &folder));
+    let writing = spawn::blocking(move || write(&filters, &seen, result, &folder));
     Ok(writing.await.map_err(io::Error::from)??)
 }
 

@@ -7,7 +7,7 @@
 //! responses that a client would wait for are buffered.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
     time::Duration,
 };
 
@@ -208,7 +208,7 @@ enum ResumeFault {
 #[derive(Debug, Default)]
 struct Updates {
     last: u32,
-    pending: BTreeMap<u32, pb::UpdateParticipantMetadata>,
+    pending: HashMap<u32, pb::UpdateParticipantMetadata>,
 }
 
 impl Signal {
