@@ -13,6 +13,7 @@
 //! - [`changed`]: which of them a change needs
 //! - [`parts`]: the parts of the product, with their sources and scenarios
 //! - [`features`]: the check that all crates share one build of each library
+//! - [`code_size`]: the budget for the program's machine code
 //! - [`tidy`]: the rules of the workspace as tests
 //! - [`lint`]: the linters of TypeScript, JavaScript and Python, and the formatter of the first two
 //! - [`profile`]: the ways to compile the programs
@@ -29,6 +30,7 @@ mod apt;
 mod bench;
 mod changed;
 mod check;
+mod code_size;
 mod conda;
 mod environments;
 mod features;

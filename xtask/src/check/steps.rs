@@ -7,7 +7,7 @@ use anyhow::Result;
 use super::{Scope, results::Results, scenarios, slowest};
 use crate::{
     changed::Selection,
-    features, lint,
+    code_size, features, lint,
     needs::{self, For},
     parts::is_scenario_file,
     released,
@@ -64,6 +64,7 @@ pub(super) const STEPS: &[Step] = &[
     own("features", When::Change(|it| it.has_step("features")), |_, _| features::check()),
     own("web", When::Always(|it| it.has_step("web")), |_, results| web(results)),
     own("build", When::Always(|it| has_crates(it) || needs_programs(it)), build).needed(),
+    own("size", When::Always(needs_programs), |_, _| code_size::check()),
     beside(SDK, When::Always(|it| has_files(it, "tests/e2e/sdk/")), |_| adapters()),
     own(UNIT, When::Always(has_crates), unit),
     own("e2e", When::Always(|it| has_files(it, E2E_FOLDER)), e2e),

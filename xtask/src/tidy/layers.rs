@@ -7,6 +7,7 @@ pub(crate) const ORDER: &[&str] = &[
     "workspace-hack",
     "proto",
     "descriptors",
+    "spawn",
     "sfu",
     "mesh",
     "state",

@@ -13,6 +13,7 @@
 //! - [`rebuilds`]: how many crates an edit of a domain recompiles
 //! - [`doc_comments`]: public items without documentation
 //! - [`parts`]: tests and crates that `test --changed` would forget
+//! - [`spawns`]: tasks that would each compile Tokio's machinery again
 //! - [`targets`]: the settings of crates that keep builds small
 
 mod budget;
@@ -25,6 +26,7 @@ mod links;
 mod names;
 pub(crate) mod parts;
 mod rebuilds;
+mod spawns;
 pub(crate) mod targets;
 mod text;
 
@@ -72,6 +74,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(budget::files(&files));
     broken.extend(rebuilds::over_budget(&graph, rebuilds::FOLDER, rebuilds::BUDGETS));
     broken.extend(cycles::across_folders(&files));
+    broken.extend(spawns::direct(&files));
     broken.extend(text::check(&files));
     broken.extend(doc_comments::missing(&files));
     broken.extend(links::dangling(&files));

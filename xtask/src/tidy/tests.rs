@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{
     File, budget, cycles, dead,
     edges::{self, Graph},
-    layers, links, names, parts, rebuilds, stale_page, targets, text,
+    layers, links, names, parts, rebuilds, spawns, stale_page, targets, text,
 };
 use crate::parts::Part;
 
@@ -239,6 +239,19 @@ fn prose_has_a_width_and_code_has_its_formatter() {
         assert_eq!((faults(max), faults(max + 1)), (0, 1), "{path} {start}");
     }
     assert!(text::check(&[file("a.rs", &format!("{:x<200}\n", "let"))]).is_empty());
+}
+
+#[test]
+fn a_task_that_the_node_starts_by_tokio_itself_is_reported() {
+    let reported = |path: &str, text: &str| spawns::direct(&[file(path, text)]).len();
+    let direct = "tokio::spawn(run());\ntask::spawn_blocking(read);\n";
+    assert_eq!(reported("gateway/src/a.rs", direct), 2);
+    assert_eq!(reported("gateway/src/a.rs", "spawn::task(run());\n"), 0);
+    assert_eq!(reported("gateway/src/a.rs", &format!("\n#[cfg(test)]\nmod tests {{{direct}")), 0);
+    for path in ["gateway/src/tests.rs", "sfu/turn/src/a.rs", "spawn/src/lib.rs", "chaos/src/a.rs"]
+    {
+        assert_eq!(reported(path, direct), 0, "{path}");
+    }
 }
 
 #[test]
