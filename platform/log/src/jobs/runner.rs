@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use futures_util::FutureExt as _;
+use futures_util::{FutureExt as _, future::BoxFuture};
 use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{
     AttemptReport, Job, JobAction, JobCommand, JobId, JobKind, JobStatus, Jobs, Leased as _,
@@ -84,6 +84,55 @@ pub enum AttemptEnd<K: JobKind> {
     Release,
 }
 
+/// A [`Worker`] without its types, so that the runner is compiled once for all kinds of jobs.
+trait AnyWorker: Send + Sync {
+    /// Whether the job's spec can be read, and this node could do it now.
+    fn accepts(&self, job: &Job) -> bool;
+
+    /// An attempt that has not begun, and ends with its outcome's label and its report.
+    /// `None`: this node cannot do the job.
+    fn prepare(
+        self: Arc<Self>,
+        job: &Job,
+        epoch: u64,
+        cancel: CancellationToken,
+        log: LogClient,
+    ) -> Option<Work>;
+}
+
+type Work = BoxFuture<'static, (&'static str, AttemptReport)>;
+
+impl<W: Worker> AnyWorker for W {
+    fn accepts(&self, job: &Job) -> bool {
+        runnable_spec(self, job).is_some()
+    }
+
+    fn prepare(
+        self: Arc<Self>,
+        job: &Job,
+        epoch: u64,
+        cancel: CancellationToken,
+        log: LogClient,
+    ) -> Option<Work> {
+        let spec = runnable_spec(&*self, job)?;
+        let checkpoint = job.checkpoint::<W::Kind>();
+        let attempt = Attempt { name: job.id.name.clone(), spec, checkpoint, epoch, cancel, log };
+
+        Some(Box::pin(async move {
+            match W::run(&self, attempt).await {
+                AttemptEnd::Done(output) => ("done", AttemptReport::done::<W::Kind>(&output)),
+                AttemptEnd::Retry(error) => ("failed", AttemptReport::Failed(error)),
+                AttemptEnd::GiveUp(error) => ("failed", AttemptReport::Finished(Err(error))),
+                AttemptEnd::Release => ("released", AttemptReport::Released),
+            }
+        }))
+    }
+}
+
+fn runnable_spec<W: Worker>(worker: &W, job: &Job) -> Option<<W::Kind as JobKind>::Spec> {
+    job.spec::<W::Kind>().filter(|spec| worker.can_run(&job.id.name, spec))
+}
+
 /// The handle of a running worker. Cheap to clone; dropping it stops nothing.
 #[derive(Clone, Debug)]
 pub struct Runner {
@@ -95,21 +144,26 @@ pub struct Runner {
 impl Runner {
     /// Runs a worker's jobs on this node.
     pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>) -> Self {
+        Self::start_kind(log, W::Kind::KIND, worker)
+    }
+
+    fn start_kind(log: &LogClient, kind: &'static str, worker: Arc<dyn AnyWorker>) -> Self {
         for outcome in ["done", "failed", "released"] {
-            attempts_total(W::Kind::KIND, outcome).increment(0);
+            attempts_total(kind, outcome).increment(0);
         }
         let runner =
             Self { stop: CancellationToken::new(), wake: Arc::default(), task: TaskTracker::new() };
         let attempts = Attempts {
             log: log.clone(),
+            kind,
             worker,
             changes: Subscription::new(log),
-            keeper: LeaseKeeper::new(log.clone(), W::Kind::KIND),
+            keeper: LeaseKeeper::new(log.clone(), kind),
             claiming: BTreeSet::new(),
             running: BTreeMap::new(),
             tasks: JoinSet::new(),
         };
-        runner.task.spawn(attempts.run(runner.clone()));
+        runner.task.spawn(spawn::boxed(attempts.run(runner.clone())));
         runner.task.close();
         runner
     }
@@ -126,9 +180,10 @@ impl Runner {
     }
 }
 
-struct Attempts<W> {
+struct Attempts {
     log: LogClient,
-    worker: Arc<W>,
+    kind: &'static str,
+    worker: Arc<dyn AnyWorker>,
     changes: Subscription<Jobs, JobId>,
     keeper: LeaseKeeper<Jobs>,
     /// Jobs whose claim has no outcome yet.
@@ -138,7 +193,7 @@ struct Attempts<W> {
     tasks: JoinSet<JobId>,
 }
 
-impl<W: Worker> Attempts<W> {
+impl Attempts {
     async fn run(mut self, handle: Runner) {
         let mut is_idle = false;
         loop {
@@ -162,7 +217,7 @@ impl<W: Worker> Attempts<W> {
     /// Whether there is no job to run or to claim. Every change of a job is an event, and this node
     /// gets a lease only by its own claim, so it needs no tick until then.
     fn is_idle(&self) -> bool {
-        let has_queued = self.log.state().jobs.queued(W::Kind::KIND).next().is_some();
+        let has_queued = self.log.state().jobs.queued(self.kind).next().is_some();
         !has_queued && self.running.is_empty() && self.claiming.is_empty() && self.keeper.is_idle()
     }
 
@@ -173,7 +228,7 @@ impl<W: Worker> Attempts<W> {
         while let Some(update) = next {
             match update {
                 Update::Events { events, .. } => {
-                    is_news |= events.iter().any(|id| id.kind == W::Kind::KIND);
+                    is_news |= events.iter().any(|id| id.kind == self.kind);
                 }
                 Update::Done(id, _) => _ = self.claiming.remove(&id),
                 Update::Gap => is_news = true,
@@ -191,8 +246,8 @@ impl<W: Worker> Attempts<W> {
             }
         }
 
-        let own = state.jobs.held_by(self.log.node(), W::Kind::KIND);
-        for job in own.chain(state.jobs.queued(W::Kind::KIND)) {
+        let own = state.jobs.held_by(self.log.node(), self.kind);
+        for job in own.chain(state.jobs.queued(self.kind)) {
             if self.running.contains_key(&job.id) || self.claiming.contains(&job.id) {
                 continue;
             }
@@ -213,13 +268,9 @@ impl<W: Worker> Attempts<W> {
         job.lease().filter(|lease| self.keeper.holds(*lease)).map(|lease| lease.epoch)
     }
 
-    fn runnable(&self, job: &Job) -> Option<<W::Kind as JobKind>::Spec> {
-        job.spec::<W::Kind>().filter(|spec| self.worker.can_run(&job.id.name, spec))
-    }
-
     fn may_claim(&self, job: &Job) -> bool {
         let JobStatus::Queued { not_before } = job.status else { return false };
-        if !self.keeper.is_active() || self.runnable(job).is_none() {
+        if !self.keeper.is_active() || !self.worker.accepts(job) {
             return false;
         }
         let is_rival = |node| node != self.log.node() && self.log.reachable().contains(&node);
@@ -231,37 +282,43 @@ impl<W: Worker> Attempts<W> {
     }
 
     fn begin(&mut self, job: &Job, epoch: u64) {
-        let Some(spec) = self.runnable(job) else {
+        let cancel = CancellationToken::new();
+        let attempt_cancel = cancel.child_token();
+        let worker = Arc::clone(&self.worker);
+        let Some(work) = worker.prepare(job, epoch, attempt_cancel.clone(), self.log.clone())
+        else {
             return self.submit(&Jobs::release(job.id.clone(), epoch));
         };
-        let (name, cancel) = (job.id.name.clone(), CancellationToken::new());
-        tracing::info!(kind = W::Kind::KIND, name, epoch, attempt = job.attempts, "job started");
-        self.running.insert(job.id.clone(), (epoch, cancel.clone()));
-        let (checkpoint, log) = (job.checkpoint::<W::Kind>(), self.log.clone());
-        let attempt = Attempt { name, spec, checkpoint, epoch, cancel: cancel.child_token(), log };
-        let (id, work) = (job.id.clone(), attempt_and_report(Arc::clone(&self.worker), attempt));
-        self.tasks.spawn(async move {
+        let id = job.id.clone();
+        let kind = self.kind;
+        tracing::info!(kind, name = id.name, epoch, attempt = job.attempts, "job started");
+        self.running.insert(id.clone(), (epoch, cancel.clone()));
+
+        let log = self.log.clone();
+        let work = attempt_and_report(work, kind, id.clone(), epoch, attempt_cancel, log);
+        self.tasks.spawn(spawn::boxed(async move {
             let overdue = cancel.cancelled().then(|()| tokio::time::sleep(CANCEL_WITHIN));
             tokio::select! { () = work => {}, () = overdue => {} }
             id
-        });
+        }));
     }
 }
 
-async fn attempt_and_report<W: Worker>(worker: Arc<W>, attempt: Attempt<W::Kind>) {
-    let (kind, job) = (W::Kind::KIND, JobId::of::<W::Kind>(&attempt.name));
-    let (log, epoch, cancel) = (attempt.log.clone(), attempt.epoch, attempt.cancel.clone());
+async fn attempt_and_report(
+    work: Work,
+    kind: &'static str,
+    job: JobId,
+    epoch: u64,
+    cancel: CancellationToken,
+    log: LogClient,
+) {
     // The work is outside the span's scope: an attempt may propose for weeks.
     let mut span = platform_traces::Span::root("job");
     span.set("stoa.job.kind", kind);
     span.set_number("stoa.job.epoch", epoch);
-    let (outcome, report) = match AssertUnwindSafe(worker.run(attempt)).catch_unwind().await {
-        Ok(AttemptEnd::Done(output)) => ("done", AttemptReport::done::<W::Kind>(&output)),
-        Ok(AttemptEnd::Retry(error)) => ("failed", AttemptReport::Failed(error)),
-        Ok(AttemptEnd::GiveUp(error)) => ("failed", AttemptReport::Finished(Err(error))),
-        Ok(AttemptEnd::Release) => ("released", AttemptReport::Released),
-        Err(_) => ("failed", AttemptReport::Failed("the worker panicked".to_owned())),
-    };
+    let ended = AssertUnwindSafe(work).catch_unwind().await;
+    let panicked = |_| ("failed", AttemptReport::Failed("the worker panicked".to_owned()));
+    let (outcome, report) = ended.unwrap_or_else(panicked);
     attempts_total(kind, outcome).increment(1);
     span.set("stoa.job.outcome", outcome);
     if let AttemptReport::Failed(error) | AttemptReport::Finished(Err(error)) = &report {
