@@ -50,7 +50,7 @@ impl Control {
             ControlLoopRequest::Session { session, message } => self.on_message(&session, message),
             ControlLoopRequest::Api { call, reply } => self.on_call(call, reply),
             ControlLoopRequest::Traced { parent, request } => {
-                parent.sync_scope(|| self.on_request(*request))
+                parent.sync_scope(|| self.on_request(*request));
             }
         }
     }
@@ -145,7 +145,7 @@ impl Control {
             }
             SessionMessage::View { tracks, settings } => self.on_view(sid, tracks, settings),
             SessionMessage::DisableVideoPause => {
-                self.shard(shard, ShardCommand::NeverPauseVideo { peer })
+                self.shard(shard, ShardCommand::NeverPauseVideo { peer });
             }
             SessionMessage::KeepPacketTrailers => {
                 // Below this level no track announces its trailers, so clients would not read them.

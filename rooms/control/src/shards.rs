@@ -59,7 +59,7 @@ impl Control {
                 self.notify_peer(peer, SessionEvent::SimulcastSsrcs(ssrcs));
             }
             ShardEvent::CodecMissing { peer, track, codec } => {
-                self.on_codec_missing(peer, track, codec)
+                self.on_codec_missing(peer, track, codec);
             }
             ShardEvent::Speakers { mut changes } => {
                 // A track may have migrated since.
@@ -76,7 +76,7 @@ impl Control {
                 }
             }
             ShardEvent::TrackTimeout { track, is_silent } => {
-                self.on_track_timeout(track, is_silent)
+                self.on_track_timeout(track, is_silent);
             }
             // An injected track sends its next key frame by itself.
             ShardEvent::InjectedKeyframeRequest { track: _ } => {}

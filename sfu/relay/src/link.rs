@@ -141,7 +141,7 @@ impl Link {
             }
             ControlPacket::EchoReply(echo) => self.path.on_reply(now, echo),
             ControlPacket::Release(aliases) => {
-                aliases.into_iter().for_each(|a| self.exports.stop(a))
+                aliases.into_iter().for_each(|a| self.exports.stop(a));
             }
         }
         Ok(Received::Nothing)

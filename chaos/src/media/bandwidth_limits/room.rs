@@ -231,7 +231,7 @@ impl LinkUser for Room {
                     self.put(now, CoreInput::Estimate { subscriber: VIEWER, estimate });
                 }
                 RtpSessionEvent::Keyframe(_) => {
-                    self.put(now, CoreInput::KeyframeRequest { slot: SEEN })
+                    self.put(now, CoreInput::KeyframeRequest { slot: SEEN });
                 }
             }
         }

@@ -260,7 +260,7 @@ impl Session {
                 SignalOutput::Resync => self.resync().await,
                 SignalOutput::Migrate(client) => self.migrate(*client).await,
                 SignalOutput::DataBlob { room, request } => {
-                    self.start_data_blob_task(room, *request)
+                    self.start_data_blob_task(room, *request);
                 }
                 SignalOutput::Close => {
                     if let Some(link) = self.link.take() {

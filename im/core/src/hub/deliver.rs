@@ -55,7 +55,7 @@ impl Hub {
                 });
             }
             ChatEvent::AccountChanged { user, state, epoch } => {
-                self.on_account(user, *state, *epoch)
+                self.on_account(user, *state, *epoch);
             }
             ChatEvent::Joined { group, users } => self.on_joined(group, users),
             ChatEvent::Left { group, users, by } => self.on_left(group, users, by.as_ref()),

@@ -141,11 +141,11 @@ impl Edge {
     /// The mute or ban that applies to a member at a time, if any.
     pub(super) fn restriction(&self, speaker: &ChatMember, at_ms: u64) -> Option<&Restriction> {
         self.restrictions.iter().find(|restriction| {
-            let who = &restriction.who;
-            let is_named = (restriction.guest, who) == (speaker.guest, &speaker.id);
+            let who = restriction.who.as_str();
+            let is_named = (restriction.guest, who) == (speaker.guest, speaker.id.as_str());
             // Any account can present the token of a participant.
             let has_their_token = restriction.guest
-                && matches!(&speaker.proof, AccessProof::Token(own) if own.as_str() == who.as_str());
+                && matches!(&speaker.proof, AccessProof::Token(own) if own.as_str() == who);
             (is_named || has_their_token) && restriction.until.0 > at_ms
         })
     }

@@ -82,7 +82,8 @@ impl Viewer {
                     Some(ViewerMessage::Offer { sdp, reply }) => self.on_offer(sdp, reply).await,
                     Some(ViewerMessage::Candidate { candidate }) => {
                         let (peer, pc) = (self.peer, Pc::Publisher);
-                        self.shared.send_command(self.shard, ShardCommand::Candidate { peer, pc, candidate });
+                        let command = ShardCommand::Candidate { peer, pc, candidate };
+                        self.shared.send_command(self.shard, command);
                     }
                 },
                 Some(event) = events.recv() => match event {

@@ -108,13 +108,16 @@ impl WhipPublisher {
                     }
                     Some(ViewerMessage::Candidate { candidate }) => {
                         let (peer, pc) = (self.peer, Pc::Publisher);
-                        self.shared.send_command(self.shard, ShardCommand::Candidate { peer, pc, candidate })
+                        let command = ShardCommand::Candidate { peer, pc, candidate };
+                        self.shared.send_command(self.shard, command)
                     }
                 },
                 Some(event) = events.recv() => {
                     match &event {
                         ShardEvent::Connected { .. } => away_until = None,
-                        ShardEvent::Disconnected { .. } => away_until = Some(Instant::now() + AWAY_MAX),
+                        ShardEvent::Disconnected { .. } => {
+                            away_until = Some(Instant::now() + AWAY_MAX);
+                        }
                         _ => {}
                     }
                     self.on_event(event)

@@ -130,7 +130,7 @@ impl Sender {
             match event {
                 CallbackQueueEvent::Queued(id, queue) if id == self.id => queues.push(queue),
                 CallbackQueueEvent::Dropped(id, count) if id == self.id => {
-                    Outcome::Dropped.add(count as u64)
+                    Outcome::Dropped.add(count as u64);
                 }
                 CallbackQueueEvent::Queued(..)
                 | CallbackQueueEvent::Dropped(..)

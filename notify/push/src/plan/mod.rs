@@ -130,10 +130,10 @@ impl<'a> Pass<'a> {
                 self.review_members(task, conversation, &targets);
             }
             PushWork::MemberReview(conversation, user) => {
-                self.review_member(task, conversation, user)
+                self.review_member(task, conversation, user);
             }
             PushWork::MuteEnd(user) => {
-                self.review(task, &push::targets(self.rows, user), None, true)
+                self.review(task, &push::targets(self.rows, user), None, true);
             }
             PushWork::FriendRequest { user, asker } => self.friend_request(user, asker, since),
             PushWork::Summary(user) => self.catch_up(user, &push::targets(self.rows, user), since),

@@ -105,7 +105,7 @@ impl App {
                 self.threads = Some(client.threads(&conversation, PAGE).await?);
             }
             AdapterCommand::WatchPresence { users } => {
-                self.presence.push(client.presence(users).await?)
+                self.presence.push(client.presence(users).await?);
             }
             AdapterCommand::JoinLive { room } => {
                 let view = client.live_chat(&room, None).await?;

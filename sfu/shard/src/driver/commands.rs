@@ -36,7 +36,7 @@ impl Shard {
             }
             ShardCommand::Answer { peer, sdp } => self.on_answer(peer, &sdp),
             ShardCommand::Candidate { peer, pc, candidate } => {
-                self.on_candidate(peer, pc, &candidate)
+                self.on_candidate(peer, pc, &candidate);
             }
             ShardCommand::Restart { peer } => self.restart(peer),
             ShardCommand::Restore { peer, sections, channels, ssrcs } => {
@@ -46,7 +46,7 @@ impl Shard {
             }
             ShardCommand::Abandon { peer } => self.abandon(peer),
             ShardCommand::Publish { peer, mid, track, spec } => {
-                self.publish(peer, mid, track, spec)
+                self.publish(peer, mid, track, spec);
             }
             ShardCommand::Unpublish { track } => self.end_track(track),
             ShardCommand::Mute { track, muted } => self.mute(track, muted),
@@ -81,7 +81,7 @@ impl Shard {
             }
             ShardCommand::Untap { tap } => self.untap(tap),
             ShardCommand::InjectTrack { track, spec } => {
-                self.begin_track(track, spec, Origin::Injected)
+                self.begin_track(track, spec, Origin::Injected);
             }
             ShardCommand::InjectPackets { track, packets } => self.inject_packets(track, packets),
             ShardCommand::Relay { node, command } => self.on_relay_command(node, command),

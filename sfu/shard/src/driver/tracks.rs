@@ -114,7 +114,7 @@ impl Shard {
                 }
             }
             Origin::Shard(home) => {
-                self.send_to_home(home, ShardMessage::Want { track, demand: None })
+                self.send_to_home(home, ShardMessage::Want { track, demand: None });
             }
             Origin::Node(_) => self.relay.end_import(track),
             Origin::Injected => {}

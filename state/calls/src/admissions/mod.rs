@@ -143,7 +143,7 @@ impl Domain for Admissions {
                 return Ok(());
             }
             AdmissionAction::Set { locked, waiting_room } => {
-                set(tx, &mut admission, locked, waiting_room)?
+                set(tx, &mut admission, locked, waiting_room)?;
             }
             AdmissionAction::Decide { identity, admitted, muted } => {
                 visitors::decide(tx, &mut admission, &identity, admitted, muted)?;

@@ -62,7 +62,7 @@ impl Domain for CallHistory {
     fn apply(tx: &mut Transaction<'_>, command: CallHistoryCommand) -> Result<(), NodeError> {
         match command {
             CallHistoryCommand::Configure(settings) => {
-                rows::change_head(tx, |head| head.settings = settings)
+                rows::change_head(tx, |head| head.settings = settings);
             }
             CallHistoryCommand::Report(report) => apply_report(tx, report),
             CallHistoryCommand::Sweep { lost_nodes } => sweep::apply(tx, &lost_nodes),

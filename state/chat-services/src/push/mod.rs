@@ -132,7 +132,7 @@ impl Domain for Push {
     fn apply(tx: &mut Transaction<'_>, command: PushCommand) -> Result<LogTime, NodeError> {
         match command {
             PushCommand::PutTarget { actor, id, address } => {
-                targets::put(tx, &actor, id, *address)?
+                targets::put(tx, &actor, id, *address)?;
             }
             PushCommand::RemoveTarget(id) => targets::remove(tx, &id),
             PushCommand::ChangeSettings(user, change) => settings::change(tx, user, change)?,

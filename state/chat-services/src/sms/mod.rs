@@ -136,7 +136,7 @@ impl Domain for Sms {
             SmsCommand::LogIn(log_in) => return codes::log_in(tx, *log_in),
             SmsCommand::Cancel(id) => queue::cancel(tx, id)?,
             SmsCommand::Record(reports) => {
-                reports.into_iter().for_each(|report| record(tx, report))
+                reports.into_iter().for_each(|report| record(tx, report));
             }
             SmsCommand::SetLink { epoch, carrier, link } => {
                 Dispatch::check_epoch(tx, epoch)?;

@@ -73,7 +73,7 @@ impl Domain for Blobs {
             }
             BlobCommand::Copied { id, to, lost } => record_copy(tx, &id, to, &lost)?,
             BlobCommand::Purged { ids } => {
-                ids.iter().for_each(|id| TRASH.remove(tx, id.as_bytes()))
+                ids.iter().for_each(|id| TRASH.remove(tx, id.as_bytes()));
             }
             BlobCommand::Expire => expire(tx),
             BlobCommand::BeginUpload(upload) => begin_upload(tx, &upload)?,

@@ -67,7 +67,7 @@ impl<'a> Reporter<'a, '_> {
                 self.add(Kind::MessageSent, conversation, Some(message.seq), fields);
             }
             ChatEvent::MessageChanged { conversation, message } => {
-                self.revised(conversation, message)
+                self.revised(conversation, message);
             }
             ChatEvent::Receipt { conversation, read, delivered, .. } => {
                 self.receipt(conversation, *read, *delivered);
@@ -80,7 +80,7 @@ impl<'a> Reporter<'a, '_> {
                 self.group_changed(group, *part, user.as_ref(), key.as_deref());
             }
             ChatEvent::Dismissed { group } => {
-                self.add_to_group(Kind::GroupDismissed, group, json!({}))
+                self.add_to_group(Kind::GroupDismissed, group, json!({}));
             }
             ChatEvent::Changed { user, entity, .. } if Some(user) == self.user() => {
                 self.relation(entity);

@@ -124,7 +124,7 @@ impl Domain for Callbacks {
             CallbackCommand::Subscribe(terms) => subscriptions::subscribe(tx, terms)?,
             CallbackCommand::Unsubscribe(id) => subscriptions::unsubscribe(tx, id),
             CallbackCommand::SetPaused(id, is_paused) => {
-                subscriptions::set_paused(tx, id, is_paused)
+                subscriptions::set_paused(tx, id, is_paused);
             }
             CallbackCommand::Acknowledge(id, acks) if tx.state().callbacks.get(id).is_some() => {
                 acks.iter().for_each(|ack| queues::acknowledge(tx, id, ack));

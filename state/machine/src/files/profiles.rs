@@ -35,7 +35,7 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
             on_group(tx, group);
         }
         ChatAction::ImportGroups { groups } => {
-            groups.iter().for_each(|old| on_group(tx, &old.group))
+            groups.iter().for_each(|old| on_group(tx, &old.group));
         }
         _ => {}
     }

@@ -70,7 +70,7 @@ impl Domain for Outbox {
                 webhooks.iter().for_each(|webhook| append(tx, &mut head, webhook, &except));
             }
             OutboxCommand::Import { receiver, entries } => {
-                import(tx, &mut head, receiver, &entries)
+                import(tx, &mut head, receiver, &entries);
             }
             OutboxCommand::Acknowledge { receiver, acks } => {
                 if let Some(receiver) = head.receiver(receiver) {

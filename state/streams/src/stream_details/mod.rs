@@ -100,7 +100,7 @@ impl Domain for StreamDetailsDomain {
             StreamDetailsCommand::Put(details) => put(tx, &details)?,
             StreamDetailsCommand::Remove(stream) => remove(tx, &stream)?,
             StreamDetailsCommand::Remind { stream, reminder } => {
-                reminders::add(tx, stream, reminder)?
+                reminders::add(tx, stream, reminder)?;
             }
             StreamDetailsCommand::Forget { stream, endpoint } => {
                 let missing = || NodeError::new(ErrorCode::NotFound, "there is no such reminder");
