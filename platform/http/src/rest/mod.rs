@@ -15,7 +15,7 @@ mod response;
 pub use self::{
     body_copy::BodyCopy,
     decision::Decision,
-    endpoint::{Endpoints, Operation, Schemas, UploadPath, method_filter},
+    endpoint::{Endpoints, Schemas, UploadPath},
     query::{pairs, query_of},
     request::{
         PathParameters, RateLimit, admit, admit_key, admit_within, idempotency_key, object,

@@ -2,12 +2,12 @@
 
 use std::{fmt, sync::Arc};
 
-use axum::{Router, http::HeaderMap, routing::on};
+use axum::{Router, http::HeaderMap};
 use serde_json::{Map, Value};
 
 use super::{
-    Anonymous, Content, Endpoint, OperationSpec, RightSpec,
-    handler::{Handler, UnboundRoute, method_filter, mount},
+    Anonymous, Endpoint, OperationSpec,
+    handler::{Handler, UnboundRoute, mount},
 };
 
 /// Makes JSON schemas by name.
@@ -16,8 +16,8 @@ pub type Schemas = fn() -> Map<String, Value>;
 /// Operations and their handlers, which still lack the state `S`.
 #[derive(Clone, Debug)]
 pub struct Endpoints<S> {
-    /// The handlers.
-    pub router: Router<S>,
+    /// The handlers that have their state.
+    pub router: Router,
     /// Their descriptions.
     pub operations: Vec<OperationSpec>,
     /// The schemas of their bodies that are no messages of the chat schema.
@@ -53,19 +53,6 @@ impl<S: Clone + Send + Sync + 'static> Endpoints<S> {
         self
     }
 
-    /// Serves an operation whose types and right are not declared, and documents it.
-    #[must_use]
-    pub fn route<T: 'static>(
-        mut self,
-        operation: Operation,
-        handler: impl axum::handler::Handler<T, S>,
-    ) -> Self {
-        self.router =
-            self.router.route(operation.path, on(method_filter(operation.method), handler));
-        self.operations.push(operation.into());
-        self
-    }
-
     /// Declares that `path` and the paths below it take uploads. Their requests have no time limit,
     /// so handlers limit pauses themselves. `OPTIONS` is answered with the headers of `describe`.
     /// A parameter in braces stands for any segment.
@@ -89,8 +76,7 @@ impl<S: Clone + Send + Sync + 'static> Endpoints<S> {
     /// Provides the state of the handlers.
     #[must_use]
     pub fn with_state(self, state: S) -> Endpoints<()> {
-        let Self { router, operations, schemas, uploads, unbound } = self;
-        let mut router = router.with_state(state.clone());
+        let Self { mut router, operations, schemas, uploads, unbound } = self;
         for route in unbound {
             let operation = route.operation;
             router = mount(router, &operation, route.bind(state.clone()));
@@ -152,87 +138,5 @@ impl UploadPath {
 impl fmt::Debug for UploadPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.path)
-    }
-}
-
-/// A method of a path, as OpenAPI describes it.
-#[derive(Clone, Copy, Debug)]
-pub struct Operation {
-    /// In capitals.
-    pub method: &'static str,
-    /// With its parameters in braces.
-    pub path: &'static str,
-    /// The schema type of the request body, or [`Self::FILE`].
-    pub request: Option<&'static str>,
-    /// The schema type of the response body; empty: it is no JSON, and the summary describes it.
-    pub answer: &'static str,
-    /// What it does, and who may call it.
-    pub summary: &'static str,
-    /// Whether a token is needed.
-    pub secured: bool,
-    /// Whether an idempotency key does something.
-    pub keyed: bool,
-    /// Whether it makes something, and answers 201.
-    pub created: bool,
-    /// Names of query parameters.
-    pub query: &'static [&'static str],
-    /// Headers that every request must have, each with its only value.
-    pub headers: &'static [(&'static str, &'static str)],
-}
-
-impl Operation {
-    /// The `request` of an operation whose body is a file.
-    pub const FILE: Option<&'static str> = Some("");
-
-    /// An operation that needs a token; `request` and `answer` are types of the schema.
-    #[must_use]
-    pub const fn new(
-        (method, path): (&'static str, &'static str),
-        request: Option<&'static str>,
-        answer: &'static str,
-        summary: &'static str,
-    ) -> Self {
-        let (secured, keyed, created) = (true, false, false);
-        Self {
-            method,
-            path,
-            request,
-            answer,
-            summary,
-            secured,
-            keyed,
-            created,
-            query: &[],
-            headers: &[],
-        }
-    }
-}
-
-impl From<Operation> for OperationSpec {
-    fn from(operation: Operation) -> Self {
-        let request = match operation.request {
-            None => Content::None,
-            Some("") => Content::Bytes("application/octet-stream"),
-            Some(name) => Content::Message(name),
-        };
-        let response = match operation.answer {
-            "" => Content::None,
-            name => Content::Message(name),
-        };
-        let needs_token = operation.secured;
-        Self {
-            method: operation.method,
-            path: operation.path,
-            summary: operation.summary,
-            right: RightSpec { needs_token, before_handler: None, in_handler: None },
-            query: operation.query,
-            headers: operation.headers,
-            errors: &[],
-            request,
-            response,
-            creates: operation.created,
-            is_idempotent_by_key: operation.keyed,
-            amendment: None,
-        }
     }
 }

@@ -114,7 +114,7 @@ pub(super) fn mount(router: Router, operation: &OperationSpec, handler: BoundHan
 }
 
 /// A method by its name in capitals.
-pub fn method_filter(name: &str) -> MethodFilter {
+fn method_filter(name: &str) -> MethodFilter {
     let method = Method::try_from(name).ok();
     method.and_then(|method| method.try_into().ok()).unwrap_or(MethodFilter::GET)
 }

@@ -47,8 +47,8 @@ use serde_json::{Map, Value};
 pub use self::{
     callers::{Anonymous, ApiCaller},
     content::{Content, schema_generator},
-    endpoints::{Endpoints, Operation, Schemas, UploadPath},
-    handler::{Handler, method_filter},
+    endpoints::{Endpoints, Schemas, UploadPath},
+    handler::Handler,
     request::{ApiRequest, JsonBody, JsonChange, NoBody, RequestBody, Unread, Upload},
     response::{Created, Reply, ResponseBody},
     right::{Right, RightSpec, path_parameter},
