@@ -1,15 +1,13 @@
 //! Gateway configuration.
 
-use std::{fmt::Debug, path::PathBuf, sync::Arc, time::Duration};
+use std::{fmt::Debug, sync::Arc, time::Duration};
 
 pub use im_core::wire::pb::ConfigReload;
+pub use live_routes::LiveConfig;
 use platform_auth::{Keys, Reloadable};
 use platform_http::{handoff::Handoff, rate_limit::Limits};
-use proto::{egress::command::Quota, media::Codec, time::LogTime};
-use rooms_signal::{
-    node_api::{Reply, RoomPolicy},
-    streams::Origin,
-};
+use proto::{media::Codec, time::LogTime};
+use rooms_signal::node_api::{Reply, RoomPolicy};
 use tokio::sync::mpsc;
 
 /// Gateway configuration. Everything has a default except the keys, without which no client is
@@ -85,35 +83,6 @@ impl Default for Config {
             manual: |_| None,
             live: LiveConfig::default(),
             limits: Limits::default(),
-        }
-    }
-}
-
-/// Egress and live streaming configuration.
-#[derive(Clone, Debug)]
-pub struct LiveConfig {
-    /// The RTMP port advertised to callers.
-    pub rtmp_port: u16,
-    /// Egress quota per API key.
-    pub quota: Quota,
-    /// The node's live streams; `None`: it has none.
-    pub origin: Option<Arc<dyn Origin>>,
-    /// Directory of egress logo and background images.
-    pub images: PathBuf,
-    /// The node has no program that mixes rooms.
-    pub is_mixing_disabled: bool,
-}
-
-impl Default for LiveConfig {
-    /// Port 1935; 100 egresses for each key, of any length.
-    fn default() -> Self {
-        let quota = Quota { egresses: 100, minutes: 0 };
-        Self {
-            rtmp_port: 1935,
-            quota,
-            origin: None,
-            images: PathBuf::new(),
-            is_mixing_disabled: false,
         }
     }
 }

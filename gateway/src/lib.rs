@@ -34,10 +34,9 @@
 //! Codemap: `listen` the accept loop; `downloads` who may read slowly; `forward` requests for other
 //! nodes; `unread_body` bodies of refused requests; `long_headers` oversized request headers;
 //! `http2` HTTP/2 connections; `sendfile` the fast path for files; `server` routes and middleware;
-//! `api` shared handler state; [`livekit`] LiveKit signalling and the server API; `viewer_tokens`
-//! tokens of the viewers of streams; `request_id` failed requests in the log; `request_span`
-//! traces; `rest`, `whip` and `web` the other interfaces; `edge` the server of an edge; `catch_up`
-//! which routes wait for the log.
+//! `api` shared handler state; [`livekit`] LiveKit signalling and the server API; `request_id`
+//! failed requests in the log; `request_span` traces; `rest`, `whip` and `web` the other
+//! interfaces; `edge` the server of an edge; `catch_up` which routes wait for the log.
 
 mod api;
 mod catch_up;
@@ -61,7 +60,6 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod unread_body;
-mod viewer_tokens;
 mod web;
 mod whip;
 

@@ -18,6 +18,7 @@ use mesh::Mesh;
 use operators::OperatorService;
 use platform_http::{
     Clock, Error,
+    endpoint::{Anonymous, Content, Endpoint, Endpoints},
     files::Files,
     handoff::Origin,
     path_prefix::{self, with_path},
@@ -26,6 +27,7 @@ use platform_http::{
 };
 use platform_log::LogClient;
 use rooms_agents::AgentService;
+use rooms_routes::SlideStore;
 use rooms_signal::node_api;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
@@ -42,6 +44,16 @@ const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
 /// The headers that proxies add, besides `X-Forwarded-*`.
 const PROXY_HEADERS: [&str; 3] = ["forwarded", "via", "x-real-ip"];
 
+/// The node serves it, behind [`guard_metrics`].
+const METRICS: Endpoint<Anonymous> = Endpoint::get(
+    "/metrics",
+    Anonymous::proof_in_handler(
+        "nodeAdmin, unless the request comes straight to the plain HTTP port",
+    ),
+    "Returns the node's metrics in the text format of Prometheus.",
+)
+.returns(Content::Bytes("text/plain"));
+
 /// All HTTP and WebSocket endpoints of a node.
 #[derive(Clone, Debug)]
 pub struct Gateway {
@@ -49,7 +61,7 @@ pub struct Gateway {
     files: Option<Files>,
     agents: Option<AgentService>,
     operators: Option<OperatorService>,
-    services: platform_http::rest::Endpoints<()>,
+    services: Endpoints<()>,
 }
 
 impl Gateway {
@@ -57,13 +69,13 @@ impl Gateway {
     #[must_use]
     pub fn new(config: Config, requests: node_api::Requests, log: LogClient, clock: Clock) -> Self {
         let shared = GatewayState::new(config, requests, log, clock);
-        let services = platform_http::rest::Endpoints::default();
+        let services = Endpoints::default();
         Self { shared, files: None, agents: None, operators: None, services }
     }
 
     /// Adds the REST API of services.
     #[must_use]
-    pub fn with_endpoints(self, endpoints: platform_http::rest::Endpoints<()>) -> Self {
+    pub fn with_endpoints(self, endpoints: Endpoints<()>) -> Self {
         Self { services: self.services.merge(endpoints), ..self }
     }
 
@@ -72,6 +84,13 @@ impl Gateway {
     pub fn with_operators(self, operators: OperatorService) -> Self {
         let endpoints = operators.endpoints();
         Self { operators: Some(operators), ..self }.with_endpoints(endpoints)
+    }
+
+    /// Adds the slides of whiteboards.
+    #[must_use]
+    pub fn with_slides(self, store: Arc<dyn SlideStore>) -> Self {
+        let slides = rooms_routes::slide_endpoints(self.shared.api.clone(), store);
+        self.with_endpoints(slides)
     }
 
     /// Adds the `sendfile` fast path.
@@ -111,17 +130,18 @@ impl Gateway {
         let chat = self.shared.chat.get().cloned();
         let workers = self.agents.clone();
         let workers = workers.map(|agents| livekit::agents::router(self.shared.clone(), agents));
-        let rest = rest::router(
-            self.shared.clone(),
-            chat.clone(),
-            self.services.clone(),
-            self.agents.clone(),
-        );
+        // Only the routes of `rest` answer a wrong method with a problem, so these stay outside it.
+        let probes = web::endpoints(self.shared.clone());
+        let mut services = self.services.clone().merge(self.protocols());
+        services.operations.extend(probes.operations);
+
+        let rest = rest::router(self.shared.clone(), chat.clone(), services, self.agents.clone());
         let routes = Router::new()
             .merge(livekit::join::router(self.shared.clone()))
             .merge(livekit::twirp::router(self.shared.clone()))
             .merge(whip::router(self.shared.clone()))
-            .merge(web::router(self.shared.clone()))
+            .merge(probes.router)
+            .merge(web::router(&self.shared))
             .merge(workers.unwrap_or_default())
             .merge(rest)
             .merge(chat.map(im_server::socket::router).unwrap_or_default())
@@ -134,6 +154,15 @@ impl Gateway {
         };
         let routes = catch_up::layer(routes, self.shared.log.clone());
         with_layers(routes, Arc::new(self.shared.clone()), &self.services.uploads)
+    }
+
+    /// Describes the routes that speak the protocols of others, and so have routers of their own.
+    fn protocols(&self) -> Endpoints<()> {
+        let workers = self.agents.as_ref().map(|_| &livekit::openapi::AGENT_SOCKET);
+        let routes =
+            [livekit::openapi::SIGNALLING, livekit::twirp::openapi::METHODS, whip::openapi::ROUTES];
+        let routes = routes.into_iter().flatten().chain(workers).chain([&METRICS]);
+        routes.copied().fold(Endpoints::default(), Endpoints::describe)
     }
 
     /// Serves every route and those of `extra` until `shutdown` is ready.

@@ -12,7 +12,7 @@
 //! before a start; `operator` the command that adds one; `edge` the process of an edge;
 //! `signals` those that stop the program, and `failure` what else does; `models` the command that
 //! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
-//! `book` the manual; [`in_process`] a node for tests.
+//! `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests.
 
 mod addresses;
 mod book;
@@ -39,6 +39,7 @@ mod public_address;
 mod reload;
 mod search_index;
 mod signals;
+mod slides;
 mod systemd;
 mod telemetry;
 mod tls;

@@ -18,7 +18,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "node",
         sources: &[
-            "Cargo.", ".cargo/", "proto/", "state/machine/", "platform/", "gateway/", "node/",
+            "Cargo.", ".cargo/", "proto/", "spawn/", "state/machine/", "platform/", "gateway/", "node/",
             "state/machine/src/standing", "state/calls/src/shares/", "state/machine/src/makers.",
             "platform/auth/src/viewing.", "state/registry/", "state/calls/", "state/chat-services/", "state/cluster/",
             "state/library/", "state/operators/", "state/storage/", "state/streams/",
@@ -88,8 +88,8 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/calls/src/data_blobs/",
             "state/streams/src/forwarding.", "state/calls/src/notes/", "gateway/src/api/",
-            "gateway/src/forward/", "gateway/src/livekit/", "gateway/src/rest/notes.",
-            "gateway/src/api/viewing.", "gateway/src/api/shares.",
+            "gateway/src/forward/", "gateway/src/livekit/", "gateway/src/rest/tests/notes.",
+            "live/routes/src/api/", "live/routes/src/api/viewing.", "live/routes/src/api/shares.",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/cluster.", "e2e/data", "e2e/forward.", "e2e/guides/call.",
@@ -112,7 +112,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "rooms/agents/", "state/machine/src/agent", "state/calls/src/agents/",
             "gateway/src/livekit/agents/",
-            "gateway/src/rest/agents.", "gateway/src/livekit/twirp/agent_dispatch.",
+            "rooms/routes/src/agents.", "gateway/src/livekit/twirp/agent_dispatch.",
         ],
         scenarios: &["e2e/agents/", "e2e/guides/voice-agent.", "solo/apps/agents."],
     },
@@ -120,7 +120,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "call history",
         sources: &[
             "state/calls/src/call_history/", "rooms/control/src/history/",
-            "gateway/src/rest/call_history.",
+            "rooms/routes/src/call_history.",
         ],
         scenarios: &["e2e/call-history.", "solo/class."],
     },
@@ -128,14 +128,17 @@ pub(crate) const PARTS: &[Part] = &[
         name: "admission",
         sources: &[
             "state/machine/src/standing", "state/calls/src/admissions/",
-            "state/machine/src/admission", "gateway/src/api/admission.", "gateway/src/rest/admissions/",
+            "state/machine/src/admission", "rooms/routes/src/api/admission.", "rooms/routes/src/admissions/",
             "platform/auth/src/invite_link", "node/src/invite.", "web/src/admission/",
         ],
         scenarios: &["e2e/admission", "e2e/guides/calls-pages.", "e2e/rights.", "solo/class."],
     },
     Part {
         name: "whiteboard",
-        sources: &["state/calls/src/board/", "gateway/src/rest/board/", "web/src/board/", "web/src/core/"],
+        sources: &[
+            "state/calls/src/board/", "rooms/routes/src/board/", "node/src/slides.",
+            "web/src/board/", "web/src/core/",
+        ],
         scenarios: &["e2e/board.", "solo/board.", "solo/class."],
     },
     Part {
@@ -194,7 +197,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "files",
         sources: &[
             "im/files/", "state/machine/src/files/", "storage/formats/", "node/src/files.",
-            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
+            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox", "platform/worker/",
         ],
         scenarios: &["e2e/files/"],
     },
@@ -240,10 +243,11 @@ pub(crate) const PARTS: &[Part] = &[
         name: "audience",
         sources: &[
             "live/service/src/viewers/", "state/streams/src/stream_details/",
-            "state/streams/src/stream_viewers/", "gateway/src/rest/stream_details.",
-            "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch",
+            "state/streams/src/stream_viewers/", "live/routes/src/stream_details.",
+            "live/routes/src/audience.", "gateway/src/rest/live_chats.",
+            "live/routes/src/viewers.", "live/routes/src/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
-            "gateway/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
+            "live/routes/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
         ],
         scenarios: &["e2e/live/details.", "e2e/live/watch", "e2e/livechat."],
     },
@@ -261,10 +265,10 @@ pub(crate) const PARTS: &[Part] = &[
             "live/mixer/", "live/core/src/mix", "live/core/src/passthrough", "live/core/src/rtp/",
             "live/service/src/egress/", "live/service/src/forwarding/", "proto/src/egress",
             "state/rooms/src/egress/", "state/machine/src/egress/", "state/streams/src/links/",
-            "state/calls/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
-            "state/streams/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
-            "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
-            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
+            "state/calls/src/shares/", "state/machine/src/makers.", "live/routes/src/api/shares.",
+            "state/streams/src/mixes/", "live/routes/src/api/egress", "live/routes/src/egress/",
+            "live/routes/src/links.", "live/routes/src/targets.", "web/src/live/",
+            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox", "platform/worker/",
             "gateway/src/livekit/twirp/egress", "web/src/chat/", "web/src/core/",
         ],
         scenarios: &[
@@ -276,8 +280,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "ingress",
         sources: &[
             "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
-            "state/calls/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
-            "gateway/src/api/ingress.", "gateway/src/rest/ingress.", "live/mixer/",
+            "state/calls/src/shares/", "state/machine/src/makers.", "live/routes/src/api/shares.",
+            "live/routes/src/api/ingress.", "live/routes/src/ingress.", "live/mixer/",
             "live/core/src/rtp/", "live/service/src/live_to_rtp/",
             "gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
         ],

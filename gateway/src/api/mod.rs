@@ -1,33 +1,25 @@
-//! The state of the gateway's own handlers, and what its REST and server APIs both do with it.
+//! The state of the gateway's own handlers.
 
-pub(crate) mod admission;
-mod arrivals;
-pub(crate) mod egress;
-mod egress_targets;
-pub(crate) mod ingress;
-mod recording_names;
 pub(crate) mod sessions;
-mod shares;
-pub(crate) mod viewing;
 
 use std::{
-    fmt,
     ops::Deref,
     sync::{Arc, OnceLock, Weak},
 };
 
 use axum::extract::FromRef;
-use im_core::wire::pb;
 use im_server::Chat;
+use live_routes::LiveApi;
 use platform_http::{ApiState, Authenticator, Clock};
 use platform_log::LogClient;
+use rooms_routes::RoomsApi;
 use rooms_signal::{
     node_api::{Requests, RoomsClient},
     web_egress::WebEgresses,
 };
 use tokio::time::Instant;
 
-use self::{arrivals::WaitingCalls, sessions::Registry};
+use self::sessions::Registry;
 use crate::{config::Config, forward::Forwarder};
 
 /// What the gateway's handlers share. Cheap to clone. Dereferences to the [`ApiState`] of all
@@ -42,30 +34,21 @@ pub struct GatewayParts {
     pub api: ApiState,
     /// The way to this node's rooms.
     pub rooms: RoomsClient,
+    /// Admission, and what else signalling shares with the routes of calls.
+    pub(crate) rooms_api: RoomsApi,
+    /// Egress and ingress, which the server API shares with the routes of streams.
+    pub live_api: LiveApi,
     pub(crate) config: Config,
     /// The queue behind `rooms`, for messages that have no answer.
     pub(crate) requests: Requests,
     pub(crate) sessions: Registry,
     pub(crate) forwarder: Forwarder,
-    waiting_calls: WaitingCalls,
     /// Chat, whose reviewer also sees the captions of calls.
     pub(crate) chat: OnceLock<Chat>,
     /// Records web pages for the server API.
     web_egresses: OnceLock<Weak<dyn WebEgresses>>,
-    stream_reviews: OnceLock<StreamReviews>,
     /// The zero of the sessions' timers.
     pub(crate) started: Instant,
-}
-
-/// Finds the review of a live stream by its name.
-type FindReview = dyn Fn(&str) -> Option<pb::StreamReview> + Send + Sync;
-
-struct StreamReviews(Box<FindReview>);
-
-impl fmt::Debug for StreamReviews {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("StreamReviews")
-    }
 }
 
 impl Deref for GatewayState {
@@ -99,15 +82,20 @@ impl FromRef<GatewayState> for Authenticator {
 impl GatewayState {
     pub(crate) fn new(config: Config, requests: Requests, log: LogClient, clock: Clock) -> Self {
         let path_prefix = Arc::clone(&config.path_prefix);
+        let api = ApiState::new(config.keys.clone(), config.limits, path_prefix, log, clock);
+        let rooms = RoomsClient::new(requests.clone(), config.limits.answer_after_max);
+        let rooms_api = RoomsApi::new(api.clone(), rooms.clone());
+        let live_api = LiveApi::new(rooms_api.clone(), config.live.clone(), config.behind_proxy);
+
         Self(Arc::new(GatewayParts {
-            api: ApiState::new(config.keys.clone(), config.limits, path_prefix, log, clock),
-            rooms: RoomsClient::new(requests.clone(), config.limits.answer_after_max),
+            api,
+            rooms,
+            rooms_api,
+            live_api,
             sessions: Registry::default(),
             forwarder: Forwarder::default(),
-            waiting_calls: WaitingCalls::default(),
             chat: OnceLock::new(),
             web_egresses: OnceLock::new(),
-            stream_reviews: OnceLock::new(),
             started: Instant::now(),
             config,
             requests,
@@ -117,18 +105,6 @@ impl GatewayState {
     /// Serves web egress by this for as long as it exists. Only the first call counts.
     pub fn set_web_egresses(&self, egresses: Weak<dyn WebEgresses>) {
         self.web_egresses.get_or_init(|| egresses);
-    }
-
-    /// Shows listed streams with the reviews that this finds. Only the first call counts.
-    pub fn set_stream_reviews(
-        &self,
-        find: impl Fn(&str) -> Option<pb::StreamReview> + Send + Sync + 'static,
-    ) {
-        self.stream_reviews.get_or_init(|| StreamReviews(Box::new(find)));
-    }
-
-    pub(crate) fn stream_review(&self, stream: &str) -> Option<pb::StreamReview> {
-        self.stream_reviews.get()?.0(stream)
     }
 
     pub(crate) fn web_egresses(&self) -> Option<Arc<dyn WebEgresses>> {

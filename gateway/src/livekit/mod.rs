@@ -6,5 +6,6 @@
 pub(crate) mod agents;
 pub mod drain;
 pub mod join;
+pub(crate) mod openapi;
 pub(crate) mod session;
 pub(crate) mod twirp;

@@ -1,51 +1,21 @@
-//! The gateway's own REST API under `/v1/`, and the OpenAPI document of all services.
-//!
-//! A capability is a module with an entry in `CAPABILITIES`. Its [`Endpoints`] give both the routes
-//! and the OpenAPI document; [`platform_http::endpoint`] says how a route is declared.
+//! Puts the REST API under `/v1/` together from the routes of all services, with its OpenAPI
+//! document.
 
-mod admissions;
-mod agents;
-mod board;
-mod call_history;
 mod config;
-mod egress;
-mod ingress;
-mod links;
-mod notes;
+mod live_chats;
 mod openapi;
-mod request;
-mod stream_details;
-mod targets;
-mod viewers;
+#[cfg(test)]
+mod tests;
 
-use axum::{Extension, Router};
+use std::sync::Arc;
+
+use axum::Router;
 use im_server::{Announcer, Chat};
 use platform_http::{Error, rest::Endpoints};
 use rooms_agents::AgentService;
 
+use self::live_chats::NodeLiveChats;
 use crate::GatewayState;
-
-/// Adds the endpoints of one capability.
-type Capability = fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>;
-
-const CAPABILITIES: &[Capability] = &[
-    agents::endpoints,
-    board::endpoints,
-    call_history::endpoints,
-    config::endpoints,
-    admissions::endpoints,
-    egress::endpoints,
-    ingress::endpoints,
-    links::endpoints,
-    notes::endpoints,
-    stream_details::endpoints,
-    targets::endpoints,
-    viewers::endpoints,
-];
-
-fn endpoints() -> Endpoints<GatewayState> {
-    CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints))
-}
 
 /// Every route, with those of `services`.
 pub(crate) fn router(
@@ -54,12 +24,23 @@ pub(crate) fn router(
     services: Endpoints<()>,
     agents: Option<AgentService>,
 ) -> Router {
-    let all = endpoints().with_state(api).merge(services.with_state(()));
+    let of_chat = chat.clone().map(|chat| im_server::rest::endpoints().with_state(chat));
+    let services = services.with_state(()).merge(of_chat.unwrap_or_default());
+    let all = own_endpoints(api, chat, agents).merge(services);
     let Endpoints { router, operations, schemas, .. } = all;
     router
-        .route_layer(Extension(Announcer::new(chat.clone())))
-        .route_layer(Extension(agents))
-        .merge(chat.map(im_server::rest::router).unwrap_or_default())
         .merge(openapi::router(operations, schemas))
         .method_not_allowed_fallback(|| async { Error::MethodUnknown })
+}
+
+/// The routes whose state the gateway has.
+fn own_endpoints(
+    api: GatewayState,
+    chat: Option<Chat>,
+    agents: Option<AgentService>,
+) -> Endpoints<()> {
+    let chats = Arc::new(NodeLiveChats(Announcer::new(chat)));
+    rooms_routes::endpoints(api.rooms_api.clone(), agents)
+        .merge(live_routes::endpoints(api.live_api.clone(), chats))
+        .merge(config::endpoints(api))
 }

@@ -20,12 +20,15 @@ use axum::{
     http::{HeaderMap, HeaderValue, Method, Uri, header},
     middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
-    routing::{any, get, post},
+    routing::any,
 };
-use platform_http::Error;
+use platform_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, Unread},
+};
+use proto::error::ErrorCode;
 use rooms_signal::node_api::AdminCall;
 
-pub(crate) use self::token::own_url;
 pub use self::{
     brand::{Brand, BrandConfig, BrandError},
     manual::{Manual, ManualFile},
@@ -54,8 +57,23 @@ const PLAYBACK_POLICY: &str = "default-src 'self'; connect-src 'self' http: http
 const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(self), \
     speaker-selection=(self), screen-wake-lock=(self), autoplay=(self), fullscreen=(self), picture-in-picture=(self)";
 
-/// Routes of the pages, health answers and tokens of `--dev`.
-pub(crate) fn router(shared: GatewayState) -> Router {
+const HEALTH: Endpoint<Anonymous> =
+    Endpoint::get("/healthz", Anonymous::PUBLIC, "Answers ok while the process is alive.")
+        .returns(Content::Bytes("text/plain"));
+const READINESS: Endpoint<Anonymous> =
+    Endpoint::get("/readyz", Anonymous::PUBLIC, "Answers ready while the node takes new sessions.")
+        .returns(Content::Bytes("text/plain"))
+        .errors(&[ErrorCode::NodeDraining]);
+
+/// The health answers, and the tokens of `--dev`.
+pub(crate) fn endpoints(shared: GatewayState) -> Endpoints<()> {
+    let probes =
+        Endpoints::<GatewayState>::default().serve(HEALTH, healthz).serve(READINESS, readyz);
+    probes.serve(token::ISSUE, token::issue).with_state(shared)
+}
+
+/// Routes of the pages.
+pub(crate) fn router(shared: &GatewayState) -> Router {
     let branded = from_fn_with_state(shared.config.brand.clone(), brand::apply);
     let pages = Router::new()
         .route("/", any(index))
@@ -73,15 +91,7 @@ pub(crate) fn router(shared: GatewayState) -> Router {
         .route("/watch/{stream}", any(watch))
         .layer(branded)
         .layer(map_response(guard_watch));
-    Router::new()
-        .route("/healthz", get(healthz))
-        .route("/readyz", get(readyz))
-        .route("/v1/token", post(token::issue))
-        .with_state(shared)
-        .merge(console)
-        .merge(watch)
-        .merge(manual)
-        .merge(pages)
+    console.merge(watch).merge(manual).merge(pages)
 }
 
 async fn index(method: Method, headers: HeaderMap) -> Response {
@@ -162,16 +172,20 @@ fn guarded(mut response: Response, policy: &str) -> Response {
 }
 
 /// The process is alive.
-async fn healthz() -> &'static str {
-    "ok"
+async fn healthz(
+    _: State<GatewayState>,
+    _: ApiRequest<Anonymous, Unread>,
+) -> Result<Response, Error> {
+    Ok("ok".into_response())
 }
 
 /// The node takes new sessions.
-async fn readyz(State(shared): State<GatewayState>) -> Response {
-    match ready(&shared).await {
-        Ok(()) => "ready".into_response(),
-        Err(error) => error.into_response(),
-    }
+async fn readyz(
+    State(shared): State<GatewayState>,
+    _: ApiRequest<Anonymous, Unread>,
+) -> Result<Response, Error> {
+    ready(&shared).await?;
+    Ok("ready".into_response())
 }
 
 async fn ready(shared: &GatewayState) -> Result<(), Error> {

@@ -3,12 +3,17 @@
 use axum::{
     Json,
     body::Bytes,
-    extract::State,
-    http::{HeaderMap, header},
+    extract::{FromRequest as _, State},
+    response::IntoResponse as _,
 };
 use platform_auth::{Token, VideoGrant};
-use platform_http::Error;
-use proto::{id::RoomName, room::model::NAME_BYTES_MAX};
+use platform_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Content, Endpoint, Reply, Unread},
+};
+use proto::{error::ErrorCode, id::RoomName, room::model::NAME_BYTES_MAX};
+use rooms_routes::own_url;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_calls::admissions::RoomAdmission;
 
@@ -17,8 +22,16 @@ use crate::GatewayState;
 /// How long a token is valid. Tokens are refreshed during the call.
 const VALID_SECS: u64 = 6 * 60 * 60;
 
+pub(super) const ISSUE: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/token",
+    Anonymous::PUBLIC,
+    "Issues a token for a room or for the console to any caller. It exists only with --dev.",
+)
+.accepts(Content::json::<DemoTokenRequest>())
+.errors(&[ErrorCode::NotFound, ErrorCode::NameTooLong]);
+
 /// A request for a demo token.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 pub(super) struct DemoTokenRequest {
     #[serde(default)]
     room: String,
@@ -35,7 +48,7 @@ pub(super) struct DemoTokenRequest {
 }
 
 /// An issued demo token.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct DemoToken {
     token: String,
     url: String,
@@ -44,9 +57,13 @@ pub(super) struct DemoToken {
 /// Issues a token to any caller, in `--dev`; otherwise there is no such resource.
 pub(super) async fn issue(
     State(shared): State<GatewayState>,
-    headers: HeaderMap,
-    body: Bytes,
-) -> Result<Json<DemoToken>, Error> {
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Reply<Json<DemoToken>>, Error> {
+    let url = own_url("ws", &request.parts.headers);
+    let body = match Bytes::from_request(request.into_http(), &()).await {
+        Ok(body) => body,
+        Err(refusal) => return Ok(Reply::encoded(refusal.into_response())),
+    };
     if !shared.config.dev {
         return Err(Error::NotFound);
     }
@@ -63,7 +80,7 @@ pub(super) async fn issue(
         tracing::error!(%error, "a token for the page cannot be signed");
         Error::Internal
     })?;
-    Ok(Json(DemoToken { token, url: own_url("ws", &headers) }))
+    Ok(Reply::new(Json(DemoToken { token, url })))
 }
 
 /// What the console needs: every room, egress, chat, and the nodes.
@@ -108,16 +125,4 @@ fn participant(request: DemoTokenRequest, is_host: bool, expires_at: u64) -> Res
         video.room_admin = is_host.then_some(true);
     }
     Ok(token)
-}
-
-/// The address that a request was sent to, with the scheme `http` or `ws` or its secure form; empty
-/// when the request does not say.
-pub(crate) fn own_url(scheme: &str, headers: &HeaderMap) -> String {
-    let text = |name: header::HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
-    let Some(host) = text(header::HOST) else { return String::new() };
-    let proxied = text(header::HeaderName::from_static("x-forwarded-proto"));
-    let secure = proxied.is_some_and(|scheme| scheme.eq_ignore_ascii_case("https"))
-        || text(header::ORIGIN).is_some_and(|origin| origin.starts_with("https://"));
-    let suffix = if secure { "s" } else { "" };
-    format!("{scheme}{suffix}://{host}{}", platform_http::path_prefix::current())
 }

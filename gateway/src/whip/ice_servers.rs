@@ -66,7 +66,7 @@ fn authorised_headers(host: &dyn StreamHost, request: &Request) -> Option<Header
     if let Some(direction) = in_room {
         let shared = host.with_rooms()?;
         let credentials = shared.authenticator.credentials(request.headers(), query);
-        let caller = shared.verify_token_or_key(&credentials).ok()?;
+        let caller = shared.live_api.verify_token_or_key(&credentials).ok()?;
         let (room, identity) = entitled(&caller, direction, &name).ok()?;
         return headers(shared, room.as_str(), identity.as_str()).ok();
     }

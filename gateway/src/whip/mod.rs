@@ -9,13 +9,14 @@
 //! tracks, pure; `session` is the task behind a resource; `offered_tracks` and `refusal` build its
 //! tracks and errors; `sessions` is the registry; `live` serves publishers and viewers of live
 //! streams, on the node or edge that `host` describes; `resource` routes requests to their node;
-//! `ice_servers` writes `Link` headers; this file is HTTP.
+//! `ice_servers` writes `Link` headers; `openapi` describes the routes; this file is HTTP.
 
 pub(crate) mod host;
 pub(crate) mod ice_servers;
 mod live;
 mod negotiation;
 mod offered_tracks;
+pub(crate) mod openapi;
 mod refusal;
 mod resource;
 mod session;
@@ -226,7 +227,7 @@ impl WhipState {
         self.shared.limiter.join(Instant::now(), address)?;
         let (headers, query) = (request.headers(), request.uri().query());
         let credentials = self.shared.authenticator.credentials(headers, query);
-        let mut caller = self.shared.verify_token_or_key(&credentials)?;
+        let mut caller = self.shared.live_api.verify_token_or_key(&credentials)?;
         let (room, identity) = entitled(&caller, direction, &room)?;
         media_type(request.headers(), SDP)?;
         let resource = request.uri().path().trim_end_matches('/').to_owned();
@@ -235,7 +236,10 @@ impl WhipState {
         let parsed = usable(direction, parsed, &self.shared.config.codecs)?;
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
-        self.shared.require_admission_with_offer(&mut caller, &room, &identity, address).await?;
+        self.shared
+            .rooms_api
+            .require_admission_with_offer(&mut caller, &room, &identity, address)
+            .await?;
         let mut grant = caller.grant.clone();
         match direction {
             MediaDirection::Whip => grant.kind = ParticipantKind::Ingress,
@@ -276,7 +280,7 @@ impl WhipState {
         let (reply, opened) = oneshot::channel();
         let id = seat.id().to_owned();
         // A task of its own: a client that hangs up half-way must not leave a participant behind.
-        tokio::spawn(WhipResource::run(self.shared.clone(), request, seat, commands, reply));
+        spawn::task(WhipResource::run(self.shared.clone(), request, seat, commands, reply));
         let CreatedResource { answer, etag } = opened.await.map_err(|_| Error::Internal)??;
         created(links, &format!("{resource}/{id}"), &etag, answer)
     }
@@ -289,7 +293,7 @@ impl WhipState {
         let handle = self.table.find(id);
         // Finding a stream key scans all ingresses, so it is not done for made-up sessions.
         let checked = if handle.is_some() {
-            self.shared.verify_token_or_key(&credentials)
+            self.shared.live_api.verify_token_or_key(&credentials)
         } else {
             credentials.verify()
         };

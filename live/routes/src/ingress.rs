@@ -1,16 +1,16 @@
 //! Ingress endpoints: `/v1/rooms/{room}/ingress`. They take room tokens, not chat tokens.
 
 use axum::{
-    Json,
-    extract::{Path, Request, State},
-    http::{StatusCode, request::Parts},
+    extract::{Path, State},
+    http::request::Parts,
 };
-use im_core::wire::pb;
 use platform_http::{
     Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, JsonBody as _},
     rate_limit::Limits,
-    rest::{Endpoints, Operation, idempotency_key},
+    rest::idempotency_key,
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::RoomName,
@@ -19,49 +19,56 @@ use proto::{
 };
 use rooms_signal::streams::StreamClient;
 
-use super::request::RestRequest;
 use crate::{
-    GatewayState,
+    LiveApi,
     api::ingress::{IngestUrl, ingress_id, stream_key},
 };
 
 const ALL: &str = "/v1/rooms/{room}/ingress";
 const ONE: &str = "/v1/rooms/{room}/ingress/{id}";
 
-const CREATE: Operation = Operation {
-    keyed: true,
-    created: true,
-    ..Operation::new(
-        ("POST", ALL),
-        Some("IngressSpec"),
-        "Ingress",
-        "Creates an ingress: the stream joins the room as a participant whenever it is published. Needs a token with roomAdmin for the room, or a back end's.",
-    )
-};
-const LIST: Operation =
-    Operation::new(("GET", ALL), None, "Ingresses", "Lists the ingresses of a room.");
-const SHOW: Operation =
-    Operation::new(("GET", ONE), None, "Ingress", "Returns an ingress and its state.");
-const CHANGE: Operation = Operation::new(
-    ("PATCH", ONE),
-    Some("IngressSpec"),
-    "Ingress",
+const CREATE: Endpoint<ApiCaller> = Endpoint::post(
+    ALL,
+    ApiCaller::ROOM_INGRESS,
+    "Creates an ingress: the stream joins the room as a participant whenever it is published.",
+)
+.rate_limit(per_key)
+.idempotency_key()
+.errors(&[
+    ErrorCode::StreamDenied,
+    ErrorCode::IngressIdentityTaken,
+    ErrorCode::TooManyIngresses,
+    ErrorCode::KeyReused,
+]);
+const LIST: Endpoint<ApiCaller> =
+    Endpoint::get(ALL, ApiCaller::ROOM_INGRESS, "Lists the ingresses of a room.")
+        .rate_limit(per_key);
+const SHOW: Endpoint<ApiCaller> =
+    Endpoint::get(ONE, ApiCaller::ROOM_INGRESS, "Returns an ingress and its state.")
+        .rate_limit(per_key)
+        .errors(&[ErrorCode::IngressNotFound, ErrorCode::NotFound]);
+const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
+    ONE,
+    ApiCaller::ROOM_INGRESS,
     "Updates the ingress participant. If it is in the room, it leaves and rejoins.",
-);
-const REMOVE: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "Done",
+)
+.rate_limit(per_key)
+.errors(&[ErrorCode::IngressNotFound, ErrorCode::NotFound, ErrorCode::IngressIdentityTaken]);
+const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
+    ONE,
+    ApiCaller::ROOM_INGRESS,
     "Deletes an ingress: removes its participant and revokes its stream key.",
-);
+)
+.rate_limit(per_key)
+.errors(&[ErrorCode::IngressNotFound, ErrorCode::NotFound]);
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
     endpoints
-        .route(LIST, list)
-        .route(SHOW, show)
-        .route(CREATE, create)
-        .route(CHANGE, change)
-        .route(REMOVE, remove)
+        .serve(LIST, list)
+        .serve(SHOW, show)
+        .serve(CREATE, create)
+        .serve(CHANGE, change)
+        .serve(REMOVE, remove)
 }
 
 fn per_key(caller: &Caller, limits: &Limits) -> (String, u32) {
@@ -71,31 +78,30 @@ fn per_key(caller: &Caller, limits: &Limits) -> (String, u32) {
 /// A request whose token allows ingresses of its room.
 struct AuthorizedRequest {
     room: RoomName,
-    caller: Caller,
+    caller: ApiCaller,
     parts: Parts,
     given: pb::IngressSpec,
 }
 
 impl AuthorizedRequest {
-    async fn read(api: &GatewayState, room: String, request: Request) -> Result<Self, Error> {
-        let request = RestRequest::read(api, request, per_key).await?;
-        let room = RoomName::from(room);
-        request.caller.require_ingress(Some(&room))?;
-        Ok(Self { room, given: request.body()?, caller: request.caller, parts: request.parts })
+    /// A wrong field is refused even where the route takes no body.
+    fn read<B>(room: String, request: ApiRequest<ApiCaller, B>) -> Result<Self, Error> {
+        let given = ProtoJson::<pb::IngressSpec>::read(&request.fields)?;
+        Ok(Self { room: room.into(), caller: request.caller, parts: request.parts, given })
     }
 
-    fn ingress(&self, api: &GatewayState, id: &str) -> Result<Ingress, Error> {
+    fn ingress(&self, api: &LiveApi, id: &str) -> Result<Ingress, Error> {
         let ingress = api.ingress(&self.caller, id)?;
         if ingress.guest.room == self.room { Ok(ingress) } else { Err(Error::NotFound) }
     }
 
     /// A room's administrator may use only streams it may play, so the request carries the stream's
     /// signature. The input that is returned ends when that right does.
-    async fn admit_input(&self, api: &GatewayState, input: Input) -> Result<Input, Error> {
+    async fn admit_input(&self, api: &LiveApi, input: Input) -> Result<Input, Error> {
         let (Input::Stream { name }, Some(_)) = (&input, &self.caller.grant.room) else {
             return Ok(input);
         };
-        api.config.live.origin.as_ref().ok_or(ErrorCode::StreamDenied)?;
+        api.config.origin.as_ref().ok_or(ErrorCode::StreamDenied)?;
         let viewing = api.admit_viewer(name, &StreamClient::of(&self.parts)).await?.viewing;
         if viewing.stream != *name {
             return Err(ErrorCode::StreamDenied.into());
@@ -108,17 +114,17 @@ impl AuthorizedRequest {
         Ok(Input::ViewedStream { name: viewing.stream, access: Box::new(viewing.access) })
     }
 
-    fn response(&self, api: &GatewayState, ingress: &Ingress) -> pb::Ingress {
+    fn response(&self, api: &LiveApi, ingress: &Ingress) -> pb::Ingress {
         to_wire(ingress, api.ingest_url(&self.parts.headers, ingress))
     }
 }
 
 async fn create(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(room): Path<String>,
-    request: Request,
-) -> Result<(StatusCode, Json<pb::Ingress>), Error> {
-    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::IngressSpec>>,
+) -> Result<Created<ProtoJson<pb::Ingress>>, Error> {
+    let asked = AuthorizedRequest::read(room, request)?;
     let of = format!("ingresses of {}", asked.caller.namespace());
     let key = idempotency_key(&of, &asked.parts.headers)?;
     // The same key makes the same ingress, whichever node is asked.
@@ -138,36 +144,36 @@ async fn create(
     if ingress.guest.room != asked.room {
         return Err(Error::KeyReused);
     }
-    Ok((StatusCode::CREATED, Json(asked.response(&api, &ingress))))
+    Ok(Created(ProtoJson(asked.response(&api, &ingress))))
 }
 
 async fn list(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(room): Path<String>,
-    request: Request,
-) -> Result<Json<pb::Ingresses>, Error> {
-    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Ingresses>, Error> {
+    let asked = AuthorizedRequest::read(room, request)?;
     let all = api.ingresses(&asked.caller)?.into_iter();
     let all = all.filter(|one| one.guest.room == asked.room);
-    Ok(Json(pb::Ingresses { ingresses: all.map(|one| asked.response(&api, &one)).collect() }))
+    Ok(ProtoJson(pb::Ingresses { ingresses: all.map(|one| asked.response(&api, &one)).collect() }))
 }
 
 async fn show(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path((room, id)): Path<(String, String)>,
-    request: Request,
-) -> Result<Json<pb::Ingress>, Error> {
-    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Ingress>, Error> {
+    let asked = AuthorizedRequest::read(room, request)?;
     let ingress = asked.ingress(&api, &id)?;
-    Ok(Json(asked.response(&api, &ingress)))
+    Ok(ProtoJson(asked.response(&api, &ingress)))
 }
 
 async fn change(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path((room, id)): Path<(String, String)>,
-    request: Request,
-) -> Result<Json<pb::Ingress>, Error> {
-    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::IngressSpec>>,
+) -> Result<ProtoJson<pb::Ingress>, Error> {
+    let asked = AuthorizedRequest::read(room, request)?;
     if asked.given.input.is_some() || asked.given.stream.is_some() {
         return Err(Error::Malformed("the input cannot be changed; create another ingress"));
     }
@@ -175,18 +181,18 @@ async fn change(
     let guest = Box::new(changed(before.guest, &asked.given));
     let update = IngressAction::Update { guest };
     let ingress = api.change_ingress(&asked.caller, before.id, update).await?;
-    Ok(Json(asked.response(&api, &ingress.ok_or(Error::NotFound)?)))
+    Ok(ProtoJson(asked.response(&api, &ingress.ok_or(Error::NotFound)?)))
 }
 
 async fn remove(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path((room, id)): Path<(String, String)>,
-    request: Request,
-) -> Result<Json<pb::Done>, Error> {
-    let asked = AuthorizedRequest::read(&api, room, request).await?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let asked = AuthorizedRequest::read(room, request)?;
     let ingress = asked.ingress(&api, &id)?;
     api.change_ingress(&asked.caller, ingress.id, IngressAction::Delete).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 fn input(given: &pb::IngressSpec) -> Result<Input, Error> {

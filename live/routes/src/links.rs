@@ -1,44 +1,38 @@
 //! Endpoints of links, which show two hosts in each other's room: `/v1/rooms/{room}/links`.
 
-use axum::{Json, extract::State, http::StatusCode};
-use im_core::wire::pb;
+use axum::extract::State;
 use platform_http::{
     Caller, Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Right},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_streams::links::{self, Host, Link, LinkCommand, Links};
 
-use super::request::RestRequest;
-use crate::{GatewayState, api::egress::minted};
+use crate::{LiveApi, api::egress::minted};
 
 const ALL: &str = "/v1/rooms/{room}/links";
 const ONE: &str = "/v1/rooms/{room}/links/{id}";
 
-const CREATE: Operation = Operation {
-    created: true,
-    ..Operation::new(
-        ("POST", ALL),
-        Some("RoomLinkSpec"),
-        "RoomLink",
-        "Shows a host of this room and a host of another in each other's room. Needs roomRecord for all rooms.",
-    )
-};
-const LIST: Operation = Operation::new(
-    ("GET", ALL),
-    None,
-    "RoomLinks",
-    "Lists the links of a room. Needs roomAdmin or roomRecord for the room.",
-);
-const END: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "Done",
-    "Ends a link, from either of its rooms. Needs roomAdmin or roomRecord for the room.",
-);
+/// See [`require_rights`].
+const HOST: Right<ApiCaller> =
+    Right::new("roomAdmin or roomRecord for the room", |caller, parts| {
+        require_rights(caller, &ApiCaller::room_in_path(parts)?)
+    });
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(LIST, list).route(CREATE, create).route(END, end)
+const CREATE: Endpoint<ApiCaller> = Endpoint::post(
+    ALL,
+    HOST.and_in_handler("the same for the other room, as roomRecord for all rooms gives it"),
+    "Shows a host of this room and a host of another in each other's room.",
+)
+.errors(&[ErrorCode::ParticipantNotFound, ErrorCode::AdmissionDenied, ErrorCode::TooMany]);
+const LIST: Endpoint<ApiCaller> = Endpoint::get(ALL, HOST, "Lists the links of a room.");
+const END: Endpoint<ApiCaller> =
+    Endpoint::delete(ONE, HOST, "Ends a link, from either of its rooms.")
+        .errors(&[ErrorCode::NotFound]);
+
+pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
+    endpoints.serve(LIST, list).serve(CREATE, create).serve(END, end)
 }
 
 /// A token names at most one room, so only a back end's or an operator's passes this for two.
@@ -48,11 +42,10 @@ fn require_rights(caller: &Caller, room: &RoomName) -> Result<(), Error> {
 }
 
 async fn create(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<(StatusCode, Json<pb::RoomLink>), Error> {
-    require_rights(&request.caller, &room)?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::RoomLinkSpec>>,
+) -> Result<Created<ProtoJson<pb::RoomLink>>, Error> {
     let pb::RoomLinkSpec { identity, peer_room, peer_identity } = request.body()?;
     if identity.is_empty() || peer_room.is_empty() || peer_identity.is_empty() {
         return Err(Error::Malformed("a link needs identity, peerRoom and peerIdentity"));
@@ -66,15 +59,14 @@ async fn create(
     if linked.as_ref().is_err_and(|error| error.code() == ErrorCode::TooMany) {
         metrics::counter!("stoa_room_links_refused_total").increment(1);
     }
-    Ok((StatusCode::CREATED, Json(to_wire(&api, &room, linked?))))
+    Ok(Created(ProtoJson(to_wire(&api, &room, linked?))))
 }
 
 async fn list(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::RoomLinks>, Error> {
-    require_rights(&request.caller, &room)?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::RoomLinks>, Error> {
     api.log.linearizable().await?;
     // Catching up may have brought a revocation.
     api.authenticator.check_not_revoked(&request.caller)?;
@@ -82,21 +74,20 @@ async fn list(
     let name = room.clone();
     let links = api.log.read(move |rows| links::of_room(rows, &name)).await?;
     let links = links.into_iter().map(|link| to_wire(&api, &room, link)).collect();
-    Ok(Json(pb::RoomLinks { links }))
+    Ok(ProtoJson(pb::RoomLinks { links }))
 }
 
 async fn end(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
-    require_rights(&request.caller, &room)?;
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     api.submit::<Links>(&LinkCommand::End { room, id }).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 /// A link as one of its rooms sees it.
-fn to_wire(api: &GatewayState, room: &RoomName, link: Link) -> pb::RoomLink {
+fn to_wire(api: &LiveApi, room: &RoomName, link: Link) -> pb::RoomLink {
     let is_live = link.is_live(&api.log.state());
     let (state, fault) = match link.fault {
         _ if is_live => ("live", String::new()),

@@ -1,20 +1,18 @@
 //! Endpoints of the details of live streams: `/v1/streams/{stream}/details`.
 
-use axum::{
-    Extension, Json,
-    extract::{Request, State},
-    http::header,
-    response::IntoResponse,
-};
-use im_core::wire::pb;
-use im_server::Announcer;
+use axum::{extract::State, http::header};
 use live_core::url_signing::is_name;
 use platform_http::{
     Caller, Error,
+    endpoint::{
+        Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Reply, Right,
+        Unread, path_parameter,
+    },
     rate_limit::network_of,
-    rest::{Endpoints, Operation, PathParameters, query_of},
+    rest::query_of,
 };
-use proto::{id::StreamName, time::LogTime};
+use platform_protojson::{ProtoJson, pb};
+use proto::{error::ErrorCode, id::StreamName, time::LogTime};
 use rooms_signal::streams::StreamClient;
 use state_streams::{
     stream_details::{self, StreamDetails, StreamDetailsCommand, StreamDetailsDomain},
@@ -22,58 +20,45 @@ use state_streams::{
 };
 use tokio::time::Instant;
 
-use super::request::RestRequest;
-use crate::{GatewayState, api::viewing::Viewer, viewer_tokens as tokens};
+use crate::{LiveApi, api::viewing::Viewer, audience::AudienceState, viewer_tokens as tokens};
 
 const DETAILS: &str = "/v1/streams/{stream}/details";
 /// Streams in a page of the list.
 const PAGE_STREAMS: usize = 200;
 
-const SHOW: Operation = Operation {
-    secured: false,
-    query: &["txSecret", "txTime"],
-    ..Operation::new(
-        ("GET", DETAILS),
-        None,
-        "StreamCard",
-        "Returns a stream's title, times and number of viewers to a client that may play it.",
-    )
-};
-const PUT: Operation = Operation::new(
-    ("PUT", DETAILS),
-    Some("StreamCardSpec"),
-    "StreamCardSpec",
-    "Writes a stream's details; absent fields are unchanged. Needs roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME.",
+/// See [`require_host`].
+const HOST: Right<ApiCaller> = Right::new(
+    "roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME",
+    |caller, parts| require_host(caller, &StreamName::from(path_parameter(parts, "stream")?)),
 );
-const REMOVE: Operation = Operation::new(
-    ("DELETE", DETAILS),
-    None,
-    "Done",
-    "Removes a stream's details with its chat and its reminders. Needs the same as writing them.",
-);
-const LIST: Operation = Operation {
-    query: &["cursor"],
-    ..Operation::new(
-        ("GET", "/v1/stream-details"),
-        None,
-        "StreamCards",
-        "Lists the details of streams. Needs roomRecord for all rooms.",
-    )
-};
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(SHOW, show).route(PUT, put).route(REMOVE, remove).route(LIST, list)
+const SHOW: Endpoint<Anonymous> = Endpoint::get(
+    DETAILS,
+    Anonymous::proof_in_handler("what playing the stream needs, such as its signed URL"),
+    "Returns a stream's title, times and number of viewers to a client that may play it.",
+)
+.query(&["txSecret", "txTime"])
+.errors(&[ErrorCode::StreamDenied]);
+const PUT: Endpoint<ApiCaller> =
+    Endpoint::put(DETAILS, HOST, "Writes a stream's details; absent fields are unchanged.")
+        .errors(&[ErrorCode::FieldLength, ErrorCode::TooMany]);
+const REMOVE: Endpoint<ApiCaller> =
+    Endpoint::delete(DETAILS, HOST, "Removes a stream's details with its chat and its reminders.");
+const LIST: Endpoint<ApiCaller> =
+    Endpoint::get("/v1/stream-details", ApiCaller::RECORD_ALL, "Lists the details of streams.")
+        .query(&["cursor"]);
+
+pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<AudienceState> {
+    endpoints.serve(SHOW, show).serve(PUT, put).serve(REMOVE, remove).serve(LIST, list)
 }
 
 /// Pages poll it, so it shows what this node has applied, without asking the leader.
 async fn show(
-    State(api): State<GatewayState>,
-    Extension(announcer): Extension<Announcer>,
+    State(AudienceState { api, chats }): State<AudienceState>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: Request,
-) -> Result<impl IntoResponse, Error> {
-    let (parts, _) = request.into_parts();
-    let client = StreamClient::of(&parts);
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Reply<ProtoJson<pb::StreamCard>>, Error> {
+    let client = StreamClient::of(&request.parts);
     let limit = api.limiter.limits.get().rest_user_per_second;
     let bucket = format!("card {}", network_of(client.address));
     api.rest_limiter.second(Instant::now(), bucket, limit)?;
@@ -89,20 +74,20 @@ async fn show(
     let (details, session) = rows.await?;
 
     let mut shown = describe(&api, &viewer, details.as_ref(), session.as_ref());
-    shown.chat &= announcer.rooms_have_chat();
+    shown.chat &= chats.rooms_have_chat();
     if details.is_some() && !shown.live {
         let room = stream_details::room_of(&stream);
         let token = tokens::reminder_token(&room, api.clock.now().as_secs());
         let token = api.bind_to_viewer(token, &viewer).ok();
         // Where no key may sign for viewers, the page offers no reminder.
-        let signed = token.and_then(|token| api.config.keys.sign(None, &token).ok());
+        let signed = token.and_then(|token| api.keys.sign(None, &token).ok());
         shown.reminder_token = signed.unwrap_or_default();
     }
-    Ok(([(header::CACHE_CONTROL, "no-store")], Json(shown)))
+    Ok(Reply::new(ProtoJson(shown)).with([(header::CACHE_CONTROL, "no-store")]))
 }
 
 fn describe(
-    api: &GatewayState,
+    api: &LiveApi,
     viewer: &Viewer,
     details: Option<&StreamDetails>,
     session: Option<&Session>,
@@ -111,7 +96,7 @@ fn describe(
     let stream = &viewer.viewing.stream;
     let is_call = viewer.broadcast.is_some();
     let ended = session.filter(|session| session.end_reason().is_some());
-    let origin = api.config.live.origin.as_ref();
+    let origin = api.config.origin.as_ref();
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(stream));
 
     pb::StreamCard {
@@ -130,12 +115,10 @@ fn describe(
 }
 
 async fn put(
-    State(api): State<GatewayState>,
-    Extension(announcer): Extension<Announcer>,
+    State(AudienceState { api, chats }): State<AudienceState>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamCardSpec>, Error> {
-    require_host(&request.caller, &stream)?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::StreamCardSpec>>,
+) -> Result<ProtoJson<pb::StreamCardSpec>, Error> {
     api.log.linearizable().await?;
     let name = stream.clone();
     let present = api.log.read(move |rows| stream_details::details(rows, name.as_str())).await?;
@@ -148,30 +131,26 @@ async fn put(
     api.submit::<StreamDetailsDomain>(&StreamDetailsCommand::Put(details.clone())).await?;
 
     if !chat {
-        announcer.end(&room).await?;
+        chats.end(&room).await?;
     }
-    Ok(Json(to_wire(details)))
+    Ok(ProtoJson(to_wire(details)))
 }
 
 async fn remove(
-    State(api): State<GatewayState>,
-    Extension(announcer): Extension<Announcer>,
+    State(AudienceState { api, chats }): State<AudienceState>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
-    require_host(&request.caller, &stream)?;
-
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     let room = stream_details::room_of(&stream);
     api.submit::<StreamDetailsDomain>(&StreamDetailsCommand::Remove(stream)).await?;
-    announcer.end(&room).await?;
-    Ok(Json(pb::Done {}))
+    chats.end(&room).await?;
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn list(
-    State(api): State<GatewayState>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamCards>, Error> {
-    request.caller.require_record_all()?;
+    State(api): State<LiveApi>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::StreamCards>, Error> {
     let cursor = query_of(request.parts.uri.query(), &["cursor"])?.pop();
     let from = cursor.map(|(_, from)| from).unwrap_or_default();
 
@@ -182,7 +161,7 @@ async fn list(
     let next = page.get(PAGE_STREAMS).map(|details| details.stream.to_string()).unwrap_or_default();
     let entry = |details: StreamDetails| (details.stream.to_string(), to_wire(details));
     let cards = page.into_iter().take(PAGE_STREAMS).map(entry).collect();
-    Ok(Json(pb::StreamCards { cards, next }))
+    Ok(ProtoJson(pb::StreamCards { cards, next }))
 }
 
 /// Admits a back end and the hosts of this stream, if a stream can have the name.

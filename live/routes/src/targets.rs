@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
+use axum::extract::State;
 use live_core::rtmp;
 use platform_auth::stream_keys;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     egress::{Target, spec::TARGETS_MAX},
     error::{ErrorCode, NodeError},
@@ -20,8 +20,7 @@ use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
 use state_streams::forwarding::{self, ForwardingJob, StreamTarget, TargetState, TargetStatus};
 use tokio::time::timeout;
 
-use super::request::RestRequest;
-use crate::GatewayState;
+use crate::LiveApi;
 
 /// The longest label.
 const LABEL_BYTES_MAX: usize = 64;
@@ -32,45 +31,41 @@ const REPORTED_WITHIN: Duration = Duration::from_secs(2);
 
 const PATH: &str = "/v1/streams/{stream}/targets";
 
-const SET: Operation = Operation::new(
-    ("PUT", PATH),
-    Some("StreamTargetsSpec"),
-    "StreamTargets",
-    "Sets the platforms that a stream is forwarded to whenever it is published. Needs roomRecord for all rooms.",
-);
-const LIST: Operation = Operation::new(
-    ("GET", PATH),
-    None,
-    "StreamTargets",
+const SET: Endpoint<ApiCaller> = Endpoint::put(
+    PATH,
+    ApiCaller::RECORD_ALL,
+    "Sets the platforms that a stream is forwarded to whenever it is published.",
+)
+.errors(&[ErrorCode::MixSpecInvalid]);
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    PATH,
+    ApiCaller::RECORD_ALL,
     "Lists the targets of a stream, each with its state.",
 );
-const REMOVE: Operation = Operation::new(
-    ("DELETE", PATH),
-    None,
-    "StreamTargets",
+const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
+    PATH,
+    ApiCaller::RECORD_ALL,
     "Removes all targets of a stream, and ends its pushes.",
 );
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(LIST, list).route(SET, set).route(REMOVE, remove)
+pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
+    endpoints.serve(LIST, list).serve(SET, set).serve(REMOVE, remove)
 }
 
 async fn list(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamTargets>, Error> {
-    request.caller.require_record_all()?;
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::StreamTargets>, Error> {
     api.log.linearizable().await?;
-    Ok(Json(to_wire(&stream, job_of(&api, &stream).as_ref())))
+    Ok(ProtoJson(to_wire(&stream, job_of(&api, &stream).as_ref())))
 }
 
 async fn set(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamTargets>, Error> {
-    request.caller.require_record_all()?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::StreamTargetsSpec>>,
+) -> Result<ProtoJson<pb::StreamTargets>, Error> {
     if !stream.is_valid() {
         return Err(Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and ."));
     }
@@ -95,24 +90,23 @@ async fn set(
         // Until then, the targets that stay would seem to wait although they are live.
         let _ = timeout(REPORTED_WITHIN, until_reported(&api, &stream)).await;
     }
-    Ok(Json(to_wire(&stream, job_of(&api, &stream).as_ref())))
+    Ok(ProtoJson(to_wire(&stream, job_of(&api, &stream).as_ref())))
 }
 
 async fn remove(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamTargets>, Error> {
-    request.caller.require_record_all()?;
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::StreamTargets>, Error> {
     api.log.linearizable().await?;
     if job_of(&api, &stream).is_some() {
         api.submit::<Jobs>(&jobs::remove::<ForwardingJob>(stream.as_str())).await?;
     }
-    Ok(Json(to_wire(&stream, None)))
+    Ok(ProtoJson(to_wire(&stream, None)))
 }
 
 /// Below this level, some node may not know the job, and stream keys would be stored in clear.
-fn check_level(api: &GatewayState) -> Result<(), NodeError> {
+fn check_level(api: &LiveApi) -> Result<(), NodeError> {
     let (needed, level) = (Level::STORE, api.log.level());
     if level >= needed {
         return Ok(());
@@ -122,11 +116,11 @@ fn check_level(api: &GatewayState) -> Result<(), NodeError> {
     Err(NodeError::new(ErrorCode::FeatureNotYet, message))
 }
 
-fn job_of(api: &GatewayState, stream: &StreamName) -> Option<Job> {
+fn job_of(api: &LiveApi, stream: &StreamName) -> Option<Job> {
     api.log.state().jobs.get(&JobId::of::<ForwardingJob>(stream.as_str())).cloned()
 }
 
-async fn until_reported(api: &GatewayState, stream: &StreamName) {
+async fn until_reported(api: &LiveApi, stream: &StreamName) {
     let mut updates = api.log.subscribe::<Jobs>();
     while job_of(api, stream).is_some_and(|job| forwarding::statuses(&job).is_none()) {
         updates.next().await;
@@ -136,7 +130,7 @@ async fn until_reported(api: &GatewayState, stream: &StreamName) {
 /// The given targets as they are to be stored. Those that were there `before` keep their stored
 /// form, and so their ids and their connections.
 async fn store(
-    api: &GatewayState,
+    api: &LiveApi,
     api_key: &str,
     given: &[pb::StreamTargetSpec],
     before: &[StreamTarget],

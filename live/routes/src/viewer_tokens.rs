@@ -106,3 +106,42 @@ pub(crate) fn admission(
     let lineage = invitation.token.lineage().map(|lineage| Lineage { broadcast, ..lineage });
     Ok(lineage.iter().fold(token, Token::with_lineage))
 }
+
+#[cfg(test)]
+mod tests {
+    use platform_auth::fixtures::{NOW_S, keys};
+
+    use super::{Claims, Error, RevokedTokens, RoomName, Token};
+    use crate::viewer_tokens as tokens;
+
+    fn claims(token: &Token) -> Claims {
+        keys().verify(&keys().sign(None, token).unwrap(), NOW_S).unwrap()
+    }
+
+    #[test]
+    fn an_invitation_opens_the_room_with_the_pass_of_the_viewer_it_names_alone() {
+        let (hall, other) = (RoomName::from("hall"), RoomName::from("other"));
+        let pass =
+            |who: &str, room| claims(&tokens::chat_token(None, who.to_owned(), "Eve", room, NOW_S));
+        let invitation =
+            |who, room| claims(&tokens::invitation(who, room, RevokedTokens::default(), NOW_S));
+        let admit = |pass, invitation| tokens::admission(&pass, &invitation, &hall, NOW_S);
+
+        let token = admit(pass("eve", &hall), invitation("eve", &hall)).unwrap();
+        let Claims { identity, grant, .. } = claims(&token);
+        assert_eq!((identity.unwrap().as_str(), grant.name.as_str()), ("eve", "Eve"));
+        assert_eq!(grant.room, Some(hall.clone()));
+        assert!(grant.room_join && grant.permission.can_publish && !grant.room_admin);
+
+        let missing = |claim| Err(Error::GrantMissing(claim));
+        assert_eq!(admit(pass("mallory", &hall), invitation("eve", &hall)), missing("invited"));
+        assert_eq!(admit(pass("eve", &hall), pass("eve", &hall)), missing("invited"));
+        assert_eq!(admit(invitation("eve", &hall), invitation("eve", &hall)), missing("watches"));
+        assert_eq!(admit(pass("eve", &other), invitation("eve", &hall)), Err(Error::WrongRoom));
+        assert_eq!(admit(pass("eve", &hall), invitation("eve", &other)), Err(Error::WrongRoom));
+        let late = keys()
+            .sign(None, &tokens::invitation("eve", &hall, RevokedTokens::default(), NOW_S - 600))
+            .unwrap();
+        assert!(keys().verify(&late, NOW_S).is_err());
+    }
+}

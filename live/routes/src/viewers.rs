@@ -3,27 +3,21 @@
 //! A viewer asks in the live chat and a host responds here. The response is broadcast in the live
 //! chat, but only the viewer it names can use it; see `viewer_tokens`.
 
-#[cfg(test)]
-mod tests;
-
 use axum::{
-    Extension, Json,
-    extract::{Path, Request, State},
+    extract::{Path, State},
     http::header,
 };
-use im_core::wire::pb;
-use im_server::{Announcer, rest::message::message};
 use platform_auth::{
     AuthError, Claims, SignError, Token, WATCHES_CLAIM,
     viewing::{self, Viewing},
 };
 use platform_http::{
     Caller, Error,
-    client_address::address,
+    endpoint::{Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, Right},
     has_claim,
     rate_limit::Limits,
-    rest::{Endpoints, Operation},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     egress::{Egress, EgressState},
     error::ErrorCode,
@@ -35,8 +29,10 @@ use serde_json::json;
 use state_streams::{stream_bans, stream_details};
 use tokio::time::Instant;
 
-use super::request::RestRequest;
-use crate::{GatewayState, viewer_tokens as tokens};
+use crate::{LiveApi, audience::AudienceState, viewer_tokens as tokens};
+
+/// The path that this module has in releases, which filters of the log name.
+const LOG_TARGET: &str = "gateway::rest::viewers";
 
 const PASS: &str = "/v1/streams/{stream}/pass";
 const INVITATIONS: &str = "/v1/rooms/{room}/invitations";
@@ -44,53 +40,60 @@ const INVITATION: &str = "/v1/rooms/{room}/invitations/{identity}";
 const ACCEPTANCE: &str = "/v1/rooms/{room}/invitations/accept";
 const AUDIENCE: &str = "/v1/rooms/{room}/audience";
 
-const ISSUE_PASS: Operation = Operation {
-    secured: false,
-    query: &["txSecret", "txTime"],
-    ..Operation::new(
-        ("POST", PASS),
-        Some("PassAsk"),
-        "Pass",
-        "Issues a live chat token (pass) to an authorized viewer of a stream that has a chat. Sending an earlier pass as the token keeps the identity.",
-    )
-};
-const INVITE: Operation = Operation::new(
-    ("POST", INVITATIONS),
-    Some("Invite"),
-    "Done",
-    "Invites a viewer into the room through the live chat. Needs a token with roomAdmin for the room.",
-);
-const DECLINE: Operation =
-    Operation::new(("DELETE", INVITATION), None, "Done", "Declines a viewer's request to join.");
-const ACCEPT: Operation = Operation::new(
-    ("POST", ACCEPTANCE),
-    Some("InvitationAccept"),
-    "Admission",
-    "Exchanges an invitation for a room token. Needs the invited viewer's pass.",
-);
-const SHOW_AUDIENCE: Operation = Operation::new(
-    ("GET", AUDIENCE),
-    None,
-    "Audience",
-    "Returns the room's live status, start time and viewer count, and whether it is recorded. Any token for the room.",
+/// See [`require_presence`].
+const PRESENT: Right<ApiCaller> = Right::new(
+    "roomJoin, roomAdmin or roomRecord in a token that names the room, or a viewer's pass",
+    |caller, parts| require_presence(caller, &ApiCaller::room_in_path(parts)?),
 );
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+const ISSUE_PASS: Endpoint<Anonymous> = Endpoint::post(
+    PASS,
+    Anonymous::proof_in_handler("what playing the stream needs, such as its signed URL"),
+    "Issues a live chat token (pass) to an authorized viewer of a stream that has a chat. \
+     Sending an earlier pass as the token keeps the identity.",
+)
+.query(&["txSecret", "txTime"])
+.errors(&[ErrorCode::StreamDenied, ErrorCode::NotFound, ErrorCode::NameTooLong]);
+const INVITE: Endpoint<ApiCaller> = Endpoint::post(
+    INVITATIONS,
+    ApiCaller::ROOM_HOST.and_in_handler("not to be kept out of it"),
+    "Invites a viewer into the room through the live chat.",
+)
+.rate_limit(per_viewer)
+.errors(&[ErrorCode::AdmissionDenied]);
+const DECLINE: Endpoint<ApiCaller> =
+    Endpoint::delete(INVITATION, ApiCaller::ROOM_HOST, "Declines a viewer's request to join.")
+        .rate_limit(per_viewer);
+const ACCEPT: Endpoint<ApiCaller> = Endpoint::post(
+    ACCEPTANCE,
+    ApiCaller::TOKEN.and_in_handler("that it is the invited viewer's pass"),
+    "Exchanges an invitation for a room token.",
+)
+.rate_limit(per_viewer)
+.errors(&[ErrorCode::StreamDenied]);
+const SHOW_AUDIENCE: Endpoint<ApiCaller> = Endpoint::get(
+    AUDIENCE,
+    PRESENT,
+    "Returns the room's live status, start time and viewer count, and whether it is recorded.",
+)
+.rate_limit(per_viewer);
+
+pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<AudienceState> {
     endpoints
-        .route(ISSUE_PASS, chat_token)
-        .route(INVITE, invite)
-        .route(DECLINE, decline)
-        .route(ACCEPT, accept)
-        .route(SHOW_AUDIENCE, audience)
+        .serve(ISSUE_PASS, chat_token)
+        .serve(INVITE, invite)
+        .serve(DECLINE, decline)
+        .serve(ACCEPT, accept)
+        .serve(SHOW_AUDIENCE, audience)
 }
 
-fn sign(api: &GatewayState, key: Option<&str>, token: &Token) -> Result<String, Error> {
-    api.config.keys.sign(key, token).map_err(|error| match error {
+fn sign(api: &LiveApi, key: Option<&str>, token: &Token) -> Result<String, Error> {
+    api.keys.sign(key, token).map_err(|error| match error {
         SignError::NotPermitted(grant) => {
             AuthError::KeyNotPermitted { key: key.unwrap_or_default().to_owned(), grant }.into()
         }
         SignError::UnknownKey | SignError::Encoding => {
-            tracing::error!(%error, "a viewer's token cannot be signed");
+            tracing::error!(target: LOG_TARGET, %error, "a viewer's token cannot be signed");
             Error::Internal
         }
     })
@@ -103,19 +106,19 @@ fn per_viewer(caller: &Caller, limits: &Limits) -> (String, u32) {
 }
 
 async fn chat_token(
-    State(api): State<GatewayState>,
-    Extension(announcer): Extension<Announcer>,
+    State(AudienceState { api, chats }): State<AudienceState>,
     Path(stream): Path<String>,
-    request: Request,
-) -> Result<Json<pb::Pass>, Error> {
-    let (parts, asked): (_, pb::PassAsk) = message(request, "PassAsk").await?;
-    let address = address(&parts.extensions);
+    request: ApiRequest<Anonymous, ProtoJson<pb::PassAsk>>,
+) -> Result<ProtoJson<pb::Pass>, Error> {
+    let asked = request.required_body()?;
+    let parts = &request.parts;
+    let address = request.address();
     let limit = api.limiter.limits.get().rest_user_per_second;
     api.rest_limiter.second(Instant::now(), format!("pass {address}"), limit)?;
     if asked.name.len() > NAME_BYTES_MAX {
         return Err(Error::NameTooLong { what: "name", limit: NAME_BYTES_MAX });
     }
-    if !announcer.rooms_have_chat() {
+    if !chats.rooms_have_chat() {
         return Err(Error::NotFound);
     }
     let referer = parts.headers.get(header::REFERER).and_then(|value| value.to_str().ok());
@@ -140,7 +143,7 @@ async fn chat_token(
     }
 
     let key = viewer.broadcast.as_ref().map(|egress| egress.account.as_str());
-    Ok(Json(pb::Pass {
+    Ok(ProtoJson(pb::Pass {
         token: sign(&api, key, &token)?,
         identity: token.sub,
         room: room.to_string(),
@@ -149,14 +152,11 @@ async fn chat_token(
 }
 
 async fn invite(
-    State(api): State<GatewayState>,
-    Extension(announcer): Extension<Announcer>,
+    State(AudienceState { api, chats }): State<AudienceState>,
     Path(room): Path<RoomName>,
-    request: Request,
-) -> Result<Json<pb::Done>, Error> {
-    let request = RestRequest::read(&api, request, per_viewer).await?;
-    request.caller.require_host(&room)?;
-    super::admissions::require_host(&api, &request.caller, &room).await?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::Invite>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    rooms_routes::require_host(&api.rooms, &request.caller, &room).await?;
     let pb::Invite { identity } = request.body()?;
     if identity.is_empty() {
         return Err(Error::IdentityMissing);
@@ -166,48 +166,44 @@ async fn invite(
     let invitation = tokens::invitation(&identity, &room, revoked, now_s);
     let invitation = invitation.with_lineage(&api.authenticator.lineage_from(&request.caller)?);
     let invitation = sign(&api, Some(&request.caller.key), &invitation)?;
-    api.admit_invited(&room, &identity).await?;
+    api.rooms.admit_invited(&room, &identity).await?;
     let response = json!({ "identity": identity, "invitation": invitation });
-    announcer.signal(&room, "stoa.invited", &response).await?;
-    Ok(Json(pb::Done {}))
+    chats.signal(&room, "stoa.invited", &response).await?;
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn decline(
-    State(api): State<GatewayState>,
-    Extension(announcer): Extension<Announcer>,
+    State(AudienceState { chats, .. }): State<AudienceState>,
     Path((room, identity)): Path<(RoomName, String)>,
-    request: Request,
-) -> Result<Json<pb::Done>, Error> {
-    let request = RestRequest::read(&api, request, per_viewer).await?;
-    request.caller.require_host(&room)?;
-    announcer.signal(&room, "stoa.declined", &json!({ "identity": identity })).await?;
-    Ok(Json(pb::Done {}))
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    chats.signal(&room, "stoa.declined", &json!({ "identity": identity })).await?;
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn accept(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(room): Path<RoomName>,
-    request: Request,
-) -> Result<Json<pb::Admission>, Error> {
-    let request = RestRequest::read(&api, request, per_viewer).await?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::InvitationAccept>>,
+) -> Result<ProtoJson<pb::Admission>, Error> {
     let pb::InvitationAccept { invitation } = request.body()?;
     let now_s = api.clock.now().as_secs();
     let invitation = api.authenticator.verify(&invitation)?;
     let (pass, room) = pass_for_call(&api, &request.caller, room).await?;
     let token = tokens::admission(&pass, &invitation, &room, now_s)?;
     let expires_at = token.exp.unwrap_or_default();
-    Ok(Json(pb::Admission { token: sign(&api, Some(&invitation.key), &token)?, expires_at }))
+    Ok(ProtoJson(pb::Admission { token: sign(&api, Some(&invitation.key), &token)?, expires_at }))
 }
 
 /// A pass and the room in its path, both with the call's real name. A viewer who is banned from
 /// the stream gets neither.
 async fn pass_for_call(
-    api: &GatewayState,
+    api: &LiveApi,
     caller: &Caller,
     named: RoomName,
 ) -> Result<(Claims, RoomName), Error> {
     let mut pass = caller.0.clone();
-    let Some(Viewing { stream, chat, access }) = Viewing::of(&api.config.keys, &pass) else {
+    let Some(Viewing { stream, chat, access }) = Viewing::of(&api.keys, &pass) else {
         return Ok((pass, named));
     };
     caller.require_room(&named)?;
@@ -220,24 +216,14 @@ async fn pass_for_call(
 }
 
 async fn audience(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(room): Path<RoomName>,
-    request: Request,
-) -> Result<Json<pb::Audience>, Error> {
-    let request = RestRequest::read(&api, request, per_viewer).await?;
-    let grant = &request.caller.grant;
-    if !grant.room_join
-        && !grant.room_admin
-        && !grant.room_record
-        && !has_claim(&request.caller, WATCHES_CLAIM)
-    {
-        return Err(Error::GrantMissing("roomJoin"));
-    }
-    request.caller.require_room(&room)?;
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Audience>, Error> {
     let egresses = api.egresses(Some(&room));
     let has_recorder = api.log.state().rooms.room(&room).is_some_and(|room| room.recording);
     let not_live = pb::Audience {
-        mixing_disabled: api.config.live.is_mixing_disabled,
+        mixing_disabled: api.config.is_mixing_disabled,
         on_air: egresses.iter().any(Egress::is_on_air),
         recording: has_recorder || egresses.iter().any(records),
         ..pb::Audience::default()
@@ -249,13 +235,32 @@ async fn audience(
             && matches!(egress.state, EgressState::Live | EgressState::Interrupted)
     };
     let Some(egress) = egresses.into_iter().rev().find(is_out) else {
-        return Ok(Json(not_live));
+        return Ok(ProtoJson(not_live));
     };
-    let origin = api.config.live.origin.as_ref();
+    let origin = api.config.origin.as_ref();
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(&egress.stream));
     let viewers = viewers.into_iter().fold(0, u32::saturating_add);
     let pushed = !egress.spec.targets.is_empty();
-    Ok(Json(pb::Audience { live: true, since: egress.created_at.0, viewers, pushed, ..not_live }))
+    Ok(ProtoJson(pb::Audience {
+        live: true,
+        since: egress.created_at.0,
+        viewers,
+        pushed,
+        ..not_live
+    }))
+}
+
+/// Admits those who take part in a room, run it, record it or watch it.
+fn require_presence(caller: &Caller, room: &RoomName) -> Result<(), Error> {
+    let grant = &caller.grant;
+    if !grant.room_join
+        && !grant.room_admin
+        && !grant.room_record
+        && !has_claim(caller, WATCHES_CLAIM)
+    {
+        return Err(Error::GrantMissing("roomJoin"));
+    }
+    caller.require_room(room)
 }
 
 /// Whether an egress keeps what it gets, or is about to.

@@ -4,11 +4,13 @@
 //! whose bodies it describes.
 //!
 //! Codemap: [`pb`] the messages; [`ProtoJson`] one as the body of an endpoint; [`message`] reads
-//! them from fields; [`normalise`] mends lenient JSON and names what is wrong with it.
+//! them from fields; [`normalise`] mends lenient JSON and names what is wrong with it; [`time`]
+//! refuses a moment in the wrong unit.
 
 mod body;
 pub mod message;
 pub mod normalise;
+pub mod time;
 
 /// Types generated from the schema.
 pub use im_schema as pb;

@@ -1,7 +1,6 @@
 //! Request bodies as messages of the schema.
 
-use axum::{extract::Request, http::request::Parts};
-use platform_http::{Error, rest::object};
+use platform_http::Error;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
@@ -10,45 +9,10 @@ use crate::{
     pb,
 };
 
-/// The body of an unauthenticated request, as a message of the schema: `name`.
-///
-/// # Errors
-/// The body is missing, too large, or not that message.
-pub async fn message<T: DeserializeOwned>(
-    request: Request,
-    name: &str,
-) -> Result<(Parts, T), Error> {
-    let (parts, fields, bytes) = object(request).await?;
-    Ok((parts, read(name, fields, &bytes)?))
-}
-
-/// A message of the schema, from a body that must not be missing.
-///
-/// # Errors
-/// The body is missing, or not that message.
-pub fn read<T: DeserializeOwned>(
-    name: &str,
-    fields: Map<String, Value>,
-    bytes: &[u8],
-) -> Result<T, Error> {
-    if bytes.is_empty() {
-        return Err(Error::Malformed("the body is missing"));
-    }
-    parse(name, fields)
-}
-
-/// A message of the schema.
-///
-/// # Errors
-/// A field has the wrong type, or looks misspelt.
-pub fn parse<T: DeserializeOwned>(name: &str, fields: Map<String, Value>) -> Result<T, Error> {
-    normalise::read(name, fields, Transport::Rest).map_err(Error::Field)
-}
-
 /// A message of the schema that changes `present`: a field that is absent or null stays.
 ///
 /// # Errors
-/// As [`parse`].
+/// A field has the wrong type, or looks misspelt.
 pub fn parse_over<T: pb::Json + DeserializeOwned>(
     present: &T,
     fields: Map<String, Value>,

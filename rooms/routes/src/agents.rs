@@ -1,38 +1,45 @@
 //! The operator's view of agents: `/v1/agents`.
 
-use axum::{Extension, Json, extract::State};
-use im_core::wire::pb;
+use axum::extract::{FromRef, State};
 use platform_http::{
-    Error,
-    rest::{Endpoints, Operation},
+    ApiState, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{id::RoomName, time::LogTime};
 use rooms_agents::{AgentService, WaitReason, Worker};
 use state_calls::agents::{Dispatch, Job, Outcome, Presence, Status, WorkerSocket};
 
-use super::request::RestRequest;
-use crate::GatewayState;
-
 /// Most jobs in one response.
 const JOBS_MAX: usize = 1_000;
 
-const LIST: Operation = Operation::new(
-    ("GET", "/v1/agents"),
-    None,
-    "Agents",
-    "Lists the agent workers of all nodes, and the jobs of open rooms with the reason why one waits. Needs nodeAdmin.",
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/agents",
+    ApiCaller::NODE_ADMIN,
+    "Lists the agent workers of all nodes, and the jobs of open rooms with the reason why one \
+     waits.",
 );
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(LIST, list)
+#[derive(Clone)]
+struct AgentsState {
+    api: ApiState,
+    service: Option<AgentService>,
+}
+
+impl FromRef<AgentsState> for ApiState {
+    fn from_ref(state: &AgentsState) -> Self {
+        state.api.clone()
+    }
+}
+
+pub(super) fn endpoints(api: ApiState, service: Option<AgentService>) -> Endpoints<()> {
+    Endpoints::<AgentsState>::default().serve(LIST, list).with_state(AgentsState { api, service })
 }
 
 async fn list(
-    State(api): State<GatewayState>,
-    Extension(service): Extension<Option<AgentService>>,
-    request: RestRequest,
-) -> Result<Json<pb::Agents>, Error> {
-    request.caller.require_node_admin()?;
+    State(AgentsState { api, service }): State<AgentsState>,
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Agents>, Error> {
     let workers = service.ok_or(Error::Unsupported("agents"))?.workers().await?;
     let state = api.log.state();
     let agents = &state.agents;
@@ -43,7 +50,7 @@ async fn list(
     let started = agents.jobs().filter(|job| !job.is_waiting());
     let jobs = agents.waiting().chain(started).map(|job| job_to_wire(job, &workers, now));
     let unserved = unserved.into_iter().map(|(room, dispatch)| unserved_to_wire(room, dispatch));
-    Ok(Json(pb::Agents {
+    Ok(ProtoJson(pb::Agents {
         workers: workers.iter().map(worker_to_wire).collect(),
         jobs: unserved.chain(jobs).take(JOBS_MAX).collect(),
         job_count: u32::try_from(job_count).unwrap_or(u32::MAX),

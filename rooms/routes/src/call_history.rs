@@ -1,13 +1,15 @@
 //! Endpoints of the history of calls: `/v1/history/calls`. They also answer without a majority,
 //! which is when operators look.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
+use axum::{extract::State, http::request::Parts};
 use platform_http::{
     Caller, Error,
-    rest::{Endpoints, Operation, PathParameters, query_of},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
+    rest::query_of,
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
+    error::ErrorCode,
     id::{Identity, RoomName},
     room::Device,
     store::View,
@@ -15,57 +17,53 @@ use proto::{
 };
 use state_calls::call_history::{self, Call, CallFilter, Finding, Sample, Session, Stay};
 
-use super::request::RestRequest;
-use crate::GatewayState;
+use crate::RoomsApi;
 
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 200;
 
-const LIST_CALLS: Operation = Operation {
-    query: &["room", "identity", "limit", "after"],
-    ..Operation::new(
-        ("GET", "/v1/history/calls"),
-        None,
-        "HistoryCalls",
-        "Lists past and current calls, the newest first. Needs nodeAdmin, or roomAdmin for a room in a token without roomJoin.",
-    )
-};
-const SHOW_CALL: Operation = Operation::new(
-    ("GET", "/v1/history/calls/{call}"),
-    None,
-    "HistoryCall",
-    "Returns the call of a room's sid. Needs the same rights as the list of calls.",
-);
-const LIST_SESSIONS: Operation = Operation {
-    query: &["identity", "limit", "after"],
-    ..Operation::new(
-        ("GET", "/v1/history/calls/{call}/sessions"),
-        None,
-        "HistorySessions",
-        "Lists who took part in a call, with devices, nodes, findings and reasons for leaving. Needs the same rights as the list of calls.",
-    )
-};
-const SHOW_SESSION: Operation = Operation::new(
-    ("GET", "/v1/history/calls/{call}/sessions/{participant}"),
-    None,
-    "HistorySession",
-    "Returns the session of a participant's sid, with its loss, delay, bitrate and freezes over time. Needs the same rights as the list of calls.",
-);
+/// See [`permitted_room`].
+const READER: Right<ApiCaller> =
+    Right::new("nodeAdmin, or roomAdmin for a room in a token without roomJoin", |caller, _| {
+        permitted_room(caller).map(drop)
+    });
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+const LIST_CALLS: Endpoint<ApiCaller> =
+    Endpoint::get("/v1/history/calls", READER, "Lists past and current calls, the newest first.")
+        .query(&["room", "identity", "limit", "after"]);
+const SHOW_CALL: Endpoint<ApiCaller> =
+    Endpoint::get("/v1/history/calls/{call}", READER, "Returns the call of a room's sid.")
+        .errors(&[ErrorCode::NotFound]);
+const LIST_SESSIONS: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/history/calls/{call}/sessions",
+    READER,
+    "Lists who took part in a call, with devices, nodes, findings and reasons for leaving.",
+)
+.query(&["identity", "limit", "after"])
+.errors(&[ErrorCode::NotFound]);
+const SHOW_SESSION: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/history/calls/{call}/sessions/{participant}",
+    READER,
+    "Returns the session of a participant's sid, with its loss, delay, bitrate and freezes over \
+     time.",
+)
+.errors(&[ErrorCode::NotFound]);
+
+pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
     endpoints
-        .route(LIST_CALLS, list_calls)
-        .route(SHOW_CALL, show_call)
-        .route(LIST_SESSIONS, list_sessions)
-        .route(SHOW_SESSION, show_session)
+        .serve(LIST_CALLS, list_calls)
+        .serve(SHOW_CALL, show_call)
+        .serve(LIST_SESSIONS, list_sessions)
+        .serve(SHOW_SESSION, show_session)
 }
 
 async fn list_calls(
-    State(api): State<GatewayState>,
-    request: RestRequest,
-) -> Result<Json<pb::HistoryCalls>, Error> {
+    State(api): State<RoomsApi>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::HistoryCalls>, Error> {
     let own_room = permitted_room(&request.caller)?;
-    let Query { room, identity, limit, after } = Query::of(&request, &LIST_CALLS)?;
+    let Query { room, identity, limit, after } =
+        Query::of(&request.parts, LIST_CALLS.operation.query)?;
     if own_room.is_some() && room.is_some() && own_room != room {
         return Err(Error::WrongRoom);
     }
@@ -76,7 +74,7 @@ async fn list_calls(
     });
     let (page, settings) = read.await?;
 
-    Ok(Json(pb::HistoryCalls {
+    Ok(ProtoJson(pb::HistoryCalls {
         calls: page.items.iter().map(call_to_wire).collect(),
         next: cursor(page.next),
         retention_days: settings.retention_days.into(),
@@ -84,21 +82,22 @@ async fn list_calls(
 }
 
 async fn show_call(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(id): PathParameters<String>,
-    request: RestRequest,
-) -> Result<Json<pb::HistoryCall>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::HistoryCall>, Error> {
     let own_room = permitted_room(&request.caller)?;
     read_call(&api, own_room, id, |_, call| Some(call_to_wire(call))).await
 }
 
 async fn list_sessions(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(id): PathParameters<String>,
-    request: RestRequest,
-) -> Result<Json<pb::HistorySessions>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::HistorySessions>, Error> {
     let own_room = permitted_room(&request.caller)?;
-    let Query { identity, limit, after, .. } = Query::of(&request, &LIST_SESSIONS)?;
+    let Query { identity, limit, after, .. } =
+        Query::of(&request.parts, LIST_SESSIONS.operation.query)?;
 
     let look = move |rows: &dyn View, call: &Call| {
         let page = call_history::sessions(rows, call, identity.as_ref(), after, limit);
@@ -109,10 +108,10 @@ async fn list_sessions(
 }
 
 async fn show_session(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((id, participant)): PathParameters<(String, String)>,
-    request: RestRequest,
-) -> Result<Json<pb::HistorySession>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::HistorySession>, Error> {
     let own_room = permitted_room(&request.caller)?;
 
     let look = move |rows: &dyn View, call: &Call| {
@@ -139,17 +138,17 @@ fn permitted_room(caller: &Caller) -> Result<Option<RoomName>, Error> {
 
 /// Looks at a call. One of another room than `own_room` appears not to exist.
 async fn read_call<T: Send + 'static>(
-    api: &GatewayState,
+    api: &RoomsApi,
     own_room: Option<RoomName>,
     id: String,
     look: impl FnOnce(&dyn View, &Call) -> Option<T> + Send + 'static,
-) -> Result<Json<T>, Error> {
+) -> Result<ProtoJson<T>, Error> {
     let found = api.log.read(move |rows| {
         let call = call_history::call(rows, &id)?;
         let is_permitted = own_room.is_none_or(|room| room == call.room);
         if is_permitted { look(rows, &call) } else { None }
     });
-    found.await?.map(Json).ok_or(Error::NotFound)
+    found.await?.map(ProtoJson).ok_or(Error::NotFound)
 }
 
 /// The parameters of a list. An empty one counts as absent.
@@ -161,8 +160,8 @@ struct Query {
 }
 
 impl Query {
-    fn of(request: &RestRequest, operation: &Operation) -> Result<Self, Error> {
-        let pairs = query_of(request.parts.uri.query(), operation.query)?;
+    fn of(parts: &Parts, names: &[&str]) -> Result<Self, Error> {
+        let pairs = query_of(parts.uri.query(), names)?;
         let text = |name: &str| {
             let found = pairs.iter().find(|(given, value)| given == name && !value.is_empty());
             found.map(|(_, value)| value.as_str())

@@ -156,7 +156,7 @@ async fn join(
     let shared = shared.clone();
     let mut span = platform_traces::Span::child("join");
     span.set("stoa.room", &visit.room);
-    let task = tokio::spawn(async move {
+    let task = spawn::task(async move {
         let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
         let join = visit.join(&shared, events_tx);
         let asked = shared
@@ -254,6 +254,7 @@ impl AuthorizedJoin {
     ) -> Result<(), Error> {
         let address = address(&parts.extensions);
         shared
+            .rooms_api
             .require_admission(&self.room, &self.identity, &mut self.caller.0.grant, address)
             .await?;
         // The node has caught up to check admission, and may know of a removal now.

@@ -13,6 +13,7 @@ mod deduplicate;
 mod egress;
 mod error;
 mod ingress;
+pub(crate) mod openapi;
 mod perform_rpc;
 mod room;
 mod spelling;

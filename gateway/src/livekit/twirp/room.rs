@@ -270,7 +270,7 @@ impl Rpc<'_> {
     }
 
     async fn ask(&self, call: AdminCall) -> Result<AdminAnswer, TwirpError> {
-        self.api.shared.await_subject(&call).await;
+        self.api.shared.rooms_api.await_subject(&call).await;
         Ok(self.api.shared.rooms.call(call).await?)
     }
 

@@ -1,15 +1,10 @@
-//! OpenAPI 3.1 document, generated from the route table and the schema so that it cannot drift.
+//! OpenAPI 3.1 document, generated from the endpoints and the schema so that it cannot drift.
 
 use std::sync::{Arc, LazyLock};
 
 use axum::{Router, routing::get};
 use bytes::Bytes;
 use im_core::wire::pb::JSON_SCHEMAS;
-use im_server::rest::{
-    self,
-    fields::{FIELDS, Kind},
-    routes::{Acting, ROUTES},
-};
 use platform_http::{
     endpoint::{Anonymous, Content, Endpoint, OperationSpec},
     path_prefix,
@@ -22,7 +17,6 @@ use crate::route_aliases::ROUTE_ALIASES;
 
 mod declared;
 mod operation_id;
-mod summaries;
 #[cfg(test)]
 mod tests;
 mod tus;
@@ -31,7 +25,7 @@ const DOCUMENT: Endpoint<Anonymous> =
     Endpoint::get("/v1/openapi.json", Anonymous::PUBLIC, "Returns this document.")
         .returns(Content::json::<Map<String, Value>>());
 
-/// Serves the document of chat and of `operations`.
+/// Serves the document of `operations`.
 pub(super) fn router(operations: Vec<OperationSpec>, schemas: Vec<Schemas>) -> Router {
     let text = Arc::new(LazyLock::new(move || encode(&document(&operations, &schemas))));
     let serve = move || async move { respond((**text).clone().map(with_server)) };
@@ -59,28 +53,9 @@ fn document(operations: &[OperationSpec], more: &[Schemas]) -> Value {
             item.insert(method.to_lowercase(), operation);
         }
     };
-    for route in ROUTES {
-        let needs_user = route.acting == Acting::User;
-        let mut parameters = path_parameters(route.path);
-        if route.is_query() {
-            parameters.extend(query_parameters(route.request, &parameters));
-        }
-        parameters.push(acting_parameter(needs_user));
-        if !route.is_query() {
-            parameters.push(key_parameter());
-            parameters.extend(callback_parameters());
-        }
-        let mut operation = operation(route.path, summaries::of(route), parameters, route.answer);
-        let has_body = matches!(route.method, "POST" | "PUT" | "PATCH");
-        if has_body && let Value::Object(operation) = &mut operation {
-            operation.insert("requestBody".to_owned(), optional_body(route.request));
-        }
-        add(route.method, route.path, operation);
-    }
 
     let mut schemas: Map<_, _> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
-    let of_chat = rest::OPERATIONS.into_iter().flatten().copied().map(OperationSpec::from);
-    for spec in of_chat.chain(operations.iter().copied()).chain([DOCUMENT.operation]) {
+    for spec in operations.iter().copied().chain([DOCUMENT.operation]) {
         add(spec.method, spec.path, declared::describe(&spec, &mut schemas));
         for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == spec.path) {
             let alias = declared::describe(&OperationSpec { path, ..spec }, &mut schemas);
@@ -137,22 +112,6 @@ fn deprecated(mut operation: Value) -> Value {
     operation
 }
 
-fn operation(path: &str, summary: &str, parameters: Vec<Value>, answer: &str) -> Value {
-    let schema = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
-    json!({
-        "tags": [tag(path)],
-        "summary": summary,
-        "parameters": parameters,
-        "responses": {
-            "200": {
-                "description": "Done.",
-                "content": { "application/json": { "schema": schema(answer) } },
-            },
-            "default": refusal(),
-        },
-    })
-}
-
 /// The first segment of a path, after its version.
 fn tag(path: &str) -> &str {
     // Generated clients have modules named after the released tags of `/embed`, which skip it.
@@ -168,11 +127,6 @@ fn refusal() -> Value {
     })
 }
 
-fn optional_body(request: &str) -> Value {
-    let schema = json!({ "$ref": format!("#/components/schemas/{request}") });
-    json!({ "required": false, "content": { "application/json": { "schema": schema } } })
-}
-
 fn bytes_body(content_type: &str) -> Value {
     json!({ "content": { content_type: { "schema": { "type": "string", "format": "binary" } } } })
 }
@@ -186,36 +140,6 @@ fn path_parameters(path: &str) -> Vec<Value> {
     names.map(|name| parameter(name, "path", true, &json!({ "type": "string" }))).collect()
 }
 
-fn query_parameters(request: &str, taken: &[Value]) -> Vec<Value> {
-    let fields = FIELDS.get(request);
-    let is_taken = |name: &str| taken.iter().any(|other| other.get("name") == Some(&name.into()));
-    let fields = fields.into_iter().flatten().filter(|(name, _)| !is_taken(name));
-    let one = |(name, kind): (&String, &Kind)| match kind {
-        Kind::Flag => parameter(name, "query", false, &json!({ "type": "boolean" })),
-        Kind::Text => parameter(name, "query", false, &json!({ "type": "string" })),
-        Kind::List => {
-            let list = json!({ "type": "array", "items": { "type": "string" } });
-            let mut parameter = parameter(name, "query", false, &list);
-            if let Value::Object(parameter) = &mut parameter {
-                parameter.insert("style".to_owned(), "form".into());
-                parameter.insert("explode".to_owned(), false.into());
-            }
-            parameter
-        }
-    };
-    fields.map(one).collect()
-}
-
-fn acting_parameter(needed: bool) -> Value {
-    let parameter = parameter("as", "query", false, &json!({ "type": "string" }));
-    let text = if needed {
-        "The user on whose behalf a back end acts. Needed with its tokens, ignored with a user's own."
-    } else {
-        "The user on whose behalf a back end acts, unless it acts as itself."
-    };
-    described(parameter, text)
-}
-
 fn described(mut parameter: Value, text: &str) -> Value {
     if let Value::Object(parameter) = &mut parameter {
         parameter.insert("description".to_owned(), text.into());
@@ -227,14 +151,4 @@ fn key_parameter() -> Value {
     let schema = json!({ "type": "string", "minLength": 1, "maxLength": 128 });
     let text = "The same request with the same key, within ten minutes and at this node, gets the same response; messages, groups and accounts are never created twice. Reusing the key for another request is refused with 1015.";
     described(parameter("Idempotency-Key", "header", false, &schema), text)
-}
-
-fn callback_parameters() -> [Value; 2] {
-    let (flag, text) = (json!({ "type": "boolean" }), json!({ "type": "string" }));
-    let skip = "For back ends: the before-callback is not asked.";
-    let context = "For back ends: up to 1000 characters that come back in callbacks.";
-    [
-        described(parameter("noCallbacks", "query", false, &flag), skip),
-        described(parameter("context", "query", false, &text), context),
-    ]
 }

@@ -1,15 +1,19 @@
 //! Tests of the OpenAPI document.
 
-use im_core::wire::pb;
-use im_server::rest::fields::kind;
 use serde_json::Value;
 
-use super::{Kind, ROUTES, document, operation_id};
-use crate::rest::endpoints;
+use super::{document, operation_id};
+use crate::testing;
 
-#[test]
-fn the_document_names_only_what_it_defines() {
-    let document = document(&endpoints().operations, &[]);
+async fn served_document() -> Value {
+    let url = testing::serve(testing::config()).await.url;
+    let response = reqwest::get(format!("{url}/v1/openapi.json")).await.unwrap();
+    serde_json::from_slice(&response.bytes().await.unwrap()).unwrap()
+}
+
+#[tokio::test]
+async fn the_document_names_only_what_it_defines() {
+    let document = served_document().await;
     let text = document.to_string();
     assert!(document["paths"].as_object().unwrap().len() > 40);
     let schemas = document["components"]["schemas"].as_object().unwrap();
@@ -21,33 +25,9 @@ fn the_document_names_only_what_it_defines() {
     }
 }
 
-#[test]
-fn every_route_asks_with_a_frame_of_the_schema() {
-    for route in ROUTES {
-        let frame = format!(r#"{{"{}":{{}}}}"#, route.frame);
-        let frame: pb::ClientFrame = serde_json::from_str(&frame).unwrap();
-        assert!(frame.body.is_some(), "{} is no frame", route.frame);
-        let names = route.path.split('/').filter_map(|part| part.strip_prefix('{'));
-        for name in names.map(|name| name.trim_end_matches('}')) {
-            assert!(kind(route.request, name).is_some(), "{}: {name}", route.path);
-        }
-        let fixed = route.fixed;
-        assert!(fixed.is_empty() || kind(route.request, fixed) == Some(Kind::Flag), "{fixed}");
-    }
-}
-
-#[test]
-fn fields_are_written_as_their_type_asks() {
-    assert_eq!(kind("Pull", "down"), Some(Kind::Flag));
-    assert_eq!(kind("Pull", "from"), Some(Kind::Text));
-    assert_eq!(kind("ProfileGet", "users"), Some(Kind::List));
-    assert_eq!(kind("Send", "content"), None);
-    assert_eq!(kind("Pull", "nothing"), None);
-}
-
-#[test]
-fn numbers_of_64_bits_are_strings_as_proto3_json_writes_them() {
-    let schemas = &document(&endpoints().operations, &[])["components"]["schemas"];
+#[tokio::test]
+async fn numbers_of_64_bits_are_strings_as_proto3_json_writes_them() {
+    let schemas = &served_document().await["components"]["schemas"];
     assert_eq!(schemas["Message"]["properties"]["seq"]["type"], Value::from("string"));
     assert_eq!(schemas["Message"]["properties"]["cmid"]["contentEncoding"], Value::from("base64"));
     let reactions = &schemas["Message"]["properties"]["reactions"];
@@ -65,14 +45,15 @@ fn an_operation_is_named_by_what_it_does_to_which_thing() {
         ("GET", "/v1/rooms/{room}/egress", "getRoomEgress"),
         ("GET", "/v1/rooms/{room}/egress/{id}", "getRoomEgressById"),
         ("POST", "/v1/sessions", "logIn"),
+        ("POST", "/twirp/livekit.Egress/StopEgress", "livekitStopEgress"),
     ] {
         assert_eq!(operation_id(method, path), name);
     }
 }
 
-#[test]
-fn an_operation_has_the_bodies_of_its_handler_and_its_right_and_errors() {
-    let document = document(&endpoints().operations, &[]);
+#[tokio::test]
+async fn an_operation_has_the_bodies_of_its_handler_and_its_right_and_errors() {
+    let document = served_document().await;
     let pin = &document["paths"]["/v1/rooms/{room}/notes/{id}"]["put"];
     let schema = |body: &Value| body["content"]["application/json"]["schema"]["$ref"].clone();
     assert_eq!(schema(&pin["requestBody"]), "#/components/schemas/NoteSpec");
@@ -83,4 +64,35 @@ fn an_operation_has_the_bodies_of_its_handler_and_its_right_and_errors() {
         pin["description"],
         "Needs roomAdmin for the room. Its errors include RoomNotFound, FieldLength, TooMany."
     );
+}
+
+#[test]
+fn a_route_of_chats_table_has_the_fields_of_its_message_as_parameters() {
+    let document = document(&im_server::rest::endpoints().operations, &[]);
+    let names = |operation: &Value| -> Vec<Value> {
+        let parameters = operation["parameters"].as_array().unwrap();
+        parameters.iter().map(|parameter| parameter["name"].clone()).collect()
+    };
+
+    let profiles = &document["paths"]["/v1/profiles"]["get"];
+    assert_eq!(names(profiles), ["users", "as"]);
+    assert_eq!(profiles["parameters"][0]["explode"], false);
+
+    let block = &document["paths"]["/v1/blocks/{user}"]["put"];
+    assert_eq!(names(block), ["user", "as", "Idempotency-Key", "noCallbacks", "context"]);
+    assert_eq!(block["requestBody"]["required"], false);
+}
+
+#[tokio::test]
+async fn the_protocols_of_others_are_described_with_their_own_refusals() {
+    let document = served_document().await;
+    for (method, path, media_type) in [
+        ("get", "/rtc", "text/plain"),
+        ("get", "/rtc/validate", "text/plain"),
+        ("post", "/twirp/livekit.RoomService/CreateRoom", "application/json"),
+        ("post", "/whip/{room}", "application/problem+json"),
+    ] {
+        let refusal = &document["paths"][path][method]["responses"]["default"];
+        assert!(refusal["content"][media_type].is_object(), "{path}");
+    }
 }

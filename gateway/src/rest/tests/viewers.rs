@@ -4,13 +4,9 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use platform_auth::{Claims, Token, VideoGrant};
-use platform_http::Error;
+use platform_auth::VideoGrant;
 use platform_log::LogClient;
-use proto::{
-    id::{NodeId, RoomName, StreamName},
-    room::command::RevokedTokens,
-};
+use proto::id::{NodeId, StreamName};
 use reqwest::{Client, Method};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
@@ -19,10 +15,7 @@ use rooms_signal::{
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use crate::{
-    testing::{self, NOW_S},
-    viewer_tokens as tokens,
-};
+use crate::testing::{self, NOW_S};
 
 /// An origin that admits clients with a secret word and records their other details.
 #[derive(Debug, Default)]
@@ -114,10 +107,6 @@ impl Api {
     }
 }
 
-fn claims(token: &Token) -> Claims {
-    testing::keys().verify(&testing::keys().sign(None, token).unwrap(), NOW_S).unwrap()
-}
-
 #[tokio::test]
 async fn whoever_may_watch_gets_a_pass_for_the_rooms_chat_and_nothing_else() {
     let api = Api::new().await;
@@ -179,31 +168,4 @@ async fn only_a_host_of_the_room_lets_viewers_in() {
         let path = "/rooms/hall/invitations/viewer-1";
         assert_eq!(api.ask(Method::DELETE, path, &token, json!({})).await.0, 403);
     }
-}
-
-#[test]
-fn an_invitation_opens_the_room_with_the_pass_of_the_viewer_it_names_alone() {
-    let (hall, other) = (RoomName::from("hall"), RoomName::from("other"));
-    let pass =
-        |who: &str, room| claims(&tokens::chat_token(None, who.to_owned(), "Eve", room, NOW_S));
-    let invitation =
-        |who, room| claims(&tokens::invitation(who, room, RevokedTokens::default(), NOW_S));
-    let admit = |pass, invitation| tokens::admission(&pass, &invitation, &hall, NOW_S);
-
-    let token = admit(pass("eve", &hall), invitation("eve", &hall)).unwrap();
-    let Claims { identity, grant, .. } = claims(&token);
-    assert_eq!((identity.unwrap().as_str(), grant.name.as_str()), ("eve", "Eve"));
-    assert_eq!(grant.room, Some(hall.clone()));
-    assert!(grant.room_join && grant.permission.can_publish && !grant.room_admin);
-
-    let missing = |claim| Err(Error::GrantMissing(claim));
-    assert_eq!(admit(pass("mallory", &hall), invitation("eve", &hall)), missing("invited"));
-    assert_eq!(admit(pass("eve", &hall), pass("eve", &hall)), missing("invited"));
-    assert_eq!(admit(invitation("eve", &hall), invitation("eve", &hall)), missing("watches"));
-    assert_eq!(admit(pass("eve", &other), invitation("eve", &hall)), Err(Error::WrongRoom));
-    assert_eq!(admit(pass("eve", &hall), invitation("eve", &other)), Err(Error::WrongRoom));
-    let late = testing::keys()
-        .sign(None, &tokens::invitation("eve", &hall, RevokedTokens::default(), NOW_S - 600))
-        .unwrap();
-    assert!(testing::keys().verify(&late, NOW_S).is_err());
 }

@@ -19,7 +19,7 @@ use state_machine::egress::{Egresses, KEPT_OF_MEETING_MAX};
 use state_streams::stream_sessions::{self, SessionState};
 
 use super::{
-    GatewayState,
+    LiveApi,
     recording_names::may_pass_for_another_stream,
     shares::{by_user, user_of},
 };
@@ -50,7 +50,7 @@ pub(crate) struct Host<'a> {
 }
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
-pub(crate) fn egress_id(bits: [u8; 12]) -> EgressId {
+pub fn egress_id(bits: [u8; 12]) -> EgressId {
     minted("MX_", &bits).into()
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn minted(prefix: &str, bytes: &[u8]) -> String {
 }
 
 /// A name that no stream has.
-pub(crate) fn stream_name(is_on_air: bool) -> StreamName {
+pub fn stream_name(is_on_air: bool) -> StreamName {
     minted_stream_name(rand::random(), is_on_air)
 }
 
@@ -92,7 +92,7 @@ fn check_recording_names(caller: &Caller, spec: &EgressSpec) -> Result<(), Error
     Ok(())
 }
 
-impl GatewayState {
+impl LiveApi {
     /// Checks a stream name that a caller has chosen. Names belong to the whole cluster, and an
     /// egress both publishes under its name and reveals signed URLs for it. So a room's token may
     /// choose only a name that the room has already, or one that it could publish under anyway.
@@ -102,7 +102,7 @@ impl GatewayState {
         stream: &StreamName,
         client: &StreamClient<'_>,
     ) -> Result<(), Error> {
-        let (Some(room), Some(origin)) = (&caller.grant.room, &self.config.live.origin) else {
+        let (Some(room), Some(origin)) = (&caller.grant.room, &self.config.origin) else {
             return Ok(());
         };
         // The state machine says what is wrong with an invalid name.
@@ -129,7 +129,7 @@ impl GatewayState {
         };
 
         // A session hears of its end a moment after the nodes do.
-        let mut streams = self.config.live.origin.iter().flat_map(|origin| origin.streams());
+        let mut streams = self.config.origin.iter().flat_map(|origin| origin.streams());
         if !streams.any(|known| known.live && known.name == *stream) {
             return Ok(());
         }
@@ -138,7 +138,10 @@ impl GatewayState {
     }
 
     /// Starts an egress for a caller whose grants and choice of name were checked.
-    pub(crate) async fn start_egress(
+    ///
+    /// # Errors
+    /// The spec is invalid, the name is taken, or a quota is used up.
+    pub async fn start_egress(
         &self,
         caller: &Caller,
         id: EgressId,
@@ -146,7 +149,7 @@ impl GatewayState {
         stream: StreamNaming,
         mut spec: EgressSpec,
     ) -> Result<Egress, Error> {
-        if spec.passthrough.is_none() && self.config.live.is_mixing_disabled {
+        if spec.passthrough.is_none() && self.config.is_mixing_disabled {
             return Err(ErrorCode::LiveDisabled.into());
         }
         check_recording_names(caller, &spec)?;
@@ -156,10 +159,10 @@ impl GatewayState {
         let account = caller.key.clone();
         spec.targets = self.store_targets(&account, &spec.targets, &[]).await?;
         if let Some(selection) = &spec.selection {
-            self.await_selection(&room, selection).await;
+            self.rooms.await_selection(&room, selection).await;
         }
 
-        let start = Box::new(Start { room, stream, account, spec, quota: self.config.live.quota });
+        let start = Box::new(Start { room, stream, account, spec, quota: self.config.quota });
         if caller.grant.room.is_none() {
             return self.change_egress(id, EgressAction::Start(start)).await;
         }
@@ -219,7 +222,10 @@ impl GatewayState {
     }
 
     /// Stops an egress and returns it.
-    pub(crate) async fn stop_egress(&self, id: EgressId) -> Result<Egress, Error> {
+    ///
+    /// # Errors
+    /// There is no such egress.
+    pub async fn stop_egress(&self, id: EgressId) -> Result<Egress, Error> {
         self.change_egress(id, EgressAction::Stop).await
     }
 
@@ -232,7 +238,7 @@ impl GatewayState {
     }
 
     /// The egresses of a room, the newest last, or of all.
-    pub(crate) fn egresses(&self, room: Option<&RoomName>) -> Vec<Egress> {
+    pub fn egresses(&self, room: Option<&RoomName>) -> Vec<Egress> {
         let egresses = &self.log.state().egresses;
         match room {
             Some(room) => egresses.of_room(room).cloned().collect(),
@@ -242,7 +248,10 @@ impl GatewayState {
 
     /// Updates the spec of an egress that was just read. Without a version, concurrent changes are
     /// preserved. `change` sees the targets with their stream keys.
-    pub(crate) async fn update_egress_spec(
+    ///
+    /// # Errors
+    /// `change` fails, the new spec is invalid, or the egress has ended or has another version.
+    pub async fn update_egress_spec(
         &self,
         caller: &Caller,
         mut egress: Egress,
@@ -281,7 +290,7 @@ impl GatewayState {
         let authority = text(header::HOST).unwrap_or("localhost");
         let proto = text(header::HeaderName::from_static("x-forwarded-proto"));
         let is_secure = platform_http::handoff::is_tls(headers)
-            || (self.config.behind_proxy && proto == Some("https"));
+            || (self.behind_proxy && proto == Some("https"));
         // An IPv6 address has colons of its own, in brackets.
         let name = match authority.rsplit_once(':') {
             Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
@@ -299,16 +308,15 @@ impl GatewayState {
     ) -> PlaybackUrls {
         let Host { scheme: http, authority: host, name } = self.host(headers);
         let prefix = platform_http::path_prefix::current();
-        let live = &self.config.live;
         // A URL would outlast a participant's right to be in the call. Released clients expect the
         // fields, so those of a recording are there, and expired in 1970.
         let is_withheld = is_off_air(stream.as_str()) && caller.participant_room().is_some();
         let signed_at_s = if is_withheld { 0 } else { self.clock.now().as_secs() };
-        let query = live.origin.as_ref().map(|origin| origin.sign(stream, signed_at_s));
+        let query = self.config.origin.as_ref().map(|origin| origin.sign(stream, signed_at_s));
         let query = query.filter(|query| !query.is_empty()).map(|query| format!("?{query}"));
         let query = query.unwrap_or_default();
         PlaybackUrls {
-            rtmp: format!("rtmp://{name}:{}/live/{stream}{query}", live.rtmp_port),
+            rtmp: format!("rtmp://{name}:{}/live/{stream}{query}", self.config.rtmp_port),
             flv: format!("{http}://{host}{prefix}/live/{stream}.flv{query}"),
             hls: format!("{http}://{host}{prefix}/live/{stream}.m3u8{query}"),
             whep: format!("{http}://{host}{prefix}/whep/live/{stream}{query}"),

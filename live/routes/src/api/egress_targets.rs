@@ -9,19 +9,19 @@ use proto::{
     level::Level,
 };
 
-use super::GatewayState;
+use super::LiveApi;
 
 /// A stored target, and the same with its stream key.
-pub(crate) struct OpenedTarget {
+pub struct OpenedTarget {
     stored: Target,
-    pub(crate) plain: Target,
+    pub plain: Target,
 }
 
-impl GatewayState {
+impl LiveApi {
     /// Opens stored targets. One that does not open stays sealed, so that an update keeps it.
-    pub(crate) fn open_targets(&self, stored: &[Target]) -> Vec<OpenedTarget> {
+    pub fn open_targets(&self, stored: &[Target]) -> Vec<OpenedTarget> {
         let open = |stored: &Target| {
-            let plain = stream_keys::open_target(&self.config.keys, stored);
+            let plain = stream_keys::open_target(&self.keys, stored);
             OpenedTarget { stored: stored.clone(), plain: plain.unwrap_or_else(|| stored.clone()) }
         };
         stored.iter().map(open).collect()
@@ -29,7 +29,10 @@ impl GatewayState {
 
     /// Targets as they are to be stored. Those that were there `before` keep their stored form, by
     /// which their pushes are recognised and go on.
-    pub(crate) async fn store_targets(
+    ///
+    /// # Errors
+    /// There are too many, or one is invalid, repeated, or leads to a private network.
+    pub async fn store_targets(
         &self,
         api_key: &str,
         targets: &[Target],
@@ -62,7 +65,7 @@ impl GatewayState {
         if !target.is_valid() || target.ciphertext().is_some() {
             return Err(invalid());
         }
-        if let Some(origin) = &self.config.live.origin
+        if let Some(origin) = &self.config.origin
             && origin.refuses_target(&target.url).await
         {
             let message = format!(
@@ -76,7 +79,7 @@ impl GatewayState {
         if self.log.level() < Level::STORE {
             return Ok(target.clone());
         }
-        stream_keys::seal_target(&self.config.keys, api_key, target).ok_or(Error::Internal)
+        stream_keys::seal_target(&self.keys, api_key, target).ok_or(Error::Internal)
     }
 }
 

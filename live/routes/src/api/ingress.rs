@@ -16,32 +16,35 @@ use state_calls::shares::{ParticipantIngresses, check_ingress_of_participant};
 use state_machine::ingress::Ingresses;
 
 use super::{
-    GatewayState,
+    LiveApi,
     egress::{Host, minted},
     shares::{by_user, user_of},
 };
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
-pub(crate) fn ingress_id(bits: [u8; 12]) -> IngressId {
+pub fn ingress_id(bits: [u8; 12]) -> IngressId {
     minted("IN_", &bits).into()
 }
 
 /// An unguessable stream key of more than 128 bits.
-pub(crate) fn stream_key() -> StreamKey {
+pub fn stream_key() -> StreamKey {
     StreamKey(minted("", &rand::random::<[u8; 24]>()))
 }
 
 /// An ingest URL and its stream key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct IngestUrl {
-    pub(crate) url: String,
-    pub(crate) key: String,
+pub struct IngestUrl {
+    pub url: String,
+    pub key: String,
 }
 
-impl GatewayState {
+impl LiveApi {
     /// Applies an ingress command and returns the new state; `None` if the ingress no longer
     /// exists.
-    pub(crate) async fn change_ingress(
+    ///
+    /// # Errors
+    /// The command is rejected.
+    pub async fn change_ingress(
         &self,
         caller: &Caller,
         ingress: IngressId,
@@ -70,7 +73,10 @@ impl GatewayState {
     }
 
     /// Makes an ingress.
-    pub(crate) async fn create_ingress(
+    ///
+    /// # Errors
+    /// Its identity is taken, or there are too many.
+    pub async fn create_ingress(
         &self,
         caller: &Caller,
         id: IngressId,
@@ -81,7 +87,7 @@ impl GatewayState {
         if let Input::Encoder { key } | Input::Whip { key } = &mut input
             && self.log.level() >= Level::STORE
         {
-            let sealed = stream_keys::seal_key(&self.config.keys, &caller.key, key);
+            let sealed = stream_keys::seal_key(&self.keys, &caller.key, key);
             *key = sealed.ok_or(Error::Internal)?;
         }
         let create = IngressAction::Create { input, guest: Box::new(guest) };
@@ -89,21 +95,27 @@ impl GatewayState {
     }
 
     /// The input of an ingress that pulls from a URL, checked and sealed.
-    pub(crate) async fn url_input(&self, caller: &Caller, url: String) -> Result<Input, Error> {
+    ///
+    /// # Errors
+    /// The token names a room, or the node may not pull from the URL.
+    pub async fn url_input(&self, caller: &Caller, url: String) -> Result<Input, Error> {
         // As for other pulls: the hosts of rooms do not choose what nodes connect to.
         if caller.grant.room.is_some() {
             return Err(Error::GrantMissing("ingressAdmin for all rooms"));
         }
-        let origin = self.config.live.origin.as_ref().ok_or(ErrorCode::LiveDisabled)?;
+        let origin = self.config.origin.as_ref().ok_or(ErrorCode::LiveDisabled)?;
         if let Some(fault) = origin.source_fault(&url).await {
             return Err(NodeError::new(ErrorCode::MalformedRequest, format!("url: {fault}")).into());
         }
-        let source = stream_keys::seal_target(&self.config.keys, &caller.key, &Target { url });
+        let source = stream_keys::seal_target(&self.keys, &caller.key, &Target { url });
         Ok(Input::Url { source: source.ok_or(Error::Internal)? })
     }
 
     /// Every ingress that a caller may manage.
-    pub(crate) fn ingresses(&self, caller: &Caller) -> Result<Vec<Ingress>, Error> {
+    ///
+    /// # Errors
+    /// The caller may manage none.
+    pub fn ingresses(&self, caller: &Caller) -> Result<Vec<Ingress>, Error> {
         let room = caller.grant.room.as_ref();
         caller.require_ingress(room)?;
         let is_managed = |one: &&Ingress| room.is_none_or(|room| *room == one.guest.room);
@@ -111,32 +123,35 @@ impl GatewayState {
     }
 
     /// One that a caller may manage.
-    pub(crate) fn ingress(&self, caller: &Caller, id: &str) -> Result<Ingress, Error> {
+    ///
+    /// # Errors
+    /// The caller may manage none, or none has this id.
+    pub fn ingress(&self, caller: &Caller, id: &str) -> Result<Ingress, Error> {
         let found = self.ingresses(caller)?.into_iter().find(|one| one.id.as_str() == id);
         Ok(found.ok_or(ErrorCode::IngressNotFound)?)
     }
 
     /// The ingest URL of an ingress, on the request's host. An ingress of an existing stream has
     /// none.
-    pub(crate) fn ingest_url(&self, headers: &HeaderMap, ingress: &Ingress) -> IngestUrl {
+    pub fn ingest_url(&self, headers: &HeaderMap, ingress: &Ingress) -> IngestUrl {
         let host = self.host(headers);
         let url = match &ingress.input {
             Input::Encoder { .. } => {
-                format!("rtmp://{}:{}/live", host.name, self.config.live.rtmp_port)
+                format!("rtmp://{}:{}/live", host.name, self.config.rtmp_port)
             }
             Input::Whip { .. } => whip_endpoint(&host, &ingress.guest.room).unwrap_or_default(),
             Input::Stream { .. } | Input::ViewedStream { .. } => return IngestUrl::default(),
             Input::Url { source } => source.masked(),
         };
-        let key = ingress.key().and_then(|key| stream_keys::open_key(&self.config.keys, key));
+        let key = ingress.key().and_then(|key| stream_keys::open_key(&self.keys, key));
         IngestUrl { url, key: key.unwrap_or_default() }
     }
 
     /// Verifies a token, or the stream key of a WHIP ingress in its place.
-    pub(crate) fn verify_token_or_key(
-        &self,
-        credentials: &Credentials<'_>,
-    ) -> Result<Caller, Error> {
+    ///
+    /// # Errors
+    /// It is missing, invalid or revoked.
+    pub fn verify_token_or_key(&self, credentials: &Credentials<'_>) -> Result<Caller, Error> {
         let token = credentials.token().ok_or(AuthError::Missing)?;
         // Tokens have two dots, keys none.
         if token.contains('.') {

@@ -11,7 +11,7 @@ use proto::{
 use rooms_signal::streams::{AdmittedViewer, StreamClient};
 use state_streams::stream_details;
 
-use super::GatewayState;
+use super::LiveApi;
 
 /// A client that may play a stream.
 pub(crate) struct Viewer {
@@ -23,14 +23,14 @@ pub(crate) struct Viewer {
     pub(crate) broadcast: Option<Egress>,
 }
 
-impl GatewayState {
+impl LiveApi {
     /// Admits a client as if it played a stream by HLS.
     pub(crate) async fn admit_viewer(
         &self,
         asked_for: &StreamName,
         client: &StreamClient<'_>,
     ) -> Result<Viewer, Error> {
-        let origin = self.config.live.origin.as_ref().ok_or(Error::NotFound)?;
+        let origin = self.config.origin.as_ref().ok_or(Error::NotFound)?;
         let AdmittedViewer { stream, lifetime, label } =
             origin.admit_viewer(asked_for, client).await?;
         let access = ViewerAccess {
@@ -59,6 +59,6 @@ impl GatewayState {
         token.exp = token.exp.into_iter().chain(until_s).min();
 
         let api_key = viewer.broadcast.as_ref().map(|egress| egress.account.as_str());
-        viewer.viewing.seal_into(&self.config.keys, api_key, token).ok_or(Error::Internal)
+        viewer.viewing.seal_into(&self.keys, api_key, token).ok_or(Error::Internal)
     }
 }

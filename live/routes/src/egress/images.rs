@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use im_core::wire::pb;
 use platform_http::Error;
+use platform_protojson::pb;
 use proto::{
     egress::{
         Canvas, Corner, Logo,

@@ -1,13 +1,14 @@
 //! Endpoints of streams that are mixed from other streams: `/v1/streams/{stream}/mix`.
 
-use axum::{Json, extract::State};
-use im_core::wire::{
+use axum::{extract::State, http::request::Parts};
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
+};
+use platform_protojson::{
+    ProtoJson,
     normalise::{self, Transport},
     pb,
-};
-use platform_http::{
-    Error,
-    rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
     egress::{Egress, EgressSpec},
@@ -15,43 +16,48 @@ use proto::{
     id::StreamName,
     ingress::{Ingress, State as IngressState},
 };
+use serde_json::{Map, Value};
 use state_streams::mixes::{self, Mix, MixAction, MixCommand, MixInput, Mixes};
 
 use super::{images, spec};
 use crate::{
-    GatewayState,
+    LiveApi,
     api::egress::{egress_id, minted},
-    rest::request::RestRequest,
 };
 
 const PATH: &str = "/v1/streams/{stream}/mix";
 
-const SET: Operation = Operation::new(
-    ("PUT", PATH),
-    Some("StreamMixSpec"),
-    "StreamMix",
-    "Mixes several streams into this one, or changes its mix; absent fields are unchanged. Needs roomRecord for all rooms.",
-);
-const SHOW: Operation = Operation::new(
-    ("GET", PATH),
-    None,
-    "StreamMix",
+const SET: Endpoint<ApiCaller> = Endpoint::put(
+    PATH,
+    ApiCaller::RECORD_ALL,
+    "Mixes several streams into this one, or changes its mix; absent fields are unchanged.",
+)
+.errors(&[
+    ErrorCode::LiveDisabled,
+    ErrorCode::MixSpecInvalid,
+    ErrorCode::StreamBusy,
+    ErrorCode::TooManyMixes,
+]);
+const SHOW: Endpoint<ApiCaller> = Endpoint::get(
+    PATH,
+    ApiCaller::RECORD_ALL,
     "Returns the mix of a stream, with the state of each input.",
-);
-const END: Operation =
-    Operation::new(("DELETE", PATH), None, "Done", "Ends a mix, and removes all its parts.");
+)
+.errors(&[ErrorCode::NotFound]);
+const END: Endpoint<ApiCaller> =
+    Endpoint::delete(PATH, ApiCaller::RECORD_ALL, "Ends a mix, and removes all its parts.")
+        .errors(&[ErrorCode::NotFound]);
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(SHOW, show).route(SET, set).route(END, end)
+pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
+    endpoints.serve(SHOW, show).serve(SET, set).serve(END, end)
 }
 
 async fn set(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamMix>, Error> {
-    request.caller.require_record_all()?;
-    if api.config.live.is_mixing_disabled {
+    request: ApiRequest<ApiCaller, ProtoJson<pb::StreamMixSpec>>,
+) -> Result<ProtoJson<pb::StreamMix>, Error> {
+    if api.config.is_mixing_disabled {
         return Err(ErrorCode::LiveDisabled.into());
     }
     let pb::StreamMixSpec { inputs, output } = request.body()?;
@@ -63,11 +69,11 @@ async fn set(
         ..egress.spec.clone()
     });
     let output = output.unwrap_or_default();
-    let mut spec = Box::new(read_output(&api, &request, &output, present).await?);
+    let mut spec = Box::new(read_output(&api, &request.fields, &output, present).await?);
 
     let input =
         |given: pb::StreamMixInputSpec| MixInput { stream: given.stream.into(), name: given.name };
-    let has_inputs = request.fields.get("inputs").is_some_and(serde_json::Value::is_array);
+    let has_inputs = request.fields.get("inputs").is_some_and(Value::is_array);
     let inputs = match &running {
         Some((mix, _)) if !has_inputs => mix.inputs.clone(),
         _ => inputs.into_iter().map(input).collect(),
@@ -80,38 +86,36 @@ async fn set(
         (egress.id, MixAction::Update { inputs, spec })
     } else {
         api.check_unpublished(&stream).await?;
-        let quota = api.config.live.quota;
+        let quota = api.config.quota;
         let room_sid = minted("RM_", &rand::random::<[u8; 12]>()).into();
         (egress_id(rand::random()), MixAction::Start { inputs, spec, account, quota, room_sid })
     };
     let mix = api.submit::<Mixes>(&MixCommand { stream, egress, action }).await?;
     let egress = api.log.state().egresses.egress(&mix.egress).cloned().ok_or(Error::NotFound)?;
-    Ok(Json(to_wire(&api, &request, &mix, &egress)))
+    Ok(ProtoJson(to_wire(&api, &request.caller, &request.parts, &mix, &egress)))
 }
 
 async fn show(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamMix>, Error> {
-    request.caller.require_record_all()?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::StreamMix>, Error> {
     let (mix, egress) = find(&api, &stream).await?.ok_or(Error::NotFound)?;
-    Ok(Json(to_wire(&api, &request, &mix, &egress)))
+    Ok(ProtoJson(to_wire(&api, &request.caller, &request.parts, &mix, &egress)))
 }
 
 async fn end(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
-    request.caller.require_record_all()?;
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     let (mix, _) = find(&api, &stream).await?.ok_or(Error::NotFound)?;
     api.submit::<Mixes>(&MixCommand { stream, egress: mix.egress, action: MixAction::End }).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 /// The mix that makes a stream now, with its egress.
-async fn find(api: &GatewayState, stream: &StreamName) -> Result<Option<(Mix, Egress)>, Error> {
+async fn find(api: &LiveApi, stream: &StreamName) -> Result<Option<(Mix, Egress)>, Error> {
     api.log.linearizable().await?;
     let stream = stream.clone();
     let Some(mix) = api.log.read(move |rows| mixes::of_stream(rows, &stream)).await? else {
@@ -123,8 +127,8 @@ async fn find(api: &GatewayState, stream: &StreamName) -> Result<Option<(Mix, Eg
 
 /// The spec of the egress: the present one or the defaults, and what `output` says.
 async fn read_output(
-    api: &GatewayState,
-    request: &RestRequest,
+    api: &LiveApi,
+    body: &Map<String, Value>,
     given: &pb::BypassSpec,
     present: Option<EgressSpec>,
 ) -> Result<EgressSpec, Error> {
@@ -134,7 +138,7 @@ async fn read_output(
     if given.on_air == Some(false) {
         return Err(Error::Malformed("output.onAir: a mix is always on air"));
     }
-    let fields = request.fields.get("output").and_then(serde_json::Value::as_object);
+    let fields = body.get("output").and_then(Value::as_object);
     let mut fields = fields.cloned().unwrap_or_default();
     normalise::rename("BypassSpec", &mut fields);
 
@@ -151,21 +155,24 @@ async fn read_output(
         spec
     });
     spec::apply(&mut spec, given, &fields)?;
-    images::check(&api.config.live.images, given).await?;
+    images::check(&api.config.images, given).await?;
     Ok(spec)
 }
 
-fn to_wire(api: &GatewayState, request: &RestRequest, mix: &Mix, egress: &Egress) -> pb::StreamMix {
+fn to_wire(
+    api: &LiveApi,
+    caller: &Caller,
+    parts: &Parts,
+    mix: &Mix,
+    egress: &Egress,
+) -> pb::StreamMix {
     let state = api.log.state();
     let input =
         |input: &MixInput| input_to_wire(input, state.ingresses.ingress(&mix.ingress_of(input)));
     pb::StreamMix {
         stream: mix.stream.to_string(),
         inputs: mix.inputs.iter().map(input).collect(),
-        output: Some(spec::to_wire(
-            egress,
-            api.playback(&request.caller, &request.parts.headers, &mix.stream),
-        )),
+        output: Some(spec::to_wire(egress, api.playback(caller, &parts.headers, &mix.stream))),
     }
 }
 

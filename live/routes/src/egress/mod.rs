@@ -11,22 +11,22 @@ mod naming;
 mod recording;
 mod spec;
 mod streams;
-#[cfg(test)]
-mod tests;
 
 use axum::{
-    Json,
     extract::{Path, State},
-    http::{HeaderMap, StatusCode, header},
-    response::{IntoResponse as _, Response},
+    http::{HeaderMap, header, request::Parts},
 };
-use im_core::wire::{normalise, pb};
+use bytes::Bytes;
 use platform_http::{
-    Error, idempotency,
-    rest::{Endpoints, Operation, encode, idempotency_key, respond},
+    Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, Reply},
+    idempotency,
+    rest::{idempotency_key, respond},
 };
+use platform_protojson::{ProtoJson, normalise, pb};
 use proto::{
     egress::{Egress, EgressSpec},
+    error::ErrorCode,
     id::RoomName,
 };
 use rooms_signal::streams::StreamClient;
@@ -34,65 +34,84 @@ use serde::Deserialize;
 use tokio::time::Instant;
 
 use self::naming::NewEgress;
-use super::request::RestRequest;
-use crate::{GatewayState, api::egress::egress_id};
+use crate::{LiveApi, api::egress::egress_id};
 
 const ONE: &str = "/v1/rooms/{room}/egress";
 const NAMED: &str = "/v1/rooms/{room}/egress/{id}";
 
-const START: Operation = Operation {
-    keyed: true,
-    created: true,
-    query: &["txSecret", "txTime"],
-    ..Operation::new(
-        ("POST", ONE),
-        Some("BypassSpec"),
-        "Bypass",
-        "Starts an egress: sends a room out as a live stream. Needs a token with roomRecord or roomAdmin.",
-    )
-};
-const SHOW_NEWEST: Operation =
-    Operation::new(("GET", ONE), None, "Bypass", "Returns the room's newest egress.");
-const CHANGE_NEWEST: Operation = Operation::new(
-    ("PATCH", ONE),
-    Some("BypassSpec"),
-    "Bypass",
-    "Updates the room's newest egress while it runs.",
-);
-const STOP_NEWEST: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "Bypass",
-    "Stops the room's newest egress, and ends its viewers' passes. Its name stays reserved for an hour.",
-);
-const SHOW: Operation = Operation::new(
-    ("GET", NAMED),
-    None,
-    "Bypass",
+const START: Endpoint<ApiCaller> = Endpoint::post(
+    ONE,
+    ApiCaller::ROOM_EGRESS,
+    "Starts an egress: sends a room out as a live stream.",
+)
+.query(&["txSecret", "txTime"])
+.idempotency_key()
+.errors(&[
+    ErrorCode::RoomNotFound,
+    ErrorCode::AlreadyLive,
+    ErrorCode::StreamKept,
+    ErrorCode::StreamBusy,
+    ErrorCode::StreamDenied,
+    ErrorCode::MixSpecInvalid,
+    ErrorCode::TooManyMixes,
+    ErrorCode::LiveMinutesUsedUp,
+    ErrorCode::LiveDisabled,
+    ErrorCode::KeyReused,
+]);
+const SHOW_NEWEST: Endpoint<ApiCaller> =
+    Endpoint::get(ONE, ApiCaller::ROOM_EGRESS, "Returns the room's newest egress.")
+        .errors(&[ErrorCode::NotFound]);
+const CHANGE_NEWEST: Endpoint<ApiCaller> =
+    Endpoint::patch(ONE, ApiCaller::ROOM_EGRESS, "Updates the room's newest egress while it runs.")
+        .errors(&[
+            ErrorCode::NotFound,
+            ErrorCode::MixEnded,
+            ErrorCode::MixChanged,
+            ErrorCode::MixSpecInvalid,
+        ]);
+const STOP_NEWEST: Endpoint<ApiCaller> = Endpoint::delete(
+    ONE,
+    ApiCaller::ROOM_EGRESS,
+    "Stops the room's newest egress, and ends its viewers' passes. Its name stays reserved for \
+     an hour.",
+)
+.errors(&[ErrorCode::NotFound]);
+const SHOW: Endpoint<ApiCaller> = Endpoint::get(
+    NAMED,
+    ApiCaller::ROOM_EGRESS,
     "Returns an egress, even one that ended within the last hour.",
-);
-const CHANGE: Operation = Operation::new(
-    ("PATCH", NAMED),
-    Some("BypassSpec"),
-    "Bypass",
+)
+.errors(&[ErrorCode::NotFound]);
+const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
+    NAMED,
+    ApiCaller::ROOM_EGRESS,
     "Updates a running egress. If-Match gives the expected version.",
-);
-const STOP: Operation = Operation::new(
-    ("DELETE", NAMED),
-    None,
-    "Bypass",
+)
+.errors(&[
+    ErrorCode::NotFound,
+    ErrorCode::MixEnded,
+    ErrorCode::MixChanged,
+    ErrorCode::MixSpecInvalid,
+]);
+const STOP: Endpoint<ApiCaller> = Endpoint::delete(
+    NAMED,
+    ApiCaller::ROOM_EGRESS,
     "Stops an egress, and ends its viewers' passes. Its name stays reserved for an hour.",
-);
+)
+.errors(&[ErrorCode::NotFound]);
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+type SpecRequest = ApiRequest<ApiCaller, ProtoJson<pb::BypassSpec>>;
+type EgressReply = Reply<ProtoJson<pb::Bypass>>;
+
+pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
     streams::endpoints(mixes::endpoints(endpoints))
-        .route(SHOW_NEWEST, show)
-        .route(SHOW, show)
-        .route(START, start)
-        .route(CHANGE_NEWEST, change)
-        .route(STOP_NEWEST, stop)
-        .route(CHANGE, change)
-        .route(STOP, stop)
+        .serve(SHOW_NEWEST, show)
+        .serve(SHOW, show)
+        .serve(START, start)
+        .serve(CHANGE_NEWEST, change)
+        .serve(STOP_NEWEST, stop)
+        .serve(CHANGE, change)
+        .serve(STOP, stop)
 }
 
 #[derive(Deserialize)]
@@ -103,7 +122,7 @@ struct EgressPath {
 
 impl EgressPath {
     /// The named egress of the room, or the newest.
-    fn egress(&self, api: &GatewayState) -> Result<Egress, Error> {
+    fn egress(&self, api: &LiveApi) -> Result<Egress, Error> {
         let is_meant = |egress: &Egress| match &self.id {
             Some(id) => egress.id.as_str() == id,
             // Not the recording of some track, which any participant may have caused.
@@ -114,30 +133,29 @@ impl EgressPath {
 }
 
 /// Reads the body. Its keys are renamed too: they tell null and empty lists from absent fields.
-fn read_spec(request: &mut RestRequest) -> Result<pb::BypassSpec, Error> {
+fn read_spec(request: &mut SpecRequest) -> Result<pb::BypassSpec, Error> {
     normalise::rename("BypassSpec", &mut request.fields);
     request.body()
 }
 
 async fn start(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(room): Path<RoomName>,
-    mut request: RestRequest,
-) -> Result<(StatusCode, Response), Error> {
-    request.caller.require_egress(&room)?;
+    mut request: SpecRequest,
+) -> Result<Created<EgressReply>, Error> {
     let owner = format!("mixes of {}", request.caller.namespace());
     let key = idempotency_key(&owner, &request.parts.headers)?;
     let what = idempotency::name(&[b"bypass", room.as_str().as_bytes(), &request.canonical]);
     if let Some(key) = &key
         && let Some(answer) = api.replays.find(Instant::now(), key, &what)?
     {
-        return Ok((StatusCode::CREATED, respond(Ok(answer))));
+        return Ok(Created(Reply::encoded(respond(Ok(answer)))));
     }
     let mut spec = EgressSpec::default();
     let given = read_spec(&mut request)?;
     spec::begin(&mut spec, &given);
     spec::apply(&mut spec, &given, &request.fields)?;
-    images::check(&api.config.live.images, &given).await?;
+    images::check(&api.config.images, &given).await?;
     // The same key makes the same egress, whichever node is asked.
     let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
     let id = egress_id(bits.unwrap_or_else(rand::random));
@@ -148,28 +166,27 @@ async fn start(
     if egress.room != room {
         return Err(Error::KeyReused);
     }
-    let answer = encode(&to_wire(&api, &request, &egress))?;
+    let shown = to_wire(&api, &request.caller, &request.parts, &egress);
+    let answer = Bytes::from(pb::Json::to_bytes(&shown).map_err(|_| Error::Internal)?);
     if let Some(key) = key {
         api.replays.keep(Instant::now(), key, what, answer.clone());
     }
-    Ok((StatusCode::CREATED, respond(Ok(answer))))
+    Ok(Created(Reply::encoded(respond(Ok(answer)))))
 }
 
 async fn show(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(path): Path<EgressPath>,
-    request: RestRequest,
-) -> Result<Response, Error> {
-    request.caller.require_egress(&path.room)?;
-    Ok(with_etag(&api, &request, &path.egress(&api)?))
+    request: ApiRequest<ApiCaller>,
+) -> Result<EgressReply, Error> {
+    Ok(with_etag(&api, &request.caller, &request.parts, &path.egress(&api)?))
 }
 
 async fn change(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(path): Path<EgressPath>,
-    mut request: RestRequest,
-) -> Result<Response, Error> {
-    request.caller.require_egress(&path.room)?;
+    mut request: SpecRequest,
+) -> Result<EgressReply, Error> {
     let given = read_spec(&mut request)?;
     let version = version(&request.parts.headers)?;
     let egress = path.egress(&api)?;
@@ -179,30 +196,29 @@ async fn change(
     if given.on_air.is_some_and(|on_air| on_air != egress.is_broadcast()) {
         return Err(Error::field("onAir", "it cannot be changed; start another egress"));
     }
-    images::check(&api.config.live.images, &given).await?;
+    images::check(&api.config.images, &given).await?;
     let change = |spec: &mut EgressSpec| spec::apply(spec, &given, &request.fields);
     let egress = api.update_egress_spec(&request.caller, egress, version, change).await?;
-    Ok(with_etag(&api, &request, &egress))
+    Ok(with_etag(&api, &request.caller, &request.parts, &egress))
 }
 
 async fn stop(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     Path(path): Path<EgressPath>,
-    request: RestRequest,
-) -> Result<Response, Error> {
-    request.caller.require_egress(&path.room)?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<EgressReply, Error> {
     let egress = api.stop_egress(path.egress(&api)?.id).await?;
-    Ok(with_etag(&api, &request, &egress))
+    Ok(with_etag(&api, &request.caller, &request.parts, &egress))
 }
 
-fn to_wire(api: &GatewayState, request: &RestRequest, egress: &Egress) -> pb::Bypass {
-    spec::to_wire(egress, api.playback(&request.caller, &request.parts.headers, &egress.stream))
+fn to_wire(api: &LiveApi, caller: &Caller, parts: &Parts, egress: &Egress) -> pb::Bypass {
+    spec::to_wire(egress, api.playback(caller, &parts.headers, &egress.stream))
 }
 
 /// An egress, with its version as the entity tag.
-fn with_etag(api: &GatewayState, request: &RestRequest, egress: &Egress) -> Response {
+fn with_etag(api: &LiveApi, caller: &Caller, parts: &Parts, egress: &Egress) -> EgressReply {
     let tag = [(header::ETAG, format!("\"{}\"", egress.version))];
-    (tag, Json(to_wire(api, request, egress))).into_response()
+    Reply::new(ProtoJson(to_wire(api, caller, parts, egress))).with(tag)
 }
 
 /// The version a change is for: the entity tag in `If-Match`.

@@ -2,9 +2,9 @@
 //!
 //! Whoever has a stream's URL is its audience, so a name is used again only for the same audience.
 
-use im_core::wire::pb;
 use platform_auth::{invite_link, secret::Secret};
 use platform_http::{Caller, Error};
+use platform_protojson::pb;
 use proto::{
     egress::{
         Egress, EgressSpec, EgressState, EndReason, Reject,
@@ -17,7 +17,7 @@ use proto::{
 use rooms_signal::streams::StreamClient;
 
 use crate::{
-    GatewayState,
+    LiveApi,
     api::egress::{is_minted, minted_stream_name, stream_name},
 };
 
@@ -34,7 +34,7 @@ impl NewEgress<'_> {
     /// How its stream is named.
     pub(super) fn naming(
         &self,
-        api: &GatewayState,
+        api: &LiveApi,
         client: &StreamClient<'_>,
     ) -> Result<StreamNaming, Error> {
         if let Some(name) = self.given.stream.as_deref() {
@@ -67,7 +67,7 @@ impl NewEgress<'_> {
 
     fn chosen_name(
         &self,
-        api: &GatewayState,
+        api: &LiveApi,
         name: StreamName,
         client: &StreamClient<'_>,
     ) -> Result<StreamName, Error> {
@@ -124,8 +124,8 @@ impl NewEgress<'_> {
 
     /// A name that cannot be guessed. Two hosts who start at once get the same one, so that the
     /// state machine refuses the second.
-    fn name_after(&self, api: &GatewayState, newest: &Egress) -> Result<StreamName, Error> {
-        let secret = api.config.keys.secret(&self.caller.key).ok_or(Error::Internal)?;
+    fn name_after(&self, api: &LiveApi, newest: &Egress) -> Result<StreamName, Error> {
+        let secret = api.keys.secret(&self.caller.key).ok_or(Error::Internal)?;
         // A recording that runs for long is the newest again once its successor is forgotten.
         let period = api.clock.now().as_secs() / NAME_RESERVED_FOR.as_secs();
         let parts = [newest.id.as_str().as_bytes(), &period.to_be_bytes()];

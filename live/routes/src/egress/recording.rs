@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use im_core::wire::pb;
 use platform_http::Error;
+use platform_protojson::pb;
 use proto::{
     egress::{EgressSpec, File, PassthroughSource, Recording, Screenshots, VideoSpec},
     media::Source,

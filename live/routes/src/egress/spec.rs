@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use im_core::wire::pb;
-use im_server::rest::message::parse_over;
 use platform_http::Error;
+use platform_protojson::{message::parse_over, pb};
 use proto::{
     egress::{
         AudioSpec, Colour, Egress, EgressSpec, EgressState, Encoder, EndReason, Fit, Layout, Push,

@@ -2,13 +2,15 @@
 
 use std::ops::Range;
 
-use axum::{Json, extract::State};
-use im_core::{requests::time::timestamp, wire::pb};
+use axum::extract::State;
 use platform_http::{
-    Caller, Error, LowerRole,
-    rest::{Endpoints, Operation, PathParameters, query_of},
+    Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
+    rest::query_of,
 };
+use platform_protojson::{ProtoJson, pb, time::timestamp};
 use proto::{
+    error::ErrorCode,
     id::{RoomName, StreamName},
     time::LogTime,
 };
@@ -17,47 +19,43 @@ use state_streams::{
     stream_viewers::{self, MINUTE_MS, Minute, PROTOCOLS, Viewing},
 };
 
-use super::{RestRequest, spec};
-use crate::GatewayState;
+use super::spec;
+use crate::LiveApi;
 
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// The longest time of one request for statistics: 1440 minutes.
 const SPAN_MS_MAX: u64 = 24 * HOUR_MS;
 
-const LIST: Operation = Operation {
-    query: &["room"],
-    ..Operation::new(
-        ("GET", "/v1/streams"),
-        None,
-        "Lives",
-        "Lists streams: egresses, and streams published to any node.",
-    )
-};
-const SHOW: Operation = Operation::new(
-    ("GET", "/v1/streams/{stream}"),
-    None,
-    "LiveStream",
-    "Returns a stream with its viewers and its session, until ten minutes after its end. Needs roomRecord without a room.",
-);
-const STATISTICS: Operation = Operation {
-    query: &["from", "to"],
-    ..Operation::new(
-        ("GET", "/v1/streams/{stream}/statistics"),
-        None,
-        "StreamStatistics",
-        "Returns a stream's viewers for each minute of up to 24 hours. from and to are milliseconds since 1970, by default the last hour. Needs roomRecord without a room.",
-    )
-};
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/streams",
+    ApiCaller::TOKEN
+        .and_in_handler("roomRecord for all rooms, or roomRecord or roomAdmin for the listed room"),
+    "Lists streams: egresses, and streams published to any node.",
+)
+.query(&["room"]);
+const SHOW: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/streams/{stream}",
+    ApiCaller::RECORD_ALL,
+    "Returns a stream with its viewers and its session, until ten minutes after its end.",
+)
+.errors(&[ErrorCode::NotFound]);
+const STATISTICS: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/streams/{stream}/statistics",
+    ApiCaller::RECORD_ALL,
+    "Returns a stream's viewers for each minute of up to 24 hours. from and to are milliseconds \
+     since 1970, by default the last hour.",
+)
+.query(&["from", "to"]);
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(LIST, list).route(SHOW, show).route(STATISTICS, statistics)
+pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
+    endpoints.serve(LIST, list).serve(SHOW, show).serve(STATISTICS, statistics)
 }
 
 async fn list(
-    State(api): State<GatewayState>,
-    request: RestRequest,
-) -> Result<Json<pb::Lives>, Error> {
-    let pairs = query_of(request.parts.uri.query(), LIST.query)?;
+    State(api): State<LiveApi>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Lives>, Error> {
+    let pairs = query_of(request.parts.uri.query(), LIST.operation.query)?;
     let room = pairs.into_iter().next().map(|(_, room)| room.into());
     let room = listed_room(&request.caller, room)?;
 
@@ -72,12 +70,12 @@ async fn list(
         // Nor is a review, whose fault may quote the operator's classifier.
         live.review = live.review.take().filter(|_| shows_sessions);
     }
-    Ok(Json(pb::Lives { lives }))
+    Ok(ProtoJson(pb::Lives { lives }))
 }
 
 /// The sessions of these streams, in their order. A node that is too busy to read rows still lists
 /// its streams, without them.
-async fn sessions_of(api: &GatewayState, lives: &[pb::LiveStream]) -> Vec<Option<Session>> {
+async fn sessions_of(api: &LiveApi, lives: &[pb::LiveStream]) -> Vec<Option<Session>> {
     let names: Vec<String> = lives.iter().map(|live| live.stream.clone()).collect();
     let read = api.log.read(move |rows| {
         names.iter().map(|name| stream_sessions::session(rows, name)).collect::<Vec<_>>()
@@ -97,11 +95,10 @@ fn listed_room(caller: &Caller, asked: Option<RoomName>) -> Result<Option<RoomNa
 }
 
 async fn show(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::LiveStream>, Error> {
-    request.caller.require_record_all()?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::LiveStream>, Error> {
     // A back end that a webhook has called may ask any node.
     api.log.linearizable().await?;
     let name = stream.clone();
@@ -115,17 +112,17 @@ async fn show(
     });
     let mut live = listed.or(remembered).ok_or(Error::NotFound)?;
     complete(&api, &request, &mut live, session);
-    Ok(Json(live))
+    Ok(ProtoJson(live))
 }
 
 /// The egresses of a room, or all streams, as this node sees them.
-fn streams(api: &GatewayState, room: Option<&RoomName>) -> Vec<pb::LiveStream> {
+fn streams(api: &LiveApi, room: Option<&RoomName>) -> Vec<pb::LiveStream> {
     let egresses = api.egresses(room);
     let mut lives: Vec<pb::LiveStream> =
         egresses.iter().filter(|egress| egress.runs()).map(spec::live).collect();
     let egress_count = lives.len();
 
-    let origin = api.config.live.origin.as_ref();
+    let origin = api.config.origin.as_ref();
     for stream in origin.map(|origin| origin.streams()).unwrap_or_default() {
         let node_viewers = u32::try_from(stream.viewers).unwrap_or(u32::MAX);
         let name = stream.name.as_str();
@@ -149,13 +146,13 @@ fn streams(api: &GatewayState, room: Option<&RoomName>) -> Vec<pb::LiveStream> {
 
 /// Adds the playback URLs, the viewers of the cluster, the session and the review.
 fn complete(
-    api: &GatewayState,
-    request: &RestRequest,
+    api: &LiveApi,
+    request: &ApiRequest<ApiCaller>,
     live: &mut pb::LiveStream,
     session: Option<Session>,
 ) {
     let name = StreamName::from(live.stream.as_str());
-    let origin = api.config.live.origin.as_ref();
+    let origin = api.config.origin.as_ref();
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(&name));
     let watched = PROTOCOLS.into_iter().zip(viewers).filter(|(_, count)| *count > 0);
 
@@ -168,7 +165,7 @@ fn complete(
 
     // The URLs also open a call and the stream's recordings. An encoder's query may be what a back
     // end admits it by.
-    if LowerRole::is_of(&request.parts) {
+    if request.is_of_lower_role() {
         live.playback = None;
         live.session.iter_mut().for_each(|session| session.query.clear());
     }
@@ -203,16 +200,15 @@ fn session_to_wire(session: Session) -> pb::StreamSession {
 }
 
 async fn statistics(
-    State(api): State<GatewayState>,
+    State(api): State<LiveApi>,
     PathParameters(stream): PathParameters<StreamName>,
-    request: RestRequest,
-) -> Result<Json<pb::StreamStatistics>, Error> {
-    request.caller.require_record_all()?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::StreamStatistics>, Error> {
     let time = time_of(request.parts.uri.query(), api.log.now())?;
 
     let read = api.log.read(move |rows| stream_viewers::history(rows, stream.as_str(), &time));
     let minutes = read.await?.iter().map(minute_to_wire).collect();
-    Ok(Json(pb::StreamStatistics { minutes }))
+    Ok(ProtoJson(pb::StreamStatistics { minutes }))
 }
 
 /// The time that a query asks for.

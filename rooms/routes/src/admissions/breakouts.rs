@@ -1,72 +1,72 @@
 //! Endpoints of breakout rooms: `/v1/rooms/{room}/breakouts`. `{room}` is the main room or one of
 //! its breakout rooms, because a participant's token names the room that it is in.
 
-use axum::{Json, extract::State};
+use axum::extract::State;
 use futures_util::future::join_all;
-use im_core::wire::pb;
 use platform_http::{
     Caller, Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
+    error::ErrorCode,
     id::{Identity, RoomName},
     room::Participant,
 };
 use rooms_signal::node_api::AdminCall;
 use state_calls::admissions::{self, AdmissionAction, BREAKOUTS_MAX, Breakout, RoomAdmission};
 
-use super::{admission_of, call_unless_gone, person, require_host};
-use crate::{GatewayState, rest::request::RestRequest};
+use super::{HOST, admission_of, call_unless_gone, person, require_host};
+use crate::RoomsApi;
 
 /// Moves that are under way at once. More could fill the queue of the node's requests.
 const MOVES_AT_ONCE: usize = 32;
 
 const ALL: &str = "/v1/rooms/{room}/breakouts";
 
-const LIST: Operation = Operation::new(
-    ("GET", ALL),
-    None,
-    "Breakouts",
-    "Lists the breakout rooms of a room, and for hosts who is in each. Needs a token with roomJoin or roomAdmin for the room.",
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    ALL,
+    ApiCaller::ROOM_ACCESS,
+    "Lists the breakout rooms of a room, and for hosts who is in each.",
 );
-const OPEN: Operation = Operation::new(
-    ("PUT", ALL),
-    Some("BreakoutsSpec"),
-    "Breakouts",
-    "Gives an open room its breakout rooms. Needs roomAdmin for the room.",
-);
-const CLOSE: Operation = Operation::new(
-    ("DELETE", ALL),
-    None,
-    "Done",
-    "Moves everybody back into the main room, and ends the breakout rooms. Needs roomAdmin for the room.",
-);
-const MOVE: Operation = Operation::new(
-    ("PUT", "/v1/rooms/{room}/breakouts/participants/{identity}"),
-    Some("BreakoutMove"),
-    "Done",
-    "Assigns a participant to a breakout room or the main room, and moves them there. Needs roomAdmin for the room, except to return to one's own breakout room.",
-);
+const OPEN: Endpoint<ApiCaller> =
+    Endpoint::put(ALL, HOST, "Gives an open room its breakout rooms.").errors(&[
+        ErrorCode::AdmissionDenied,
+        ErrorCode::NotPermitted,
+        ErrorCode::RoomExists,
+        ErrorCode::TooMany,
+    ]);
+const CLOSE: Endpoint<ApiCaller> = Endpoint::delete(
+    ALL,
+    HOST,
+    "Moves everybody back into the main room, and ends the breakout rooms.",
+)
+.errors(&[ErrorCode::AdmissionDenied]);
+const MOVE: Endpoint<ApiCaller> = Endpoint::put(
+    "/v1/rooms/{room}/breakouts/participants/{identity}",
+    ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin, except to return to one's own breakout room"),
+    "Assigns a participant to a breakout room or the main room, and moves them there.",
+)
+.errors(&[ErrorCode::AdmissionDenied]);
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(LIST, list).route(OPEN, open).route(CLOSE, close).route(MOVE, assign)
+pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
+    endpoints.serve(LIST, list).serve(OPEN, open).serve(CLOSE, close).serve(MOVE, assign)
 }
 
 async fn list(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::Breakouts>, Error> {
-    request.caller.require_room_access(&room)?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Breakouts>, Error> {
     api.log.linearizable().await?;
     describe(&api, &request.caller, &room).await
 }
 
 async fn open(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::Breakouts>, Error> {
+    request: ApiRequest<ApiCaller, ProtoJson<pb::BreakoutsSpec>>,
+) -> Result<ProtoJson<pb::Breakouts>, Error> {
     require_host(&api, &request.caller, &room).await?;
     let pb::BreakoutsSpec { titles } = request.body()?;
     if titles.len() > BREAKOUTS_MAX {
@@ -81,12 +81,11 @@ async fn open(
 }
 
 async fn assign(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, identity)): PathParameters<(RoomName, Identity)>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
+    request: ApiRequest<ApiCaller, ProtoJson<pb::BreakoutMove>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     let caller = &request.caller;
-    caller.require_room_access(&room)?;
     let pb::BreakoutMove { room: destination } = request.body()?;
     let destination = RoomName::from(destination);
 
@@ -117,14 +116,14 @@ async fn assign(
         };
         call_unless_gone(&api, call).await?;
     }
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn close(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
     api.log.linearizable().await?;
     let admission = admission_of(&api, &room);
@@ -134,11 +133,11 @@ async fn close(
     api.change_admission(&admission.room, AdmissionAction::CloseBreakouts).await?;
     // Somebody may have been moved in meanwhile.
     move_back(&api, &admission).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 /// Moves the people of all breakout rooms into the main room.
-async fn move_back(api: &GatewayState, admission: &RoomAdmission) -> Result<(), Error> {
+async fn move_back(api: &RoomsApi, admission: &RoomAdmission) -> Result<(), Error> {
     let state = api.log.state();
     let mut people: Vec<(&RoomName, &Identity)> = Vec::new();
     for Breakout { room, .. } in &admission.breakouts {
@@ -162,10 +161,10 @@ async fn move_back(api: &GatewayState, admission: &RoomAdmission) -> Result<(), 
 }
 
 async fn describe(
-    api: &GatewayState,
+    api: &RoomsApi,
     caller: &Caller,
     room: &RoomName,
-) -> Result<Json<pb::Breakouts>, Error> {
+) -> Result<ProtoJson<pb::Breakouts>, Error> {
     let admission = admission_of(api, room);
     let assigned = match &caller.identity {
         Some(identity) => assignment(api, &admission, identity).await?,
@@ -179,7 +178,7 @@ async fn describe(
         let participants = present.map(|who| person(&who.identity, &who.name)).collect();
         pb::BreakoutRoom { room: room.to_string(), title: title.to_owned(), participants }
     };
-    Ok(Json(pb::Breakouts {
+    Ok(ProtoJson(pb::Breakouts {
         main: Some(described(&admission.room, "")),
         rooms: admission.breakouts.iter().map(|one| described(&one.room, &one.title)).collect(),
         assigned: assigned.map(|room| room.to_string()).unwrap_or_default(),
@@ -188,7 +187,7 @@ async fn describe(
 
 /// The breakout room that somebody is assigned to, if it has not ended.
 async fn assignment(
-    api: &GatewayState,
+    api: &RoomsApi,
     admission: &RoomAdmission,
     identity: &Identity,
 ) -> Result<Option<RoomName>, Error> {

@@ -3,10 +3,9 @@
 use std::ops::RangeInclusive;
 
 use axum::{
-    Json,
-    extract::{Request, State},
+    extract::{FromRequestParts, State},
+    http::request::Parts,
 };
-use im_core::wire::pb;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use platform_auth::{
     AuthError, KeyGrant, Token,
@@ -15,10 +14,12 @@ use platform_auth::{
 use platform_http::{
     Caller, Error,
     client_address::address,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
     rate_limit::network_of,
-    rest::{Endpoints, Operation, PathParameters, object},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
+    error::ErrorCode,
     id::{Identity, RoomName},
     room::{
         self,
@@ -30,44 +31,64 @@ use state_calls::admissions::{AdmissionAction, AdmissionVerdict};
 use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
-use super::{admission_of, require_host};
-use crate::{
-    GatewayState, api::admission::passes_as_host, rest::request::RestRequest, web::own_url,
-};
+use super::{HOST, admission_of, require_host};
+use crate::{RoomsApi, api::admission::passes_as_host, own_url};
 
 /// A shorter secret could be guessed.
 const DEVICE_BYTES: RangeInclusive<usize> = 16..=256;
 /// An address may knock this many times for each request of a user: a whole class may share it.
 const KNOCKS_PER_REST_REQUEST: u32 = 5;
 
-const CREATE: Operation = Operation::new(
-    ("POST", "/v1/rooms/{room}/invite-links"),
-    Some("InviteLinkSpec"),
-    "InviteLink",
-    "Makes a link for any number of guests, or of hosts. Needs roomAdmin for the room.",
-);
-const REVOKE: Operation = Operation::new(
-    ("DELETE", "/v1/rooms/{room}/invite-links/{role}"),
-    None,
-    "Done",
-    "Revokes all guests' links of a room, or all hosts' links. Needs roomAdmin for the room.",
-);
-const KNOCK: Operation = Operation::new(
-    ("POST", "/v1/rooms/{room}/knock"),
-    Some("DoorKnock"),
-    "DoorAnswer",
-    "Asks to come into a room. Needs the token of an invite link, for which it returns a room token, or a token with roomJoin.",
-);
+const KNOCKER: Right<Knocker> = Right::new("a token for the room", |_: &Knocker, _| Ok(()))
+    .and_in_handler("that it is an invite link's, or has roomJoin");
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(CREATE, create).route(REVOKE, revoke).route(KNOCK, knock)
+const CREATE: Endpoint<ApiCaller> = Endpoint::post(
+    "/v1/rooms/{room}/invite-links",
+    HOST,
+    "Makes a link for any number of guests, or of hosts.",
+)
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::NameTooLong]);
+const REVOKE: Endpoint<ApiCaller> = Endpoint::delete(
+    "/v1/rooms/{room}/invite-links/{role}",
+    HOST,
+    "Revokes all guests' links of a room, or all hosts' links.",
+)
+.errors(&[ErrorCode::AdmissionDenied]);
+const KNOCK: Endpoint<Knocker> = Endpoint::post(
+    "/v1/rooms/{room}/knock",
+    KNOCKER,
+    "Asks to come into a room. For the token of an invite link, it returns a room token.",
+)
+.errors(&[ErrorCode::NameTooLong, ErrorCode::RoomFull]);
+
+/// The bearer of a token that names a room, which may be an invite link's. All bearers of a link
+/// are one caller, so knocks are limited by their address.
+struct Knocker(Caller);
+
+impl FromRequestParts<RoomsApi> for Knocker {
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut Parts, api: &RoomsApi) -> Result<Self, Error> {
+        let caller = api.authenticator.for_knock().authenticate(parts)?;
+        caller.grant.room.as_ref().ok_or(Error::GrantMissing("room"))?;
+
+        let bucket = format!("knock {}", network_of(address(&parts.extensions)));
+        let per_second = api.limiter.limits.get().rest_user_per_second;
+        let per_second = per_second.saturating_mul(KNOCKS_PER_REST_REQUEST);
+        api.rest_limiter.second(Instant::now(), bucket, per_second)?;
+        Ok(Self(caller))
+    }
+}
+
+pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
+    endpoints.serve(CREATE, create).serve(REVOKE, revoke).serve(KNOCK, knock)
 }
 
 async fn create(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::InviteLink>, Error> {
+    request: ApiRequest<ApiCaller, ProtoJson<pb::InviteLinkSpec>>,
+) -> Result<ProtoJson<pb::InviteLink>, Error> {
     let caller = &request.caller;
     require_host(&api, caller, &room).await?;
     // Otherwise the link would fail only in the hands of a guest.
@@ -95,12 +116,12 @@ async fn create(
     let page = own_url("http", &request.parts.headers);
     let room = utf8_percent_encode(room.as_str(), NON_ALPHANUMERIC);
     let url = format!("{page}/?room={room}#token={token}");
-    Ok(Json(pb::InviteLink { url, token, expires_at }))
+    Ok(ProtoJson(pb::InviteLink { url, token, expires_at }))
 }
 
 /// Whether a link or a person that a host came by has ended since. A host who was in the call then
 /// keeps their token, but must not turn it into a new link where nobody sees them.
-fn has_lost_link(api: &GatewayState, room: &RoomName, host: &Caller) -> bool {
+fn has_lost_link(api: &RoomsApi, room: &RoomName, host: &Caller) -> bool {
     let Some(lineage) = host.token.lineage() else { return false };
     let state = api.log.state();
     let mut standings = lineage.sources.iter().filter_map(|source| state.standing(room, source));
@@ -108,10 +129,10 @@ fn has_lost_link(api: &GatewayState, room: &RoomName, host: &Caller) -> bool {
 }
 
 async fn revoke(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, role)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
     let role = role_named(&role)?;
 
@@ -121,16 +142,15 @@ async fn revoke(
     let tokens = RevokedTokens { issued_before_s, undated_until_s: 0 };
     let action = RoomAction::Revoke { identity: role.link_identity(), tokens };
     api.submit::<Rooms>(&room::RoomCommand { room, action }).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn knock(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: Request,
-) -> Result<Json<pb::DoorAnswer>, Error> {
-    let request = read_knock(&api, request).await?;
-    let caller = &request.caller;
+    request: ApiRequest<Knocker, ProtoJson<pb::DoorKnock>>,
+) -> Result<ProtoJson<pb::DoorAnswer>, Error> {
+    let Knocker(caller) = &request.caller;
     let pb::DoorKnock { name, device, cancel } = request.body()?;
     check_name("name", &name)?;
     let role = Role::of(caller);
@@ -153,13 +173,13 @@ async fn knock(
         if matches!(decision.verdict, AdmissionVerdict::Wait { until: Some(_) }) {
             api.change_admission(&room, AdmissionAction::Withdraw(identity)).await?;
         }
-        return Ok(Json(pb::DoorAnswer { state: "cancelled".to_owned(), ..answer }));
+        return Ok(ProtoJson(pb::DoorAnswer { state: "cancelled".to_owned(), ..answer }));
     }
 
     let is_undecided = !decision.is_admitted && decision.verdict != AdmissionVerdict::Denied;
     let is_removed = role.is_some() && is_undecided && was_removed(&api, &room, &identity);
     let verdict = if is_removed { AdmissionVerdict::Removed } else { decision.verdict };
-    let from = address(&request.parts.extensions);
+    let from = request.address();
     api.keep_waiting(&room, &identity, &name, verdict, from).await?;
 
     if let Some(role) = role.filter(|_| verdict == AdmissionVerdict::Enter) {
@@ -171,24 +191,11 @@ async fn knock(
         let token = token.with_lineage(&lineage.unwrap_or_default());
         answer.token = sign(&api, &caller.key, &token)?;
     }
-    Ok(Json(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer }))
-}
-
-/// All bearers of a link are one caller, so knocks are limited by their address.
-async fn read_knock(api: &GatewayState, request: Request) -> Result<RestRequest, Error> {
-    let (parts, fields, canonical) = object(request).await?;
-    let caller = api.authenticator.for_knock().authenticate(&parts)?;
-    caller.grant.room.as_ref().ok_or(Error::GrantMissing("room"))?;
-
-    let bucket = format!("knock {}", network_of(address(&parts.extensions)));
-    let per_second = api.limiter.limits.get().rest_user_per_second;
-    let per_second = per_second.saturating_mul(KNOCKS_PER_REST_REQUEST);
-    api.rest_limiter.second(Instant::now(), bucket, per_second)?;
-    Ok(RestRequest { caller, parts, fields, canonical })
+    Ok(ProtoJson(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer }))
 }
 
 fn bearer_of_link(
-    api: &GatewayState,
+    api: &RoomsApi,
     link: &Caller,
     role: Role,
     room: &RoomName,
@@ -206,7 +213,7 @@ fn bearer_of_link(
 
 /// Whether the server API or the console removed somebody since the room opened. That only revokes
 /// tokens, and a link would give a new one at once.
-fn was_removed(api: &GatewayState, room: &RoomName, identity: &Identity) -> bool {
+fn was_removed(api: &RoomsApi, room: &RoomName, identity: &Identity) -> bool {
     let state = api.log.state();
     let Some(opened_at) = state.rooms.room(room).map(|room| room.created_at) else { return false };
     let ended_at = state.standing(room, identity).and_then(|standing| standing.ended_at);
@@ -216,13 +223,13 @@ fn was_removed(api: &GatewayState, room: &RoomName, identity: &Identity) -> bool
 
 /// The date of a link that is made now. It lies behind the last revocation, which reaches into the
 /// next second.
-fn issue_time_s(api: &GatewayState, room: &RoomName, role: Role) -> u64 {
+fn issue_time_s(api: &RoomsApi, room: &RoomName, role: Role) -> u64 {
     let revoked = api.log.state().rooms.revoked_tokens(room, &role.link_identity());
     api.clock.now().as_secs().max(revoked.issued_before_s)
 }
 
 /// Signs with the caller's key, so that a link allows no more than that key may sign.
-fn sign(api: &GatewayState, key: &str, token: &Token) -> Result<String, Error> {
+fn sign(api: &RoomsApi, key: &str, token: &Token) -> Result<String, Error> {
     api.keys.sign(Some(key), token).map_err(|error| match error {
         platform_auth::SignError::NotPermitted(grant) => {
             AuthError::KeyNotPermitted { key: key.to_owned(), grant }.into()

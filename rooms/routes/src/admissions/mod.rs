@@ -4,12 +4,12 @@
 mod breakouts;
 mod links;
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
+use axum::extract::State;
 use platform_http::{
     Caller, Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
@@ -25,8 +25,7 @@ use state_calls::admissions::{
 };
 use state_machine::rooms::RoomTransactions;
 
-use super::request::RestRequest;
-use crate::GatewayState;
+use crate::RoomsApi;
 
 /// Most people in the list of those who are kept out. Hosts' pages ask for it every few seconds.
 const DENIED_LISTED_MAX: usize = 500;
@@ -34,45 +33,48 @@ const DENIED_LISTED_MAX: usize = 500;
 const ADMISSION: &str = "/v1/rooms/{room}/admission";
 const VISITOR: &str = "/v1/rooms/{room}/visitors/{identity}";
 
-const SHOW: Operation = Operation::new(
-    ("GET", ADMISSION),
-    None,
-    "RoomDoor",
-    "Returns a room's lock and waiting room, who waits and who is kept out. Needs roomAdmin for the room.",
-);
-const CHANGE: Operation = Operation::new(
-    ("PATCH", ADMISSION),
-    Some("DoorChange"),
-    "RoomDoor",
-    "Locks or unlocks a room, or turns its waiting room on or off. Needs roomAdmin for the room.",
-);
-const DECIDE: Operation = Operation::new(
-    ("PATCH", VISITOR),
-    Some("VisitorChange"),
-    "Done",
-    "Admits a person, keeps them out, or takes their right to send sound. Needs roomAdmin for the room.",
-);
+/// See [`require_host`].
+const HOST: Right<ApiCaller> = ApiCaller::ROOM_ADMIN.and_in_handler("not to be kept out of it");
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    let endpoints = endpoints.route(SHOW, show).route(CHANGE, change).route(DECIDE, decide);
+const SHOW: Endpoint<ApiCaller> = Endpoint::get(
+    ADMISSION,
+    HOST,
+    "Returns a room's lock and waiting room, who waits and who is kept out.",
+)
+.errors(&[ErrorCode::AdmissionDenied]);
+const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
+    ADMISSION,
+    HOST,
+    "Locks or unlocks a room, or turns its waiting room on or off.",
+)
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::TooMany]);
+const DECIDE: Endpoint<ApiCaller> = Endpoint::patch(
+    VISITOR,
+    HOST,
+    "Admits a person, keeps them out, or takes their right to send sound.",
+)
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::ParticipantForwarded, ErrorCode::TooMany]);
+
+pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
+    let endpoints = endpoints.serve(SHOW, show).serve(CHANGE, change).serve(DECIDE, decide);
     breakouts::endpoints(links::endpoints(endpoints))
 }
 
 async fn show(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::RoomDoor>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::RoomDoor>, Error> {
     require_host(&api, &request.caller, &room).await?;
     api.log.linearizable().await?;
     describe(&api, &room).await
 }
 
 async fn change(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::RoomDoor>, Error> {
+    request: ApiRequest<ApiCaller, ProtoJson<pb::DoorChange>>,
+) -> Result<ProtoJson<pb::RoomDoor>, Error> {
     require_host(&api, &request.caller, &room).await?;
     let pb::DoorChange { locked, waiting_room } = request.body()?;
     if locked.is_none() && waiting_room.is_none() {
@@ -84,10 +86,10 @@ async fn change(
 }
 
 async fn decide(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, identity)): PathParameters<(RoomName, Identity)>,
-    request: RestRequest,
-) -> Result<Json<pb::Done>, Error> {
+    request: ApiRequest<ApiCaller, ProtoJson<pb::VisitorChange>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
     let pb::VisitorChange { admitted, muted } = request.body()?;
     if admitted.is_none() && muted.is_none() {
@@ -128,15 +130,11 @@ async fn decide(
     {
         revoke_earlier_tokens(&api, &other_rooms, participant).await?;
     }
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 /// The tracks of somebody who is forwarded from outside the meeting belong to another room's hosts.
-fn check_can_be_muted(
-    api: &GatewayState,
-    room: &RoomName,
-    identity: &Identity,
-) -> Result<(), Error> {
+fn check_can_be_muted(api: &RoomsApi, room: &RoomName, identity: &Identity) -> Result<(), Error> {
     let state = api.log.state();
     let admission = admission_of(api, room);
     let is_shown = admission.appearances(&state, identity).next().is_some();
@@ -170,12 +168,12 @@ fn enforcement(
     })
 }
 
-/// A host may be kept out by a decision from before the cluster had standings.
-pub(super) async fn require_host(
-    api: &GatewayState,
-    caller: &Caller,
-    room: &RoomName,
-) -> Result<(), Error> {
+/// Admits an administrator of a room who is not kept out of it. A host may be kept out by a
+/// decision from before the cluster had standings.
+///
+/// # Errors
+/// The token lacks `roomAdmin` for the room, or its bearer is kept out.
+pub async fn require_host(api: &RoomsApi, caller: &Caller, room: &RoomName) -> Result<(), Error> {
     caller.require_room_admin(room)?;
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
         return Ok(());
@@ -193,7 +191,7 @@ pub(super) async fn require_host(
 /// Without standings, a removal revokes tokens for one room, and leaves those for the rooms that
 /// somebody was in before.
 async fn revoke_earlier_tokens(
-    api: &GatewayState,
+    api: &RoomsApi,
     rooms: &[&RoomName],
     participant: &Participant,
 ) -> Result<(), Error> {
@@ -208,7 +206,7 @@ async fn revoke_earlier_tokens(
     api.submit::<RoomTransactions>(&commands).await
 }
 
-async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDoor>, Error> {
+async fn describe(api: &RoomsApi, room: &RoomName) -> Result<ProtoJson<pb::RoomDoor>, Error> {
     let admission = admission_of(api, room);
     let now = api.log.log_time();
     let described = api.log.read(move |rows| {
@@ -226,11 +224,11 @@ async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDo
                 .collect(),
         }
     });
-    Ok(Json(described.await?))
+    Ok(ProtoJson(described.await?))
 }
 
 /// The admission record of a room, or one that lets everybody in.
-fn admission_of(api: &GatewayState, room: &RoomName) -> RoomAdmission {
+fn admission_of(api: &RoomsApi, room: &RoomName) -> RoomAdmission {
     api.log.state().admissions.of(room).cloned().unwrap_or_else(|| RoomAdmission::new(room.clone()))
 }
 
@@ -239,7 +237,7 @@ fn person(identity: &Identity, name: &str) -> pb::DoorVisitor {
 }
 
 /// Makes a call about a participant, who may leave at any time.
-async fn call_unless_gone(api: &GatewayState, call: AdminCall) -> Result<(), Error> {
+async fn call_unless_gone(api: &RoomsApi, call: AdminCall) -> Result<(), Error> {
     match api.rooms.call(call).await {
         Err(error) if error.code != ErrorCode::ParticipantNotFound => Err(error.into()),
         Ok(_) | Err(_) => Ok(()),

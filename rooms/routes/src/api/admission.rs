@@ -15,7 +15,7 @@ use state_calls::admissions::{
 };
 use tokio::time::Instant;
 
-use super::GatewayState;
+use super::RoomsApi;
 
 /// Somebody who waits may ask again after this long.
 const ASK_AGAIN_AFTER: Duration = Duration::from_secs(2);
@@ -37,10 +37,13 @@ pub(crate) struct AdmissionDecision {
     pub(crate) fixed_name: Option<String>,
 }
 
-impl GatewayState {
+impl RoomsApi {
     /// Lets a join pass, and takes from its grant what a host has taken. Whoever must wait is put
     /// on the waiting list.
-    pub(crate) async fn require_admission(
+    ///
+    /// # Errors
+    /// They must wait or are kept out, or the room is locked.
+    pub async fn require_admission(
         &self,
         room: &RoomName,
         identity: &Identity,
@@ -151,7 +154,10 @@ impl GatewayState {
     }
 
     /// Admits a viewer whom a host invites into the call, if the room has an admission record.
-    pub(crate) async fn admit_invited(&self, room: &RoomName, identity: &str) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The decision cannot be stored.
+    pub async fn admit_invited(&self, room: &RoomName, identity: &str) -> Result<(), Error> {
         if self.log.state().admissions.of(room).is_none() {
             return Ok(());
         }
@@ -165,7 +171,10 @@ impl GatewayState {
 
     /// As [`Self::require_admission`] for WHIP and WHEP. The key of an ingress passes: a host made
     /// it.
-    pub(crate) async fn require_admission_with_offer(
+    ///
+    /// # Errors
+    /// The token was revoked meanwhile, or as [`Self::require_admission`].
+    pub async fn require_admission_with_offer(
         &self,
         caller: &mut Caller,
         room: &RoomName,

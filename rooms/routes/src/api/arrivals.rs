@@ -16,7 +16,7 @@ use rooms_signal::node_api::AdminCall;
 use state_machine::State;
 use tokio::time::{sleep, timeout};
 
-use super::GatewayState;
+use super::RoomsApi;
 
 /// The longest wait. It is half of the time after which LiveKit's JavaScript SDK gives up a call.
 const WAIT_MAX: Duration = Duration::from_secs(5);
@@ -35,9 +35,9 @@ struct WaitingCall<'a> {
     room: &'a RoomName,
 }
 
-impl GatewayState {
+impl RoomsApi {
     /// Waits for the track that a call needs, if it needs one.
-    pub(crate) async fn await_subject(&self, call: &AdminCall) {
+    pub async fn await_subject(&self, call: &AdminCall) {
         let AdminCall::MuteTrack { room, identity, track, .. } = call else { return };
         let is_settled = |state: &State| {
             state.rooms.track(room, track).is_some()
@@ -47,7 +47,7 @@ impl GatewayState {
     }
 
     /// Waits for the tracks that an egress is to take.
-    pub(super) async fn await_selection(&self, room: &RoomName, selection: &Selection) {
+    pub async fn await_selection(&self, room: &RoomName, selection: &Selection) {
         let tracks: Vec<&TrackSid> = match selection {
             Selection::Participant { .. } => return,
             Selection::Tracks { audio, video } => audio.iter().chain(video).collect(),

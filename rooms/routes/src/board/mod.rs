@@ -1,24 +1,21 @@
 //! Endpoints of whiteboards: `/v1/rooms/{room}/board`. The rights of those who are no hosts depend
 //! on the board and the room, so `state_calls::board` decides them.
 
-mod slides;
+pub(crate) mod slides;
 mod wire;
 
-use axum::{
-    Json,
-    extract::{Request, State},
-};
-use im_core::wire::pb;
+use axum::extract::State;
 use platform_http::{
     ApiState, Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
     rate_limit::Limits,
-    rest::{Endpoints, Operation, PathParameters, per_identity},
+    rest::per_identity,
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_calls::board::{self, Actor, BoardAction, BoardCommand, Boards, Page, Update};
 
-use super::request::RestRequest;
-use crate::GatewayState;
+use crate::RoomsApi;
 
 /// How often a second a caller may read all elements, which can be megabytes.
 const FULL_READS_PER_SECOND_MAX: u32 = 2;
@@ -27,92 +24,96 @@ const BOARD: &str = "/v1/rooms/{room}/board";
 const PAGE: &str = "/v1/rooms/{room}/board/pages/{page}";
 const ELEMENT: &str = "/v1/rooms/{room}/board/pages/{page}/elements/{id}";
 
-const GET: Operation = Operation::new(
-    ("GET", BOARD),
-    None,
-    "BoardState",
-    "Returns a room's whiteboard without its elements. For hosts, and participants who are in the room.",
-);
-const LIST: Operation = Operation::new(
-    ("GET", "/v1/rooms/{room}/board/elements"),
-    None,
-    "BoardState",
-    "Returns a room's whiteboard with all its elements. For hosts, and participants who are in the room.",
-);
-const UPDATE: Operation = Operation::new(
-    ("PATCH", BOARD),
-    Some("BoardUpdate"),
-    "BoardVersion",
-    "Opens or closes a whiteboard, turns its page, or sets who may draw. The last two need roomAdmin.",
-);
-const ADD_PAGE: Operation = Operation::new(
-    ("PUT", PAGE),
-    None,
-    "BoardVersion",
-    "Adds a blank page to a whiteboard, unless it has one of this id. Needs roomAdmin for the room.",
-);
-const REMOVE_PAGE: Operation = Operation::new(
-    ("DELETE", PAGE),
-    None,
-    "BoardVersion",
-    "Removes a page of a whiteboard with its slide and elements. Needs roomAdmin for the room.",
-);
-const CLEAR: Operation = Operation::new(
-    ("DELETE", "/v1/rooms/{room}/board/pages/{page}/elements"),
-    None,
-    "BoardVersion",
-    "Erases all elements of a page or a shared screen. Needs roomAdmin for the room.",
-);
-const DRAW: Operation = Operation::new(
-    ("PUT", ELEMENT),
-    Some("BoardShape"),
-    "BoardVersion",
-    "Draws an element on a page or a shared screen, or replaces it. For those who may draw.",
-);
-const ERASE: Operation = Operation::new(
-    ("DELETE", ELEMENT),
-    None,
-    "BoardVersion",
-    "Erases an element, if it is there. Those of others need roomAdmin for the room.",
-);
+/// See [`admit_reader`].
+const READER: Right<ApiCaller> =
+    ApiCaller::ROOM_ACCESS.and_in_handler("to be in the room, except with roomAdmin");
 
-type Changed = Result<Json<pb::BoardVersion>, Error>;
+const GET: Endpoint<ApiCaller> =
+    Endpoint::get(BOARD, READER, "Returns a room's whiteboard without its elements.")
+        .errors(&[ErrorCode::NotPermitted]);
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/rooms/{room}/board/elements",
+    READER,
+    "Returns a room's whiteboard with all its elements.",
+)
+.rate_limit(full_reads)
+.errors(&[ErrorCode::NotPermitted]);
+const UPDATE: Endpoint<ApiCaller> = Endpoint::patch(
+    BOARD,
+    ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin to turn the page or to set who may draw"),
+    "Opens or closes a whiteboard, turns its page, or sets who may draw.",
+)
+.errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound]);
+const ADD_PAGE: Endpoint<ApiCaller> = Endpoint::put(
+    PAGE,
+    ApiCaller::ROOM_ADMIN,
+    "Adds a blank page to a whiteboard, unless it has one of this id.",
+)
+.errors(&[ErrorCode::FieldLength, ErrorCode::TooMany]);
+const REMOVE_PAGE: Endpoint<ApiCaller> = Endpoint::delete(
+    PAGE,
+    ApiCaller::ROOM_ADMIN,
+    "Removes a page of a whiteboard with its slide and elements.",
+)
+.errors(&[ErrorCode::NotPermitted]);
+const CLEAR: Endpoint<ApiCaller> = Endpoint::delete(
+    "/v1/rooms/{room}/board/pages/{page}/elements",
+    ApiCaller::ROOM_ADMIN,
+    "Erases all elements of a page or a shared screen.",
+);
+const DRAW: Endpoint<ApiCaller> = Endpoint::put(
+    ELEMENT,
+    ApiCaller::ROOM_ACCESS.and_in_handler("to be among those who may draw"),
+    "Draws an element on a page or a shared screen, or replaces it.",
+)
+.errors(&[
+    ErrorCode::NotPermitted,
+    ErrorCode::NotFound,
+    ErrorCode::FieldLength,
+    ErrorCode::TooMany,
+]);
+const ERASE: Endpoint<ApiCaller> = Endpoint::delete(
+    ELEMENT,
+    ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin for the elements of others"),
+    "Erases an element, if it is there.",
+)
+.errors(&[ErrorCode::NotPermitted]);
 
-pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+type Changed = Result<ProtoJson<pb::BoardVersion>, Error>;
+
+pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
     endpoints
-        .route(GET, get)
-        .route(LIST, list)
-        .route(UPDATE, update)
-        .route(ADD_PAGE, add_page)
-        .route(REMOVE_PAGE, remove_page)
-        .route(CLEAR, clear)
-        .route(DRAW, draw)
-        .route(ERASE, erase)
+        .serve(GET, get)
+        .serve(LIST, list)
+        .serve(UPDATE, update)
+        .serve(ADD_PAGE, add_page)
+        .serve(REMOVE_PAGE, remove_page)
+        .serve(CLEAR, clear)
+        .serve(DRAW, draw)
+        .serve(ERASE, erase)
 }
 
 async fn get(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::BoardState>, Error> {
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::BoardState>, Error> {
     read(&api, &request.caller, room, false).await
 }
 
 async fn list(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: Request,
-) -> Result<Json<pb::BoardState>, Error> {
-    let request = RestRequest::read(&api, request, full_reads).await?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::BoardState>, Error> {
     read(&api, &request.caller, room, true).await
 }
 
 async fn update(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
+    request: ApiRequest<ApiCaller, ProtoJson<pb::BoardUpdate>>,
 ) -> Changed {
-    request.caller.require_room_access(&room)?;
     let pb::BoardUpdate { open, page, restricted, drawers } = request.body()?;
     let has_drawers = request.fields.get("drawers").is_some_and(|drawers| !drawers.is_null());
     let update = Update { open, page, restricted, drawers: has_drawers.then_some(drawers) };
@@ -123,49 +124,44 @@ async fn update(
 }
 
 async fn add_page(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Changed {
-    request.caller.require_room_admin(&room)?;
     change(&api, &request.caller, room, BoardAction::SetPage(Page { id, slide: String::new() }))
         .await
 }
 
 async fn remove_page(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, page)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Changed {
-    request.caller.require_room_admin(&room)?;
     change(&api, &request.caller, room, BoardAction::RemovePage { page }).await
 }
 
 async fn clear(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, page)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Changed {
-    request.caller.require_room_admin(&room)?;
     change(&api, &request.caller, room, BoardAction::Clear { page }).await
 }
 
 async fn draw(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, page, id)): PathParameters<(RoomName, String, String)>,
-    request: RestRequest,
+    request: ApiRequest<ApiCaller, ProtoJson<pb::BoardShape>>,
 ) -> Changed {
-    request.caller.require_room_access(&room)?;
     let shape = wire::read_shape(request.body()?)?;
     change(&api, &request.caller, room, BoardAction::Draw { page, id, shape }).await
 }
 
 async fn erase(
-    State(api): State<GatewayState>,
+    State(api): State<RoomsApi>,
     PathParameters((room, page, id)): PathParameters<(RoomName, String, String)>,
-    request: RestRequest,
+    request: ApiRequest<ApiCaller>,
 ) -> Changed {
-    request.caller.require_room_access(&room)?;
     change(&api, &request.caller, room, BoardAction::Erase { page, id }).await
 }
 
@@ -174,7 +170,7 @@ async fn read(
     caller: &Caller,
     room: RoomName,
     with_elements: bool,
-) -> Result<Json<pb::BoardState>, Error> {
+) -> Result<ProtoJson<pb::BoardState>, Error> {
     admit_reader(api, caller, &room).await?;
 
     let state = api.log.read(move |rows| {
@@ -185,7 +181,7 @@ async fn read(
         let elements = elements.into_iter().map(wire::element).collect();
         pb::BoardState { version, board, elements }
     });
-    Ok(Json(state.await?))
+    Ok(ProtoJson(state.await?))
 }
 
 /// Catches up with the cluster, and checks that the caller may see the board.
@@ -201,7 +197,7 @@ async fn admit_reader(api: &ApiState, caller: &Caller, room: &RoomName) -> Resul
 async fn change(api: &ApiState, caller: &Caller, room: RoomName, action: BoardAction) -> Changed {
     let command = BoardCommand { room, actor: actor(caller), action };
     let version = api.submit::<Boards>(&command).await.inspect_err(count_refusal)?;
-    Ok(Json(pb::BoardVersion { version }))
+    Ok(ProtoJson(pb::BoardVersion { version }))
 }
 
 fn count_refusal(error: &Error) {

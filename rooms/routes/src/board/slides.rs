@@ -1,16 +1,17 @@
 //! The slides of whiteboards: images that are stored as blobs. A node does not decode them.
 
-use std::io;
+use std::{ops::Range, sync::Arc};
 
 use axum::{
-    extract::{Request, State},
+    extract::{FromRef, State},
     http::header,
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use platform_http::{
     ApiState, Caller, Error, body,
-    rest::{Endpoints, Operation, PathParameters, admit},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread, Upload},
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -19,58 +20,67 @@ use proto::{
     room::Reject,
 };
 use state_calls::board::{self, BoardAction, Page};
-use storage_store::{BlobStore, Collection, Redundancy, Store};
-use tokio::fs;
 
-use super::{Changed, admit_reader, change, count_refusal};
-use crate::Gateway;
+use super::{Changed, READER, admit_reader, change, count_refusal};
 
 /// The largest slide.
 const SLIDE_BYTES_MAX: usize = 2 << 20;
 
 const SLIDE: &str = "/v1/rooms/{room}/board/pages/{page}/slide";
 
-const UPLOAD: Operation = Operation::new(
-    ("PUT", SLIDE),
-    Operation::FILE,
-    "BoardVersion",
-    "Sets the slide of a page, which is added if need be: a PNG or JPEG of up to 2 MiB. Needs roomAdmin.",
-);
-const DOWNLOAD: Operation = Operation::new(
-    ("GET", SLIDE),
-    None,
-    "",
-    "Returns the slide of a page as an image. For hosts, and participants who are in the room.",
-);
+const UPLOAD: Endpoint<ApiCaller> = Endpoint::put(
+    SLIDE,
+    ApiCaller::ROOM_ADMIN,
+    "Sets the slide of a page, which is added if need be: a PNG or JPEG of up to 2 MiB.",
+)
+.errors(&[ErrorCode::RoomNotFound, ErrorCode::TooMany, ErrorCode::StorageUnavailable]);
+const DOWNLOAD: Endpoint<ApiCaller> =
+    Endpoint::get(SLIDE, READER, "Returns the slide of a page as an image.")
+        .errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound]);
+
+/// Where slides are kept. It is a trait so that an edit of the storage does not recompile the
+/// routes, and the gateway with them.
+pub trait SlideStore: Send + Sync {
+    /// Stores an image as a blob, and returns its id.
+    fn store(&self, image: Bytes) -> BoxFuture<'static, Result<String, NodeError>>;
+
+    /// Reads a range of a blob. What lies beyond its end is left out.
+    fn read<'a>(
+        &'a self,
+        id: &'a str,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<Bytes, NodeError>>;
+
+    /// Gives up a blob that no page came to refer to.
+    fn abandon(&self, id: &str);
+}
 
 #[derive(Clone)]
 struct Slides {
     api: ApiState,
-    blobs: BlobStore,
+    blobs: Arc<dyn SlideStore>,
 }
 
-impl Gateway {
-    /// Adds the slides of whiteboards, which are kept with the library's files.
-    #[must_use]
-    pub fn with_slides(self, store: &Store) -> Self {
-        let api = self.state().api.clone();
-        let slides = Slides { api, blobs: store.blobs(Collection::Library) };
-        let endpoints = Endpoints::<Slides>::default();
-        let endpoints = endpoints.route(UPLOAD, upload).route(DOWNLOAD, download);
-        self.with_endpoints(endpoints.with_state(slides))
+impl FromRef<Slides> for ApiState {
+    fn from_ref(slides: &Slides) -> Self {
+        slides.api.clone()
     }
+}
+
+/// The routes of the slides of whiteboards.
+#[must_use]
+pub fn slide_endpoints(api: ApiState, blobs: Arc<dyn SlideStore>) -> Endpoints<()> {
+    let endpoints = Endpoints::<Slides>::default().serve(UPLOAD, upload).serve(DOWNLOAD, download);
+    endpoints.with_state(Slides { api, blobs })
 }
 
 async fn upload(
     State(Slides { api, blobs }): State<Slides>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
-    request: Request,
+    mut request: ApiRequest<ApiCaller, Upload>,
 ) -> Changed {
-    let (parts, image) = request.into_parts();
-    let caller = admit(&api, &parts)?;
-    caller.require_room_admin(&room)?;
-
-    let image = body::read(image, SLIDE_BYTES_MAX).await;
+    let image = body::read(request.take_body(), SLIDE_BYTES_MAX).await;
+    let caller = request.caller;
     let image = image.map_err(|_| Error::TooLarge { limit: SLIDE_BYTES_MAX })?;
     media_type(&image).ok_or(Error::MediaType("a PNG or JPEG image"))?;
     check_fits(&api, &caller, room.clone(), id.clone(), image.len())
@@ -78,7 +88,7 @@ async fn upload(
         .inspect_err(count_refusal)?;
 
     // A task of its own removes its temporary file even if the client hangs up.
-    let stored = tokio::spawn(store(blobs.clone(), image)).await;
+    let stored = spawn::task(blobs.store(image)).await;
     let slide = stored.map_err(|_| Error::Internal)??;
 
     let page = Page { id, slide: slide.clone() };
@@ -93,11 +103,9 @@ async fn upload(
 async fn download(
     State(Slides { api, blobs }): State<Slides>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
-    request: Request,
+    request: ApiRequest<ApiCaller, Unread>,
 ) -> Result<Response, Error> {
-    let (parts, _) = request.into_parts();
-    let caller = admit(&api, &parts)?;
-    admit_reader(&api, &caller, &room).await?;
+    admit_reader(&api, &request.caller, &room).await?;
 
     let board = api.log.read(move |rows| board::of_room(rows, &room)).await?;
     let page = board.find_page(&id).filter(|page| !page.slide.is_empty()).ok_or(Error::NotFound)?;
@@ -134,25 +142,6 @@ async fn check_fits(
         Ok(())
     });
     Ok(checked.await??)
-}
-
-/// Returns the id of the new blob.
-async fn store(blobs: BlobStore, image: Bytes) -> Result<String, NodeError> {
-    let _space = blobs.volume().reserve(image.len() as u64)?;
-    let path = blobs.volume().temporary().await.map_err(|error| unwritable(&error))?;
-
-    let stored = match fs::write(&path, &image).await {
-        Ok(()) => blobs.store(&path, Redundancy::Required).await,
-        Err(error) => Err(unwritable(&error)),
-    };
-    // What stays is removed when the node starts again.
-    let _ = fs::remove_file(&path).await;
-    Ok(stored?.id)
-}
-
-fn unwritable(error: &io::Error) -> NodeError {
-    tracing::warn!(%error, "a slide cannot be written");
-    ErrorCode::StorageUnavailable.into()
 }
 
 fn media_type(image: &[u8]) -> Option<&'static str> {

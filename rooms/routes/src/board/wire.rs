@@ -1,7 +1,7 @@
 //! Conversion between the whiteboard's rows and its REST bodies.
 
-use im_core::wire::pb;
 use platform_http::Error;
+use platform_protojson::pb;
 use state_calls::board::{Board, Element, Kind, Page, Shape};
 
 const KINDS: [Kind; 7] = [

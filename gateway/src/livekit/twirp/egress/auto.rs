@@ -1,5 +1,6 @@
 //! Automatic egress: `egress` in `CreateRoom`, and in the `roomConfig` of a token.
 
+use live_routes::{egress_id, stream_name};
 use livekit_protocol as pb;
 use platform_auth::KeyGrant;
 use platform_http::{Caller, Error};
@@ -17,10 +18,7 @@ use super::{
     request::{self, DirectFile, EgressRequest, other_storage},
     spec::SpecReader,
 };
-use crate::{
-    GatewayState,
-    api::egress::{egress_id, stream_name},
-};
+use crate::GatewayState;
 
 impl Rpc<'_> {
     /// Checks the `egress` of `CreateRoom`, which is for back ends: the host of a room chooses no
@@ -63,7 +61,7 @@ impl GatewayState {
         let reader = SpecReader { state: self, api_key, is_back_end: true };
         if let Some(composite) = &wanted.room {
             let mut spec = reader.read_with_exports(&request::composite(composite)?).await?;
-            spec.targets = self.store_targets(api_key, &spec.targets, &[]).await?;
+            spec.targets = self.live_api.store_targets(api_key, &spec.targets, &[]).await?;
             auto.composite = Some(spec);
         }
         if let Some(participant) = &wanted.participant {
@@ -101,13 +99,13 @@ impl GatewayState {
         let api_key = caller.key.clone();
         let room = room.clone();
         let state = self.clone();
-        tokio::spawn(async move {
+        spawn::task(async move {
             if state.log.level() < Level::STORE || state.has_auto_egress(&room).await {
                 return;
             }
             let started = async {
                 // The parser's message may quote the claim, and so the keys of a bucket.
-                let wanted: pb::RoomEgress = serde_json::from_value(wanted)
+                let wanted: pb::RoomEgress = serde_json::from_slice(wanted.to_string().as_bytes())
                     .map_err(|_| TwirpError::invalid("it is no RoomEgress"))?;
                 let auto = state.read_auto_egress(&api_key, &room, &wanted).await?;
                 state.start_auto_egress(auto).await.map_err(TwirpError::from)

@@ -16,6 +16,7 @@ mod unified;
 mod web;
 mod webhooks;
 
+use live_routes::{egress_id, stream_name};
 use livekit_protocol as pb;
 use platform_http::Error;
 use proto::{
@@ -30,7 +31,6 @@ use super::{
     error::TwirpError,
     room::{Outcome, Rpc, room_name},
 };
-use crate::api::egress::{egress_id, stream_name};
 
 impl Rpc<'_> {
     /// Reads the body for `method` and does it.
@@ -64,7 +64,8 @@ impl Rpc<'_> {
         let only_records = spec.recording.is_some() && spec.targets.is_empty();
         // Each has a stream of its own: callers run several for one room.
         let stream = StreamNaming::Exactly(stream_name(!only_records && !spec.ends_with_room()));
-        let egress = self.api.shared.start_egress(&self.caller, id, room, stream, spec).await?;
+        let egress =
+            self.api.shared.live_api.start_egress(&self.caller, id, room, stream, spec).await?;
         self.form.write(&egress::info(&egress))
     }
 
@@ -78,7 +79,8 @@ impl Rpc<'_> {
             spec.layout = layout.clone();
             Ok(())
         };
-        let egress = self.api.shared.update_egress_spec(&self.caller, egress, None, change).await?;
+        let egress =
+            self.api.shared.live_api.update_egress_spec(&self.caller, egress, None, change).await?;
         self.form.write(&egress::info(&egress))
     }
 
@@ -88,7 +90,7 @@ impl Rpc<'_> {
         }
         let egress = self.running(&request.egress_id)?;
         let (add, remove) = (&request.add_output_urls, &request.remove_output_urls);
-        let targets = self.api.shared.open_targets(&egress.spec.targets);
+        let targets = self.api.shared.live_api.open_targets(&egress.spec.targets);
         let is_there = |url: &String| targets.iter().any(|target| target.plain.url == *url);
         if !remove.iter().all(is_there) {
             return Err(TwirpError::invalid("a URL to remove is not among the outputs"));
@@ -100,7 +102,8 @@ impl Rpc<'_> {
             spec.targets.extend(new.map(|url| Target { url: url.clone() }));
             Ok(())
         };
-        let egress = self.api.shared.update_egress_spec(&self.caller, egress, None, change).await?;
+        let egress =
+            self.api.shared.live_api.update_egress_spec(&self.caller, egress, None, change).await?;
         self.form.write(&egress::info(&egress))
     }
 
@@ -113,7 +116,7 @@ impl Rpc<'_> {
             None if self.caller.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
-        let egresses = self.api.shared.egresses(room.as_ref());
+        let egresses = self.api.shared.live_api.egresses(room.as_ref());
         let is_meant = |egress: &&Egress| {
             let id = &request.egress_id;
             let is_active = egress.runs() || egress.awaits_export();
@@ -131,7 +134,7 @@ impl Rpc<'_> {
             return self.form.write(&web.stop(&self.caller.key, &request.egress_id).await?);
         }
         let egress = self.running(&request.egress_id)?;
-        self.form.write(&egress::info(&self.api.shared.stop_egress(egress.id).await?))
+        self.form.write(&egress::info(&self.api.shared.live_api.stop_egress(egress.id).await?))
     }
 
     /// An egress that runs, if the token is good for its room.
@@ -140,7 +143,7 @@ impl Rpc<'_> {
         if !caller.grant.room_record && !caller.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
         }
-        let egresses = self.api.shared.egresses(caller.grant.room.as_ref());
+        let egresses = self.api.shared.live_api.egresses(caller.grant.room.as_ref());
         let refuse = |code: ErrorCode| {
             let message = code.text().to_owned();
             TwirpError::from(NodeError { code, message, retry: Retry::Never })

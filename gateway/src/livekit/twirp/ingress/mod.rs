@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests;
 
+use live_routes::{IngestUrl, ingress_id, stream_key};
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,
@@ -14,7 +15,6 @@ use super::{
     error::TwirpError,
     room::{Outcome, Rpc, room_name},
 };
-use crate::api::ingress::{IngestUrl, ingress_id, stream_key};
 
 impl Rpc<'_> {
     /// Reads the body for `method` and does it.
@@ -43,7 +43,7 @@ impl Rpc<'_> {
                 ));
             }
             Ok(pb::IngressInput::UrlInput) => {
-                self.api.shared.url_input(&self.caller, request.url).await?
+                self.api.shared.live_api.url_input(&self.caller, request.url).await?
             }
             Err(_) => return Err(TwirpError::unimplemented("this input_type is not supported")),
         };
@@ -60,13 +60,13 @@ impl Rpc<'_> {
         };
         let shared = &self.api.shared;
         let id = ingress_id(rand::random());
-        self.show(&shared.create_ingress(&self.caller, id, input, guest).await?)
+        self.show(&shared.live_api.create_ingress(&self.caller, id, input, guest).await?)
     }
 
     /// Empty fields stay as they are, as LiveKit has it.
     async fn update_ingress(&self, request: pb::UpdateIngressRequest) -> Outcome {
         let shared = &self.api.shared;
-        let before = shared.ingress(&self.caller, &request.ingress_id)?;
+        let before = shared.live_api.ingress(&self.caller, &request.ingress_id)?;
         let text = |new: String, old: String| if new.is_empty() { old } else { new };
         let old = before.guest;
         let guest = IngressParticipant {
@@ -79,12 +79,12 @@ impl Rpc<'_> {
         };
         self.caller.require_ingress(Some(&guest.room))?;
         let update = IngressAction::Update { guest: Box::new(guest) };
-        let changed = shared.change_ingress(&self.caller, before.id, update).await?;
+        let changed = shared.live_api.change_ingress(&self.caller, before.id, update).await?;
         self.show(&changed.ok_or(platform_http::Error::NotFound)?)
     }
 
     fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
-        let all = self.api.shared.ingresses(&self.caller)?;
+        let all = self.api.shared.live_api.ingresses(&self.caller)?;
         let room = (!request.room_name.is_empty()).then(|| RoomName::from(request.room_name));
         let is_meant = |one: &&Ingress| {
             let id = &request.ingress_id;
@@ -97,8 +97,11 @@ impl Rpc<'_> {
 
     async fn delete_ingress(&self, request: pb::DeleteIngressRequest) -> Outcome {
         let shared = &self.api.shared;
-        let ingress = shared.ingress(&self.caller, &request.ingress_id)?;
-        shared.change_ingress(&self.caller, ingress.id.clone(), IngressAction::Delete).await?;
+        let ingress = shared.live_api.ingress(&self.caller, &request.ingress_id)?;
+        shared
+            .live_api
+            .change_ingress(&self.caller, ingress.id.clone(), IngressAction::Delete)
+            .await?;
         self.show(&ingress)
     }
 
@@ -108,7 +111,8 @@ impl Rpc<'_> {
 
     /// Includes the stream key: a caller that may manage an ingress may publish to it.
     fn info(&self, ingress: &Ingress) -> pb::IngressInfo {
-        let IngestUrl { url, key: stream_key } = self.api.shared.ingest_url(self.headers, ingress);
+        let IngestUrl { url, key: stream_key } =
+            self.api.shared.live_api.ingest_url(self.headers, ingress);
         let mut info = pb::IngressInfo { url, stream_key, ..ingress::info(ingress) };
 
         if let (State::Live { .. }, Some(shown)) = (&ingress.state, &mut info.state) {

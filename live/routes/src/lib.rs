@@ -1,0 +1,53 @@
+//! The REST routes of live streams under `/v1/`, and the logic of egress and ingress that they
+//! share with the server API and WHIP.
+//!
+//! It listens on no port and touches no media: the gateway serves its [`endpoints`], and
+//! `live/service` carries out what they store. A capability is a module with an entry in
+//! `CAPABILITIES`; [`platform_http::endpoint`] says how a route is declared.
+//!
+//! Codemap: [`LiveApi`] the handlers' state and the shared logic; `egress` with mixes and the list
+//! of streams; `ingress`; `links` between the hosts of two rooms; `targets` forwarding;
+//! `stream_details`; `viewers` passes and invitations, and `viewer_tokens` their tokens; `audience`
+//! the way to live chats.
+
+mod api;
+mod audience;
+mod config;
+mod egress;
+mod ingress;
+mod links;
+mod stream_details;
+mod targets;
+mod viewer_tokens;
+mod viewers;
+
+use std::sync::Arc;
+
+use platform_http::endpoint::Endpoints;
+
+use self::audience::AudienceState;
+pub use self::{
+    api::{
+        LiveApi,
+        egress::{egress_id, stream_name},
+        egress_targets::OpenedTarget,
+        ingress::{IngestUrl, ingress_id, stream_key},
+    },
+    audience::LiveChats,
+    config::LiveConfig,
+};
+
+/// Adds the endpoints of one capability.
+type Capability = fn(Endpoints<LiveApi>) -> Endpoints<LiveApi>;
+
+const CAPABILITIES: &[Capability] =
+    &[egress::endpoints, ingress::endpoints, links::endpoints, targets::endpoints];
+
+/// Every route of this crate.
+#[must_use]
+pub fn endpoints(api: LiveApi, chats: Arc<dyn LiveChats>) -> Endpoints<()> {
+    let audience = AudienceState { api: api.clone(), chats };
+    let of_audience = viewers::endpoints(stream_details::endpoints(Endpoints::default()));
+    let endpoints = CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints));
+    endpoints.with_state(api).merge(of_audience.with_state(audience))
+}
