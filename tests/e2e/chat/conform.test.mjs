@@ -31,7 +31,7 @@ const UNASKED = "positive_data_acceptance,negative_data_rejection";
 /** The paths of others' protocols, whose requests the document only names. Their own clients test them. */
 const FOREIGN = ["/rtc", "/agent$", "/twirp/", "/whip/", "/whep/", "/im/v1/ws$", "/tc3$"];
 
-/** The paths of players and edges, and those that were released with plain refusals, or with a 401 for a wrong method. */
+/** The paths of players and edges, and those released with plain refusals, or with a 401 for a wrong method. */
 const PLAIN = ["/live/", "/library/", "/v1/edge/", "/v1/recordings", "/v1/streams/[^/]+/recording$", "/v1/join-tokens/"];
 
 /** Statuses that protocols prescribe: 412 without Tus-Resumable, and oEmbed's 501 for a format other than JSON. */
