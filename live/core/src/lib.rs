@@ -15,11 +15,13 @@
 //! transcoding; [`gop_cache`] recent frames for new viewers; [`failover`] backup encoders and
 //! slates; [`aspect`] the shape of pixels; [`silence`] audio for pushes without any; [`name_rules`]
 //! applications and automatic outputs; [`rates`] what a publisher sends; [`utc`] dates; `nal` and
-//! [`parameter_sets`] what H.264 and HEVC share; [`dropped`] what outputs leave out.
+//! [`parameter_sets`] what H.264 and HEVC share; [`dropped`] what outputs leave out;
+//! [`back_end`] who may publish and play.
 
 pub mod aac;
 pub mod amf;
 pub mod aspect;
+pub mod back_end;
 pub mod dropped;
 pub mod failover;
 pub mod flv;

@@ -16,7 +16,7 @@ mod wire;
 use std::sync::Arc;
 
 use im_server::ServiceContext;
-use live_origin::registry::BackEnd;
+use live_core::back_end::BackEnd;
 use mesh::Channel;
 use platform_http::rest::Endpoints;
 use tokio::task::JoinHandle;
@@ -50,7 +50,7 @@ impl Callbacks {
         service.configure(&config.api_key, addresses);
         context.chat.set_reviewer(service.clone());
         let streams = context.mesh.incoming_streams(Channel::Callbacks);
-        let reports = Arc::new(tokio::spawn(status::serve(Arc::clone(&service), streams)));
+        let reports = Arc::new(spawn::task(status::serve(Arc::clone(&service), streams)));
         Ok(Self { service, context: context.clone(), reports })
     }
 

@@ -3,13 +3,15 @@
 use std::{fmt, sync::Arc};
 
 use futures_util::future::BoxFuture;
-use im_core::wire::pb;
 use im_server::{
     ServiceContext,
     review::{ReviewKind, ReviewSubject, Reviewer},
 };
-use live_core::url_signing::{AccessRequest, Action};
-use live_origin::registry::{BackEnd, Verdict};
+use live_core::{
+    back_end::{BackEnd, Verdict},
+    url_signing::{AccessRequest, Action},
+};
+use platform_protojson::pb;
 use proto::{
     error::NodeError,
     im::{DeviceId, UserId},

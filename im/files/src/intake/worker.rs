@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use live_origin::supervisor::mixer_command;
+use platform_worker::mixer_command;
 use serde::Deserialize;
 use storage_formats::{MediaType, Size};
 use tokio::{

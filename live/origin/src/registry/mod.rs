@@ -47,6 +47,7 @@ use std::{
     time::Duration,
 };
 
+pub use live_core::back_end::{BackEnd, Grant, Verdict};
 use live_core::{
     failover::{Input, public_name},
     gop_cache::GopCache,
@@ -62,7 +63,6 @@ use tokio::sync::{broadcast, watch};
 pub(crate) use self::drop_report::DropReport;
 pub use self::{
     access::KeySource,
-    admission::{BackEnd, Grant, Verdict},
     audience::{AudienceSample, ViewerCounts},
     bans::{Banned, ViewerId},
     claims::{Claim, RemotePublishers},

@@ -13,7 +13,7 @@ use proto::backoff::Backoff;
 use tokio::time::{Instant, sleep_until};
 
 pub use self::{
-    process::{PipeEvent, WorkerProcess, mixer_command},
+    process::{PipeEvent, WorkerProcess},
     transcoder::{Transcoder, TranscoderFault, TranscoderPool},
 };
 

@@ -1,22 +1,21 @@
 //! A child process that speaks the worker protocol, and non-blocking pipes to it.
 
-use std::{env, io, path::Path, process::Stdio};
+use std::{io, path::Path, process::Stdio};
 
 use bytes::BytesMut;
 use live_core::worker_protocol::{self, FromMixer, WireError};
+use platform_worker::mixer_command;
 use proto::id::EgressId;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
-    process::{Child, ChildStderr, ChildStdin, ChildStdout, Command},
+    process::{Child, ChildStderr, ChildStdin, ChildStdout},
 };
 
 /// Written bytes that are kept before the rest of the buffer is moved to its front.
 const WRITTEN_BYTES_MAX: usize = 1 << 20;
 /// Longest line of a worker that is logged, in bytes.
 const LOG_LINE_BYTES_MAX: usize = 512;
-/// What a worker needs of the node's environment. `PATH` finds one that is named without a folder.
-const INHERITED: [&str; 3] = ["MIXER_SANDBOX", "LD_LIBRARY_PATH", "PATH"];
 
 /// I/O progress on the pipes of a worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +49,7 @@ impl WorkerProcess {
         let closed = || io::Error::other("the worker has no pipes");
         let stdout = child.stdout.take().ok_or_else(closed)?;
         if let Some(stderr) = child.stderr.take() {
-            tokio::spawn(log(stderr, egress.map(EgressId::to_string)));
+            spawn::task(log(stderr, egress.map(EgressId::to_string)));
         }
         Ok(Self {
             stdin: child.stdin.take(),
@@ -135,24 +134,6 @@ impl WorkerProcess {
         // stays.
         let _ = self.child.kill().await;
     }
-}
-
-/// The command for every start of `stoa-mixer`, with its output and errors on pipes. The process is
-/// killed when it is dropped.
-///
-/// It decodes untrusted media, so it inherits only the variables that it needs, and not the
-/// capability to bind low ports. For that, spawn it on the calling thread.
-#[must_use]
-pub fn mixer_command(program: &Path) -> Command {
-    // The set is this thread's, and only matters to `exec`. Kernels without one refuse.
-    #[cfg(target_os = "linux")]
-    let _ = rustix::thread::clear_ambient_capability_set();
-
-    let inherited = INHERITED.iter().filter_map(|name| Some((name, env::var_os(name)?)));
-    let mut command = Command::new(program);
-    command.env_clear().envs(inherited);
-    command.stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-    command
 }
 
 /// Logs a worker's standard error. Its errors stay errors; the rest matters only for an egress.

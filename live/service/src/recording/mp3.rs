@@ -2,7 +2,7 @@
 
 use std::{io, path::Path};
 
-use live_origin::supervisor::mixer_command;
+use platform_worker::mixer_command;
 use proto::unit::Bitrate;
 use tokio::fs::File;
 

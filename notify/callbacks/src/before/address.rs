@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use im_core::wire::pb;
 use parking_lot::Mutex;
+use platform_protojson::pb;
 use platform_traces::Span;
 use proto::error::{ErrorCode, NodeError, Retry};
 use reqwest::StatusCode;

@@ -1,10 +1,10 @@
 //! A back end's answer to a before-callback. Pure.
 
-use im_core::wire::{
+use live_core::back_end::Grant;
+use platform_protojson::{
     normalise::{self, Transport},
     pb::{self, Json as _},
 };
-use live_origin::registry::Grant;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use im_core::wire::pb;
 use im_server::review::{Caption, LiveMessage, ReviewSubject, SignUp, Upload};
+use platform_protojson::pb;
 use proto::im::{
     Actor, ChatAction, ChatCommand, ConversationId, MessageOptions, Profile, Sequence,
     command::{AccountAction, GroupAction, MessageAction, ProfileChange, RelationAction},
@@ -51,7 +51,9 @@ fn of_command(command: &ChatCommand, wire: &Wire) -> Map<String, Value> {
                 "scheduledAt": scheduled_at,
             })
         }
-        ChatAction::Message { conversation, seq, action } => of_edit(conversation, *seq, action, wire),
+        ChatAction::Message { conversation, seq, action } => {
+            of_edit(conversation, *seq, action, wire)
+        }
         ChatAction::Group { group, action } => {
             let mut fields = fields_of(of_group(action));
             fields.insert("group".to_owned(), json!(group));

@@ -5,12 +5,10 @@
 
 use std::{collections::BTreeSet, mem::discriminant};
 
-use im_core::{
-    requests,
-    wire::{normalise, pb},
-};
+use im_core::requests;
 use im_server::review::ReviewSubject;
 use platform_http::Error;
+use platform_protojson::{normalise, pb};
 use proto::im::{
     ChatAction, Content, UserId,
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},

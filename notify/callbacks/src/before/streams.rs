@@ -4,10 +4,10 @@ use std::{sync::Arc, time::Duration};
 
 use im_server::review::ReviewKind;
 use live_core::{
+    back_end::{Grant, Verdict},
     name_rules::check_targets,
     url_signing::{AccessRequest, Action, is_name},
 };
-use live_origin::registry::{Grant, Verdict};
 use proto::error::ErrorCode;
 use serde_json::{Map, Value, json};
 use state_streams::stream_bans::LABEL_BYTES_MAX;

@@ -8,14 +8,13 @@ use std::{
     time::Duration,
 };
 
-use futures_util::future::BoxFuture;
 use live_core::{
-    name_rules::{ApplicationRule, OutputChoice, stream_in_app},
+    back_end::{BackEnd, Grant, Verdict},
+    name_rules::{ApplicationRule, stream_in_app},
     url_signing::{AccessDenied, AccessRequest, Action, Network, StreamAccess},
 };
 use parking_lot::{Mutex, RwLock};
 use proto::id::StreamName;
-use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Semaphore, watch},
     time::timeout,
@@ -33,42 +32,6 @@ const QUESTIONS_PER_ADDRESS_MAX: usize = 16;
 const ADDRESS_GROUPS: usize = 1_024;
 /// How long a question waits behind others of its address.
 const QUEUED_FOR_MAX: Duration = Duration::from_secs(5);
-
-/// The application's back end.
-pub trait BackEnd: Send + Sync {
-    /// Whether it is asked about an action. Called for every HLS request.
-    fn reviews(&self, action: Action) -> bool;
-
-    /// Asks it, within a bounded time.
-    fn ask<'a>(&'a self, request: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict>;
-}
-
-/// The outcome of a question to the back end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Verdict {
-    /// It allows the request, on these terms.
-    Allowed(Grant),
-    /// It refuses, with this message.
-    Refused(String),
-    /// It did not answer, and such requests pass.
-    FailedOpen,
-    /// It did not answer, and such requests are refused.
-    FailedClosed,
-}
-
-/// The terms on which a back end allows a request.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Grant {
-    /// The stream to publish or play, in place of the requested one.
-    pub stream: Option<StreamName>,
-    /// How long the client may stay.
-    pub lifetime: Option<Duration>,
-    /// The label by which a viewer is disconnected and banned.
-    pub viewer: Option<Arc<str>>,
-    /// Whether a publisher's stream is recorded and forwarded. Edges do not get it.
-    #[serde(skip)]
-    pub outputs: OutputChoice,
-}
 
 /// What a registry knows for admitting clients.
 pub(super) struct Admission {
@@ -128,7 +91,7 @@ impl Admission {
         let _ = self.is_held.subscribe().wait_for(|is_held| !is_held).await;
 
         match self.reviewer(request.action) {
-            Some(back_end) => self.ask(back_end, request).await?.into_grant(),
+            Some(back_end) => grant_of(self.ask(back_end, request).await?),
             None => Ok(Grant::default()),
         }
     }
@@ -155,17 +118,15 @@ impl Admission {
     }
 }
 
-impl Verdict {
-    fn into_grant(self) -> Result<Grant, StreamError> {
-        let refusal = match self {
-            Self::Allowed(grant) => return Ok(grant),
-            Self::FailedOpen => return Ok(Grant::default()),
-            Self::Refused(message) => StreamError::Refused(message),
-            Self::FailedClosed => StreamError::Unanswered,
-        };
-        metrics::counter!("stoa_live_denied_total").increment(1);
-        Err(refusal)
-    }
+fn grant_of(verdict: Verdict) -> Result<Grant, StreamError> {
+    let refusal = match verdict {
+        Verdict::Allowed(grant) => return Ok(grant),
+        Verdict::FailedOpen => return Ok(Grant::default()),
+        Verdict::Refused(message) => StreamError::Refused(message),
+        Verdict::FailedClosed => StreamError::Unanswered,
+    };
+    metrics::counter!("stoa_live_denied_total").increment(1);
+    Err(refusal)
 }
 
 impl StreamRegistry {
@@ -275,7 +236,7 @@ impl StreamRegistry {
             Ok::<_, StreamError>((verdict, clock.now()))
         };
         let (verdict, _) = slot.get_or_try_init(question).await?;
-        verdict.clone().into_grant()
+        grant_of(verdict.clone())
     }
 }
 

@@ -13,13 +13,13 @@ use futures_util::{
     future::{BoxFuture, join_all},
 };
 use live_core::{
+    back_end::{BackEnd, Grant, Verdict},
     media::Unit,
     name_rules::{ApplicationRule, OutputChoice},
     rtp::opus_config,
     url_signing::{AccessDenied, AccessRequest, AccessRules, Action, Protocol, StreamAccess},
 };
 
-use super::{BackEnd, Grant, Verdict};
 use crate::registry::{
     Banned, Config, Eviction, LeaveReason, ListedViewer, Publisher, StreamError, StreamRegistry,
     ViewerId, ViewerInquiry,
