@@ -78,8 +78,7 @@ impl ChatServices {
             self.sms.endpoints(),
             self.exporter.endpoints(),
         ];
-        let chat = im_server::rest::endpoints(self.context.chat.clone());
-        others.into_iter().fold(self.callbacks.endpoints().merge(chat), Endpoints::merge)
+        others.into_iter().fold(self.callbacks.endpoints(), Endpoints::merge)
     }
 
     pub(crate) fn stream_back_end(&self) -> Arc<dyn BackEnd> {

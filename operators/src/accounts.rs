@@ -1,17 +1,13 @@
-//! The endpoints that manage operators: `/v1/operators`.
+//! The endpoints that manage operators: `/v1/operators`. The middleware has checked the role of an
+//! operator who calls them.
 
-use axum::{
-    Json,
-    extract::{Request, State},
-    http::{StatusCode, request::Parts},
-};
+use axum::extract::State;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters, admit, object},
+    endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Unread},
 };
-use platform_protojson::{message::parse, pb};
+use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, time::LogTime};
-use serde::de::DeserializeOwned;
 use state_operators::operators::{
     self, Change, Credential, Operator, OperatorCommand, Operators, Role,
 };
@@ -21,51 +17,31 @@ use crate::{AuditNote, Shared};
 const ALL: &str = "/v1/operators";
 const ONE: &str = "/v1/operators/{name}";
 
-const LIST: Operation =
-    Operation::new(("GET", ALL), None, "Operators", "Lists the operators. Needs nodeAdmin.");
-const ADD: Operation = Operation {
-    created: true,
-    ..Operation::new(
-        ("POST", ALL),
-        Some("OperatorSpec"),
-        "Operator",
-        "Adds an operator who signs in by password. Needs nodeAdmin.",
-    )
-};
-const CHANGE: Operation = Operation::new(
-    ("PATCH", ONE),
-    Some("OperatorChange"),
-    "Operator",
-    "Changes an operator's role or password, or disables it, which ends its sessions. Needs nodeAdmin.",
-);
-const REMOVE: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "Done",
-    "Removes an operator, which ends its sessions. Needs nodeAdmin.",
-);
+const LIST: Endpoint<ApiCaller> = Endpoint::get(ALL, ApiCaller::NODE_ADMIN, "Lists the operators.");
+const ADD: Endpoint<ApiCaller> =
+    Endpoint::post(ALL, ApiCaller::NODE_ADMIN, "Adds an operator who signs in by password.")
+        .errors(&[
+            ErrorCode::OperatorExists,
+            ErrorCode::PasswordWeak,
+            ErrorCode::FieldLength,
+            ErrorCode::TooMany,
+        ]);
+const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
+    ONE,
+    ApiCaller::NODE_ADMIN,
+    "Changes an operator's role or password, or disables it, which ends its sessions.",
+)
+.errors(&[ErrorCode::NotFound, ErrorCode::PasswordWeak]);
+const REMOVE: Endpoint<ApiCaller> =
+    Endpoint::delete(ONE, ApiCaller::NODE_ADMIN, "Removes an operator, which ends its sessions.")
+        .errors(&[ErrorCode::NotFound]);
 
 pub(crate) fn endpoints() -> Endpoints<Shared> {
     Endpoints::default()
-        .route(LIST, list)
-        .route(ADD, add)
-        .route(CHANGE, change)
-        .route(REMOVE, remove)
-}
-
-/// Refuses all but operators and their tokens. The middleware has checked an operator's role.
-pub(crate) fn authorize(shared: &Shared, parts: &Parts) -> Result<(), Error> {
-    admit(&shared.api, parts)?.require_node_admin()
-}
-
-/// The head and the body of a request that [`authorize`] admits.
-pub(crate) async fn authorized_body<T: pb::Json + DeserializeOwned>(
-    shared: &Shared,
-    request: Request,
-) -> Result<(Parts, T), Error> {
-    let (parts, fields, _) = object(request).await?;
-    authorize(shared, &parts)?;
-    Ok((parts, parse(T::NAME, fields)?))
+        .serve(LIST, list)
+        .serve(ADD, add)
+        .serve(CHANGE, change)
+        .serve(REMOVE, remove)
 }
 
 /// A name as it is stored. Phones capitalise the first letter of what is typed.
@@ -95,29 +71,34 @@ pub(crate) fn to_wire(operator: &Operator, now: LogTime) -> pb::Operator {
     }
 }
 
-async fn list(State(shared): State<Shared>, parts: Parts) -> Result<Json<pb::Operators>, Error> {
-    authorize(&shared, &parts)?;
+async fn list(
+    State(shared): State<Shared>,
+    _: ApiRequest<ApiCaller, Unread>,
+) -> Result<ProtoJson<pb::Operators>, Error> {
     let log = &shared.api.log;
     log.try_catch_up().await;
 
     let all = log.read(operators::all).await?;
     let operators = all.iter().map(|operator| to_wire(operator, log.log_time())).collect();
-    Ok(Json(pb::Operators { operators }))
+    Ok(ProtoJson(pb::Operators { operators }))
 }
 
 async fn add(
     State(shared): State<Shared>,
-    request: Request,
-) -> Result<(StatusCode, Json<pb::Operator>), Error> {
-    let (parts, spec) = authorized_body::<pb::OperatorSpec>(&shared, request).await?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::OperatorSpec>>,
+) -> Result<Created<ProtoJson<pb::Operator>>, Error> {
+    let spec = request.body()?;
     let name = stored_name(&spec.name);
     let role = role_named(&spec.role)?;
-    AuditNote::add_targets(&parts.extensions, &[("name", name.as_str()), ("role", role.name())]);
+    AuditNote::add_targets(
+        &request.parts.extensions,
+        &[("name", name.as_str()), ("role", role.name())],
+    );
 
     let password_hash = hash(&shared, spec.password).await?;
     let added =
         submit_addition(&shared, &OperatorCommand::Add { name, role, password_hash }).await?;
-    Ok((StatusCode::CREATED, Json(to_wire(&added, shared.api.log.log_time()))))
+    Ok(Created(ProtoJson(to_wire(&added, shared.api.log.log_time()))))
 }
 
 /// Submits a command that may add an operator, and counts it if there is no room for one.
@@ -135,9 +116,9 @@ pub(crate) async fn submit_addition(
 async fn change(
     State(shared): State<Shared>,
     PathParameters(name): PathParameters<String>,
-    request: Request,
-) -> Result<Json<pb::Operator>, Error> {
-    let (parts, wanted) = authorized_body::<pb::OperatorChange>(&shared, request).await?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::OperatorChange>>,
+) -> Result<ProtoJson<pb::Operator>, Error> {
+    let wanted = request.body()?;
     let role = wanted.role.as_deref().map(role_named).transpose()?;
     let password_hash = match wanted.password {
         Some(password) => Some(hash(&shared, password).await?),
@@ -149,22 +130,21 @@ async fn change(
         ("disabled", wanted.disabled.map_or("", |is_so| if is_so { "true" } else { "false" })),
         ("password", if password_hash.is_some() { "changed" } else { "" }),
     ];
-    AuditNote::add_targets(&parts.extensions, &changes);
+    AuditNote::add_targets(&request.parts.extensions, &changes);
 
     let change = Change { role, is_disabled: wanted.disabled, password_hash };
     let command = OperatorCommand::Change(stored_name(&name), change);
     let operator = shared.api.submit::<Operators>(&command).await?;
-    Ok(Json(to_wire(&operator, shared.api.log.log_time())))
+    Ok(ProtoJson(to_wire(&operator, shared.api.log.log_time())))
 }
 
 async fn remove(
     State(shared): State<Shared>,
     PathParameters(name): PathParameters<String>,
-    parts: Parts,
-) -> Result<Json<pb::Done>, Error> {
-    authorize(&shared, &parts)?;
+    _: ApiRequest<ApiCaller, Unread>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     shared.api.submit::<Operators>(&OperatorCommand::Remove(stored_name(&name))).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 fn role_named(name: &str) -> Result<Role, Error> {

@@ -21,7 +21,7 @@ mod sign_in;
 
 use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
-use axum::Router;
+use axum::{Router, extract::FromRef};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
@@ -67,6 +67,12 @@ impl Deref for Shared {
     }
 }
 
+impl FromRef<Shared> for ApiState {
+    fn from_ref(shared: &Shared) -> Self {
+        shared.api.clone()
+    }
+}
+
 impl OperatorService {
     /// Starts the task that writes the audit log. The identity provider is not contacted.
     ///
@@ -101,7 +107,7 @@ impl OperatorService {
     }
 
     fn demote_outdated(&self) {
-        let task = tokio::spawn(oidc::demote_outdated(self.0.clone()));
+        let task = spawn::task(oidc::demote_outdated(self.0.clone()));
         self.replace_demoting(Some(task.abort_handle()));
     }
 

@@ -2,17 +2,13 @@
 
 use std::net::IpAddr;
 
-use axum::{
-    Json,
-    extract::{Request, State},
-    http::request::Parts,
-};
+use axum::{extract::State, http::request::Parts};
 use platform_http::{
     Error, client_address,
+    endpoint::{Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, Right, Unread},
     rate_limit::network_of,
-    rest::{Endpoints, Operation},
 };
-use platform_protojson::{message::message, pb};
+use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_operators::operators::{
     self, Credential, NAME_BYTES_MAX, Operator, OperatorCommand, Operators,
@@ -21,7 +17,7 @@ use tokio::time::Instant;
 
 use crate::{
     AuditNote, Shared,
-    accounts::{authorize, authorized_body, hash, stored_name},
+    accounts::{hash, stored_name},
     audit_log,
     oidc::{self, Person, Provider, Ticket},
     session::{self, SignedIn},
@@ -37,78 +33,71 @@ const ATTEMPTS_PER_NETWORK_MAX: u32 = 60;
 
 const SESSION: &str = "/v1/console/session";
 
-const METHODS: Operation = public(Operation::new(
-    ("GET", "/v1/console/sign-in"),
-    None,
-    "OperatorSignInMethods",
-    "Tells how operators can sign in.",
-));
-const SIGN_IN: Operation = public(Operation::new(
-    ("POST", SESSION),
-    Some("OperatorSignIn"),
-    "OperatorSession",
-    "Signs an operator in by password.",
-));
-const OIDC_START: Operation = public(Operation::new(
-    ("POST", "/v1/console/oidc/start"),
-    Some("OidcStart"),
-    "OidcStarted",
-    "Starts an operator's sign-in at the identity provider.",
-));
-const OIDC_FINISH: Operation = public(Operation::new(
-    ("POST", "/v1/console/oidc/finish"),
-    Some("OidcFinish"),
-    "OperatorSession",
-    "Signs in an operator who is back from the identity provider. Any node takes it.",
-));
-const SHOW: Operation = Operation::new(
-    ("GET", SESSION),
-    None,
-    "OperatorSession",
-    "Returns the operator of a session. Needs that session's token.",
-);
-const SIGN_OUT: Operation =
-    Operation::new(("DELETE", SESSION), None, "Done", "Ends a session. Needs its token.");
-const SET_PASSWORD: Operation = Operation::new(
-    ("PUT", "/v1/console/password"),
-    Some("OperatorPassword"),
-    "Done",
-    "Changes an operator's own password, and ends its other sessions. Needs a session's token.",
-);
+/// For these routes the middleware gives `nodeAdmin` to a session of any role. Handlers call
+/// [`own_session`], which refuses the other tokens that have it.
+const OWN_SESSION: Right<ApiCaller> =
+    Right::<ApiCaller>::new("an operator's token", |caller, _| caller.require_node_admin())
+        .and_in_handler("a session behind it");
 
-const fn public(operation: Operation) -> Operation {
-    Operation { secured: false, ..operation }
-}
+const METHODS: Endpoint<Anonymous> =
+    Endpoint::get("/v1/console/sign-in", Anonymous::PUBLIC, "Tells how operators can sign in.");
+const SIGN_IN: Endpoint<Anonymous> = Endpoint::post(
+    SESSION,
+    Anonymous::proof_in_handler("the operator's password"),
+    "Signs an operator in by password.",
+)
+.errors(&[ErrorCode::PasswordWrong, ErrorCode::SignInRefused, ErrorCode::NameTooLong]);
+const OIDC_START: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/console/oidc/start",
+    Anonymous::PUBLIC,
+    "Starts an operator's sign-in at the identity provider.",
+)
+.errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ProviderFailed]);
+const OIDC_FINISH: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/console/oidc/finish",
+    Anonymous::proof_in_handler("the ticket, and the provider's code"),
+    "Signs in an operator who is back from the identity provider. Any node takes it.",
+)
+.errors(&[ErrorCode::UnsupportedRequest, ErrorCode::SignInRefused, ErrorCode::ProviderFailed]);
+const SHOW: Endpoint<ApiCaller> =
+    Endpoint::get(SESSION, OWN_SESSION, "Returns the operator of a session.");
+const SIGN_OUT: Endpoint<ApiCaller> = Endpoint::delete(SESSION, OWN_SESSION, "Ends a session.");
+const SET_PASSWORD: Endpoint<ApiCaller> = Endpoint::put(
+    "/v1/console/password",
+    OWN_SESSION,
+    "Changes an operator's own password, and ends its other sessions.",
+)
+.errors(&[ErrorCode::PasswordWrong, ErrorCode::PasswordWeak, ErrorCode::OperatorSessionEnded]);
 
 pub(crate) fn endpoints() -> Endpoints<Shared> {
     Endpoints::default()
-        .route(METHODS, methods)
-        .route(SIGN_IN, sign_in)
-        .route(OIDC_START, start_oidc)
-        .route(OIDC_FINISH, finish_oidc)
-        .route(SHOW, show)
-        .route(SIGN_OUT, sign_out)
-        .route(SET_PASSWORD, set_password)
+        .serve(METHODS, methods)
+        .serve(SIGN_IN, sign_in)
+        .serve(OIDC_START, start_oidc)
+        .serve(OIDC_FINISH, finish_oidc)
+        .serve(SHOW, show)
+        .serve(SIGN_OUT, sign_out)
+        .serve(SET_PASSWORD, set_password)
 }
 
 async fn methods(
     State(shared): State<Shared>,
-    parts: Parts,
-) -> Result<Json<pb::OperatorSignInMethods>, Error> {
-    let network = network_of(client_address::address(&parts.extensions));
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<ProtoJson<pb::OperatorSignInMethods>, Error> {
+    let network = network_of(request.address());
     shared.attempts.minute(Instant::now(), format!("page {network}"), ATTEMPTS_PER_NETWORK_MAX)?;
 
     let password = shared.api.log.read(operators::has_any_password).await?;
     let provider = shared.provider.as_ref().map(Provider::label).unwrap_or_default();
-    Ok(Json(pb::OperatorSignInMethods { password, provider }))
+    Ok(ProtoJson(pb::OperatorSignInMethods { password, provider }))
 }
 
 async fn sign_in(
     State(shared): State<Shared>,
-    request: Request,
-) -> Result<Json<pb::OperatorSession>, Error> {
-    let (parts, typed) = message::<pb::OperatorSignIn>(request, "OperatorSignIn").await?;
-    let network = count_attempt(&shared, &parts)?;
+    request: ApiRequest<Anonymous, ProtoJson<pb::OperatorSignIn>>,
+) -> Result<ProtoJson<pb::OperatorSession>, Error> {
+    let typed = request.required_body()?;
+    let network = count_attempt(&shared, &request.parts)?;
     let name = stored_name(&typed.name);
     if name.len() > NAME_BYTES_MAX {
         return Err(Error::NameTooLong { what: "name", limit: NAME_BYTES_MAX });
@@ -119,33 +108,34 @@ async fn sign_in(
     let known = shared.api.log.read(move |rows| operators::find(rows, &wanted)).await?;
     // An unknown name stays out of the audit log: it may be a password in the wrong field.
     if known.is_some() {
-        AuditNote::set_actor(&parts.extensions, audit_log::anonymous_actor(name.clone()));
+        AuditNote::set_actor(&request.parts.extensions, audit_log::anonymous_actor(name.clone()));
     }
 
     let hash = check_password(&shared, network, &name, known, typed.password).await?;
-    let session = session::begin(&shared, name, Credential::Password(hash), None, &parts).await?;
-    Ok(Json(session))
+    let session =
+        session::begin(&shared, name, Credential::Password(hash), None, &request.parts).await?;
+    Ok(ProtoJson(session))
 }
 
 async fn start_oidc(
     State(shared): State<Shared>,
-    request: Request,
-) -> Result<Json<pb::OidcStarted>, Error> {
-    let (parts, start) = message::<pb::OidcStart>(request, "OidcStart").await?;
-    count_attempt(&shared, &parts)?;
+    request: ApiRequest<Anonymous, ProtoJson<pb::OidcStart>>,
+) -> Result<ProtoJson<pb::OidcStarted>, Error> {
+    let start = request.required_body()?;
+    count_attempt(&shared, &request.parts)?;
 
     let secret = session::random_secret();
     let ticket = Ticket::new(&secret, &start.redirect_url)?;
     let url = provider(&shared)?.authorization_url(&ticket).await?;
-    Ok(Json(pb::OidcStarted { url: url.into(), ticket: secret }))
+    Ok(ProtoJson(pb::OidcStarted { url: url.into(), ticket: secret }))
 }
 
 async fn finish_oidc(
     State(shared): State<Shared>,
-    request: Request,
-) -> Result<Json<pb::OperatorSession>, Error> {
-    let (parts, finish) = message::<pb::OidcFinish>(request, "OidcFinish").await?;
-    count_attempt(&shared, &parts)?;
+    request: ApiRequest<Anonymous, ProtoJson<pb::OidcFinish>>,
+) -> Result<ProtoJson<pb::OperatorSession>, Error> {
+    let finish = request.required_body()?;
+    count_attempt(&shared, &request.parts)?;
 
     let ticket = Ticket::new(&finish.ticket, &finish.redirect_url)?;
     if finish.state != ticket.state {
@@ -157,7 +147,7 @@ async fn finish_oidc(
     let rules = shared.role_rules.get();
     let person = provider(&shared)?.redeem(&ticket, &finish.code, &rules.config, now_s).await?;
     let name = stored_name(&person.name);
-    AuditNote::set_actor(&parts.extensions, audit_log::anonymous_actor(name.clone()));
+    AuditNote::set_actor(&request.parts.extensions, audit_log::anonymous_actor(name.clone()));
 
     if person.has_withheld_groups && rules.config.groups.highest(|_| true) > person.role {
         check_needs_no_groups(&shared, &person).await?;
@@ -169,7 +159,7 @@ async fn finish_oidc(
         return Err(NodeError::new(ErrorCode::SignInRefused, message).into());
     };
     let vouched = Some((role, person.claims));
-    Ok(Json(session::begin(&shared, name, person.credential, vouched, &parts).await?))
+    Ok(ProtoJson(session::begin(&shared, name, person.credential, vouched, &request.parts).await?))
 }
 
 /// Fails the sign-in of somebody whose groups are unknown, unless `users` gives them a role that is
@@ -191,33 +181,34 @@ async fn check_needs_no_groups(shared: &Shared, person: &Person) -> Result<(), E
 
 async fn show(
     State(shared): State<Shared>,
-    parts: Parts,
-) -> Result<Json<pb::OperatorSession>, Error> {
-    authorize(&shared, &parts)?;
-    Ok(Json(own_session(&parts)?.to_wire(shared.api.log.log_time())))
+    request: ApiRequest<ApiCaller, Unread>,
+) -> Result<ProtoJson<pb::OperatorSession>, Error> {
+    Ok(ProtoJson(own_session(&request.parts)?.to_wire(shared.api.log.log_time())))
 }
 
-async fn sign_out(State(shared): State<Shared>, parts: Parts) -> Result<Json<pb::Done>, Error> {
-    authorize(&shared, &parts)?;
-    let SignedIn { operator, digest } = own_session(&parts)?;
+async fn sign_out(
+    State(shared): State<Shared>,
+    request: ApiRequest<ApiCaller, Unread>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let SignedIn { operator, digest } = own_session(&request.parts)?;
     shared.api.submit::<Operators>(&OperatorCommand::SignOut(operator.name, digest)).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn set_password(
     State(shared): State<Shared>,
-    request: Request,
-) -> Result<Json<pb::Done>, Error> {
-    let (parts, typed) = authorized_body::<pb::OperatorPassword>(&shared, request).await?;
-    let SignedIn { operator, digest } = own_session(&parts)?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::OperatorPassword>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let typed = request.body()?;
+    let SignedIn { operator, digest } = own_session(&request.parts)?;
     let name = operator.name.clone();
-    let network = count_attempt(&shared, &parts)?;
+    let network = count_attempt(&shared, &request.parts)?;
     check_password(&shared, network, &name, Some(operator), typed.old_password).await?;
 
     let password_hash = hash(&shared, typed.password).await?;
     let command = OperatorCommand::SetOwnPassword { name, digest, password_hash };
     shared.api.submit::<Operators>(&command).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 fn own_session(parts: &Parts) -> Result<SignedIn, Error> {

@@ -1,9 +1,7 @@
 //! Values as the REST API writes them.
 
-use im_core::{
-    requests::output,
-    wire::pb::{self, Json},
-};
+use im_core::requests::output;
+use platform_protojson::pb::{self, Json};
 use proto::{
     im::{Answer, Content, Query, QueryKind},
     level::Level,

@@ -1,15 +1,13 @@
 //! Asking for an export, and for how far it is.
 
-use axum::{
-    Json,
-    extract::{FromRef, State},
-};
-use im_core::{requests, wire::pb};
-use im_server::{Chat, ServiceContext, rest::ChatRestRequest};
+use axum::extract::{FromRef, State};
+use im_core::requests;
+use im_server::{Chat, ServiceContext, rest::ChatCaller};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_chat_services::exports::{
     self, Export, ExportCommand, ExportId, Exports, Requester, Stage,
@@ -21,25 +19,21 @@ use state_machine::{
 
 const EXPORT: &str = "/v1/accounts/{user}/export";
 
-const START: Operation = Operation {
-    query: &["as"],
-    ..Operation::new(
-        ("POST", EXPORT),
-        None,
-        "AccountExport",
-        "Starts the export of a person's data as a ZIP file. For the user once a day, and for back \
-         ends at any time.",
-    )
-};
-const SHOW: Operation = Operation {
-    query: &["as"],
-    ..Operation::new(
-        ("GET", EXPORT),
-        None,
-        "AccountExport",
-        "Returns how far the caller's export of a person is, and then its link, for 24 hours.",
-    )
-};
+const START: Endpoint<ChatCaller> = Endpoint::post(
+    EXPORT,
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another person"),
+    "Starts the export of a person's data as a ZIP file. For the user once a day, and for back \
+     ends at any time.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::AccountNotFound, ErrorCode::ChatNotPermitted]);
+const SHOW: Endpoint<ChatCaller> = Endpoint::get(
+    EXPORT,
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another person"),
+    "Returns how far the caller's export of a person is, and then its link, for 24 hours.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::NotFound, ErrorCode::ChatNotPermitted]);
 
 /// The state of the handlers.
 #[derive(Clone)]
@@ -52,32 +46,32 @@ impl FromRef<Api> for Chat {
 }
 
 pub(crate) fn endpoints(context: &ServiceContext) -> Endpoints<()> {
-    Endpoints::default().route(START, start).route(SHOW, show).with_state(Api(context.clone()))
+    Endpoints::default().serve(START, start).serve(SHOW, show).with_state(Api(context.clone()))
 }
 
 async fn start(
     State(Api(context)): State<Api>,
     PathParameters(user): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::AccountExport>, Error> {
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::AccountExport>, Error> {
     let id = callers_export(&request, &user)?;
     context.submit::<Exports>(&ExportCommand::Request(id.clone())).await?;
-    describe(&context, id).await.map(Json)
+    describe(&context, id).await.map(ProtoJson)
 }
 
 async fn show(
     State(Api(context)): State<Api>,
     PathParameters(user): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::AccountExport>, Error> {
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::AccountExport>, Error> {
     let id = callers_export(&request, &user)?;
     context.log.linearizable().await?;
-    describe(&context, id).await.map(Json)
+    describe(&context, id).await.map(ProtoJson)
 }
 
 /// A back end that acts as a user has that user's export, and that user's limits.
-fn callers_export(request: &ChatRestRequest, user: &str) -> Result<ExportId, Error> {
-    request.query(START.query)?;
+fn callers_export(request: &ApiRequest<ChatCaller>, user: &str) -> Result<ExportId, Error> {
+    request.query()?;
     let user = requests::user(user)?;
     match &request.caller.user {
         None => Ok(ExportId { user, requester: Requester::Backend }),

@@ -1,15 +1,12 @@
 //! The REST API under `/v1/callbacks`, for back ends and administrators.
 
-use axum::{
-    Json,
-    extract::{FromRef, State},
-};
-use im_core::wire::pb;
-use im_server::{Chat, rest::ChatRestRequest};
+use axum::extract::{FromRef, State};
+use im_server::{Chat, rest::ChatCaller};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
@@ -23,44 +20,43 @@ use crate::{
     status,
 };
 
-const STATUS: Operation = Operation::new(
-    ("GET", "/v1/callbacks"),
-    None,
-    "CallbackStatus",
-    "Returns the cluster's callbacks: breakers, backlogs and the latest calls. Back ends only.",
+const STATUS: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/callbacks",
+    ChatCaller::BACKEND,
+    "Returns the cluster's callbacks: breakers, backlogs and the latest calls.",
 );
-const TEST_BEFORE: Operation = Operation::new(
-    ("POST", "/v1/callbacks/before/{name}/test"),
-    None,
-    "CallbackCall",
-    "Sends the event test to an address of before-callbacks, from this node. Back ends only.",
-);
-const TEST_AFTER: Operation = Operation::new(
-    ("POST", "/v1/callbacks/after/{name}/test"),
-    None,
-    "CallbackCall",
-    "Sends the event test to an address of after-callbacks, from this node. Back ends only.",
-);
-const RESUME: Operation = Operation::new(
-    ("POST", "/v1/callbacks/after/{name}/resume"),
-    None,
-    "Done",
-    "Resumes delivery to an address that answered 410. Back ends only.",
-);
-const DISCARD: Operation = Operation::new(
-    ("DELETE", "/v1/callbacks/after/{name}"),
-    None,
-    "Done",
-    "Discards a subscription and its events. A node that has the address subscribes again. Back ends only.",
-);
+const TEST_BEFORE: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/callbacks/before/{name}/test",
+    ChatCaller::BACKEND,
+    "Sends the event test to an address of before-callbacks, from this node.",
+)
+.errors(&[ErrorCode::NotFound]);
+const TEST_AFTER: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/callbacks/after/{name}/test",
+    ChatCaller::BACKEND,
+    "Sends the event test to an address of after-callbacks, from this node.",
+)
+.errors(&[ErrorCode::NotFound]);
+const RESUME: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/callbacks/after/{name}/resume",
+    ChatCaller::BACKEND,
+    "Resumes delivery to an address that answered 410.",
+)
+.errors(&[ErrorCode::NotFound]);
+const DISCARD: Endpoint<ChatCaller> = Endpoint::delete(
+    "/v1/callbacks/after/{name}",
+    ChatCaller::BACKEND,
+    "Discards a subscription and its events. A node that has the address subscribes again.",
+)
+.errors(&[ErrorCode::NotFound]);
 
 pub(crate) fn endpoints(callbacks: Callbacks) -> Endpoints<()> {
     Endpoints::default()
-        .route(STATUS, show)
-        .route(TEST_BEFORE, test_before)
-        .route(TEST_AFTER, test_after)
-        .route(RESUME, resume)
-        .route(DISCARD, discard)
+        .serve(STATUS, show)
+        .serve(TEST_BEFORE, test_before)
+        .serve(TEST_AFTER, test_after)
+        .serve(RESUME, resume)
+        .serve(DISCARD, discard)
         .with_state(callbacks)
 }
 
@@ -72,48 +68,48 @@ impl FromRef<Callbacks> for Chat {
 
 async fn show(
     State(callbacks): State<Callbacks>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::CallbackStatus>, Error> {
-    admit(&callbacks, &request)?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::CallbackStatus>, Error> {
+    check_level(&callbacks)?;
     let Callbacks { service, context, .. } = &callbacks;
-    Ok(Json(status::of_cluster(service, &context.log, &context.mesh).await?))
+    Ok(ProtoJson(status::of_cluster(service, &context.log, &context.mesh).await?))
 }
 
 async fn test_before(
     State(callbacks): State<Callbacks>,
     PathParameters(name): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::CallbackCall>, Error> {
-    admit(&callbacks, &request)?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::CallbackCall>, Error> {
+    check_level(&callbacks)?;
     let call = callbacks.service.before.test(&name, test(json!({}))).await;
-    call.map(Json).ok_or_else(|| unknown("this node has no before-callback", &name))
+    call.map(ProtoJson).ok_or_else(|| unknown("this node has no before-callback", &name))
 }
 
 async fn test_after(
     State(callbacks): State<Callbacks>,
     PathParameters(name): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::CallbackCall>, Error> {
-    admit(&callbacks, &request)?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::CallbackCall>, Error> {
+    check_level(&callbacks)?;
     let call = callbacks.service.after.test(&name, test(json!({ "events": [] }))).await;
-    call.map(Json).ok_or_else(|| unknown("this node has no after-callback", &name))
+    call.map(ProtoJson).ok_or_else(|| unknown("this node has no after-callback", &name))
 }
 
 async fn resume(
     State(callbacks): State<Callbacks>,
     PathParameters(name): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::Done>, Error> {
-    admit(&callbacks, &request)?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    check_level(&callbacks)?;
     change(&callbacks, &name, |id| CallbackCommand::SetPaused(id, false)).await
 }
 
 async fn discard(
     State(callbacks): State<Callbacks>,
     PathParameters(name): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::Done>, Error> {
-    admit(&callbacks, &request)?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    check_level(&callbacks)?;
     change(&callbacks, &name, CallbackCommand::Unsubscribe).await
 }
 
@@ -121,16 +117,15 @@ async fn change(
     callbacks: &Callbacks,
     name: &str,
     command: fn(SubscriptionId) -> CallbackCommand,
-) -> Result<Json<pb::Done>, Error> {
+) -> Result<ProtoJson<pb::Done>, Error> {
     let id =
         callbacks.context.log.state().callbacks.named(name).map(|subscription| subscription.id);
     let id = id.ok_or_else(|| unknown("the cluster has no after-callback", name))?;
     callbacks.context.submit::<callbacks::Callbacks>(&command(id)).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
-fn admit(callbacks: &Callbacks, request: &ChatRestRequest) -> Result<(), Error> {
-    request.caller.backend_only()?;
+fn check_level(callbacks: &Callbacks) -> Result<(), Error> {
     if callbacks.context.log.level() < Level::NOTIFY {
         return Err(ErrorCode::FeatureNotYet.into());
     }

@@ -2,10 +2,10 @@
 
 use std::{collections::VecDeque, error::Error as _, sync::OnceLock, time::Duration};
 
-use im_core::wire::pb;
 use parking_lot::Mutex;
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
+use platform_protojson::pb;
 use platform_traces::Span;
 use reqwest::{
     Response,

@@ -3,9 +3,9 @@
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use im_core::wire::pb::{self, Json as _};
 use mesh::{Channel, Mesh, NodeStream};
 use platform_log::LogClient;
+use platform_protojson::pb::{self, Json as _};
 use proto::{error::NodeError, id::NodeId};
 use state_machine::callbacks::{self, Subscription};
 use tokio::{sync::mpsc, time::timeout};

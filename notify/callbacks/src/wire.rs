@@ -1,7 +1,8 @@
 //! Messages as a back end sees them: the JSON of the REST API, with links to their files.
 
-use im_core::{links::Links, requests::output, wire::pb};
+use im_core::{links::Links, requests::output};
 use im_server::Chat;
+use platform_protojson::pb;
 use proto::{
     im::{Body, ClientKey, Content, Message, MessageOptions, Sequence},
     time::LogTime,

@@ -1,38 +1,38 @@
 //! The endpoint of the audit log: `/v1/audit-log`.
 
-use axum::{Json, extract::State, http::request::Parts};
+use axum::extract::State;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, query_of},
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Unread},
+    rest::query_of,
 };
-use platform_protojson::pb;
+use platform_protojson::{ProtoJson, pb};
 use proto::time::LogTime;
 use state_operators::audit_log::{
     self, ActorKind, AuditEntry, AuditFilter, AuditOutcome, AuditPosition,
 };
 
-use crate::{Shared, accounts::authorize};
+use crate::Shared;
 
 const LIMIT_USUAL: usize = 100;
 const LIMIT_MAX: usize = 1_000;
 
-const LIST: Operation = Operation {
-    query: &["actor", "kind", "outcome", "text", "since", "until", "before", "limit"],
-    ..Operation::new(
-        ("GET", "/v1/audit-log"),
-        None,
-        "TrailEntries",
-        "Lists who did what through console and API, the newest first. Needs nodeAdmin.",
-    )
-};
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/audit-log",
+    ApiCaller::NODE_ADMIN,
+    "Lists who did what through console and API, the newest first.",
+)
+.query(&["actor", "kind", "outcome", "text", "since", "until", "before", "limit"]);
 
 pub(crate) fn endpoints() -> Endpoints<Shared> {
-    Endpoints::default().route(LIST, list)
+    Endpoints::default().serve(LIST, list)
 }
 
-async fn list(State(shared): State<Shared>, parts: Parts) -> Result<Json<pb::TrailEntries>, Error> {
-    authorize(&shared, &parts)?;
-    let (filter, limit) = read_query(parts.uri.query())?;
+async fn list(
+    State(shared): State<Shared>,
+    request: ApiRequest<ApiCaller, Unread>,
+) -> Result<ProtoJson<pb::TrailEntries>, Error> {
+    let (filter, limit) = read_query(request.parts.uri.query())?;
 
     // Whoever has just done something at this node expects to see it.
     shared.recorder.flush().await;
@@ -41,7 +41,7 @@ async fn list(State(shared): State<Shared>, parts: Parts) -> Result<Json<pb::Tra
 
     let now = log.log_time();
     let page = log.read(move |rows| audit_log::page(rows, now, &filter, limit)).await?;
-    Ok(Json(pb::TrailEntries {
+    Ok(ProtoJson(pb::TrailEntries {
         entries: page.entries.into_iter().map(to_wire).collect(),
         next: page.next.map(position_text).unwrap_or_default(),
     }))
@@ -52,7 +52,7 @@ fn read_query(query: Option<&str>) -> Result<(AuditFilter, usize), Error> {
     let mut limit = LIMIT_USUAL;
     let mut ends = Vec::new();
 
-    let pairs = query_of(query, LIST.query)?;
+    let pairs = query_of(query, LIST.operation.query)?;
     for (name, value) in pairs.into_iter().filter(|(_, value)| !value.is_empty()) {
         match name.as_str() {
             "actor" => filter.actor = value,

@@ -2,14 +2,14 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use axum::{Json, extract::State};
+use axum::{extract::State, http::request::Parts};
 use futures_util::future::join_all;
-use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
+use im_server::rest::ChatCaller;
 use platform_http::{
     Error, LowerRole,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
 use state_machine::files::{self, File, FileCommand, FileId, Position};
 use storage_store::FilesRequest;
@@ -24,68 +24,64 @@ use crate::{
 const PAGE_MAX: usize = 100;
 const ONE: &str = "/v1/files/{file}";
 
-const LIST: Operation = Operation {
-    query: &["user", "after", "limit"],
-    ..Operation::new(
-        ("GET", "/v1/files"),
-        None,
-        "FileList",
-        "Lists a user's own files, the newest first. A back end gets those of user, or all.",
-    )
-};
-const USAGE: Operation = Operation {
-    query: &["user"],
-    ..Operation::new(
-        ("GET", "/v1/files/usage"),
-        None,
-        "FileUsage",
-        "Returns a user's own usage and the limits. A back end gets that of user, or the sum.",
-    )
-};
-const STATUS: Operation = Operation::new(
-    ("GET", "/v1/files/status"),
-    None,
-    "FileStatus",
-    "Returns the nodes' free space and recent failures. For back ends.",
-);
-const LOOKUP: Operation = Operation::new(
-    ("POST", "/v1/files/lookup"),
-    Some("FileLookup"),
-    "FileList",
+const LIST: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/files",
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's files"),
+    "Lists a user's own files, the newest first. A back end gets those of user, or all.",
+)
+.query(&["user", "after", "limit", "as"]);
+const USAGE: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/files/usage",
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's files"),
+    "Returns a user's own usage and the limits. A back end gets that of user, or the sum.",
+)
+.query(&["user", "as"]);
+const LOOKUP: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/files/lookup",
+    ChatCaller::TOKEN,
     "Describes up to 100 files, with fresh links. Those that do not exist are left out.",
 );
-const GET: Operation = Operation::new(
-    ("GET", ONE),
-    None,
-    "FileInfo",
+const STATUS: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/files/status",
+    ChatCaller::BACKEND,
+    "Returns the nodes' free space and recent failures.",
+);
+const GET: Endpoint<ChatCaller> = Endpoint::get(
+    ONE,
+    ChatCaller::TOKEN,
     "Describes a file, with fresh links and a content to send. For any account that knows its id.",
-);
-const DELETE: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "FileInfo",
-    "Deletes a file at once, even if messages hold it. For its owner and back ends.",
-);
+)
+.errors(&[ErrorCode::FileNotFound]);
+const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
+    ONE,
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's file"),
+    "Deletes a file at once, even if messages hold it.",
+)
+.errors(&[ErrorCode::FileNotFound]);
 
 pub(super) fn endpoints() -> Endpoints<Api> {
-    let endpoints =
-        Endpoints::default().route(LIST, list).route(USAGE, usage).route(LOOKUP, lookup);
-    endpoints.route(STATUS, status).route(GET, get).route(DELETE, delete)
+    Endpoints::default()
+        .serve(LIST, list)
+        .serve(USAGE, usage)
+        .serve(LOOKUP, lookup)
+        .serve(STATUS, status)
+        .serve(GET, get)
+        .serve(DELETE, delete)
 }
 
 async fn get(
     State(api): State<Api>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FileInfo>, Error> {
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::FileInfo>, Error> {
     let file = existing(&api, &id).await?;
-    Ok(Json(describe(&api, &request, &file).await?))
+    Ok(ProtoJson(describe(&api, &request.caller, &request.parts, &file).await?))
 }
 
 async fn lookup(
     State(api): State<Api>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FileList>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::FileLookup>>,
+) -> Result<ProtoJson<pb::FileList>, Error> {
     let pb::FileLookup { ids } = request.body()?;
     if ids.len() > PAGE_MAX {
         return Err(Error::TooMany { what: "ids of one request", limit: PAGE_MAX });
@@ -98,25 +94,26 @@ async fn lookup(
 
     let mut files = Vec::with_capacity(found.len());
     for file in &found {
-        files.push(describe(&api, &request, file).await?);
+        files.push(describe(&api, &request.caller, &request.parts, file).await?);
     }
-    Ok(Json(pb::FileList { files, next: String::new() }))
+    Ok(ProtoJson(pb::FileList { files, next: String::new() }))
 }
 
 /// What a caller may know of a file.
 async fn describe(
     api: &Api,
-    request: &ChatRestRequest,
+    caller: &ChatCaller,
+    parts: &Parts,
     file: &File,
 ) -> Result<pb::FileInfo, Error> {
-    let info = if is_in_charge(&request.caller, file) { info::full } else { info::public };
+    let info = if is_in_charge(caller, file) { info::full } else { info::public };
     let info = pb::FileInfo { lost: api.is_lost(file.id).await?, ..info(api, file) };
-    Ok(within_role(request, info))
+    Ok(within_role(parts, info))
 }
 
 /// A moderator opens a file only through the report of its message.
-fn within_role(request: &ChatRestRequest, info: pb::FileInfo) -> pb::FileInfo {
-    if LowerRole::is_of(&request.parts) {
+fn within_role(parts: &Parts, info: pb::FileInfo) -> pb::FileInfo {
+    if LowerRole::is_of(parts) {
         return pb::FileInfo { url: String::new(), content: None, ..info };
     }
     info
@@ -125,22 +122,22 @@ fn within_role(request: &ChatRestRequest, info: pb::FileInfo) -> pb::FileInfo {
 async fn delete(
     State(api): State<Api>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FileInfo>, Error> {
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::FileInfo>, Error> {
     let file = existing(&api, &id).await?;
     if !is_in_charge(&request.caller, &file) {
         return Err(Error::GrantMissing("imAdmin"));
     }
     let deleted = api.submit(&FileCommand::Delete { file: file.id }).await?;
-    Ok(Json(within_role(&request, info::full(&api, &deleted))))
+    Ok(ProtoJson(within_role(&request.parts, info::full(&api, &deleted))))
 }
 
 async fn list(
     State(api): State<Api>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FileList>, Error> {
-    let query = request.query(&["user", "after", "limit", "as"])?;
-    let owner = owner(&request, &query)?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::FileList>, Error> {
+    let query = request.query()?;
+    let owner = owner(&request.caller, &query)?;
     let after = given(&query, "after").map(parse_position).transpose()?;
     let limit = given(&query, "limit").map(str::parse).transpose();
     let limit = limit.map_err(|_| Error::field("limit", "is not a number"))?;
@@ -158,25 +155,24 @@ async fn list(
 
     let mut files = Vec::with_capacity(page.len());
     for file in &page {
-        files.push(describe(&api, &request, file).await?);
+        files.push(describe(&api, &request.caller, &request.parts, file).await?);
     }
-    Ok(Json(pb::FileList { files, next }))
+    Ok(ProtoJson(pb::FileList { files, next }))
 }
 
 async fn usage(
     State(api): State<Api>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FileUsage>, Error> {
-    let owner = owner(&request, &request.query(&["user", "as"])?)?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::FileUsage>, Error> {
+    let owner = owner(&request.caller, &request.query()?)?;
     let usage = read(&api, move |rows| files::usage(rows, owner.as_ref())).await?;
-    Ok(Json(info::usage(usage, &api.limits.get())))
+    Ok(ProtoJson(info::usage(usage, &api.limits.get())))
 }
 
 async fn status(
     State(api): State<Api>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FileStatus>, Error> {
-    request.caller.backend_only()?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::FileStatus>, Error> {
     let usage = read(&api, |rows| files::usage(rows, None)).await?;
     let mut status = pb::FileStatus {
         usage: Some(info::usage(usage, &api.limits.get())),
@@ -199,7 +195,7 @@ async fn status(
     }
     status.failures.sort_by_key(|failure| Reverse(failure.at));
     status.failures.truncate(FAILURES_MAX);
-    Ok(Json(status))
+    Ok(ProtoJson(status))
 }
 
 async fn status_of(api: &Api, node: NodeId) -> Option<(NodeId, NodeStatus)> {
@@ -235,17 +231,14 @@ fn available(rows: &dyn View, id: FileId) -> Option<File> {
 }
 
 /// Whose files a request is about; `None`: everybody's.
-fn owner(
-    request: &ChatRestRequest,
-    query: &BTreeMap<String, String>,
-) -> Result<Option<UserId>, Error> {
+fn owner(caller: &ChatCaller, query: &BTreeMap<String, String>) -> Result<Option<UserId>, Error> {
     // An id has no spaces: there was a plus that was not escaped.
     let named = given(query, "user").map(|user| user.replace(' ', "+").parse::<UserId>());
     let named = named.transpose().map_err(|cause| Error::field("user", cause))?;
-    if named.is_some() && named != request.caller.user {
-        request.caller.backend_only()?;
+    if named.is_some() && named != caller.user {
+        caller.backend_only()?;
     }
-    Ok(named.or_else(|| request.caller.user.clone()))
+    Ok(named.or_else(|| caller.user.clone()))
 }
 
 fn given<'a>(query: &'a BTreeMap<String, String>, name: &str) -> Option<&'a str> {

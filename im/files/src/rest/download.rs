@@ -3,14 +3,14 @@
 use axum::{
     body::Body,
     extract::State,
-    http::{HeaderMap, HeaderValue, Method, Uri, header},
+    http::{HeaderValue, Method, Uri, header, request::Parts},
     response::Response,
 };
 use futures_util::TryStreamExt as _;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation},
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Unread},
 };
 use proto::error::ErrorCode;
 use state_machine::files::{self, File, Stage, Variant};
@@ -31,27 +31,23 @@ const PROTECTIONS: [(&str, &str); 4] = [
     ("referrer-policy", "no-referrer"),
 ];
 
-const DOWNLOAD: Operation = Operation {
-    secured: false,
-    query: &["variant", "until", "sig"],
-    ..Operation::new(
-        ("GET", "/v1/files/{file}/{name}"),
-        None,
-        "",
-        "Returns a file or its thumbnail by a signed link. Takes Range and conditional requests.",
-    )
-};
+const DOWNLOAD: Endpoint<Anonymous> = Endpoint::get(
+    "/v1/files/{file}/{name}",
+    Anonymous::proof_in_handler("the signature of the link"),
+    "Returns a file or its thumbnail by a signed link. Takes Range and conditional requests.",
+)
+.query(&["variant", "until", "sig"])
+.errors(&[ErrorCode::FileNotFound, ErrorCode::FileLost]);
 
 pub(super) fn endpoints() -> Endpoints<Api> {
-    Endpoints::default().route(DOWNLOAD, download)
+    Endpoints::default().serve(DOWNLOAD, download)
 }
 
 async fn download(
     State(api): State<Api>,
-    method: Method,
-    uri: Uri,
-    headers: HeaderMap,
+    request: ApiRequest<Anonymous, Unread>,
 ) -> Result<Response, Error> {
+    let Parts { method, uri, headers, .. } = request.parts;
     let link = uri.path_and_query().map_or("", |link| link.as_str());
     let (address, left_s) = api.context.chat.links.verify(link)?;
     let file = api.find(address.file, |file| file.stored().is_some()).await?;

@@ -1,6 +1,7 @@
 //! Rows in wire form.
 
-use im_core::{requests::output, wire::pb};
+use im_core::requests::output;
+use platform_protojson::pb;
 use proto::im::{
     Content,
     message::{self, Preview},

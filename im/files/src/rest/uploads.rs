@@ -1,14 +1,14 @@
 //! The routes of tus: `/v1/uploads`.
 
 use axum::{
-    extract::{Request, State},
+    extract::State,
     http::{Method, StatusCode, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
 use im_server::rest::ChatCaller;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation},
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Right, Unread},
 };
 use proto::error::ErrorCode;
 use state_machine::files::{FileCommand, FileId};
@@ -27,39 +27,43 @@ use crate::{
 const ALL: &str = "/v1/uploads";
 const ONE: &str = "/v1/uploads/{file}";
 
-const OPERATIONS: [Operation; 5] = [
-    Operation::new(
-        ("POST", ALL),
-        None,
-        "",
+/// The handler authenticates, because a refusal must drain the body and name the version of tus.
+const UPLOADER: Right<Anonymous> = Anonymous::token_in_handler("the token of a user or a back end");
+const OWNER: Right<Anonymous> =
+    Anonymous::token_in_handler("the token of the upload's owner, or of a back end");
+const MISSING: &[ErrorCode] = &[ErrorCode::FileNotFound];
+
+const ENDPOINTS: [Endpoint<Anonymous>; 5] = [
+    Endpoint::post(
+        ALL,
+        UPLOADER,
         "Creates an upload by tus 1.0.0. The last segment of Location is the file's id.",
     ),
-    Operation::new(("HEAD", ONE), None, "", "Returns an upload's Upload-Offset, by tus."),
-    Operation::new(("PATCH", ONE), None, "", "Appends to an upload, by tus."),
-    Operation::new(
-        ("DELETE", ONE),
-        None,
-        "",
-        "Deletes an upload by tus, unless it is complete and sent.",
-    ),
-    Operation::new(("POST", ONE), None, "", "Acts as the method in X-HTTP-Method-Override."),
+    Endpoint::new("HEAD", ONE, OWNER, "Returns an upload's Upload-Offset, by tus.").errors(MISSING),
+    Endpoint::patch(ONE, OWNER, "Appends to an upload, by tus.").errors(MISSING),
+    Endpoint::delete(ONE, OWNER, "Deletes an upload by tus, unless it is complete and sent.")
+        .errors(MISSING),
+    Endpoint::post(ONE, OWNER, "Acts as the method in X-HTTP-Method-Override.").errors(MISSING),
 ];
 
 pub(super) fn endpoints(api: &Api) -> Endpoints<Api> {
     let limits = api.limits.clone();
     let describe = move || tus::describe(limits.get().file_bytes_max);
     let endpoints = Endpoints::default().with_uploads(ALL, describe);
-    OPERATIONS
-        .into_iter()
-        .map(|operation| Operation { headers: tus::REQUIRED, ..operation })
-        .fold(endpoints, |endpoints, operation| endpoints.route(operation, handle))
+    ENDPOINTS.into_iter().fold(endpoints, |endpoints, endpoint| {
+        endpoints.serve(endpoint.headers(tus::REQUIRED), handle)
+    })
 }
 
-async fn handle(State(api): State<Api>, request: Request) -> Response {
+async fn handle(
+    State(api): State<Api>,
+    request: ApiRequest<Anonymous, Unread>,
+) -> Result<Response, Error> {
+    let request = request.into_http();
     let count = |bytes| metrics::counter!("stoa_files_received_bytes_total").increment(bytes);
     let served =
         detached(api, request, count, |api, parts, body| Box::pin(serve(api, parts, body))).await;
-    tus::with_version(served.inspect_err(count_refusal).into_response())
+    Ok(tus::with_version(served.inspect_err(count_refusal).into_response()))
 }
 
 async fn serve(api: &Api, parts: &mut Parts, body: &mut Pieces) -> Result<Response, Error> {

@@ -2,25 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use axum::{
-    Router,
-    extract::{Path, Request, State},
-    response::Response,
-    routing::{get, patch, post, put},
-};
-use bytes::Bytes;
-use im_core::{
-    requests::{self, output},
-    wire::pb,
-};
+use axum::extract::{Path, State};
+use im_core::requests::{self, output};
 use platform_http::{
     Error,
-    client_address::address,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
     idempotency,
     rate_limit::network_of,
-    rest::{Operation, encode, idempotency_key, object, query_of, respond},
+    rest::{Decision, idempotency_key, query_of},
 };
 use platform_password::PasswordHash;
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -36,143 +28,86 @@ use proto::{
 use tokio::time::Instant;
 
 use super::{
-    Decision,
-    decision::respond_decided,
-    erasures,
-    handle::{called, caller},
+    ChatCaller,
+    caller::authenticate,
+    decision::{Decided, decided},
     import::{ImportBody, Importer, Rows},
     passwords, review_options,
 };
 use crate::{
     Chat,
-    rest::message::read,
     review::{ReviewSubject, SignUp},
 };
 
-pub(super) const OPERATIONS: &[Operation] = &[
-    Operation {
-        method: "POST",
-        path: "/v1/accounts",
-        request: Some("SignUp"),
-        answer: "Account",
-        summary: "Creates an account. Without a token only where sign-up is open.",
-        secured: false,
-        keyed: true,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "GET",
-        path: "/v1/accounts",
-        request: None,
-        answer: "Accounts",
-        summary: "Lists accounts. Back ends only.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &["after", "limit"],
-        headers: &[],
-    },
-    Operation {
-        method: "POST",
-        path: "/v1/accounts/import",
-        request: Some("Import"),
-        answer: "ImportDone",
-        summary: "Creates up to 500 accounts; existing ones are unchanged. Back ends only.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "GET",
-        path: "/v1/accounts/{user}",
-        request: None,
-        answer: "Account",
-        summary: "Returns an account: the caller's own, or any for back ends.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "DELETE",
-        path: "/v1/accounts/{user}",
-        request: None,
-        answer: "Done",
-        summary: "Deletes an account: one's own, or any by back ends. Its id is never reused. With \
-                  erase=true it also erases the person's data, even of an account that is deleted.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &["erase"],
-        headers: &[],
-    },
-    Operation {
-        method: "PATCH",
-        path: "/v1/accounts/{user}/state",
-        request: Some("StateSet"),
-        answer: "Done",
-        summary: "Enables or disables an account. Back ends only.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "PUT",
-        path: "/v1/accounts/{user}/password",
-        request: Some("PasswordSet"),
-        answer: "Done",
-        summary: "Sets or changes a password and ends all other log-ins.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "GET",
-        path: "/v1/presence",
-        request: None,
-        answer: "Presences",
-        summary: "Returns the presence of up to 100 users, as others see it.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &["users"],
-        headers: &[],
-    },
-];
+const CREATE: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/accounts",
+    Anonymous::proof_in_handler("imAdmin, unless sign-up is open"),
+    "Creates an account.",
+)
+.idempotency_key()
+.errors(&[
+    ErrorCode::SignUpClosed,
+    ErrorCode::PasswordWeak,
+    ErrorCode::AccountExists,
+    ErrorCode::CallbackRefused,
+]);
+const LIST: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/accounts", ChatCaller::BACKEND, "Lists accounts.")
+        .query(&["after", "limit"]);
+const IMPORT: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/accounts/import",
+    ChatCaller::BACKEND,
+    "Creates up to 500 accounts; existing ones are unchanged.",
+);
+const SHOW: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/accounts/{user}",
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
+    "Returns an account: the caller's own, or any for back ends.",
+)
+.errors(&[ErrorCode::AccountNotFound]);
+const SET_STATE: Endpoint<ChatCaller> = Endpoint::patch(
+    "/v1/accounts/{user}/state",
+    ChatCaller::BACKEND,
+    "Enables or disables an account.",
+)
+.errors(&[ErrorCode::AccountNotFound]);
+const SET_PASSWORD: Endpoint<ChatCaller> = Endpoint::put(
+    "/v1/accounts/{user}/password",
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
+    "Sets or changes a password and ends all other log-ins.",
+)
+.errors(&[ErrorCode::AccountNotFound, ErrorCode::PasswordWrong, ErrorCode::PasswordWeak]);
+const PRESENCE: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/presence",
+    ChatCaller::TOKEN,
+    "Returns the presence of up to 100 users, as others see it.",
+)
+.query(&["users"]);
 
-pub(super) fn router() -> Router<Chat> {
-    Router::new()
-        .route("/v1/accounts", post(create).get(list))
-        .route("/v1/accounts/import", post(import))
-        .route("/v1/accounts/{user}", get(show).delete(erasures::delete_account))
-        .route("/v1/accounts/{user}/state", patch(set_state))
-        .route("/v1/accounts/{user}/password", put(set_password))
-        .route("/v1/presence", get(presence))
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    Endpoints::default()
+        .serve(CREATE, create)
+        .serve(LIST, list)
+        .serve(IMPORT, import)
+        .serve(SHOW, show)
+        .serve(SET_STATE, set_state)
+        .serve(SET_PASSWORD, set_password)
+        .serve(PRESENCE, presence)
 }
 
-async fn create(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_create(&chat, request)).await)
-}
-
-async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let (parts, mut fields, bytes) = object(request).await?;
+async fn create(
+    State(chat): State<Chat>,
+    mut request: ApiRequest<Anonymous, ProtoJson<pb::SignUp>>,
+) -> Result<ProtoJson<pb::Account>, Error> {
+    let parts = &request.parts;
     let query = parts.uri.query();
     let is_backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
         None => false,
-        Some(_) => caller(chat, &parts).await?.is_backend(),
+        Some(_) => authenticate(&chat, parts).await?.is_backend(),
     };
-    let review = review_options::take(&mut fields, query, is_backend)?;
-    let sign_up: pb::SignUp = read("SignUp", fields, &bytes)?;
-    let address = address(&parts.extensions);
+    let review = review_options::take(&mut request.fields, query, is_backend)?;
+    let sign_up = request.required_body()?;
+    let address = request.address();
     let network = network_of(address);
     if !is_backend {
         if !chat.config.sign_up {
@@ -193,7 +128,7 @@ async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
         return Err(Error::PasswordWeak);
     }
     let place = if is_backend { None } else { Some(chat.hasher.place_for(network).await?) };
-    let NewAccount { user, credential, profile, rules } = account(chat, sign_up).await?;
+    let NewAccount { user, credential, profile, rules } = account(&chat, sign_up).await?;
     drop(place);
     let mut sign_up = SignUp { user: user.clone(), profile, phone: None, by_backend: is_backend };
     if !review.is_skipped {
@@ -204,7 +139,7 @@ async fn try_create(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     let action = ChatAction::Account { user: user.clone(), action };
     let command = ChatCommand { actor: Chat::by_backend(None), action };
     chat.change_with_context(command, review.context).await?;
-    account_response(chat, user).await
+    account_response(&chat, user).await
 }
 
 /// An account to be made. Hashing waits its turn.
@@ -238,11 +173,11 @@ async fn by_backend(chat: &Chat, user: &UserId, action: AccountAction) -> Result
     chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await
 }
 
-async fn account_response(chat: &Chat, user: UserId) -> Result<Bytes, Error> {
+async fn account_response(chat: &Chat, user: UserId) -> Result<ProtoJson<pb::Account>, Error> {
     let query = Query { viewer: None, kind: QueryKind::Account(user.clone()) };
     let answer = chat.query(query).await?;
     let Answer::Account(account) = *answer else { return Err(Error::Internal) };
-    encode(&requests::write_account(user.as_str(), &account))
+    Ok(ProtoJson(requests::write_account(user.as_str(), &account)))
 }
 
 /// The part of a list that a query asks for.
@@ -265,29 +200,25 @@ pub(super) fn page_of<K>(
     Ok(page)
 }
 
-async fn list(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_list(&chat, request)).await)
-}
-
-async fn try_list(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let (parts, _, _) = object(request).await?;
-    caller(chat, &parts).await?.backend_only()?;
-    let page = page_of(parts.uri.query(), |text| requests::id("after", text))?;
+async fn list(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Accounts>, Error> {
+    let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
     let answer = chat.query(Query { viewer: None, kind: QueryKind::Accounts(page) }).await?;
     let Answer::Accounts(page) = *answer else { return Err(Error::Internal) };
     let (accounts, next) =
         output::rows(&page, |user, account| requests::write_account(user.as_str(), account));
-    encode(&pb::Accounts { accounts, next })
+    Ok(ProtoJson(pb::Accounts { accounts, next }))
 }
 
-async fn import(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_import(&chat, request)).await)
-}
-
-async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let mut body = ImportBody::read(chat, request, "Import", &["accounts"]).await?;
-    let accounts = import_accounts(&mut Importer::new(chat), &mut body).await?;
-    encode(&pb::ImportDone { accounts })
+async fn import(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::Import>>,
+) -> Result<ProtoJson<pb::ImportDone>, Error> {
+    let mut body = ImportBody::read(request, &["accounts"])?;
+    let accounts = import_accounts(&mut Importer::new(&chat), &mut body).await?;
+    Ok(ProtoJson(pb::ImportDone { accounts }))
 }
 
 /// Imports the list `accounts`, and returns each row's result.
@@ -357,57 +288,48 @@ fn imported(user: String, outcome: &ImportResult) -> pb::ImportedOne {
     }
 }
 
-async fn show(State(chat): State<Chat>, Path(user): Path<String>, request: Request) -> Response {
-    let answer = async {
-        let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts).await?;
-        let user = requests::user(&user)?;
-        if caller.user.as_ref() != Some(&user) {
-            caller.backend_only()?;
-        }
-        account_response(&chat, user).await
-    };
-    respond(Box::pin(answer).await)
+async fn show(
+    State(chat): State<Chat>,
+    Path(user): Path<String>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Account>, Error> {
+    let user = requests::user(&user)?;
+    if request.caller.user.as_ref() != Some(&user) {
+        request.caller.backend_only()?;
+    }
+    account_response(&chat, user).await
 }
 
 async fn set_state(
     State(chat): State<Chat>,
     Path(user): Path<String>,
-    request: Request,
-) -> Response {
-    let answer = async {
-        let (parts, fields, bytes) = object(request).await?;
-        caller(&chat, &parts).await?.backend_only()?;
-        // ProtoJSON writes `{}` for false, and released programs enable an account by that.
-        let is_named = fields.is_empty() || fields.values().any(|value| !value.is_null());
-        let set: pb::StateSet = read("StateSet", fields, &bytes)?;
-        if !is_named {
-            return Err(Error::field("disabled", "true or false is expected"));
-        }
+    request: ApiRequest<ChatCaller, ProtoJson<pb::StateSet>>,
+) -> Result<Decided, Error> {
+    let fields = &request.fields;
+    // ProtoJSON writes `{}` for false, and released programs enable an account by that.
+    let is_named = fields.is_empty() || fields.values().any(|value| !value.is_null());
+    let set = request.required_body()?;
+    if !is_named {
+        return Err(Error::field("disabled", "true or false is expected"));
+    }
 
-        let state = if set.disabled { AccountState::Disabled } else { AccountState::Active };
-        by_backend(&chat, &requests::user(&user)?, AccountAction::SetState { state }).await?;
-        Ok(Decision(vec![("disabled", set.disabled.to_string())]))
-    };
-    respond_decided(Box::pin(answer).await)
+    let state = if set.disabled { AccountState::Disabled } else { AccountState::Active };
+    by_backend(&chat, &requests::user(&user)?, AccountAction::SetState { state }).await?;
+    Ok(decided(Decision(vec![("disabled", set.disabled.to_string())])))
 }
 
 async fn set_password(
     State(chat): State<Chat>,
     Path(user): Path<String>,
-    request: Request,
-) -> Response {
-    respond(Box::pin(try_set_password(&chat, &user, request)).await)
-}
-
-async fn try_set_password(chat: &Chat, user: &str, request: Request) -> Result<Bytes, Error> {
-    let network = network_of(address(request.extensions()));
-    let (caller, set): (_, pb::PasswordSet) = called(chat, request, "PasswordSet").await?;
-    let user = requests::user(user)?;
-    let keep = match caller.token() {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::PasswordSet>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let network = network_of(request.address());
+    let set = request.required_body()?;
+    let user = requests::user(&user)?;
+    let keep = match request.caller.token() {
         None => Keep::Nothing,
         Some(own) if own.user == user => {
-            passwords::authorize_change(chat, network, own, set.old_password).await?;
+            passwords::authorize_change(&chat, network, own, set.old_password).await?;
             own.login.map_or(Keep::Nothing, Keep::Session)
         }
         Some(_) => return Err(Error::GrantMissing("imAdmin")),
@@ -415,18 +337,15 @@ async fn try_set_password(chat: &Chat, user: &str, request: Request) -> Result<B
     let hash = chat.hasher.hash(set.new_password, chat.mint.bytes()).await?;
     let credential = Credential::Password(hash);
     let action = AccountAction::SetCredential { credential, keep_only: Some(keep) };
-    by_backend(chat, &user, action).await?;
-    encode(&pb::Done {})
+    by_backend(&chat, &user, action).await?;
+    Ok(ProtoJson(pb::Done {}))
 }
 
-async fn presence(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_presence(&chat, request)).await)
-}
-
-async fn try_presence(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let (parts, _, _) = object(request).await?;
-    let caller = caller(chat, &parts).await?;
-    let pairs = query_of(parts.uri.query(), &["users"])?;
+async fn presence(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Presences>, Error> {
+    let pairs = query_of(request.parts.uri.query(), PRESENCE.operation.query)?;
     let lists = pairs.iter().filter(|(name, _)| name == "users").map(|(_, list)| list);
     let names = lists.flat_map(|list| list.split(',')).filter(|name| !name.is_empty());
     let users =
@@ -434,9 +353,9 @@ async fn try_presence(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     if users.len() > proto::im::limit::PAGE_MAX {
         return Err(Error::TooMany { what: "users", limit: proto::im::limit::PAGE_MAX });
     }
-    let blockers = match &caller.user {
+    let blockers = match &request.caller.user {
         Some(viewer) => chat.blockers(viewer, &users).await?,
         None => BTreeSet::new(),
     };
-    encode(&chat.hub(|hub| hub.presences(&users, &blockers)))
+    Ok(ProtoJson(chat.hub(|hub| hub.presences(&users, &blockers))))
 }

@@ -1,14 +1,16 @@
 //! Calls in conversations: start, answer, join and decline.
 
-use axum::{Json, extract::State, http::request::Parts};
-use im_core::{requests, wire::pb};
+use axum::extract::State;
+use im_core::requests;
 use platform_auth::{Token, lineage::Lineage};
 use platform_http::{
-    Error, idempotency,
-    rest::{Endpoints, Operation, PathParameters},
+    Error,
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
+    idempotency,
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
-    error::NodeError,
+    error::{ErrorCode, NodeError},
     id::RoomName,
     im::{
         self, ChatReply, ConversationId, MessageOptions, Sequence, UserId,
@@ -23,11 +25,7 @@ use state_chat_services::chat_invitations::{
 };
 use tokio::time::Instant;
 
-use super::{
-    ChatCaller, ChatRestRequest,
-    repetition::Repetition,
-    service::{acting_user, for_user, keyed, read},
-};
+use super::{ChatCaller, read, repetition::Repetition};
 use crate::{Chat, calls::to_wire, review::ReviewOptions};
 
 /// Most calls that a user starts in a minute on one node.
@@ -37,53 +35,67 @@ const TOKEN_VALID_S: u64 = 5 * 60;
 
 const CALL: &str = "/v1/conversations/{conversation}/call";
 
-const START: Operation = for_user(
-    ("POST", CALL),
-    Some("ChatCallSpec"),
-    "ChatCallAccess",
+const START: Endpoint<ChatCaller> = Endpoint::post(
+    CALL,
+    ChatCaller::USER_IN_HANDLER,
     "Starts a call that rings for the other members, or joins the one that is going on.",
-);
-const DECLINE: Operation = for_user(
-    ("DELETE", CALL),
-    None,
-    "ChatCall",
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ConversationNotFound, ErrorCode::Blocked]);
+const DECLINE: Endpoint<ChatCaller> = Endpoint::delete(
+    CALL,
+    ChatCaller::USER,
     "Declines a call on all of the user's devices. The caller cancels an unanswered call.",
-);
-const ANSWER: Operation = for_user(
-    ("POST", "/v1/conversations/{conversation}/call/answer"),
-    Some("ChatCallAnswer"),
-    "ChatCallAccess",
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[ErrorCode::NotFound]);
+const ANSWER: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/conversations/{conversation}/call/answer",
+    ChatCaller::USER_IN_HANDLER,
     "Answers a call that rings. Only the first of the user's devices succeeds.",
-);
-const JOIN: Operation = for_user(
-    ("POST", "/v1/conversations/{conversation}/call/join"),
-    None,
-    "ChatCallAccess",
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[
+    ErrorCode::UnsupportedRequest,
+    ErrorCode::ConversationNotFound,
+    ErrorCode::NotFound,
+    ErrorCode::RequestNotFound,
+]);
+const JOIN: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/conversations/{conversation}/call/join",
+    ChatCaller::USER,
     "Joins the call that is going on.",
-);
-const RINGING: Operation =
-    for_user(("GET", "/v1/ringing"), None, "ChatCalls", "Lists the calls that ring for a user.");
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ConversationNotFound, ErrorCode::NotFound]);
+const RINGING: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/ringing", ChatCaller::USER, "Lists the calls that ring for a user.")
+        .query(&["as"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
-        .route(keyed(&START), start)
-        .route(keyed(&DECLINE), decline)
-        .route(keyed(&ANSWER), answer)
-        .route(keyed(&JOIN), join)
-        .route(RINGING, ringing)
+        .serve(START, start)
+        .serve(DECLINE, decline)
+        .serve(ANSWER, answer)
+        .serve(JOIN, join)
+        .serve(RINGING, ringing)
 }
 
 async fn start(
     State(chat): State<Chat>,
     PathParameters(conversation): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::ChatCallAccess>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::ChatCallSpec>>,
+) -> Result<ProtoJson<pb::ChatCallAccess>, Error> {
     let pb::ChatCallSpec { video: is_video } = request.body()?;
     let conversation = requests::conversation(&conversation)?;
-    let user = acting_user(&request.caller)?;
+    let user = request.caller.acting_user()?;
     check_enabled(&chat)?;
 
-    let repetition = request.repetition(&chat)?;
+    let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
     let change = async {
         let caller = &request.caller;
         let action = begin(&chat, caller, &repetition, &conversation, user, is_video).await?;
@@ -133,10 +145,10 @@ async fn begin(
 async fn answer(
     State(chat): State<Chat>,
     PathParameters(conversation): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::ChatCallAccess>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::ChatCallAnswer>>,
+) -> Result<ProtoJson<pb::ChatCallAccess>, Error> {
     let pb::ChatCallAnswer { device } = request.body()?;
-    let user = acting_user(&request.caller)?;
+    let user = request.caller.acting_user()?;
     let device = match request.caller.token().and_then(|token| token.device.clone()) {
         Some(device) => device,
         None => requests::id("device", &device)?,
@@ -144,45 +156,43 @@ async fn answer(
 
     let action = ChatCallAction::Answer { user, device };
     let conversation = requests::conversation(&conversation)?;
-    let repetition = request.repetition(&chat)?;
+    let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
     repetition.respond(enter(&chat, &request.caller, &repetition, conversation, action)).await
 }
 
 async fn join(
     State(chat): State<Chat>,
     PathParameters(conversation): PathParameters<String>,
-    caller: ChatCaller,
-    parts: Parts,
-) -> Result<Json<pb::ChatCallAccess>, Error> {
-    let action = ChatCallAction::Join(acting_user(&caller)?);
+    request: ApiRequest<ChatCaller, Unread>,
+) -> Result<ProtoJson<pb::ChatCallAccess>, Error> {
+    let action = ChatCallAction::Join(request.caller.acting_user()?);
     let conversation = requests::conversation(&conversation)?;
-    let repetition = Repetition::of(&chat, &caller, &parts, &[])?;
-    repetition.respond(enter(&chat, &caller, &repetition, conversation, action)).await
+    let repetition = Repetition::of(&chat, &request.caller, &request.parts, &[])?;
+    repetition.respond(enter(&chat, &request.caller, &repetition, conversation, action)).await
 }
 
 async fn decline(
     State(chat): State<Chat>,
     PathParameters(conversation): PathParameters<String>,
-    caller: ChatCaller,
-    parts: Parts,
-) -> Result<Json<pb::ChatCall>, Error> {
-    let action = ChatCallAction::Decline(acting_user(&caller)?);
+    request: ApiRequest<ChatCaller, Unread>,
+) -> Result<ProtoJson<pb::ChatCall>, Error> {
+    let action = ChatCallAction::Decline(request.caller.acting_user()?);
     let conversation = requests::conversation(&conversation)?;
-    let repetition = Repetition::of(&chat, &caller, &parts, &[])?;
+    let repetition = Repetition::of(&chat, &request.caller, &request.parts, &[])?;
     let command = ChatInvitationCommand::Call(calls::ChatCallCommand { conversation, action });
     let command = repetition.command(ChatInvitationCommand::Once, command);
-    repetition.respond(async { Ok(Json(to_wire(&submit(&chat, &command).await?))) }).await
+    repetition.respond(async { Ok(ProtoJson(to_wire(&submit(&chat, &command).await?))) }).await
 }
 
 async fn ringing(
     State(chat): State<Chat>,
-    caller: ChatCaller,
-) -> Result<Json<pb::ChatCalls>, Error> {
-    let user = acting_user(&caller)?;
+    request: ApiRequest<ChatCaller, Unread>,
+) -> Result<ProtoJson<pb::ChatCalls>, Error> {
+    let user = request.caller.acting_user()?;
     // Every client asks when it connects. What this node has yet to apply, its sockets will push.
     let calls = chat.shared.log.read(move |rows| calls::ringing_for(rows, &user)).await?;
     let calls = calls.iter().map(|call| pb::ChatCall { ringing: true, ..to_wire(call) }).collect();
-    Ok(Json(pb::ChatCalls { calls }))
+    Ok(ProtoJson(pb::ChatCalls { calls }))
 }
 
 fn check_enabled(chat: &Chat) -> Result<(), Error> {
@@ -216,9 +226,9 @@ async fn enter(
     repetition: &Repetition<'_>,
     conversation: ConversationId,
     action: ChatCallAction,
-) -> Result<Json<pb::ChatCallAccess>, Error> {
+) -> Result<ProtoJson<pb::ChatCallAccess>, Error> {
     check_enabled(chat)?;
-    let user = acting_user(caller)?;
+    let user = caller.acting_user()?;
     let command = calls::ChatCallCommand { conversation, action };
     let login = match caller.actor() {
         Actor::User { session, .. } => session,
@@ -242,7 +252,7 @@ async fn enter(
     })?;
 
     let room = call.room.as_str().to_owned();
-    Ok(Json(pb::ChatCallAccess { call: Some(to_wire(&call)), room, token }))
+    Ok(ProtoJson(pb::ChatCallAccess { call: Some(to_wire(&call)), room, token }))
 }
 
 /// Nobody is a host, because a host may record and stream. Who is muted in the group only listens.

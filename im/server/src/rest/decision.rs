@@ -1,20 +1,12 @@
 //! What a moderator has decided, for the audit log of who did what.
 
-use axum::response::Response;
-use im_core::wire::pb;
-use platform_http::{
-    Error,
-    rest::{Decision, encode, respond},
-};
+use axum::Extension;
+use platform_http::{endpoint::Reply, rest::Decision};
+use platform_protojson::{ProtoJson, pb};
 
-/// Answers `Done`, and attaches the decision.
-pub(super) fn respond_decided(outcome: Result<Decision, Error>) -> Response {
-    match outcome {
-        Ok(decision) => {
-            let mut response = respond(encode(&pb::Done {}));
-            response.extensions_mut().insert(decision);
-            response
-        }
-        Err(error) => respond(Err(error)),
-    }
+/// The response `Done`, which carries a decision.
+pub(super) type Decided = Reply<ProtoJson<pb::Done>>;
+
+pub(super) fn decided(decision: Decision) -> Decided {
+    Reply::new(ProtoJson(pb::Done {})).with(Extension(decision))
 }

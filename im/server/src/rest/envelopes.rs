@@ -2,67 +2,67 @@
 
 use std::time::Duration;
 
-use axum::{Json, extract::State};
-use im_core::{
-    live_chat::gifts::{write_envelope, write_share},
-    wire::pb,
-};
+use axum::extract::State;
+use im_core::live_chat::gifts::{write_envelope, write_share};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat_services::{
     audience::Words,
     envelopes::{self, EnvelopeCommand, EnvelopeId, Envelopes, Output, Terms},
 };
 
-use super::{ChatRestRequest, live_chat::room_of, service::read};
+use super::{ChatCaller, live_chat::room_of, read};
 use crate::{Chat, gifts::person};
 
 /// How long an envelope is open unless its back end says.
 const LASTS_BY_DEFAULT: Duration = Duration::from_hours(1);
 const ONE: &str = "/v1/rooms/{room}/live/envelopes/{id}";
 
-const CREATE: Operation = Operation::new(
-    ("POST", "/v1/rooms/{room}/live/envelopes"),
-    Some("RedEnvelopeSpec"),
-    "RedEnvelope",
-    "Opens a paid red envelope in a live chat, once for each id. Back ends only.",
-);
-const GET: Operation = Operation {
-    query: &["after"],
-    ..Operation::new(
-        ("GET", ONE),
-        None,
-        "RedEnvelopeShares",
-        "Returns a red envelope with a page of its shares. Back ends only.",
-    )
-};
-const CLOSE: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "RedEnvelope",
-    "Lets a red envelope expire now, and returns it with its rest. Back ends only.",
-);
-const CLAIM: Operation = Operation::new(
-    ("POST", "/v1/rooms/{room}/live/envelopes/{id}/claims"),
-    Some("RedEnvelopeClaimer"),
-    "RedEnvelopeShare",
-    "Claims a share for somebody, or returns the one that they have. Back ends only.",
-);
+const CREATE: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/rooms/{room}/live/envelopes",
+    ChatCaller::BACKEND,
+    "Opens a paid red envelope in a live chat, once for each id.",
+)
+.errors(&[ErrorCode::KeyUsed, ErrorCode::TooMany]);
+const GET: Endpoint<ChatCaller> =
+    Endpoint::get(ONE, ChatCaller::BACKEND, "Returns a red envelope with a page of its shares.")
+        .query(&["after"])
+        .errors(&[ErrorCode::NotFound]);
+const CLOSE: Endpoint<ChatCaller> = Endpoint::delete(
+    ONE,
+    ChatCaller::BACKEND,
+    "Lets a red envelope expire now, and returns it with its rest.",
+)
+.errors(&[ErrorCode::NotFound]);
+const CLAIM: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/rooms/{room}/live/envelopes/{id}/claims",
+    ChatCaller::BACKEND,
+    "Claims a share for somebody, or returns the one that they have.",
+)
+.errors(&[
+    ErrorCode::NotFound,
+    ErrorCode::EnvelopeEmpty,
+    ErrorCode::EnvelopeExpired,
+    ErrorCode::ChatNotPermitted,
+]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
-    let endpoints = Endpoints::default().route(CREATE, create).route(GET, get);
-    endpoints.route(CLOSE, close).route(CLAIM, claim)
+    Endpoints::default()
+        .serve(CREATE, create)
+        .serve(GET, get)
+        .serve(CLOSE, close)
+        .serve(CLAIM, claim)
 }
 
 async fn create(
     State(chat): State<Chat>,
     PathParameters(room): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::RedEnvelope>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller, ProtoJson<pb::RedEnvelopeSpec>>,
+) -> Result<ProtoJson<pb::RedEnvelope>, Error> {
     let spec: pb::RedEnvelopeSpec = request.body()?;
     let has_sender = !spec.sender.is_empty() || spec.guest;
     let terms = Terms {
@@ -86,11 +86,10 @@ async fn create(
 async fn get(
     State(chat): State<Chat>,
     PathParameters((room, name)): PathParameters<(String, String)>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::RedEnvelopeShares>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::RedEnvelopeShares>, Error> {
     let id = EnvelopeId { room: room_of(&room)?, name };
-    let after = request.query(GET.query)?.get("after").map_or(Ok(0), |after| after.parse());
+    let after = request.query()?.get("after").map_or(Ok(0), |after| after.parse());
     let after = after.map_err(|_| Error::field("after", "this is not the number of a share"))?;
 
     let found = read(&chat, move |rows| {
@@ -102,32 +101,33 @@ async fn get(
     let last = shares.last().filter(|last| last.number < envelope.claimed);
     let next = last.map_or_else(String::new, |last| last.number.to_string());
     let shares = shares.into_iter().map(write_share).collect();
-    Ok(Json(pb::RedEnvelopeShares { envelope: Some(write_envelope(envelope)), shares, next }))
+    Ok(ProtoJson(pb::RedEnvelopeShares { envelope: Some(write_envelope(envelope)), shares, next }))
 }
 
 async fn close(
     State(chat): State<Chat>,
     PathParameters((room, name)): PathParameters<(String, String)>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::RedEnvelope>, Error> {
-    request.caller.backend_only()?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::RedEnvelope>, Error> {
     change(&chat, &EnvelopeCommand::Close(EnvelopeId { room: room_of(&room)?, name })).await
 }
 
 async fn claim(
     State(chat): State<Chat>,
     PathParameters((room, name)): PathParameters<(String, String)>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::RedEnvelopeShare>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller, ProtoJson<pb::RedEnvelopeClaimer>>,
+) -> Result<ProtoJson<pb::RedEnvelopeShare>, Error> {
     let pb::RedEnvelopeClaimer { who, guest } = request.body()?;
     let id = EnvelopeId { room: room_of(&room)?, name };
-    chat.claim_envelope(id, person("who", &who, guest)?).await.map(Json)
+    chat.claim_envelope(id, person("who", &who, guest)?).await.map(ProtoJson)
 }
 
-async fn change(chat: &Chat, command: &EnvelopeCommand) -> Result<Json<pb::RedEnvelope>, Error> {
+async fn change(
+    chat: &Chat,
+    command: &EnvelopeCommand,
+) -> Result<ProtoJson<pb::RedEnvelope>, Error> {
     match chat.shared.submit::<Envelopes>(command).await? {
-        Output::Envelope(envelope) => Ok(Json(write_envelope(*envelope))),
+        Output::Envelope(envelope) => Ok(ProtoJson(write_envelope(*envelope))),
         Output::Share(_) | Output::Done => Err(Error::Internal),
     }
 }

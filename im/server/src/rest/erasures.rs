@@ -2,16 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use axum::{
-    Extension, Json,
-    extract::{Request, State},
-};
-use im_core::{requests, wire::pb};
+use axum::{Extension, extract::State};
+use im_core::requests;
 use platform_http::{
     Error,
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Reply},
     json::quoted,
-    rest::{Endpoints, Operation, PathParameters, object, pairs},
+    rest::{Decision, pairs},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -21,77 +20,75 @@ use proto::{
 };
 use state_chat_services::erasures::{self, Erasure, ErasureCommand, Erasures, Output, Removal};
 
-use super::{
-    ChatCaller, ChatRestRequest, Decision, accounts::page_of, handle::caller, service::keyed,
-};
+use super::{ChatCaller, accounts::page_of, repetition::Repetition};
 use crate::Chat;
 
-const LIST: Operation = Operation {
-    query: &["after", "limit"],
-    ..Operation::new(
-        ("GET", "/v1/erasures"),
-        None,
-        "Erasures",
-        "Lists the erasures of people, by user. Needs imAdmin.",
-    )
-};
-const SHOW: Operation = Operation::new(
-    ("GET", "/v1/erasures/{user}"),
-    None,
-    "Erasure",
-    "Returns how far the erasure of a person is. Needs imAdmin.",
-);
-const REMOVE_EVERYWHERE: Operation = Operation::new(
-    ("DELETE", "/v1/accounts/{user}/messages"),
-    None,
-    "MessageRemoval",
-    "Begins to remove all that a user has written so far. The account stays. Needs imAdmin.",
-);
-const REMOVE_IN_GROUP: Operation = Operation {
-    query: &["as"],
-    ..Operation::new(
-        ("DELETE", "/v1/groups/{group}/members/{user}/messages"),
-        None,
-        "MessageRemoval",
-        "Begins to remove all that a user has written in a group so far. For its owner and \
-         administrators, and back ends.",
-    )
-};
-const LIST_REMOVALS: Operation = Operation {
-    query: &["group", "after", "limit", "as"],
-    ..Operation::new(
-        ("GET", "/v1/message-removals"),
-        None,
-        "MessageRemovals",
-        "Lists the removals that are under way in a group, or without one those for everywhere.",
-    )
-};
+const DELETE_ACCOUNT: Endpoint<ChatCaller> = Endpoint::delete(
+    "/v1/accounts/{user}",
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
+    "Deletes an account: one's own, or any by back ends. Its id is never reused. With erase=true \
+     it also erases the person's data, even of an account that is deleted.",
+)
+.query(&["erase"])
+.errors(&[ErrorCode::AccountNotFound, ErrorCode::ChatNotPermitted])
+// Generated clients know the response by its released name.
+.returns(Content::Message(<pb::Done as pb::Json>::NAME));
+const LIST: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/erasures", ChatCaller::BACKEND, "Lists the erasures of people, by user.")
+        .query(&["after", "limit"]);
+const SHOW: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/erasures/{user}",
+    ChatCaller::BACKEND,
+    "Returns how far the erasure of a person is.",
+)
+.errors(&[ErrorCode::NotFound]);
+const REMOVE_EVERYWHERE: Endpoint<ChatCaller> = Endpoint::delete(
+    "/v1/accounts/{user}/messages",
+    ChatCaller::BACKEND,
+    "Begins to remove all that a user has written so far. The account stays.",
+)
+.idempotency_key()
+.errors(&[ErrorCode::AccountNotFound, ErrorCode::TooMany]);
+const REMOVE_IN_GROUP: Endpoint<ChatCaller> = Endpoint::delete(
+    "/v1/groups/{group}/members/{user}/messages",
+    ChatCaller::TOKEN.and_in_handler("imAdmin, or to own or administer the group"),
+    "Begins to remove all that a user has written in a group so far.",
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[ErrorCode::AccountNotFound, ErrorCode::TooMany]);
+const LIST_REMOVALS: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/message-removals",
+    ChatCaller::TOKEN.and_in_handler("imAdmin, or to own or administer the group"),
+    "Lists the removals that are under way in a group, or without one those for everywhere.",
+)
+.query(&["group", "after", "limit", "as"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
-        .route(LIST, list)
-        .route(SHOW, show)
-        .route(keyed(&REMOVE_EVERYWHERE), remove_everywhere)
-        .route(keyed(&REMOVE_IN_GROUP), remove_in_group)
-        .route(LIST_REMOVALS, list_removals)
+        .serve(DELETE_ACCOUNT, delete_account)
+        .serve(LIST, list)
+        .serve(SHOW, show)
+        .serve(REMOVE_EVERYWHERE, remove_everywhere)
+        .serve(REMOVE_IN_GROUP, remove_in_group)
+        .serve(LIST_REMOVALS, list_removals)
 }
 
-pub(super) async fn delete_account(
+async fn delete_account(
     State(chat): State<Chat>,
     PathParameters(user): PathParameters<String>,
-    request: Request,
-) -> Result<(Option<Extension<Decision>>, Json<pb::AccountDeletion>), Error> {
-    let (parts, fields, _) = object(request).await?;
-    let actor = caller(&chat, &parts).await?.actor();
+    request: ApiRequest<ChatCaller>,
+) -> Result<Reply<ProtoJson<pb::AccountDeletion>>, Error> {
+    let actor = request.caller.actor();
     let user = requests::user(&user)?;
-    if fields.contains_key("erase") {
+    if request.fields.contains_key("erase") {
         return Err(Error::field("erase", "this belongs in the query, not in the body"));
     }
 
-    if !asks_to_erase(parts.uri.query())? {
+    if !asks_to_erase(request.parts.uri.query())? {
         let action = ChatAction::Account { user, action: AccountAction::Delete };
         chat.change(im::ChatCommand { actor, action }).await?;
-        return Ok((None, Json(pb::AccountDeletion::default())));
+        return Ok(Reply::new(ProtoJson(pb::AccountDeletion::default())));
     }
 
     let output = chat.shared.submit::<Erasures>(&ErasureCommand::Erase { actor, user }).await?;
@@ -100,7 +97,7 @@ pub(super) async fn delete_account(
     let erasure = chat.shared.log.read(move |rows| erasure_to_wire(rows, &erasure, &members));
 
     let decision = Extension(Decision(vec![("erase", true.to_string())]));
-    Ok((Some(decision), Json(pb::AccountDeletion { erasure: Some(erasure.await?) })))
+    Ok(Reply::new(ProtoJson(pb::AccountDeletion { erasure: Some(erasure.await?) })).with(decision))
 }
 
 fn asks_to_erase(query: Option<&str>) -> Result<bool, Error> {
@@ -128,9 +125,8 @@ fn only_known(query: Option<&str>, known: &[&str]) -> Result<Vec<(String, String
 
 async fn list(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::Erasures>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Erasures>, Error> {
     let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
     let members = chat.shared.log.members();
 
@@ -140,15 +136,14 @@ async fn list(
         let erasures = erasures.iter().map(|erasure| erasure_to_wire(rows, erasure, &members));
         pb::Erasures { erasures: erasures.collect(), next }
     });
-    Ok(Json(erasures.await?))
+    Ok(ProtoJson(erasures.await?))
 }
 
 async fn show(
     State(chat): State<Chat>,
     PathParameters(user): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::Erasure>, Error> {
-    request.caller.backend_only()?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Erasure>, Error> {
     let user = requests::user(&user)?;
     let missing = NodeError::new(ErrorCode::NotFound, format!("{user} has no erasure"));
     let members = chat.shared.log.members();
@@ -156,37 +151,36 @@ async fn show(
     let erasure = chat.shared.log.read(move |rows| {
         erasures::of_user(rows, &user).map(|erasure| erasure_to_wire(rows, &erasure, &members))
     });
-    Ok(Json(erasure.await?.ok_or(missing)?))
+    Ok(ProtoJson(erasure.await?.ok_or(missing)?))
 }
 
 async fn remove_everywhere(
     State(chat): State<Chat>,
     PathParameters(user): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::MessageRemoval>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::MessageRemoval>, Error> {
     remove(&chat, &request, &user, None).await
 }
 
 async fn remove_in_group(
     State(chat): State<Chat>,
     PathParameters((group, user)): PathParameters<(String, String)>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::MessageRemoval>, Error> {
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::MessageRemoval>, Error> {
     remove(&chat, &request, &user, Some(requests::id("group", &group)?)).await
 }
 
 async fn remove(
     chat: &Chat,
-    request: &ChatRestRequest,
+    request: &ApiRequest<ChatCaller>,
     user: &str,
     group: Option<GroupId>,
-) -> Result<Json<pb::MessageRemoval>, Error> {
+) -> Result<ProtoJson<pb::MessageRemoval>, Error> {
     only_known(request.parts.uri.query(), &[])?;
     let user = requests::user(user)?;
     let command = ErasureCommand::RemoveMessages { actor: request.caller.actor(), user, group };
 
-    let repetition = request.repetition(chat)?;
+    let repetition = Repetition::of_json(chat, &request.caller, &request.parts, &request.fields)?;
     let command = repetition.command(ErasureCommand::Once, command);
     repetition.respond(submit_removal(chat, &command)).await
 }
@@ -194,20 +188,20 @@ async fn remove(
 async fn submit_removal(
     chat: &Chat,
     command: &ErasureCommand,
-) -> Result<Json<pb::MessageRemoval>, Error> {
+) -> Result<ProtoJson<pb::MessageRemoval>, Error> {
     let submitted = chat.shared.submit::<Erasures>(command).await;
     if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
         metrics::counter!("stoa_im_removals_refused_total").increment(1);
     }
     let Output::Removal(removal) = submitted? else { return Err(Error::Internal) };
-    Ok(Json(removal_to_wire(&removal)))
+    Ok(ProtoJson(removal_to_wire(&removal)))
 }
 
 async fn list_removals(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::MessageRemovals>, Error> {
-    let query = request.query(LIST_REMOVALS.query)?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::MessageRemovals>, Error> {
+    let query = request.query()?;
     let group: Option<GroupId> =
         query.get("group").map(|group| requests::id("group", group)).transpose()?;
     let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
@@ -220,7 +214,10 @@ async fn list_removals(
         .read(move |rows| erasures::removals(rows, group.as_ref(), page.after.as_ref(), limit + 1));
     let mut removals = read.await?;
     let next = cut_page(&mut removals, limit, |removal| &removal.user);
-    Ok(Json(pb::MessageRemovals { removals: removals.iter().map(removal_to_wire).collect(), next }))
+    Ok(ProtoJson(pb::MessageRemovals {
+        removals: removals.iter().map(removal_to_wire).collect(),
+        next,
+    }))
 }
 
 /// Who may remove their own messages may remove those of somebody.

@@ -2,14 +2,14 @@
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
-use im_core::wire::pb::JSON_SCHEMAS;
+use platform_protojson::pb::JSON_SCHEMAS;
 use serde_json::{Map, Value};
 
 use super::routes::Route;
 
 /// How a field is written in a query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// `true` or `false`.
     Flag,
     /// Values with commas between them.
@@ -21,16 +21,16 @@ pub enum Kind {
 type Fields = BTreeMap<String, BTreeMap<String, Kind>>;
 
 /// By message and field.
-pub static FIELDS: LazyLock<Fields> = LazyLock::new(fields);
+static FIELDS: LazyLock<Fields> = LazyLock::new(fields);
 
 /// What kind of field it is; `None`: the message has no such field, or one that no query can hold.
-pub fn kind(message: &str, field: &str) -> Option<Kind> {
+pub(super) fn kind(message: &str, field: &str) -> Option<Kind> {
     FIELDS.get(message)?.get(field).copied()
 }
 
 /// Names of the fields of a route's request that its path does not hold: parameters of the query
 /// where the route is a query.
-pub(crate) fn parameters(route: &Route) -> Vec<&'static str> {
+pub(super) fn parameters(route: &Route) -> Vec<&'static str> {
     let fields = FIELDS.get(route.request);
     let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
     let names = fields.into_iter().flatten().map(|(name, _)| name.as_str());
@@ -53,5 +53,19 @@ fn kind_of(schema: &Value) -> Option<Kind> {
         "array" => schema.get("items")?.get("type").map(|_| Kind::List),
         "string" | "integer" => Some(Kind::Text),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Kind, kind};
+
+    #[test]
+    fn fields_are_written_as_their_type_asks() {
+        assert_eq!(kind("Pull", "down"), Some(Kind::Flag));
+        assert_eq!(kind("Pull", "from"), Some(Kind::Text));
+        assert_eq!(kind("ProfileGet", "users"), Some(Kind::List));
+        assert_eq!(kind("Send", "content"), None);
+        assert_eq!(kind("Pull", "nothing"), None);
     }
 }

@@ -1,69 +1,61 @@
 //! Gifts in live chats: a back end reports those that it has charged for, and reads the ranking.
 
-use axum::{Json, extract::State};
-use im_core::{live_chat::gifts::write_ranking, wire::pb};
+use axum::extract::State;
+use im_core::live_chat::gifts::write_ranking;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use proto::im::limit::PAGE_MAX;
+use platform_protojson::{ProtoJson, pb};
+use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat_services::{
     audience::Words,
     gifts::{Gift, GiftCommand, Gifts, Ranking},
 };
 
-use super::{ChatRestRequest, live_chat::room_of, service::read};
+use super::{ChatCaller, live_chat::room_of, read};
 use crate::{Chat, gifts::person};
 
 const PATH: &str = "/v1/rooms/{room}/live/gifts";
 
-const ADD: Operation = Operation::new(
-    ("POST", PATH),
-    Some("Gifts"),
-    "GiftRanking",
-    "Counts paid gifts, each id once, and shows them in a live chat. Returns the sums. Back ends only.",
-);
-const RANKING: Operation = Operation {
-    query: &["after", "sender", "guest"],
-    ..Operation::new(
-        ("GET", PATH),
-        None,
-        "GiftRanking",
-        "Returns a live chat's gifts, added up by sender, or those of one sender. Back ends only.",
-    )
-};
-const RESET: Operation = Operation::new(
-    ("DELETE", PATH),
-    None,
-    "Done",
-    "Resets the ranking of a live chat's gifts. Back ends only.",
-);
+const ADD: Endpoint<ChatCaller> = Endpoint::post(
+    PATH,
+    ChatCaller::BACKEND,
+    "Counts paid gifts, each id once, and shows them in a live chat. Returns the sums.",
+)
+.errors(&[ErrorCode::KeyUsed, ErrorCode::FieldLength]);
+const RANKING: Endpoint<ChatCaller> = Endpoint::get(
+    PATH,
+    ChatCaller::BACKEND,
+    "Returns a live chat's gifts, added up by sender, or those of one sender.",
+)
+.query(&["after", "sender", "guest"]);
+const RESET: Endpoint<ChatCaller> =
+    Endpoint::delete(PATH, ChatCaller::BACKEND, "Starts the ranking of a live chat's gifts anew.");
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
-    Endpoints::default().route(ADD, add).route(RANKING, ranking).route(RESET, reset)
+    Endpoints::default().serve(ADD, add).serve(RANKING, ranking).serve(RESET, reset)
 }
 
 async fn add(
     State(chat): State<Chat>,
     PathParameters(room): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::GiftRanking>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller, ProtoJson<pb::Gifts>>,
+) -> Result<ProtoJson<pb::GiftRanking>, Error> {
     let pb::Gifts { gifts } = request.body()?;
     let gifts = gifts.into_iter().map(read_gift).collect::<Result<_, _>>()?;
 
     let sum = chat.shared.submit::<Gifts>(&GiftCommand::Add(room_of(&room)?, gifts)).await?;
-    Ok(Json(write_ranking(sum, Vec::new())))
+    Ok(ProtoJson(write_ranking(sum, Vec::new())))
 }
 
 async fn ranking(
     State(chat): State<Chat>,
     PathParameters(room): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::GiftRanking>, Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::GiftRanking>, Error> {
     let room = room_of(&room)?;
-    let query = request.query(RANKING.query)?;
+    let query = request.query()?;
     let after = hex::decode(query.get("after").map_or("", String::as_str));
     let after = after.map_err(|_| Error::field("after", "this is not the next of a page"))?;
     let is_guest = query.get("guest").map_or(Ok(false), |guest| guest.parse());
@@ -84,17 +76,16 @@ async fn ranking(
     tallies.truncate(PAGE_MAX);
     let last = tallies.last().filter(|_| has_more);
     let next = last.map_or_else(String::new, |last| hex::encode(last.position()));
-    Ok(Json(pb::GiftRanking { next, ..write_ranking(sum, tallies) }))
+    Ok(ProtoJson(pb::GiftRanking { next, ..write_ranking(sum, tallies) }))
 }
 
 async fn reset(
     State(chat): State<Chat>,
     PathParameters(room): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::Done>, Error> {
-    request.caller.backend_only()?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     chat.shared.submit::<Gifts>(&GiftCommand::Reset(room_of(&room)?)).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 fn read_gift(gift: pb::Gift) -> Result<Gift, Error> {

@@ -1,11 +1,12 @@
 //! Invitation links of groups. A code is never part of a path, because paths are logged.
 
-use axum::{Json, extract::State, http::request::Parts};
-use im_core::{requests, wire::pb};
+use axum::{extract::State, http::request::Parts};
+use im_core::requests;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -16,97 +17,97 @@ use proto::{
 use state_chat::ChatRows;
 use state_chat_services::chat_invitations::{ChatInvitationCommand, ChatInvitations, links};
 
-use super::{
-    ChatCaller, ChatRestRequest,
-    repetition::Repetition,
-    service::{acting_user, for_user, keyed, read},
-};
+use super::{ChatCaller, read, repetition::Repetition};
 use crate::{Chat, review::ReviewOptions};
 
 const LINK: &str = "/v1/groups/{group}/link";
 
-const GET: Operation = Operation::new(
-    ("GET", LINK),
-    None,
-    "GroupLink",
+const GET: Endpoint<ChatCaller> = Endpoint::get(
+    LINK,
+    ChatCaller::TOKEN.and_in_handler("imAdmin, or the right to invite into the group"),
     "Returns a group's invitation link to those who may invite.",
-);
-const CREATE: Operation = Operation::new(
-    ("POST", LINK),
-    None,
-    "GroupLink",
+)
+.errors(&[ErrorCode::GroupNotFound, ErrorCode::ChatNotPermitted, ErrorCode::JoinClosed]);
+const CREATE: Endpoint<ChatCaller> = Endpoint::post(
+    LINK,
+    ChatCaller::TOKEN.and_in_handler("imAdmin, or the right to invite into the group"),
     "Makes a new invitation link, which ends the former one.",
-);
-const DELETE: Operation =
-    Operation::new(("DELETE", LINK), None, "GroupLink", "Ends a group's invitation link.");
-const PREVIEW: Operation = Operation {
-    query: &["code", "as"],
-    ..Operation::new(
-        ("GET", "/v1/group-invitation"),
-        None,
-        "GroupInvitation",
-        "Describes the group to which the code of a link admits.",
-    )
-};
-const ACCEPT: Operation = for_user(
-    ("POST", "/v1/group-invitation/accept"),
-    Some("GroupLinkCode"),
-    "GroupInvitation",
+)
+.idempotency_key()
+.errors(&[ErrorCode::GroupNotFound, ErrorCode::ChatNotPermitted, ErrorCode::JoinClosed]);
+const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
+    LINK,
+    ChatCaller::TOKEN.and_in_handler("imAdmin, or the right to invite into the group"),
+    "Ends a group's invitation link.",
+)
+.idempotency_key()
+.errors(&[ErrorCode::GroupNotFound, ErrorCode::ChatNotPermitted, ErrorCode::JoinClosed]);
+const PREVIEW: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/group-invitation",
+    ChatCaller::USER_IN_HANDLER,
+    "Describes the group to which the code of a link admits.",
+)
+.query(&["code", "as"])
+.errors(&[ErrorCode::NotFound]);
+const ACCEPT: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/group-invitation/accept",
+    ChatCaller::USER_IN_HANDLER,
     "Joins a group by the code of its link, without approval.",
-);
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[ErrorCode::NotFound, ErrorCode::Banned]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
-        .route(GET, get)
-        .route(keyed(&CREATE), create)
-        .route(keyed(&DELETE), delete)
-        .route(PREVIEW, preview)
-        .route(keyed(&ACCEPT), accept)
+        .serve(GET, get)
+        .serve(CREATE, create)
+        .serve(DELETE, delete)
+        .serve(PREVIEW, preview)
+        .serve(ACCEPT, accept)
 }
 
 async fn get(
     State(chat): State<Chat>,
     PathParameters(group): PathParameters<String>,
-    caller: ChatCaller,
-) -> Result<Json<pb::GroupLink>, Error> {
-    link_of(&chat, requests::group_id(&group)?, &caller).await
+    request: ApiRequest<ChatCaller, Unread>,
+) -> Result<ProtoJson<pb::GroupLink>, Error> {
+    link_of(&chat, requests::group_id(&group)?, &request.caller).await
 }
 
 async fn create(
     State(chat): State<Chat>,
     PathParameters(group): PathParameters<String>,
-    caller: ChatCaller,
-    parts: Parts,
-) -> Result<Json<pb::GroupLink>, Error> {
+    request: ApiRequest<ChatCaller, Unread>,
+) -> Result<ProtoJson<pb::GroupLink>, Error> {
     let code = hex::encode(chat.mint.bytes::<16>());
-    replace(&chat, requests::group_id(&group)?, &caller, &parts, Some(code)).await
+    replace(&chat, requests::group_id(&group)?, &request.caller, &request.parts, Some(code)).await
 }
 
 async fn delete(
     State(chat): State<Chat>,
     PathParameters(group): PathParameters<String>,
-    caller: ChatCaller,
-    parts: Parts,
-) -> Result<Json<pb::GroupLink>, Error> {
-    replace(&chat, requests::group_id(&group)?, &caller, &parts, None).await
+    request: ApiRequest<ChatCaller, Unread>,
+) -> Result<ProtoJson<pb::GroupLink>, Error> {
+    replace(&chat, requests::group_id(&group)?, &request.caller, &request.parts, None).await
 }
 
 async fn preview(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::GroupInvitation>, Error> {
-    let code = request.query(PREVIEW.query)?.remove("code").unwrap_or_default();
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::GroupInvitation>, Error> {
+    let code = request.query()?.remove("code").unwrap_or_default();
     let group = group_of(&chat, code).await?;
-    describe(&chat, group, acting_user(&request.caller)?).await
+    describe(&chat, group, request.caller.acting_user()?).await
 }
 
 async fn accept(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::GroupInvitation>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::GroupLinkCode>>,
+) -> Result<ProtoJson<pb::GroupInvitation>, Error> {
     let pb::GroupLinkCode { code } = request.body()?;
-    let user = acting_user(&request.caller)?;
-    let repetition = request.repetition(&chat)?;
+    let user = request.caller.acting_user()?;
+    let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
     repetition.respond(join(&chat, &repetition, user, code)).await
 }
 
@@ -115,7 +116,7 @@ async fn join(
     repetition: &Repetition<'_>,
     user: UserId,
     code: String,
-) -> Result<Json<pb::GroupInvitation>, Error> {
+) -> Result<ProtoJson<pb::GroupInvitation>, Error> {
     let group = group_of(chat, code).await?;
     let key = repetition.request.as_ref().map(|keyed| keyed.request);
     let guard = Guard { key, ..Guard::default() };
@@ -138,7 +139,7 @@ async fn replace(
     caller: &ChatCaller,
     parts: &Parts,
     code: Option<String>,
-) -> Result<Json<pb::GroupLink>, Error> {
+) -> Result<ProtoJson<pb::GroupLink>, Error> {
     let command = links::GroupLinkCommand { group: group.clone(), by: caller.user.clone(), code };
     let repetition = Repetition::of(chat, caller, parts, &[])?;
     let command =
@@ -155,7 +156,7 @@ async fn link_of(
     chat: &Chat,
     group: GroupId,
     caller: &ChatCaller,
-) -> Result<Json<pb::GroupLink>, Error> {
+) -> Result<ProtoJson<pb::GroupLink>, Error> {
     let viewer = caller.user.clone();
     let now = chat.shared.log.log_time();
     let (link, maker) = read(chat, move |rows| {
@@ -167,7 +168,7 @@ async fn link_of(
         expires_at: link.expires_at.0,
         maker: maker.map(|maker| maker.to_string()).unwrap_or_default(),
     });
-    Ok(Json(link.unwrap_or_default()))
+    Ok(ProtoJson(link.unwrap_or_default()))
 }
 
 async fn group_of(chat: &Chat, code: String) -> Result<GroupId, Error> {
@@ -185,7 +186,7 @@ async fn describe(
     chat: &Chat,
     group: GroupId,
     user: UserId,
-) -> Result<Json<pb::GroupInvitation>, Error> {
+) -> Result<ProtoJson<pb::GroupInvitation>, Error> {
     let invitation = chat.shared.log.read(move |rows| {
         let rows = ChatRows(rows);
         let info = rows.group(&group)?.info;
@@ -198,5 +199,5 @@ async fn describe(
             member: rows.member(&conversation, &user).is_some(),
         })
     });
-    invitation.await?.map(Json).ok_or(Error::NotFound)
+    invitation.await?.map(ProtoJson).ok_or(Error::NotFound)
 }

@@ -2,150 +2,46 @@
 
 use std::collections::BTreeMap;
 
-use axum::{
-    extract::{Request, State},
-    http::request::Parts,
-    routing::{MethodRouter, on},
-};
+use axum::extract::State;
 use bytes::Bytes;
-use im_core::{
-    requests::{self, ChatRequest, FrameGuard, RequestActor, output},
-    token::{Bearer, User},
-    wire::{
-        normalise::{self, Transport},
-        pb,
-    },
-};
+use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
 use platform_http::{
     Error, LowerRole,
+    endpoint::{ApiRequest, Endpoints, PathParameters},
     idempotency::{self, Name},
-    rest::{PathParameters, encode, method_filter, object, pairs, query_of, respond},
+    rest::{encode, pairs, query_of, respond},
+};
+use platform_protojson::{
+    normalise::{self, Transport},
+    pb,
 };
 use proto::im::{
     ChatCommand, Query,
-    command::{Actor, Seen},
+    command::Seen,
     id::{ClientKey, Sequence, UserId},
 };
-use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use tokio::time::Instant;
 
 use super::{
+    ChatCaller,
+    caller::{USER_MISSING, with_plus},
     fields,
     repetition::Repetition,
     review_options,
-    routes::{Acting, Route},
+    routes::{self, Route},
 };
-use crate::{Chat, rest::message::read, review::ReviewOptions};
+use crate::{Chat, review::ReviewOptions};
 
-const USER_MISSING: Error =
-    Error::Malformed("a back end must name the acting user with the parameter as");
-
-pub(super) fn method(route: &'static Route) -> MethodRouter<Chat> {
-    let handler = move |State(chat): State<Chat>, PathParameters(path), request: Request| async move {
-        respond(Box::pin(serve(&chat, route, path, request)).await)
-    };
-    on(method_filter(route.method), handler)
-}
-
-/// The caller, and the user it acts for.
-pub struct ChatCaller {
-    bearer: Bearer,
-    /// The user that acts, if one does.
-    pub user: Option<UserId>,
-}
-
-impl ChatCaller {
-    /// Whether it is a back end or an administrator.
-    #[must_use]
-    pub const fn is_backend(&self) -> bool {
-        matches!(self.bearer, Bearer::Backend)
-    }
-
-    /// The claims of a user's token.
-    #[must_use]
-    pub const fn token(&self) -> Option<&User> {
-        match &self.bearer {
-            Bearer::User(user) => Some(user),
-            Bearer::Backend => None,
-        }
-    }
-
-    /// The actor for commands to the node.
-    #[must_use]
-    pub fn actor(&self) -> Actor {
-        match &self.bearer {
-            Bearer::User(user) => user.actor(),
-            Bearer::Backend => Actor::Backend { user: self.user.clone() },
-        }
-    }
-
-    /// Only back ends and administrators.
-    ///
-    /// # Errors
-    /// The caller is a user.
-    pub const fn backend_only(&self) -> Result<(), Error> {
-        if self.is_backend() { Ok(()) } else { Err(Error::GrantMissing("imAdmin")) }
-    }
-
-    /// A key that identifies this caller.
-    pub(super) fn name(&self) -> String {
-        match &self.bearer {
-            Bearer::User(user) => format!("user {}", user.user),
-            Bearer::Backend => "backend".to_owned(),
-        }
-    }
-}
-
-/// Verifies the token and applies its bearer's rate limit.
-pub(super) async fn caller(chat: &Chat, parts: &Parts) -> Result<ChatCaller, Error> {
-    let query = parts.uri.query();
-    let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
-    let bearer = chat.verify(credentials.token().unwrap_or_default())?;
-    let (now, limits) = (Instant::now(), chat.limits.get().rest);
-    match bearer {
-        Bearer::User(user) => {
-            let name = format!("user {}", user.user);
-            chat.attempts.second(now, name, limits.user_per_second)?;
-            chat.check_access(&user).await?;
-            let name = Some(user.user.clone());
-            Ok(ChatCaller { bearer: Bearer::User(user), user: name })
-        }
-        Bearer::Backend => {
-            chat.attempts.second(now, "backend".to_owned(), limits.backend_per_second)?;
-            let named = pairs(query)?.into_iter().find(|(name, _)| name == "as");
-            let named = named.map(|(_, name)| requests::id("as", &with_plus(&name))).transpose()?;
-            Ok(ChatCaller { user: named, bearer: Bearer::Backend })
-        }
-    }
-}
-
-/// An id of a query. It has no spaces: there was a plus that was not escaped.
-fn with_plus(id: &str) -> String {
-    id.replace(' ', "+")
-}
-
-/// The caller, and the body as the schema message `name`. Unauthorized callers learn nothing about
-/// the body.
-pub(super) async fn called<T: DeserializeOwned>(
-    chat: &Chat,
-    request: Request,
-    name: &str,
-) -> Result<(ChatCaller, T), Error> {
-    let (parts, fields, bytes) = object(request).await?;
-    let caller = caller(chat, &parts).await?;
-    Ok((caller, read(name, fields, &bytes)?))
-}
-
-/// As [`called`], for back ends and administrators only.
-pub(super) async fn backend<T: DeserializeOwned>(
-    chat: &Chat,
-    request: Request,
-    name: &str,
-) -> Result<T, Error> {
-    let (parts, fields, bytes) = object(request).await?;
-    caller(chat, &parts).await?.backend_only()?;
-    read(name, fields, &bytes)
+/// The routes of the table. They share one closure, so its code exists once.
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    routes::all().fold(Endpoints::default(), |endpoints, route| {
+        let handler = move |State(chat): State<Chat>,
+                            PathParameters(path): PathParameters<BTreeMap<String, String>>,
+                            request: ApiRequest<ChatCaller>| async move {
+            Ok::<_, Error>(respond(serve(chat, route, path, request).await))
+        };
+        endpoints.serve(route.endpoint(), handler)
+    })
 }
 
 /// The lower roles of the console name a user with `as`, but do not get that user's view.
@@ -160,18 +56,15 @@ fn public_profiles(answer: &[u8]) -> Result<Bytes, Error> {
 }
 
 async fn serve(
-    chat: &Chat,
+    chat: Chat,
     route: &Route,
     path: BTreeMap<String, String>,
-    request: Request,
+    request: ApiRequest<ChatCaller>,
 ) -> Result<Bytes, Error> {
-    let (parts, mut fields, bytes) = object(request).await?;
+    let ApiRequest { caller, parts, mut fields, canonical, .. } = request;
     let query = parts.uri.query();
-    let caller = caller(chat, &parts).await?;
-    if caller.user.is_none() && route.acting == Acting::User {
-        return Err(USER_MISSING);
-    }
-    let repetition = (!route.is_query()).then(|| Repetition::of(chat, &caller, &parts, &bytes));
+    let repetition =
+        (!route.is_query()).then(|| Repetition::of(&chat, &caller, &parts, &canonical));
     let repetition = repetition.transpose()?;
     if let Some(repetition) = &repetition
         && let Some(answer) = repetition.first_response()?
@@ -186,7 +79,7 @@ async fn serve(
         fields.insert(route.fixed.to_owned(), Value::Bool(true));
     }
     let body = frame(route, fields, key.as_ref())?;
-    let answer = ask(chat, &caller, body, key.as_ref(), review).await?;
+    let answer = ask(&chat, &caller, body, key.as_ref(), review).await?;
     if route.path == "/v1/profiles" && LowerRole::is_of(&parts) {
         return public_profiles(&answer);
     }

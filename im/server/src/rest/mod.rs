@@ -1,15 +1,16 @@
-//! The chat socket's operations over HTTP, for users, back ends and administrators.
+//! Chat over HTTP, for users, back ends and administrators.
 //!
-//! Most routes are rows of a table ([`routes`]): each maps to one socket frame. Accounts, sessions,
-//! imports, settings and lists for back ends are in `accounts`, `sessions`, `import`,
-//! `settings` and `groups`. [`endpoints`] has people, calls, links of groups and reports.
+//! Most routes are rows of a table (`routes`): each stands for one frame of the socket, and
+//! `handle` serves them all. Each of the other modules declares its own routes. [`ChatCaller`] has
+//! the rights that they ask for, and `repetition` makes a repeated request take effect once.
 
 mod accounts;
+mod caller;
 mod calls;
 mod decision;
 mod envelopes;
 mod erasures;
-pub mod fields;
+mod fields;
 mod gifts;
 mod group_links;
 mod groups;
@@ -21,45 +22,52 @@ mod people;
 mod repetition;
 mod reports;
 mod review_options;
-pub mod routes;
-mod service;
-mod service_request;
+mod routes;
 mod sessions;
 mod settings;
 
-use axum::Router;
-use platform_http::rest::{Decision, Operation};
-pub use platform_protojson::message;
-
-pub use self::{
-    handle::ChatCaller,
-    service::endpoints,
-    service_request::{ChatRestRequest, OpenRestRequest},
+use platform_http::{Error, endpoint::Endpoints};
+use proto::{
+    error::{ErrorCode, NodeError},
+    level::Level,
+    store::View,
 };
-use crate::Chat;
 
-/// The operations that are not in the table.
-pub const OPERATIONS: [&[Operation]; 6] = [
-    accounts::OPERATIONS,
-    groups::OPERATIONS,
-    import::OPERATIONS,
-    live_chat::OPERATIONS,
-    sessions::OPERATIONS,
-    settings::OPERATIONS,
-];
+pub use self::caller::ChatCaller;
+use crate::{Chat, socket};
 
-/// The routes of [`routes::ROUTES`] and [`OPERATIONS`].
-pub fn router(chat: Chat) -> Router {
-    let mut router = Router::new();
-    for route in routes::ROUTES {
-        router = router.route(route.path, handle::method(route));
+/// Every route of chat's REST API, and the description of its socket.
+#[must_use]
+pub fn endpoints() -> Endpoints<Chat> {
+    let parts = [
+        handle::endpoints(),
+        accounts::endpoints(),
+        calls::endpoints(),
+        envelopes::endpoints(),
+        erasures::endpoints(),
+        gifts::endpoints(),
+        group_links::endpoints(),
+        groups::endpoints(),
+        import::endpoints(),
+        live_chat::endpoints(),
+        people::endpoints(),
+        reports::endpoints(),
+        sessions::endpoints(),
+        settings::endpoints(),
+    ];
+    parts.into_iter().fold(Endpoints::default(), Endpoints::merge).describe(socket::OPEN)
+}
+
+/// Reads what any node has acknowledged, in a cluster whose level has these capabilities.
+async fn read<T: Send + 'static>(
+    chat: &Chat,
+    look: impl FnOnce(&dyn View) -> T + Send + 'static,
+) -> Result<T, Error> {
+    let log = &chat.shared.log;
+    log.linearizable().await?;
+    if log.level() < Level::STORE {
+        let message = format!("this needs level {}: {}", Level::STORE, log.level_obstacle());
+        return Err(NodeError::new(ErrorCode::FeatureNotYet, message).into());
     }
-    router
-        .merge(accounts::router())
-        .merge(groups::router())
-        .merge(import::router())
-        .merge(live_chat::router())
-        .merge(sessions::router())
-        .merge(settings::router())
-        .with_state(chat)
+    Ok(log.read(look).await?)
 }

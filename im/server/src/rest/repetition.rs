@@ -3,15 +3,16 @@
 //! A node remembers its responses for some minutes. The cluster remembers the requests that are
 //! made in a user's name, from level 5 on.
 
-use axum::{Json, http::request::Parts};
+use axum::http::request::Parts;
 use bytes::Bytes;
 use platform_http::{
     Error,
     idempotency::{self, Name},
     rest::{encode, idempotency_key},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{im::command::RequestKey, level::Level};
-use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Map, Value};
 use state_chat::KeyedRequest;
 use tokio::time::Instant;
 
@@ -50,6 +51,16 @@ impl<'a> Repetition<'a> {
         Ok(Self { chat, key, digest, request })
     }
 
+    /// The same for a request whose body was read as JSON.
+    pub(super) fn of_json(
+        chat: &'a Chat,
+        caller: &ChatCaller,
+        parts: &Parts,
+        fields: &Map<String, Value>,
+    ) -> Result<Self, Error> {
+        Self::of(chat, caller, parts, &encode(fields)?)
+    }
+
     /// The response of the first time, if this node has it.
     pub(super) fn first_response(&self) -> Result<Option<Bytes>, Error> {
         let Some(key) = &self.key else { return Ok(None) };
@@ -63,17 +74,17 @@ impl<'a> Repetition<'a> {
     }
 
     /// The response of the first time, or else what comes of `change`.
-    pub(super) async fn respond<T: Serialize + DeserializeOwned>(
+    pub(super) async fn respond<T: pb::Json>(
         &self,
-        change: impl Future<Output = Result<Json<T>, Error>>,
-    ) -> Result<Json<T>, Error> {
+        change: impl Future<Output = Result<ProtoJson<T>, Error>>,
+    ) -> Result<ProtoJson<T>, Error> {
         if let Some(first) = self.first_response()? {
-            return serde_json::from_slice(&first).map(Json).map_err(|_| Error::Internal);
+            return T::from_bytes(&first).map(ProtoJson).map_err(|_| Error::Internal);
         }
 
         let response = change.await?;
         if self.key.is_some() {
-            self.keep(encode(&response.0)?);
+            self.keep(response.0.to_bytes().map_err(|_| Error::Internal)?.into());
         }
         Ok(response)
     }

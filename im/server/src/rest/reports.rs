@@ -1,15 +1,16 @@
 //! Reports of messages and users: users add them, and moderators work through the queue.
 
-use axum::{Extension, Json, extract::State};
+use axum::extract::State;
 use im_core::{
     links::Links,
     requests::{self, output},
-    wire::pb,
 };
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
+    rest::Decision,
 };
+use platform_protojson::{ProtoJson, pb};
 use prost::Message as _;
 use proto::{
     error::ErrorCode,
@@ -26,55 +27,64 @@ use state_chat_services::reports::{
 use state_machine::files::Address;
 
 use super::{
-    ChatRestRequest, Decision,
-    service::{acting_user, for_user, keyed, read},
+    ChatCaller,
+    decision::{Decided, decided},
+    read,
+    repetition::Repetition,
 };
 use crate::Chat;
 
 /// A page ends early once its reports have this many bytes, since one may have 51 forms.
 const PAGE_BYTES_MAX: usize = 2 << 20;
 
-const REPORT: Operation = for_user(
-    ("POST", "/v1/reports"),
-    Some("MessageReportSpec"),
-    "Done",
+const REPORT: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/reports",
+    ChatCaller::USER_IN_HANDLER,
     "Reports another user, or their message, to the moderators.",
-);
-const LIST: Operation = Operation {
-    query: &["after"],
-    ..Operation::new(
-        ("GET", "/v1/reports"),
-        None,
-        "MessageReports",
-        "Lists the reports that wait, the oldest first. Needs imAdmin.",
-    )
-};
-const GET: Operation = Operation::new(
-    ("GET", "/v1/reports/{id}"),
-    None,
-    "MessageReport",
-    "Returns a report that waits. Needs imAdmin.",
-);
-const REVIEW: Operation = Operation::new(
-    ("POST", "/v1/reports/{id}/review"),
-    Some("MessageReportReview"),
-    "Done",
-    "Closes a report, and deletes its message or all of the user's if asked to. Needs imAdmin.",
-);
+)
+.query(&["as"])
+.idempotency_key()
+.errors(&[
+    ErrorCode::MessageNotFound,
+    ErrorCode::AccountNotFound,
+    ErrorCode::Oneself,
+    ErrorCode::FieldLength,
+    ErrorCode::TooMany,
+]);
+const LIST: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/reports",
+    ChatCaller::BACKEND,
+    "Lists the reports that wait, the oldest first.",
+)
+.query(&["after"]);
+const GET: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/reports/{id}", ChatCaller::BACKEND, "Returns a report that waits.")
+        .errors(&[ErrorCode::NotFound]);
+const REVIEW: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/reports/{id}/review",
+    ChatCaller::BACKEND,
+    "Closes a report, and deletes its message or all of the user's if asked to.",
+)
+.idempotency_key()
+.errors(&[ErrorCode::NotFound]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
-    let endpoints = Endpoints::default().route(keyed(&REPORT), report).route(LIST, list);
-    endpoints.route(GET, get).route(keyed(&REVIEW), review)
+    Endpoints::default()
+        .serve(REPORT, report)
+        .serve(LIST, list)
+        .serve(GET, get)
+        .serve(REVIEW, review)
 }
 
 async fn report(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::Done>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::MessageReportSpec>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
     let spec: pb::MessageReportSpec = request.body()?;
-    let command = read_complaint(acting_user(&request.caller)?, spec)?;
+    let command = read_complaint(request.caller.acting_user()?, spec)?;
 
-    let submitted = submit(&chat, &request, command).await;
+    let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
+    let submitted = submit(&chat, &repetition, command).await;
     if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
         metrics::counter!("stoa_im_reports_refused_total").increment(1);
     }
@@ -83,13 +93,12 @@ async fn report(
 
 async fn submit(
     chat: &Chat,
-    request: &ChatRestRequest,
+    repetition: &Repetition<'_>,
     command: ReportCommand,
-) -> Result<Json<pb::Done>, Error> {
-    let repetition = request.repetition(chat)?;
+) -> Result<ProtoJson<pb::Done>, Error> {
     let command = repetition.command(ReportCommand::Once, command);
     let change =
-        async { chat.shared.submit::<Reports>(&command).await.map(|()| Json(pb::Done {})) };
+        async { chat.shared.submit::<Reports>(&command).await.map(|()| ProtoJson(pb::Done {})) };
     repetition.respond(change).await
 }
 
@@ -123,13 +132,11 @@ fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Repor
 
 async fn list(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::MessageReports>, Error> {
-    request.caller.backend_only()?;
-    let after =
-        request.query(LIST.query)?.get("after").map_or(Ok(0), |id| parse_id("after", id))?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::MessageReports>, Error> {
+    let after = request.query()?.get("after").map_or(Ok(0), |id| parse_id("after", id))?;
     let links = chat.links.for_reports();
-    read(&chat, move |rows| read_page(rows, &links, after)).await.map(Json)
+    read(&chat, move |rows| read_page(rows, &links, after)).await.map(ProtoJson)
 }
 
 fn read_page(rows: &dyn View, links: &Links, after: u64) -> pb::MessageReports {
@@ -152,23 +159,21 @@ fn read_page(rows: &dyn View, links: &Links, after: u64) -> pb::MessageReports {
 async fn get(
     State(chat): State<Chat>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::MessageReport>, Error> {
-    request.caller.backend_only()?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::MessageReport>, Error> {
     let id = parse_id("id", &id)?;
     let links = chat.links.for_reports();
     let report = read(&chat, move |rows| {
         reports::existing(rows, id).map(|report| to_wire(rows, &links, report))
     });
-    Ok(Json(report.await??))
+    Ok(ProtoJson(report.await??))
 }
 
 async fn review(
     State(chat): State<Chat>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<(Extension<Decision>, Json<pb::Done>), Error> {
-    request.caller.backend_only()?;
+    request: ApiRequest<ChatCaller, ProtoJson<pb::MessageReportReview>>,
+) -> Result<Decided, Error> {
     let pb::MessageReportReview { delete_message, remove_messages } = request.body()?;
     let scope = match pb::ReportRemoval::try_from(remove_messages) {
         Ok(pb::ReportRemoval::None) => None,
@@ -191,8 +196,9 @@ async fn review(
             ("removeMessages", name.to_owned()),
         ),
     };
-    let done = submit(&chat, &request, command).await?;
-    Ok((Extension(Decision(vec![decision])), done))
+    let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
+    submit(&chat, &repetition, command).await?;
+    Ok(decided(Decision(vec![decision])))
 }
 
 fn parse_id(field: &str, text: &str) -> Result<u64, Error> {

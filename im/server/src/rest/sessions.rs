@@ -4,25 +4,19 @@
 
 use std::{net::IpAddr, time::Duration};
 
-use axum::{
-    Router,
-    extract::{Request, State},
-    response::Response,
-    routing::{delete, post},
-};
-use bytes::Bytes;
+use axum::extract::State;
 use im_core::{
     requests,
     token::{Access, refresh_hash},
-    wire::pb,
 };
 use platform_http::{
     Error,
-    client_address::address,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
     rate_limit::network_of,
-    rest::{Operation, encode, object, respond},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
+    error::ErrorCode,
     im::{
         Answer, ChatCommand, ChatReply, Platform, Query,
         account::{AccountState, Credential},
@@ -35,97 +29,70 @@ use proto::{
 };
 use tokio::time::Instant;
 
-use super::{handle::caller, passwords};
-use crate::{Chat, rest::message::message};
+use super::{ChatCaller, caller::authenticate, passwords};
+use crate::Chat;
 
 /// A network may present this many wrong refresh tokens for each wrong password: they cost no hash,
 /// and devices that were logged out present one each.
 const REFRESH_FAILURES_PER_LOGIN: u32 = 10;
 
-pub(super) const OPERATIONS: &[Operation] = &[
-    Operation {
-        method: "POST",
-        path: "/v1/sessions",
-        request: Some("LogIn"),
-        answer: "TokenPair",
-        summary: "Logs a device in, by a password or by a back end.",
-        secured: false,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "POST",
-        path: "/v1/sessions/refresh",
-        request: Some("Refresh"),
-        answer: "TokenPair",
-        summary: "Exchanges a refresh token for new tokens. Reuse within 30 s returns the same refresh token; later reuse ends the login.",
-        secured: false,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "DELETE",
-        path: "/v1/sessions",
-        request: None,
-        answer: "Done",
-        summary: "Ends all logins and revokes all tokens.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &["as"],
-        headers: &[],
-    },
-    Operation {
-        method: "DELETE",
-        path: "/v1/sessions/current",
-        request: None,
-        answer: "Done",
-        summary: "Logs out.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-];
+const LOG_IN: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/sessions",
+    Anonymous::proof_in_handler("the account's password, or imAdmin"),
+    "Logs a device in, by a password or by a back end.",
+)
+.errors(&[ErrorCode::PasswordWrong, ErrorCode::AccountDisabled]);
+const REFRESH: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/sessions/refresh",
+    Anonymous::proof_in_handler("a refresh token"),
+    "Exchanges a refresh token for new tokens. Reuse within 30 s returns the same refresh token; \
+     later reuse ends the login.",
+)
+.errors(&[ErrorCode::RefreshInvalid, ErrorCode::SessionEnded]);
+const REVOKE: Endpoint<ChatCaller> =
+    Endpoint::delete("/v1/sessions", ChatCaller::USER, "Ends all logins and revokes all tokens.")
+        .query(&["as"]);
+const LOG_OUT: Endpoint<ChatCaller> = Endpoint::delete(
+    "/v1/sessions/current",
+    ChatCaller::TOKEN.and_in_handler("a user's login behind it"),
+    "Logs out.",
+);
 
-pub(super) fn router() -> Router<Chat> {
-    Router::new()
-        .route("/v1/sessions", post(log_in).delete(revoke))
-        .route("/v1/sessions/refresh", post(refresh))
-        .route("/v1/sessions/current", delete(log_out))
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    Endpoints::default()
+        .serve(LOG_IN, log_in)
+        .serve(REFRESH, refresh)
+        .serve(REVOKE, revoke)
+        .serve(LOG_OUT, log_out)
 }
 
-async fn log_in(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_log_in(&chat, request)).await)
-}
-
-async fn try_log_in(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let (parts, asked): (_, pb::LogIn) = message(request, "LogIn").await?;
+async fn log_in(
+    State(chat): State<Chat>,
+    request: ApiRequest<Anonymous, ProtoJson<pb::LogIn>>,
+) -> Result<ProtoJson<pb::TokenPair>, Error> {
+    let asked = request.required_body()?;
+    let parts = &request.parts;
     let query = parts.uri.query();
     let is_backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
         None => false,
-        Some(_) => caller(chat, &parts).await?.is_backend(),
+        Some(_) => authenticate(&chat, parts).await?.is_backend(),
     };
     let platform = requests::read_platform(asked.platform());
     let user: UserId = requests::user(&asked.user)?;
     let device: DeviceId = requests::id("device", &asked.device)?;
     if !is_backend {
-        let network = network_of(address(&parts.extensions));
+        let network = network_of(request.address());
         let hash =
-            check_password(chat, network, PasswordUse::LogIn, &user, &asked.password).await?;
-        if let Err(error) = passwords::replace_imported(chat, &user, &hash, &asked.password).await {
+            check_password(&chat, network, PasswordUse::LogIn, &user, &asked.password).await?;
+        if let Err(error) = passwords::replace_imported(&chat, &user, &hash, &asked.password).await
+        {
             tracing::debug!(%error, "an imported password hash stays until the next login");
         }
     }
     let (login, token) = chat.new_login(&user, device, platform, asked.name);
-    let reply = change(chat, &user, AccountAction::Login(Box::new(login.clone()))).await?;
+    let reply = change(&chat, &user, AccountAction::Login(Box::new(login.clone()))).await?;
     let ChatReply::LoggedIn { epoch, .. } = reply else { return Err(Error::Internal) };
-    encode(&chat.token_pair(user, login, epoch, token)?)
+    chat.token_pair(user, login, epoch, token).map(ProtoJson)
 }
 
 /// For services that log users in by other means than a password.
@@ -231,21 +198,20 @@ async fn verify_password(chat: &Chat, user: &UserId, password: &str) -> Result<S
     }
 }
 
-async fn refresh(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_refresh(&chat, request)).await)
-}
-
-async fn try_refresh(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let (parts, asked): (_, pb::Refresh) = message(request, "Refresh").await?;
-    let name = format!("refresh {}", network_of(address(&parts.extensions)));
+async fn refresh(
+    State(chat): State<Chat>,
+    request: ApiRequest<Anonymous, ProtoJson<pb::Refresh>>,
+) -> Result<ProtoJson<pb::TokenPair>, Error> {
+    let asked = request.required_body()?;
+    let name = format!("refresh {}", network_of(request.address()));
     let per_minute = chat.limits.get().rest.failed_logins_per_minute;
     let per_minute = per_minute.saturating_mul(REFRESH_FAILURES_PER_LOGIN);
     let is_wrong = |error: &Error| matches!(error, Error::Rejected(_));
-    chat.failures.count_failure(name, per_minute, is_wrong, rotate(chat, asked)).await
+    chat.failures.count_failure(name, per_minute, is_wrong, rotate(&chat, asked)).await
 }
 
 /// Exchanges a refresh token for the next pair of tokens.
-async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<Bytes, Error> {
+async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<ProtoJson<pb::TokenPair>, Error> {
     let presented = refresh_hash(&asked.refresh_token);
     let named = named(&asked.refresh_token).ok_or(Reject::RefreshInvalid)?;
     let (user, device, session) = named;
@@ -264,7 +230,7 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<Bytes, Error> {
         // It had been used before: the login is over.
         return Err(Reject::RefreshInvalid.into());
     };
-    encode(&pair(chat, Access { user, device, login: session, epoch }, token, expires_at)?)
+    pair(chat, Access { user, device, login: session, epoch }, token, expires_at).map(ProtoJson)
 }
 
 /// What a refresh token names; ids have no colons.
@@ -306,35 +272,28 @@ fn pair(
     })
 }
 
-async fn revoke(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts).await?;
-        let user = caller.user.clone();
-        let user = user.ok_or(Error::Malformed(
-            "a back end must name the acting user with the parameter as",
-        ))?;
-        let action = ChatAction::Account { user, action: AccountAction::RevokeAll };
-        chat.change(ChatCommand { actor: caller.actor(), action }).await?;
-        encode(&pb::Done {})
-    };
-    respond(Box::pin(answer).await)
+async fn revoke(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let caller = &request.caller;
+    let user = caller.acting_user()?;
+    let action = ChatAction::Account { user, action: AccountAction::RevokeAll };
+    chat.change(ChatCommand { actor: caller.actor(), action }).await?;
+    Ok(ProtoJson(pb::Done {}))
 }
 
-async fn log_out(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts).await?;
-        let token = caller.token().ok_or(Error::Malformed("a back end has no log-in"))?;
-        let session = token.login.ok_or(Error::Malformed("the token has no log-in"))?;
-        let action = ChatAction::Account {
-            user: token.user.clone(),
-            action: AccountAction::Logout { session },
-        };
-        chat.change(ChatCommand { actor: caller.actor(), action }).await?;
-        encode(&pb::Done {})
-    };
-    respond(Box::pin(answer).await)
+async fn log_out(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let caller = &request.caller;
+    let token = caller.token().ok_or(Error::Malformed("a back end has no log-in"))?;
+    let session = token.login.ok_or(Error::Malformed("the token has no log-in"))?;
+    let action =
+        ChatAction::Account { user: token.user.clone(), action: AccountAction::Logout { session } };
+    chat.change(ChatCommand { actor: caller.actor(), action }).await?;
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn change(chat: &Chat, user: &UserId, action: AccountAction) -> Result<ChatReply, Error> {

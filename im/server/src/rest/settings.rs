@@ -2,78 +2,49 @@
 
 use std::time::Duration;
 
-use axum::{
-    Router,
-    extract::{Request, State},
-    response::Response,
-    routing::get,
-};
-use bytes::Bytes;
-use im_core::{
-    requests::{self, output::millis},
-    wire::pb,
-};
+use axum::extract::State;
+use im_core::requests::{self, output::millis};
 use platform_http::{
     Error,
-    rest::{Operation, encode, object, respond},
+    endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::im::{
     Answer, ChatCommand, Query, Settings, account::DevicePolicy, command::ChatAction,
     query::QueryKind,
 };
 
-use super::handle::{backend, caller};
+use super::ChatCaller;
 use crate::Chat;
 
-pub(super) const OPERATIONS: &[Operation] = &[
-    Operation {
-        method: "GET",
-        path: "/v1/settings",
-        request: None,
-        answer: "Settings",
-        summary: "Settings of the whole installation.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-    Operation {
-        method: "PATCH",
-        path: "/v1/settings",
-        request: Some("Settings"),
-        answer: "Settings",
-        summary: "Updates settings; absent fields are unchanged. Existing logins remain until the next login. Back ends only.",
-        secured: true,
-        keyed: false,
-        created: false,
-        query: &[],
-        headers: &[],
-    },
-];
+const SHOW: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/settings", ChatCaller::TOKEN, "Settings of the whole installation.");
+const CHANGE: Endpoint<ChatCaller> = Endpoint::patch(
+    "/v1/settings",
+    ChatCaller::BACKEND,
+    "Updates settings; absent fields are unchanged. Existing logins remain until the next login.",
+);
 
-pub(super) fn router() -> Router<Chat> {
-    Router::new().route("/v1/settings", get(show).patch(change))
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    Endpoints::default().serve(SHOW, show).serve(CHANGE, change)
 }
 
-async fn show(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let (parts, _, _) = object(request).await?;
-        caller(&chat, &parts).await?;
-        write(&settings(&chat).await?)
-    };
-    respond(Box::pin(answer).await)
+async fn show(
+    State(chat): State<Chat>,
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::Settings>, Error> {
+    Ok(ProtoJson(to_wire(&settings(&chat).await?)))
 }
 
-async fn change(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let change: pb::Settings = backend(&chat, request, "Settings").await?;
-        let settings = apply(settings(&chat).await?, &change)?;
-        let action = ChatAction::Configure(settings.clone());
-        chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await?;
-        write(&settings)
-    };
-    respond(Box::pin(answer).await)
+async fn change(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::Settings>>,
+) -> Result<ProtoJson<pb::Settings>, Error> {
+    let change = request.required_body()?;
+    let settings = apply(settings(&chat).await?, &change)?;
+    let action = ChatAction::Configure(settings.clone());
+    chat.change(ChatCommand { actor: Chat::by_backend(None), action }).await?;
+    Ok(ProtoJson(to_wire(&settings)))
 }
 
 async fn settings(chat: &Chat) -> Result<Settings, Error> {
@@ -114,28 +85,28 @@ fn apply(mut settings: Settings, change: &pb::Settings) -> Result<Settings, Erro
     Ok(settings)
 }
 
-fn write(settings: &Settings) -> Result<Bytes, Error> {
+fn to_wire(settings: &Settings) -> pb::Settings {
     let devices = match settings.devices {
         DevicePolicy::Single => pb::DevicePolicy::Single,
         DevicePolicy::Dual => pb::DevicePolicy::Dual,
         DevicePolicy::Triple => pb::DevicePolicy::Triple,
         DevicePolicy::Multi => pb::DevicePolicy::Multi,
     };
-    encode(&pb::Settings {
+    pb::Settings {
         devices: devices.into(),
         recall_within_ms: Some(millis(settings.recall_within)),
         edit_within_ms: Some(millis(settings.edit_within)),
         delete_within_ms: Some(millis(settings.delete_within)),
         retention_ms: Some(settings.retention.map_or(0, millis)),
         request_lives_ms: Some(millis(settings.request_lives)),
-    })
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
 
-    use im_core::wire::pb;
+    use platform_protojson::pb;
     use proto::im::{Settings, account::DevicePolicy};
 
     use super::apply;

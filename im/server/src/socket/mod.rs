@@ -19,7 +19,13 @@ use im_core::{
     token::{Bearer, User},
     wire::Codec,
 };
-use platform_http::{Error, client_address::address};
+use platform_http::{
+    Error,
+    client_address::address,
+    endpoint::{Anonymous, Endpoint},
+};
+use proto::error::ErrorCode;
+use serde_json::{Value, json};
 
 use super::chat::Chat;
 
@@ -30,9 +36,25 @@ const WRITE_BYTES: usize = 0;
 /// Largest message that is written, in bytes: a page of the largest messages.
 const WRITE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
+/// It is served apart from the REST API, by [`router`].
+pub(crate) const OPEN: Endpoint<Anonymous> = Endpoint::get(
+    "/im/v1/ws",
+    Anonymous::proof_in_handler("a user's or a guest's token, here or in the first frame"),
+    "Opens chat's WebSocket, with the subprotocol stoa.im.v1.pb or stoa.im.v1.json.",
+)
+.query(&["access_token"])
+.errors(&[ErrorCode::UnsupportedRequest])
+.amend(|_, operation| {
+    if let Some(Value::Object(responses)) = operation.get_mut("responses") {
+        responses.remove("2XX");
+        let upgraded = json!({ "description": "The connection is a WebSocket now." });
+        responses.insert("101".to_owned(), upgraded);
+    }
+});
+
 /// The route of the socket.
 pub fn router(chat: Chat) -> Router {
-    Router::new().route("/im/v1/ws", get(open)).with_state(chat)
+    Router::new().route(OPEN.operation.path, get(open)).with_state(chat)
 }
 
 async fn open(

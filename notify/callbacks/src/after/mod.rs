@@ -12,9 +12,9 @@ mod worker;
 
 use std::sync::{Arc, OnceLock};
 
-use im_core::wire::pb;
 use platform_auth::Reloadable;
 use platform_log::jobs::Runner;
+use platform_protojson::pb;
 use state_machine::callbacks::PresenceChange;
 use tokio::task::JoinHandle;
 
@@ -51,7 +51,7 @@ impl After {
         let (runner, _) = self.tasks.get_or_init(|| {
             let runner =
                 Runner::start(&self.receivers.client.log, Arc::new(self.receivers.clone()));
-            (runner, tokio::spawn(subscriber::run(self.receivers.clone())))
+            (runner, spawn::task(subscriber::run(self.receivers.clone())))
         });
         runner.wake();
     }

@@ -1,10 +1,11 @@
 //! Tests and calls.
 
-use axum::{Json, extract::State};
-use im_core::{requests, wire::pb};
-use im_server::rest::{ChatCaller, ChatRestRequest};
+use axum::extract::State;
+use im_core::requests;
+use im_server::rest::ChatCaller;
 use notify_providers::Outcome;
-use platform_http::Error;
+use platform_http::{Error, endpoint::ApiRequest};
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{AccountState, UserId},
@@ -13,7 +14,7 @@ use proto::{
 use state_chat::ChatRows;
 use state_chat_services::push;
 
-use super::{acting_user, check_length, read, status::delivery};
+use super::{check_length, read, status::delivery};
 use crate::{
     direct::{Call, DirectPush, Purpose},
     dispatcher::DispatchWorker,
@@ -27,10 +28,10 @@ const TEXT_BYTES_MAX: usize = 1_024;
 
 pub(super) async fn test(
     State(worker): State<DispatchWorker>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushDeliveries>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::PushTest>>,
+) -> Result<ProtoJson<pb::PushDeliveries>, Error> {
     let (pb::PushTest { user, device, text }, caller) = (request.body()?, &request.caller);
-    let user = if user.is_empty() { acting_user(caller)? } else { requests::id("user", &user)? };
+    let user = if user.is_empty() { caller.acting_user()? } else { requests::id("user", &user)? };
     if caller.user.as_ref() != Some(&user) {
         caller.backend_only()?;
     }
@@ -43,15 +44,15 @@ pub(super) async fn test(
     }
     let direct = DirectPush { user, purpose: Purpose::Test { device, text } };
     let records = remote::send(&worker, direct, limited(caller)).await?;
-    Ok(Json(pb::PushDeliveries { deliveries: records.into_iter().map(delivery).collect() }))
+    Ok(ProtoJson(pb::PushDeliveries { deliveries: records.into_iter().map(delivery).collect() }))
 }
 
 pub(super) async fn call(
     State(worker): State<DispatchWorker>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushCallSent>, Error> {
+    request: ApiRequest<ChatCaller, ProtoJson<pb::PushCall>>,
+) -> Result<ProtoJson<pb::PushCallSent>, Error> {
     let pb::PushCall { user, call: id, video, data, cancel } = request.body()?;
-    let (caller, user) = (acting_user(&request.caller)?, requests::id::<UserId>("user", &user)?);
+    let (caller, user) = (request.caller.acting_user()?, requests::id::<UserId>("user", &user)?);
     check_length("call", &id, 1, CALL_BYTES_MAX)?;
     check_length("data", &data, 0, TEXT_BYTES_MAX)?;
     if caller == user {
@@ -60,13 +61,13 @@ pub(super) async fn call(
     let callee = user.clone();
     let judged = caller.clone();
     if !read(&worker.service, move |rows| has_targets(rows, &callee, &judged)).await?? {
-        return Ok(Json(pb::PushCallSent::default()));
+        return Ok(ProtoJson(pb::PushCallSent::default()));
     }
     let purpose = Purpose::Call(Call { caller, id, is_video: video, data, is_cancelled: cancel });
     let records =
         remote::send(&worker, DirectPush { user, purpose }, limited(&request.caller)).await?;
     let accepted = records.iter().filter(|record| record.outcome == Outcome::Accepted.name());
-    Ok(Json(pb::PushCallSent { devices: accepted.map(|_| 1).sum() }))
+    Ok(ProtoJson(pb::PushCallSent { devices: accepted.map(|_| 1).sum() }))
 }
 
 /// The user to whom rate limits apply; none for a back end.

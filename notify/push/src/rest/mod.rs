@@ -7,12 +7,12 @@ mod status;
 mod targets;
 
 use axum::extract::FromRef;
-use im_core::wire::pb;
 use im_server::{Chat, rest::ChatCaller};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation},
+    endpoint::{Endpoint, Endpoints},
 };
+use platform_protojson::pb;
 use proto::{
     error::{ErrorCode, NodeError},
     im::UserId,
@@ -22,74 +22,75 @@ use proto::{
 use serde_json::{Value, json};
 use state_chat_services::push::{self, Kind};
 
+use self::reminders::Viewer;
 use crate::{dispatcher::DispatchWorker, service::Service};
 
 const TARGET: &str = "/v1/push/targets/{device}";
 const SETTINGS: &str = "/v1/push/settings";
 const REMINDER: &str = "/v1/push/reminder";
 
-const INFO: Operation = Operation::new(
-    ("GET", "/v1/push"),
-    None,
-    "PushInfo",
+const INFO: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/push",
+    ChatCaller::TOKEN,
     "Returns the configured kinds of push and the VAPID public key.",
 );
-const LIST_TARGETS: Operation =
-    for_user(("GET", "/v1/push/targets"), None, "PushTargets", "Lists a user's push targets.");
-const PUT_TARGET: Operation = for_user(
-    ("PUT", TARGET),
-    Some("PushTargetSpec"),
-    "PushTarget",
+const LIST_TARGETS: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/push/targets", ChatCaller::USER, "Lists a user's push targets.")
+        .query(&["as"]);
+const PUT_TARGET: Endpoint<ChatCaller> = Endpoint::put(
+    TARGET,
+    ChatCaller::USER.and_in_handler("no token of another device"),
     "Registers where a device is reached, until its login ends.",
-);
-const GET_TARGET: Operation =
-    for_user(("GET", TARGET), None, "PushTarget", "Returns a device's push target, masked.");
-const DELETE_TARGET: Operation =
-    for_user(("DELETE", TARGET), None, "PushTarget", "Removes a device's push target.");
-const GET_SETTINGS: Operation =
-    for_user(("GET", SETTINGS), None, "PushSettings", "Returns a user's push settings.");
-const CHANGE_SETTINGS: Operation = for_user(
-    ("PATCH", SETTINGS),
-    Some("PushSettings"),
-    "PushSettings",
-    "Changes the push settings that the body has.",
-);
-const TEST: Operation = for_user(
-    ("POST", "/v1/push/test"),
-    Some("PushTest"),
-    "PushDeliveries",
+)
+.query(&["as"])
+.errors(&[ErrorCode::PushTargetInvalid, ErrorCode::PushNotConfigured, ErrorCode::ChatNotPermitted]);
+const GET_TARGET: Endpoint<ChatCaller> =
+    Endpoint::get(TARGET, ChatCaller::USER, "Returns a device's push target, masked.")
+        .query(&["as"])
+        .errors(&[ErrorCode::PushTargetNotFound]);
+const DELETE_TARGET: Endpoint<ChatCaller> =
+    Endpoint::delete(TARGET, ChatCaller::USER, "Removes a device's push target.")
+        .query(&["as"])
+        .errors(&[ErrorCode::PushTargetNotFound]);
+const GET_SETTINGS: Endpoint<ChatCaller> =
+    Endpoint::get(SETTINGS, ChatCaller::USER, "Returns a user's push settings.").query(&["as"]);
+const CHANGE_SETTINGS: Endpoint<ChatCaller> =
+    Endpoint::patch(SETTINGS, ChatCaller::USER, "Changes the push settings that the body has.")
+        .query(&["as"])
+        .errors(&[ErrorCode::AccountNotFound, ErrorCode::TooMany]);
+const TEST: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/push/test",
+    ChatCaller::TOKEN.and_in_handler("imAdmin for another user's devices"),
     "Sends a test notification and returns what each push service answered.",
-);
-const CALL: Operation = for_user(
-    ("POST", "/v1/push/calls"),
-    Some("PushCall"),
-    "PushCallSent",
+)
+.query(&["as"])
+.errors(&[ErrorCode::PushTargetNotFound, ErrorCode::FieldLength]);
+const CALL: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/push/calls",
+    ChatCaller::USER_IN_HANDLER,
     "Rings the devices of another user, or stops the ringing.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::AccountNotFound, ErrorCode::ContactRefused, ErrorCode::FieldLength]);
+const STATUS: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/push/status",
+    ChatCaller::BACKEND,
+    "Returns the cluster's counts, alarms, and latest pushes and failures.",
 );
-const STATUS: Operation = Operation::new(
-    ("GET", "/v1/push/status"),
-    None,
-    "PushStatus",
-    "Returns the cluster's counts, alarms, and latest pushes and failures. Needs imAdmin.",
-);
-const REMINDER_INFO: Operation = Operation::new(
-    ("GET", REMINDER),
-    None,
-    "PushInfo",
-    "Returns the VAPID public key. Needs the reminderToken of a stream's details.",
-);
-const PUT_REMINDER: Operation = Operation::new(
-    ("PUT", REMINDER),
-    Some("PushTargetSpec"),
-    "Done",
-    "Has a browser told once when a stream next begins. Needs the reminderToken of its details.",
-);
-const WITHDRAW_REMINDER: Operation = Operation::new(
-    ("POST", "/v1/push/reminder/withdraw"),
-    Some("PushTargetSpec"),
-    "Done",
-    "Removes the reminder with this endpoint. Needs the reminderToken of the stream's details.",
-);
+const REMINDER_INFO: Endpoint<Viewer> =
+    Endpoint::get(REMINDER, Viewer::OF_STREAM, "Returns the VAPID public key.");
+const PUT_REMINDER: Endpoint<Viewer> = Endpoint::put(
+    REMINDER,
+    Viewer::OF_STREAM,
+    "Has a browser told once when a stream next begins.",
+)
+.errors(&[ErrorCode::PushTargetInvalid, ErrorCode::PushNotConfigured]);
+const WITHDRAW_REMINDER: Endpoint<Viewer> = Endpoint::post(
+    "/v1/push/reminder/withdraw",
+    Viewer::OF_STREAM,
+    "Removes the reminder with this endpoint.",
+)
+.errors(&[ErrorCode::FieldLength]);
 
 /// A user's settings and targets as the routes show them, for the export of that person.
 #[must_use]
@@ -101,34 +102,19 @@ pub fn personal_data(rows: &dyn View, user: &UserId) -> Value {
 
 pub(crate) fn endpoints() -> Endpoints<DispatchWorker> {
     Endpoints::default()
-        .route(INFO, targets::info)
-        .route(LIST_TARGETS, targets::list)
-        .route(PUT_TARGET, targets::put)
-        .route(GET_TARGET, targets::get)
-        .route(DELETE_TARGET, targets::delete)
-        .route(GET_SETTINGS, settings::get)
-        .route(CHANGE_SETTINGS, settings::change)
-        .route(TEST, direct::test)
-        .route(CALL, direct::call)
-        .route(STATUS, status::get)
-        .route(REMINDER_INFO, reminders::info)
-        .route(PUT_REMINDER, reminders::put)
-        .route(WITHDRAW_REMINDER, reminders::withdraw)
-}
-
-/// An operation of a user, whom a back end names by `as`.
-const fn for_user(
-    route: (&'static str, &'static str),
-    request: Option<&'static str>,
-    answer: &'static str,
-    summary: &'static str,
-) -> Operation {
-    Operation { query: &["as"], ..Operation::new(route, request, answer, summary) }
-}
-
-fn acting_user(caller: &ChatCaller) -> Result<UserId, Error> {
-    let missing = Error::Malformed("a back end must name the acting user with the parameter as");
-    caller.user.clone().ok_or(missing)
+        .serve(INFO, targets::info)
+        .serve(LIST_TARGETS, targets::list)
+        .serve(PUT_TARGET, targets::put)
+        .serve(GET_TARGET, targets::get)
+        .serve(DELETE_TARGET, targets::delete)
+        .serve(GET_SETTINGS, settings::get)
+        .serve(CHANGE_SETTINGS, settings::change)
+        .serve(TEST, direct::test)
+        .serve(CALL, direct::call)
+        .serve(STATUS, status::get)
+        .serve(REMINDER_INFO, reminders::info)
+        .serve(PUT_REMINDER, reminders::put)
+        .serve(WITHDRAW_REMINDER, reminders::withdraw)
 }
 
 /// Reads what any node has acknowledged.

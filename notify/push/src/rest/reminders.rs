@@ -4,13 +4,17 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use axum::{
-    Json,
-    extract::{FromRequest, Request, State},
+    extract::{FromRequestParts, State},
+    http::request::Parts,
 };
-use im_core::wire::pb;
-use im_server::rest::message::parse;
 use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
-use platform_http::{Error, client_address, has_claim, rate_limit::network_of, rest::object};
+use platform_http::{
+    Error, client_address,
+    endpoint::{ApiRequest, JsonBody as _, Right},
+    has_claim,
+    rate_limit::network_of,
+};
+use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::StreamName};
 use state_chat_services::push::Address;
 use state_streams::stream_details::{self, Reminder, StreamDetailsCommand, StreamDetailsDomain};
@@ -24,28 +28,37 @@ const REQUESTS_PER_MINUTE: u32 = 120;
 /// The longest endpoint that can have been registered.
 const ENDPOINT_BYTES_MAX: usize = 1_000;
 
-/// A viewer's request, within the rate limit of its network.
-pub(super) struct ViewerRequest {
+/// A viewer, within the rate limit of its network.
+pub(super) struct Viewer {
     stream: StreamName,
     /// See [`Reminder::source`].
     source: u16,
-    /// The body; empty if there is none.
-    spec: pb::PushTargetSpec,
+}
+
+impl Viewer {
+    /// The token names the stream, so whoever is a [`Viewer`] has this right.
+    pub(super) const OF_STREAM: Right<Self> =
+        Right::new("the reminderToken of a stream's details", |_, _| Ok(()));
 }
 
 pub(super) async fn info(
     State(service): State<Service>,
-    _: ViewerRequest,
-) -> Result<Json<pb::PushInfo>, Error> {
+    request: ApiRequest<Viewer>,
+) -> Result<ProtoJson<pb::PushInfo>, Error> {
+    // A body has no use here, but a wrong one is refused as by the other two routes.
+    ProtoJson::<pb::PushTargetSpec>::read(&request.fields)?;
+
     let clients = service.clients().await?;
     let vapid_public_key = clients.providers.vapid_public_key().unwrap_or_default().to_owned();
-    Ok(Json(pb::PushInfo { vapid_public_key, ..pb::PushInfo::default() }))
+    Ok(ProtoJson(pb::PushInfo { vapid_public_key, ..pb::PushInfo::default() }))
 }
 
 pub(super) async fn put(
     State(service): State<Service>,
-    ViewerRequest { stream, source, spec }: ViewerRequest,
-) -> Result<Json<pb::Done>, Error> {
+    request: ApiRequest<Viewer, ProtoJson<pb::PushTargetSpec>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let spec = request.body()?;
+    let Viewer { stream, source } = request.caller;
     let clients = service.clients().await?;
     let Address::WebPush(subscription) = validate(&clients.providers, &spec)? else {
         return Err(Error::field("kind", "reminders are sent by Web Push only"));
@@ -55,14 +68,15 @@ pub(super) async fn put(
         StreamDetailsCommand::Remind { stream, reminder: Reminder { subscription, source } };
     let submitted = service.context.submit::<StreamDetailsDomain>(&command).await;
     submitted.inspect_err(|_| counters::refused_reminders().increment(1))?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 pub(super) async fn withdraw(
     State(service): State<Service>,
-    ViewerRequest { stream, spec, .. }: ViewerRequest,
-) -> Result<Json<pb::Done>, Error> {
-    let endpoint = spec.endpoint;
+    request: ApiRequest<Viewer, ProtoJson<pb::PushTargetSpec>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let endpoint = request.body()?.endpoint;
+    let stream = request.caller.stream;
     check_length("endpoint", &endpoint, 1, ENDPOINT_BYTES_MAX)?;
 
     match service
@@ -71,18 +85,19 @@ pub(super) async fn withdraw(
         .await
     {
         // It was sent or has expired, which the viewer cannot know.
-        Err(Error::Refused(error)) if error.code == ErrorCode::NotFound => Ok(Json(pb::Done {})),
-        submitted => submitted.map(|_| Json(pb::Done {})),
+        Err(Error::Refused(error)) if error.code == ErrorCode::NotFound => {
+            Ok(ProtoJson(pb::Done {}))
+        }
+        submitted => submitted.map(|_| ProtoJson(pb::Done {})),
     }
 }
 
-impl FromRequest<DispatchWorker> for ViewerRequest {
+impl FromRequestParts<DispatchWorker> for Viewer {
     type Rejection = Error;
 
-    async fn from_request(request: Request, worker: &DispatchWorker) -> Result<Self, Error> {
-        let (parts, fields, _) = object(request).await?;
+    async fn from_request_parts(parts: &mut Parts, worker: &DispatchWorker) -> Result<Self, Error> {
         let api = worker.service.context.api();
-        let caller = api.authenticator.authenticate(&parts)?;
+        let caller = api.authenticator.authenticate(parts)?;
         let room = caller.grant.room.as_ref().filter(|_| has_claim(&caller, REMINDS_CLAIM));
         let stream = room.and_then(|room| stream_details::stream_of(room.as_str()));
         let asked_for = stream.ok_or(Error::GrantMissing(REMINDS_CLAIM))?;
@@ -98,6 +113,6 @@ impl FromRequest<DispatchWorker> for ViewerRequest {
         network.hash(&mut hasher);
         let [low, high, ..] = hasher.finish().to_le_bytes();
         let source = u16::from_le_bytes([low, high]);
-        Ok(Self { stream, source, spec: parse("PushTargetSpec", fields)? })
+        Ok(Self { stream, source })
     }
 }

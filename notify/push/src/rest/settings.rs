@@ -1,15 +1,19 @@
 //! A user's settings, and quiet hours as people write them.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
+use axum::extract::State;
+use im_server::rest::ChatCaller;
 use jiff::tz::TimeZone;
-use platform_http::Error;
+use platform_http::{
+    Error,
+    endpoint::{ApiRequest, JsonChange as _},
+};
+use platform_protojson::{ProtoJson, normalise, pb};
+use serde_json::{Map, Value};
 use state_chat_services::push::{
     self, Preview, Push, PushCommand, QuietHours, QuietPeriod, Settings, SettingsChange,
 };
 
-use super::{acting_user, read};
+use super::read;
 use crate::service::Service;
 
 const DAYS: [&str; 7] =
@@ -18,23 +22,23 @@ const EVERY_DAY: u8 = 0b111_1111;
 
 pub(super) async fn get(
     State(service): State<Service>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushSettings>, Error> {
-    let user = acting_user(&request.caller)?;
-    Ok(Json(to_wire(read(&service, move |rows| push::settings(rows, &user)).await?)))
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::PushSettings>, Error> {
+    let user = request.caller.acting_user()?;
+    Ok(ProtoJson(to_wire(read(&service, move |rows| push::settings(rows, &user)).await?)))
 }
 
 pub(super) async fn change(
     State(service): State<Service>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushSettings>, Error> {
-    let user = acting_user(&request.caller)?;
+    request: ApiRequest<ChatCaller, ProtoJson<pb::PushSettings>>,
+) -> Result<ProtoJson<pb::PushSettings>, Error> {
+    let user = request.caller.acting_user()?;
     let mut wire: pb::PushSettings = request.body()?;
     if wire.quiet_hours.is_some() {
         let owner = user.clone();
         let present = to_wire(read(&service, move |rows| push::settings(rows, &owner)).await?);
         let present = present.quiet_hours.unwrap_or_default();
-        let changed = request.object_over(("PushSettings", "quietHours"), &present)?;
+        let changed = quiet_hours_over(&present, request.fields.clone())?;
         wire.quiet_hours = Some(changed.unwrap_or_default());
     }
 
@@ -46,7 +50,21 @@ pub(super) async fn change(
         ));
     }
     service.context.submit::<Push>(&PushCommand::ChangeSettings(user.clone(), change)).await?;
-    Ok(Json(to_wire(service.context.log.read(move |rows| push::settings(rows, &user)).await?)))
+    Ok(ProtoJson(to_wire(service.context.log.read(move |rows| push::settings(rows, &user)).await?)))
+}
+
+/// The quiet hours of a body, as a change of `present`. `None` if they are absent or empty.
+fn quiet_hours_over(
+    present: &pb::PushQuietHours,
+    mut fields: Map<String, Value>,
+) -> Result<Option<pb::PushQuietHours>, Error> {
+    normalise::rename(<pb::PushSettings as pb::Json>::NAME, &mut fields);
+    match fields.remove("quietHours") {
+        Some(Value::Object(given)) if !given.is_empty() => {
+            ProtoJson::<pb::PushQuietHours>::read_over(present, &given).map(Some)
+        }
+        _ => Ok(None),
+    }
 }
 
 fn from_wire(wire: &pb::PushSettings) -> Result<SettingsChange, Error> {

@@ -1,9 +1,9 @@
 //! The operator's view of push.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
-use platform_http::Error;
+use axum::extract::State;
+use im_server::rest::ChatCaller;
+use platform_http::{Error, endpoint::ApiRequest};
+use platform_protojson::{ProtoJson, pb};
 use state_chat_services::push::{self, Dispatch, Kind};
 use state_machine::jobs::Job;
 
@@ -16,9 +16,8 @@ use crate::{
 
 pub(super) async fn get(
     State(worker): State<DispatchWorker>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushStatus>, Error> {
-    request.caller.backend_only()?;
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::PushStatus>, Error> {
     let targets =
         read(&worker.service, |rows| Kind::ALL.map(|kind| (kind, push::target_count(rows, kind))));
     let (targets, clients) = (targets.await?, worker.service.clients().await?);
@@ -38,7 +37,7 @@ pub(super) async fn get(
         cause: alarm.cause,
         since: alarm.since.0,
     });
-    Ok(Json(pb::PushStatus {
+    Ok(ProtoJson(pb::PushStatus {
         node: lease.map_or(0, |lease| lease.node.0.into()),
         since: lease.map_or(0, |lease| lease.since.0),
         kinds: kinds.into(),

@@ -1,11 +1,15 @@
 //! Registering, reading and removing targets.
 
-use axum::{Json, extract::State};
+use axum::extract::State;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use im_core::{requests, wire::pb};
-use im_server::rest::ChatRestRequest;
+use im_core::requests;
+use im_server::rest::ChatCaller;
 use notify_providers::{Providers, Registration, TargetError, Vendor};
-use platform_http::{Error, rest::PathParameters};
+use platform_http::{
+    Error,
+    endpoint::{ApiRequest, PathParameters},
+};
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
@@ -14,36 +18,36 @@ use state_chat_services::push::{
     self, Address, ApnsAddress, Kind, Push, PushCommand, Target, TargetId,
 };
 
-use super::{acting_user, read, wire_kind};
+use super::{read, wire_kind};
 use crate::{address, service::Service};
 
 pub(super) async fn info(
     State(service): State<Service>,
-    _: ChatRestRequest,
-) -> Result<Json<pb::PushInfo>, Error> {
+    _: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::PushInfo>, Error> {
     let providers = &service.clients().await?.providers;
     let kinds = Kind::ALL.into_iter().filter(|kind| is_served(providers, *kind));
     let vapid_public_key = providers.vapid_public_key().unwrap_or_default().to_owned();
-    Ok(Json(pb::PushInfo { kinds: kinds.map(wire_kind).collect(), vapid_public_key }))
+    Ok(ProtoJson(pb::PushInfo { kinds: kinds.map(wire_kind).collect(), vapid_public_key }))
 }
 
 pub(super) async fn list(
     State(service): State<Service>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushTargets>, Error> {
-    let user = acting_user(&request.caller)?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::PushTargets>, Error> {
+    let user = request.caller.acting_user()?;
     let targets = read(&service, move |rows| {
         push::targets(rows, &user).into_iter().map(|target| to_wire(rows, target)).collect()
     });
-    Ok(Json(pb::PushTargets { targets: targets.await? }))
+    Ok(ProtoJson(pb::PushTargets { targets: targets.await? }))
 }
 
 pub(super) async fn put(
     State(service): State<Service>,
     PathParameters(device): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushTarget>, Error> {
-    let id = target_id(&request, &device)?;
+    request: ApiRequest<ChatCaller, ProtoJson<pb::PushTargetSpec>>,
+) -> Result<ProtoJson<pb::PushTarget>, Error> {
+    let id = target_id(&request.caller, &device)?;
     let own = request.caller.token().and_then(|token| token.device.as_ref());
     if own.is_some_and(|own| *own != id.device) {
         let message = "the token is that of another device";
@@ -62,36 +66,36 @@ pub(super) async fn put(
     let address = Box::new(validate(&service.clients().await?.providers, &spec)?);
     let command = PushCommand::PutTarget { actor: request.caller.actor(), id: id.clone(), address };
     service.context.submit::<Push>(&command).await?;
-    Ok(Json(service.context.log.read(move |rows| find(rows, &id)).await??))
+    Ok(ProtoJson(service.context.log.read(move |rows| find(rows, &id)).await??))
 }
 
 pub(super) async fn get(
     State(service): State<Service>,
     PathParameters(device): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushTarget>, Error> {
-    let id = target_id(&request, &device)?;
-    Ok(Json(read(&service, move |rows| find(rows, &id)).await??))
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::PushTarget>, Error> {
+    let id = target_id(&request.caller, &device)?;
+    Ok(ProtoJson(read(&service, move |rows| find(rows, &id)).await??))
 }
 
 pub(super) async fn delete(
     State(service): State<Service>,
     PathParameters(device): PathParameters<String>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::PushTarget>, Error> {
-    let id = target_id(&request, &device)?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::PushTarget>, Error> {
+    let id = target_id(&request.caller, &device)?;
     let command = PushCommand::RemoveTarget(id.clone());
     let target = read(&service, move |rows| find(rows, &id)).await??;
     service.context.submit::<Push>(&command).await?;
-    Ok(Json(target))
+    Ok(ProtoJson(target))
 }
 
 pub(super) const fn is_served(providers: &Providers, kind: Kind) -> bool {
     providers.serves(address::provider_kind(kind, Vendor::Other))
 }
 
-fn target_id(request: &ChatRestRequest, device: &str) -> Result<TargetId, Error> {
-    Ok(TargetId { user: acting_user(&request.caller)?, device: requests::id("device", device)? })
+fn target_id(caller: &ChatCaller, device: &str) -> Result<TargetId, Error> {
+    Ok(TargetId { user: caller.acting_user()?, device: requests::id("device", device)? })
 }
 
 fn find(rows: &dyn View, id: &TargetId) -> Result<pb::PushTarget, NodeError> {

@@ -1,22 +1,20 @@
 //! Receipts and replies that HTTP carriers send to any node.
 
 use axum::{
-    Json,
     body::to_bytes,
-    extract::{Request, State},
+    extract::State,
     http::header::CONTENT_TYPE,
     response::{IntoResponse as _, Response},
 };
-use im_core::wire::pb;
 use notify_carriers::{CallbackError, CallbackRequest, Protocol, Report};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, PathParameters, Unread},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_chat_services::sms::SmsCommand;
 
-use super::open;
 use crate::{Sms, reports};
 
 const PATH: &str = "/v1/sms/carriers/{name}/callback";
@@ -24,18 +22,25 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// Most reports in one command.
 const REPORTS_MAX: usize = 256;
 
-pub(super) fn endpoints() -> Endpoints<Sms> {
+const fn endpoint(method: &'static str) -> Endpoint<Anonymous> {
+    let right = Anonymous::proof_in_handler("the carrier's secret");
     let summary = "Takes a carrier's receipts and replies, in its format and with its secret.";
-    let operation = |method| open(Operation::new((method, PATH), None, "Done", summary));
-    Endpoints::default().route(operation("GET"), receive).route(operation("POST"), receive)
+    Endpoint::new(method, PATH, right, summary)
+        .errors(&[ErrorCode::SmsNotConfigured, ErrorCode::NotFound])
+        .returns(Content::Message(<pb::Done as pb::Json>::NAME))
+}
+
+pub(super) fn endpoints() -> Endpoints<Sms> {
+    Endpoints::default().serve(endpoint("GET"), receive).serve(endpoint("POST"), receive)
 }
 
 async fn receive(
     State(sms): State<Sms>,
     PathParameters(name): PathParameters<String>,
-    request: Request,
+    request: ApiRequest<Anonymous, Unread>,
 ) -> Result<Response, Error> {
-    let (setup, (parts, body)) = (sms.setup()?, request.into_parts());
+    let setup = sms.setup()?;
+    let (parts, body) = request.into_http().into_parts();
     let carrier = setup.carrier(&name).ok_or(Error::NotFound)?;
     let body = to_bytes(body, BODY_BYTES_MAX).await;
     let body = body.map_err(|_| Error::TooLarge { limit: BODY_BYTES_MAX })?;
@@ -57,7 +62,7 @@ async fn receive(
             ([(CONTENT_TYPE, "text/xml")], "<Response/>").into_response()
         }
         Protocol::Kannel if is_reply => ([(CONTENT_TYPE, "text/plain")], "").into_response(),
-        _ => Json(pb::Done {}).into_response(),
+        _ => ProtoJson(pb::Done {}).into_response(),
     })
 }
 

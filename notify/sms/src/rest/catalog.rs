@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
+use axum::extract::State;
+use im_server::rest::ChatCaller;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use proto::error::NodeError;
+use platform_protojson::{ProtoJson, pb};
+use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_chat_services::sms::{
     Category, Channel, Kind, SmsCommand,
@@ -31,42 +31,48 @@ pub(super) fn endpoints() -> Endpoints<Sms> {
     routes::<pb::SmsSignature>().merge(routes::<pb::SmsTemplate>())
 }
 
+type PutRequest<L> = ApiRequest<ChatCaller, ProtoJson<<L as Listed>::Put>>;
+
 /// The body that shows an entry of one catalog.
-trait Listed: Serialize + Send + Sized + 'static {
+trait Listed: pb::Json + Send + Sized + 'static {
     const CATALOG: Catalog;
     /// Of all entries, of one, and of its review.
     const PATHS: [&'static str; 3];
-    /// The schema's names of the list, an entry, and what is put.
-    const TYPES: [&'static str; 3];
-    type List: Serialize + Send;
+    type List: pb::Json + Send + 'static;
+    /// What is put.
+    type Put: pb::Json + 'static;
 
     /// What the request leaves out stays as in `present`.
-    fn read(id: &str, request: &ChatRestRequest, present: Option<Entry>) -> Result<Edit, Error>;
+    fn read(id: &str, request: &PutRequest<Self>, present: Option<Entry>) -> Result<Edit, Error>;
     fn write(entry: Entry) -> Self;
     fn list(entries: Vec<Self>) -> Self::List;
 }
 
 fn routes<L: Listed>() -> Endpoints<Sms> {
-    let ([all, one, reviewing], [list_type, entry, spec]) = (L::PATHS, L::TYPES);
-    let new = Operation::new;
-    let put_summary = "Creates or changes it; a changed text needs a new review. For back ends.";
-    let review_summary = "Approves or refuses it. For back ends.";
+    const MISSING: &[ErrorCode] = &[ErrorCode::NotFound];
+    let [all, one, reviewing] = L::PATHS;
+    let right = ChatCaller::BACKEND;
+    let put_summary = "Creates or changes it; a changed text needs a new review.";
+
     Endpoints::default()
-        .route(new(("GET", all), None, list_type, "Lists all, by id. For back ends."), list::<L>)
-        .route(new(("GET", one), None, entry, "Shows it. For back ends."), show::<L>)
-        .route(new(("PUT", one), Some(spec), entry, put_summary), put::<L>)
-        .route(new(("DELETE", one), None, "Done", "Removes it. For back ends."), remove::<L>)
-        .route(new(("POST", reviewing), Some("SmsReview"), entry, review_summary), review::<L>)
+        .serve(Endpoint::get(all, right, "Lists all, by id."), list::<L>)
+        .serve(Endpoint::get(one, right, "Shows it.").errors(MISSING), show::<L>)
+        .serve(Endpoint::put(one, right, put_summary).errors(&[ErrorCode::TooMany]), put::<L>)
+        .serve(Endpoint::delete(one, right, "Removes it.").errors(MISSING), remove::<L>)
+        .serve(
+            Endpoint::post(reviewing, right, "Approves or refuses it.").errors(MISSING),
+            review::<L>,
+        )
 }
 
 impl Listed for pb::SmsSignature {
     const CATALOG: Catalog = Catalog::Signatures;
     const PATHS: [&'static str; 3] =
         ["/v1/sms/signatures", "/v1/sms/signatures/{id}", "/v1/sms/signatures/{id}/review"];
-    const TYPES: [&'static str; 3] = ["SmsSignatures", "SmsSignature", "SmsSignatureSpec"];
     type List = pb::SmsSignatures;
+    type Put = pb::SmsSignatureSpec;
 
-    fn read(_: &str, request: &ChatRestRequest, present: Option<Entry>) -> Result<Edit, Error> {
+    fn read(_: &str, request: &PutRequest<Self>, present: Option<Entry>) -> Result<Edit, Error> {
         let present = present.map(|entry| pb::SmsSignatureSpec {
             text: entry.spec.text,
             draft: entry.review == Review::Draft,
@@ -92,13 +98,13 @@ impl Listed for pb::SmsTemplate {
     const CATALOG: Catalog = Catalog::Templates;
     const PATHS: [&'static str; 3] =
         ["/v1/sms/templates", "/v1/sms/templates/{id}", "/v1/sms/templates/{id}/review"];
-    const TYPES: [&'static str; 3] = ["SmsTemplates", "SmsTemplate", "SmsTemplateSpec"];
     type List = pb::SmsTemplates;
+    type Put = pb::SmsTemplateSpec;
 
-    fn read(id: &str, request: &ChatRestRequest, present: Option<Entry>) -> Result<Edit, Error> {
+    fn read(id: &str, request: &PutRequest<Self>, present: Option<Entry>) -> Result<Edit, Error> {
         let mut present = present.map(template_spec).unwrap_or_default();
         // Only a call has a language, so it does not stay when the template becomes an SMS.
-        if read_channel(&request.body::<pb::SmsTemplateSpec>()?.channel)? == Some(Channel::Sms) {
+        if read_channel(&request.body()?.channel)? == Some(Channel::Sms) {
             present.language.clear();
         }
         let pb::SmsTemplateSpec { kind, text, carrier_ids, draft, channel, language } =
@@ -229,27 +235,24 @@ fn read_review(pb::SmsReview { status, reason }: pb::SmsReview) -> Result<Review
     }
 }
 
-async fn list<L: Listed>(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<L::List> {
-    request.caller.backend_only()?;
+async fn list<L: Listed>(State(sms): State<Sms>, _: ApiRequest<ChatCaller>) -> Answer<L::List> {
     let entries = sms.read(|rows| catalog::list(rows, L::CATALOG)).await?;
-    Ok(Json(L::list(entries.into_iter().map(L::write).collect())))
+    Ok(ProtoJson(L::list(entries.into_iter().map(L::write).collect())))
 }
 
 async fn show<L: Listed>(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    _: ApiRequest<ChatCaller>,
 ) -> Answer<L> {
-    request.caller.backend_only()?;
     get(&sms, id).await
 }
 
 async fn put<L: Listed>(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    request: PutRequest<L>,
 ) -> Answer<L> {
-    request.caller.backend_only()?;
     let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     if !is_plain || id.len() > ID_BYTES_MAX {
         return Err(Error::field("id", "this must have 1 to 64 letters, digits, -, _ or ."));
@@ -268,9 +271,8 @@ async fn put<L: Listed>(
 async fn review<L: Listed>(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::SmsReview>>,
 ) -> Answer<L> {
-    request.caller.backend_only()?;
     edit(&sms, L::CATALOG, &id, Edit::Review(read_review(request.body()?)?)).await?;
     get(&sms, id).await
 }
@@ -278,11 +280,10 @@ async fn review<L: Listed>(
 async fn remove<L: Listed>(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    _: ApiRequest<ChatCaller>,
 ) -> Answer<pb::Done> {
-    request.caller.backend_only()?;
     edit(&sms, L::CATALOG, &id, Edit::Remove).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 async fn edit(sms: &Sms, catalog: Catalog, id: &str, edit: Edit) -> Result<(), Error> {
@@ -292,5 +293,5 @@ async fn edit(sms: &Sms, catalog: Catalog, id: &str, edit: Edit) -> Result<(), E
 async fn get<L: Listed>(sms: &Sms, id: String) -> Answer<L> {
     let missing = L::CATALOG.not_found(&id);
     let entry = sms.read(move |rows| catalog::get(rows, L::CATALOG, &id)).await?;
-    Ok(Json(L::write(entry.ok_or(missing)?)))
+    Ok(ProtoJson(L::write(entry.ok_or(missing)?)))
 }

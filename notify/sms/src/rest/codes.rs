@@ -10,20 +10,16 @@ use std::{
 };
 
 use axum::{
-    Json,
     extract::{FromRequestParts as _, State},
-    http::header::AUTHORIZATION,
+    http::{header::AUTHORIZATION, request::Parts},
 };
-use im_core::{requests, wire::pb};
-use im_server::{
-    Mint,
-    rest::{ChatCaller, OpenRestRequest},
-    review,
-};
+use im_core::requests;
+use im_server::{Mint, rest::ChatCaller, review};
 use platform_http::{
-    Error,
-    rest::{Endpoints, Operation},
+    Error, client_address,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Unread},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{DeviceId, UserId, limit::NAME_BYTES_MAX},
@@ -38,8 +34,8 @@ use state_chat_services::sms::{
 };
 
 use super::{
-    Answer, check_length, counted, named, open,
-    phone::{account_number, acting_user, phone_of},
+    Answer, check_length, counted, named,
+    phone::{account_number, phone_of},
     read_channel, write_channel,
 };
 use crate::{
@@ -55,25 +51,30 @@ use crate::{
 const DIGITS: u32 = 6;
 const PATH: &str = "/v1/sms/codes";
 
+const INFO: Endpoint<Anonymous> =
+    Endpoint::get(PATH, Anonymous::PUBLIC, "Tells a login page whether codes are available.");
+const REQUEST: Endpoint<Anonymous> = Endpoint::post(
+    PATH,
+    Anonymous::proof_in_handler("a user's token, unless the code is for a login"),
+    "Sends a code by SMS or call. The answer does not tell whether the number has an account.",
+)
+.errors(&[ErrorCode::SmsNotConfigured, ErrorCode::SmsRateLimited, ErrorCode::SmsBudgetSpent]);
+const LOG_IN: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/sessions/sms",
+    Anonymous::proof_in_handler("the code"),
+    "Logs a device in by a code, and signs up first if the number is new.",
+)
+.errors(&[ErrorCode::SmsNotConfigured, ErrorCode::CodeWrong, ErrorCode::SignUpClosed]);
+
 pub(super) fn endpoints() -> Endpoints<Sms> {
-    let new =
-        |route, request, answer, summary| open(Operation::new(route, request, answer, summary));
-    let telling = "Tells a login page whether codes are available.";
-    let sending =
-        "Sends a code by SMS or call. The answer does not tell whether the number has an account.";
-    let logging_in = "Logs a device in by a code, and signs up first if the number is new.";
-    Endpoints::default()
-        .route(new(("GET", PATH), None, "SmsCodeInfo", telling), info)
-        .route(new(("POST", PATH), Some("SmsCodeRequest"), "SmsCodeSent", sending), request_code)
-        .route(
-            new(("POST", "/v1/sessions/sms"), Some("SmsLogIn"), "SmsLoggedIn", logging_in),
-            log_in,
-        )
+    Endpoints::default().serve(INFO, info).serve(REQUEST, request_code).serve(LOG_IN, log_in)
 }
 
-async fn info(State(sms): State<Sms>) -> Json<pb::SmsCodeInfo> {
-    let Ok(setup) = setup_with_codes(&sms) else { return Json(pb::SmsCodeInfo::default()) };
-    Json(pb::SmsCodeInfo {
+async fn info(State(sms): State<Sms>, _: ApiRequest<Anonymous, Unread>) -> Answer<pb::SmsCodeInfo> {
+    let Ok(setup) = setup_with_codes(&sms) else {
+        return Ok(ProtoJson(pb::SmsCodeInfo::default()));
+    };
+    Ok(ProtoJson(pb::SmsCodeInfo {
         available: true,
         sign_up: sms.context.chat.allows_sign_up(),
         digits: DIGITS,
@@ -84,7 +85,7 @@ async fn info(State(sms): State<Sms>) -> Json<pb::SmsCodeInfo> {
             .unwrap_or_default(),
         dev: setup.is_dev(),
         voice: sms.knows_calls() && setup.can_call() && setup.voice.calls_on_request,
-    })
+    }))
 }
 
 fn setup_with_codes(sms: &Sms) -> Result<Arc<Setup>, Error> {
@@ -95,7 +96,7 @@ fn setup_with_codes(sms: &Sms) -> Result<Arc<Setup>, Error> {
 
 async fn request_code(
     State(sms): State<Sms>,
-    mut request: OpenRestRequest,
+    mut request: ApiRequest<Anonymous, ProtoJson<pb::SmsCodeRequest>>,
 ) -> Answer<pb::SmsCodeSent> {
     let (setup, asked): (_, pb::SmsCodeRequest) = (setup_with_codes(&sms)?, request.body()?);
     check_length("language", &asked.language, language::TAG_BYTES_MAX)?;
@@ -111,8 +112,8 @@ async fn request_code(
         );
     }
 
-    let network = limited_network(&sms, &mut request).await?;
-    let (to, requester) = addressee(&sms, &setup, &mut request, purpose, &asked).await?;
+    let network = limited_network(&sms, &mut request.parts).await?;
+    let (to, requester) = addressee(&sms, &setup, &mut request.parts, purpose, &asked).await?;
     let may_call = sms.knows_calls() && setup.can_call();
     let order =
         CodeOrder { purpose, channel, may_call, to, requester, network, language: asked.language };
@@ -133,7 +134,7 @@ async fn request_code(
 
     let millis = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
     let [expires_in_ms, resend_after_ms] = [valid_for, setup.codes.resend_after].map(millis);
-    Ok(Json(pb::SmsCodeSent { expires_in_ms, resend_after_ms, channel }))
+    Ok(ProtoJson(pb::SmsCodeSent { expires_in_ms, resend_after_ms, channel }))
 }
 
 /// What a request for a code asks for.
@@ -187,16 +188,13 @@ impl CodeOrder {
 
 /// The client's network, after counting its request on this node. `None` for a back end, which
 /// asks for many people from one address.
-async fn limited_network(
-    sms: &Sms,
-    request: &mut OpenRestRequest,
-) -> Result<Option<IpAddr>, Error> {
-    if request.parts.headers.contains_key(AUTHORIZATION)
-        && ChatCaller::from_request_parts(&mut request.parts, sms).await?.is_backend()
+async fn limited_network(sms: &Sms, parts: &mut Parts) -> Result<Option<IpAddr>, Error> {
+    if parts.headers.contains_key(AUTHORIZATION)
+        && ChatCaller::from_request_parts(parts, sms).await?.is_backend()
     {
         return Ok(None);
     }
-    let network = network_of(request.address());
+    let network = network_of(client_address::address(&parts.extensions));
     sms.context.chat.count_login_from(network)?;
     Ok(Some(network))
 }
@@ -213,7 +211,7 @@ fn network_of(address: IpAddr) -> IpAddr {
 async fn addressee(
     sms: &Sms,
     setup: &Setup,
-    request: &mut OpenRestRequest,
+    parts: &mut Parts,
     purpose: Purpose,
     asked: &pb::SmsCodeRequest,
 ) -> Result<(PhoneNumber, String), Error> {
@@ -221,7 +219,7 @@ async fn addressee(
         let device: DeviceId = requests::id("device", &asked.device)?;
         return Ok((account_number(sms, &asked.number).await?, device.to_string()));
     }
-    let user = acting_user(&ChatCaller::from_request_parts(&mut request.parts, sms).await?)?;
+    let user = ChatCaller::from_request_parts(parts, sms).await?.acting_user()?;
     if purpose == Purpose::Bind {
         return Ok((account_number(sms, &asked.number).await?, user.to_string()));
     }
@@ -243,9 +241,12 @@ pub(super) fn typed_code(field: &str, text: &str) -> Result<String, Error> {
     Ok(digits.filter(|digits| digits.len() == DIGITS as usize).ok_or_else(wrong)?)
 }
 
-async fn log_in(State(sms): State<Sms>, mut request: OpenRestRequest) -> Answer<pb::SmsLoggedIn> {
+async fn log_in(
+    State(sms): State<Sms>,
+    mut request: ApiRequest<Anonymous, ProtoJson<pb::SmsLogIn>>,
+) -> Answer<pb::SmsLoggedIn> {
     let (setup, asked): (_, pb::SmsLogIn) = (setup_with_codes(&sms)?, request.body()?);
-    limited_network(&sms, &mut request).await?;
+    limited_network(&sms, &mut request.parts).await?;
     let login = CodeLogin::read(&sms, &setup, asked).await?;
     let number = setup.keys.number(&login.number);
     let owner = sms.context.log.read(move |rows| phones::owner(rows, number)).await?;
@@ -260,14 +261,14 @@ async fn log_in(State(sms): State<Sms>, mut request: OpenRestRequest) -> Answer<
         LoginOutcome::OtherOwner(None)
             if login.asked.ask_for_user && login.asked.user.is_empty() =>
         {
-            return Ok(Json(pb::SmsLoggedIn { needs_user: true, ..Default::default() }));
+            return Ok(ProtoJson(pb::SmsLoggedIn { needs_user: true, ..Default::default() }));
         }
         LoginOutcome::OtherOwner(None) => (login.sign_up().await?, true),
         outcome => (outcome, false),
     };
     // The number changed hands meanwhile; the code is still valid.
     let LoginOutcome::LoggedIn(tokens) = outcome else { return Err(Error::OutcomeUnknown) };
-    Ok(Json(pb::SmsLoggedIn { tokens: Some(tokens), created, needs_user: false }))
+    Ok(ProtoJson(pb::SmsLoggedIn { tokens: Some(tokens), created, needs_user: false }))
 }
 
 /// A request to log in by code.

@@ -2,13 +2,14 @@
 
 use std::{sync::Arc, time::Duration};
 
-use axum::{Json, extract::State};
-use im_core::{requests::time::timestamp, wire::pb};
-use im_server::rest::ChatRestRequest;
+use axum::extract::State;
+use im_core::requests::time::timestamp;
+use im_server::rest::ChatCaller;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
@@ -23,7 +24,7 @@ use state_chat_services::sms::{
 
 use super::{
     Answer, check_length, counted, limit, name, named, number, number_in, parameter, read_channel,
-    read_language, with_query, write_channel,
+    read_language, write_channel,
 };
 use crate::{
     Sms,
@@ -42,26 +43,50 @@ const SCANNED_MAX: usize = 2_000;
 const ALL: &str = "/v1/sms/messages";
 const ONE: &str = "/v1/sms/messages/{id}";
 
-pub(super) fn endpoints() -> Endpoints<Sms> {
-    let summary = "Sends an approved template to up to 200 numbers, now or later. For back ends.";
-    let sending = Operation::new(("POST", ALL), Some("SmsSend"), "SmsSent", summary);
-    let summary = "Lists messages, newest first. For back ends.";
-    let listing = Operation::new(("GET", ALL), None, "SmsMessages", summary);
-    let showing =
-        Operation::new(("GET", ONE), None, "SmsMessage", "Shows a message. For back ends.");
-    let summary = "Cancels a message that is waiting or scheduled. For back ends.";
-    let cancelling = Operation::new(("DELETE", ONE), None, "SmsMessage", summary);
-    let summary = "Sends a text without a template to one number. For back ends.";
-    let testing = Operation::new(("POST", "/v1/sms/test"), Some("SmsTest"), "SmsMessage", summary);
-    Endpoints::default()
-        .route(Operation { keyed: true, ..sending }, send)
-        .route(with_query(listing, FILTERS), list)
-        .route(showing, show)
-        .route(cancelling, cancel)
-        .route(testing, test)
-}
+const SEND: Endpoint<ChatCaller> = Endpoint::post(
+    ALL,
+    ChatCaller::BACKEND,
+    "Sends an approved template to up to 200 numbers, now or later.",
+)
+.idempotency_key()
+.errors(&[
+    ErrorCode::SmsNotConfigured,
+    ErrorCode::SmsTemplateUnapproved,
+    ErrorCode::SmsSignatureUnapproved,
+    ErrorCode::SmsOptedOut,
+    ErrorCode::SmsRateLimited,
+    ErrorCode::SmsBudgetSpent,
+    ErrorCode::KeyReused,
+]);
+const LIST: Endpoint<ChatCaller> =
+    Endpoint::get(ALL, ChatCaller::BACKEND, "Lists messages, newest first.")
+        .query(&["after", "channel", "limit", "status", "to"])
+        .errors(&[ErrorCode::SmsNotConfigured]);
+const SHOW: Endpoint<ChatCaller> = Endpoint::get(ONE, ChatCaller::BACKEND, "Shows a message.")
+    .errors(&[ErrorCode::SmsNotConfigured, ErrorCode::NotFound]);
+const CANCEL: Endpoint<ChatCaller> =
+    Endpoint::delete(ONE, ChatCaller::BACKEND, "Cancels a message that is waiting or scheduled.")
+        .errors(&[ErrorCode::SmsNotConfigured, ErrorCode::NotFound, ErrorCode::TooLate]);
+const TEST: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/sms/test",
+    ChatCaller::BACKEND,
+    "Sends a text without a template to one number.",
+)
+.errors(&[
+    ErrorCode::SmsNotConfigured,
+    ErrorCode::SmsOptedOut,
+    ErrorCode::SmsRateLimited,
+    ErrorCode::SmsBudgetSpent,
+]);
 
-const FILTERS: &[&str] = &["after", "channel", "limit", "status", "to"];
+pub(super) fn endpoints() -> Endpoints<Sms> {
+    Endpoints::default()
+        .serve(SEND, send)
+        .serve(LIST, list)
+        .serve(SHOW, show)
+        .serve(CANCEL, cancel)
+        .serve(TEST, test)
+}
 
 /// The statuses that a list can be filtered by.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -76,12 +101,15 @@ enum StatusFilter {
     Failed,
 }
 
-async fn send(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsSent> {
-    request.caller.backend_only()?;
+async fn send(
+    State(sms): State<Sms>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::SmsSend>>,
+) -> Answer<pb::SmsSent> {
     let (setup, asked): (_, pb::SmsSend) = (sms.setup()?, request.body()?);
     let json = serde_json::to_vec(&asked).map_err(|_| Error::Internal)?;
     let digest = |bytes: &[u8]| setup.keys.digest("sms request", &[bytes]);
-    let key = request.idempotency_key()?.map(|key| (digest(&key), digest(&json)));
+    let key =
+        request.caller.idempotency_key(&request.parts)?.map(|key| (digest(&key), digest(&json)));
     let draft = draft(&sms, &asked).await?;
     let fallback = fallback(&sms, &setup, &asked, &draft).await?;
     let results = queue(&sms, &setup, &draft, fallback.as_ref(), &asked.to, key).await?;
@@ -91,7 +119,7 @@ async fn send(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sm
             pb::SmsResult { id: String::new(), code: code.number().into(), message }
         }
     };
-    Ok(Json(pb::SmsSent { results: results.into_iter().map(result).collect() }))
+    Ok(ProtoJson(pb::SmsSent { results: results.into_iter().map(result).collect() }))
 }
 
 async fn draft(sms: &Sms, asked: &pb::SmsSend) -> Result<Draft, Error> {
@@ -231,8 +259,10 @@ async fn recipients(
     Ok(read.await?)
 }
 
-async fn test(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsMessage> {
-    request.caller.backend_only()?;
+async fn test(
+    State(sms): State<Sms>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::SmsTest>>,
+) -> Answer<pb::SmsMessage> {
     let (setup, pb::SmsTest { to, text, carrier, channel, language }) =
         (sms.setup()?, request.body()?);
     let route = setup.routes.iter().find(|route| route.carrier == carrier);
@@ -255,18 +285,16 @@ async fn test(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sm
 async fn show(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    _: ApiRequest<ChatCaller>,
 ) -> Answer<pb::SmsMessage> {
-    request.caller.backend_only()?;
     get(&sms, &sms.setup()?, id.parse().map_err(|()| Error::NotFound)?).await
 }
 
 async fn cancel(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    _: ApiRequest<ChatCaller>,
 ) -> Answer<pb::SmsMessage> {
-    request.caller.backend_only()?;
     let (setup, id) = (sms.setup()?, id.parse().map_err(|()| Error::NotFound)?);
     sms.submit(&SmsCommand::Cancel(id)).await?;
     get(&sms, &setup, id).await
@@ -276,13 +304,12 @@ async fn get(sms: &Sms, setup: &Arc<Setup>, id: MessageId) -> Answer<pb::SmsMess
     let now = sms.context.log.log_time();
     let setup = Arc::clone(setup);
     let read = sms.read(move |rows| Some(write(rows, &setup, now, messages::get(rows, id)?)));
-    Ok(Json(read.await?.ok_or(Error::NotFound)?))
+    Ok(ProtoJson(read.await?.ok_or(Error::NotFound)?))
 }
 
-async fn list(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsMessages> {
-    request.caller.backend_only()?;
+async fn list(State(sms): State<Sms>, request: ApiRequest<ChatCaller>) -> Answer<pb::SmsMessages> {
     let setup = sms.setup()?;
-    let query = request.query(FILTERS)?;
+    let query = request.query()?;
     let now = sms.context.log.log_time();
     let after = parameter(&query, "after").map(str::parse).transpose();
     let after = after.map_err(|()| Error::field("after", "this is not the id of a message"))?;
@@ -311,7 +338,7 @@ async fn list(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sm
             page.into_iter().take(limit).map(|it| write(rows, &reader, now, it)).collect();
         pb::SmsMessages { messages, next }
     });
-    read.await.map(Json)
+    read.await.map(ProtoJson)
 }
 
 fn status_name(message: &Message, now: LogTime) -> &'static str {

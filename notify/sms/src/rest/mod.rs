@@ -10,11 +10,8 @@ mod status;
 
 use std::collections::BTreeMap;
 
-use axum::Json;
-use platform_http::{
-    Error,
-    rest::{Endpoints, Operation},
-};
+use platform_http::{Error, endpoint::Endpoints};
+use platform_protojson::ProtoJson;
 use proto::error::NodeError;
 use serde::{
     Serialize,
@@ -28,7 +25,7 @@ use crate::{Sms, language, number::PhoneNumber, setup::Setup, telemetry};
 const PAGE: usize = 50;
 const PAGE_MAX: usize = 100;
 
-type Answer<T> = Result<Json<T>, Error>;
+type Answer<T> = Result<ProtoJson<T>, Error>;
 type Query = BTreeMap<String, String>;
 
 pub(crate) fn endpoints() -> Endpoints<Sms> {
@@ -42,16 +39,6 @@ pub(crate) fn endpoints() -> Endpoints<Sms> {
         callback::endpoints,
     ];
     groups.into_iter().fold(Endpoints::default(), |all, group| all.merge(group()))
-}
-
-/// An operation that needs no token.
-const fn open(operation: Operation) -> Operation {
-    Operation { secured: false, ..operation }
-}
-
-/// An operation with query parameters.
-const fn with_query(operation: Operation, query: &'static [&'static str]) -> Operation {
-    Operation { query, ..operation }
 }
 
 /// A query parameter, unless it is empty.

@@ -2,40 +2,40 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
+use axum::extract::State;
+use im_server::rest::ChatCaller;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation, PathParameters},
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use platform_protojson::{ProtoJson, pb};
+use proto::error::ErrorCode;
 use state_chat_services::sms::{
     SmsCommand,
     opt_outs::{self, OptOut},
 };
 
-use super::{Answer, limit, masked, name, number, number_in, parameter, with_query};
+use super::{Answer, limit, masked, name, number, number_in, parameter};
 use crate::{Sms, setup::Setup, stored_number};
 
 const ALL: &str = "/v1/sms/opt-outs";
-const FILTERS: &[&str] = &["after", "limit", "number"];
+
+const LIST: Endpoint<ChatCaller> = Endpoint::get(ALL, ChatCaller::BACKEND, "Lists opt-outs.")
+    .query(&["after", "limit", "number"])
+    .errors(&[ErrorCode::SmsNotConfigured]);
+const ADD: Endpoint<ChatCaller> =
+    Endpoint::post(ALL, ChatCaller::BACKEND, "Stops all SMS but codes to a number.")
+        .errors(&[ErrorCode::SmsNotConfigured, ErrorCode::TooMany]);
+const REMOVE: Endpoint<ChatCaller> =
+    Endpoint::delete("/v1/sms/opt-outs/{id}", ChatCaller::BACKEND, "Removes an opt-out.")
+        .errors(&[ErrorCode::NotFound]);
 
 pub(super) fn endpoints() -> Endpoints<Sms> {
-    let listing =
-        Operation::new(("GET", ALL), None, "SmsOptOuts", "Lists opt-outs. For back ends.");
-    let summary = "Stops all SMS but codes to a number. For back ends.";
-    let adding = Operation::new(("POST", ALL), Some("SmsOptOutSpec"), "SmsOptOut", summary);
-    let summary = "Removes an opt-out. For back ends.";
-    let removing = Operation::new(("DELETE", "/v1/sms/opt-outs/{id}"), None, "Done", summary);
-    Endpoints::default()
-        .route(with_query(listing, FILTERS), list)
-        .route(adding, add)
-        .route(removing, remove)
+    Endpoints::default().serve(LIST, list).serve(ADD, add).serve(REMOVE, remove)
 }
 
-async fn list(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsOptOuts> {
-    request.caller.backend_only()?;
-    let (setup, query) = (sms.setup()?, request.query(FILTERS)?);
+async fn list(State(sms): State<Sms>, request: ApiRequest<ChatCaller>) -> Answer<pb::SmsOptOuts> {
+    let (setup, query) = (sms.setup()?, request.query()?);
     let after = parameter(&query, "after").map(str::parse).transpose();
     let after = after.map_err(|_| Error::field("after", "this is not the id of an opt-out"))?;
     let only = number_in(&setup, &query, "number")?;
@@ -54,11 +54,13 @@ async fn list(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sm
     let last = page.get(limit - 1).filter(|_| page.len() > limit);
     let next = last.map(|last| last.number.to_string()).unwrap_or_default();
     let opt_outs = page.iter().take(limit).map(|it| write(&setup, it)).collect();
-    Ok(Json(pb::SmsOptOuts { opt_outs, next }))
+    Ok(ProtoJson(pb::SmsOptOuts { opt_outs, next }))
 }
 
-async fn add(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsOptOut> {
-    request.caller.backend_only()?;
+async fn add(
+    State(sms): State<Sms>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::SmsOptOutSpec>>,
+) -> Answer<pb::SmsOptOut> {
     let (setup, asked): (_, pb::SmsOptOutSpec) = (sms.setup()?, request.body()?);
     let typed = number(&setup, "number", &asked.number)?;
     let reader = Arc::clone(&setup);
@@ -66,17 +68,16 @@ async fn add(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sms
     let (number, sealed) = (setup.keys.number(&phone), setup.keys.seal_number(&phone)?);
     sms.submit(&SmsCommand::OptOut { number, sealed }).await?;
     let opt_out = sms.read(move |rows| opt_outs::get(rows, number)).await?;
-    Ok(Json(write(&setup, &opt_out.ok_or(Error::NotFound)?)))
+    Ok(ProtoJson(write(&setup, &opt_out.ok_or(Error::NotFound)?)))
 }
 
 async fn remove(
     State(sms): State<Sms>,
     PathParameters(id): PathParameters<String>,
-    request: ChatRestRequest,
+    _: ApiRequest<ChatCaller>,
 ) -> Answer<pb::Done> {
-    request.caller.backend_only()?;
     sms.submit(&SmsCommand::OptIn(id.parse().map_err(|_| Error::NotFound)?)).await?;
-    Ok(Json(pb::Done {}))
+    Ok(ProtoJson(pb::Done {}))
 }
 
 fn write(setup: &Setup, opt_out: &OptOut) -> pb::SmsOptOut {

@@ -1,42 +1,56 @@
 //! The number of an account.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
-use im_server::rest::{ChatCaller, ChatRestRequest};
+use axum::extract::State;
+use im_server::rest::ChatCaller;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation},
+    endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use proto::im::UserId;
+use platform_protojson::{ProtoJson, pb};
+use proto::{error::ErrorCode, im::UserId};
 use state_chat_services::sms::{
     Digest, SmsCommand,
     codes::{Proof, Purpose},
     phones::{self, Authority, Binding, Phone},
 };
 
-use super::{Answer, codes::typed_code, masked, number, with_query};
+use super::{Answer, codes::typed_code, masked, number};
 use crate::{Sms, number::PhoneNumber, setup::Setup, stored_number};
 
 const PATH: &str = "/v1/phone";
 
+const SHOW: Endpoint<ChatCaller> =
+    Endpoint::get(PATH, ChatCaller::USER_IN_HANDLER, "Shows the account's number, masked.")
+        .query(&["as"])
+        .errors(&[ErrorCode::SmsNotConfigured]);
+const BIND: Endpoint<ChatCaller> = Endpoint::put(
+    PATH,
+    ChatCaller::USER_IN_HANDLER,
+    "Gives the account a number. A user needs codes for the new and the present one.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::SmsNotConfigured, ErrorCode::CodeWrong, ErrorCode::PhoneNumberTaken]);
+const UNBIND: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/phone/unbind",
+    ChatCaller::USER,
+    "Takes the account's number away. A user needs a code for it.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::SmsNotConfigured, ErrorCode::CodeWrong]);
+
 pub(super) fn endpoints() -> Endpoints<Sms> {
-    let new = |route, request, answer, summary| {
-        with_query(Operation::new(route, request, answer, summary), &["as"])
-    };
-    let binding = "Gives the account a number. A user needs codes for the new and the present one.";
-    let unbinding = "Takes the account's number away. A user needs a code for it.";
-    Endpoints::default()
-        .route(new(("GET", PATH), None, "SmsPhone", "Shows the account's number, masked."), show)
-        .route(new(("PUT", PATH), Some("SmsPhoneBind"), "SmsPhone", binding), bind)
-        .route(new(("POST", "/v1/phone/unbind"), Some("SmsPhoneUnbind"), "Done", unbinding), unbind)
+    Endpoints::default().serve(SHOW, show).serve(BIND, bind).serve(UNBIND, unbind)
 }
 
-async fn show(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsPhone> {
-    get(&sms, &*sms.setup()?, &acting_user(&request.caller)?).await
+async fn show(State(sms): State<Sms>, request: ApiRequest<ChatCaller>) -> Answer<pb::SmsPhone> {
+    get(&sms, &*sms.setup()?, &request.caller.acting_user()?).await
 }
 
-async fn bind(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsPhone> {
-    let (setup, user) = (sms.setup()?, acting_user(&request.caller)?);
+async fn bind(
+    State(sms): State<Sms>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::SmsPhoneBind>>,
+) -> Answer<pb::SmsPhone> {
+    let (setup, user) = (sms.setup()?, request.caller.acting_user()?);
     let asked: pb::SmsPhoneBind = request.body()?;
     let phone = setup.keys.new_phone(&account_number(&sms, &asked.number).await?)?;
     let authority = if request.caller.is_backend() {
@@ -50,8 +64,11 @@ async fn bind(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Sm
     get(&sms, &setup, &user).await
 }
 
-async fn unbind(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::Done> {
-    let (user, asked): (_, pb::SmsPhoneUnbind) = (acting_user(&request.caller)?, request.body()?);
+async fn unbind(
+    State(sms): State<Sms>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::SmsPhoneUnbind>>,
+) -> Answer<pb::Done> {
+    let (user, asked): (_, pb::SmsPhoneUnbind) = (request.caller.acting_user()?, request.body()?);
     let authority = if request.caller.is_backend() {
         Authority::Backend
     } else {
@@ -59,12 +76,7 @@ async fn unbind(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::
         Authority::Codes { new: None, old }
     };
     sms.submit(&SmsCommand::Unbind { user, authority }).await?;
-    Ok(Json(pb::Done {}))
-}
-
-pub(super) fn acting_user(caller: &ChatCaller) -> Result<UserId, Error> {
-    let missing = Error::Malformed("a back end must name the acting user with the parameter as");
-    caller.user.clone().ok_or(missing)
+    Ok(ProtoJson(pb::Done {}))
 }
 
 /// The field `number` of a request, in the spelling under which it has or would get an account.
@@ -107,5 +119,5 @@ fn proof(
 
 async fn get(sms: &Sms, setup: &Setup, user: &UserId) -> Answer<pb::SmsPhone> {
     let write = |it: Phone| pb::SmsPhone { number: masked(setup, &it.sealed), since: it.since.0 };
-    Ok(Json(phone_of(sms, user).await?.map(write).unwrap_or_default()))
+    Ok(ProtoJson(phone_of(sms, user).await?.map(write).unwrap_or_default()))
 }

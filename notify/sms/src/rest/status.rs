@@ -1,14 +1,14 @@
 //! The state of carriers, budgets and statistics.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
+use axum::extract::State;
+use im_server::rest::ChatCaller;
 use jiff::{civil::Date, tz::TimeZone};
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation},
+    endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use proto::{store::View, time::LogTime};
+use platform_protojson::{ProtoJson, pb};
+use proto::{error::ErrorCode, store::View, time::LogTime};
 use state_chat_services::sms::{
     Dispatch,
     carriers::{self, Link},
@@ -16,7 +16,7 @@ use state_chat_services::sms::{
     queue,
 };
 
-use super::{Answer, Query, name, parameter, with_query, write_channel};
+use super::{Answer, Query, name, parameter, write_channel};
 use crate::{
     Sms, hours,
     setup::{DEV_CARRIER, Setup, channel_of},
@@ -25,27 +25,26 @@ use crate::{
 /// An answer ends with the day on which it reaches this many rows or days.
 const ROWS_MAX: usize = 5_000;
 const DAYS_MAX: u64 = 400;
-const RANGE: &[&str] = &["from", "until"];
+
+const STATUS: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/sms/status", ChatCaller::BACKEND, "Shows carriers and queue.");
+const BUDGETS: Endpoint<ChatCaller> =
+    Endpoint::get("/v1/sms/budgets", ChatCaller::BACKEND, "Shows today's spending.")
+        .errors(&[ErrorCode::SmsNotConfigured]);
+const STATISTICS: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/sms/statistics",
+    ChatCaller::BACKEND,
+    "Counts attempts by day, country, carrier, kind and cause.",
+)
+.query(&["from", "until"]);
 
 pub(super) fn endpoints() -> Endpoints<Sms> {
-    let get = |path, answer, summary| Operation::new(("GET", path), None, answer, summary);
-    let summary = "Counts attempts by day, country, carrier, kind and cause. For back ends.";
-    Endpoints::default()
-        .route(
-            get("/v1/sms/status", "SmsStatus", "Shows carriers and queue. For back ends."),
-            status,
-        )
-        .route(
-            get("/v1/sms/budgets", "SmsBudgets", "Shows today's spending. For back ends."),
-            budgets,
-        )
-        .route(with_query(get("/v1/sms/statistics", "SmsStatistics", summary), RANGE), statistics)
+    Endpoints::default().serve(STATUS, status).serve(BUDGETS, budgets).serve(STATISTICS, statistics)
 }
 
-async fn status(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsStatus> {
-    request.caller.backend_only()?;
+async fn status(State(sms): State<Sms>, _: ApiRequest<ChatCaller>) -> Answer<pb::SmsStatus> {
     sms.check_level()?;
-    let Some(setup) = sms.current_setup() else { return Ok(Json(pb::SmsStatus::default())) };
+    let Some(setup) = sms.current_setup() else { return Ok(ProtoJson(pb::SmsStatus::default())) };
     let (log, enabled) = (&sms.context.log, setup.countries.as_ref());
     let names = enabled.map(|countries| countries.iter().map(ToString::to_string).collect());
     let (countries, dev, now) =
@@ -53,7 +52,7 @@ async fn status(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::
     let read = move |rows: &dyn View| (queue::length(rows), write_carriers(rows, now, &setup));
     let (queued, carriers) = sms.read(read).await?;
     let node = Dispatch::job(&log.state()).and_then(|job| job.lease()).map(|it| it.node.0.into());
-    Ok(Json(pb::SmsStatus { configured: true, dev, node, queued, carriers, countries }))
+    Ok(ProtoJson(pb::SmsStatus { configured: true, dev, node, queued, carriers, countries }))
 }
 
 fn write_carriers(rows: &dyn View, now: LogTime, setup: &Setup) -> Vec<pb::SmsCarrier> {
@@ -89,8 +88,7 @@ fn write_carrier(
     }
 }
 
-async fn budgets(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsBudgets> {
-    request.caller.backend_only()?;
+async fn budgets(State(sms): State<Sms>, _: ApiRequest<ChatCaller>) -> Answer<pb::SmsBudgets> {
     let setup = sms.setup()?;
     let now = sms.context.log.log_time();
     let mut spending = sms.read(move |rows| counters::spending(rows, now)).await?;
@@ -101,12 +99,14 @@ async fn budgets(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb:
     for (country, spent) in spending.0 {
         budgets.push(budget(country.to_string(), spent, setup.budgets.get(&country).copied()));
     }
-    Ok(Json(pb::SmsBudgets { budgets, resets_at: Day::of(now).end().0 }))
+    Ok(ProtoJson(pb::SmsBudgets { budgets, resets_at: Day::of(now).end().0 }))
 }
 
-async fn statistics(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<pb::SmsStatistics> {
-    request.caller.backend_only()?;
-    let query = request.query(RANGE)?;
+async fn statistics(
+    State(sms): State<Sms>,
+    request: ApiRequest<ChatCaller>,
+) -> Answer<pb::SmsStatistics> {
+    let query = request.query()?;
     let today = Day::of(sms.context.log.log_time());
     let until = read_day(&query, "until")?.unwrap_or(today);
     let from = read_day(&query, "from")?.unwrap_or_else(|| Day(until.0.saturating_sub(6)));
@@ -125,7 +125,7 @@ async fn statistics(State(sms): State<Sms>, request: ChatRestRequest) -> Answer<
         }
         found
     });
-    read.await.map(Json)
+    read.await.map(ProtoJson)
 }
 
 fn read_day(query: &Query, field: &str) -> Result<Option<Day>, Error> {

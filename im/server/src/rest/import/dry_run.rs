@@ -3,31 +3,25 @@
 //! It has a route of its own, because an older node would ignore a flag, and import. It takes all
 //! kinds of rows at once, because messages can only be judged with their accounts and their group.
 
-use axum::{
-    extract::{Request, State},
-    response::Response,
-};
-use bytes::Bytes;
-use im_core::{requests, wire::pb};
-use platform_http::{
-    Error,
-    rest::{encode, respond},
-};
+use axum::extract::State;
+use im_core::requests;
+use platform_http::{Error, endpoint::ApiRequest};
+use platform_protojson::{ProtoJson, pb};
 
 use super::{ImportBody, Importer, history, import_friends, import_groups, import_members};
-use crate::{Chat, rest::accounts::import_accounts};
+use crate::{
+    Chat,
+    rest::{ChatCaller, accounts::import_accounts},
+};
 
-/// Its message in the schema.
-pub(super) const REQUEST: &str = "ImportDryRun";
 const LISTS: [&str; 5] = ["accounts", "friends", "groups", "members", "messages"];
 
-pub(super) async fn dry_run(State(chat): State<Chat>, request: Request) -> Response {
-    respond(Box::pin(try_dry_run(&chat, request)).await)
-}
-
-async fn try_dry_run(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let mut body = ImportBody::read(chat, request, REQUEST, &LISTS).await?;
-    let mut importer = Importer::dry_run(chat);
+pub(super) async fn dry_run(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::ImportDryRun>>,
+) -> Result<ProtoJson<pb::ImportDryRunResult>, Error> {
+    let mut body = ImportBody::read(request, &LISTS)?;
+    let mut importer = Importer::dry_run(&chat);
     let mut result = pb::ImportDryRunResult {
         accounts: import_accounts(&mut importer, &mut body).await?,
         friends: import_friends(&mut importer, &mut body).await?,
@@ -43,5 +37,5 @@ async fn try_dry_run(chat: &Chat, request: Request) -> Result<Bytes, Error> {
         let conversation = requests::conversation(body.text("conversation"))?;
         result.messages = history::import_messages(&mut importer, &conversation, &mut body).await?;
     }
-    encode(&result)
+    Ok(ProtoJson(result))
 }

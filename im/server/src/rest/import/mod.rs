@@ -7,21 +7,15 @@ mod importer;
 mod message_row;
 mod rows;
 
-use axum::{
-    Router,
-    extract::{Path, Request, State},
-    response::Response,
-    routing::post,
-};
-use im_core::{
-    requests::{self, output::member_failed, time},
-    wire::{normalise::IgnoredKeys, pb},
-};
+use axum::extract::{Path, State};
+use im_core::requests::{self, output::member_failed, time};
 use platform_http::{
     Error,
-    rest::{Operation, encode, respond},
+    endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use platform_protojson::{ProtoJson, normalise::IgnoredKeys, pb};
 use proto::{
+    error::ErrorCode,
     im::{
         command::{ChatAction, GroupAction, NewFriendship, NewGroup, NewMember, OldGroup},
         event::ImportResult,
@@ -37,48 +31,44 @@ pub(super) use self::{
     importer::Importer,
     rows::{ImportBody, Rows},
 };
-use crate::Chat;
+use crate::{Chat, rest::ChatCaller};
 
-const fn extra(path: &'static str, request: &'static str, summary: &'static str) -> Operation {
-    Operation::new(("POST", path), Some(request), "Imported", summary)
-}
+const FRIENDS: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/friends/import",
+    ChatCaller::BACKEND,
+    "Imports up to 500 friendships, ignoring contact rules.",
+);
+const GROUPS: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/groups/import",
+    ChatCaller::BACKEND,
+    "Imports groups: up to 500 groups and members in total. Posts no group notices.",
+);
+const MEMBERS: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/groups/{group}/members/import",
+    ChatCaller::BACKEND,
+    "Imports up to 500 members. Posts no group notices.",
+)
+.errors(&[ErrorCode::GroupNotFound]);
+const MESSAGES: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/conversations/{conversation}/messages/import",
+    ChatCaller::BACKEND,
+    "Appends up to 500 messages with their original time and sender. They are neither unread nor \
+     pushed.",
+)
+.errors(&[ErrorCode::ConversationNotFound, ErrorCode::GroupNotFound]);
+const DRY_RUN: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/import/dry-run",
+    ChatCaller::BACKEND,
+    "Returns the result that each row of an import would have, and changes nothing.",
+);
 
-pub(super) const OPERATIONS: &[Operation] = &[
-    extra(
-        "/v1/friends/import",
-        "FriendsImport",
-        "Imports up to 500 friendships, ignoring contact rules. Back ends only.",
-    ),
-    extra(
-        "/v1/groups/import",
-        "GroupsImport",
-        "Imports groups: up to 500 groups and members in total. Posts no group notices. Back ends only.",
-    ),
-    extra(
-        "/v1/groups/{group}/members/import",
-        "MembersImport",
-        "Imports up to 500 members. Posts no group notices. Back ends only.",
-    ),
-    extra(
-        "/v1/conversations/{conversation}/messages/import",
-        "MessagesImport",
-        "Appends up to 500 messages with their original time and sender. They are neither unread nor pushed. Back ends only.",
-    ),
-    Operation::new(
-        ("POST", "/v1/import/dry-run"),
-        Some(dry_run::REQUEST),
-        "ImportDryRunResult",
-        "Returns the result that each row of an import would have, and changes nothing. Back ends only.",
-    ),
-];
-
-pub(super) fn router() -> Router<Chat> {
-    Router::new()
-        .route("/v1/friends/import", post(friends))
-        .route("/v1/groups/import", post(groups))
-        .route("/v1/groups/{group}/members/import", post(members))
-        .route("/v1/conversations/{conversation}/messages/import", post(messages))
-        .route("/v1/import/dry-run", post(dry_run::dry_run))
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    Endpoints::default()
+        .serve(FRIENDS, friends)
+        .serve(GROUPS, groups)
+        .serve(MEMBERS, members)
+        .serve(MESSAGES, messages)
+        .serve(DRY_RUN, dry_run::dry_run)
 }
 
 /// Imports rows in batches, in order; an invalid row does not fail the others.
@@ -158,13 +148,13 @@ fn outcome(imported: &ImportResult) -> pb::ImportedRow {
     }
 }
 
-async fn friends(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let mut body = ImportBody::read(&chat, request, "FriendsImport", &["friends"]).await?;
-        let rows = import_friends(&mut Importer::new(&chat), &mut body).await?;
-        encode(&pb::Imported { rows })
-    };
-    respond(Box::pin(answer).await)
+async fn friends(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::FriendsImport>>,
+) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut body = ImportBody::read(request, &["friends"])?;
+    let rows = import_friends(&mut Importer::new(&chat), &mut body).await?;
+    Ok(ProtoJson(pb::Imported { rows }))
 }
 
 async fn import_friends(
@@ -187,13 +177,13 @@ fn friendship(one: pb::FriendshipImport, now: LogTime) -> Row<NewFriendship> {
     })
 }
 
-async fn groups(State(chat): State<Chat>, request: Request) -> Response {
-    let answer = async {
-        let mut body = ImportBody::read(&chat, request, "GroupsImport", &["groups"]).await?;
-        let rows = import_groups(&mut Importer::new(&chat), &mut body).await?;
-        encode(&pb::Imported { rows })
-    };
-    respond(Box::pin(answer).await)
+async fn groups(
+    State(chat): State<Chat>,
+    request: ApiRequest<ChatCaller, ProtoJson<pb::GroupsImport>>,
+) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut body = ImportBody::read(request, &["groups"])?;
+    let rows = import_groups(&mut Importer::new(&chat), &mut body).await?;
+    Ok(ProtoJson(pb::Imported { rows }))
 }
 
 async fn import_groups(
@@ -242,15 +232,12 @@ fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
 async fn members(
     State(chat): State<Chat>,
     Path(group): Path<String>,
-    request: Request,
-) -> Response {
-    let answer = async {
-        let mut body = ImportBody::read(&chat, request, "MembersImport", &["members"]).await?;
-        let group = requests::group_id(&group)?;
-        let rows = import_members(&mut Importer::new(&chat), &group, &mut body).await?;
-        encode(&pb::Imported { rows })
-    };
-    respond(Box::pin(answer).await)
+    request: ApiRequest<ChatCaller, ProtoJson<pb::MembersImport>>,
+) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut body = ImportBody::read(request, &["members"])?;
+    let group = requests::group_id(&group)?;
+    let rows = import_members(&mut Importer::new(&chat), &group, &mut body).await?;
+    Ok(ProtoJson(pb::Imported { rows }))
 }
 
 async fn import_members(
@@ -281,14 +268,11 @@ fn member(one: pb::MemberImport, now: LogTime) -> Row<NewMember> {
 async fn messages(
     State(chat): State<Chat>,
     Path(conversation): Path<String>,
-    request: Request,
-) -> Response {
-    let answer = async {
-        let mut body = ImportBody::read(&chat, request, "MessagesImport", &["messages"]).await?;
-        let conversation = requests::conversation(&conversation)?;
-        let mut importer = Importer::new(&chat);
-        let rows = history::import_messages(&mut importer, &conversation, &mut body).await?;
-        encode(&pb::Imported { rows })
-    };
-    respond(Box::pin(answer).await)
+    request: ApiRequest<ChatCaller, ProtoJson<pb::MessagesImport>>,
+) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut body = ImportBody::read(request, &["messages"])?;
+    let conversation = requests::conversation(&conversation)?;
+    let mut importer = Importer::new(&chat);
+    let rows = history::import_messages(&mut importer, &conversation, &mut body).await?;
+    Ok(ProtoJson(pb::Imported { rows }))
 }

@@ -1,20 +1,17 @@
 //! The body of an import: lists whose rows are read one by one, so that a bad row fails alone.
 
-use axum::extract::Request;
-use im_core::wire::{
-    FieldError,
+use axum::http::request::Parts;
+use platform_http::{Error, endpoint::ApiRequest, error::FieldError, json::type_name, rest::pairs};
+use platform_protojson::{
+    ProtoJson,
     normalise::{self, IgnoredKeys, Transport},
-};
-use platform_http::{
-    Error,
-    json::type_name,
-    rest::{object, pairs},
+    pb,
 };
 use proto::im::limit::IMPORT_MAX;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use crate::{Chat, rest::handle::caller};
+use crate::rest::ChatCaller;
 
 /// A row of an import: as its type has it, or what is wrong with it.
 pub(crate) type Row<T> = Result<T, Error>;
@@ -42,19 +39,24 @@ pub(crate) struct ImportBody {
 }
 
 impl ImportBody {
-    /// The body as the message with these lists. For back ends and administrators only.
-    pub(crate) async fn read(
-        chat: &Chat,
-        request: Request,
-        message: &'static str,
+    /// The body of a request whose message has these lists.
+    pub(crate) fn read<T: pb::Json>(
+        request: ApiRequest<ChatCaller, ProtoJson<T>>,
         lists: &[&str],
     ) -> Result<Self, Error> {
-        let (parts, mut fields, bytes) = object(request).await?;
-        caller(chat, &parts).await?.backend_only()?;
-        if bytes.is_empty() {
+        if request.canonical.is_empty() {
             return Err(Error::Malformed("the body is missing"));
         }
-        if message != super::dry_run::REQUEST {
+        Self::of_fields(T::NAME, &request.parts, request.fields, lists)
+    }
+
+    fn of_fields(
+        message: &'static str,
+        parts: &Parts,
+        mut fields: Map<String, Value>,
+        lists: &[&str],
+    ) -> Result<Self, Error> {
+        if message != <pb::ImportDryRun as pb::Json>::NAME {
             refuse_dry_run(&fields, &pairs(parts.uri.query())?)?;
         }
 

@@ -1,0 +1,140 @@
+//! The caller of chat's routes, also of those in other crates, and its rights.
+
+use axum::{
+    extract::{FromRef, FromRequestParts},
+    http::request::Parts,
+};
+use im_core::{
+    requests,
+    token::{Bearer, User},
+};
+use platform_http::{
+    Error,
+    endpoint::Right,
+    idempotency::Name,
+    rest::{idempotency_key, pairs},
+};
+use proto::im::{UserId, command::Actor};
+use tokio::time::Instant;
+
+use crate::Chat;
+
+pub(super) const USER_MISSING: Error =
+    Error::Malformed("a back end must name the acting user with the parameter as");
+
+/// The caller, and the user it acts for.
+pub struct ChatCaller {
+    bearer: Bearer,
+    /// The user that acts, if one does.
+    pub user: Option<UserId>,
+}
+
+impl ChatCaller {
+    /// Any user or back end. Most routes add [`Right::and_in_handler`] to it.
+    pub const TOKEN: Right<Self> = Right::new("the token of a user or a back end", |_, _| Ok(()));
+    /// A user acts, whom [`Self::acting_user`] returns.
+    pub const USER: Right<Self> =
+        Right::new("a user's token, or a back end's with the parameter as", |caller, _| {
+            caller.acting_user().map(drop)
+        });
+    /// As [`Self::USER`], where the handler refuses something else first.
+    pub const USER_IN_HANDLER: Right<Self> =
+        Self::TOKEN.and_in_handler("with a back end's the parameter as");
+    /// Back ends and administrators.
+    pub const BACKEND: Right<Self> = Right::new("imAdmin", |caller, _| caller.backend_only());
+
+    /// The user of the token, or the one whom a back end names.
+    ///
+    /// # Errors
+    /// A back end names none.
+    pub fn acting_user(&self) -> Result<UserId, Error> {
+        self.user.clone().ok_or(USER_MISSING)
+    }
+
+    /// A digest of the caller and its `Idempotency-Key`, if it sent one.
+    ///
+    /// # Errors
+    /// The key is empty or too long.
+    pub fn idempotency_key(&self, parts: &Parts) -> Result<Option<Name>, Error> {
+        idempotency_key(&self.name(), &parts.headers)
+    }
+
+    /// Whether it is a back end or an administrator.
+    #[must_use]
+    pub const fn is_backend(&self) -> bool {
+        matches!(self.bearer, Bearer::Backend)
+    }
+
+    /// The claims of a user's token.
+    #[must_use]
+    pub const fn token(&self) -> Option<&User> {
+        match &self.bearer {
+            Bearer::User(user) => Some(user),
+            Bearer::Backend => None,
+        }
+    }
+
+    /// The actor for commands to the node.
+    #[must_use]
+    pub fn actor(&self) -> Actor {
+        match &self.bearer {
+            Bearer::User(user) => user.actor(),
+            Bearer::Backend => Actor::Backend { user: self.user.clone() },
+        }
+    }
+
+    /// Only back ends and administrators.
+    ///
+    /// # Errors
+    /// The caller is a user.
+    pub const fn backend_only(&self) -> Result<(), Error> {
+        if self.is_backend() { Ok(()) } else { Err(Error::GrantMissing("imAdmin")) }
+    }
+
+    /// A key that identifies this caller.
+    pub(super) fn name(&self) -> String {
+        match &self.bearer {
+            Bearer::User(user) => format!("user {}", user.user),
+            Bearer::Backend => "backend".to_owned(),
+        }
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for ChatCaller
+where
+    Chat: FromRef<S>,
+{
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Error> {
+        authenticate(&Chat::from_ref(state), parts).await
+    }
+}
+
+/// Verifies the token and applies its bearer's rate limit.
+pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCaller, Error> {
+    let query = parts.uri.query();
+    let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
+    let bearer = chat.verify(credentials.token().unwrap_or_default())?;
+    let (now, limits) = (Instant::now(), chat.limits.get().rest);
+    match bearer {
+        Bearer::User(user) => {
+            let name = format!("user {}", user.user);
+            chat.attempts.second(now, name, limits.user_per_second)?;
+            chat.check_access(&user).await?;
+            let name = Some(user.user.clone());
+            Ok(ChatCaller { bearer: Bearer::User(user), user: name })
+        }
+        Bearer::Backend => {
+            chat.attempts.second(now, "backend".to_owned(), limits.backend_per_second)?;
+            let named = pairs(query)?.into_iter().find(|(name, _)| name == "as");
+            let named = named.map(|(_, name)| requests::id("as", &with_plus(&name))).transpose()?;
+            Ok(ChatCaller { user: named, bearer: Bearer::Backend })
+        }
+    }
+}
+
+/// An id of a query. It has no spaces: there was a plus that was not escaped.
+pub(super) fn with_plus(id: &str) -> String {
+    id.replace(' ', "+")
+}
