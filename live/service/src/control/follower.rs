@@ -58,12 +58,12 @@ impl Follower {
         match event {
             StreamBanEvent::Banned(target) => banned(target).iter().for_each(|it| registry.ban(it)),
             StreamBanEvent::Lifted(target) => {
-                banned(target).iter().for_each(|it| registry.lift_ban(it))
+                banned(target).iter().for_each(|it| registry.lift_ban(it));
             }
             StreamBanEvent::Disconnected(_, at) | StreamBanEvent::AudienceDisconnected(_, at)
                 if self.is_stale(at) => {}
             StreamBanEvent::AudienceDisconnected(stream, _) => {
-                registry.disconnect_viewers(&stream, None)
+                registry.disconnect_viewers(&stream, None);
             }
             StreamBanEvent::Disconnected(target, _) => match banned(target) {
                 Some(Banned { stream, viewer: None }) => {
