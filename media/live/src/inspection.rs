@@ -14,7 +14,7 @@ use crate::{
         feed::{Feed, INPUT, Inputs},
         fragments::Head,
     },
-    tasks::journal::{Note, Notes},
+    task::notes::{Note, Notes},
 };
 
 /// The fragments that wait for a worker: four minutes of the stream.

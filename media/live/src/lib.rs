@@ -1,10 +1,11 @@
 //! What the media services do with live streams.
 //!
-//! Codemap: `tasks` creates and runs the tasks on a stream, which read it through `input`. Each job
-//! of a task is a module: `captions`, `inspection`, `recording`, `review`, `snapshots` and
-//! `watermark`. Two services need no task: [`recorded_assets`] takes the recordings of streams into
-//! the library, and [`failover`] keeps streams on air with a backup encoder or a slate. `audience`
-//! counts likes and chat messages for both kinds of recording.
+//! Codemap: `service` creates and runs the tasks on a stream. Each job that a task can do is a
+//! module: `captions`, `inspection`, `recording`, `review`, `snapshots` and `watermark`. They share
+//! `task`, and read the stream through `input`. Two services need no task: [`recorded_assets`]
+//! takes the recordings of streams into the library, and [`failover`] keeps streams on air with a
+//! backup encoder or a slate. `audience` counts likes and chat messages for both kinds of
+//! recording.
 
 mod audience;
 mod captions;
@@ -14,22 +15,20 @@ mod inspection;
 pub mod recorded_assets;
 mod recording;
 mod review;
+mod service;
 mod snapshots;
-mod tasks;
+mod task;
 mod watermark;
 
 pub use self::{
     audience::{Audience, Reactions},
     review::{StreamReviewConfig, StreamReviews},
-    tasks::{
-        model::{
-            LiveCaption, LiveCaptioned, LiveCaptions, LiveFile, LiveFinding, LiveInspect,
-            LivePassageList, LivePassages, LivePiece, LiveRecord, LiveRecorded, LiveReview,
-            LiveReviewState, LiveReviewed, LiveSnapshot, LiveSnapshotTaken, LiveSnapshots,
-            LiveStep, LiveTask, LiveTaskList, LiveTranscript, LiveWatermark, NewLiveTask,
-        },
-        request::name_of,
-        service::{LiveTasks, Parts},
+    service::{LiveTasks, Parts, request::name_of},
+    task::model::{
+        LiveCaption, LiveCaptioned, LiveCaptions, LiveFile, LiveFinding, LiveInspect,
+        LivePassageList, LivePassages, LivePiece, LiveRecord, LiveRecorded, LiveReview,
+        LiveReviewState, LiveReviewed, LiveSnapshot, LiveSnapshotTaken, LiveSnapshots, LiveStep,
+        LiveTask, LiveTaskList, LiveTranscript, LiveWatermark, NewLiveTask,
     },
 };
 

@@ -73,9 +73,9 @@ const MOVED_IN_0_3: &Moves = &[
 
 const MOVED_IN_0_4: &Moves = &[
     ("media_live::feed", "media_live::input::feed"),
-    ("media_live::journal", "media_live::tasks::journal"),
-    ("media_live::node", "media_live::tasks::node"),
-    ("media_live::withholding", "media_live::review::withholding"),
+    ("media_live::journal", "media_live::service::journal"),
+    ("media_live::node", "media_live::task::node"),
+    ("media_live::withholding", "media_live::recording::withholding"),
     ("operators::trail", "operators::audit_log"),
 ];
 
@@ -163,7 +163,7 @@ mod tests {
             ("gateway::rest=debug,gateway=warn", "im_server::rest::sessions", "debug"),
             ("gateway::livekit=debug", "rooms_signal::livekit::signal::event", "debug"),
             ("operators::trail=off", "operators::audit_log::recorder", "off"),
-            ("media_live::journal=debug", "media_live::tasks::journal", "debug"),
+            ("media_live::journal=debug", "media_live::service::journal", "debug"),
             ("sms=trace", "notify_carriers::link", "trace"),
             ("notify=off", "rooms_webhooks::worker", "off"),
             ("storage=debug", "storage_io::bucket", "debug"),

@@ -8,7 +8,7 @@ use media_steps::{CAPTION_COLUMNS, CAPTION_FILES};
 use parking_lot::Mutex;
 use tokio::{fs, io::AsyncWriteExt as _, sync::Notify, time::sleep};
 
-use crate::{LiveCaption, tasks::node};
+use crate::{LiveCaption, task::node};
 
 /// The pages that wait to be shown. The oldest makes room, so captions stay current.
 const WAITING_MAX: usize = 6;

@@ -24,10 +24,10 @@ use crate::{
         feed::{Feed, INPUT, Inputs},
         fragments::Head,
     },
-    tasks::{
+    task::{
         job::Spec,
-        journal::{Note, Notes},
         node::{self, Node},
+        notes::{Note, Notes},
     },
 };
 

@@ -37,7 +37,7 @@ use super::{
     playlists::{self, Segment},
     track::Track,
 };
-use crate::tasks::{
+use crate::task::{
     job::{LiveJob, Progress, Spec},
     node::{self, Node},
 };

@@ -8,6 +8,7 @@ use media_api::{
     ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, LibraryRequestExt as _,
     MediaContext, PathParameters, Right,
 };
+use proto::error::ErrorCode;
 
 use super::{
     Failovers,

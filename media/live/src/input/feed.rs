@@ -23,7 +23,7 @@ use tokio::{
 
 use crate::{
     input::fragments::{Fragments, Head, Piece},
-    tasks::node,
+    task::node,
 };
 
 /// Opens fragmented MP4 on standard input with its own times, and within bounds.

@@ -9,7 +9,7 @@ use media_model::{Fault, FaultKind};
 use proto::id::StreamName;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::tasks::node::Node;
+use crate::task::node::Node;
 
 /// How often a URL is tried at least.
 const URL_TRIES: u32 = 3;

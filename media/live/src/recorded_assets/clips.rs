@@ -28,7 +28,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{self, JobId, JobKind, JobPolicy, JobStatus, Jobs};
 
-use crate::{Audience, audience, recorded_assets::rules, review::withholding};
+use crate::{Audience, audience, recorded_assets::rules, recording::withholding};
 
 /// The longest clip.
 const SPAN_MAX: Duration = Duration::from_hours(6);

@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Audience,
     recorded_assets::{Config, rules},
-    review::withholding,
+    recording::withholding,
 };
 
 /// Open recordings that one look covers.

@@ -27,12 +27,12 @@ use crate::{
         Purpose,
         names::{self, Variables},
         passages::{self, PIECE_KEPT_FOR},
+        withholding,
     },
-    review::withholding,
-    tasks::{
+    task::{
         job::Spec,
-        journal::Notes,
         node::{self, Node, fault},
+        notes::Notes,
     },
 };
 

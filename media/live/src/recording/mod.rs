@@ -4,11 +4,13 @@
 //! a URL cannot be watched. A folder stays until its files are delivered, also across restarts.
 //!
 //! Codemap: `delivery` stores the files, and exports them under the `names` asked for; `passages`
-//! has recorded pieces split and searched for highlights.
+//! has recorded pieces split and searched for highlights; `withholding` blocks what
+//! was recorded of a blocked stream.
 
 mod delivery;
 mod names;
 pub(crate) mod passages;
+pub(crate) mod withholding;
 
 use std::{
     fs, io,
@@ -41,10 +43,10 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::{
     Audience,
     recording::delivery::Delivery,
-    tasks::{
+    task::{
         job::Spec,
-        journal::{Note, Notes},
         node::Node,
+        notes::{Note, Notes},
     },
 };
 

@@ -20,8 +20,8 @@ use proto::recorded_file::RecordedFile;
 
 use crate::{
     LivePassages, LivePiece, LiveTask,
-    review::withholding,
-    tasks::{
+    recording::withholding,
+    task::{
         job::Spec,
         node::{self, Node, fault},
     },

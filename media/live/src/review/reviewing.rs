@@ -18,12 +18,12 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    review::withholding,
+    recording::withholding,
     snapshots::{self, KeyFrame, KeyFrames},
-    tasks::{
+    task::{
         job::Spec,
-        journal::{Answer, Note, Notes},
         node::Node,
+        notes::{Answer, Note, Notes},
     },
 };
 

@@ -25,7 +25,7 @@ use tokio::time::Instant;
 use crate::{
     LiveReview, LiveReviewState, LiveTask, NewLiveTask,
     review::{StreamReviewConfig, reviewing, state::severity},
-    tasks::job::{LiveJob, Spec},
+    task::job::{LiveJob, Spec},
 };
 
 /// How often a node looks for streams without a task, unless one begins.

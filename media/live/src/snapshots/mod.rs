@@ -30,10 +30,10 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     LiveSnapshot, LiveSnapshotTaken, LiveSnapshots, LiveTask,
     snapshots::sampler::Sampler,
-    tasks::{
+    task::{
         job::Spec,
-        journal::{Note, Notes},
         node::{self, Node},
+        notes::{Note, Notes},
     },
     watermark::images::Images,
 };

@@ -7,7 +7,7 @@ use media_model::{Fault, FaultKind, location::MediaInput, step::Watermark};
 use media_sandbox::Workspace;
 use tokio_util::sync::CancellationToken;
 
-use crate::tasks::{job::Spec, node::Node};
+use crate::task::{job::Spec, node::Node};
 
 pub(crate) struct Images {
     pub(crate) files: BTreeMap<MediaInput, PathBuf>,

@@ -21,7 +21,7 @@ use crate::{
         feed::{Feed, INPUT, Inputs},
         fragments::Head,
     },
-    tasks::{job::Spec, node::Node},
+    task::{job::Spec, node::Node},
     watermark::images::Images,
 };
 

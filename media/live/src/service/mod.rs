@@ -1,4 +1,12 @@
-//! The service: creates, lists and ends tasks.
+//! The service: creates, lists and ends tasks on the cluster's streams, or on those at a URL. A
+//! task is a job of the log, so any node runs it and another takes it over.
+//!
+//! Codemap: `rest`; `request` checks a new task; `attempt` runs one; `journal` saves and announces.
+
+mod attempt;
+mod journal;
+pub(crate) mod request;
+mod rest;
 
 use std::{cmp::Reverse, io, sync::Arc, time::Duration};
 
@@ -24,13 +32,12 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     Audience, ID_PREFIX, LivePassages, LiveTask, NewLiveTask, StreamReviewConfig, StreamReviews,
-    captions, recording,
-    recording::passages,
-    tasks::{
-        attempt::LiveWorker,
+    captions,
+    recording::{self, passages},
+    service::attempt::LiveWorker,
+    task::{
         job::{EndRequest, LiveJob, Spec},
         node::{self, Node},
-        request, rest,
     },
 };
 

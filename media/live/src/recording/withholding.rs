@@ -21,7 +21,7 @@ use state_machine::jobs::JobKind as _;
 use crate::{
     LivePassages, LiveTask, audience,
     recording::passages,
-    tasks::{
+    task::{
         job::{LiveJob, Spec},
         node::{Node, fault},
     },

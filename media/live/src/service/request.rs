@@ -23,7 +23,7 @@ use crate::{
     LiveCaptions, LiveInspect, LiveRecord, LiveReview, LiveSnapshots, LiveStep, LiveTask,
     NewLiveTask,
     recording::passages::PIECE_USUAL,
-    tasks::{
+    task::{
         job::{Secrets, Spec},
         node::Node,
     },

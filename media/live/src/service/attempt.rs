@@ -21,11 +21,12 @@ use crate::{
     inspection::{Feeder, Inspection},
     recording::{Purpose, Recorder},
     review::Reviewing,
+    service::journal::Journal,
     snapshots::Snapshotter,
-    tasks::{
+    task::{
         job::{EndRequest, LiveJob, Progress, Spec},
-        journal::{Journal, Note, Notes},
         node::Node,
+        notes::{Note, Notes},
     },
     watermark::Watermarker,
 };

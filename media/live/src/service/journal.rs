@@ -2,13 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use media_model::{
-    Fault,
-    inspection::Finding,
-    review::Verdict,
-    unit::{Seconds, Timestamp},
-};
-use media_review::Classification;
+use media_model::{Fault, inspection::Finding, review::Verdict, unit::Seconds};
 use platform_log::jobs::Attempt;
 use tokio::{
     sync::{mpsc, oneshot},
@@ -16,19 +10,19 @@ use tokio::{
 };
 
 use crate::{
-    LiveCaption, LiveCaptioned, LiveFile, LiveFinding, LivePassages, LivePiece, LiveReviewed,
-    LiveSnapshot, LiveTask,
+    LiveCaption, LiveCaptioned, LiveFinding, LivePassages, LivePiece, LiveReviewed, LiveTask,
     captions::transcript::BATCH_MAX,
-    recording::passages,
-    review::withholding::{self, TRIES_MAX},
-    tasks::{
+    recording::{
+        passages,
+        withholding::{self, TRIES_MAX},
+    },
+    task::{
         job::{LiveJob, Progress, Spec},
         node::{self, Node},
+        notes::{Answer, Note},
     },
 };
 
-/// The notes that wait for the log.
-const NOTES_MAX: usize = 512;
 /// The library keeps few events, so it gets captions only this often.
 const CAPTIONS_EVERY: Duration = Duration::from_secs(30);
 /// A review that has no news is saved only this often, in seconds.
@@ -36,63 +30,6 @@ const REVIEW_SAVED_EVERY_S: f64 = 60.0;
 /// The offending snapshots that a task keeps, beside that of a block.
 const EVIDENCE_MAX: usize = 20;
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-
-/// Something that happened to a task.
-#[derive(Debug)]
-pub(crate) enum Note {
-    /// Whether it has the stream.
-    Reading(bool),
-    Tracks {
-        video: bool,
-        audio: bool,
-    },
-    Finding(Box<Finding>),
-    /// A file that is delivered and announced.
-    File(Box<LiveFile>),
-    Snapshot(Box<LiveSnapshot>),
-    /// Those of one piece of speech, without their numbers.
-    Captions(Vec<LiveCaption>),
-    CaptionsLost {
-        speech: Duration,
-        fault: Option<Box<Fault>>,
-    },
-    /// A piece whose task has begun, and the sender that confirms its commit.
-    Piece(Box<LivePiece>, oneshot::Sender<()>),
-    Reviewed(Box<Answer>),
-}
-
-/// What came of one snapshot of a review.
-#[derive(Debug)]
-pub(crate) struct Answer {
-    /// When its frame was live.
-    pub(crate) at: Timestamp,
-    /// The classifier's word, and the JPEG that it saw.
-    pub(crate) result: Result<(Classification, Vec<u8>), Fault>,
-}
-
-/// The journal's queue.
-#[derive(Clone)]
-pub(crate) struct Notes(mpsc::Sender<Note>);
-
-impl Notes {
-    pub(crate) fn new() -> (Self, mpsc::Receiver<Note>) {
-        let (sender, notes) = mpsc::channel(NOTES_MAX);
-        (Self(sender), notes)
-    }
-
-    /// A note that finds no room is counted and lost.
-    pub(crate) fn offer(&self, note: Note) {
-        if let Err(mpsc::error::TrySendError::Full(_)) = self.0.try_send(note) {
-            node::refusals().increment(1);
-        }
-    }
-
-    /// Makes a piece the task's concern. `false`: the attempt has lost the task.
-    pub(crate) async fn hand_over(&self, piece: LivePiece) -> bool {
-        let (saved, is_saved) = oneshot::channel();
-        self.0.send(Note::Piece(Box::new(piece), saved)).await.is_ok() && is_saved.await.is_ok()
-    }
-}
 
 pub(crate) struct Journal<'a> {
     pub(crate) node: &'a Node,

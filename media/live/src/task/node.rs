@@ -15,7 +15,7 @@ use proto::error::{NodeError, Retry};
 use serde::Serialize;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use crate::{Audience, tasks::job::Spec};
+use crate::{Audience, task::job::Spec};
 
 /// How often an event is offered to the log.
 const TRIES_MAX: u32 = 60;
