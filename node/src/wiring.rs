@@ -83,14 +83,13 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     library.archive_events(&webhooks);
     let gateway = with_streams(gateway, &live, &library, &services, &cluster);
     let operators = OperatorService::start(&config.operators, gateway.state())?;
-    let gateway = gateway.with_operators(operators.clone());
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
     let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
     let routes = metrics.router(webhooks.clone(), live.registry(), log.clone());
     let admin = admin_endpoints(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
     let extras = admin.merge(join.endpoints(shared.keys.clone())).merge(live.endpoints());
-    let (gateway, extras) = with_descriptions(gateway, extras);
+    let (gateway, extras) = with_descriptions(gateway.with_operators(operators.clone()), extras);
     let routes = routes.merge(extras).merge(library.routes()).merge(edge_routes(&live, &process));
     let mut http = HttpServer::spawn(gateway.clone(), listener, routes);
     let reloader = Reloader {
