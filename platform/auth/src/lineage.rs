@@ -22,7 +22,7 @@ pub struct Lineage {
     /// The cluster's last ending of anybody's rights when the token was made. Only later ones
     /// count against it, so no two clocks are compared.
     pub seen: LogTime,
-    /// The removal of its bearer that a move into the meeting has overruled.
+    /// The removal of its bearer that a move into the meeting, or a knock, has overruled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overruled: Option<LogTime>,
     /// The people and links that it came through, the first one first.

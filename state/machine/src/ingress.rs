@@ -5,10 +5,11 @@ use core::time::Duration;
 
 use proto::{
     egress::Target,
+    grant::ParticipantKind,
     id::{IngressId, RoomName, StreamName},
     ingress::{
         EventKind, Ingress, IngressAction, IngressCommand, IngressEvent, IngressFault,
-        IngressParticipant, Input, Reject, SHARED_BYTES_MAX, ViewerAccess,
+        IngressParticipant, Input, Reject, SHARED_BYTES_MAX, State as IngressState, ViewerAccess,
     },
     level::Level,
     room,
@@ -133,7 +134,7 @@ pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
             // A key is meant to outlast the expiry of a link.
             let derivation = Derivation {
                 seen: lineage.seen,
-                overruled: None,
+                overruled: lineage.overruled,
                 sources: &lineage.sources,
                 has_operator_ended: false,
                 has_offer_lapsed: false,
@@ -189,6 +190,7 @@ fn commit(
             INGRESS_MAKERS.forget(tx, id.as_str());
         }
         tx.emit::<Rooms>(event.dismissed.iter().cloned().map(RoomDomainEvent::Dismissed).collect());
+        dismiss_moved(tx, event);
 
         let mut announced = event.clone();
         // The broadcast that an update ends was in the old room, under the old identity.
@@ -202,6 +204,28 @@ fn commit(
         follow_url(tx, event);
     }
     tx.emit::<Ingresses>(events);
+}
+
+/// Ends the participant of a deleted or disabled ingress in the other rooms of its meeting. The
+/// ingress has lost track of it when it was moved there, as by the closing of a breakout room.
+fn dismiss_moved(tx: &mut Transaction<'_>, IngressEvent { kind, ingress, .. }: &IngressEvent) {
+    let IngressParticipant { room, identity, enabled, .. } = &ingress.guest;
+    let is_disabled = *kind == EventKind::Changed && !*enabled;
+    if *kind != EventKind::Deleted && !is_disabled {
+        return;
+    }
+
+    let state = tx.state();
+    let Some(admission) = state.admissions.of(room) else { return };
+    let mut dismissed = Vec::new();
+    for (other, who) in admission.sessions(state, identity) {
+        let live = IngressState::Live { participant: who.sid.clone() };
+        let is_moved = other != room && who.kind == ParticipantKind::Ingress;
+        if is_moved && !state.ingresses.ingresses().any(|one| one.state == live) {
+            dismissed.push(RoomDomainEvent::Dismissed(who.sid.clone()));
+        }
+    }
+    tx.emit::<Rooms>(dismissed);
 }
 
 // Every ingress can have the job that pulls its URL.

@@ -33,6 +33,8 @@ pub struct MakerLineage {
     /// As in [`Derivation`](crate::standings::Derivation).
     pub seen: LogTime,
     /// The same.
+    pub overruled: Option<LogTime>,
+    /// The same.
     pub sources: Vec<Identity>,
 }
 

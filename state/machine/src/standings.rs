@@ -37,7 +37,7 @@ pub struct RoomCredential<'a> {
 pub struct Derivation<'a> {
     /// [`StandingTable::last_ending`] when it was made.
     pub seen: LogTime,
-    /// The removal of its bearer that a move has overruled. No two endings have the same time.
+    /// The removal of its bearer that was overruled. No two endings have the same time.
     pub overruled: Option<LogTime>,
     /// The people and links that it came through, the first one first.
     pub sources: &'a [Identity],

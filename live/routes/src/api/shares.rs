@@ -13,6 +13,10 @@ pub(super) fn user_of(caller: &Caller) -> Option<User> {
 /// The command of a participant.
 pub(super) fn by_user<C>(caller: &Caller, user: User, command: C) -> ByUser<C> {
     let lineage = caller.token.lineage();
-    let lineage = lineage.map(|own| MakerLineage { seen: own.seen, sources: own.sources });
+    let lineage = lineage.map(|own| MakerLineage {
+        seen: own.seen,
+        overruled: own.overruled,
+        sources: own.sources,
+    });
     ByUser { user, lineage, command }
 }

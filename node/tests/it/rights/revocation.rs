@@ -112,6 +112,34 @@ fn a_guest_who_is_moved_in_after_a_removal_can_reconnect_until_the_next_removal(
 }
 
 #[test]
+fn a_token_from_the_link_of_a_spared_host_ends_when_the_room_closes() {
+    const LINKS: &str = "/v1/rooms/hall/invite-links";
+    async fn knock(node: &Node, link: &Value) -> String {
+        let bearer = node.anonymous().with_token(&string(&link["token"]));
+        let knock = json!({ "device": "the secret of a device" });
+        let answer = bearer.post("/v1/rooms/hall/knock", knock).ok().await;
+        string(&answer["token"])
+    }
+
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let backend = node.room_admin("hall");
+        let hosts_link = backend.post(LINKS, json!({ "role": "host" })).ok().await;
+        let hosts_token = knock(&node, &hosts_link).await;
+        let _tab = SignalSocket::join(&node, &hosts_token).await;
+        let host = node.anonymous().with_token(&hosts_token);
+        let own_link = host.post(LINKS, json!({})).ok().await;
+
+        backend.delete("/v1/rooms/hall/invite-links/host").ok().await;
+        let token = knock(&node, &own_link).await;
+        assert_eq!(validate(&node, &token).await, 200);
+
+        backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
+        assert_eq!(validate(&node, &token).await, 401);
+    });
+}
+
+#[test]
 fn revoking_all_tokens_ends_those_that_the_back_end_signed_and_their_sockets() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

@@ -84,7 +84,9 @@ impl Authenticator {
         }
 
         let removed = state.standing(room, identity).and_then(|own| own.ended_at);
-        let has_ended = token.lineage().is_some_and(|lineage| removed > Some(lineage.seen));
+        let has_ended = token
+            .lineage()
+            .is_some_and(|lineage| removed > Some(lineage.seen) && removed != lineage.overruled);
         let expires_at_s = token.exp.unwrap_or_default();
         let dates = TokenDates { issued_at_s: token.issued_at_s(), expires_at_s };
         let is_revoked = state.revoked_tokens(room, identity).contains(&dates);

@@ -10,6 +10,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use platform_auth::{
     AuthError, KeyGrant, Token,
     invite_link::{self, Role, VALID_S_DEFAULT, VALID_S_MAX},
+    lineage::Lineage,
 };
 use platform_http::{
     Caller, Error,
@@ -166,7 +167,7 @@ async fn knock(
 
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
     // Before admission is checked, so that a removal in between ends the new token.
-    let lineage = role.map(|_| api.authenticator.lineage_from(caller)).transpose()?;
+    let lineage = role.map(|_| lineage_of_bearer(&api, caller, &room, &identity)).transpose()?;
     let decision = api.check_admission(&room, &identity, is_host).await?;
     let mut answer = pb::DoorAnswer { identity: identity.to_string(), ..pb::DoorAnswer::default() };
     if cancel {
@@ -192,6 +193,22 @@ async fn knock(
         answer.token = sign(&api, &caller.key, &token)?;
     }
     Ok(ProtoJson(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer }))
+}
+
+/// The lineage of the token that a link gives. If the link holds only because its maker is spared,
+/// the ending still counts against the token, which would otherwise outlast the room.
+fn lineage_of_bearer(
+    api: &RoomsApi,
+    link: &Caller,
+    room: &RoomName,
+    bearer: &Identity,
+) -> Result<Lineage, Error> {
+    let mut lineage = api.authenticator.lineage_from(link)?;
+    if let Some(of_link) = link.token.lineage().filter(|_| has_lost_link(api, room, link)) {
+        lineage.seen = of_link.seen;
+        lineage.overruled = api.log.state().standing(room, bearer).and_then(|own| own.ended_at);
+    }
+    Ok(lineage)
 }
 
 fn bearer_of_link(

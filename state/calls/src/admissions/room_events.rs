@@ -152,7 +152,10 @@ fn note_departure(
 ) {
     let meeting = tx.state().meeting_of(room).clone();
     let is_moved = reason == LeaveReason::Moved;
-    tx.moving_from = is_moved.then(|| meeting.clone());
+    // A second tab in the destination leaves between the two halves of a move.
+    if is_moved {
+        tx.moving_from = Some(meeting.clone());
+    }
     let inside_until = identity.is_minted().then(|| tx.state().standings.last_ending());
     if inside_until.is_none() && meeting == *room {
         return;

@@ -401,4 +401,10 @@ fn a_guest_keeps_the_latest_permission_through_moves_between_meetings() {
     allow(&mut replica, "class", true);
     transfer(&mut replica, "class", GUEST, "yard");
     assert_eq!(may_publish(&replica, "yard"), Some(true));
+
+    // The move replaces a second tab.
+    join(&mut replica, "class", GUEST);
+    allow(&mut replica, "yard", false);
+    transfer(&mut replica, "yard", GUEST, "class");
+    assert_eq!(may_publish(&replica, "class"), Some(false));
 }

@@ -9,18 +9,20 @@ use proto::{
         model::NAME_RESERVED_FOR,
     },
     error::ErrorCode,
+    grant::ParticipantKind,
     id::RoomName,
     ingress::{
         self, IngressParticipant, Input, METADATA_ALLOWANCE_BYTES, Reject, SHARED_BYTES_MAX,
     },
     level::Level,
-    room::{command::RoomAction, model::METADATA_BYTES_MAX},
+    room::{Participant, command::RoomAction, model::METADATA_BYTES_MAX},
     store::space,
 };
 use state_machine::{
     Domain,
     egress::{Egresses, KEPT_OF_MEETING_MAX},
     ingress::Ingresses,
+    rooms::RoomDomainEvent,
     testing::Replica,
 };
 use state_registry::DOMAINS;
@@ -283,6 +285,34 @@ fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
         replica.apply::<Ingresses>(&delete).unwrap();
         assert!(!has_rows::<ParticipantIngresses>(&replica));
     }
+}
+
+#[test]
+fn an_ingress_that_was_moved_out_of_its_breakout_room_leaves_when_it_ends() {
+    let mut replica = school();
+    for id in ["moved", "shared"] {
+        ask(&mut replica, "ada", create(RED, id, 0)).unwrap();
+    }
+    // The main room has an ingress of its own with the second identity.
+    let input = Input::Stream { name: "show".into() };
+    let action = ingress::IngressAction::Create { input, guest: guest("hall", "shared", 0) };
+    ask(&mut replica, "ada", ingress::IngressCommand { ingress: "main".into(), action }).unwrap();
+    for id in ["moved", "shared"] {
+        let mut participant = Box::new(Participant::new(format!("PA_{id}").into(), id.into()));
+        participant.kind = ParticipantKind::Ingress;
+        let join = RoomAction::Join { room_sid: "RM_1".into(), create: None, participant };
+        replica.room("hall", join).unwrap();
+    }
+
+    let action = admissions::AdmissionAction::CloseBreakouts;
+    let close = admissions::AdmissionCommand { room: "hall".into(), action };
+    let close = state_machine::encode::<Admissions>(&close).unwrap();
+    let applied = replica.apply_bytes(&close).unwrap();
+    let of_rooms =
+        applied.events.iter().find_map(|one| one.events.downcast_ref::<Vec<RoomDomainEvent>>());
+    let mut dismissed = of_rooms.unwrap().clone();
+    dismissed.retain(|event| matches!(event, RoomDomainEvent::Dismissed(_)));
+    assert_eq!(dismissed, [RoomDomainEvent::Dismissed("PA_moved".into())]);
 }
 
 #[test]

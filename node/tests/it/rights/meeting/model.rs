@@ -83,7 +83,8 @@ impl Credential {
     /// What this gives to the next person or link.
     pub(super) fn derive(&self, token: String, kind: Kind, name: &str) -> Self {
         let chain = self.chain.iter().cloned().chain([name.to_owned()]).collect();
-        Self { token, kind, chain, has_seen_ending: false, ..self.clone() }
+        let has_seen_ending = self.kind == Kind::Link && self.has_seen_ending;
+        Self { token, kind, chain, has_seen_ending, ..self.clone() }
     }
 
     pub(super) fn with_host(self, is_host: bool) -> Self {
