@@ -74,6 +74,11 @@ fn responses(spec: &OperationSpec, schemas: &mut Map<String, Value>) -> Value {
         schema.insert("allOf".to_owned(), deletion);
     }
 
+    // A generated Python client fails on text that is declared as a file.
+    if let Some(Value::Object(schema)) = done.pointer_mut("/content/text~1plain/schema") {
+        schema.remove("format");
+    }
+
     match spec.response {
         // Some answer 202 while they work on, which a client must not read as the default.
         _ if spec.creates => json!({ "201": done, "2XX": done, "default": refusal() }),

@@ -84,6 +84,13 @@ fn a_route_of_chats_table_has_the_fields_of_its_message_as_parameters() {
 }
 
 #[tokio::test]
+async fn a_response_in_plain_text_is_a_string_and_no_file() {
+    let document = served_document().await;
+    let alive = &document["paths"]["/healthz"]["get"]["responses"]["2XX"];
+    assert_eq!(alive["content"]["text/plain"]["schema"], serde_json::json!({ "type": "string" }));
+}
+
+#[tokio::test]
 async fn the_protocols_of_others_are_described_with_their_own_refusals() {
     let document = served_document().await;
     for (method, path, media_type) in [
