@@ -71,14 +71,6 @@ const MOVED_IN_0_3: &Moves = &[
     ("traces", "platform_traces"),
 ];
 
-const MOVED_IN_0_4: &Moves = &[
-    ("media_live::feed", "media_live::input::feed"),
-    ("media_live::journal", "media_live::service::journal"),
-    ("media_live::node", "media_live::task::node"),
-    ("media_live::withholding", "media_live::recording::withholding"),
-    ("operators::trail", "operators::audit_log"),
-];
-
 /// Released crates whose name is a folder's now. A directive about one goes, since it would reach
 /// every crate of that folder; `notify_` asks for that.
 const NOW_FOLDERS: [&str; 2] = ["notify", "storage"];
@@ -91,17 +83,15 @@ pub(super) fn is_released_crate(name: &str) -> bool {
 /// Directives such as `stoa::mixes=debug`, behind the same for the current paths of their modules.
 /// Of two directives about one target the later counts.
 pub(super) fn with_current(directives: Vec<String>) -> Vec<String> {
-    let mut current = [MOVED_IN_0_2, MOVED_IN_0_3, MOVED_IN_0_4].into_iter().fold(
-        directives,
-        |directives, moves| {
+    let mut current =
+        [MOVED_IN_0_2, MOVED_IN_0_3].into_iter().fold(directives, |directives, moves| {
             // What is said of a module overrides what is said of its parent.
             let mut parents_first: Vec<&String> = directives.iter().collect();
             parents_first.sort_by_key(|directive| split(directive).0.len());
 
             let moved = parents_first.into_iter().flat_map(|directive| after(moves, directive));
             [moved.collect(), directives].concat()
-        },
-    );
+        });
 
     current.retain(|directive| !NOW_FOLDERS.contains(&split(directive).0));
     current
@@ -162,8 +152,6 @@ mod tests {
             ("gateway=debug", "platform_tls::acme", "debug"),
             ("gateway::rest=debug,gateway=warn", "im_server::rest::sessions", "debug"),
             ("gateway::livekit=debug", "rooms_signal::livekit::signal::event", "debug"),
-            ("operators::trail=off", "operators::audit_log::recorder", "off"),
-            ("media_live::journal=debug", "media_live::service::journal", "debug"),
             ("sms=trace", "notify_carriers::link", "trace"),
             ("notify=off", "rooms_webhooks::worker", "off"),
             ("storage=debug", "storage_io::bucket", "debug"),

@@ -21,6 +21,9 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
+/// The released target, which filters and searches of logs name.
+const LOG_TARGET: &str = "operators::trail::recorder";
+
 /// How long an entry waits for others. Longer loses more with a node that crashes; shorter costs
 /// more entries of the log.
 const BATCH_AFTER: Duration = Duration::from_secs(5);
@@ -84,6 +87,7 @@ impl AuditRecorder {
         if matches!(entry.actor.kind, ActorKind::Operator(_)) {
             // This line outlasts a crash before the batch.
             tracing::info!(
+                target: LOG_TARGET,
                 operator = entry.actor.name,
                 address = entry.address,
                 action = entry.action,

@@ -27,6 +27,9 @@ use crate::{
     },
 };
 
+/// The released target, which filters and searches of logs name.
+const LOG_TARGET: &str = "media_live::withholding";
+
 /// The open recordings, and the assets of each library, that a block looks at.
 const ASSETS_MAX: usize = 200;
 /// How often a blocking is tried.
@@ -65,7 +68,12 @@ pub(crate) async fn block_passages(node: &Node, spec: &Spec, found: &LivePassage
         match try_to_block_passages(node, found).await {
             Ok(()) => return,
             Err(fault) if tries == TRIES_MAX => {
-                tracing::error!(stream = found.stream, %fault, "a blocked stream's parts may play");
+                tracing::error!(
+                    target: LOG_TARGET,
+                    stream = found.stream,
+                    %fault,
+                    "a blocked stream's parts may play"
+                );
             }
             Err(_) => tokio::time::sleep(RETRY_AFTER).await,
         }

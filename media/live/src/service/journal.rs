@@ -23,6 +23,9 @@ use crate::{
     },
 };
 
+/// The released target, which filters and searches of logs name.
+const LOG_TARGET: &str = "media_live::journal";
+
 /// The library keeps few events, so it gets captions only this often.
 const CAPTIONS_EVERY: Duration = Duration::from_secs(30);
 /// A review that has no news is saved only this often, in seconds.
@@ -198,7 +201,12 @@ impl Journal<'_> {
                 body.scores = found.labels;
             }
             Err(fault) => {
-                tracing::warn!(stream = body.stream, %fault, "a stream is not being reviewed");
+                tracing::warn!(
+                    target: LOG_TARGET,
+                    stream = body.stream,
+                    %fault,
+                    "a stream is not being reviewed"
+                );
                 body.fault.clone_from(&state.fault);
             }
         }
@@ -224,7 +232,12 @@ impl Journal<'_> {
                 Ok(()) => return,
                 Err(fault) if tries == TRIES_MAX || self.attempt.cancel.is_cancelled() => {
                     let stream = &task.stream;
-                    return tracing::error!(stream, %fault, "a blocked stream's recordings may play");
+                    return tracing::error!(
+                        target: LOG_TARGET,
+                        stream,
+                        %fault,
+                        "a blocked stream's recordings may play"
+                    );
                 }
                 Err(_) => tokio::time::sleep(RETRY_AFTER).await,
             }
