@@ -182,8 +182,8 @@ metrics! {
     "Operators" {
         Counter stoa_operators_refused_total() "Operators not added: there are 1000."
         Counter stoa_oidc_requests_refused_total() "Sign-ins refused: the provider has 32 requests."
-        Counter stoa_audit_log_entries_dropped_total() "Actions not recorded: too many at once."
-        Counter stoa_audit_log_entries_displaced_total() "Entries that newer ones pushed out early."
+        Counter stoa_trail_entries_dropped_total() "Actions not recorded: too many at once."
+        Counter stoa_trail_entries_displaced_total() "Entries that newer ones pushed out early."
     }
     "Chat" {
         Counter stoa_im_messages_total()

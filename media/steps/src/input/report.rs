@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_video_whose_video_cannot_be_read_does_not_pass_for_its_audio() {
+    fn a_file_whose_video_cannot_be_read_does_not_pass_for_its_audio() {
         let audio = json!({"codec_type": "audio", "codec_name": "aac", "sample_rate": "48000",
             "channels": 2});
         let streams = json!([audio, {"codec_type": "video", "codec_name": "png"}]);
