@@ -135,7 +135,8 @@ impl Control {
                 metrics::counter!("stoa_data_tracks_refused_total", "why" => "subscriptions")
                     .increment(1);
             }
-            Continuation::Call { reply, .. } | Continuation::Move { reply, .. } => {
+            Continuation::Call { then, reply } => self.refuse_call(then, reply, refusal),
+            Continuation::Move { reply, .. } => {
                 let _ = reply.send(Err(refusal));
             }
             Continuation::Moved { moving, reply } => self.fail_move(&moving, reply, refusal),

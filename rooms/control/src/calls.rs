@@ -77,16 +77,18 @@ impl Control {
             AdminCall::RemoveParticipant { room, identity, revoke_before_s } => {
                 // A join whose events still wait here would keep its token.
                 self.drain_log();
-                let room = self.room_within_meeting(room, &identity);
+                let room = self.room_within_meeting(room, &identity, revoke_before_s.is_some());
                 self.remove(room, identity, revoke_before_s, reply);
             }
             call => self.on_changing_call(call, reply),
         }
     }
 
-    /// The room itself, unless somebody is only in another room of its meeting.
-    fn room_within_meeting(&self, room: RoomName, identity: &Identity) -> RoomName {
-        let is_there = self.rooms().participant(&room, identity).is_some();
+    /// The room itself, unless somebody is only in another room of its meeting. A revocation is
+    /// meant for the person, so for that a forwarded copy does not count.
+    fn room_within_meeting(&self, room: RoomName, identity: &Identity, revokes: bool) -> RoomName {
+        let found = self.rooms().participant(&room, identity);
+        let is_there = found.is_some_and(|who| !revokes || !who.kind.is_forwarded());
         if is_there || self.log.level() < Level::RELEASE_0_4 {
             return room;
         }
@@ -137,6 +139,27 @@ impl Control {
                 let _ = reply.send(Err(revocation_refused(reject)));
             }
         }
+    }
+
+    /// Answers a call whose command was refused. A removal follows somebody whom another node has
+    /// meanwhile moved within the meeting.
+    pub(super) fn refuse_call(
+        &self,
+        then: PendingAnswer,
+        reply: Reply<AdminAnswer>,
+        refusal: NodeError,
+    ) {
+        if let PendingAnswer::Revoked(room, identity, tokens) = then
+            && matches!(refusal.code, ErrorCode::ParticipantNotFound | ErrorCode::RoomNotFound)
+        {
+            let other = self.room_within_meeting(room.clone(), &identity, true);
+            if other != room {
+                let has_callers_date = tokens.undated_until_s == u64::MAX;
+                let revoke_before_s = has_callers_date.then_some(tokens.issued_before_s);
+                return self.remove(other, identity, revoke_before_s, reply);
+            }
+        }
+        let _ = reply.send(Err(refusal));
     }
 
     /// Refuses to acknowledge a revocation that is not in the state. Level 0 has none: there a

@@ -1,7 +1,7 @@
 //! The ingress domain. Its rules are in `state_rooms::ingress`.
 
 use alloc::{boxed::Box, vec::Vec};
-use core::time::Duration;
+use core::{slice, time::Duration};
 
 use proto::{
     egress::Target,
@@ -76,8 +76,14 @@ impl Domain for Ingresses {
 
     fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         let at = tx.at;
-        let events = tx.state_mut().ingresses.follow(at, events);
-        commit(tx, events, None);
+        let mut changes = Vec::new();
+        for event in events {
+            match follow_move(tx, event) {
+                Some(arrival) => changes.push(arrival),
+                None => changes.extend(tx.state_mut().ingresses.follow(at, slice::from_ref(event))),
+            }
+        }
+        commit(tx, changes, None);
     }
 
     fn due(tick: &Tick<'_>) -> Vec<IngressCommand> {
@@ -87,6 +93,25 @@ impl Domain for Ingresses {
         };
         let expired = tick.state.ingresses.ingresses().filter(has_expired);
         expired.take(EXPIRIES_MAX).map(end_access).collect()
+    }
+}
+
+/// Keeps track of a participant who is moved, so that it still ends with its ingress. Returns the
+/// event of its arrival.
+fn follow_move(tx: &mut Transaction<'_>, event: &room::RoomEvent) -> Option<IngressEvent> {
+    match &event.kind {
+        room::event::EventKind::ParticipantLeft(who, room::LeaveReason::Moved)
+            if who.kind == ParticipantKind::Ingress && tx.level >= Level::RELEASE_0_4 =>
+        {
+            tx.moving_ingress = tx.state().ingresses.of_session(&who.sid).map(|one| one.id.clone());
+            None
+        }
+        room::event::EventKind::ParticipantJoined(who) if who.kind == ParticipantKind::Ingress => {
+            let id = tx.moving_ingress.take()?;
+            let at = tx.at;
+            tx.state_mut().ingresses.arrive(at, &id, who)
+        }
+        _ => None,
     }
 }
 
@@ -207,8 +232,9 @@ fn commit(
 }
 
 /// Ends the participant of a deleted or disabled ingress in the other rooms of its meeting. The
-/// ingress has lost track of it when it was moved there, as by the closing of a breakout room.
-fn dismiss_moved(tx: &mut Transaction<'_>, IngressEvent { kind, ingress, .. }: &IngressEvent) {
+/// ingress has lost track of it if it was moved there below [`Level::RELEASE_0_4`].
+fn dismiss_moved(tx: &mut Transaction<'_>, event: &IngressEvent) {
+    let IngressEvent { kind, ingress, .. } = event;
     let IngressParticipant { room, identity, enabled, .. } = &ingress.guest;
     let is_disabled = *kind == EventKind::Changed && !*enabled;
     if *kind != EventKind::Deleted && !is_disabled {
@@ -221,7 +247,8 @@ fn dismiss_moved(tx: &mut Transaction<'_>, IngressEvent { kind, ingress, .. }: &
     for (other, who) in admission.sessions(state, identity) {
         let live = IngressState::Live { participant: who.sid.clone() };
         let is_moved = other != room && who.kind == ParticipantKind::Ingress;
-        if is_moved && !state.ingresses.ingresses().any(|one| one.state == live) {
+        let is_dismissed = event.dismissed.as_ref() == Some(&who.sid);
+        if is_moved && !is_dismissed && !state.ingresses.ingresses().any(|one| one.state == live) {
             dismissed.push(RoomDomainEvent::Dismissed(who.sid.clone()));
         }
     }

@@ -4,7 +4,7 @@ use alloc::{boxed::Box, string::String, sync::Arc, vec::Vec};
 use core::any::Any;
 
 use proto::{
-    id::{ParticipantSid, RoomName},
+    id::{IngressId, ParticipantSid, RoomName},
     level::Level,
     room::data_blob::DataBlob,
     store::{Batch, Direction, Overlay, ScanControl, View},
@@ -35,6 +35,8 @@ pub struct Transaction<'a> {
     pub moving_data_blobs: Vec<DataBlob>,
     /// The meeting that a person is moved out of, between their departure and their join.
     pub moving_from: Option<RoomName>,
+    /// The ingress whose participant is moved, between its departure and its join.
+    pub(crate) moving_ingress: Option<IngressId>,
     state: &'a mut Arc<State>,
     is_state_changed: bool,
     events: Vec<Events>,
@@ -71,6 +73,7 @@ impl<'a> Transaction<'a> {
             sets_permission: false,
             moving_data_blobs: Vec::new(),
             moving_from: None,
+            moving_ingress: None,
             state,
             is_state_changed: false,
             events: Vec::new(),

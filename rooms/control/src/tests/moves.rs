@@ -2,6 +2,7 @@
 
 use proto::{error::ErrorCode, level::Level, room::RoomSettings};
 use rooms_signal::node_api::{AdminCall, SessionEvent};
+use state_calls::admissions::{AdmissionAction, AdmissionCommand, Admissions, Breakout};
 
 use super::{ELSEWHERE, house, house_with, room, with_somebody_elsewhere};
 
@@ -43,4 +44,27 @@ async fn any_node_moves_a_participant_and_a_full_room_leaves_it_where_it_was() {
     let state = house.log.state();
     assert_eq!(state.rooms.participant(&"lounge".into(), &"eve".into()).unwrap().node, ELSEWHERE);
     assert_eq!(state.rooms.participant(&room(), &"ada".into()).unwrap().sid, ada.sid);
+}
+
+#[tokio::test]
+async fn a_revocation_for_a_forwarded_copy_removes_the_person_from_the_same_meeting() {
+    let house = house_with(with_somebody_elsewhere(ELSEWHERE));
+    let red = room().breakout(1);
+    let breakouts = vec![Breakout { room: red.clone(), title: "Red".into() }];
+    let action = AdmissionAction::OpenBreakouts(breakouts);
+    drop(house.log.submit::<Admissions>(&AdmissionCommand { room: room(), action }));
+    let forward = AdminCall::ForwardParticipant {
+        room: room(),
+        identity: "eve".into(),
+        destination: red.clone(),
+    };
+    house.call(forward).await.unwrap();
+
+    let removal = AdminCall::RemoveParticipant {
+        room: red,
+        identity: "eve".into(),
+        revoke_before_s: Some(1),
+    };
+    house.call(removal).await.unwrap();
+    assert!(!house.log.state().is_in_meeting(&room(), &"eve".into()));
 }

@@ -15,14 +15,18 @@ use proto::{
         self, IngressParticipant, Input, METADATA_ALLOWANCE_BYTES, Reject, SHARED_BYTES_MAX,
     },
     level::Level,
-    room::{Participant, command::RoomAction, model::METADATA_BYTES_MAX},
+    room::{
+        LeaveReason, Participant, RoomCommand,
+        command::{ParticipantAction, RoomAction},
+        model::METADATA_BYTES_MAX,
+    },
     store::space,
 };
 use state_machine::{
     Domain,
     egress::{Egresses, KEPT_OF_MEETING_MAX},
     ingress::Ingresses,
-    rooms::RoomDomainEvent,
+    rooms::{RoomDomainEvent, RoomTransactions},
     testing::Replica,
 };
 use state_registry::DOMAINS;
@@ -313,6 +317,34 @@ fn an_ingress_that_was_moved_out_of_its_breakout_room_leaves_when_it_ends() {
     let mut dismissed = of_rooms.unwrap().clone();
     dismissed.retain(|event| matches!(event, RoomDomainEvent::Dismissed(_)));
     assert_eq!(dismissed, [RoomDomainEvent::Dismissed("PA_moved".into())]);
+}
+
+#[test]
+fn an_ingress_that_was_moved_into_another_meeting_leaves_when_it_is_deleted() {
+    let join = |sid: &str| {
+        let mut participant = Box::new(Participant::new(sid.into(), "stage".into()));
+        participant.kind = ParticipantKind::Ingress;
+        RoomAction::Join { room_sid: "RM_1".into(), create: None, participant }
+    };
+    let mut replica = school();
+    ask(&mut replica, "ada", create("hall", "stage", 0)).unwrap();
+    replica.room("hall", join("PA_1")).unwrap();
+
+    let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
+    let leave = RoomAction::Participant { identity: "stage".into(), sid: None, action };
+    let halves = vec![
+        RoomCommand { room: "hall".into(), action: leave },
+        RoomCommand { room: "yard".into(), action: join("PA_2") },
+    ];
+    replica.apply::<RoomTransactions>(&halves).unwrap();
+
+    let action = ingress::IngressAction::Delete;
+    let delete = ingress::IngressCommand { ingress: "stage".into(), action };
+    let delete = state_machine::encode::<Ingresses>(&delete).unwrap();
+    let applied = replica.apply_bytes(&delete).unwrap();
+    let of_rooms =
+        applied.events.iter().find_map(|one| one.events.downcast_ref::<Vec<RoomDomainEvent>>());
+    assert!(of_rooms.unwrap().contains(&RoomDomainEvent::Dismissed("PA_2".into())));
 }
 
 #[test]

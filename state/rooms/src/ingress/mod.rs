@@ -74,6 +74,24 @@ impl Ingresses {
         all
     }
 
+    /// Gives an ingress the session that a move has made of its last one, in whichever room.
+    pub fn arrive(
+        &mut self,
+        at: LogTime,
+        id: &IngressId,
+        who: &Participant,
+    ) -> Option<IngressEvent> {
+        let ingress = self.0.get_mut(id)?;
+        set_state(ingress, State::Live { participant: who.sid.clone() }, at);
+        Some(IngressEvent { kind: EventKind::Started, ingress: ingress.clone(), dismissed: None })
+    }
+
+    /// The ingress that is live as this session.
+    #[must_use]
+    pub fn of_session(&self, sid: &ParticipantSid) -> Option<&Ingress> {
+        self.0.values().find(|ingress| session_of(ingress).as_ref() == Some(sid))
+    }
+
     /// An ingress.
     #[must_use]
     pub fn ingress(&self, id: &IngressId) -> Option<&Ingress> {
@@ -213,8 +231,10 @@ impl Ingresses {
             is_expected && ingress.guest.room == *room && *identity == who.identity
         };
         let ingress = self.0.find_mut(is_it)?;
+        // The join has replaced an earlier session, unless that was moved to another room.
+        let dismissed = session_of(ingress);
         set_state(ingress, State::Live { participant: who.sid.clone() }, at);
-        Some(IngressEvent { kind: EventKind::Started, ingress: ingress.clone(), dismissed: None })
+        Some(IngressEvent { kind: EventKind::Started, ingress: ingress.clone(), dismissed })
     }
 
     fn leave(&mut self, at: LogTime, who: &ParticipantSid) -> Option<IngressEvent> {
