@@ -45,7 +45,14 @@ const RUNNING: Endpoint<Caller> = Endpoint::get(
     Caller::RECORD_ALL,
     "Lists the streams that are recorded by a request, a rule or an answer.",
 );
-const START: Endpoint<Caller> = Endpoint::put(OF_STREAM, Caller::RECORD_ALL, "Records a stream whenever it is published. The answer is 201, or 200 if it is recorded already.").accepts(Content::json::<RecordingSpec>()).errors(&[ErrorCode::LiveDisabled]).amend(body_is_optional);
+const START: Endpoint<Caller> = Endpoint::put(
+    OF_STREAM,
+    Caller::RECORD_ALL,
+    "Records a stream whenever it is published. Answers 201, or 200 if it is recorded already.",
+)
+.accepts(Content::json::<RecordingSpec>())
+.errors(&[ErrorCode::LiveDisabled])
+.amend(body_is_optional);
 const STOP: Endpoint<Caller> =
     Endpoint::delete(OF_STREAM, Caller::RECORD_ALL, "Ends the recording of a stream.")
         .errors(&[ErrorCode::NotFound]);
@@ -54,6 +61,7 @@ const LIST: Endpoint<Caller> =
         .query(&["prefix", "after", "limit"]);
 const DOWNLOAD: Endpoint<Caller> =
     Endpoint::get(FILE, Caller::RECORD_ALL, "Returns a recorded file. Takes Range.")
+        .returns(Content::Bytes("application/octet-stream"))
         .errors(&[ErrorCode::NotFound, ErrorCode::FileLost]);
 const DELETE: Endpoint<Caller> =
     Endpoint::delete(FILE, Caller::RECORD_ALL, "Deletes a recorded file.")
