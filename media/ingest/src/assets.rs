@@ -41,7 +41,13 @@ const ORIGINAL: &str = "/v1/assets/{id}/original";
 pub(crate) const UPLOADER: platform_http::endpoint::Right<Anonymous> =
     Anonymous::token_in_handler("library: write");
 
-const CREATE: Endpoint<LibraryCaller> = Endpoint::post("/v1/assets", LibraryCaller::WRITE, "Creates an asset that waits for its original. With a source it is fetched, and the answer is 202.").idempotency_key();
+const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
+    "/v1/assets",
+    LibraryCaller::WRITE,
+    "Creates an asset that waits for its original. With a source it is fetched, \
+     and the answer is 202.",
+)
+.idempotency_key();
 const PUT: Endpoint<Anonymous> = Endpoint::put(
     ORIGINAL,
     UPLOADER,

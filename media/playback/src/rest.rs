@@ -62,7 +62,13 @@ const SHOW: Endpoint<LibraryCaller> = Endpoint::get(
     "Returns how an asset's playback is encrypted, without secrets.",
 )
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::NotFound]);
-const ENCRYPT: Endpoint<LibraryCaller> = Endpoint::put(ENCRYPTION, LibraryCaller::WRITE, "Encrypts an asset's playback from now on; absent fields are unchanged. A key server is asked at once.").errors(&[ErrorCode::AssetNotFound]);
+const ENCRYPT: Endpoint<LibraryCaller> = Endpoint::put(
+    ENCRYPTION,
+    LibraryCaller::WRITE,
+    "Encrypts an asset's playback from now on; absent fields are unchanged. \
+     A key server is asked at once.",
+)
+.errors(&[ErrorCode::AssetNotFound]);
 const DECRYPT: Endpoint<LibraryCaller> = Endpoint::delete(
     ENCRYPTION,
     LibraryCaller::WRITE,

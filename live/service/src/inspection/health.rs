@@ -23,7 +23,13 @@ use crate::{
     request::{check_stream_name, optional_fields},
 };
 
-const SHOW: Endpoint<ApiCaller> = Endpoint::get("/v1/streams/{stream}/health", ApiCaller::RECORD_ALL, "Returns the bit rate, frame rate and key frame interval of a live stream, and the loss and round trip of SRT.").errors(&[ErrorCode::StreamNotFound, ErrorCode::StreamNotReady]);
+const SHOW: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/streams/{stream}/health",
+    ApiCaller::RECORD_ALL,
+    "Returns the bit rate, frame rate and key frame interval of a live stream, \
+     and the loss and round trip of SRT.",
+)
+.errors(&[ErrorCode::StreamNotFound, ErrorCode::StreamNotReady]);
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

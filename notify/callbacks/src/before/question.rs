@@ -66,7 +66,12 @@ fn of_command(command: &ChatCommand, wire: &Wire) -> Map<String, Value> {
             RelationAction::Accept { .. } => json!({ "action": "accept", "peer": peer }),
             _ => json!({ "action": "refuse", "peer": peer }),
         },
-        ChatAction::Account { user, action: AccountAction::UpdateProfile(change) | AccountAction::UpdateProfileKeeping { change, .. } } => {
+        ChatAction::Account {
+            user,
+            action:
+                AccountAction::UpdateProfile(change)
+                | AccountAction::UpdateProfileKeeping { change, .. },
+        } => {
             let ProfileChange { name, avatar, about, custom, .. } = &**change;
             let custom = custom.iter().map(|(key, field)| (key, field.as_ref().map(|field| &field.value)));
             json!({

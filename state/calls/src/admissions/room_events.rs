@@ -131,7 +131,7 @@ fn change_assignment(
 ) {
     let Some(mut admission) = tx.state().admissions.of(room).cloned() else { return };
     standing_table::change(tx, &admission.room, identity, Share::Visit, |own| {
-        edit(&mut own.breakout)
+        edit(&mut own.breakout);
     });
 
     let mut visitor = visitors::visitor(tx, &admission, identity);
