@@ -40,6 +40,12 @@ export interface components {
             renditions: components["schemas"]["VideoEncoding"][];
             segmentDuration?: number | null;
         };
+        AddNodeRequest: {
+            address: string;
+            http: string;
+            learner: boolean;
+            node: number;
+        };
         Admission: {
             expiresAt?: string;
             token: string;
@@ -236,6 +242,12 @@ export interface components {
             index: number;
             language: string;
             sampleRate: number;
+        };
+        BackupReport: {
+            cluster: string;
+            incomplete: boolean;
+            index: number;
+            sum: string;
         };
         Ban: {
             at?: string;
@@ -546,7 +558,7 @@ export interface components {
         CheckGroup: "picture" | "audio" | "format";
         ClassifierReview: {
             at: string;
-            findings: components["schemas"]["Finding"][];
+            findings: components["schemas"]["Finding2"][];
             offending: number;
             snapshots: number;
             task?: string | null;
@@ -659,6 +671,83 @@ export interface components {
             code?: number;
             reason?: components["schemas"]["Error"];
             reconnectWithinMs?: number;
+        };
+        ClusterFigures: {
+            from: number;
+            nodes: components["schemas"]["NodeFigures"][];
+            step: number;
+            to: number;
+        };
+        ClusterHealth: {
+            findings: components["schemas"]["HealthFinding"][];
+            lastBackup?: components["schemas"]["LastBackup"] | null;
+            leader?: number | null;
+            node: number;
+            nodes: components["schemas"]["NodeLink"][];
+            participants: number;
+            rooms: number;
+            status: components["schemas"]["HealthSeverity"];
+            summary: string;
+            viewers: number;
+        };
+        ClusterJob: {
+            attempts: number;
+            kind: string;
+            lastError?: string | null;
+            name: string;
+            node?: number | null;
+            status: string;
+        };
+        ClusterJobList: {
+            jobs: components["schemas"]["ClusterJob"][];
+        };
+        ClusterNode: {
+            address: string;
+            applied?: number | null;
+            commit?: string;
+            commitOnDisk?: string | null;
+            drainSeconds?: number;
+            draining?: boolean;
+            engines?: components["schemas"]["EngineStatus"][];
+            errorOnDisk?: string | null;
+            holds?: boolean | null;
+            http: string;
+            instance?: string;
+            leads: boolean;
+            levelOnDisk?: number | null;
+            levels?: components["schemas"]["NodeLevels"] | null;
+            linked: boolean;
+            neverVotes: boolean;
+            node: number;
+            notReady?: string | null;
+            program?: string | null;
+            publicUrl?: string | null;
+            region?: string | null;
+            role: string;
+            standby: boolean;
+            supervisor?: components["schemas"]["NodeSupervisor"];
+            trouble?: string | null;
+            version?: string;
+            versionOnDisk?: string | null;
+        };
+        ClusterStatus: {
+            applied?: number | null;
+            change: components["schemas"]["VoterChange"] | null;
+            clusterId: string | null;
+            last?: number | null;
+            lastBackup: components["schemas"]["LastBackup"] | null;
+            leader?: number | null;
+            leaderChanges: number;
+            level?: components["schemas"]["LevelStatus"] | null;
+            logBytes: number;
+            node: number;
+            nodes: components["schemas"]["ClusterNode"][];
+            snapshot?: number | null;
+            storage: components["schemas"]["StorageStatus"] | null;
+            storeBytes: number;
+            term: number;
+            version: string;
+            warnings: string[];
         };
         ConfigReload: {
             applied?: string[];
@@ -802,6 +891,17 @@ export interface components {
         DeliveredMany: {
             conversations?: components["schemas"]["Delivered"][];
         };
+        DemoToken: {
+            token: string;
+            url: string;
+        };
+        DemoTokenRequest: {
+            console: boolean;
+            hostIfFirst: boolean;
+            identity: string;
+            name: string;
+            room: string;
+        };
         Device: {
             expiresAt?: string;
             id: string;
@@ -893,6 +993,11 @@ export interface components {
             systems: components["schemas"]["DrmSystem"][];
         };
         EncryptionScheme: "aes128" | "cenc" | "cbcs";
+        EngineStatus: {
+            detail: string;
+            name: string;
+            state: string;
+        };
         Enhancement: {
             colours: boolean;
             denoise: boolean;
@@ -1425,6 +1530,88 @@ export interface components {
         GroupsImport: {
             groups?: components["schemas"]["GroupImport"][];
         };
+        HealthFinding: {
+            action: string;
+            severity: components["schemas"]["HealthSeverity"];
+            text: string;
+        } & ({
+            kind: "noQuorum";
+            reached: number;
+            voters: number;
+        } | {
+            kind: "noLeader";
+            node: number;
+        } | {
+            kind: "notMember";
+            node: number;
+        } | {
+            kind: "unreachable";
+            node: number;
+        } | {
+            kind: "noSpareVoter";
+        } | {
+            kind: "silent";
+            node: number;
+        } | {
+            kind: "draining";
+            node: number;
+        } | {
+            kind: "notReady";
+            node: number;
+            reason: string;
+        } | {
+            count: number;
+            kind: "behind";
+            node: number;
+        } | {
+            kind: "mediaLinkDown";
+            node: number;
+            peer: number;
+        } | {
+            fault: string;
+            isCritical: boolean;
+            kind: "dataFault";
+            node: number;
+            warning: string;
+        } | {
+            freeBytes: number;
+            kind: "diskFull";
+            node: number;
+        } | {
+            freeBytes: number;
+            kind: "diskFilling";
+            node: number;
+        } | {
+            kind: "filesExhausted";
+            node: number;
+        } | {
+            kind: "certificateMissing";
+            node: number;
+        } | {
+            kind: "certificateExpired";
+            node: number;
+        } | {
+            hours: number;
+            kind: "certificateExpiring";
+            node: number;
+        } | {
+            count: number;
+            kind: "objectsLost";
+        } | {
+            count: number;
+            kind: "objectsUnavailable";
+        } | {
+            count: number;
+            kind: "objectsLackCopies";
+        } | {
+            kind: "configuration";
+            nodes: number[];
+            warning: string;
+        } | {
+            kind: "notice";
+            warning: string;
+        });
+        HealthSeverity: "ok" | "warning" | "critical";
         HideMessages: {
             conversation?: string;
             seqs?: string[];
@@ -1630,6 +1817,18 @@ export interface components {
             user?: string;
         };
         JoinRule: "JOIN_RULE_FREE" | "JOIN_RULE_APPROVAL" | "JOIN_RULE_CLOSED";
+        JoinToken: {
+            address: string;
+            id: string;
+            token: string;
+        };
+        JoinTokenList: {
+            tokens: components["schemas"]["ListedJoinToken"][];
+        };
+        JoinTokenSpec: {
+            ttlSeconds: number;
+            uses: number;
+        };
         Joins: {
             joins?: components["schemas"]["JoinInfo"][];
             next?: string;
@@ -1639,6 +1838,16 @@ export interface components {
             resourceId: string;
             url: string;
             version?: number | null;
+        };
+        LastBackup: {
+            ageSeconds: number;
+            at: number;
+            index: number;
+        };
+        LevelStatus: {
+            current: number;
+            highest: number;
+            waitsFor?: string | null;
         };
         LibraryEventList: {
             events: unknown[];
@@ -1665,6 +1874,18 @@ export interface components {
             requestsInFlight?: number;
             sendsBurst?: number;
             sendsPerSecond?: number;
+        };
+        ListedJoinToken: {
+            expiresInSeconds?: number | null;
+            id: string;
+            usesLeft?: number | null;
+        };
+        ListedRecording: {
+            began_s: number;
+            bytes: number;
+            lasts_ms: number;
+            lost?: boolean;
+            name: string;
         };
         LiveAnswer: {
             offset?: string;
@@ -2008,6 +2229,12 @@ export interface components {
             platform?: components["schemas"]["Platform"];
             user?: string;
         };
+        LostObject: {
+            assets: string[];
+            collection: string;
+            object: string;
+            since: number;
+        };
         Loudness: {
             lufs?: number | null;
             truePeak?: number | null;
@@ -2181,6 +2408,15 @@ export interface components {
         MessagesImport: {
             messages?: components["schemas"]["MessageImport"][];
         };
+        NearNode: {
+            distanceKm?: number | null;
+            region: string;
+            url: string;
+        };
+        NearNodeList: {
+            measuredFrom: string;
+            nodes: components["schemas"]["NearNode"][];
+        };
         NewAsset: {
             category?: string | null;
             context: string;
@@ -2281,6 +2517,29 @@ export interface components {
                 [key: string]: unknown;
             };
         };
+        NodeFault: {
+            isCritical: boolean;
+            kind: string;
+            text: string;
+        };
+        NodeFigures: {
+            answers: boolean;
+            at: number[];
+            figures: {
+                [key: string]: (number | null)[];
+            };
+            node: number;
+        };
+        NodeLevels: {
+            highest: number;
+            lowest: number;
+        };
+        NodeLink: {
+            http: string;
+            linked: boolean;
+            node: number;
+        };
+        NodeSupervisor: "systemd" | "kubernetes" | "unknown";
         Note: {
             author?: string;
             id: string;
@@ -2774,6 +3033,32 @@ export interface components {
             segmentDuration?: number | null;
         };
         RecordFormat: "hls" | "mp4";
+        RecordedStreamList: {
+            streams: string[];
+        };
+        RecordingFile: {
+            began_s: number;
+            bytes: number;
+            lasts_ms: number;
+            name: string;
+        };
+        RecordingJoin: {
+            id: string;
+            name: string;
+            node?: number | null;
+            recordings: string[];
+        };
+        RecordingJoinList: {
+            joins: components["schemas"]["RecordingJoin"][];
+        };
+        RecordingJoinSpec: {
+            name: string;
+            recordings: string[];
+        };
+        RecordingList: {
+            next?: string | null;
+            recordings: components["schemas"]["ListedRecording"][];
+        };
         RedEnvelope: {
             amount?: string;
             claimed?: number;
@@ -2821,6 +3106,14 @@ export interface components {
         RedEnvelopeState: "RED_ENVELOPE_STATE_UNSPECIFIED" | "RED_ENVELOPE_STATE_OPEN" | "RED_ENVELOPE_STATE_EMPTY" | "RED_ENVELOPE_STATE_EXPIRED";
         Refresh: {
             refreshToken?: string;
+        };
+        RegionInfo: {
+            distance: string;
+            region: string;
+            url: string;
+        };
+        RegionSettings: {
+            regions: components["schemas"]["RegionInfo"][];
         };
         Relation: {
             askedByPeer?: components["schemas"]["FriendRequestInfo"];
@@ -3342,6 +3635,61 @@ export interface components {
             role: components["schemas"]["FileRole"];
         };
         StepKind: "probe" | "prepare" | "transcode" | "adaptive" | "snapshots" | "sprites" | "preview" | "edit" | "subtitles" | "inspect" | "summary" | "split" | "highlights" | "review";
+        StorageCollectionStatus: {
+            bytes: number;
+            collection: string;
+            copies: number;
+            inBucket: number;
+            lost: number;
+            objects: number;
+            sharingARegion: number;
+            unavailable: number;
+            underReplicated: number;
+        };
+        StorageFailure: {
+            at: number;
+            object: string;
+            operation: components["schemas"]["StorageOperation"];
+            reason: string;
+        };
+        StorageNodeReport: {
+            checking: boolean;
+            failures: components["schemas"]["StorageFailure"][];
+            foreignFolders: string[];
+            missing: number;
+            notInBucket: number;
+            region: string | null;
+            roomBytes: {
+                [key: string]: number;
+            };
+            scrubInterrupted: boolean;
+            scrubbedAt: number | null;
+            scrubbing: boolean;
+            standsAside: string[];
+            unsaved: number;
+            writing: number;
+        };
+        StorageNodeStatus: {
+            bytes: number;
+            node: number;
+            objects: number;
+            report?: components["schemas"]["StorageNodeReport"] | null;
+        };
+        StorageOperation: "copy" | "read" | "delete" | "verify";
+        StorageScrubStarted: {
+            nodes: number[];
+        };
+        StorageStatus: {
+            collections: components["schemas"]["StorageCollectionStatus"][];
+            foreignBuckets: string[];
+            lost: components["schemas"]["LostObject"][];
+            nodes: components["schemas"]["StorageNodeStatus"][];
+        };
+        StorageTakeOver: {
+            buckets: string[];
+            failedNodes: number[];
+            nodes: number[];
+        };
         StreamAudio: {
             codec: string;
         };
@@ -3441,6 +3789,20 @@ export interface components {
         StreamMixSpec: {
             inputs?: components["schemas"]["StreamMixInputSpec"][];
             output?: components["schemas"]["BypassSpec"];
+        };
+        StreamPullSpec: {
+            source: string;
+            stream: string;
+        };
+        StreamRecordingScreenshots: {
+            everySeconds: number;
+        };
+        StreamRecordingSpec: {
+            audioOnly: boolean;
+            fileMinutes: number | null;
+            inputName: string;
+            names: string;
+            screenshots: components["schemas"]["StreamRecordingScreenshots"] | null;
         };
         StreamReview: {
             fault?: string;
@@ -3764,6 +4126,36 @@ export interface components {
             threadUnread?: string;
         };
         UnreadGet: Record<string, never>;
+        UpkeepOutcome: {
+            bytesAfter: number;
+            bytesBefore: number;
+            error: string | null;
+            faults: components["schemas"]["NodeFault"][];
+            readBytes: number;
+            stopsNode: boolean;
+        };
+        UpkeepRun: {
+            outcome?: components["schemas"]["UpkeepOutcome"] | null;
+            startedAt: number;
+            steps: string[];
+            task: components["schemas"]["UpkeepTask"];
+        };
+        UpkeepStatus: {
+            isPurgeDue: boolean;
+            isScrubDue: boolean;
+            obstacle: string | null;
+            run: components["schemas"]["UpkeepRun"] | null;
+        };
+        UpkeepTask: "scrub" | "compact";
+        UploadedRecording: {
+            bytes: number;
+            name: string;
+            tag: string;
+        };
+        UploadedRecordingList: {
+            next?: string | null;
+            recordings: components["schemas"]["UploadedRecording"][];
+        };
         Upright: {
             blur?: number | null;
             crop: boolean;
@@ -3824,6 +4216,10 @@ export interface components {
         Voice: {
             durationMs?: number;
             file?: components["schemas"]["File"];
+        };
+        VoterChange: {
+            from: number[];
+            to: number[];
         };
         WaitReason: "inputStep" | "asset" | "node" | "retry" | "calls" | "idleNode" | "slot" | "processor";
         Watermark: {
