@@ -34,11 +34,11 @@ impl Control {
     pub(super) fn on_update(&mut self, update: Update<Rooms, Continuation>) {
         match update {
             Update::Events { events, is_local } => {
-                let moving = self.local_move(&events);
+                let moves = self.local_moves(&events);
                 for event in events {
                     self.on_room_event(event, is_local);
                 }
-                if let Some(moving) = moving {
+                for moving in moves {
                     self.arrive(moving);
                 }
             }

@@ -142,7 +142,7 @@ impl Control {
     }
 
     /// Answers a call whose command was refused. A removal follows somebody whom another node has
-    /// meanwhile moved within the meeting.
+    /// meanwhile moved within the meeting, unless its revocation has put them out already.
     pub(super) fn refuse_call(
         &self,
         then: PendingAnswer,
@@ -158,8 +158,21 @@ impl Control {
                 let revoke_before_s = has_callers_date.then_some(tokens.issued_before_s);
                 return self.remove(other, identity, revoke_before_s, reply);
             }
+            if self.is_put_out(&room, &identity, tokens) {
+                let _ = reply.send(Ok(AdminAnswer::Done));
+                return;
+            }
         }
         let _ = reply.send(Err(refusal));
+    }
+
+    /// Whether somebody is in no room of a meeting, and these tokens of theirs are revoked.
+    fn is_put_out(&self, room: &RoomName, identity: &Identity, tokens: RevokedTokens) -> bool {
+        let state = self.log.state();
+        let revoked = state.revoked_tokens(room, identity);
+        self.log.level() >= Level::RELEASE_0_4
+            && revoked.union(tokens) == revoked
+            && !state.is_in_meeting(room, identity)
     }
 
     /// Refuses to acknowledge a revocation that is not in the state. Level 0 has none: there a

@@ -69,23 +69,29 @@ impl Control {
         self.submit_both([leave, self.join_command(to, arriving)], then);
     }
 
-    /// The move of a local session, if the events of a transaction are one.
-    pub(super) fn local_move(&self, events: &[RoomDomainEvent]) -> Option<MoveState> {
+    /// The moves of local sessions among the events of a command. The end of breakout rooms can
+    /// have many, each a departure and then a join.
+    pub(super) fn local_moves(&self, events: &[RoomDomainEvent]) -> Vec<MoveState> {
         let changes = events.iter().filter_map(|event| match event {
             RoomDomainEvent::Changed(events) => Some(events),
             _ => None,
         });
-        let mut changes = changes.flatten();
-        let leaving = changes.find_map(|event| match &event.kind {
-            EventKind::ParticipantLeft(leaving, LeaveReason::Moved) => Some(leaving),
-            _ => None,
-        })?;
-        changes.find_map(|event| match &event.kind {
-            EventKind::ParticipantJoined(arriving) => {
-                self.move_state(leaving, &event.room, arriving)
+        let mut moves = Vec::new();
+        let mut under_way = None;
+        for event in changes.flatten() {
+            match &event.kind {
+                EventKind::ParticipantLeft(who, LeaveReason::Moved) if !who.kind.is_forwarded() => {
+                    under_way = Some(who);
+                }
+                EventKind::ParticipantJoined(arriving) => {
+                    if let Some(leaving) = under_way.take() {
+                        moves.extend(self.move_state(leaving, &event.room, arriving));
+                    }
+                }
+                _ => {}
             }
-            _ => None,
-        })
+        }
+        moves
     }
 
     /// Keeps a client that is being moved from hearing that its tracks have ended in the old room:

@@ -80,6 +80,11 @@ impl Domain for Rooms {
 
     fn apply(tx: &mut Transaction<'_>, command: RoomCommand) -> Result<(), Reject> {
         let (at, level) = (snapshot::advance(tx), tx.level);
+        check_not_ended(tx, &command)?;
+        if is_stale_expiry(tx, &command) {
+            return Ok(());
+        }
+
         tx.connecting = connecting(tx, &command);
         let mut events = tx.state_mut().rooms.apply_at_level(at, level, &command)?;
         // This precedes the followers, whose own room commands would replace the noted changes.
@@ -129,10 +134,41 @@ impl Domain for RoomTransactions {
     fn apply(tx: &mut Transaction<'_>, commands: Vec<RoomCommand>) -> Result<(), Reject> {
         let mut trial = tx.state().rooms.clone();
         for command in &commands {
+            check_not_ended(tx, command)?;
             trial.apply_at_level(snapshot::now(tx), tx.level, command)?;
         }
         commands.into_iter().try_for_each(|command| Rooms::apply(tx, command))
     }
+}
+
+/// Keeps a breakout room closed once it has ended: no host could reach whoever got in.
+///
+/// The command that ends a breakout room closes it. So one that is unlisted and open dates from
+/// below [`Level::RELEASE_0_4`], may be a back end's own, and goes on until it closes.
+///
+/// # Errors
+/// The command would open a breakout room that no meeting lists.
+pub fn check_not_ended(tx: &Transaction<'_>, command: &RoomCommand) -> Result<(), Reject> {
+    let RoomCommand { room, action } = command;
+    let may_open = matches!(
+        action,
+        RoomAction::Create { .. } | RoomAction::Join { .. } | RoomAction::Forward { .. }
+    );
+    if may_open
+        && tx.level >= Level::RELEASE_0_4
+        && tx.state().admissions.is_ended_breakout(room)
+        && tx.state().rooms.room(room).is_none()
+    {
+        return Err(Reject::RoomNotFound { room: room.clone() });
+    }
+    Ok(())
+}
+
+/// Whether a breakout room has opened since the leader found its empty main room due.
+fn is_stale_expiry(tx: &Transaction<'_>, command: &RoomCommand) -> bool {
+    matches!(command.action, RoomAction::Expire)
+        && tx.level >= Level::RELEASE_0_4
+        && tx.state().admissions.keeps_open(&command.room, &tx.state().rooms)
 }
 
 /// Whether a room has the name of a mix's.

@@ -47,6 +47,35 @@ async fn any_node_moves_a_participant_and_a_full_room_leaves_it_where_it_was() {
 }
 
 #[tokio::test]
+async fn every_session_follows_when_the_end_of_the_breakout_rooms_moves_it_back() {
+    let house = house();
+    let mut guests = [house.join("ada").await, house.join("ben").await];
+    let red = room().breakout(1);
+    let to_red = |identity: &str| AdminCall::MoveParticipant {
+        room: room(),
+        identity: identity.into(),
+        destination: red.clone(),
+    };
+    let change = |action| {
+        drop(house.log.submit::<Admissions>(&AdmissionCommand { room: room(), action }));
+    };
+    let breakouts = vec![Breakout { room: red.clone(), title: "Red".into() }];
+    change(AdmissionAction::OpenBreakouts(breakouts));
+    for identity in ["ada", "ben"] {
+        house.call(to_red(identity)).await.unwrap();
+    }
+
+    change(AdmissionAction::CloseBreakouts);
+    for guest in &mut guests {
+        let is_back = |event: &SessionEvent| {
+            matches!(event, SessionEvent::Moved(moved) if moved.room.name == room()).then_some(())
+        };
+        guest.hears(is_back).await;
+    }
+    assert_eq!(house.call(to_red("ada")).await.unwrap_err().code, ErrorCode::RoomNotFound);
+}
+
+#[tokio::test]
 async fn a_revocation_for_a_forwarded_copy_removes_the_person_from_the_same_meeting() {
     let house = house_with(with_somebody_elsewhere(ELSEWHERE));
     let red = room().breakout(1);

@@ -11,6 +11,7 @@ use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
+    level::Level,
     room::Participant,
 };
 use rooms_signal::node_api::AdminCall;
@@ -128,8 +129,15 @@ async fn close(
     api.log.linearizable().await?;
     let admission = admission_of(&api, &room);
 
+    // The command deals with whoever is left, also after a failed move. Batches keep it small.
+    let moved = move_back(&api, &admission).await;
+    if api.log.level() >= Level::RELEASE_0_4 {
+        api.change_admission(&admission.room, AdmissionAction::CloseBreakouts).await?;
+        return Ok(ProtoJson(pb::Done {}));
+    }
+
     // The list goes only when all are back, so that a request that broke off can be repeated.
-    move_back(&api, &admission).await?;
+    moved?;
     api.change_admission(&admission.room, AdmissionAction::CloseBreakouts).await?;
     // Somebody may have been moved in meanwhile.
     move_back(&api, &admission).await?;

@@ -1,10 +1,14 @@
 //! The list of a room's breakout rooms, and who belongs into which.
+//!
+//! From [`Level::RELEASE_0_4`] on, nobody is in a breakout room that has ended: [`wind_up`] closes
+//! it within the command that ends it, and [`state_machine::rooms::check_not_ended`] keeps it
+//! closed.
 
-use alloc::{format, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeMap, format, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
-    id::{Identity, RoomName},
+    id::{Identity, ParticipantSid, RoomName},
     level::Level,
     room::{
         LeaveReason, Participant, Reject, RoomCommand,
@@ -13,7 +17,7 @@ use proto::{
 };
 use state_machine::{
     Domain, Transaction, egress, ingress,
-    rooms::Rooms,
+    rooms::{RoomTransactions, Rooms},
     standing_table::{self, Share},
 };
 
@@ -77,6 +81,62 @@ pub(super) fn assign(
     Ok(())
 }
 
+/// Takes all people out of the breakout rooms of a room's meeting. The rooms are still listed, so
+/// every domain sees moves and departures within one meeting.
+pub(super) fn vacate(tx: &mut Transaction<'_>, room: &RoomName) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+    let Some(admission) = tx.state().admissions.of(room).cloned() else { return };
+
+    for Breakout { room, .. } in &admission.breakouts {
+        let people = tx.state().rooms.participants(room).filter(|who| is_person(who));
+        let people: Vec<Participant> = people.cloned().collect();
+        for person in people {
+            let identity = person.identity.clone();
+            if move_back(tx, room, person, &admission.room).is_err() {
+                // A removal would also end their tokens for the main room.
+                act(tx, room, leave(identity, LeaveReason::RoomDeleted));
+            }
+        }
+    }
+}
+
+/// Moves somebody as a node does. Their other tab or device in the main room is not displaced.
+fn move_back(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    person: Participant,
+    main_room: &RoomName,
+) -> Result<(), Reject> {
+    let rooms = &tx.state().rooms;
+    let main = rooms.room(main_room);
+    let main = main.ok_or_else(|| Reject::RoomNotFound { room: main_room.clone() })?;
+    if rooms.participant(main_room, &person.identity).is_some_and(|who| !who.kind.is_forwarded()) {
+        return Err(Reject::IdentityTaken { identity: person.identity });
+    }
+
+    let departure = leave(person.identity.clone(), LeaveReason::Moved);
+    let sid = next_sid(&person.sid);
+    let participant = Box::new(Participant { sid, publications: BTreeMap::new(), ..person });
+    let arrival = RoomAction::Join { room_sid: main.sid, create: None, participant };
+    let halves = vec![
+        RoomCommand { room: room.clone(), action: departure },
+        RoomCommand { room: main_room.clone(), action: arrival },
+    ];
+    RoomTransactions::apply(tx, halves)
+}
+
+/// A move needs a new sid, and a domain has no randomness: this is the FNV-1a hash of the old one.
+fn next_sid(sid: &ParticipantSid) -> ParticipantSid {
+    const OFFSET_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
+    const PRIME: u64 = 0x0100_0000_01b3;
+
+    let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(PRIME);
+    let hash = sid.as_str().bytes().fold(OFFSET_BASIS, step);
+    format!("PA_{:012x}", hash & 0xffff_ffff_ffff).into()
+}
+
 pub(super) fn close(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) -> Vec<Breakout> {
     // Afterwards, announcements no longer reach those who are still in a breakout room.
     announce_change(tx, admission);
@@ -101,19 +161,14 @@ pub(super) fn delete_rooms(tx: &mut Transaction<'_>, breakouts: &[Breakout]) {
     }
 }
 
-/// Ends what goes on in breakout rooms that have ended, where no host could stop it any more.
+/// Closes breakout rooms that have ended, where no host could stop anything any more.
 pub(super) fn wind_up(tx: &mut Transaction<'_>, ended: &[Breakout]) {
     if tx.level < Level::RELEASE_0_4 {
         return;
     }
 
     for Breakout { room, .. } in ended {
-        // Somebody who was moved in at the last moment is about to be moved back.
-        if tx.state().rooms.participants(room).any(is_person) {
-            end_forwardings(tx, room);
-        } else {
-            act(tx, room, RoomAction::Close);
-        }
+        act(tx, room, RoomAction::Close);
         // A broadcast would wait for its room to open again.
         egress::stop_all(tx, room);
     }
@@ -124,14 +179,8 @@ pub(super) fn is_person(participant: &Participant) -> bool {
     participant.keeps_open() && !participant.kind.is_forwarded()
 }
 
-/// They leave as removed, or a link between rooms would bring them back.
-fn end_forwardings(tx: &mut Transaction<'_>, room: &RoomName) {
-    let forwarded = tx.state().rooms.participants(room).filter(|who| who.kind.is_forwarded());
-    let identities: Vec<Identity> = forwarded.map(|who| who.identity.clone()).collect();
-    for identity in identities {
-        let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
-        act(tx, room, RoomAction::Participant { identity, sid: None, action });
-    }
+const fn leave(identity: Identity, reason: LeaveReason) -> RoomAction {
+    RoomAction::Participant { identity, sid: None, action: ParticipantAction::Leave { reason } }
 }
 
 fn act(tx: &mut Transaction<'_>, room: &RoomName, action: RoomAction) {

@@ -95,7 +95,8 @@ pub enum AdmissionAction {
         /// A breakout room, or the main room.
         destination: RoomName,
     },
-    /// Ends the breakout rooms. Moving their participants is up to the submitter.
+    /// Ends the breakout rooms. Whoever is still inside is moved back, or else disconnected. Below
+    /// [`Level::RELEASE_0_4`], moving them is up to the submitter.
     CloseBreakouts,
     /// Forgets what has run out.
     Expire,
@@ -119,6 +120,10 @@ impl Domain for Admissions {
     fn apply(tx: &mut Transaction<'_>, command: AdmissionCommand) -> Result<(), NodeError> {
         let AdmissionCommand { room, action } = command;
         check_length("room", room.as_str(), 1)?;
+        // Departures change the admission record, so it is read after them.
+        if action == AdmissionAction::CloseBreakouts {
+            breakouts::vacate(tx, &room);
+        }
         let mut admission = match tx.state().admissions.of(&room) {
             Some(admission) => admission.clone(),
             None if tx.state().admissions.count() >= ADMISSIONS_MAX => {

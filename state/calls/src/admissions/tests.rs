@@ -10,7 +10,7 @@ use proto::{
     level::Level,
     media::Source,
     room::{
-        self, LeaveReason, Participant, RoomSettings,
+        self, LeaveReason, Participant, Reject, RoomSettings,
         command::{ParticipantAction, RevokedTokens, RoomAction},
     },
     time::LogTime,
@@ -18,7 +18,7 @@ use proto::{
 use state_machine::{
     Machine,
     admission_model::WAITING_ROOM_KEPT_FOR,
-    rooms::RoomTransactions,
+    rooms::{RoomTransactions, Rooms},
     standings::{Derivation, Lapse},
     testing::Replica,
 };
@@ -74,10 +74,18 @@ fn waiting_names(replica: &Replica) -> Vec<String> {
     waiting(&replica.rows, replica.at, admission).into_iter().map(|waiting| waiting.name).collect()
 }
 
+fn joining(sid: &str, identity: &str) -> RoomAction {
+    let participant = Box::new(Participant::new(sid.into(), identity.into()));
+    RoomAction::Join { room_sid: "RM_1".into(), create: Some(RoomSettings::default()), participant }
+}
+
 fn join(replica: &mut Replica, room: &str, identity: &str) {
-    let participant = Box::new(Participant::new(format!("PA_{identity}").into(), identity.into()));
-    let create = Some(RoomSettings::default());
-    replica.room(room, RoomAction::Join { room_sid: "RM_1".into(), create, participant }).unwrap();
+    replica.room(room, joining(&format!("PA_{identity}"), identity)).unwrap();
+}
+
+fn present(replica: &Replica, room: &str) -> Vec<String> {
+    let rooms = &replica.machine.state().rooms;
+    rooms.participants(&room.into()).map(|who| who.identity.as_str().into()).collect()
 }
 
 fn leave(replica: &mut Replica, room: &str, identity: &str, reason: LeaveReason) {
@@ -86,11 +94,22 @@ fn leave(replica: &mut Replica, room: &str, identity: &str, reason: LeaveReason)
     replica.room(room, action).unwrap();
 }
 
-/// Moves somebody as a node does.
 fn transfer(replica: &mut Replica, from: &str, identity: &str, to: &str) {
+    try_transfer(replica, from, identity, to, &format!("PA_{identity}_{to}")).unwrap();
+}
+
+/// Moves somebody as a node does.
+fn try_transfer(
+    replica: &mut Replica,
+    from: &str,
+    identity: &str,
+    to: &str,
+    sid: &str,
+) -> Result<(), Reject> {
     let leaving = replica.machine.state().rooms.participant(&from.into(), &identity.into());
-    let sid = format!("PA_{identity}_{to}").into();
-    let participant = Box::new(Participant { sid, ..leaving.unwrap().clone() });
+    let leaving =
+        leaving.ok_or_else(|| Reject::ParticipantNotFound { identity: identity.into() })?;
+    let participant = Box::new(Participant { sid: sid.into(), ..leaving.clone() });
     let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
     let leave = RoomAction::Participant { identity: identity.into(), sid: None, action };
     let create = Some(RoomSettings::default());
@@ -98,7 +117,7 @@ fn transfer(replica: &mut Replica, from: &str, identity: &str, to: &str) {
 
     let commands = [(from, leave), (to, join)];
     let commands = commands.map(|(room, action)| room::RoomCommand { room: room.into(), action });
-    replica.apply::<RoomTransactions>(&commands.into()).unwrap();
+    replica.apply::<RoomTransactions>(&commands.into())
 }
 
 /// Opens "class" with its teacher, and two breakout rooms.
@@ -110,14 +129,17 @@ fn open_breakouts(replica: &mut Replica) -> [RoomName; 2] {
     rooms
 }
 
-fn forward_teacher(replica: &mut Replica, room: &RoomName) {
-    let action = RoomAction::Forward {
-        source: "class".into(),
-        identity: "teacher".into(),
+fn forwarding(source: &str, identity: &str) -> RoomAction {
+    RoomAction::Forward {
+        source: source.into(),
+        identity: identity.into(),
         room_sid: "RM_2".into(),
         settings: RoomSettings::default(),
-    };
-    replica.room(room.as_str(), action).unwrap();
+    }
+}
+
+fn forward_teacher(replica: &mut Replica, room: &RoomName) {
+    replica.room(room.as_str(), forwarding("class", "teacher")).unwrap();
 }
 
 fn revoke_hosts_links(replica: &mut Replica) {
@@ -246,7 +268,8 @@ fn a_breakout_room_shares_the_admission_and_keeps_the_main_room_open() {
     assert_eq!(answer(&replica, room.as_str(), "pupil-2"), AdmissionVerdict::Locked);
 
     act(&mut replica, AdmissionAction::CloseBreakouts).unwrap();
-    pass(&mut replica, Duration::from_secs(1));
+    leave(&mut replica, "class", "pupil-1", LeaveReason::ClientInitiated);
+    pass(&mut replica, Duration::from_secs(60));
     assert_eq!(replica.machine.state().rooms.room(&"class".into()), None);
 }
 
@@ -279,7 +302,7 @@ fn deleting_a_room_deletes_its_breakout_rooms() {
 }
 
 #[test]
-fn closing_breakout_rooms_ends_the_forwarding_into_them_and_closes_those_without_people() {
+fn closing_breakout_rooms_ends_the_forwarding_into_them_and_moves_latecomers_back() {
     let mut replica = Replica::new(DOMAINS);
     let [red, blue] = open_breakouts(&mut replica);
     forward_teacher(&mut replica, &red);
@@ -287,12 +310,139 @@ fn closing_breakout_rooms_ends_the_forwarding_into_them_and_closes_those_without
     join(&mut replica, blue.as_str(), "latecomer");
 
     act(&mut replica, AdmissionAction::CloseBreakouts).unwrap();
-    let rooms = &replica.machine.state().rooms;
-    assert_eq!(rooms.room(&red), None);
-    let in_blue: Vec<&str> = rooms.participants(&blue).map(|who| who.identity.as_str()).collect();
-    assert_eq!(in_blue, ["latecomer"]);
-    assert!(rooms.participant(&"class".into(), &"teacher".into()).is_some());
+    assert_eq!(replica.machine.state().rooms.count(), 1);
+    assert_eq!(present(&replica, "class"), ["latecomer", "teacher"]);
     assert_eq!(replica.machine.state().standings.last_ending(), LogTime(0), "nobody is put out");
+}
+
+#[test]
+fn who_cannot_be_moved_back_is_disconnected_and_keeps_their_tokens() {
+    let mut replica = Replica::new(DOMAINS);
+    let settings = RoomSettings { participants_max: 2, ..RoomSettings::default() };
+    replica.room("class", RoomAction::Create { sid: "RM_1".into(), settings }).unwrap();
+    let [red, blue] = open_breakouts(&mut replica);
+    replica.room(red.as_str(), joining("PA_second_tab", "teacher")).unwrap();
+    join(&mut replica, blue.as_str(), "pupil-1");
+    join(&mut replica, blue.as_str(), "pupil-2");
+
+    act(&mut replica, AdmissionAction::CloseBreakouts).unwrap();
+    assert_eq!(present(&replica, "class"), ["pupil-1", "teacher"]);
+    let state = replica.machine.state();
+    let teacher = state.rooms.participant(&"class".into(), &"teacher".into()).unwrap();
+    assert_eq!(teacher.sid.as_str(), "PA_teacher");
+    assert_eq!(state.rooms.count(), 1);
+    assert_eq!(state.standings.last_ending(), LogTime(0));
+}
+
+#[test]
+fn no_way_leads_into_a_breakout_room_that_has_ended() {
+    for is_deleted in [false, true] {
+        let mut replica = Replica::new(DOMAINS);
+        let [red, _] = open_breakouts(&mut replica);
+        join(&mut replica, "yard", "pupil-1");
+        if is_deleted {
+            replica.room("class", RoomAction::Close).unwrap();
+        } else {
+            act(&mut replica, AdmissionAction::CloseBreakouts).unwrap();
+        }
+
+        let refused = Err(Reject::RoomNotFound { room: red.clone() });
+        let create = RoomAction::Create { sid: "RM_3".into(), settings: RoomSettings::default() };
+        for action in [create, joining("PA_late", "late"), forwarding("yard", "pupil-1")] {
+            assert_eq!(replica.room(red.as_str(), action), refused);
+        }
+        assert_eq!(try_transfer(&mut replica, "yard", "pupil-1", red.as_str(), "PA_2"), refused);
+        assert_eq!(present(&replica, "yard"), ["pupil-1"]);
+    }
+}
+
+#[test]
+fn an_expiry_that_comes_late_spares_a_main_room_whose_breakout_room_is_in_use() {
+    let mut replica = Replica::new(DOMAINS);
+    let [red, _] = open_breakouts(&mut replica);
+    leave(&mut replica, "class", "teacher", LeaveReason::ClientInitiated);
+    replica.at = replica.at + Duration::from_secs(3_600);
+    join(&mut replica, red.as_str(), "pupil-1");
+
+    replica.room("class", RoomAction::Expire).unwrap();
+    assert_eq!(replica.machine.state().rooms.count(), 2);
+}
+
+#[test]
+fn an_unlisted_room_from_before_the_upgrade_goes_on_until_it_closes() {
+    let mut replica = Replica::new(DOMAINS);
+    let room = RoomName::from("class").breakout(7);
+    let early = room::RoomCommand { room: room.clone(), action: joining("PA_1", "early") };
+    replica.apply_at::<Rooms>(Level::STORE, &early).unwrap();
+    join(&mut replica, room.as_str(), "pupil-1");
+
+    replica.room(room.as_str(), RoomAction::Close).unwrap();
+    assert_eq!(replica.apply::<Rooms>(&early), Err(Reject::RoomNotFound { room }));
+}
+
+/// Seeded choices, by the linear congruential generator of Knuth's MMIX.
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, bound: usize) -> usize {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005);
+        self.0 = self.0.wrapping_add(1_442_695_040_888_963_407);
+        usize::try_from(self.0 >> 33).unwrap() % bound
+    }
+}
+
+/// Applies any command to the meeting "class" or to "yard". Many are refused.
+fn take_random_step(replica: &mut Replica, dice: &mut Dice, sid: &str) {
+    let breakouts = [0, 1, 2].map(|number| RoomName::from("class").breakout(number));
+    let [red, green, blue] = &breakouts;
+    let rooms = ["class", "class", "yard", red.as_str(), green.as_str(), blue.as_str()];
+    let room = rooms[dice.below(rooms.len())];
+    let other = rooms[dice.below(rooms.len())];
+    let identity = ["teacher", "pupil-1", GUEST][dice.below(3)];
+
+    let action = match dice.below(16) {
+        0..=3 => joining(sid, identity),
+        4 => forwarding(other, identity),
+        5 => {
+            let settings = RoomSettings { participants_max: 2, ..RoomSettings::default() };
+            RoomAction::Create { sid: "RM_3".into(), settings }
+        }
+        6 => RoomAction::Close,
+        7 => RoomAction::Lose { node: NodeId(0), until: replica.at },
+        8 => {
+            replica.at = replica.at + Duration::from_secs(600);
+            RoomAction::Expire
+        }
+        9..=11 => {
+            try_transfer(replica, other, identity, room, sid).ok();
+            return;
+        }
+        12..=14 => {
+            let listed = breakouts.iter().skip(dice.below(2));
+            let listed = listed.map(|room| Breakout { room: room.clone(), title: "Group".into() });
+            act(replica, AdmissionAction::OpenBreakouts(listed.collect())).ok();
+            return;
+        }
+        _ => {
+            act(replica, AdmissionAction::CloseBreakouts).unwrap();
+            return;
+        }
+    };
+    replica.room(room, action).ok();
+}
+
+#[test]
+fn after_any_command_no_breakout_room_that_has_ended_is_open() {
+    for seed in 0..50 {
+        let mut replica = Replica::new(DOMAINS);
+        let mut dice = Dice(seed);
+        for step in 0..100 {
+            take_random_step(&mut replica, &mut dice, &format!("PA_{step}"));
+            let state = replica.machine.state();
+            let ended = state.rooms.names().find(|room| state.admissions.is_ended_breakout(room));
+            assert_eq!(ended, None, "seed {seed}, step {step}");
+        }
+    }
 }
 
 #[test]

@@ -119,6 +119,7 @@ fn check_opening(
 
     let command = |action| room::RoomCommand { room: room.clone(), action };
     let create = command(RoomAction::Create { sid: sid.clone(), settings });
+    state_machine::rooms::check_not_ended(tx, &create)?;
     rooms.clone().apply_at_level(tx.at, tx.level, &create)?;
     let set_delay = playout_delay.map(|delay| command(RoomAction::SetPlayoutDelay { sid, delay }));
     Ok([create].into_iter().chain(set_delay).collect())

@@ -262,8 +262,9 @@ fn dispatch_to(hall: &mut Hall, room: RoomName, specs: Vec<DispatchSpec>) -> Res
     hall.replica.apply::<Agents>(&command).map_err(|error| error.code)
 }
 
+/// The short name counts with the meeting, and lets the room open without being listed.
 fn breakout(number: usize) -> RoomName {
-    RoomName::from(ROOM).breakout(number as u64)
+    format!("{ROOM}~breakout-{number}").into()
 }
 
 #[test]

@@ -200,13 +200,14 @@ fn a_closed_room_leaves_no_row_and_releases_its_slides() {
     assert_eq!(act(&mut replica, "teacher", open(true)), Err(ErrorCode::RoomNotFound));
 }
 
-/// The teacher's action in the breakout room of this number, which is opened for it.
+/// The teacher's action in the breakout room of this number, which is opened for it. Its short
+/// name counts with the meeting, and lets it open without being listed.
 fn act_in_breakout(
     replica: &mut Replica,
     number: usize,
     action: BoardAction,
 ) -> Result<(), ErrorCode> {
-    let room = RoomName::from("class").breakout(number as u64);
+    let room = RoomName::from(format!("class~breakout-{number}"));
     replica.open(room.as_str());
     let actor = Actor { identity: "teacher".into(), is_host: true };
     replica

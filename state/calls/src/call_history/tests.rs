@@ -254,7 +254,7 @@ fn somebody_who_joins_again_and_again_displaces_only_their_own_sessions() {
 fn a_meeting_with_ever_new_identities_and_rooms_displaces_only_its_own_sessions() {
     let mut replica = small_history();
     for number in 0..130 {
-        let breakout = proto::id::RoomName::from("hall").breakout(number);
+        let breakout = format!("hall~breakout-{number}");
         visit(&mut replica, breakout.as_str(), &format!("guest-{number}"), number);
     }
     assert_eq!(rooms_with_ada(&replica), ["yard"]);

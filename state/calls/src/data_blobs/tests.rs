@@ -155,7 +155,7 @@ fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
 #[test]
 fn large_blobs_share_the_bytes_of_their_meeting_until_their_owners_leave() {
     let mut replica = Replica::new(DOMAINS);
-    let rooms = [0, 1].map(|number| RoomName::from("hall").breakout(number));
+    let rooms = ["hall~breakout-0", "hall~breakout-1"].map(RoomName::from);
     let largest = DATA_BLOB_BYTES_MAX - 1;
     for number in 0..MEETING_SHARED_BYTES_MAX / (DATA_BLOB_BYTES_MAX - ALLOWANCE_BYTES) {
         let guest = requester(rooms[number % 2].as_str(), &number.to_string());

@@ -44,12 +44,13 @@ const RED: &str = "hall~breakout-0123456789abcdef";
 /// The rooms `yard` and `hall`, which has the breakout room [`RED`].
 fn school() -> Replica {
     let mut replica = Replica::new(DOMAINS);
-    for room in ["yard", "hall", RED] {
+    for room in ["yard", "hall"] {
         replica.open(room);
     }
     let breakouts = vec![Breakout { room: RED.into(), title: "Red".into() }];
     change_admission(&mut replica, "hall", admissions::AdmissionAction::OpenBreakouts(breakouts))
         .unwrap();
+    replica.open(RED);
     replica
 }
 
