@@ -35,11 +35,20 @@ impl Control {
         match update {
             Update::Events { events, is_local } => {
                 let moves = self.local_moves(&events);
+                // The end of breakout rooms moves an ingress, and then dismisses it by its new sid.
+                let mut dismissals = Vec::new();
                 for event in events {
-                    self.on_room_event(event, is_local);
+                    if !moves.is_empty() && matches!(event, RoomDomainEvent::Dismissed(_)) {
+                        dismissals.push(event);
+                    } else {
+                        self.on_room_event(event, is_local);
+                    }
                 }
                 for moving in moves {
                     self.arrive(moving);
+                }
+                for event in dismissals {
+                    self.on_room_event(event, is_local);
                 }
             }
             Update::Done(then, Ok(())) => self.run_continuation(then),

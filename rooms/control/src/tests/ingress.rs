@@ -2,12 +2,16 @@
 
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
-    id::ParticipantSid,
+    id::{ParticipantSid, RoomName},
     ingress::{self, Ingress, IngressAction, IngressParticipant, Input, State},
     media::{Codec, MediaKind, Source},
     room::{ParticipantState, Publication},
 };
 use rooms_signal::node_api::{Join, JoinedSession, PublishIntent, SessionEvent, SessionMessage};
+use state_calls::{
+    admissions::{AdmissionAction, AdmissionCommand, Admissions, Breakout},
+    shares::{ByUser, ParticipantIngresses, User},
+};
 use state_machine::ingress::Ingresses;
 use tokio::{
     sync::{mpsc, oneshot},
@@ -41,11 +45,15 @@ impl House {
     }
 
     async fn enter(&self, identity: &str) -> Carrier {
+        self.enter_room(room(), identity).await
+    }
+
+    async fn enter_room(&self, room: RoomName, identity: &str) -> Carrier {
         let (events_out, events) = mpsc::channel(64);
         let (feeds_out, feeds) = mpsc::channel(4);
         let permission = Permission { can_subscribe: false, ..Permission::default() };
         let join = Join {
-            room: room(),
+            room,
             identity: identity.into(),
             grant: Grant { permission, kind: ParticipantKind::Ingress, ..Grant::default() },
             single_pc: true,
@@ -111,4 +119,31 @@ async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
     };
     timeout(WITHIN, left).await.expect("it leaves");
     assert_eq!(house.ingress(IngressAction::Delete).await, None);
+}
+
+#[tokio::test]
+async fn an_ingress_leaves_when_one_command_moves_it_back_and_deletes_it() {
+    let house = house();
+    let _ada = house.join("ada").await;
+    let red = room().breakout(1);
+    let change = |action| {
+        drop(house.log.submit::<Admissions>(&AdmissionCommand { room: room(), action }));
+    };
+    let breakouts = vec![Breakout { room: red.clone(), title: "Red".into() }];
+    change(AdmissionAction::OpenBreakouts(breakouts));
+
+    let input = Input::Stream { name: "film".into() };
+    let guest = Box::new(IngressParticipant { room: red.clone(), ..guest("stage") });
+    let action = IngressAction::Create { input, guest };
+    let command = ingress::IngressCommand { ingress: "IN_1".into(), action };
+    let user = User { api_key: "school".into(), identity: "ada".into() };
+    let create = ByUser { user, lineage: None, command };
+    house.log.submit::<ParticipantIngresses>(&create).await.unwrap();
+    let mut carrier = house.enter_room(red, "stage").await;
+
+    change(AdmissionAction::CloseBreakouts);
+    let left = async {
+        while !matches!(carrier.events.recv().await.expect("it is told"), SessionEvent::Leave(_)) {}
+    };
+    timeout(WITHIN, left).await.unwrap();
 }
