@@ -1,6 +1,6 @@
 // The search box of every page. The pages and their contents need no script.
 
-import { entriesOf, routeOf, search } from "./search.js";
+import { entriesOf, needsOperations, search } from "./search.js";
 
 const RESULTS_MAX = 30;
 const EXCERPT_LENGTH = 180;
@@ -91,7 +91,7 @@ async function showResults() {
   try {
     const entries = await load("search.json", entriesOf);
     // A proxy may let only the manual through.
-    const operations = routeOf(typed) ? await load("../v1/openapi.json", operationsOf).catch(() => []) : [];
+    const operations = needsOperations(typed) ? await load("../v1/openapi.json", operationsOf).catch(() => []) : [];
     if (typed !== query.value.trim()) return;
 
     const hits = search(typed, entries, operations);

@@ -16,6 +16,11 @@ const PATH = /\/[\w{}.*:-]+(?:\/[\w{}.*:-]+)*/g;
 const PLACEHOLDER = /^(\{.*\}|:\w+|[A-Z_]+)$/;
 /** What stands before a path: a scheme with its host, or a variable of the shell. */
 const ORIGIN = /^(\w+:\/\/[^/]+|\$\w+)/;
+/** The start of a line of TOML, YAML or the environment, with its key. */
+const SETTING = /^[\s-]*([\w.]+)(?:\s*=|:\s)/;
+/** A word that is a file's path or a URL. */
+const LOCATION = /(?<![^\s"'`])(?:\w+:\/|[.~]*)\/\S*/g;
+const OPERATION_ID = /^[a-z]+[A-Z]\w*$/;
 /** Words of a question that the answer need not have. */
 const STOP_WORDS = new Set("a an and are can do does for how i in is it my of on the to what why with".split(" "));
 const WORDS_MAX = 24;
@@ -37,7 +42,8 @@ export function entriesOf(pages) {
 }
 
 /**
- * The route in a query such as `POST https://example.org/v1/rooms/standup/egress?x=1`.
+ * The route in a query such as `POST https://example.org/v1/rooms/standup/egress?x=1`. A path among other words
+ * may be a file or a value instead.
  * @param {string} query
  * @returns {{ method?: string, path: string } | undefined}
  */
@@ -47,25 +53,64 @@ export function routeOf(query) {
   if (!found) return undefined;
 
   // A path prefix may stand before the node's own paths.
-  const own = found.match(/(?:^|\/)((?:im\/v1|rtc\/v1|v1|twirp)\/.*)/)?.[1] ?? found.slice(1);
+  const own = found.match(/(?:^|\/)((?:im\/v1|rtc\/v1|v1|twirp)\/.*)/)?.[1];
   const method = query.match(/\b(GET|HEAD|POST|PUT|PATCH|DELETE)\b/)?.[1];
-  return { method, path: `/${own.replace(/\/$/, "")}` };
+  const isRequest = method || words.includes("curl") || words.find(Boolean).startsWith(found);
+  if (!isRequest && (!own || SETTING.test(query))) return undefined;
+  return { method, path: `/${(own ?? found.slice(1)).replace(/\/$/, "")}` };
+}
+
+/**
+ * Whether a query may find operations of the API reference.
+ * @param {string} query
+ */
+export function needsOperations(query) {
+  return OPERATION_ID.test(query) || routeOf(query) !== undefined;
 }
 
 /**
  * What a query finds, the best first.
  * @param {string} query
  * @param {Entry[]} entries
- * @param {Operation[]} operations Those of the API reference, which only routes find.
+ * @param {Operation[]} operations Those of the API reference, which only routes and their ids find.
  * @returns {Hit[]}
  */
 export function search(query, entries, operations) {
   const route = routeOf(query);
-  let hits = route ? searchRoute(route, entries, operations) : [];
-  if (hits.length === 0) hits = searchWords(wordsOf(route?.path ?? query), entries);
+  let hits = [];
+  for (const path of route ? withoutPrefixes(route.path) : []) {
+    if (hits.length === 0) hits = searchRoute({ ...route, path }, entries, operations);
+  }
+  for (const reading of readingsOf(query, route?.path)) {
+    if (hits.length === 0) hits = searchWords(wordsOf(reading), entries);
+  }
+
+  const named = operations.filter(({ operationId }) => OPERATION_ID.test(query) && operationId === query);
+  return [...named.map((operation) => hitOf(operation, 200)), ...hits].sort((a, b) => b.score - a.score);
+}
+
+/**
+ * A path, and what remains of it behind each prefix that it may have.
+ * @param {string} path
+ */
+function withoutPrefixes(path) {
+  const segments = path.split("/").slice(1, WORDS_MAX);
+  return segments.map((_, at) => `/${segments.slice(at).join("/")}`);
+}
+
+/**
+ * The texts to look for, each if those before it find nothing.
+ * @param {string} query
+ * @param {string} [path] Its route.
+ */
+function readingsOf(query, path) {
+  const withoutLocations = query.replace(LOCATION, " ");
   // The manual names the methods of the server API without their paths.
-  if (hits.length === 0 && route) hits = searchWords(wordsOf(route.path.split("/").at(-1)), entries);
-  return hits.sort((a, b) => b.score - a.score);
+  if (path) return [path, path.split("/").at(-1), withoutLocations];
+
+  // A plain word before a colon may also begin a message, as in `error: the room is full`.
+  const key = query.match(SETTING)?.[1] ?? "";
+  return /[_.]/.test(key) ? [key, withoutLocations] : [withoutLocations, key, query];
 }
 
 /**
@@ -135,13 +180,14 @@ function defines({ href, heading, text }, names, isOnlyTerm) {
 }
 
 /**
- * Matches the words that begin with a term, or with its singular.
+ * Matches the words that begin with a term, and its singular as a whole word: "redis" must not find "redirect".
  * @param {string} term
  */
 function patternOf(term) {
-  const stem = /^[a-z]{3,}[^s]s$/.test(term) ? term.slice(0, -1) : term;
+  const isPlural = /^[a-z]{3,}[^s]s$/.test(term);
+  const word = isPlural ? `${term.slice(0, -1)}(?:s|(?![a-z]))` : escaped(term);
   const boundary = /^\w/.test(term) ? "(?<![a-z0-9])" : "";
-  return new RegExp(boundary + escaped(stem), "gi");
+  return new RegExp(boundary + word, "gi");
 }
 
 /**
@@ -167,12 +213,7 @@ function searchRoute({ method, path }, entries, operations) {
   const matching = exact.length > 0 ? exact : fitting;
   const template = matching[0]?.path ?? path;
 
-  const hits = matching.map((operation) => {
-    const heading = `${operation.method} ${operation.path}`;
-    const text = operation.summary ?? "";
-    const entry = { href: `api#${operation.operationId}`, place: "REST API", title: "", heading, text, weight: 1 };
-    return { entry, score: operation.method === method ? 200 : 100, pattern: /\/\S+/g };
-  });
+  const hits = matching.map((operation) => hitOf(operation, operation.method === method ? 200 : 100));
 
   for (const entry of entries) {
     const paths = (entry.text.match(PATH) ?? []).map((named) => named.replace(/[.:]$/, ""));
@@ -182,6 +223,17 @@ function searchRoute({ method, path }, entries, operations) {
     hits.push({ entry, score: named.length * entry.weight, pattern });
   }
   return hits;
+}
+
+/**
+ * @param {Operation} operation
+ * @param {number} score
+ * @returns {Hit}
+ */
+function hitOf({ method, path, operationId, summary = "" }, score) {
+  const heading = `${method} ${path}`;
+  const entry = { href: `api#${operationId}`, place: "REST API", title: "", heading, text: summary, weight: 1 };
+  return { entry, score, pattern: /\/\S+/g };
 }
 
 /**

@@ -31,12 +31,15 @@ const ASSETS: [(&str, &str); 4] = [
     ("icon.svg", "web/src/icon.svg"),
 ];
 
+/// The gateway asks for this address when it has found no page.
+const NOT_FOUND: &str = "status/404.html";
+
 /// Every file of the book, by its address below `/docs/`.
 pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
     let contents = Contents::parse(&read_text(CONTENTS)?);
     let layout = Layout { template: read_text("manual/assets/page.html")?, contents: &contents };
     let mut links = Links::new(&contents);
-    let mut files = BTreeMap::new();
+    let mut files: BTreeMap<String, Vec<u8>> = BTreeMap::new();
     let mut search_index = Vec::new();
 
     for path in contents.pages().map(|chapter| chapter.path.as_str()).chain([CONTENTS]) {
@@ -52,8 +55,14 @@ pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
         if path != CONTENTS {
             search_index.push(search_entry(&address, contents.part_of(path), &page));
         }
-        files.insert(address.clone(), layout.wrap(&address, &page).into_bytes());
+        let html = layout.wrap(&address, &page).into_bytes();
+        // A folder shows its first page.
+        if let Some((folder, _)) = address.rsplit_once('/') {
+            files.entry(format!("{folder}/index.html")).or_insert_with(|| html.clone());
+        }
+        files.insert(address, html);
     }
+    files.insert(NOT_FOUND.to_owned(), layout.wrap(NOT_FOUND, &Page::not_found()).into_bytes());
 
     for (address, path) in links.listings {
         let page = Page::listing(&path, &read_text(&path)?);

@@ -54,6 +54,16 @@ impl Page {
         Self { title, html, sections }
     }
 
+    /// What a browser gets for an address without a page. It lies one folder below the root.
+    pub(super) fn not_found() -> Self {
+        let title = "Page not found".to_owned();
+        let html = format!(
+            "<h1>{title}</h1>\n<p>The manual has no page at this address. Try the search, or the \
+             <a href=\"../summary.html\">contents</a>.</p>\n"
+        );
+        Self { title, html, sections: Vec::new() }
+    }
+
     /// A page that shows a file as it is.
     pub(super) fn listing(path: &str, text: &str) -> Self {
         let heading = escaped(path);

@@ -27,9 +27,11 @@ pub struct File {
 static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
 /// The file at a path below `/docs/`. A page also answers without its ending, and with `.md`, by
-/// which error messages and alerts name it.
+/// which error messages and alerts name it. A folder, with its slash, has its first page.
 #[must_use]
 pub fn find(path: &str) -> Option<&'static File> {
-    let stem = if path.is_empty() { "index" } else { path.strip_suffix(".md").unwrap_or(path) };
+    let index = format!("{path}index");
+    let is_folder = path.is_empty() || path.ends_with('/');
+    let stem = if is_folder { index.as_str() } else { path.strip_suffix(".md").unwrap_or(path) };
     FILES.iter().find(|file| file.path == path || file.path.strip_suffix(".html") == Some(stem))
 }

@@ -133,7 +133,8 @@ fn a_page_answers_to_its_names_and_nothing_else_does() {
         assert_eq!(find(name).unwrap().path, "calls/rooms.html");
     }
     assert_eq!(find("").unwrap().path, "index.html");
-    for name in ["calls", "calls/", "calls/rooms/", "../Cargo.toml", ".md"] {
+    assert_eq!(text("operating/"), text("operating/install"));
+    for name in ["calls", "calls/rooms/", "../Cargo.toml", ".md"] {
         assert!(find(name).is_none(), "{name}");
     }
 }

@@ -170,6 +170,12 @@ scenario("the manual has contents, a next page and a search, and old links still
     ['stoa_build_info{version="0.4.0"} 1', /^reference\/metrics\.html#stoa_build_info$/],
     [`POST ${url("/v1/assets")}?x=1`, /^api#createAsset$/],
     ["DELETE /v1/rooms/standup/egress", /^api#/],
+    ['tls.certificate = "/etc/stoa/cert.pem"', /^reference\/keys\.html#tls\.certificate$/],
+    ["stoa backup --to /backup/x", /^operating\/backup\.html/],
+    ["getAuditLog", /^api#getAuditLog$/],
+    ["use_external_ip: true", /^guides\/from-livekit\.html/],
+    ["/stoa/whip/hall", /^api#/],
+    ["redis", /^guides\/from-livekit\.html/],
     ['{"code":2002,"name":"RoomFull"}', /^reference\/errors\.html#RoomFull$/],
   ];
   for (const [query, place] of pasted) assert.match(await bestResult(page, query), place, query);
@@ -178,8 +184,14 @@ scenario("the manual has contents, a next page and a search, and old links still
   await page.keyboard.press("ArrowDown");
   await follow(() => page.keyboard.press("Enter"));
   assert.match(await page.$eval(":target", ({ textContent }) => textContent), /the room is full/);
+  await page.setViewport({ width: 375, height: 700 });
+  assert.equal(await page.$eval("table", (table) => table.scrollWidth - table.clientWidth), 0);
   // Chromium reports there what the Content Security Policy has blocked, and what was not found.
   assert.deepEqual(page.lines, []);
+
+  assert.equal((await page.goto(url("/docs/calls/old/absent.html"))).status(), 404);
+  assert.equal(await title(), "Page not found");
+  assert.match(await bestResult(page, "waiting room"), /^calls\/meetings\.html#/);
 
   const reference = await openReference(later, "/docs#createAsset");
   assert.equal(reference.url(), url("/docs/api#createAsset"));

@@ -4,7 +4,7 @@ use axum::{
     Router,
     extract::State,
     http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header},
-    response::{IntoResponse as _, Redirect, Response},
+    response::{Html, IntoResponse as _, Redirect, Response},
     routing::{any, get},
 };
 use platform_http::Error;
@@ -13,6 +13,11 @@ use super::{
     encoding::{self, Encoding},
     page,
 };
+
+/// The manual's page for an address without one.
+const NOT_FOUND_PAGE: &str = "status/404.html";
+/// How many folders deep an address may be to get that page, whose links grow with each.
+const DEPTH_MAX: usize = 8;
 
 /// Finds the manual's file at a path below `/docs/`.
 pub type Manual = fn(&str) -> Option<ManualFile>;
@@ -46,8 +51,10 @@ async fn file(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let is_read = method == Method::GET || method == Method::HEAD;
-    let path = uri.path().strip_prefix("/docs/").filter(|_| is_read);
-    let file = path.and_then(manual).ok_or(Error::NotFound)?;
+    let path = uri.path().strip_prefix("/docs/").filter(|_| is_read).ok_or(Error::NotFound)?;
+    let Some(file) = manual(path) else {
+        return missing(manual, path, &headers).ok_or(Error::NotFound);
+    };
 
     let best = encoding::accepted(&headers).into_iter().find(|coding| *coding != Encoding::Brotli);
     let (body, coding) = match (file.gzip, best) {
@@ -70,4 +77,22 @@ async fn file(
         response.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static(coding));
     }
     Ok(response)
+}
+
+/// Leads to a folder whose slash was left out, or gives a browser the page that says "not found".
+fn missing(manual: Manual, path: &str, headers: &HeaderMap) -> Option<Response> {
+    if manual(&format!("{path}/")).is_some() {
+        return Some(Redirect::temporary(&format!("/docs/{path}/")).into_response());
+    }
+
+    let is_browser = headers.get(header::ACCEPT)?.to_str().ok()?.contains("text/html");
+    let depth = path.matches('/').count();
+    if !is_browser || depth > DEPTH_MAX {
+        return None;
+    }
+
+    // Its links are relative, because of path prefixes, and begin one folder below the root.
+    let to_root = format!("=\"{}", "../".repeat(depth));
+    let html = String::from_utf8_lossy(manual(NOT_FOUND_PAGE)?.plain).replace("=\"../", &to_root);
+    Some((StatusCode::NOT_FOUND, Html(html)).into_response())
 }

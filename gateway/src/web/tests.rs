@@ -130,6 +130,33 @@ async fn the_manual_is_sent_in_the_coding_that_is_asked_for_and_only_when_it_has
     }
 }
 
+#[tokio::test]
+async fn a_browser_gets_a_page_for_a_missing_address_and_a_folder_needs_no_slash() {
+    let mut config = testing::config();
+    config.manual = |path| {
+        let plain = b"<a href=\"../summary.html\">";
+        let file = ManualFile { media_type: "text/html", hash: 1, plain, gzip: None };
+        matches!(path, "calls/" | "status/404.html").then_some(file)
+    };
+    let served = testing::serve(config).await;
+    let get = |path: &str, accept: &'static str| {
+        Client::new().get(format!("{}/docs/{path}", served.url)).header("accept", accept).send()
+    };
+
+    for (path, root) in [("absent", ""), ("calls/old/absent.html", "../../")] {
+        let page = get(path, "text/html,*/*").await.unwrap();
+        assert_eq!(page.status(), 404);
+        assert_eq!(page.text().await.unwrap(), format!("<a href=\"{root}summary.html\">"));
+    }
+    for (path, accept) in [("absent", "*/*"), ("1/2/3/4/5/6/7/8/9/absent", "text/html")] {
+        let problem = get(path, accept).await.unwrap();
+        assert_eq!(problem.headers()["content-type"], "application/problem+json");
+    }
+
+    let folder = get("calls", "text/html").await.unwrap();
+    assert_eq!((folder.status().as_u16(), folder.url().path()), (200, "/docs/calls/"));
+}
+
 #[test]
 fn a_client_gets_the_coding_it_takes_best_and_the_smallest_of_equals() {
     use Encoding::{Brotli, Gzip, Identity};
