@@ -18,15 +18,17 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "node",
         sources: &[
-            "Cargo.", ".cargo/", "proto/", "spawn/", "state/machine/", "platform/", "gateway/", "node/",
-            "state/machine/src/standing", "state/calls/src/shares/", "state/machine/src/makers.",
-            "platform/auth/src/viewing.", "state/registry/", "state/calls/", "state/chat-services/", "state/cluster/",
-            "state/library/", "state/operators/", "state/storage/", "state/streams/",
+            "Cargo.", ".cargo/", "proto/", "spawn/", "state/machine/", "platform/", "gateway/",
+            "node/", "state/machine/src/standing", "state/calls/src/shares/",
+            "state/machine/src/makers.", "platform/auth/src/viewing.", "state/registry/",
+            "state/calls/", "state/chat-services/", "state/cluster/", "state/library/",
+            "state/operators/", "state/storage/", "state/streams/",
         ],
         scenarios: &[
-            "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.", "e2e/hostile.",
-            "e2e/library/upload.", "e2e/limits.", "e2e/live/anywhere.", "e2e/metrics.", "e2e/prefix.",
-            "e2e/privacy.", "e2e/readme.", "e2e/reference.", "e2e/reload.", "e2e/rights.", "e2e/routes.",
+            "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.",
+            "e2e/hostile.", "e2e/library/upload.", "e2e/limits.", "e2e/live/anywhere.",
+            "e2e/metrics.", "e2e/prefix.", "e2e/privacy.", "e2e/readme.", "e2e/reference.",
+            "e2e/reload.", "e2e/rights.", "e2e/routes.",
         ],
     },
     Part {
@@ -35,32 +37,36 @@ pub(crate) const PARTS: &[Part] = &[
             "platform/logging/", "platform/metrics/", "platform/traces/", "node/src/telemetry/",
             "cluster/health/", "cluster/admin/src/monitor", "platform/outbound/",
         ],
-        scenarios: &["e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/traces."],
+        scenarios: &[
+            "e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/reference.",
+            "e2e/traces.",
+        ],
     },
     Part {
         name: "listeners",
         sources: &[
             "platform/tls/", "sfu/turn/", "state/cluster/src/certificates/", "gateway/src/listen.",
-            "gateway/src/downloads.",
-            "gateway/src/http2.", "node/src/addresses.", "node/src/public_address.", "node/src/tls.",
-            "node/src/turn.", "descriptors/",
+            "gateway/src/downloads.", "gateway/src/http2.", "node/src/addresses.",
+            "node/src/public_address.", "node/src/tls.", "node/src/turn.", "descriptors/",
         ],
         scenarios: &[
-            "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.", "e2e/prefix.",
-            "e2e/public-address.", "e2e/resources.", "e2e/tls.", "e2e/turn.", "solo/transport.",
+            "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.",
+            "e2e/prefix.", "e2e/public-address.", "e2e/resources.", "e2e/tls.", "e2e/turn.",
+            "solo/transport.",
         ],
     },
     Part {
         name: "cluster",
         sources: &[
             "cluster/", "mesh/", "platform/log/", "proto/src/level.", "state/machine/src/jobs/",
-            "state/cluster/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.", "chaos/",
+            "state/cluster/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.",
+            "chaos/",
         ],
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
             "e2e/guides/regions.", "e2e/health.", "e2e/join.", "e2e/level.", "e2e/operations.",
-            "e2e/resources.", "e2e/storage/backup.", "e2e/storage/disks.", "e2e/storage/upkeep.",
-            "e2e/upgrade.", "e2e/voters.", "solo/failover.", "solo/span.",
+            "e2e/reference.", "e2e/resources.", "e2e/storage/backup.", "e2e/storage/disks.",
+            "e2e/storage/upkeep.", "e2e/upgrade.", "e2e/voters.", "solo/failover.", "solo/span.",
         ],
     },
     Part {
@@ -72,15 +78,17 @@ pub(crate) const PARTS: &[Part] = &[
         ],
         scenarios: &[
             "e2e/files/cluster.", "e2e/files/s3.", "e2e/files/tus.", "e2e/library/s3.",
-            "e2e/library/storage.", "e2e/library/upload.", "e2e/operations.", "e2e/storage/",
+            "e2e/library/storage.", "e2e/library/upload.", "e2e/operations.", "e2e/reference.",
+            "e2e/storage/",
         ],
     },
     Part {
         name: "forwarding",
         sources: &["sfu/", "node/src/media.", "loadgen/", "web/src/stats/"],
         scenarios: &[
-            "e2e/call.", "e2e/data.", "e2e/data-tracks.", "e2e/live/whep.", "e2e/load/", "e2e/media/",
-            "e2e/whip.", "solo/layers.", "solo/liar.", "solo/media/", "solo/span.", "solo/transport.",
+            "e2e/call.", "e2e/data.", "e2e/data-tracks.", "e2e/live/whep.", "e2e/load/",
+            "e2e/media/", "e2e/whip.", "solo/layers.", "solo/liar.", "solo/media/", "solo/span.",
+            "solo/transport.",
         ],
     },
     Part {
@@ -93,14 +101,15 @@ pub(crate) const PARTS: &[Part] = &[
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/cluster.", "e2e/data", "e2e/forward.", "e2e/guides/call.",
-            "e2e/guides/from-livekit.", "e2e/hostile.", "e2e/notes.", "e2e/recover.", "e2e/rights.",
-            "e2e/room.", "e2e/webhooks.", "e2e/whip.", "solo/apps/react.", "solo/failover.", "solo/span.",
+            "e2e/guides/from-livekit.", "e2e/hostile.", "e2e/notes.", "e2e/recover.",
+            "e2e/reference.", "e2e/rights.", "e2e/room.", "e2e/webhooks.", "e2e/whip.",
+            "solo/apps/react.", "solo/failover.", "solo/span.",
         ],
     },
     Part {
         name: "whip",
         sources: &["rooms/whip/", "gateway/src/whip/"],
-        scenarios: &["e2e/whip.", "e2e/live/whep.", "e2e/live/whip."],
+        scenarios: &["e2e/live/whep.", "e2e/live/whip.", "e2e/reference.", "e2e/whip."],
     },
     Part {
         name: "webhooks",
@@ -114,7 +123,9 @@ pub(crate) const PARTS: &[Part] = &[
             "gateway/src/livekit/agents/",
             "rooms/routes/src/agents.", "gateway/src/livekit/twirp/agent_dispatch.",
         ],
-        scenarios: &["e2e/agents/", "e2e/guides/voice-agent.", "solo/apps/agents."],
+        scenarios: &[
+            "e2e/agents/", "e2e/guides/voice-agent.", "e2e/reference.", "solo/apps/agents.",
+        ],
     },
     Part {
         name: "call history",
@@ -122,16 +133,20 @@ pub(crate) const PARTS: &[Part] = &[
             "state/calls/src/call_history/", "rooms/control/src/history/",
             "rooms/routes/src/call_history.",
         ],
-        scenarios: &["e2e/call-history.", "solo/class."],
+        scenarios: &["e2e/call-history.", "e2e/reference.", "solo/class."],
     },
     Part {
         name: "admission",
         sources: &[
             "state/machine/src/standing", "state/calls/src/admissions/",
-            "state/machine/src/admission", "rooms/routes/src/api/admission.", "rooms/routes/src/admissions/",
-            "platform/auth/src/invite_link", "node/src/invite.", "web/src/admission/",
+            "state/machine/src/admission", "rooms/routes/src/api/admission.",
+            "rooms/routes/src/admissions/", "platform/auth/src/invite_link", "node/src/invite.",
+            "web/src/admission/",
         ],
-        scenarios: &["e2e/admission", "e2e/guides/calls-pages.", "e2e/rights.", "solo/class."],
+        scenarios: &[
+            "e2e/admission", "e2e/guides/calls-pages.", "e2e/reference.", "e2e/rights.",
+            "solo/class.",
+        ],
     },
     Part {
         name: "whiteboard",
@@ -139,7 +154,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/calls/src/board/", "rooms/routes/src/board/", "node/src/slides.",
             "web/src/board/", "web/src/core/",
         ],
-        scenarios: &["e2e/board.", "solo/board.", "solo/class."],
+        scenarios: &["e2e/board.", "e2e/reference.", "solo/board.", "solo/class."],
     },
     Part {
         name: "call page",
@@ -160,7 +175,10 @@ pub(crate) const PARTS: &[Part] = &[
             "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
             "web/src/words/", "platform/outbound/", "platform/password/",
         ],
-        scenarios: &["e2e/console.", "e2e/operators/", "e2e/routes.", "e2e/sms/page.", "solo/library/pages."],
+        scenarios: &[
+            "e2e/console.", "e2e/operators/", "e2e/reference.", "e2e/routes.", "e2e/sms/page.",
+            "solo/library/pages.",
+        ],
     },
     Part {
         name: "chat",
@@ -171,18 +189,22 @@ pub(crate) const PARTS: &[Part] = &[
             "state/chat-services/src/exports/", "platform/password/", "platform/protojson/",
             "state/chat-services/src/reports/", "node/src/search_index.", "im/schema/",
             "im/server/src/viewers.", "state/chat-services/src/erasures/",
-            "state/chat-services/src/audience.", "state/chat-services/src/gifts/", "state/chat-services/src/envelopes/",
+            "state/chat-services/src/audience.", "state/chat-services/src/gifts/",
+            "state/chat-services/src/envelopes/",
         ],
         scenarios: &[
-            "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/livechat.", "e2e/rights.",
-            "e2e/sdk/conformance.", "e2e/guides/from-slack.",
+            "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/guides/from-slack.",
+            "e2e/livechat.", "e2e/reference.", "e2e/rights.", "e2e/sdk/conformance.",
         ],
     },
     Part {
         name: "chat clients",
-        sources: &["sdk/", "im/schema/", "web/im/", "examples/terminal-chat/", "tests/conformance/"],
+        sources: &[
+            "sdk/", "im/schema/", "web/im/", "examples/terminal-chat/", "tests/conformance/",
+        ],
         scenarios: &[
-            "e2e/chat.", "e2e/chat/stored-client.", "e2e/guides/chat-app.", "e2e/reference.", "e2e/sdk/",
+            "e2e/chat.", "e2e/chat/stored-client.", "e2e/guides/chat-app.", "e2e/reference.",
+            "e2e/sdk/",
         ],
     },
     Part {
@@ -197,17 +219,18 @@ pub(crate) const PARTS: &[Part] = &[
         name: "files",
         sources: &[
             "im/files/", "state/machine/src/files/", "storage/formats/", "node/src/files.",
-            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox", "platform/worker/",
+            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
+            "platform/worker/",
         ],
-        scenarios: &["e2e/files/"],
+        scenarios: &["e2e/files/", "e2e/reference."],
     },
     Part {
         name: "push",
         sources: &[
-            "notify/push/", "notify/providers/", "state/chat-services/src/push/", "platform/outbound/",
-            "state/machine/src/web_push.",
+            "notify/push/", "notify/providers/", "state/chat-services/src/push/",
+            "platform/outbound/", "state/machine/src/web_push.",
         ],
-        scenarios: &["e2e/push/", "e2e/live/details."],
+        scenarios: &["e2e/live/details.", "e2e/push/", "e2e/reference."],
     },
     Part {
         name: "callbacks",
@@ -215,14 +238,14 @@ pub(crate) const PARTS: &[Part] = &[
             "notify/callbacks/", "platform/outbound/", "state/machine/src/callbacks/",
             "im/server/src/review/",
         ],
-        scenarios: &["e2e/callbacks/", "e2e/live/control."],
+        scenarios: &["e2e/callbacks/", "e2e/live/control.", "e2e/reference."],
     },
     Part {
         name: "sms",
         sources: &[
             "notify/sms/", "notify/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
         ],
-        scenarios: &["e2e/sms/"],
+        scenarios: &["e2e/reference.", "e2e/sms/"],
     },
     Part {
         name: "streams",
@@ -233,10 +256,10 @@ pub(crate) const PARTS: &[Part] = &[
         ],
         scenarios: &[
             "e2e/guides/go-live.", "e2e/live/anywhere.", "e2e/live/codecs.", "e2e/live/control.",
-            "e2e/live/encoders.", "e2e/live/moving.", "e2e/live/one-stream.", "e2e/live/origin.", "e2e/live/pull.",
-            "e2e/live/rtmps.", "e2e/live/sessions.", "e2e/live/srt.", "e2e/live/stalled.",
-            "e2e/live/tencent.", "e2e/live/transcoding.", "e2e/live/transport-stream.", "e2e/live/whep.",
-            "e2e/live/whip.",
+            "e2e/live/encoders.", "e2e/live/moving.", "e2e/live/one-stream.", "e2e/live/origin.",
+            "e2e/live/pull.", "e2e/live/rtmps.", "e2e/live/sessions.", "e2e/live/srt.",
+            "e2e/live/stalled.", "e2e/live/tencent.", "e2e/live/transcoding.",
+            "e2e/live/transport-stream.", "e2e/live/whep.", "e2e/live/whip.", "e2e/reference.",
         ],
     },
     Part {
@@ -249,7 +272,7 @@ pub(crate) const PARTS: &[Part] = &[
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
             "live/routes/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
         ],
-        scenarios: &["e2e/live/details.", "e2e/live/watch", "e2e/livechat."],
+        scenarios: &["e2e/live/details.", "e2e/live/watch", "e2e/livechat.", "e2e/reference."],
     },
     Part {
         name: "edges",
@@ -257,7 +280,7 @@ pub(crate) const PARTS: &[Part] = &[
             "live/edge/", "live/service/src/edges/", "gateway/src/edge.", "node/src/edge.",
             "node/src/config/edge.", "platform/outbound/",
         ],
-        scenarios: &["e2e/live/edges."],
+        scenarios: &["e2e/live/edges.", "e2e/reference."],
     },
     Part {
         name: "egress",
@@ -268,12 +291,14 @@ pub(crate) const PARTS: &[Part] = &[
             "state/calls/src/shares/", "state/machine/src/makers.", "live/routes/src/api/shares.",
             "state/streams/src/mixes/", "live/routes/src/api/egress", "live/routes/src/egress/",
             "live/routes/src/links.", "live/routes/src/targets.", "web/src/live/",
-            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox", "platform/worker/",
-            "gateway/src/livekit/twirp/egress", "web/src/chat/", "web/src/core/",
+            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
+            "platform/worker/", "gateway/src/livekit/twirp/egress", "web/src/chat/",
+            "web/src/core/",
         ],
         scenarios: &[
-            "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.", "e2e/live/takeover.",
-            "e2e/live/transcoding.", "solo/egress.", "solo/live/co-hosting.", "solo/live/egress",
+            "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.",
+            "e2e/live/takeover.", "e2e/live/transcoding.", "e2e/reference.", "solo/egress.",
+            "solo/live/co-hosting.", "solo/live/egress",
         ],
     },
     Part {
@@ -285,7 +310,7 @@ pub(crate) const PARTS: &[Part] = &[
             "live/core/src/rtp/", "live/service/src/live_to_rtp/",
             "gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
         ],
-        scenarios: &["e2e/live/ingress"],
+        scenarios: &["e2e/live/ingress", "e2e/reference."],
     },
     Part {
         name: "recording",
@@ -294,14 +319,18 @@ pub(crate) const PARTS: &[Part] = &[
             "state/streams/src/recordings/", "media/live/src/recorded_assets/",
             "gateway/src/livekit/twirp/egress",
         ],
-        scenarios: &["e2e/live/recording", "e2e/library/recordings.", "solo/live/egress-exports."],
+        scenarios: &[
+            "e2e/library/recordings.", "e2e/live/recording", "e2e/reference.",
+            "solo/live/egress-exports.",
+        ],
     },
     Part {
         name: "stream failover",
         sources: &[
-            "live/core/src/failover/", "live/origin/src/registry/failover.", "media/live/src/failover/",
+            "live/core/src/failover/", "live/origin/src/registry/failover.",
+            "media/live/src/failover/",
         ],
-        scenarios: &["e2e/live/failover.", "solo/live/failover."],
+        scenarios: &["e2e/live/failover.", "e2e/reference.", "solo/live/failover."],
     },
     Part {
         name: "library",
@@ -313,7 +342,7 @@ pub(crate) const PARTS: &[Part] = &[
         scenarios: &[
             "e2e/guides/video-site.", "e2e/library/bad-input.", "e2e/library/busy.",
             "e2e/library/catalog.", "e2e/library/fetch.", "e2e/library/mirror.", "e2e/library/s3.",
-            "e2e/library/storage.", "e2e/library/tasks.", "e2e/library/upload.",
+            "e2e/library/storage.", "e2e/library/tasks.", "e2e/library/upload.", "e2e/reference.",
         ],
     },
     Part {
@@ -325,7 +354,7 @@ pub(crate) const PARTS: &[Part] = &[
         scenarios: &[
             "e2e/library/generated-files.", "e2e/library/headers.", "e2e/library/play",
             "e2e/library/real-files.", "e2e/library/renditions.", "e2e/library/subtitles.",
-            "e2e/library/tracks.",
+            "e2e/library/tracks.", "e2e/reference.",
         ],
     },
     Part {
@@ -335,10 +364,11 @@ pub(crate) const PARTS: &[Part] = &[
             "state/library/src/tasks/",
         ],
         scenarios: &[
-            "e2e/library/bad-input.", "e2e/library/busy.", "e2e/library/codes.", "e2e/library/enhancement.",
-            "e2e/library/erasing.", "e2e/library/headers.", "e2e/library/inspection.",
-            "e2e/library/newest-ffmpeg.", "e2e/library/picture.", "e2e/library/processing.",
-            "e2e/library/takeover.", "e2e/library/tasks.", "e2e/library/tracks.",
+            "e2e/library/bad-input.", "e2e/library/busy.", "e2e/library/codes.",
+            "e2e/library/enhancement.", "e2e/library/erasing.", "e2e/library/headers.",
+            "e2e/library/inspection.", "e2e/library/newest-ffmpeg.", "e2e/library/picture.",
+            "e2e/library/processing.", "e2e/library/takeover.", "e2e/library/tasks.",
+            "e2e/library/tracks.", "e2e/reference.",
         ],
     },
     Part {
@@ -348,9 +378,10 @@ pub(crate) const PARTS: &[Part] = &[
             "node/src/models/",
         ],
         scenarios: &[
-            "e2e/library/captions.", "e2e/library/engines.", "e2e/library/erasing.", "e2e/library/faces.",
-            "e2e/library/language.", "e2e/library/live-analysis.", "e2e/library/local-language.",
-            "e2e/library/review.", "e2e/library/scenes.", "e2e/library/speech-json.",
+            "e2e/library/captions.", "e2e/library/engines.", "e2e/library/erasing.",
+            "e2e/library/faces.", "e2e/library/language.", "e2e/library/live-analysis.",
+            "e2e/library/local-language.", "e2e/library/review.", "e2e/library/scenes.",
+            "e2e/library/speech-json.", "e2e/reference.",
         ],
     },
     Part {
@@ -358,13 +389,16 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &["media/live/", "media/pages/"],
         scenarios: &[
             "e2e/library/captions.", "e2e/library/live-", "e2e/library/page-takeover.",
-            "e2e/library/recordings.", "solo/library/pages.",
+            "e2e/library/recordings.", "e2e/reference.", "solo/library/pages.",
         ],
     },
     Part {
         name: "Tencent's APIs",
         sources: &["media/compat/"],
-        scenarios: &["e2e/guides/from-tencent.", "e2e/library/mps.", "e2e/library/vod.", "e2e/live/tencent."],
+        scenarios: &[
+            "e2e/guides/from-tencent.", "e2e/library/mps.", "e2e/library/vod.", "e2e/live/tencent.",
+            "e2e/reference.",
+        ],
     },
     Part {
         name: "manual",
