@@ -7,9 +7,9 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
-import { chatToken, ok } from "../harness/chat.mjs";
+import { chatToken, enroll, ok } from "../harness/chat.mjs";
 import { ROOT } from "../harness/node.mjs";
-import { scenario, stage } from "../harness/scenario.mjs";
+import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
 const ROOM = "hall";
@@ -179,4 +179,28 @@ scenario("the token of another room's host is refused on every route", shared, a
     if (![401, 403].includes(status) && !isAbsent) wrong.push(`${route}: ${status} ${body.slice(0, 200)}`);
   }
   assert.deepEqual(wrong, []);
+});
+
+/** Codes below this one are about tokens and requests as such, so any route may give them. */
+const FIRST_OWN_CODE = 2000;
+
+extended("an operation lists the errors with which it refuses a user and a back end", shared, async () => {
+  const { paths } = await ok(shared.node, "GET", "/openapi.json");
+  const member = { library: "write", video: { room: ROOM, roomJoin: true } };
+  const backend = { im: undefined, imAdmin: true, library: "admin", video: host(ROOM) };
+
+  const unlisted = new Set();
+  for (const [number, route] of (await documentedRoutes()).entries()) {
+    const [method, path] = route.split(" ");
+    const listed = (paths[path][method.toLowerCase()]["x-errors"] ?? []).map(({ code }) => code);
+    // Some routes end their caller's account or logins.
+    const user = `caller-${number}`;
+    await enroll(shared.node, [user]);
+    for (const token of [chatToken({ sub: user, ...member }), chatToken({ sub: "backend", ...backend })]) {
+      const { status, body } = await call(route, token);
+      const { code, name } = status >= 400 && body.startsWith("{") ? JSON.parse(body) : {};
+      if (code >= FIRST_OWN_CODE && !listed.includes(code)) unlisted.add(`${route}: ${name}`);
+    }
+  }
+  assert.ok(unlisted.size === 0, [...unlisted].join("\n"));
 });

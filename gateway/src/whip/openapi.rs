@@ -39,6 +39,7 @@ pub(crate) const ROUTES: &[Endpoint<Anonymous>] = &[
         ENCODER,
         "Publishes a live stream by WHIP. Location names the session.",
     )
+    .errors(&[ErrorCode::SdpMalformed, ErrorCode::SdpUnacceptable, ErrorCode::StreamDenied])
     .query(&["txSecret", "txTime"]),
     probe("/whip/live/{stream}"),
     find("/whip/live/{stream}/{session}"),
@@ -49,6 +50,7 @@ pub(crate) const ROUTES: &[Endpoint<Anonymous>] = &[
         VIEWER,
         "Plays a live stream by WHEP. Location names the session.",
     )
+    .errors(&[ErrorCode::SdpMalformed, ErrorCode::SdpUnacceptable, ErrorCode::StreamDenied])
     .query(&["txSecret", "txTime"]),
     probe("/whep/live/{stream}"),
     find("/whep/live/{stream}/{session}"),

@@ -25,7 +25,12 @@ const CREATE: Endpoint<ApiCaller> = Endpoint::post(
     HOST.and_in_handler("the same for the other room, as roomRecord for all rooms gives it"),
     "Shows a host of this room and a host of another in each other's room.",
 )
-.errors(&[ErrorCode::ParticipantNotFound, ErrorCode::AdmissionDenied, ErrorCode::TooMany]);
+.errors(&[
+    ErrorCode::ParticipantNotFound,
+    ErrorCode::AdmissionDenied,
+    ErrorCode::TooMany,
+    ErrorCode::RoomNotFound,
+]);
 const LIST: Endpoint<ApiCaller> = Endpoint::get(ALL, HOST, "Lists the links of a room.");
 const END: Endpoint<ApiCaller> =
     Endpoint::delete(ONE, HOST, "Ends a link, from either of its rooms.")

@@ -33,13 +33,19 @@ impl LibraryCaller {
     pub const TOKEN: endpoint::Right<Self> = endpoint::Right::new("a token", |_, _| Ok(()));
     /// See [`Right::Read`].
     pub const READ: endpoint::Right<Self> =
-        endpoint::Right::new("library: read", |caller, _| caller.require(Right::Read).map(drop));
+        endpoint::Right::new("library: read or nodeAdmin", |caller, _| {
+            caller.require(Right::Read).map(drop)
+        });
     /// See [`Right::Write`].
     pub const WRITE: endpoint::Right<Self> =
-        endpoint::Right::new("library: write", |caller, _| caller.require(Right::Write).map(drop));
+        endpoint::Right::new("library: write or nodeAdmin", |caller, _| {
+            caller.require(Right::Write).map(drop)
+        });
     /// See [`Right::Admin`].
     pub const ADMIN: endpoint::Right<Self> =
-        endpoint::Right::new("library: admin", |caller, _| caller.require(Right::Admin).map(drop));
+        endpoint::Right::new("library: admin or nodeAdmin", |caller, _| {
+            caller.require(Right::Admin).map(drop)
+        });
     /// See [`Self::require_record_all`].
     pub const RECORD_ALL: endpoint::Right<Self> =
         endpoint::Right::new("roomRecord for all rooms", |caller, _| caller.require_record_all());

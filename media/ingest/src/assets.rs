@@ -39,7 +39,7 @@ const ORIGINAL: &str = "/v1/assets/{id}/original";
 /// The caller of an upload is authenticated in the task that outlives its connection, and waits
 /// there while it is over its rate limit.
 pub(crate) const UPLOADER: platform_http::endpoint::Right<Anonymous> =
-    Anonymous::token_in_handler("library: write");
+    Anonymous::token_in_handler("library: write or nodeAdmin");
 
 const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
     "/v1/assets",

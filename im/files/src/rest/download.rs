@@ -37,7 +37,7 @@ const DOWNLOAD: Endpoint<Anonymous> = Endpoint::get(
     "Returns a file or its thumbnail by a signed link. Takes Range and conditional requests.",
 )
 .query(&["variant", "until", "sig"])
-.errors(&[ErrorCode::FileNotFound, ErrorCode::FileLost]);
+.errors(&[ErrorCode::FileNotFound, ErrorCode::FileLost, ErrorCode::LinkInvalid]);
 
 pub(super) fn endpoints() -> Endpoints<Api> {
     Endpoints::default().serve(DOWNLOAD, download)

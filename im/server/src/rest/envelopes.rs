@@ -27,7 +27,7 @@ const CREATE: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Opens a paid red envelope in a live chat, once for each id.",
 )
-.errors(&[ErrorCode::KeyUsed, ErrorCode::TooMany]);
+.errors(&[ErrorCode::KeyUsed, ErrorCode::TooMany, ErrorCode::FieldLength]);
 const GET: Endpoint<ChatCaller> =
     Endpoint::get(ONE, ChatCaller::BACKEND, "Returns a red envelope with a page of its shares.")
         .query(&["after"])

@@ -43,7 +43,7 @@ const RESTRICT: Endpoint<Moderator> = Endpoint::put(
     Moderator::OF_ROOM,
     "Temporarily mutes or bans a user in a live chat.",
 )
-.errors(&[ErrorCode::NotFound, ErrorCode::TooMany]);
+.errors(&[ErrorCode::NotFound, ErrorCode::TooMany, ErrorCode::FieldLength]);
 const DELETE_MESSAGES: Endpoint<Moderator> = Endpoint::post(
     "/v1/rooms/{room}/live/deletions",
     Moderator::OF_ROOM,

@@ -51,7 +51,8 @@ const REFRESH: Endpoint<Anonymous> = Endpoint::post(
 .errors(&[ErrorCode::RefreshInvalid, ErrorCode::SessionEnded]);
 const REVOKE: Endpoint<ChatCaller> =
     Endpoint::delete("/v1/sessions", ChatCaller::USER, "Ends all logins and revokes all tokens.")
-        .query(&["as"]);
+        .query(&["as"])
+        .errors(&[ErrorCode::SessionEnded]);
 const LOG_OUT: Endpoint<ChatCaller> = Endpoint::delete(
     "/v1/sessions/current",
     ChatCaller::TOKEN.and_in_handler("a user's login behind it"),

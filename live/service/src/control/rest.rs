@@ -45,7 +45,8 @@ const PAGE_MAX: usize = 1_000;
 const UNTIL_MAX: u64 = 253_402_300_799_999;
 
 const DISCONNECT_PUBLISHER: Endpoint<ApiCaller> =
-    Endpoint::delete(PUBLISHER, ApiCaller::RECORD_ALL, "Disconnects a stream's publisher.");
+    Endpoint::delete(PUBLISHER, ApiCaller::RECORD_ALL, "Disconnects a stream's publisher.")
+        .errors(&[ErrorCode::StreamNotFound]);
 const BAN_STREAM: Endpoint<ApiCaller> =
     Endpoint::put(STREAM_BAN, ApiCaller::RECORD_ALL, "Ends a stream, and refuses its publishers.");
 const SHOW_STREAM_BAN: Endpoint<ApiCaller> =

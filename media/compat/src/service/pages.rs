@@ -19,7 +19,7 @@ use crate::{
 
 const ACT: Endpoint<LibraryCaller> = Endpoint::post(
     "/v1/pages/action",
-    LibraryCaller::READ.and_in_handler("library: write for all but Describe"),
+    LibraryCaller::READ.and_in_handler("library: write or nodeAdmin for all but Describe"),
     "Starts, controls or describes a page recording, with the bodies of Tencent Cloud's recorder.",
 )
 .idempotency_key();

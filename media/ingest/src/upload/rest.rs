@@ -7,6 +7,7 @@ use axum::{
 };
 use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, Scope, Unread};
 use platform_http::endpoint::Anonymous;
+use proto::error::ErrorCode;
 use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
     Pieces,
@@ -37,8 +38,9 @@ const OPERATIONS: [((&str, &str), &str); 5] = [
 pub(crate) fn endpoints(bytes_max: u64) -> Endpoints<Api> {
     let mut endpoints = Endpoints::default().with_uploads(ALL, move || tus::describe(bytes_max));
     for ((method, path), summary) in OPERATIONS {
+        let errors: &[ErrorCode] = if path == ONE { &[ErrorCode::AssetNotFound] } else { &[] };
         let endpoint = Endpoint::new(method, path, UPLOADER, summary).headers(tus::REQUIRED);
-        endpoints = endpoints.serve(endpoint, handle);
+        endpoints = endpoints.serve(endpoint.errors(errors), handle);
     }
     endpoints
 }

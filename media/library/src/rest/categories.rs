@@ -18,7 +18,9 @@ const ID_BYTES_MAX: usize = 64;
 
 const LIST: Endpoint<LibraryCaller> = Endpoint::get(ALL, LibraryCaller::READ, "All categories.");
 const CREATE: Endpoint<LibraryCaller> =
-    Endpoint::post(ALL, LibraryCaller::ADMIN, "Creates a category.").idempotency_key();
+    Endpoint::post(ALL, LibraryCaller::ADMIN, "Creates a category.")
+        .idempotency_key()
+        .errors(&[ErrorCode::CategoryNotFound]);
 const GET: Endpoint<LibraryCaller> =
     Endpoint::get(ONE, LibraryCaller::READ, "A category.").errors(&[ErrorCode::CategoryNotFound]);
 const EDIT: Endpoint<LibraryCaller> =

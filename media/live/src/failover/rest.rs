@@ -19,7 +19,7 @@ const PATH: &str = "/v1/streams/{stream}/failover";
 
 const SET: Endpoint<LibraryCaller> = Endpoint::put(
     PATH,
-    LibraryCaller::RECORD_ALL.and_in_handler("library: read to name a slate"),
+    LibraryCaller::RECORD_ALL.and_in_handler("library: read or nodeAdmin to name a slate"),
     "Lets a backup encoder or a slate stand in when a stream's encoder fails.",
 )
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound, ErrorCode::AssetWithheld]);

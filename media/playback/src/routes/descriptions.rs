@@ -35,7 +35,8 @@ pub(super) const LICENCE: Endpoint<Anonymous> = Endpoint::post(
 )
 .query(SIGNATURE)
 .accepts(OBJECT)
-.returns(OBJECT);
+.returns(OBJECT)
+.errors(&[ErrorCode::AssetNotFound, ErrorCode::LinkInvalid]);
 pub(super) const FILE: Endpoint<Anonymous> =
     get("/library/{asset}/{file}/{name}", "Returns a file of an asset. Takes Range.");
 pub(super) const PART: Endpoint<Anonymous> = get(
@@ -44,9 +45,11 @@ pub(super) const PART: Endpoint<Anonymous> = get(
 );
 
 const fn get(path: &'static str, summary: &'static str) -> Endpoint<Anonymous> {
-    Endpoint::get(path, SIGNED, summary)
-        .query(SIGNATURE)
-        .errors(&[ErrorCode::AssetNotFound, ErrorCode::AssetWithheld])
+    Endpoint::get(path, SIGNED, summary).query(SIGNATURE).errors(&[
+        ErrorCode::AssetNotFound,
+        ErrorCode::AssetWithheld,
+        ErrorCode::LinkInvalid,
+    ])
 }
 
 pub(crate) fn descriptions() -> Endpoints<Playback> {

@@ -38,7 +38,8 @@ const DELETE_TEMPLATE: Endpoint<LibraryCaller> =
 const LIST_ORCHESTRATIONS: Endpoint<LibraryCaller> =
     Endpoint::get(ORCHESTRATIONS, LibraryCaller::READ, "Lists the orchestrations.");
 const CREATE_ORCHESTRATION: Endpoint<LibraryCaller> =
-    Endpoint::post(ORCHESTRATIONS, LibraryCaller::ADMIN, "Creates an orchestration.");
+    Endpoint::post(ORCHESTRATIONS, LibraryCaller::ADMIN, "Creates an orchestration.")
+        .errors(&[ErrorCode::SourceRefused]);
 const GET_ORCHESTRATION: Endpoint<LibraryCaller> =
     Endpoint::get(ORCHESTRATION, LibraryCaller::READ, "An orchestration.")
         .errors(&[ErrorCode::OrchestrationNotFound]);

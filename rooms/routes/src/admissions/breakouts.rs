@@ -48,7 +48,7 @@ const MOVE: Endpoint<ApiCaller> = Endpoint::put(
     ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin, except to return to one's own breakout room"),
     "Assigns a participant to a breakout room or the main room, and moves them there.",
 )
-.errors(&[ErrorCode::AdmissionDenied]);
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::FieldLength]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
     endpoints.serve(LIST, list).serve(OPEN, open).serve(CLOSE, close).serve(MOVE, assign)

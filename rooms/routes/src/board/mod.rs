@@ -30,20 +30,20 @@ const READER: Right<ApiCaller> =
 
 const GET: Endpoint<ApiCaller> =
     Endpoint::get(BOARD, READER, "Returns a room's whiteboard without its elements.")
-        .errors(&[ErrorCode::NotPermitted]);
+        .errors(&[ErrorCode::NotPermitted, ErrorCode::ParticipantNotFound]);
 const LIST: Endpoint<ApiCaller> = Endpoint::get(
     "/v1/rooms/{room}/board/elements",
     READER,
     "Returns a room's whiteboard with all its elements.",
 )
 .rate_limit(full_reads)
-.errors(&[ErrorCode::NotPermitted]);
+.errors(&[ErrorCode::NotPermitted, ErrorCode::ParticipantNotFound]);
 const UPDATE: Endpoint<ApiCaller> = Endpoint::patch(
     BOARD,
     ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin to turn the page or to set who may draw"),
     "Opens or closes a whiteboard, turns its page, or sets who may draw.",
 )
-.errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound]);
+.errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound, ErrorCode::ParticipantNotFound]);
 const ADD_PAGE: Endpoint<ApiCaller> = Endpoint::put(
     PAGE,
     ApiCaller::ROOM_ADMIN,
@@ -71,13 +71,14 @@ const DRAW: Endpoint<ApiCaller> = Endpoint::put(
     ErrorCode::NotFound,
     ErrorCode::FieldLength,
     ErrorCode::TooMany,
+    ErrorCode::ParticipantNotFound,
 ]);
 const ERASE: Endpoint<ApiCaller> = Endpoint::delete(
     ELEMENT,
     ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin for the elements of others"),
     "Erases an element, if it is there.",
 )
-.errors(&[ErrorCode::NotPermitted]);
+.errors(&[ErrorCode::NotPermitted, ErrorCode::ParticipantNotFound]);
 
 type Changed = Result<ProtoJson<pb::BoardVersion>, Error>;
 

@@ -35,8 +35,11 @@ const UPLOAD: Endpoint<ApiCaller> = Endpoint::put(
 )
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::TooMany, ErrorCode::StorageUnavailable]);
 const DOWNLOAD: Endpoint<ApiCaller> =
-    Endpoint::get(SLIDE, READER, "Returns the slide of a page as an image.")
-        .errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound]);
+    Endpoint::get(SLIDE, READER, "Returns the slide of a page as an image.").errors(&[
+        ErrorCode::NotPermitted,
+        ErrorCode::NotFound,
+        ErrorCode::ParticipantNotFound,
+    ]);
 
 /// Where slides are kept. It is a trait so that an edit of the storage does not recompile the
 /// routes, and the gateway with them.

@@ -130,7 +130,12 @@ pub(super) const ROUTES: &[Route] = &[
         "Bans a user from a group.",
     )
     .anybody()
-    .errors(&[ErrorCode::GroupNotFound, ErrorCode::NotMember, ErrorCode::ChatNotPermitted]),
+    .errors(&[
+        ErrorCode::GroupNotFound,
+        ErrorCode::NotMember,
+        ErrorCode::ChatNotPermitted,
+        ErrorCode::AlreadyMember,
+    ]),
     route::<pb::GroupBan, pb::Done>(
         "DELETE",
         "/v1/groups/{group}/bans/{user}",
@@ -200,7 +205,7 @@ pub(super) const ROUTES: &[Route] = &[
         "Adds to a counter of a group.",
     )
     .anybody()
-    .errors(&[ErrorCode::GroupNotFound, ErrorCode::CounterOverflow]),
+    .errors(&[ErrorCode::GroupNotFound, ErrorCode::CounterOverflow, ErrorCode::ActorMissing]),
     route::<pb::ChannelList, pb::Groups>(
         "GET",
         "/v1/groups/{group}/channels",

@@ -11,7 +11,8 @@ pub(super) const ROUTES: &[Route] = &[
         "/v1/search",
         "search",
         "Finds messages in the user's conversations by words.",
-    ),
+    )
+    .errors(&[ErrorCode::FieldLength]),
     route::<pb::Send, pb::Sent>(
         "POST",
         "/v1/messages",
@@ -95,7 +96,11 @@ pub(super) const ROUTES: &[Route] = &[
         "react",
         "Adds a reaction to a message, or removes it.",
     )
-    .errors(&[ErrorCode::ConversationNotFound, ErrorCode::MessageNotFound]),
+    .errors(&[
+        ErrorCode::ConversationNotFound,
+        ErrorCode::MessageNotFound,
+        ErrorCode::FieldLength,
+    ]),
     route::<pb::PinMessage, pb::Revised>(
         "PUT",
         "/v1/conversations/{conversation}/messages/{seq}/pin",

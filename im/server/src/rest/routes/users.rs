@@ -87,7 +87,7 @@ pub(super) const ROUTES: &[Route] = &[
         "friendGroupSet",
         "Creates, renames or removes a friend group.",
     )
-    .errors(&[ErrorCode::FriendGroupNotFound, ErrorCode::TooMany]),
+    .errors(&[ErrorCode::FriendGroupNotFound, ErrorCode::TooMany, ErrorCode::FieldLength]),
     route::<pb::RelationGet, pb::Relation>(
         "GET",
         "/v1/friends/{user}",
@@ -115,7 +115,7 @@ pub(super) const ROUTES: &[Route] = &[
         "Lists the users whom the user has blocked.",
     ),
     route::<pb::Block, pb::Done>("PUT", "/v1/blocks/{user}", "block", "Blocks a user.")
-        .errors(&[ErrorCode::Oneself]),
+        .errors(&[ErrorCode::AccountNotFound, ErrorCode::Oneself]),
     route::<pb::Block, pb::Done>("DELETE", "/v1/blocks/{user}", "block", "Unblocks a user.")
         .fixed("unblock"),
     route::<pb::FollowList, pb::Users>(
@@ -125,7 +125,7 @@ pub(super) const ROUTES: &[Route] = &[
         "Lists whom the user follows, or the user's followers.",
     ),
     route::<pb::Follow, pb::Done>("PUT", "/v1/follows/{user}", "follow", "Follows a user.")
-        .errors(&[ErrorCode::Oneself, ErrorCode::Blocked]),
+        .errors(&[ErrorCode::AccountNotFound, ErrorCode::Oneself, ErrorCode::Blocked]),
     route::<pb::Follow, pb::Done>(
         "DELETE",
         "/v1/follows/{user}",
