@@ -3,10 +3,11 @@
 use alloc::vec::Vec;
 
 use proto::{
+    grant::ParticipantKind,
     id::{Identity, RoomName},
     room::{
         self, LeaveReason, Participant,
-        command::{ParticipantAction, RoomAction},
+        command::{ParticipantAction, RevokedTokens, RoomAction},
         event::EventKind,
     },
 };
@@ -22,6 +23,7 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::RoomEvent
     let room = &event.room;
     match &event.kind {
         EventKind::TokensRevoked(identity) => put_out(tx, room, identity),
+        EventKind::ParticipantLeft(who, LeaveReason::Removed) if is_dismissal(tx, room, who) => {}
         EventKind::ParticipantLeft(who, LeaveReason::Removed) if is_person(who) => {
             put_out(tx, room, &who.identity);
         }
@@ -42,6 +44,15 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::RoomEvent
         }
         _ => {}
     }
+}
+
+/// Whether a stream leaves only because its ingress has changed, ended or reconnected. That must
+/// not reach others of its identity in the meeting. A moderator's removal revokes tokens first,
+/// unless the room can keep no more revocations: so the guest of a link never counts.
+fn is_dismissal(tx: &Transaction<'_>, room: &RoomName, who: &Participant) -> bool {
+    who.kind == ParticipantKind::Ingress
+        && !who.identity.is_minted()
+        && tx.state().rooms.revoked_tokens(room, &who.identity) == RevokedTokens::default()
 }
 
 /// A removal from one room is one from the whole meeting.

@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use proto::{
     error::ErrorCode,
-    grant::Permission,
+    grant::{ParticipantKind, Permission},
     id::{Identity, NodeId, RoomName},
     level::Level,
     media::Source,
@@ -332,6 +332,27 @@ fn who_cannot_be_moved_back_is_disconnected_and_keeps_their_tokens() {
     assert_eq!(teacher.sid.as_str(), "PA_teacher");
     assert_eq!(state.rooms.count(), 1);
     assert_eq!(state.standings.last_ending(), LogTime(0));
+}
+
+#[test]
+fn only_a_moderators_removal_of_an_ingress_reaches_its_identity_in_other_rooms() {
+    let mut replica = Replica::new(DOMAINS);
+    let [red, blue] = open_breakouts(&mut replica);
+    for (room, sid) in [("class", "PA_1"), (red.as_str(), "PA_2"), (blue.as_str(), "PA_3")] {
+        let mut participant = Box::new(Participant::new(sid.into(), "film".into()));
+        participant.kind = ParticipantKind::Ingress;
+        let create = Some(RoomSettings::default());
+        let action = RoomAction::Join { room_sid: "RM_1".into(), create, participant };
+        replica.room(room, action).unwrap();
+    }
+
+    leave(&mut replica, red.as_str(), "film", LeaveReason::Removed);
+    assert_eq!(present(&replica, "class"), ["film", "teacher"]);
+
+    let tokens = RevokedTokens { issued_before_s: replica.at.as_secs() + 1, undated_until_s: 0 };
+    replica.room(blue.as_str(), RoomAction::Revoke { identity: "film".into(), tokens }).unwrap();
+    leave(&mut replica, blue.as_str(), "film", LeaveReason::Removed);
+    assert_eq!(present(&replica, "class"), ["teacher"]);
 }
 
 #[test]
