@@ -269,7 +269,7 @@ fn participants_leave_bytes_to_back_ends_and_those_do_not_fill_the_memory() {
 fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
     let ends: [fn(&mut Replica); 2] = [
         |replica| {
-            change_admission(replica, "hall", admissions::AdmissionAction::CloseBreakouts).unwrap()
+            change_admission(replica, "hall", admissions::AdmissionAction::CloseBreakouts).unwrap();
         },
         |replica| replica.room("hall", RoomAction::Close).unwrap(),
     ];
@@ -352,7 +352,7 @@ fn an_ingress_that_was_moved_into_another_meeting_leaves_when_it_is_deleted() {
 fn the_egresses_of_breakout_rooms_end_with_those() {
     let ends: [fn(&mut Replica); 2] = [
         |replica| {
-            change_admission(replica, "hall", admissions::AdmissionAction::CloseBreakouts).unwrap()
+            change_admission(replica, "hall", admissions::AdmissionAction::CloseBreakouts).unwrap();
         },
         |replica| replica.room("hall", RoomAction::Close).unwrap(),
     ];
