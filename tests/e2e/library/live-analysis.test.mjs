@@ -310,7 +310,9 @@ extended(
       for (const [index, { start, end }] of found.entries())
         assert.ok(start < planted[index] - 2 && end > planted[index] - 5);
     }
-    assert.equal((await library.prepared(live.reel.video.asset)).state, "ready");
+    const reel = await library.prepared(live.reel.video.asset);
+    assert.equal(reel.state, "ready");
+    assert.equal(reel.expiresAt, undefined);
   },
 );
 

@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use media_library::{AssetRecord, Change, CueList, StoredFile};
 use media_model::{
     Fault, FaultKind,
-    asset::{AssetFile, FileRole},
+    asset::{Asset, AssetFile, AssetSource, FileRole},
     info::MediaInfo,
     location::MediaInput,
     step::Step,
     timeline::Timeline,
     track::TrackOrigin,
-    unit::Seconds,
+    unit::{Seconds, Timestamp},
 };
 use media_sandbox::Workspace;
 use media_steps::Cut;
@@ -34,6 +34,8 @@ use crate::{
 const TRACK_FILES_MAX: usize = 400;
 /// A file whose length differs from its asset's by more seconds has times of its own.
 const DURATION_ERROR_S_MAX: f64 = 0.25;
+/// Begins the id of a live task, which is the context of its pieces.
+const LIVE_TASK_PREFIX: &str = "LT_";
 
 /// An asset that a step makes of stretches of its inputs.
 #[derive(Clone, Debug)]
@@ -209,7 +211,7 @@ impl Heritage {
     /// Every heir gets the earliest expiry, and the encryption of the first of its sources that has
     /// one. They are part of the command that creates it, so it never plays without them.
     fn protect(&self, heirs: &[Heir], results: &mut Results) {
-        let expires_at = self.records().filter_map(|record| record.asset.expires_at).min();
+        let expires_at = self.records().filter_map(|record| inherited_expiry(&record.asset)).min();
         for change in &mut results.effects.library {
             if let Change::Create { id, asset, .. } = change
                 && heirs.iter().any(|heir| heir.asset == *id)
@@ -286,7 +288,7 @@ impl Heritage {
         let any = |has: fn(&AssetRecord) -> bool| self.records().any(has);
         let lost = [
             ("encryption", any(|record| record.encryption.is_some())),
-            ("expiry", any(|record| record.asset.expires_at.is_some())),
+            ("expiry", any(|record| inherited_expiry(&record.asset).is_some())),
             ("subtitles", any(|record| !record.offered_subtitles().is_empty())),
             ("chapters", any(|record| record.chosen_chapters().is_some())),
         ];
@@ -315,6 +317,12 @@ async fn ancestor(
         }
         MediaInput::Url(_) | MediaInput::Object(_) => None,
     })
+}
+
+/// The expiry that an asset passes on. That of a live task's piece only clears the piece away.
+fn inherited_expiry(asset: &Asset) -> Option<Timestamp> {
+    let is_piece = asset.source == AssetSource::Task && asset.context.starts_with(LIVE_TASK_PREFIX);
+    asset.expires_at.filter(|_| !is_piece)
 }
 
 /// Whether a file that holds `info` shows all of an asset.
@@ -421,14 +429,27 @@ fn joined(
 #[cfg(test)]
 mod tests {
     use super::{
-        AssetFile, BTreeMap, BTreeSet, CueList, Cut, FileRole, Heir, MediaInput, TrackOrigin,
-        describe, hiding_transcript, joined,
+        Asset, AssetFile, AssetSource, BTreeMap, BTreeSet, CueList, Cut, FileRole, Heir,
+        MediaInput, Timestamp, TrackOrigin, describe, hiding_transcript, inherited_expiry, joined,
     };
 
     fn track(origin: TrackOrigin, pinned: bool) -> AssetFile {
         let label = format!("{origin:?}");
         let role = FileRole::Subtitles;
         AssetFile { role, label, origin: Some(origin), pinned, ..AssetFile::default() }
+    }
+
+    #[test]
+    fn the_piece_of_a_live_task_passes_no_expiry_on() {
+        let expires_at = Some(Timestamp(1_000));
+        let expiry_of = |source, context: &str| {
+            let context = context.to_owned();
+            inherited_expiry(&Asset { source, context, expires_at, ..Asset::default() })
+        };
+
+        assert_eq!(expiry_of(AssetSource::Task, "LT_1"), None);
+        assert_eq!(expiry_of(AssetSource::Task, ""), expires_at);
+        assert_eq!(expiry_of(AssetSource::Live, "LT_1"), expires_at);
     }
 
     #[test]
