@@ -132,8 +132,12 @@ impl ChatCore {
 
     /// The time of a conversation's newest message that the device knows; 0 if it knows none.
     fn newest_known_at(&self, conversation: &str) -> u64 {
-        let known = self.conversations.get(conversation);
-        let active_at = known.map_or(0, |known| known.state.active_at.max(known.state.at));
+        let active_at = match self.conversations.get(conversation) {
+            // Until the server describes it, its place in the list is by the device's clock.
+            Some(known) if known.is_local => known.state.last.as_ref().map_or(0, |last| last.at),
+            Some(known) => known.state.active_at.max(known.state.at),
+            None => 0,
+        };
         active_at.max(self.requests.sent_at.get(conversation).copied().unwrap_or(0))
     }
 

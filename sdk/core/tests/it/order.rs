@@ -90,6 +90,22 @@ fn a_hiding_covers_the_earlier_messages_of_its_device_unless_it_names_a_time() {
 }
 
 #[test]
+fn a_hiding_of_a_new_conversation_takes_no_time_from_the_devices_clock() {
+    const NEW: &str = "c:ada:cy";
+    let mut client = synced();
+    client.now.unix_ms = 500;
+    let draft = Draft::Content(Content::Text { text: "hello".to_owned() });
+    client.core.send(client.now, [1; 16], NEW, draft, SendOptions::default()).unwrap();
+    let conversation = NEW.to_owned();
+    let hide = pb::ConversationHide { conversation, clear: true, keep_listed: false };
+    client.core.request(client.now, [8; 16], Request::ConversationHide(hide)).unwrap();
+
+    let sent = pb::Sent { conversation: NEW.to_owned(), seq: 1, at: 200, ..Default::default() };
+    client.answer(|own| matches!(own, Request::Send(_)), Response::Sent(sent));
+    assert_eq!(client.frame(is_hiding).unwrap().as_of, 200);
+}
+
+#[test]
 fn a_pin_waits_for_the_earlier_hiding_that_would_undo_it() {
     let mut client = synced();
     send(&mut client, 1);
