@@ -148,3 +148,14 @@ test("an address opens no private conversation of other users", () => {
   assert.equal(ownConversation("bob", "g:choir"), "g:choir");
   for (const user of ["sor", "c", "ad"]) assert.equal(ownConversation(user, "c:ada:bob"), undefined, user);
 });
+
+test("a mention needs no space before it, but is no part of an address", () => {
+  for (const before of ["请", "你好，", "و", "hi,", "👍"]) {
+    assert.equal(mentionAt(`${before}@a`, before.length + 2), "a", before);
+    assert.deepEqual(mentionsIn(`${before}@ada和@bob看一下`, ["ada", "bob"]), { mentions: ["ada", "bob"] }, before);
+  }
+  for (const text of ["josé@ada", "12@ada", "https://social.example/@ada"]) {
+    assert.equal(mentionAt(text, text.length), undefined, text);
+    assert.deepEqual(mentionsIn(text, ["ada"]), {}, text);
+  }
+});
