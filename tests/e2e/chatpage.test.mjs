@@ -59,6 +59,25 @@ scenario("two users become friends and write to each other, and the unread count
   for (const person of [ana, ben]) person.assertSound();
 });
 
+extended("a pasted text that is too long stays whole in its field, and its writer is told", shared, async ({ later, room }) => {
+  const { ben } = await friends(later);
+  const caller = await Person.at(shared, await callPath(room, "Cleo", "&join=1&camera=0&mic=0"), "Cleo", later);
+  await caller.press("Chat");
+
+  for (const [person, charsMax, log] of [[ben, 4_000, ".said-log"], [caller, 2_000, ".chat-log"]]) {
+    await person.type("Message", "x", false);
+    await person.page.keyboard.sendCharacter("end!".padStart(charsMax, "x"));
+    await person.reads("too long");
+    await person.page.keyboard.press("Enter");
+    assert.equal(await person.page.$eval(".chat-form textarea", (field) => field.value.length), charsMax + 1);
+
+    await person.page.keyboard.press("Backspace");
+    assert.doesNotMatch(await person.text(), /too long/);
+    await person.page.keyboard.press("Enter");
+    await person.reads("xend", log);
+  }
+});
+
 extended("a reload keeps the log-in, the conversation and its place", shared, async ({ later }) => {
   const { ana, ben } = await friends(later);
   for (let n = 1; n <= 70; n += 1) await ben.say(`line ${n}`);

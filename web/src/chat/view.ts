@@ -32,11 +32,12 @@ export class ChatView {
   private readonly onAirNote = h("p", { class: "chat-on-air", text: t("onAir"), attrs: { id: "chat-on-air", role: "status" } });
   private readonly shown: Shown[] = [];
   private deleteMessage: ChatAudience["deleteMessage"];
+  private wasTooLong = false;
 
   constructor() {
     this.input = h("textarea", {
-      attrs: { rows: "1", placeholder: t("placeholder"), "aria-label": t("message"), maxlength: String(MESSAGE_CHARS_MAX), enterkeyhint: isTouch() ? "enter" : "send", dir: "auto" },
-      on: { input: () => this.grow(), keydown: (event) => this.onKey(event) },
+      attrs: { rows: "1", placeholder: t("placeholder"), "aria-label": t("message"), enterkeyhint: isTouch() ? "enter" : "send", dir: "auto" },
+      on: { input: () => this.onInput(), keydown: (event) => this.onKey(event) },
     });
     const button = h("button", { class: "primary square", attrs: { type: "submit", "aria-label": t("send"), title: t("send") } });
     setIcon(button, "send");
@@ -140,9 +141,24 @@ export class ChatView {
     void this.submit();
   }
 
+  private onInput(): void {
+    this.grow();
+    this.checkLength();
+  }
+
+  /** Whether the text can be sent. Says so if it is too long, where `maxlength` would cut a pasted text silently. */
+  private checkLength(): boolean {
+    const { length } = this.input.value.trim();
+    const isTooLong = length > MESSAGE_CHARS_MAX;
+    if (isTooLong) setText(this.failure, t("tooLong", { length, max: MESSAGE_CHARS_MAX }));
+    if (isTooLong || this.wasTooLong) show(this.failure, isTooLong);
+    this.wasTooLong = isTooLong;
+    return !isTooLong;
+  }
+
   private async submit(): Promise<void> {
     const text = tidyMessage(this.input.value);
-    if (text === undefined) return;
+    if (text === undefined || !this.checkLength()) return;
     this.input.value = "";
     this.grow();
     try {

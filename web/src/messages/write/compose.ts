@@ -16,7 +16,7 @@ import { avatar, iconButton } from "../parts";
 import { t } from "../../words/messages";
 import { t as common } from "../../words/common";
 
-/** The longest message that can be written, in characters. */
+/** The longest message that can be sent, in characters. As `maxlength` it would cut a pasted text silently. */
 const CHARS_MAX = 4_000;
 const MATCHES_MAX = 6;
 
@@ -50,6 +50,7 @@ export class Compose {
   private editing: Message | undefined;
   /** What was being written when a change of an earlier message began. */
   private begun = "";
+  private wasTooLong = false;
   private chosen = 0;
   private found: string[] = [];
 
@@ -59,7 +60,7 @@ export class Compose {
     private readonly actions: ComposeActions,
   ) {
     this.input = h("textarea", {
-      attrs: { rows: "1", placeholder: t("message"), "aria-label": t("message"), dir: "auto", "aria-autocomplete": "list", "aria-controls": "mention-matches", maxlength: String(CHARS_MAX), enterkeyhint: isTouch() ? "enter" : "send" },
+      attrs: { rows: "1", placeholder: t("message"), "aria-label": t("message"), dir: "auto", "aria-autocomplete": "list", "aria-controls": "mention-matches", enterkeyhint: isTouch() ? "enter" : "send" },
       on: { input: () => this.onInput(), keydown: (event) => this.onKey(event), blur: () => this.offer([]) },
     });
     this.aside.append(this.asideText, iconButton("close", common("cancel"), () => this.plain()));
@@ -153,7 +154,19 @@ export class Compose {
     work.catch((error: unknown) => this.actions.fail(failureText(error)));
   }
 
+  /** Whether the text can be sent. Says so for as long as it is too long. */
+  private checkLength(): boolean {
+    const { length } = this.input.value.trim();
+    const isTooLong = length > CHARS_MAX;
+    if (isTooLong) this.actions.fail(t("tooLong", { length, max: CHARS_MAX }));
+    else if (this.wasTooLong) this.actions.fail("");
+    this.wasTooLong = isTooLong;
+    return !isTooLong;
+  }
+
   private submit(): void {
+    if (!this.checkLength()) return;
+
     const text = this.input.value.trim();
     const { editing } = this;
     const files = editing === undefined ? this.tray.take() : [];
@@ -217,7 +230,9 @@ export class Compose {
     this.grow();
   }
 
+  /** Follows every change of the text. */
   private grow(): void {
+    this.checkLength();
     this.input.style.height = "auto";
     this.input.style.height = `${Math.min(this.input.scrollHeight + 2, 140)}px`;
   }

@@ -102,6 +102,9 @@ function NameForm({ chat }: { chat: Chat }): JSX.Element {
 function MessageForm({ chat, takesFocus }: { chat: Chat; takesFocus: boolean }): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null);
   const [problem, setProblem] = useState("");
+  // `maxLength` would cut a pasted text silently.
+  const [length, setLength] = useState(0);
+  const notice = length > MESSAGE_CHARS_MAX ? t("tooLong", { length, max: MESSAGE_CHARS_MAX }) : problem;
   useLayoutEffect(() => {
     if (takesFocus) field.current?.focus();
   }, []);
@@ -110,7 +113,7 @@ function MessageForm({ chat, takesFocus }: { chat: Chat; takesFocus: boolean }):
     event.preventDefault();
     const area = field.current;
     const text = tidyMessage(area?.value ?? "");
-    if (area === null || text === undefined) return;
+    if (area === null || text === undefined || area.value.trim().length > MESSAGE_CHARS_MAX) return;
 
     area.value = "";
     try {
@@ -128,19 +131,19 @@ function MessageForm({ chat, takesFocus }: { chat: Chat; takesFocus: boolean }):
 
   return (
     <>
-      {problem !== "" && (
+      {notice !== "" && (
         <p class="talk-problem" role="alert">
-          {problem}
+          {notice}
         </p>
       )}
       <form class="chat-form" onSubmit={(event) => void submit(event)}>
         <textarea
           ref={field}
           rows={1}
-          maxLength={MESSAGE_CHARS_MAX}
           placeholder={t("message")}
           aria-label={t("message")}
           dir="auto"
+          onInput={(event) => setLength(event.currentTarget.value.trim().length)}
           onKeyDown={onKeyDown}
         />
         <button type="submit" class="primary square" data-icon="send" aria-label={t("send")} title={t("send")}>

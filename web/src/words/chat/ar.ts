@@ -7,6 +7,7 @@ export const words: Translation<typeof en> = {
   messages: "الرسائل",
   message: "رسالة",
   placeholder: "رسالة إلى الجميع",
+  tooLong: "الرسالة طويلة جدًا: عدد الأحرف {length} والحد الأقصى {max}.",
   send: "إرسال",
   you: "أنت",
   emptyUnkept: "لا رسائل بعد. تصل الرسائل إلى الحاضرين الآن ولا تُحفظ.",

@@ -7,6 +7,7 @@ export const words: Translation<typeof en> = {
   messages: "Nachrichten",
   message: "Nachricht",
   placeholder: "Nachricht an alle",
+  tooLong: "Die Nachricht ist zu lang: {length} von {max} Zeichen.",
   send: "Senden",
   you: "Sie",
   emptyUnkept: "Noch keine Nachrichten. Sie gehen an alle, die gerade hier sind, und werden nicht gespeichert.",

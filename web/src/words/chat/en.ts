@@ -4,6 +4,7 @@ export const en = {
   messages: "Messages",
   message: "Message",
   placeholder: "Message to everybody",
+  tooLong: "The message is too long: {length} of {max} characters.",
   send: "Send",
   you: "You",
   emptyUnkept: "No messages yet. They go to everybody who is here now, and are kept nowhere.",

@@ -7,6 +7,7 @@ export const words: Translation<typeof en> = {
   messages: "Mensajes",
   message: "Mensaje",
   placeholder: "Mensaje para todos",
+  tooLong: "El mensaje es demasiado largo: {length} de {max} caracteres.",
   send: "Enviar",
   you: "Tú",
   emptyUnkept: "Aún no hay mensajes. Llegan a quienes están aquí ahora y no se guardan.",

@@ -7,6 +7,7 @@ export const words: Translation<typeof en> = {
   messages: "消息",
   message: "消息",
   placeholder: "发送给所有人",
+  tooLong: "消息过长：已有 {length} 个字符，最多 {max} 个。",
   send: "发送",
   you: "你",
   emptyUnkept: "还没有消息。消息会发给当前在场的所有人，不会保存。",

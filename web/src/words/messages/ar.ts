@@ -189,6 +189,7 @@ export const words: Translation<typeof en> = {
   forwardWhat: "إعادة توجيه «{text}» إلى",
   doNotForward: "عدم إعادة التوجيه",
   partOf: "{part} من {whole}",
+  tooLong: "الرسالة طويلة جدًا: عدد الأحرف {length} والحد الأقصى {max}.",
   send: "إرسال",
   emoji: "رموز تعبيرية",
   replyingTo: "رد على {name}: {text}",

@@ -172,6 +172,7 @@ export const words: Translation<typeof en> = {
   forwardWhat: "„{text}“ weiterleiten an",
   doNotForward: "Nicht weiterleiten",
   partOf: "{part} von {whole}",
+  tooLong: "Die Nachricht ist zu lang: {length} von {max} Zeichen.",
   send: "Senden",
   emoji: "Emoji",
   replyingTo: "Antwort an {name}: {text}",

@@ -163,6 +163,7 @@ export const en = {
   forwardWhat: "Forward “{text}” to",
   doNotForward: "Do not forward",
   partOf: "{part} of {whole}",
+  tooLong: "The message is too long: {length} of {max} characters.",
   send: "Send",
   emoji: "Emoji",
   replyingTo: "Reply to {name}: {text}",

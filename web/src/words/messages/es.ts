@@ -169,6 +169,7 @@ export const words: Translation<typeof en> = {
   forwardWhat: "Reenviar «{text}» a",
   doNotForward: "No reenviar",
   partOf: "{part} de {whole}",
+  tooLong: "El mensaje es demasiado largo: {length} de {max} caracteres.",
   send: "Enviar",
   emoji: "Emojis",
   replyingTo: "Respuesta a {name}: {text}",

@@ -166,6 +166,7 @@ export const words: Translation<typeof en> = {
   forwardWhat: "将“{text}”转发给",
   doNotForward: "取消转发",
   partOf: "{part} / {whole}",
+  tooLong: "消息过长：已有 {length} 个字符，最多 {max} 个。",
   send: "发送",
   emoji: "表情",
   replyingTo: "回复 {name}：{text}",

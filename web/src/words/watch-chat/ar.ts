@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   yourName: "اسمك",
   joinChat: "دردش",
   message: "رسالة",
+  tooLong: "الرسالة طويلة جدًا: عدد الأحرف {length} والحد الأقصى {max}.",
   send: "إرسال",
   notSent: "لم تُرسل الرسالة. حاول مجددًا.",
   youAreMuted: "كتمك أحد المضيفين لبعض الوقت.",

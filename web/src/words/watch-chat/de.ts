@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   yourName: "Ihr Name",
   joinChat: "Mitreden",
   message: "Nachricht",
+  tooLong: "Die Nachricht ist zu lang: {length} von {max} Zeichen.",
   send: "Senden",
   notSent: "Die Nachricht wurde nicht gesendet. Versuchen Sie es erneut.",
   youAreMuted: "Die Moderation hat Sie vorübergehend stummgeschaltet.",

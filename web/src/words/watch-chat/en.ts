@@ -8,6 +8,7 @@ export const en = {
   yourName: "Your name",
   joinChat: "Chat",
   message: "Message",
+  tooLong: "The message is too long: {length} of {max} characters.",
   send: "Send",
   notSent: "The message was not sent. Try again.",
   youAreMuted: "A host has muted you for a while.",

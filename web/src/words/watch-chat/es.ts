@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   yourName: "Tu nombre",
   joinChat: "Chatear",
   message: "Mensaje",
+  tooLong: "El mensaje es demasiado largo: {length} de {max} caracteres.",
   send: "Enviar",
   notSent: "No se envió el mensaje. Inténtalo de nuevo.",
   youAreMuted: "Un anfitrión te ha silenciado por un tiempo.",

@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   yourName: "你的名字",
   joinChat: "加入聊天",
   message: "消息",
+  tooLong: "消息过长：已有 {length} 个字符，最多 {max} 个。",
   send: "发送",
   notSent: "消息未发送，请重试。",
   youAreMuted: "主持人已将你暂时禁言。",
