@@ -324,6 +324,10 @@ extended("messages are found by their words and shown in their place", shared, a
   await ana.reads("the marmot lives", ".said.found");
   await ana.type("Search messages", " of the moon");
   await ana.reads("Nothing found", ".search-pane");
+
+  await ana.page.$eval(".search-form input", (field) => (field.value = ""));
+  await ana.type("Search messages", ben.name.toUpperCase());
+  await ana.reads(ben.name, "ul[aria-label=Found]");
   ana.assertSound();
 });
 

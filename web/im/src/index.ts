@@ -24,6 +24,7 @@ export type { MessageReceipts } from "./state/receipts.js";
 export { Conversation, type Cursor, type Outgoing, type Thread } from "./state/conversation.js";
 export type { EventName } from "./events.js";
 export { Files, type UploadOptions } from "./files/files.js";
+export { hasTerms, termsOf } from "./folding.js";
 export { jitter, platform, type Host, type SocketLike } from "./host.js";
 export { groupOf, newCmid, peerOf, privateConversation } from "./ids.js";
 export { Link, RequestError, type EndReason, type LinkFailure, type LinkState, type TokenSource } from "./link.js";

@@ -1,6 +1,6 @@
-// Message search across the user's conversations.
+// Search for the user's chats and friends by name, and for messages.
 
-import { readMessage, type Client, type Message } from "@stoa/im";
+import { hasTerms, privateConversation, readMessage, termsOf, type Client, type Message } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
 import { lineParts } from "../core/parts";
 import { excerpt, messageText, title, when } from "./format";
@@ -18,7 +18,7 @@ interface Found {
   next?: string;
 }
 
-/** The field and what was found. `open` is called with a conversation and the place in it. */
+/** The field and what was found. `open` is called with a conversation and the place in it, if a message was found. */
 export class SearchView {
   readonly element: HTMLElement;
   private readonly field = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", maxlength: "680", autocomplete: "off", enterkeyhint: "search" } });
@@ -30,7 +30,7 @@ export class SearchView {
 
   constructor(
     private readonly client: Client,
-    private readonly open: (id: string, seq: number) => void,
+    private readonly open: (id: string, seq?: number) => void,
     private readonly changed: () => void,
   ) {
     this.more = textButton(t("more"), "quiet", () => void this.page());
@@ -55,11 +55,23 @@ export class SearchView {
   private async begin(): Promise<void> {
     this.words = this.field.value.trim();
     this.next = "";
-    this.rows.replaceChildren();
+    this.rows.replaceChildren(...this.namedRows());
     this.tell("");
     show(this.more, false);
     this.changed();
     if (this.active) await (this.client.state.kind === "online" ? this.page() : this.showStored());
+  }
+
+  /** The chats, archived ones too, and then the friends whose names have the words. */
+  private namedRows(): HTMLElement[] {
+    const { client } = this;
+    const terms = termsOf(this.words);
+    const called = (user: string) => client.name(user);
+    const names = new Map(client.list().map((one) => [one.id, { name: title(one, undefined, called), peer: one.peer }]));
+    for (const peer of client.roster.friends.keys()) names.set(privateConversation(client.user, peer), { name: called(peer), peer });
+
+    const found = [...names].filter(([, { name, peer = "" }]) => hasTerms(`${name} ${peer}`, terms));
+    return found.slice(0, PAGE).map(([id]) => this.row(id));
   }
 
   /** Without a connection, the newest hits on this device stand in for the server's. */
@@ -68,7 +80,7 @@ export class SearchView {
     const found = await this.client.search(words);
     if (words !== this.words) return;
 
-    this.rows.replaceChildren(...found.slice(0, STORED_MAX).map(({ conversation, message }) => this.row(conversation, message)));
+    this.rows.replaceChildren(...this.namedRows(), ...found.slice(0, STORED_MAX).map(({ conversation, message }) => this.row(conversation, message)));
     this.tell(t("storedOnly"));
   }
 
@@ -94,7 +106,7 @@ export class SearchView {
     }
   }
 
-  private row(id: string, message: Message): HTMLElement {
+  private row(id: string, message?: Message): HTMLElement {
     const { client } = this;
     const conversation = client.conversation(id);
     const called = (user: string) => client.name(user);
@@ -102,11 +114,11 @@ export class SearchView {
     const name = title(conversation, group === undefined ? undefined : client.group(group)?.name, called);
     const button = h(
       "button",
-      { class: "talk", attrs: { type: "button" }, on: { click: () => this.open(id, message.seq) } },
+      { class: "talk", attrs: { type: "button" }, on: { click: () => this.open(id, message?.seq) } },
       avatar(name, undefined, peer ?? name),
       h("span", { class: "talk-name", text: name, attrs: { dir: "auto" } }),
-      h("time", { text: when(message.at, Date.now()) }),
-      h("span", { class: "talk-line" }, ...lineParts({ who: message.sender === client.user ? t("you") : called(message.sender), words: excerpt(messageText(message), this.words) })),
+      message && h("time", { text: when(message.at, Date.now()) }),
+      message && h("span", { class: "talk-line" }, ...lineParts({ who: message.sender === client.user ? t("you") : called(message.sender), words: excerpt(messageText(message), this.words) })),
     );
     return h("li", {}, button);
   }

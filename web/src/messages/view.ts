@@ -118,9 +118,9 @@ class Desk {
     const accept = textButton(t("turnOn"), "quiet", () => void this.notifier.turnOn());
     const decline = iconButton("close", t("noNotifications"), () => void this.notifier.turnOff());
     this.offer = h("div", { class: "offer" }, h("span", { text: t("notifyOffer") }), accept, decline);
-    const found = (id: string, seq: number) => {
+    const found = (id: string, seq?: number) => {
       go(id);
-      this.sought = { id, seq };
+      this.sought = seq === undefined ? undefined : { id, seq };
       this.route();
     };
     this.search = new SearchView(this.client, found, () => this.renderLists());

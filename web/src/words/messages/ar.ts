@@ -80,7 +80,7 @@ export const words: Translation<typeof en> = {
   mentioned: "تمت الإشارة إليك",
   markedUnread: "معلَّمة كغير مقروءة",
   unnamedGroup: "المجموعة {id}",
-  searchMessages: "البحث في الرسائل",
+  searchMessages: "البحث في الرسائل والمحادثات",
   found: "النتائج",
   more: "المزيد",
   searching: "جارٍ البحث…",

@@ -74,7 +74,7 @@ export const words: Translation<typeof en> = {
   mentioned: "Sie wurden erwähnt",
   markedUnread: "Als ungelesen markiert",
   unnamedGroup: "Gruppe {id}",
-  searchMessages: "Nachrichten suchen",
+  searchMessages: "Nachrichten und Chats suchen",
   found: "Gefunden",
   more: "Mehr",
   searching: "Suche läuft…",

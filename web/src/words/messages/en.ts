@@ -65,7 +65,7 @@ export const en = {
   mentioned: "You were mentioned",
   markedUnread: "Marked as unread",
   unnamedGroup: "Group {id}",
-  searchMessages: "Search messages",
+  searchMessages: "Search messages and chats",
   found: "Found",
   more: "More",
   searching: "Searching…",

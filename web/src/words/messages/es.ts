@@ -71,7 +71,7 @@ export const words: Translation<typeof en> = {
   mentioned: "Te han mencionado",
   markedUnread: "Marcado como no leído",
   unnamedGroup: "Grupo {id}",
-  searchMessages: "Buscar mensajes",
+  searchMessages: "Buscar mensajes y chats",
   found: "Resultados",
   more: "Más",
   searching: "Buscando…",

@@ -68,7 +68,7 @@ export const words: Translation<typeof en> = {
   mentioned: "有人提到了你",
   markedUnread: "已标为未读",
   unnamedGroup: "群组 {id}",
-  searchMessages: "搜索消息",
+  searchMessages: "搜索消息和聊天",
   found: "搜索结果",
   more: "更多",
   searching: "正在搜索…",
