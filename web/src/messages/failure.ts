@@ -7,6 +7,7 @@ const KNOWN = {
   1012: "errorRate",
   3001: "errorNoAccount",
   3002: "errorTaken",
+  3003: "errorDisabled",
   3011: "errorRefused",
   3012: "errorBlocked",
   3014: "errorNoGroup",
@@ -14,6 +15,7 @@ const KNOWN = {
   3020: "errorMuted",
   3027: "errorTooLate",
   3040: "errorPassword",
+  3041: "errorSignUp",
 } as const;
 
 /** The words for a refusal with this code, or else the server's own. */

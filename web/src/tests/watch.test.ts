@@ -53,7 +53,7 @@ test("a door's answer tells not yet, over, and not for you apart", () => {
   assert.equal(readAnswer(410, "{}").kind, "ended");
   for (const status of [429, 500, 503]) assert.equal(readAnswer(status, "").kind, "away");
   const refused = readAnswer(403, JSON.stringify({ detail: "the signed URL has expired", code: 4013 }));
-  assert.deepEqual(refused, { kind: "refused", problem: { title: "This link does not let you watch.", advice: "The signed URL has expired. Ask for a new link.", code: "4013" } });
+  assert.deepEqual(refused, { kind: "refused", problem: { title: "This link does not let you watch.", advice: "It may be incomplete, expired or blocked. Ask for a new link.", code: "4013" } });
 });
 
 test("figures are short, and say when there are none", () => {

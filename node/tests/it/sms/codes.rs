@@ -167,6 +167,14 @@ fn codes_need_a_carrier_and_the_secret() {
 }
 
 #[test]
+fn a_login_page_learns_of_open_sign_up_without_a_carrier() {
+    simulate(async |world| {
+        let node = world.node(json!({ "chat": { "sign_up": true } })).await;
+        assert_eq!(node.anonymous().get("/v1/sms/codes").ok().await, json!({ "signUp": true }));
+    });
+}
+
+#[test]
 fn a_code_opens_no_closed_sign_up() {
     simulate(async |world| {
         let carrier = Carrier::of_texts("only").await;

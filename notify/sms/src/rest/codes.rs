@@ -71,12 +71,14 @@ pub(super) fn endpoints() -> Endpoints<Sms> {
 }
 
 async fn info(State(sms): State<Sms>, _: ApiRequest<Anonymous, Unread>) -> Answer<pb::SmsCodeInfo> {
+    // A login page needs this for sign-up by password too.
+    let sign_up = sms.context.chat.allows_sign_up();
     let Ok(setup) = setup_with_codes(&sms) else {
-        return Ok(ProtoJson(pb::SmsCodeInfo::default()));
+        return Ok(ProtoJson(pb::SmsCodeInfo { sign_up, ..pb::SmsCodeInfo::default() }));
     };
     Ok(ProtoJson(pb::SmsCodeInfo {
         available: true,
-        sign_up: sms.context.chat.allows_sign_up(),
+        sign_up,
         digits: DIGITS,
         default_calling_code: setup
             .home

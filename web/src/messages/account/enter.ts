@@ -54,6 +54,9 @@ export function enterView(enter: (user: string, password: string, fresh: boolean
   }
 
   function offer(codes: Codes): void {
+    if (!codes.signUp) signUpButton.remove();
+    if (!codes.available) return;
+
     const byPhone = () => {
       const begun = withWords(import("./phone")).then(({ PhoneLogin }) => new PhoneLogin(codes, main, done, () => main.replaceChildren(form)).askNumber());
       begun.catch((error: unknown) => showProblem(problem, problemOf(error)));

@@ -36,10 +36,10 @@ export interface Codes extends CodeInfo {
   enter(number: string, code: string, user?: string): Promise<LogIn | undefined>;
 }
 
-/** Login by code, if the server offers it. */
+/** Whether the server offers sign-up and login by code. Undefined if it does not answer. */
 export async function offeredCodes(): Promise<Codes | undefined> {
   const info = await codeInfo(host, ownBase()).catch(() => undefined);
-  if (!info?.available) return undefined;
+  if (info === undefined) return undefined;
   // A code works only on the device that asked, and without storage each call of `device` names another.
   const asker = device();
   return {

@@ -15,7 +15,7 @@ export const words: Translation<typeof en> = {
   lasted: "استمر {duration}.",
   mayGoOn: "إذا استؤنف فستشاهده هنا.",
   refused: "هذا الرابط لا يتيح لك المشاهدة.",
-  refusedAdvice: "{reason} اطلب رابطًا جديدًا.",
+  refusedAdvice: "قد يكون ناقصًا أو منتهي الصلاحية أو محظورًا. اطلب رابطًا جديدًا.",
   audioOnly: "صوت فقط",
   noVideo: "لا يحتوي هذا البث على فيديو.",
   liveVideo: "فيديو مباشر",

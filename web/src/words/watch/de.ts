@@ -15,7 +15,7 @@ export const words: Translation<typeof en> = {
   lasted: "Dauer: {duration}",
   mayGoOn: "Wenn er weitergeht, sehen Sie ihn hier.",
   refused: "Mit diesem Link können Sie nicht zusehen.",
-  refusedAdvice: "{reason} Bitten Sie um einen neuen Link.",
+  refusedAdvice: "Er ist vielleicht unvollständig, abgelaufen oder gesperrt. Bitten Sie um einen neuen Link.",
   audioOnly: "Nur Ton",
   noVideo: "Dieser Stream hat kein Bild.",
   liveVideo: "Live-Video",

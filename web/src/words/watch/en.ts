@@ -12,7 +12,7 @@ export const en = {
   lasted: "It lasted {duration}.",
   mayGoOn: "If it goes on, you see it here.",
   refused: "This link does not let you watch.",
-  refusedAdvice: "{reason} Ask for a new link.",
+  refusedAdvice: "It may be incomplete, expired or blocked. Ask for a new link.",
   audioOnly: "Audio only",
   noVideo: "This stream has no video.",
   liveVideo: "Live video",

@@ -15,7 +15,7 @@ export const words: Translation<typeof en> = {
   lasted: "Duró {duration}.",
   mayGoOn: "Si continúa, la verás aquí.",
   refused: "Este enlace no te permite ver la transmisión.",
-  refusedAdvice: "{reason} Pide un enlace nuevo.",
+  refusedAdvice: "Puede estar incompleto, caducado o bloqueado. Pide un enlace nuevo.",
   audioOnly: "Solo audio",
   noVideo: "Esta transmisión no tiene vídeo.",
   liveVideo: "Vídeo en directo",

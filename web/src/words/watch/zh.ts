@@ -15,7 +15,7 @@ export const words: Translation<typeof en> = {
   lasted: "直播时长 {duration}。",
   mayGoOn: "如果继续直播，将在此播放。",
   refused: "无法通过此链接观看。",
-  refusedAdvice: "{reason} 请索取新的链接。",
+  refusedAdvice: "链接可能不完整、已过期或已被屏蔽。请索取新的链接。",
   audioOnly: "仅音频",
   noVideo: "此直播没有视频。",
   liveVideo: "直播视频",
