@@ -41,3 +41,16 @@ test("a chart's line runs through a long sample, and breaks where there is none"
   );
   assert.equal(path.match(/M/g)?.length, 2);
 });
+
+test("a leave that a join follows at once is a lost connection, and no hang-up", () => {
+  const left = (joinedAt: string, leftAt: string): Session => {
+    return { id: `PA_${joinedAt}`, identity: "pupil", joinedAt, leftAt, leaveReason: "left", stays: [] };
+  };
+  const participants = participantsOf([left("0", "9000"), left("9300", "20000"), left("30000", "40000")]);
+
+  const reasons = participants[0]?.sessions.map(({ leaveReason }) => leaveReason);
+  assert.deepEqual(reasons, ["reconnected", "left", "left"]);
+  assert.deepEqual(incidentsOf(participants), [
+    { kind: "connection_lost", from: "9000", until: "9300", names: ["pupil"] },
+  ]);
+});

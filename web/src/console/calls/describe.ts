@@ -10,6 +10,7 @@ const NAMES_MAX = 8;
 
 const REASONS = {
   left: "reasonLeft",
+  reconnected: "reasonReconnected",
   replaced: "reasonReplaced",
   removed: "reasonRemoved",
   moved: "reasonMoved",

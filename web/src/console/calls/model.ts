@@ -8,6 +8,8 @@ const POINTS_MAX = 300;
 const STEP_MS_MIN = 1_000;
 /** Samples that are further apart have a gap between them. */
 const GAP_MS = 2_000;
+/** An SDK joins again within this time after its own leave. A person who passes the lobby takes longer. */
+const RECONNECT_MS_MAX = 2_000;
 
 export type Call = Schemas["HistoryCall"];
 export type Device = Schemas["HistoryDevice"];
@@ -47,7 +49,23 @@ export function participantsOf(sessions: Session[]): Participant[] {
     const earlier = found.get(identity)?.sessions ?? [];
     found.set(identity, { identity, name: session.name ?? identity, sessions: [...earlier, session] });
   }
-  return [...found.values()];
+  return [...found.values()].map((participant) => ({ ...participant, sessions: withReconnects(participant.sessions) }));
+}
+
+/**
+ * One identity's sessions, with its full reconnects as lost connections. An SDK that gives up a connection sends the
+ * same leave as for a hang-up, so only the join that follows at once tells them apart.
+ */
+function withReconnects(sessions: Session[]): Session[] {
+  return sessions.map((session, index) => {
+    const { leaveReason, leftAt, findings = [] } = session;
+    const next = sessions[index + 1];
+    if (leaveReason !== "left" || leftAt === undefined || next === undefined) return session;
+    if (Number(next.joinedAt) - Number(leftAt) > RECONNECT_MS_MAX) return session;
+
+    const gap = { kind: "connection_lost", from: leftAt, until: next.connectedAt ?? next.joinedAt };
+    return { ...session, leaveReason: "reconnected", findings: [...findings, gap] };
+  });
 }
 
 /** The findings of all, in order. The death of a node is one incident, however many it hit. */

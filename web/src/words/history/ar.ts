@@ -65,6 +65,7 @@ export const words: Translation<typeof en> = {
   device: "الجهاز",
   present: "في المكالمة",
   reasonLeft: "أنهى المكالمة",
+  reasonReconnected: "انقطع الاتصال ثم عاد",
   reasonReplaced: "انضم مجددًا",
   reasonRemoved: "تمت إزالته",
   reasonMoved: "نُقل إلى غرفة أخرى",

@@ -49,6 +49,7 @@ export const words: Translation<typeof en> = {
   device: "Gerät",
   present: "Im Anruf",
   reasonLeft: "Aufgelegt",
+  reasonReconnected: "Verbindung verloren und zurückgekehrt",
   reasonReplaced: "Erneut beigetreten",
   reasonRemoved: "Entfernt",
   reasonMoved: "In einen anderen Raum verschoben",

@@ -45,6 +45,7 @@ export const en = {
   device: "Device",
   present: "In the call",
   reasonLeft: "Hung up",
+  reasonReconnected: "Lost the connection, and came back",
   reasonReplaced: "Joined again",
   reasonRemoved: "Removed",
   reasonMoved: "Moved to another room",

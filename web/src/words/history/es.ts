@@ -49,6 +49,7 @@ export const words: Translation<typeof en> = {
   device: "Dispositivo",
   present: "En la llamada",
   reasonLeft: "Colgó",
+  reasonReconnected: "Perdió la conexión y volvió",
   reasonReplaced: "Volvió a entrar",
   reasonRemoved: "Expulsado",
   reasonMoved: "Movido a otra sala",

@@ -48,6 +48,7 @@ export const words: Translation<typeof en> = {
   device: "设备",
   present: "通话中",
   reasonLeft: "已挂断",
+  reasonReconnected: "连接中断后已恢复",
   reasonReplaced: "已重新加入",
   reasonRemoved: "已被移出",
   reasonMoved: "已移至其他房间",
