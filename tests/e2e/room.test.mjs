@@ -133,6 +133,9 @@ extended("whoever comes in the middle of a sentence is told who speaks", shared,
 extended("connection quality is told", shared, async ({ room, later }) => {
   const { ana } = await pair(room, later, { publish: ["microphone"] });
   await ana.event("connectionQualityChanged", (e) => e.identity === "ana" && e.quality === "excellent");
+
+  const late = later(await shared.chromium.join(shared.node, room, "late", { publish: [] }));
+  await late.event("connectionQualityChanged", (e) => e.identity === "ana");
 });
 
 scenario("a moderator takes the right to publish away and gives it back", shared, async ({ room, later }) => {

@@ -13,11 +13,12 @@
 //! `ingress` sessions without a peer; `mint` new ids; `screening` senders of commands;
 //! `backup_codec` tracks that change their codec; `relay` media between nodes; `data_tracks` their
 //! routes; `migration` and `drain` sessions that change their node; `history` reports for the
-//! history of calls.
+//! history of calls; `connection_quality` that of publishers, for new subscribers.
 
 mod applied;
 mod backup_codec;
 mod calls;
+mod connection_quality;
 mod data_tracks;
 mod drain;
 mod forward_participant;
@@ -47,7 +48,7 @@ use platform_auth::Reloadable;
 use platform_log::{LogClient, Subscription};
 use proto::{
     id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
-    media::{Codec, Mid},
+    media::{Codec, ConnectionQuality, Mid},
     room::{
         LeaveReason, RoomCommand,
         command::{ParticipantAction, RoomAction},
@@ -181,6 +182,8 @@ struct Track {
     audience: BTreeSet<NodeId>,
     /// Of a remote track: whether its origin knows that it has a subscriber here.
     is_subscription_reported: bool,
+    /// Of a remote track: its publisher's latest connection quality and score.
+    remote_quality: Option<(ConnectionQuality, f32)>,
 }
 
 impl Track {
@@ -195,6 +198,7 @@ impl Track {
             speaking: None,
             audience: BTreeSet::new(),
             is_subscription_reported: false,
+            remote_quality: None,
         }
     }
 }

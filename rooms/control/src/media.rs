@@ -175,6 +175,7 @@ impl Control {
             return;
         };
         session.downlink.tracks.insert(track.clone());
+        session.downlink.qualities_due.insert(track.clone());
         self.notifications.subscriptions += 1;
         if let Some(track) = self.index.tracks.get_mut(&key).filter(|track| track.room != room) {
             track.destinations.insert(room);

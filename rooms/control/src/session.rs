@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use proto::{
     id::{Identity, ParticipantSid, PeerId, RoomName, ShardId, TrackSid},
-    media::{Encoding, MediaKind, Mid, PlayoutDelay, ViewSettings},
+    media::{ConnectionQuality, Encoding, MediaKind, Mid, PlayoutDelay, ViewSettings},
     room::{Device, Publication, command::TokenDates},
     time::LogTime,
 };
@@ -85,6 +85,8 @@ pub(crate) struct Uplink {
     pub(crate) flow: Option<Flow>,
     /// The number of its latest request that says who may subscribe.
     pub(crate) audience_request: u64,
+    /// Its latest connection quality and score; none before the first measurement.
+    pub(crate) quality: Option<(ConnectionQuality, f32)>,
 }
 
 /// A publication bound to a section of the client's offer.
@@ -101,6 +103,8 @@ pub(crate) struct PublishedSection {
 pub(crate) struct Downlink {
     /// Subscriptions that the shard knows.
     pub(crate) tracks: BTreeSet<TrackSid>,
+    /// New subscriptions, whose publishers' connection quality it has not been sent.
+    pub(crate) qualities_due: BTreeSet<TrackSid>,
     /// What the client wants of tracks, subscribed or not yet.
     pub(crate) views: HashMap<TrackSid, ViewSettings>,
     /// The playout delay that the shard knows.

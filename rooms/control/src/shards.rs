@@ -261,9 +261,10 @@ impl Control {
         let Some(of) = self.index.peers.get(&peer).cloned() else {
             return;
         };
-        let Some(session) = self.sessions.get(&of) else {
+        let Some(session) = self.sessions.get_mut(&of) else {
             return;
         };
+        session.uplink.quality = Some((quality, score));
         let (room, identity) = (session.room.clone(), session.identity.clone());
         let tracks = self.tracks_of(&of);
         self.notify_quality(&room, &of, &tracks, quality, score);

@@ -16,6 +16,7 @@ impl Control {
         self.continue_drain(now);
         self.end_simulated_speakers(now);
         self.send_due_batches();
+        self.send_due_qualities();
         self.route_deferred_data_tracks();
         self.prune_watchers();
         self.tick_history();

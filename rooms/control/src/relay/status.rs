@@ -55,6 +55,8 @@ impl Control {
             track: track.sid.as_str().to_owned(),
             speaking: track.speaking,
             is_timed_out: self.notifications.silent.contains(&track.sid),
+            quality: self.publisher_quality(track).map(|(level, _)| wire::encode_quality(level)),
+            score: self.publisher_quality(track).map_or(0.0, |(_, score)| score),
         });
         let message = Message { statuses: statuses.collect(), ..Message::default() };
         for node in nodes {
@@ -64,10 +66,13 @@ impl Control {
 
     pub(super) fn on_track_statuses(&mut self, node: NodeId, statuses: Vec<TrackStatus>) {
         let mut changes = Vec::new();
-        for TrackStatus { room, track, speaking, is_timed_out } in statuses {
+        for TrackStatus { room, track, speaking, is_timed_out, quality, score } in statuses {
             let (room, sid) = (RoomName::from(room), TrackSid::from(track));
             if self.rooms().track(&room, &sid).is_none_or(|(owner, _)| owner.node != node) {
                 continue;
+            }
+            if let Some(quality) = quality.and_then(wire::decode_quality) {
+                self.set_remote_quality(&sid, quality, score);
             }
             if is_timed_out {
                 self.relay.timed_out.insert(sid.clone(), node);
@@ -148,6 +153,9 @@ impl Control {
         {
             let tracks: Vec<TrackSid> = publisher.publications.keys().cloned().collect();
             let sid = publisher.sid.clone();
+            for track in &tracks {
+                self.set_remote_quality(track, quality, report.score);
+            }
             self.notify_quality(&room, &sid, &tracks, quality, report.score);
         }
     }

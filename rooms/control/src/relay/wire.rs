@@ -76,6 +76,12 @@ pub(super) struct TrackStatus {
     pub(super) speaking: Option<f32>,
     #[prost(bool, tag = "4")]
     pub(super) is_timed_out: bool,
+    /// Its publisher's connection quality, once that is measured. See [`encode_quality`].
+    #[prost(uint32, optional, tag = "5")]
+    pub(super) quality: Option<u32>,
+    /// The score of that quality.
+    #[prost(float, tag = "6")]
+    pub(super) score: f32,
 }
 
 /// A publisher's connection quality.

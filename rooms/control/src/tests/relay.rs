@@ -132,6 +132,28 @@ async fn speakers_quality_and_the_first_subscriber_cross_a_link_that_comes_after
 }
 
 #[tokio::test]
+async fn a_late_subscriber_on_either_node_learns_the_publishers_connection_quality() {
+    let mut span = Span::start().await;
+    span.link().await;
+    let quality = ConnectionQuality::Poor;
+    let expected = [(span.ada.sid.clone(), quality, 2.0)];
+    let adas_quality = |event: &SessionEvent| {
+        matches!(event, SessionEvent::Quality(all) if *all == expected).then_some(())
+    };
+    span.at_origin(ShardEvent::Quality { peer: PeerId(0), quality, score: 2.0 }).await;
+    span.ada.hears(adas_quality).await;
+    // No media flows here, so a timeout makes the origin send the track's status.
+    span.at_origin(ShardEvent::TrackTimeout { track: TRACK, is_silent: true }).await;
+
+    for house in [&span.far, &span.near] {
+        let mut bob = house.join("bob").await;
+        let action = ParticipantAction::Activate;
+        apply(house, RoomAction::Participant { identity: "bob".into(), sid: None, action });
+        bob.hears(adas_quality).await;
+    }
+}
+
+#[tokio::test]
 async fn a_track_keeps_its_key_when_its_publisher_migrates_from_an_unreachable_node() {
     let mut span = Span::start().await;
     let node = NodeId(8);
