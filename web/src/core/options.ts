@@ -42,7 +42,10 @@ export function inviteLink(origin: string, room: string, name?: string): string 
 export function namedInvite(href: string, origin: string, name: string): string {
   const url = new URL(href);
   if (url.origin + url.pathname !== `${origin}/` || !url.searchParams.has("room") || url.searchParams.has("name")) return href;
-  return inviteLink(origin, url.searchParams.get("room") ?? "", name);
+
+  // Other options are dropped: with `join`, the sender would open the reader's camera to a room.
+  const devicesOff = ["camera", "mic"].filter((key) => flag(url.searchParams.get(key)) === false).map((key) => `&${key}=0`);
+  return inviteLink(origin, url.searchParams.get("room") ?? "", name) + devicesOff.join("") + url.hash;
 }
 
 /** `name` without outer space, cut so that it fits [`NAME_BYTES_MAX`]. */
