@@ -24,6 +24,8 @@ export class BoardSession {
   private screen: TrackPublication | undefined;
   /** The board is open, but this user has put it away. */
   private isHidden = false;
+  /** The sids of the screens that were shared before the board came to the front. A newer one takes the stage. */
+  private olderScreens: string[] = [];
 
   constructor(private readonly call: CallContext) {
     addStyle(css);
@@ -34,15 +36,16 @@ export class BoardSession {
     let board = this.client.board;
     this.client.subscribe(() => {
       if (board === this.client.board) return;
+      if (!board.open) this.bringToFront();
       board = this.client.board;
-      if (!board.open) this.isHidden = false;
       call.redraw();
     });
     this.loaded = this.client.replica.reload();
   }
 
   get isBoardShown(): boolean {
-    return this.client.board.open === true && !this.isHidden && this.screen === undefined;
+    const isCovered = this.remoteScreens().some((sid) => !this.olderScreens.includes(sid));
+    return this.client.board.open === true && !this.isHidden && !isCovered && this.screen === undefined;
   }
 
   get isScreenShown(): boolean {
@@ -55,7 +58,7 @@ export class BoardSession {
     if (wasShown) return this.putAway();
 
     this.screen = undefined;
-    this.isHidden = false;
+    this.bringToFront();
     if (!this.client.board.open) this.client.edit(update({ open: true }));
     this.view.focusWhenShown();
     this.call.redraw();
@@ -96,6 +99,18 @@ export class BoardSession {
     for (const overlay of this.overlays.values()) overlay.close();
     this.client.close();
     this.call.redraw();
+  }
+
+  private bringToFront(): void {
+    this.isHidden = false;
+    this.olderScreens = this.remoteScreens();
+  }
+
+  /** One's own screen has no tile, and so covers nothing. */
+  private remoteScreens(): string[] {
+    return sharedScreens(this.call)
+      .filter((screen) => !screen.isLocal)
+      .map((screen) => screen.trackSid);
   }
 
   /** Those who may close the board do so for everybody. */
