@@ -6,6 +6,7 @@ import { listDevices } from "../core/media/devices";
 import { deviceProblem, type DeviceUse } from "../core/problem";
 import { randomCode } from "../core/random";
 import { remember } from "../core/remember";
+import { keepSwitch } from "../join/switches";
 import type { StatsCollector } from "../stats/collect";
 import { t } from "../words/call";
 import { type CallActions, REACTION_TOPIC } from "./actions";
@@ -53,8 +54,17 @@ export function controls(room: Room, devices: CallDevices<LocalVideoTrack, Local
   }
 
   const toggle = (use: Use, kind: MediaDeviceKind) => {
-    if (devices.isWanted(use) || maySend(local, SOURCES[use])) void devices.toggle(use, room.getActiveDevice(kind));
+    if (!devices.isWanted(use) && !maySend(local, SOURCES[use])) return;
+
+    keepSwitch(use, !devices.isWanted(use));
+    void devices.toggle(use, room.getActiveDevice(kind));
   };
+
+  // A host's mute lasts through a reload too.
+  room.engine.on("remoteMute", (sid, muted) => {
+    const source = local.trackPublications.get(sid)?.source;
+    if (muted && (source === SOURCES.camera || source === SOURCES.microphone)) keepSwitch(source, false);
+  });
 
   return {
     toggleMicrophone: () => toggle("microphone", "audioinput"),

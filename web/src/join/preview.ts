@@ -13,6 +13,7 @@ import { t } from "../words/lobby";
 import { newCaptures, startCaptures, type Captures, type Wanted } from "./capture";
 import type { DeviceTest, TestKind } from "./device_test";
 import { runMeter } from "./meter";
+import { keepSwitch } from "./switches";
 
 /** Chosen devices, by id; the system's default where undefined. */
 export type DeviceChoice = Record<MediaDeviceKind, string | undefined>;
@@ -116,7 +117,8 @@ export class Preview {
   private toggle(use: "camera" | "microphone"): void {
     const capture = this.captures[use];
     const kind = use === "camera" ? "videoinput" : "audioinput";
-    if (capture.state.kind === "on" || capture.state.kind === "starting") capture.stop();
+    keepSwitch(use, !capture.wanted);
+    if (capture.wanted) capture.stop();
     else void capture.start(this.chosen[kind]).then(() => this.refreshDevices());
   }
 

@@ -12,6 +12,7 @@ import { t as common } from "../words/common";
 import { t } from "../words/lobby";
 import { invitationToken } from "./invitation";
 import { Preview, type Brought } from "./preview";
+import { withKeptSwitches } from "./switches";
 
 /** Whom and what to bring into which room. */
 export interface JoinRequest extends Brought {
@@ -33,7 +34,7 @@ export class JoinView {
 
   /** `onJoin` gets the request when the user asks to join. */
   constructor(options: Options, private readonly onJoin: (request: JoinRequest) => void) {
-    this.preview = new Preview(options);
+    this.preview = new Preview(withKeptSwitches(options));
     this.ready = this.preview.ready;
     this.parts = joinParts(options, this.preview);
     this.element = this.parts.element;

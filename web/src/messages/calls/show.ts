@@ -12,6 +12,7 @@ export function showCall(client: Client, tab: Window | null, { call, room, token
     return;
   }
 
+  clearInheritedStorage(tab);
   tab.location.replace(address);
   const stop = client.on("calls", (conversation) => {
     const state = client.calls.of(conversation)?.state;
@@ -22,6 +23,15 @@ export function showCall(client: Client, tab: Window | null, { call, room, token
     const isUnanswered = state === "CHAT_CALL_STATE_MISSED" || state === "CHAT_CALL_STATE_DECLINED";
     if (isUnanswered && isStillFor(tab, room)) tab.close();
   });
+}
+
+/** A new tab gets a copy of this one's storage, where an earlier meeting may have left the microphone off. */
+function clearInheritedStorage(tab: Window): void {
+  try {
+    tab.sessionStorage.clear();
+  } catch {
+    // Where storage is forbidden, nothing was inherited.
+  }
 }
 
 /** Who has left a call early may be using its tab for something else by now. */
