@@ -82,6 +82,7 @@ export function boardFeature(call: CallContext): Feature {
     personMenu: (person) => session?.personMenu(person) ?? [],
     stage: () => session?.stage(),
     overScreen: (tile) => session?.overScreen(tile),
+    leaveWarning: () => session?.leaveWarning(),
     close: () => {
       isOver = true;
       clearTimeout(timer);

@@ -57,6 +57,12 @@ export interface Content {
   elements: Map<string, BoardElement>;
 }
 
+/** Whether a page has a slide or a drawing. Drawings on shared screens do not count. */
+export function hasWork({ board, elements }: Content): boolean {
+  const drawnOn = new Set([...elements.values()].map(({ page }) => page));
+  return board.pages.some(({ id, slide }) => Boolean(slide) || drawnOn.has(id));
+}
+
 export function keyOf({ page, id }: Place): string {
   return `${page}/${id}`;
 }

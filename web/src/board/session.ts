@@ -9,6 +9,7 @@ import css from "./board.css" with { type: "text" };
 import { BoardClient } from "./client";
 import { update } from "./edits";
 import { sharedScreens } from "./feature";
+import { hasWork } from "./model";
 import { ScreenOverlay } from "./overlay";
 import { BoardPublisher } from "./publisher";
 import { BoardView } from "./view";
@@ -91,6 +92,12 @@ export class BoardSession {
     const checked = drawers.includes(identity);
     const toggled = checked ? drawers.filter((drawer) => drawer !== identity) : [...drawers, identity];
     return [{ label: t("mayDraw"), icon: "pen", checked, run: () => this.client.edit(update({ drawers: toggled })) }];
+  }
+
+  /** The board ends with its room, which closes soon after the last person has gone. */
+  leaveWarning(): string | undefined {
+    const isLast = [...this.call.room.remoteParticipants.values()].every((other) => other.isAgent);
+    return isLast && hasWork(this.client.replica.content) ? t("lostOnLeaving") : undefined;
   }
 
   close(): void {

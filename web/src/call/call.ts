@@ -79,13 +79,17 @@ export interface Call {
 export function showCall({ room, view, ended }: Call, mount: (element: HTMLElement, name: "call") => void): void {
   mount(view.element, "call");
   view.mounted();
-  const leave = async () => {
-    if (await askToLeave(view.element)) await room.disconnect();
-  };
-  // A whiteboard ends with its room, which closes soon after the last participant has gone.
-  const isAtStake = (): boolean => room.remoteParticipants.size > 0 || view.element.querySelector(".board") !== null;
-  const endGuard = guardCall(isAtStake, leave, () => void room.disconnect());
+  const isAtStake = (): boolean => room.remoteParticipants.size > 0 || view.leaveWarning !== undefined;
+  const endGuard = guardCall(isAtStake, () => leave(room, view, true), () => void room.disconnect());
   void ended.then(({ reason }) => endGuard(endsForGood(reason)));
+}
+
+/** Leaves by the user's choice. It asks first if something would be lost, or if `alwaysAsks`. */
+async function leave(room: Room, view: CallView, alwaysAsks = false): Promise<void> {
+  const warning = view.leaveWarning;
+  if ((alwaysAsks || warning !== undefined) && !(await askToLeave(view.element, warning))) return;
+
+  await room.disconnect();
 }
 
 /** The room's options for `request`. */
@@ -130,6 +134,7 @@ function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTM
       view.addMessage(message);
     },
     reacted: (emoji) => view.reactions?.show(emoji, t("you")),
+    leave: () => void leave(room, view),
   });
   const view = new CallView(actions, request.kept);
   const show = (message: Message) => {

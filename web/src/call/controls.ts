@@ -24,6 +24,8 @@ export interface Listener {
   sent: (message: Message) => void;
   /** An own reaction is on its way. */
   reacted: (emoji: string) => void;
+  /** The user has pressed Leave. */
+  leave: () => void;
 }
 
 const USES: Record<MediaDeviceKind, DeviceUse> = { videoinput: "camera", audioinput: "microphone", audiooutput: "speaker" };
@@ -81,7 +83,7 @@ export function controls(room: Room, devices: CallDevices<LocalVideoTrack, Local
     },
     flipCamera: () => void change("camera", () => flipCamera(room)),
     startAudio: () => void room.startAudio().then(listener.changed).catch(() => {}),
-    leave: () => void room.disconnect(),
+    leave: listener.leave,
     sendChat: async (text) => {
       const info = await local.sendText(text, { topic: CHAT_TOPIC });
       listener.sent({ id: info?.id ?? randomCode(8), identity: local.identity, name: displayName(local), local: true, text, sentAt: Date.now() });

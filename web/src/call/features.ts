@@ -68,6 +68,8 @@ export interface Feature {
   overScreen?(tile: Tile): HTMLElement | undefined;
   /** What the invite buttons do, in place of copying the room's address. */
   invite?(): void;
+  /** A warning of what is lost if the user leaves now. The page then asks first. */
+  leaveWarning?(): string | undefined;
   /** The call is over. */
   close?(): void;
 }

@@ -101,6 +101,11 @@ export class CallView {
     return this.model?.people ?? [];
   }
 
+  /** A warning of what is lost if the user leaves now. */
+  get leaveWarning(): string | undefined {
+    return this.first((feature) => feature.leaveWarning?.());
+  }
+
   /** Draws the call. */
   render(model: CallModel): void {
     // Browsers name their devices only once one of them is open.

@@ -4,12 +4,13 @@ import { h } from "../../core/dom";
 import { t } from "../../words/call";
 
 /** Asks in a dialog within `holder`. Whatever closes it, only its button to leave means yes. */
-export function askToLeave(holder: HTMLElement): Promise<boolean> {
+export function askToLeave(holder: HTMLElement, warning?: string): Promise<boolean> {
   return new Promise((resolve) => {
     const answer = (text: string, look: string, value: string) => h("button", { class: look, text, attrs: { type: "button" }, on: { click: () => dialog.close(value) } });
     const stay = answer(t("stay"), "quiet", "stay");
     const leave = answer(t("leave"), "primary leave", "leave");
-    const dialog = h("dialog", { class: "settings ask", attrs: { "aria-label": t("leaveQuestion") } }, h("h2", { text: t("leaveQuestion") }), h("div", { class: "settings-actions" }, stay, leave));
+    const note = warning === undefined ? undefined : h("p", { text: warning });
+    const dialog = h("dialog", { class: "settings ask", attrs: { "aria-label": t("leaveQuestion"), "aria-description": warning } }, h("h2", { text: t("leaveQuestion") }), note, h("div", { class: "settings-actions" }, stay, leave));
     dialog.addEventListener("close", () => {
       dialog.remove();
       resolve(dialog.returnValue === "leave");

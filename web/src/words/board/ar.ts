@@ -61,4 +61,5 @@ export const words: Translation<typeof en> = {
     many: "{count} رسمًا في هذه الصفحة",
     other: "{count} رسم في هذه الصفحة",
   },
+  lostOnLeaving: "لم يبقَ أحد غيرك. تُحذف رسومات السبورة وشرائحها عند إغلاق الغرفة.",
 };

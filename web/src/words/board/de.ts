@@ -54,4 +54,6 @@ export const words: Translation<typeof en> = {
   notPermitted: "Das muss ein Gastgeber auf dem Whiteboard erlauben.",
   full: "Das Whiteboard ist voll. Bitte etwas löschen oder eine Seite entfernen.",
   elements: { one: "{count} Zeichnung auf dieser Seite", other: "{count} Zeichnungen auf dieser Seite" },
+  lostOnLeaving:
+    "Sonst ist niemand mehr hier. Die Zeichnungen und Folien des Whiteboards werden gelöscht, wenn der Raum schließt.",
 };

@@ -51,4 +51,5 @@ export const en = {
   notPermitted: "A host has to allow this on the whiteboard.",
   full: "The whiteboard is full. Erase something, or remove a page.",
   elements: { one: "{count} drawing on this page", other: "{count} drawings on this page" },
+  lostOnLeaving: "You are the last one here. The whiteboard’s drawings and slides are deleted when the room closes.",
 } as const;

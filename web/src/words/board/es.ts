@@ -58,4 +58,5 @@ export const words: Translation<typeof en> = {
     many: "{count} de dibujos en esta página",
     other: "{count} dibujos en esta página",
   },
+  lostOnLeaving: "No queda nadie más. Los dibujos y las diapositivas de la pizarra se borran al cerrarse la sala.",
 };

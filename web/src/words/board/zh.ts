@@ -54,4 +54,5 @@ export const words: Translation<typeof en> = {
   notPermitted: "此白板操作需要主持人允许。",
   full: "白板已满。请擦除一些内容或删除一页。",
   elements: { other: "此页有 {count} 个图形" },
+  lostOnLeaving: "这里已没有其他人。房间关闭后，白板上的内容和幻灯片将被删除。",
 };
