@@ -78,6 +78,29 @@ scenario(
 );
 
 extended(
+  "a guest stays muted after a reload, and comes back by the call's address until they leave",
+  shared,
+  async ({ room, later }) => {
+    const guest = later(await attend((await inviteLink(shared.node, room, "guest")).url, "guest", { mic: 1 }));
+    const joinAsInNewTab = async () => {
+      await guest.page.evaluate(() => sessionStorage.clear());
+      await guest.reloadAndJoin();
+    };
+    await guest.page.waitForSelector(".bar [aria-label=Microphone][aria-pressed=true]");
+    await guest.page.keyboard.press("m");
+    await guest.reloadAndJoin();
+    await guest.page.waitForSelector(".bar [aria-label=Microphone][aria-pressed=false]");
+
+    await joinAsInNewTab();
+    await guest.page.waitForSelector("[aria-label=Invite]");
+    await guest.press("Leave");
+    await until("the call to leave the history", () => guest.page.evaluate(() => history.state === null));
+    await joinAsInNewTab();
+    await guest.reads("You need an invitation");
+  },
+);
+
+extended(
   "a host opens breakout rooms, visits one and closes them, and a reload leads back into one's own",
   shared,
   async ({ room, later }) => {

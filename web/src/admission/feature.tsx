@@ -3,6 +3,8 @@
 import type { CallContext, Feature, MenuItem } from "../call/features";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
+import { homeRoom } from "../core/token";
+import { forgetLink } from "../join/kept_links";
 import { t } from "../words/admission";
 import { BreakoutDialog, BreakoutNotice } from "./breakouts";
 import css from "./admission.css" with { type: "text" };
@@ -31,6 +33,7 @@ export function admissionFeature(call: CallContext): Feature {
       </>
     ),
     invite: () => call.showDialog(t("invite"), () => (call.isHost() ? <HostInvite state={state} /> : <GuestInvite />)),
+    leaving: () => forgetLink(homeRoom(call.room.name)),
     close: () => state.close(),
   };
 }

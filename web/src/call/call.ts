@@ -89,6 +89,7 @@ async function leave(room: Room, view: CallView, alwaysAsks = false): Promise<vo
   const warning = view.leaveWarning;
   if ((alwaysAsks || warning !== undefined) && !(await askToLeave(view.element, warning))) return;
 
+  await Promise.all(view.features.map((feature) => feature.leaving?.()));
   await room.disconnect();
 }
 

@@ -70,6 +70,8 @@ export interface Feature {
   invite?(): void;
   /** A warning of what is lost if the user leaves now. The page then asks first. */
   leaveWarning?(): string | undefined;
+  /** The user leaves by choice, not by reloading or closing the tab. The call waits for it, so it must not reject. */
+  leaving?(): void | Promise<void>;
   /** The call is over. */
   close?(): void;
 }

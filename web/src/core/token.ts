@@ -37,6 +37,8 @@ export interface Claims {
   video?: { room?: unknown; roomAdmin?: unknown };
   /** The role, if it is the token of an invite link. */
   inviteLink?: unknown;
+  /** When it expires, in seconds since the epoch. */
+  exp?: unknown;
 }
 
 /** The claims of a token; none when the text is no token. */

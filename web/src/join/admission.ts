@@ -9,6 +9,7 @@ import { pastedTicket, type Ticket } from "../core/ticket";
 import { requestTicket, tokenClaims, tokenRoom } from "../core/token";
 import type { Schemas } from "../schemas";
 import { keepForTab, keptForTab } from "./invitation";
+import { forgetLink, keepLink, keptLink } from "./kept_links";
 import { problemOfCode, refusalProblem } from "./refusals";
 
 /** How often somebody who waits asks again. */
@@ -70,12 +71,21 @@ export async function admission(applicant: Applicant, patience: Patience): Promi
   // Whoever opened the room stays its host after a reload, when others are there.
   devIdentity ??= claimIdentity();
   const answer = await requestTicket(room, await devIdentity, name, keptForTab(`host.${room}`) === undefined);
-  if (answer.kind === "none") return { kind: "token" };
+  if (answer.kind === "none") return byKeptLink(applicant, patience);
   if (answer.kind === "problem") return answer;
 
   if (tokenClaims(answer.ticket.token).video?.roomAdmin === true) keepForTab(`host.${room}`, "yes");
   guestLink = inviteLink(ownBase(), room);
   return byTicket(answer.ticket, name, patience);
+}
+
+async function byKeptLink({ room, name }: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
+  const link = keptLink(room) ?? keptForTab(`invitation.${room}`);
+  if (link === undefined) return { kind: "token" };
+
+  // "Join again" needs it after Leave, when the browser has forgotten it.
+  keepForTab(`invitation.${room}`, link);
+  return admission({ room, name, token: link }, patience);
 }
 
 async function byLink(link: string, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
@@ -86,10 +96,14 @@ async function byLink(link: string, name: string, patience: Patience): Promise<T
   if (answer.state === "admitted") {
     const token = answer.token ?? "";
     keepToken(token);
+    keepLink(link);
     if (tokenClaims(link).inviteLink === "guest") guestLink = `${inviteLink(ownBase(), room)}#token=${link}`;
     return pastedTicket(token);
   }
   if (answer.state !== "failed" || answer.status !== 401) return failure(answer);
+
+  // Another tab may have brought a newer link.
+  if (keptLink(room) === link) forgetLink(room);
 
   // The end of a link does not end the call of those who came by it, not even when they reload.
   const earlier = keptForTab(`token.${room}`);
