@@ -13,19 +13,12 @@ import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
 import { useAction, useAdmissionState } from "./hooks";
 import { askRoom } from "./hosts";
+import { DAY_S, LIFETIME_S_MAX, type Lifetime, lifetimesWithin } from "./lifetimes";
 import type { AdmissionState } from "./state";
 
 type Role = "guest" | "host";
 
 type Link = Schemas["InviteLink"];
-
-const DAY_S = 86_400;
-const LIFETIMES = [
-  { seconds: 3_600, count: 1, unit: "hour" },
-  { seconds: DAY_S, count: 1, unit: "day" },
-  { seconds: 7 * DAY_S, count: 7, unit: "day" },
-  { seconds: 30 * DAY_S, count: 30, unit: "day" },
-];
 
 export function GuestInvite(): JSX.Element {
   const link = ownGuestLink();
@@ -39,6 +32,7 @@ export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
   const [validFor, setValidFor] = useState(DAY_S);
   const [revocations, setRevocations] = useState(0);
   const [link, setLink] = useState<Link>();
+  const lifetimes = useLifetimes(state);
 
   useEffect(() => {
     // A hosts' link that comes late must not stand under the word "Guests".
@@ -77,12 +71,12 @@ export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
         <label class="field">
           <span class="label">{t("validFor")}</span>
           <select
-            value={validFor}
+            value={Math.min(validFor, lifetimes.at(-1)?.seconds ?? validFor)}
             onChange={({ currentTarget }) => renew(() => setValidFor(Number(currentTarget.value)))}
           >
-            {LIFETIMES.map(({ seconds, count, unit }) => (
-              <option key={seconds} value={seconds}>
-                {count.toLocaleString(locale(), { style: "unit", unit, unitDisplay: "long" })}
+            {lifetimes.map((lifetime) => (
+              <option key={lifetime.seconds} value={lifetime.seconds}>
+                {labelOf(lifetime)}
               </option>
             ))}
           </select>
@@ -101,6 +95,28 @@ export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
       <ProblemBox problem={problem} />
     </div>
   );
+}
+
+/** A link ends no later than its maker's access. Only the server knows when that is, and tells by capping a link. */
+function useLifetimes({ call }: AdmissionState): Lifetime[] {
+  const [remainingS, setRemainingS] = useState(DAY_S);
+
+  useEffect(() => {
+    askRoom<Link>(call, "POST", "invite-links", { role: "guest", validFor: LIFETIME_S_MAX })
+      .then(({ expiresAt }) => setRemainingS(Number(expiresAt) - Date.now() / 1_000))
+      // The request for the link that is shown reports what is wrong.
+      .catch(() => {});
+  }, [call]);
+
+  return lifetimesWithin(remainingS);
+}
+
+function labelOf({ seconds, isRemainder }: Lifetime): string {
+  if (isRemainder) return t("asLongAsOwn");
+
+  const unit = seconds < DAY_S ? "hour" : "day";
+  const count = seconds / (unit === "hour" ? 3_600 : DAY_S);
+  return count.toLocaleString(locale(), { style: "unit", unit, unitDisplay: "long" });
 }
 
 function LinkField({ link, note }: { link: string | undefined; note?: string | undefined }): JSX.Element {

@@ -1,5 +1,6 @@
 import { strict as assert } from "node:assert";
 import { test } from "node:test";
+import { DAY_S, lifetimesWithin } from "../admission/lifetimes";
 import { namedInvite } from "../core/options";
 import { forgetLink, keepLink, keptLink } from "../join/kept_links";
 
@@ -30,4 +31,12 @@ test("a browser keeps a room's newest guests' link until it expires or is forgot
 
   nowMs = 60_000;
   assert.equal(keptLink("a"), undefined);
+});
+
+test("a host is offered no lifetime beyond their own access", () => {
+  const offered = (remainingS: number) => lifetimesWithin(remainingS).map(({ seconds }) => seconds);
+  assert.deepEqual(offered(600), [600]);
+  assert.deepEqual(offered(DAY_S - 20), [3_600, DAY_S]);
+  assert.deepEqual(offered(2 * DAY_S), [3_600, DAY_S, 2 * DAY_S]);
+  assert.deepEqual(offered(31 * DAY_S), [3_600, DAY_S, 7 * DAY_S, 30 * DAY_S]);
 });

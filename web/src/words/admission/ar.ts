@@ -61,4 +61,5 @@ export const words: Translation<typeof en> = {
   backToMain: "العودة إلى الغرفة الرئيسية",
   backInMain: "لقد عدت إلى الغرفة الرئيسية.",
   breakoutsOver: "تم إغلاق الغرف الفرعية",
+  asLongAsOwn: "مثل مدة رابطي",
 };

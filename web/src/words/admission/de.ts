@@ -58,4 +58,5 @@ export const words: Translation<typeof en> = {
   backToMain: "Zurück zum Hauptraum",
   backInMain: "Sie sind zurück im Hauptraum.",
   breakoutsOver: "Die Gruppenräume sind geschlossen",
+  asLongAsOwn: "So lange wie meiner",
 };

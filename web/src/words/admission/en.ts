@@ -54,4 +54,5 @@ export const en = {
   backToMain: "Return to main room",
   backInMain: "You are back in the main room.",
   breakoutsOver: "The breakout rooms are closed",
+  asLongAsOwn: "As long as mine",
 } as const;

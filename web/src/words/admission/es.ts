@@ -59,4 +59,5 @@ export const words: Translation<typeof en> = {
   backToMain: "Volver a la sala principal",
   backInMain: "Has vuelto a la sala principal.",
   breakoutsOver: "Las salas para grupos están cerradas",
+  asLongAsOwn: "Tanto como el mío",
 };

@@ -56,4 +56,5 @@ export const words: Translation<typeof en> = {
   backToMain: "返回主房间",
   backInMain: "你已回到主房间。",
   breakoutsOver: "分组讨论室已关闭",
+  asLongAsOwn: "与我的链接相同",
 };
