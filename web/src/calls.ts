@@ -134,7 +134,7 @@ class Rejoin {
 /** Puts the room into the address, so that a reload finds it and the address can be handed on. */
 function rememberInAddress(room: string): void {
   const query = new URLSearchParams(location.search);
-  if (query.get("room") !== room) query.delete("with");
+  if (query.get("room") !== room) for (const key of ["with", "chat"]) query.delete(key);
   query.set("room", room);
   query.delete("join");
   history.replaceState(history.state, "", `?${query}`);

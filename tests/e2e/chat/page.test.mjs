@@ -276,7 +276,7 @@ extended(
 );
 
 scenario(
-  "a call rings on two devices, is declined, then answered on one, and ends when both have left",
+  "a call rings on two devices, is declined, then answered on one, and ends for both when one hangs up",
   shared,
   async ({ later }) => {
     const { teacher, pupil, chat } = await accounts();
@@ -294,6 +294,7 @@ scenario(
     await desk.hears("Declined call");
 
     const caller = await enterCall(desk, "Call", ".thread-head");
+    await caller.reads("Calling…");
     await laptop.page.waitForSelector(".ringing");
     const callee = await enterCall(phone, "Answer", ".ringing");
     await until("the laptop to be silent", async () => (await laptop.page.$(".ringing")) === null);
@@ -309,10 +310,9 @@ scenario(
     await caller.reads(pupil, ".call-header h1");
     assert.equal(await caller.page.$("[aria-label=Invite]"), null);
 
-    for (const { page } of [caller, callee]) {
-      await page.evaluate(() => window.stoa.room.disconnect());
-      await page.close();
-    }
+    // The tab may be gone before the press is acknowledged.
+    await caller.page.$eval(".bar [aria-label=Leave]", (button) => button.click()).catch(() => {});
+    await until("both tabs to close", () => caller.page.isClosed() && callee.page.isClosed());
     await desk.reads("Call · ", ".call-card[data-outcome=ended]");
     await inspect(desk, "calls");
   },

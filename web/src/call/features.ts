@@ -25,6 +25,8 @@ export interface CallContext {
   redraw(): void;
   /** Everybody in the call, as last drawn. */
   people(): Person[];
+  /** Does what the Leave button does. */
+  leave(): void;
   /** Opens the People panel. */
   showPeople(): void;
   /** Shows a modal dialog with a heading and a close button, in place of the one that is open. */
@@ -68,6 +70,8 @@ export interface Feature {
   overScreen?(tile: Tile): HTMLElement | undefined;
   /** What the invite buttons do, in place of copying the room's address. */
   invite?(): void;
+  /** What the stage says while nobody else is in the call. */
+  aloneText?(): string;
   /** A warning of what is lost if the user leaves now. The page then asks first. */
   leaveWarning?(): string | undefined;
   /** The user leaves by choice, not by reloading or closing the tab. The call waits for it, so it must not reject. */

@@ -73,7 +73,7 @@ export class CallView {
 
   /** `kept` is of the view before, when the same call goes on. */
   constructor(
-    private readonly actions: CallActions,
+    readonly actions: CallActions,
     kept?: Kept,
   ) {
     this.chat = kept?.chat;
@@ -257,7 +257,7 @@ export class CallView {
           </div>
           {isEmpty && (
             <div class="alone">
-              <p>{t("alone")}</p>
+              <p>{this.first((feature) => feature.aloneText?.()) ?? t("alone")}</p>
               {this.invite("primary")}
             </div>
           )}

@@ -16,6 +16,7 @@ import { type CallContext, FEATURES } from "../features";
 import { displayName } from "../snapshot";
 import type { CallView } from "../view";
 import { captions } from "./captions";
+import { conversationCall } from "./conversation";
 import { hosting } from "./hosting";
 import { mutedHint } from "./muted_hint";
 import { notices } from "./notices";
@@ -88,6 +89,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
     ...FEATURES.map((start) => start(call)),
     live,
     hosting(call),
+    conversationCall(call),
   ];
   redraw();
 
@@ -109,6 +111,7 @@ function contextOf(room: Room, token: () => string, view: CallView, redraw: () =
     say: (text) => view.toasts.say(text),
     redraw,
     people: () => view.people,
+    leave: view.actions.leave,
     showPeople: () => view.openPanel("people"),
     showDialog: (title, content) => view.showDialog(title, content),
   };

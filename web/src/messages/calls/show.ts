@@ -6,7 +6,8 @@ import type { CallAccess, Client } from "@stoa/im";
 export function showCall(client: Client, tab: Window | null, { call, room, token }: CallAccess, link: string): void {
   const { peer, group = "" } = client.conversation(call.conversation);
   const name = peer === undefined ? client.group(group)?.name || group : client.name(peer);
-  const address = `${link}&with=${encodeURIComponent(name)}&join=1${call.video === true ? "" : "&camera=0"}#token=${token}`;
+  const about = `with=${encodeURIComponent(name)}&chat=${encodeURIComponent(call.conversation)}`;
+  const address = `${link}&${about}&join=1${call.video === true ? "" : "&camera=0"}#token=${token}`;
   if (tab === null) {
     location.assign(address);
     return;

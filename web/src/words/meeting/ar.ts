@@ -122,4 +122,6 @@ export const words: Translation<typeof en> = {
   source_screen_share_audio: "صوت الشاشة",
   source_audio: "صوت",
   source_video: "فيديو",
+  calling: "جارٍ الاتصال…",
+  partnerGone: "غادر الطرف الآخر المكالمة.",
 };

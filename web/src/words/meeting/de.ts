@@ -106,4 +106,6 @@ export const words: Translation<typeof en> = {
   source_screen_share_audio: "Bildschirmton",
   source_audio: "Ton",
   source_video: "Video",
+  calling: "Es klingelt…",
+  partnerGone: "Die andere Person hat den Anruf verlassen.",
 };

@@ -102,4 +102,6 @@ export const en = {
   source_screen_share_audio: "screen audio",
   source_audio: "audio",
   source_video: "video",
+  calling: "Calling…",
+  partnerGone: "The other person has left the call.",
 } as const;

@@ -105,4 +105,6 @@ export const words: Translation<typeof en> = {
   source_screen_share_audio: "audio de la pantalla",
   source_audio: "audio",
   source_video: "vídeo",
+  calling: "Llamando…",
+  partnerGone: "La otra persona ha salido de la llamada.",
 };

@@ -103,4 +103,6 @@ export const words: Translation<typeof en> = {
   source_screen_share_audio: "屏幕音频",
   source_audio: "音频",
   source_video: "视频",
+  calling: "正在呼叫…",
+  partnerGone: "对方已离开通话。",
 };
