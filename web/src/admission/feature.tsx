@@ -1,6 +1,7 @@
 // Invitations, the lock, the waiting room and breakout rooms, as a feature of the call.
 
 import type { CallContext, Feature, MenuItem } from "../call/features";
+import { playSound } from "../call/sounds";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
 import { homeRoom } from "../core/token";
@@ -15,6 +16,7 @@ import { WaitingList, WaitingNotice } from "./waiting";
 export function admissionFeature(call: CallContext): Feature {
   addStyle(css);
   const state = new AdmissionState(call);
+  soundKnocks(state);
 
   return {
     more: () => (call.isHost() ? hostItems(state) : []),
@@ -33,9 +35,22 @@ export function admissionFeature(call: CallContext): Feature {
       </>
     ),
     invite: () => call.showDialog(t("invite"), () => (call.isHost() ? <HostInvite state={state} /> : <GuestInvite />)),
+    title: () => {
+      const count = state.admission.waiting?.length ?? 0;
+      return count > 0 ? t("manyWait", { count }) : undefined;
+    },
     leaving: () => forgetLink(homeRoom(call.room.name)),
     close: () => state.close(),
   };
+}
+
+function soundKnocks(state: AdmissionState): void {
+  let known = new Set<string>();
+  state.subscribe(() => {
+    const waiting = (state.admission.waiting ?? []).map(({ identity }) => identity);
+    if (waiting.some((identity) => !known.has(identity))) playSound("knock");
+    known = new Set(waiting);
+  });
 }
 
 function hostItems(state: AdmissionState): MenuItem[] {

@@ -70,6 +70,8 @@ export interface Feature {
   overScreen?(tile: Tile): HTMLElement | undefined;
   /** What the invite buttons do, in place of copying the room's address. */
   invite?(): void;
+  /** What waits for the user's attention, for the beginning of the tab's title. */
+  title?(): string | undefined;
   /** What the stage says while nobody else is in the call. */
   aloneText?(): string;
   /** A warning of what is lost if the user leaves now. The page then asks first. */

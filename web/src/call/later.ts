@@ -11,6 +11,7 @@ export { menuItems, tileItems } from "./menus";
 export { People } from "./people";
 export { Reactions } from "./reactions";
 export { KeyList, Settings } from "./settings";
+export { playSound } from "./sounds";
 export { SmallWindow, toggleFullScreen } from "./windows";
 
 addStyle(css);

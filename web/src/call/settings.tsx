@@ -5,19 +5,28 @@ import { canChooseSpeaker, type Devices } from "../core/media/devices";
 import { t as callText } from "../words/call";
 import { t } from "../words/meeting";
 import type { CallActions } from "./actions";
+import { areSoundsOn, setSoundsOn } from "./sounds";
 
 interface SettingsProps {
   devices: Devices;
   actions: CallActions;
 }
 
-/** The choice of camera, microphone and speaker. */
+/** The choice of camera, microphone, speaker and sounds. */
 export function Settings(props: SettingsProps): JSX.Element {
   return (
     <>
       <DeviceField {...props} kind="videoinput" label={callText("camera")} />
       <DeviceField {...props} kind="audioinput" label={callText("microphone")} />
       {canChooseSpeaker() && <DeviceField {...props} kind="audiooutput" label={t("speaker")} />}
+      <label class="check">
+        <input
+          type="checkbox"
+          defaultChecked={areSoundsOn()}
+          onChange={({ currentTarget }) => setSoundsOn(currentTarget.checked)}
+        />
+        {t("sounds")}
+      </label>
     </>
   );
 }

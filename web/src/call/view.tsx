@@ -127,6 +127,8 @@ export class CallView {
     if (message.local || seen) return;
 
     this.unread += 1;
+    // A stream's audience may write all the time.
+    if (message.viewer !== true) this.later?.playSound("chat");
     if (this.panel !== "chat") this.toasts.quote({ who, words: preview(message.text) }, () => this.openPanel("chat"));
     this.draw();
   }
@@ -191,7 +193,9 @@ export class CallView {
       this.first((feature) => feature.stage?.()),
     );
     this.smallWindow?.follow();
-    document.title = `${this.unread > 0 ? `(${this.unread}) ` : ""}${this.partner ?? model.room} · ${brandName()}`;
+
+    const title = [...this.features.map((feature) => feature.title?.()), this.partner ?? model.room, brandName()];
+    document.title = `${this.unread > 0 ? `(${this.unread}) ` : ""}${title.filter(Boolean).join(" · ")}`;
 
     // What had a menu or the focus may be gone, such as the tile of somebody who has left.
     if (this.menu?.button.isConnected === false) this.closeMenu();

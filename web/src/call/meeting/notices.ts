@@ -5,10 +5,11 @@ import { t } from "../../words/meeting";
 import type { CallContext, Feature } from "../features";
 import { HAND } from "../hands";
 import { displayName, maySend } from "../snapshot";
+import { playSound } from "../sounds";
 import { Digest } from "./digest";
 
 /** Says them while the call lasts. */
-export function notices({ room, say }: CallContext): Feature {
+export function notices({ room, say, people }: CallContext): Feature {
   const joined = new Digest((name, count) => say(count === 1 ? t("joined", { name }) : t("manyJoined", { count })));
   const left = new Digest((name, count) => say(count === 1 ? t("left", { name }) : t("manyLeft", { count })));
   const raised = new Digest((name, count) => say(count === 1 ? t("raised", { name }) : t("manyRaised", { count })));
@@ -16,7 +17,10 @@ export function notices({ room, say }: CallContext): Feature {
   room.on(RoomEvent.ParticipantConnected, (participant) => joined.add(displayName(participant)));
   room.on(RoomEvent.ParticipantDisconnected, (participant) => left.add(displayName(participant)));
   room.on(RoomEvent.ParticipantAttributesChanged, (changed, participant) => {
-    if (changed[HAND] && !participant.isLocal) raised.add(displayName(participant));
+    if (!changed[HAND] || participant.isLocal) return;
+
+    raised.add(displayName(participant));
+    playSound("hand");
   });
 
   const local = room.localParticipant;
@@ -34,6 +38,10 @@ export function notices({ room, say }: CallContext): Feature {
   });
 
   return {
+    title: () => {
+      const hands = people().filter((person) => person.hand !== undefined && !person.local).length;
+      return hands > 0 ? `✋ ${hands}` : undefined;
+    },
     close: () => {
       for (const digest of [joined, left, raised]) digest.close();
     },

@@ -124,4 +124,5 @@ export const words: Translation<typeof en> = {
   source_video: "فيديو",
   calling: "جارٍ الاتصال…",
   partnerGone: "غادر الطرف الآخر المكالمة.",
+  sounds: "أصوات لغرفة الانتظار ورفع الأيدي والدردشة",
 };

@@ -108,4 +108,5 @@ export const words: Translation<typeof en> = {
   source_video: "Video",
   calling: "Es klingelt…",
   partnerGone: "Die andere Person hat den Anruf verlassen.",
+  sounds: "Töne für Warteraum, Meldungen und Chat",
 };

@@ -104,4 +104,5 @@ export const en = {
   source_video: "video",
   calling: "Calling…",
   partnerGone: "The other person has left the call.",
+  sounds: "Sounds for the waiting room, hands and chat",
 } as const;

@@ -107,4 +107,5 @@ export const words: Translation<typeof en> = {
   source_video: "vídeo",
   calling: "Llamando…",
   partnerGone: "La otra persona ha salido de la llamada.",
+  sounds: "Sonidos de sala de espera, manos y chat",
 };

@@ -105,4 +105,5 @@ export const words: Translation<typeof en> = {
   source_video: "视频",
   calling: "正在呼叫…",
   partnerGone: "对方已离开通话。",
+  sounds: "等候室、举手和聊天提示音",
 };
