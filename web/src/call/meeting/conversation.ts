@@ -11,6 +11,8 @@ const HANG_UP_METHOD = "stoa.hang_up";
 const ACK_TIMEOUT_MS = 1_000;
 /** How long somebody who is gone without hanging up has to come back. */
 const GRACE_MS = 10_000;
+/** The server rings for 45 s. This ends the wait where the messages page is not there to close the tab. */
+const UNANSWERED_MS = 60_000;
 
 /** Adds nothing to a call whose address names no conversation. */
 export function conversationCall(call: CallContext): Feature {
@@ -39,7 +41,8 @@ function privateCall({ room, leave }: CallContext): Feature {
     wasAnswered ||= room.remoteParticipants.size > 0;
     // While this page reconnects, the SDK lists nobody else.
     const isAlone = room.state === "connected" && room.remoteParticipants.size === 0;
-    if (wasAnswered && isAlone) timer = setTimeout(leave, hasHungUp ? 0 : GRACE_MS);
+    const waitMs = wasAnswered ? GRACE_MS : UNANSWERED_MS;
+    if (isAlone) timer = setTimeout(leave, hasHungUp ? 0 : waitMs);
   };
 
   room.registerRpcMethod(HANG_UP_METHOD, () => {
@@ -52,6 +55,7 @@ function privateCall({ room, leave }: CallContext): Feature {
   });
   room.on(RoomEvent.ParticipantDisconnected, leaveIfAlone);
   room.on(RoomEvent.ConnectionStateChanged, leaveIfAlone);
+  leaveIfAlone();
 
   return {
     aloneText: () => t(wasAnswered ? "partnerGone" : "calling"),
