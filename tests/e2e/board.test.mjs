@@ -387,3 +387,42 @@ extended("what is drawn on a shared screen shows over it, and ends with it", sha
   await teacher.page.waitForSelector(".board", { hidden: true });
   assertNoPageErrors(teacher, pupil);
 });
+
+extended(
+  "the newer of board and screen has the stage, and the last person is asked before leaving the board",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true }));
+    const pupil = later(await enterCall(chromium, node, room, "pupil-1"));
+    await openBoard(teacher.page);
+    await drag(teacher.page, [
+      [400, 200],
+      [1000, 700],
+    ]);
+    await boardShows(pupil.page, 1);
+
+    await teacher.page.evaluate(async () => {
+      const canvas = document.createElement("canvas");
+      const context = canvas.getContext("2d");
+      setInterval(() => context.fillRect(0, 0, 300, 150), 200);
+      const [track] = canvas.captureStream().getVideoTracks();
+      await window.stoa.room.localParticipant.publishTrack(track, { source: "screen_share", simulcast: false });
+    });
+    await until("the screen to be large", () =>
+      pupil.page.evaluate(() => document.querySelector(".tile[data-source=screen]")?.offsetWidth > 600),
+    );
+    await chooseFromMore(pupil.page, "Whiteboard");
+    await pupil.page.waitForSelector(".board", { visible: true });
+
+    await pupil.page.click(".bar [aria-label=Leave]");
+    await until("the teacher to be alone", () =>
+      teacher.page.evaluate(() => window.stoa.room.remoteParticipants.size === 0),
+    );
+    await teacher.page.click(".bar [aria-label=Leave]");
+    await teacher.page.waitForSelector("dialog[open] ::-p-text(drawings and slides are deleted)");
+    await teacher.page.click("dialog[open] .leave");
+    await teacher.page.waitForSelector(".ended");
+    assertNoPageErrors(teacher, pupil);
+  },
+);
