@@ -4,8 +4,6 @@ import type { CallContext, Feature, MenuItem } from "../call/features";
 import { playSound } from "../call/sounds";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
-import { homeRoom } from "../core/token";
-import { forgetLink } from "../join/kept_links";
 import { t } from "../words/admission";
 import { BreakoutDialog, BreakoutNotice } from "./breakouts";
 import css from "./admission.css" with { type: "text" };
@@ -34,12 +32,14 @@ export function admissionFeature(call: CallContext): Feature {
         <BreakoutNotice state={state} />
       </>
     ),
-    invite: () => call.showDialog(t("invite"), () => (call.isHost() ? <HostInvite state={state} /> : <GuestInvite />)),
+    invite: () =>
+      call.showDialog(t("invite"), () =>
+        call.isHost() ? <HostInvite state={state} /> : <GuestInvite link={call.guestLink} />,
+      ),
     title: () => {
       const count = state.admission.waiting?.length ?? 0;
       return count > 0 ? t("manyWait", { count }) : undefined;
     },
-    leaving: () => forgetLink(homeRoom(call.room.name)),
     close: () => state.close(),
   };
 }

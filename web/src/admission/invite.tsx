@@ -8,7 +8,6 @@ import { inviteLink } from "../core/options";
 import { Icon, ProblemBox } from "../core/preact";
 import { tokenRoom } from "../core/token";
 import { locale } from "../core/words";
-import { ownGuestLink } from "../join/admission";
 import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
 import { useAction, useAdmissionState } from "./hooks";
@@ -20,8 +19,7 @@ type Role = "guest" | "host";
 
 type Link = Schemas["InviteLink"];
 
-export function GuestInvite(): JSX.Element {
-  const link = ownGuestLink();
+export function GuestInvite({ link }: { link: string | undefined }): JSX.Element {
   return <div class="admission-dialog">{link === undefined ? <p>{t("onlyHosts")}</p> : <LinkField link={link} />}</div>;
 }
 

@@ -15,8 +15,10 @@ import {
 import { CHAT_TOPIC, MESSAGE_CHARS_MAX, type Message } from "../chat/message";
 import { keepAwake } from "../core/media/wake_lock";
 import type { Ticket } from "../core/ticket";
+import { homeRoom } from "../core/token";
 import { withWords } from "../core/words";
 import { startCaptures, type Wanted } from "../join/capture";
+import { forgetLink } from "../join/kept_links";
 import { CAMERA_RESOLUTION } from "../join/open";
 import { endsForGood } from "../join/problem";
 import type { JoinRequest } from "../join/view";
@@ -89,6 +91,8 @@ async function leave(room: Room, view: CallView, alwaysAsks = false): Promise<vo
   const warning = view.leaveWarning;
   if ((alwaysAsks || warning !== undefined) && !(await askToLeave(view.element, warning))) return;
 
+  // The next user of a shared computer must not get in by the address.
+  forgetLink(homeRoom(room.name));
   await Promise.all(view.features.map((feature) => feature.leaving?.()));
   await room.disconnect();
 }

@@ -15,6 +15,8 @@ export interface CallContext {
   room: Room;
   /** The newest token that the server gave. */
   token(): string;
+  /** The link by which this page came in, if it would let others in as guests. */
+  guestLink: string | undefined;
   /** The REST API with that token. */
   api(): Api;
   /** Whether the token has `roomAdmin`. This only decides what is shown: the server checks for itself. */

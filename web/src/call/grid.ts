@@ -20,6 +20,8 @@ export interface GridPage {
 /** The part of the page that holds the tiles. */
 export class Grid {
   readonly element: HTMLElement;
+  /** For the menu, which loads later. Importing them there would split the layouts off into a file of their own. */
+  readonly arrangements = ARRANGEMENTS;
   private readonly canvas = h("div", { class: "grid-canvas" });
   private readonly more = h("p", { class: "grid-more" });
   private readonly holder = h("div", { class: "grid-stage" });

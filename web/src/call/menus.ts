@@ -6,7 +6,6 @@ import type { CallActions, Panel } from "./actions";
 import type { BarMenu } from "./bar";
 import type { Feature, MenuItem } from "./features";
 import type { Grid } from "./grid";
-import { ARRANGEMENTS } from "./layout";
 import { type CallModel, canFlip } from "./model";
 import { REACTIONS } from "./reactions";
 import { type SmallWindow, toggleFullScreen } from "./windows";
@@ -44,7 +43,7 @@ export function menuItems(name: MenuName, page: MenuPage): MenuItem[] {
     case "react":
       return REACTIONS.map((emoji) => ({ label: emoji, run: () => page.actions.react(emoji) }));
     case "layout":
-      return ARRANGEMENTS.map((one) => ({
+      return page.grid.arrangements.map((one) => ({
         label: t(`layout_${one}`),
         radio: true,
         checked: one === page.grid.arrangement,

@@ -9,6 +9,8 @@ export interface Ticket {
   url: string;
   /** The access token. */
   token: string;
+  /** The link that gave it, if that would let others in as guests. */
+  guestLink?: string;
 }
 
 /** The ticket for a token that was pasted, or came with an invitation. */

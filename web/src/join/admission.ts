@@ -49,12 +49,6 @@ type Answer = (Schemas["DoorAnswer"] & { state: Verdict }) | { state: "failed"; 
 
 let devIdentity: Promise<string> | undefined;
 let device: string | undefined;
-let guestLink: string | undefined;
-
-/** The link by which this page came into its call, if it would let others in as guests. */
-export function ownGuestLink(): string | undefined {
-  return guestLink;
-}
 
 /** Keeps a room token for a reload after the end of the link that gave it. */
 export function keepToken(token: string): void {
@@ -64,7 +58,6 @@ export function keepToken(token: string): void {
 /** Gets a ticket that the room will admit. */
 export async function admission(applicant: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
   const { token, room, name } = applicant;
-  guestLink = undefined;
   if (token !== undefined && tokenClaims(token).inviteLink !== undefined) return byLink(token, name, patience);
   if (token !== undefined) return byTicket(pastedTicket(token), name, patience);
 
@@ -75,8 +68,7 @@ export async function admission(applicant: Applicant, patience: Patience): Promi
   if (answer.kind === "problem") return answer;
 
   if (tokenClaims(answer.ticket.token).video?.roomAdmin === true) keepForTab(`host.${room}`, "yes");
-  guestLink = inviteLink(ownBase(), room);
-  return byTicket(answer.ticket, name, patience);
+  return byTicket({ ...answer.ticket, guestLink: inviteLink(ownBase(), room) }, name, patience);
 }
 
 async function byKeptLink({ room, name }: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
@@ -96,9 +88,10 @@ async function byLink(link: string, name: string, patience: Patience): Promise<T
   if (answer.state === "admitted") {
     const token = answer.token ?? "";
     keepToken(token);
+    if (tokenClaims(link).inviteLink !== "guest") return pastedTicket(token);
+
     keepLink(link);
-    if (tokenClaims(link).inviteLink === "guest") guestLink = `${inviteLink(ownBase(), room)}#token=${link}`;
-    return pastedTicket(token);
+    return { ...pastedTicket(token), guestLink: `${inviteLink(ownBase(), room)}#token=${link}` };
   }
   if (answer.state !== "failed" || answer.status !== 401) return failure(answer);
 

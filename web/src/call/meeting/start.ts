@@ -36,7 +36,7 @@ export interface Meeting {
 /** Adds the features to a call's page. `ticket` gives the newest token. */
 export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, redraw: () => void): Meeting {
   addStyle(css);
-  const call = contextOf(room, () => ticket().token, view, redraw);
+  const call = contextOf(room, ticket, view, redraw);
 
   const announce = () =>
     void room.localParticipant.publishData(new Uint8Array(), { reliable: true, topic: EGRESS_TOPIC }).catch(() => {});
@@ -102,10 +102,12 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   };
 }
 
-function contextOf(room: Room, token: () => string, view: CallView, redraw: () => void): CallContext {
+function contextOf(room: Room, ticket: () => Ticket, view: CallView, redraw: () => void): CallContext {
+  const token = () => ticket().token;
   return {
     room,
     token,
+    guestLink: ticket().guestLink,
     api: () => new Api(token()),
     isHost: () => rightsOf(token()).admit,
     say: (text) => view.toasts.say(text),
