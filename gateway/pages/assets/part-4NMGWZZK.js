@@ -1,1 +1,0 @@
-import{a as o}from"./part-PKNVFMG7.js";var r="stoa.reaction";var i={2001:"notOpen",2002:"full",2020:"locked",2022:"denied"};function n(e){return{title:o(e),advice:o(`${e}Advice`)}}function a(e){let t=i[e?.split(" ")[0]??""];return t===void 0?void 0:n(t)}export{n as a,a as b,r as c};

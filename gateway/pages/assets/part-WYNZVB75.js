@@ -1,1 +1,0 @@
-import{b as a}from"./part-3WNBF7K3.js";import{b as e}from"./part-JCGCRTYA.js";async function m(o,i){let r=window.open("","_blank");try{let{showCall:t}=await import("./part-DR5PKIN2.js"),s=await i();t(o,r,s,a(e(),s.room,o.name(o.user)))}catch(t){throw r?.close(),t}}export{m as a};
