@@ -1,6 +1,6 @@
 //! Released routes that have a better name today. A request for one is routed as one for the
 //! current path, and the OpenAPI document lists it as deprecated. The path changes before any
-//! route is matched, so roles, the audit log and catching up know only the current one.
+//! route is matched, so roles and catching up know only the current one.
 
 /// Released paths and their current names. Parameters stand in the same order in both.
 pub(crate) const ROUTE_ALIASES: [(&str, &str); 11] = [

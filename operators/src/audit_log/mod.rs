@@ -75,6 +75,14 @@ const TRAFFIC: &[&str] = &[
     "RoomService/UpdateSubscriptions",
 ];
 
+/// Routes that were renamed after a release had recorded them, and the name that their entries keep.
+/// Programs and alerts find entries by their action.
+const RECORDED_ROUTES: [(&str, &str); 3] = [
+    ("/v1/rooms/{room}/admission", "/v1/rooms/{room}/door"),
+    ("/v1/rooms/{room}/live/mutes-and-bans", "/v1/rooms/{room}/live/restraints"),
+    ("/v1/streams/{stream}/details", "/v1/streams/{stream}/card"),
+];
+
 /// The grants of those who only use the product.
 const USERS_GRANTS: [KeyGrant; 5] =
     [KeyGrant::RoomJoin, KeyGrant::RoomList, KeyGrant::Agent, KeyGrant::Im, KeyGrant::LibraryRead];
@@ -105,6 +113,14 @@ pub(crate) fn is_traffic(action: &str) -> bool {
 
 pub(crate) fn is_sign_in(action: &str) -> bool {
     matches!(action, "POST /v1/console/session" | "POST /v1/console/oidc/finish")
+}
+
+/// The name under which an action is recorded.
+fn recorded_action(action: &str) -> String {
+    let released = RECORDED_ROUTES.iter().find_map(|(current, recorded)| {
+        action.strip_suffix(current).map(|method| format!("{method}{recorded}"))
+    });
+    released.unwrap_or_else(|| action.to_owned())
 }
 
 pub(crate) fn operator_actor(operator: &Operator) -> AuditActor {

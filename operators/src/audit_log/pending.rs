@@ -128,6 +128,7 @@ impl Drop for PendingEntry {
         }
 
         let mut entry = draft.entry.clone();
+        entry.action = super::recorded_action(&entry.action);
         entry.actor.name = shortened(&entry.actor.name).to_owned();
 
         // Strangers must not fill the audit log faster than the limits let them try.

@@ -31,7 +31,7 @@ fn body_of(method: &str, route: &str) -> Value {
 }
 
 #[test]
-fn a_released_route_has_the_rights_of_its_current_name_and_is_recorded_under_it() {
+fn a_released_route_has_the_rights_of_its_current_name_and_keeps_its_recorded_action() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         for role in ["admin", "moderator", "viewer"] {
@@ -55,7 +55,7 @@ fn a_released_route_has_the_rights_of_its_current_name_and_is_recorded_under_it(
 
         let entries = read_audit_log(&node, "actor=admin&text=waitingRoom").await;
         let actions: Vec<_> = entries.iter().map(|entry| entry["action"].as_str()).collect();
-        assert_eq!(actions, [Some("PATCH /v1/rooms/{room}/admission"); 2]);
+        assert_eq!(actions, [Some("PATCH /v1/rooms/{room}/door"); 2]);
     });
 }
 
