@@ -170,7 +170,7 @@ fn put(tx: &mut Transaction<'_>, new: &StreamDetails) -> Result<(), NodeError> {
     if details(tx, new.stream.as_str()).is_none() {
         let count = COUNT.get(tx, &[]).unwrap_or(0);
         if count >= DETAILS_MAX {
-            let message = format!("there are {DETAILS_MAX} cards of streams already");
+            let message = format!("{DETAILS_MAX} streams have details already");
             return Err(NodeError::new(ErrorCode::TooMany, message));
         }
         COUNT.put(tx, &[], &(count + 1));
@@ -191,7 +191,7 @@ fn remove(tx: &mut Transaction<'_>, stream: &StreamName) -> Result<(), NodeError
 }
 
 fn require_details(rows: &dyn View, stream: &StreamName) -> Result<StreamDetails, NodeError> {
-    let missing = || NodeError::new(ErrorCode::NotFound, "the stream has no card");
+    let missing = || NodeError::new(ErrorCode::NotFound, "the stream has no details");
     details(rows, stream.as_str()).ok_or_else(missing)
 }
 
