@@ -175,6 +175,8 @@ scenario("the manual has contents, a next page and a search, and old links still
     ["getAuditLog", /^api#getAuditLog$/],
     ["use_external_ip: true", /^guides\/from-livekit\.html/],
     ["/stoa/whip/hall", /^api#/],
+    ["Caddy", /^operating\/start\.html#tls$/],
+    ["verify webhook signature", /^calls\/webhooks\.html#verifying-an-event$/],
     ["redis", /^guides\/from-livekit\.html/],
     ['{"code":2002,"name":"RoomFull"}', /^reference\/errors\.html#RoomFull$/],
   ];
