@@ -235,8 +235,8 @@ fn owner(caller: &ChatCaller, query: &BTreeMap<String, String>) -> Result<Option
     // An id has no spaces: there was a plus that was not escaped.
     let named = given(query, "user").map(|user| user.replace(' ', "+").parse::<UserId>());
     let named = named.transpose().map_err(|cause| Error::field("user", cause))?;
-    if named.is_some() && named != caller.user {
-        caller.backend_only()?;
+    if let Some(user) = &named {
+        caller.check_may_manage(user)?;
     }
     Ok(named.or_else(|| caller.user.clone()))
 }

@@ -294,9 +294,7 @@ async fn show(
     request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::Account>, Error> {
     let user = requests::user(&user)?;
-    if request.caller.user.as_ref() != Some(&user) {
-        request.caller.backend_only()?;
-    }
+    request.caller.check_may_manage(&user)?;
     account_response(&chat, user).await
 }
 
@@ -326,13 +324,13 @@ async fn set_password(
     let network = network_of(request.address());
     let set = request.required_body()?;
     let user = requests::user(&user)?;
+    request.caller.check_may_manage(&user)?;
     let keep = match request.caller.token() {
         None => Keep::Nothing,
-        Some(own) if own.user == user => {
+        Some(own) => {
             passwords::authorize_change(&chat, network, own, set.old_password).await?;
             own.login.map_or(Keep::Nothing, Keep::Session)
         }
-        Some(_) => return Err(Error::GrantMissing("imAdmin")),
     };
     let hash = chat.hasher.hash(set.new_password, chat.mint.bytes()).await?;
     let credential = Credential::Password(hash);

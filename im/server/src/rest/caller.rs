@@ -14,7 +14,10 @@ use platform_http::{
     idempotency::Name,
     rest::{idempotency_key, pairs},
 };
-use proto::im::{UserId, command::Actor};
+use proto::{
+    error::{ErrorCode, NodeError},
+    im::{UserId, command::Actor},
+};
 use tokio::time::Instant;
 
 use crate::Chat;
@@ -89,6 +92,19 @@ impl ChatCaller {
     /// The caller is a user.
     pub const fn backend_only(&self) -> Result<(), Error> {
         if self.is_backend() { Ok(()) } else { Err(Error::GrantMissing("imAdmin")) }
+    }
+
+    /// Only `user`, and a back end that acts as nobody else.
+    ///
+    /// # Errors
+    /// The caller is another user, or acts as one.
+    pub fn check_may_manage(&self, user: &UserId) -> Result<(), Error> {
+        if self.user.as_ref().is_none_or(|acting| acting == user) {
+            return Ok(());
+        }
+        self.backend_only()?;
+        let message = "a back end that acts as one user cannot manage another; leave out as";
+        Err(NodeError::new(ErrorCode::ChatNotPermitted, message).into())
     }
 
     /// A key that identifies this caller.

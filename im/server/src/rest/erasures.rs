@@ -81,6 +81,10 @@ async fn delete_account(
 ) -> Result<Reply<ProtoJson<pb::AccountDeletion>>, Error> {
     let actor = request.caller.actor();
     let user = requests::user(&user)?;
+    // The state machine refuses other users, but leaves a back end its rights over all accounts.
+    if request.caller.is_backend() {
+        request.caller.check_may_manage(&user)?;
+    }
     if request.fields.contains_key("erase") {
         return Err(Error::field("erase", "this belongs in the query, not in the body"));
     }

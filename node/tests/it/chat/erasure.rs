@@ -200,6 +200,28 @@ fn a_deletion_that_is_not_understood_or_not_allowed_deletes_nothing() {
 }
 
 #[test]
+fn a_back_end_that_acts_as_one_user_manages_no_other_account() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        school(&node).await;
+        let backend = node.backend();
+
+        let password = json!({ "newPassword": "correct horse" });
+        for (method, path, body) in [
+            ("GET", "/v1/accounts/pupil?as=parent", Value::Null),
+            ("GET", "/v1/files?user=pupil&as=parent", Value::Null),
+            ("PUT", "/v1/accounts/pupil/password?as=parent", password),
+            ("DELETE", "/v1/accounts/pupil?as=parent", Value::Null),
+            ("DELETE", "/v1/accounts/pupil?erase=true&as=parent", Value::Null),
+        ] {
+            let request = backend.request(method, path, body);
+            assert_eq!(refusal(request).await, "ChatNotPermitted", "{method} {path}");
+        }
+        backend.delete("/v1/accounts/pupil?erase=true&as=pupil").ok().await;
+    });
+}
+
+#[test]
 fn an_owner_removes_a_spammers_messages_in_the_group_and_the_back_end_everywhere() {
     const IN_CLASS: &str = "/v1/groups/class/members/pupil/messages";
     const EVERYWHERE: &str = "/v1/accounts/pupil/messages";

@@ -32,9 +32,7 @@ pub(super) async fn test(
 ) -> Result<ProtoJson<pb::PushDeliveries>, Error> {
     let (pb::PushTest { user, device, text }, caller) = (request.body()?, &request.caller);
     let user = if user.is_empty() { caller.acting_user()? } else { requests::id("user", &user)? };
-    if caller.user.as_ref() != Some(&user) {
-        caller.backend_only()?;
-    }
+    caller.check_may_manage(&user)?;
     check_length("text", &text, 0, TEXT_BYTES_MAX)?;
     let device = (!device.is_empty()).then(|| requests::id("device", &device)).transpose()?;
     let owner = user.clone();
