@@ -181,6 +181,9 @@ async fn remove(
     group: Option<GroupId>,
 ) -> Result<ProtoJson<pb::MessageRemoval>, Error> {
     only_known(request.parts.uri.query(), &[])?;
+    if let Some(name) = request.fields.keys().next() {
+        return Err(Error::field(&quoted(name), "a removal takes no fields"));
+    }
     let user = requests::user(user)?;
     let command = ErasureCommand::RemoveMessages { actor: request.caller.actor(), user, group };
 

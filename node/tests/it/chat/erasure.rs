@@ -249,6 +249,8 @@ fn an_owner_removes_a_spammers_messages_in_the_group_and_the_back_end_everywhere
         assert_eq!(refusal(teacher.delete(EVERYWHERE)).await, "GrantMissing");
         let narrowed = node.backend().delete(&format!("{EVERYWHERE}?group=class"));
         assert_eq!(refusal(narrowed).await, "MalformedRequest");
+        let in_body = node.backend().request("DELETE", EVERYWHERE, json!({ "group": "class" }));
+        assert_eq!(refusal(in_body).await, "MalformedRequest");
 
         assert_eq!(teacher.delete(IN_CLASS).ok().await["group"], "class");
         assert_eq!(removed_in(json!("class")).await, [true, false]);
