@@ -5,6 +5,7 @@ import type { Rest } from "./rest.js";
 import { type Long, long } from "./wire.js";
 
 const RATE_LIMITED = 1012;
+const ACCOUNT_NOT_FOUND = 3001;
 const FEATURE_NOT_YET = 5011;
 
 /** The user's newest export. Times are in milliseconds since 1970. */
@@ -60,6 +61,7 @@ export class PersonalData {
   async eraseAccount(): Promise<void> {
     // A server of 0.3.0 would only delete. It lacks this route, which a later one refuses to users.
     await this.rest.ask("GET", "/erasures").catch((error: unknown) => {
+      if (error instanceof ApiError && error.code === ACCOUNT_NOT_FOUND) throw error;
       if (!hasStatus(error, 403))
         throw hasStatus(error, 404) ? cannotErase("The server cannot erase accounts yet.") : error;
     });

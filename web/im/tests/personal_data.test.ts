@@ -57,3 +57,7 @@ test("an account is not deleted by a server that would leave its messages", asyn
 
   await assert.rejects(answering([403, {}], [200, {}]).data.eraseAccount(), /is deleted, but/);
 });
+
+test("a repeated erasure says that the account is gone, not that the server is too old", async () => {
+  await assert.rejects(answering([404, { code: 3001 }]).data.eraseAccount(), { code: 3001 });
+});

@@ -10,6 +10,7 @@ use crate::{
     server::{self, text},
 };
 
+const ACCOUNT_NOT_FOUND: u32 = 3001;
 const FEATURE_NOT_YET: u32 = 5011;
 
 /// The user's newest export.
@@ -114,7 +115,14 @@ async fn delete_and_erase(handle: &Handle) -> Result<Value, Error> {
     let probe = tokens.send(server.rest(Method::GET, &["erasures"]).await?).await?;
     match probe.status() {
         StatusCode::FORBIDDEN => {}
-        StatusCode::NOT_FOUND => return Err(cannot_erase("the server cannot erase accounts yet")),
+        StatusCode::NOT_FOUND => {
+            return Err(match server::check(probe).await {
+                Err(Error::Refused { failure }) if failure.code == ACCOUNT_NOT_FOUND => {
+                    Error::Refused { failure }
+                }
+                _ => cannot_erase("the server cannot erase accounts yet"),
+            });
+        }
         _ => drop(server::check(probe).await?),
     }
 

@@ -81,3 +81,10 @@ fn an_erasure_closes_the_client_unless_the_server_would_leave_the_messages() {
     assert_eq!(older.requests.try_iter().collect::<Vec<_>>(), ["GET /stoa/v1/erasures"]);
     wait(older.client.send_text(CHAT, "still here")).unwrap();
 }
+
+#[test]
+fn a_repeated_erasure_says_that_the_account_is_gone() {
+    let scene = Scene::answering(&[(404, r#"{"code":3001}"#)]);
+    let refusal = wait(scene.client.erase_account());
+    assert!(matches!(refusal, Err(Error::Refused { failure }) if failure.code == 3001));
+}
