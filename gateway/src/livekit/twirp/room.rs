@@ -9,7 +9,7 @@ use axum::{
 use bytes::Bytes;
 use livekit_protocol as pb;
 use platform_auth::invite_link::came_by_link;
-use platform_http::{Caller, Error};
+use platform_http::{Caller, Error, LowerRole};
 use prost::Message as _;
 use proto::{
     error::{ErrorCode, Retry},
@@ -148,6 +148,12 @@ impl Rpc<'_> {
                 return Err(TwirpError::invalid("revoke_token_ts is a time in seconds since 1970"));
             }
         };
+        // Nothing lifts a revocation, so one that reaches ahead would outlast its author's rights.
+        let is_limited = came_by_link(&self.caller) || LowerRole::is_of(self.parts);
+        let latest_s =
+            if is_limited { self.api.shared.clock.now().as_secs() + 1 } else { u64::MAX };
+        let revoke_before_s = revoke_before_s.map(|before_s| before_s.min(latest_s));
+
         let call = AdminCall::RemoveParticipant { room, identity, revoke_before_s };
         self.done(call, &pb::RemoveParticipantResponse {}).await
     }

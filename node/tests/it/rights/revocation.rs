@@ -19,6 +19,15 @@ async fn remove(node: &Node, identity: &str) {
     node.room_admin("hall").twirp("RoomService/RemoveParticipant", participant).ok().await;
 }
 
+/// The room token of somebody who comes by a new link.
+async fn token_by_link(node: &Node, role: &str) -> String {
+    let link = node.room_admin("hall").post("/v1/rooms/hall/invite-links", json!({ "role": role }));
+    let bearer = node.anonymous().with_token(&string(&link.ok().await["token"]));
+    let knock = json!({ "device": "the secret of a device" });
+    let answer = bearer.post("/v1/rooms/hall/knock", knock).ok().await;
+    string(&answer["token"])
+}
+
 /// Has a host invite the viewer, and reads the invitation of this number in the live chat.
 async fn invite(node: &Node, host_token: &str, number: usize) -> Value {
     let host = node.anonymous().with_token(host_token);
@@ -136,6 +145,27 @@ fn a_token_from_the_link_of_a_spared_host_ends_when_the_room_closes() {
 
         backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
         assert_eq!(validate(&node, &token).await, 401);
+    });
+}
+
+#[test]
+fn the_host_of_a_link_revokes_no_tokens_of_the_future() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let token = token_by_link(&node, "host").await;
+        let _tab = SignalSocket::join(&node, &token).await;
+        let host = node.anonymous().with_token(&token);
+        let video = json!({ "room": "hall", "roomJoin": true });
+        let issue = || sign(json!({ "sub": "head", "nbf": now_ms() / 1_000, "video": video }));
+        let earlier = issue();
+
+        let tomorrow_s = now_ms() / 1_000 + 86_400;
+        let removal = json!({ "room": "hall", "identity": "head", "revokeTokenTs": tomorrow_s });
+        host.twirp("RoomService/RemoveParticipant", removal).ok().await;
+        pass(Duration::from_secs(2)).await;
+
+        assert_eq!(validate(&node, &earlier).await, 401);
+        assert_eq!(validate(&node, &issue()).await, 200);
     });
 }
 
