@@ -170,6 +170,28 @@ fn the_host_of_a_link_revokes_no_tokens_of_the_future() {
 }
 
 #[test]
+fn the_waiting_room_keeps_the_guest_of_an_earlier_meeting_out_of_the_chat() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let backend = node.room_admin("hall");
+        let token = token_by_link(&node, "guest").await;
+        let guest = node.anonymous().with_token(&token);
+        let _visit = SignalSocket::join(&node, &token).await;
+        backend.patch("/v1/rooms/hall/admission", json!({ "waitingRoom": true })).ok().await;
+        let join = json!({ "liveJoin": { "room": "hall" } });
+        let during = ChatSocket::connect(&guest, "browser").await;
+        during.ok(join.clone()).await;
+
+        backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
+        pass(Duration::from_secs(3)).await;
+        let _host = SignalSocket::join(&node, &undated_host_token("ada")).await;
+
+        let afterwards = ChatSocket::connect(&guest, "phone").await;
+        afterwards.refused(join).await;
+    });
+}
+
+#[test]
 fn revoking_all_tokens_ends_those_that_the_back_end_signed_and_their_sockets() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
