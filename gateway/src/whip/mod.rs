@@ -226,7 +226,8 @@ impl WhipState {
         let address = client_address::address(request.extensions());
         self.shared.limiter.join(Instant::now(), address)?;
         let (headers, query) = (request.headers(), request.uri().query());
-        let credentials = self.shared.authenticator.credentials(headers, query);
+        let authenticator = self.shared.authenticator.for_join();
+        let credentials = authenticator.credentials(headers, query);
         let mut caller = self.shared.live_api.verify_token_or_key(&credentials)?;
         let (room, identity) = entitled(&caller, direction, &room)?;
         media_type(request.headers(), SDP)?;

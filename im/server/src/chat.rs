@@ -20,7 +20,7 @@ use im_core::{
     wire::pb,
 };
 use parking_lot::Mutex;
-use platform_auth::{Claims, LEEWAY_S, Reloadable, secret::Secrets};
+use platform_auth::{Claims, Reloadable, secret::Secrets};
 use platform_http::{ApiState, Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
 use platform_password::Hasher;
 use proto::{
@@ -34,7 +34,6 @@ use proto::{
         query::{Access, QueryKind},
         reject::Reject,
     },
-    level::Level,
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat_services::chat_invitations::ChatInvitations;
@@ -243,35 +242,8 @@ impl Chat {
             let in_meeting = || Some(state.admissions.of(room)?.participant(&state, bearer)?.1);
             state.rooms.participant(room, bearer).or_else(in_meeting)
         });
-        if participant.is_none() && self.must_be_admitted_again(token) {
-            return TokenRight::Ended;
-        }
         let permission = participant.map_or(&of_token, |participant| &participant.permission);
         if permission.can_publish_data { TokenRight::Write } else { TokenRight::Read }
-    }
-
-    /// Whether an absent guest has a token from an earlier meeting of a room with a waiting room.
-    /// The hosts of the present one see that guest in no list, and so could not remove them.
-    fn must_be_admitted_again(&self, guest: &Claims) -> bool {
-        let (Some(room), Some(identity)) = (&guest.grant.room, &guest.identity) else {
-            return false;
-        };
-        let state = self.shared.log.state();
-        let is_guarded = state.admissions.of(room).is_some_and(|admission| admission.waiting_room);
-        let is_guest = guest.grant.room_join && !guest.grant.room_admin && identity.is_minted();
-        // Below that level, nothing says who has been in the call.
-        if !is_guarded || !is_guest || self.shared.log.level() < Level::RELEASE_0_4 {
-            return false;
-        }
-
-        let has_visited =
-            state.standing(room, identity).is_some_and(|own| own.inside_until.is_some());
-        // A knock dates its token back by this much.
-        let knocked_at_s =
-            guest.token.issued_at_s().unwrap_or_default().saturating_add(LEEWAY_S + 1);
-        let meeting = state.rooms.room(state.meeting_of(room));
-        let is_earlier = meeting.is_none_or(|open| knocked_at_s < open.created_at.as_secs());
-        is_earlier && !has_visited && guest.token.lineage().is_some()
     }
 
     /// Whether a live chat belongs to a call and requires its room token.

@@ -223,7 +223,7 @@ impl AuthorizedJoin {
         }
         let query = parts.uri.query();
         let keys = KeySnapshot::of(&shared.config.keys);
-        let caller = shared.authenticator.authenticate(parts)?;
+        let caller = shared.authenticator.for_join().authenticate(parts)?;
         let agent = user_agent(&parts.headers);
         let is_v1 = parts.uri.path().starts_with("/rtc/v1");
         let dual_only = &shared.config.dual_pc_agents;
@@ -258,12 +258,12 @@ impl AuthorizedJoin {
             .require_admission(&self.room, &self.identity, &mut self.caller.0.grant, address)
             .await?;
         // The node has caught up to check admission, and may know of a removal now.
-        shared.authenticator.check_not_revoked(&self.caller)
+        shared.authenticator.for_join().check_not_revoked(&self.caller)
     }
 
     /// A removal that reached the log just before the join has found nobody to remove.
     async fn check_after_join(&self, shared: &GatewayState) -> Result<(), Error> {
-        let Err(lapse) = shared.authenticator.check_not_revoked(&self.caller) else {
+        let Err(lapse) = shared.authenticator.for_join().check_not_revoked(&self.caller) else {
             return Ok(());
         };
         let removal = node_api::AdminCall::RemoveParticipant {

@@ -170,25 +170,40 @@ fn the_host_of_a_link_revokes_no_tokens_of_the_future() {
 }
 
 #[test]
-fn the_waiting_room_keeps_the_guest_of_an_earlier_meeting_out_of_the_chat() {
-    simulate(async |world| {
-        let node = world.node(json!({})).await;
-        let backend = node.room_admin("hall");
-        let token = token_by_link(&node, "guest").await;
-        let guest = node.anonymous().with_token(&token);
-        let _visit = SignalSocket::join(&node, &token).await;
-        backend.patch("/v1/rooms/hall/admission", json!({ "waitingRoom": true })).ok().await;
-        let join = json!({ "liveJoin": { "room": "hall" } });
-        let during = ChatSocket::connect(&guest, "browser").await;
-        during.ok(join.clone()).await;
+fn the_guest_of_an_earlier_meeting_gets_nothing_of_a_guarded_one_before_joining_it() {
+    for (guard, verdict) in [("waitingRoom", "waiting"), ("locked", "locked")] {
+        simulate(async move |world| {
+            let node = world.node(json!({})).await;
+            let backend = node.room_admin("hall");
+            let token = token_by_link(&node, "guest").await;
+            let guest = node.anonymous().with_token(&token);
+            let _earlier_visit = SignalSocket::join(&node, &token).await;
+            backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
+            pass(Duration::from_secs(3)).await;
 
-        backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
-        pass(Duration::from_secs(3)).await;
-        let _host = SignalSocket::join(&node, &undated_host_token("ada")).await;
+            let _host = SignalSocket::join(&node, &undated_host_token("ada")).await;
+            let chat = ChatSocket::connect(&guest, "browser").await;
+            backend.patch("/v1/rooms/hall/admission", json!({ guard: true })).ok().await;
+            chat.refused(json!({ "liveJoin": { "room": "hall" } })).await;
+            for route in ["notes", "board", "breakouts", "audience"] {
+                let refusal = guest.get(&format!("/v1/rooms/hall/{route}")).await;
+                assert_eq!(refusal.json["name"], "AwaitingAdmission", "{route}");
+            }
+            assert_eq!(validate(&node, &token).await, 403);
 
-        let afterwards = ChatSocket::connect(&guest, "phone").await;
-        afterwards.refused(join).await;
-    });
+            let answer = guest.post("/v1/rooms/hall/knock", json!({})).ok().await;
+            assert_eq!(answer["state"], verdict);
+            let visitor = format!("/v1/rooms/hall/visitors/{}", string(&answer["identity"]));
+            backend.patch(&visitor, json!({ "admitted": true })).ok().await;
+            let visit = SignalSocket::join(&node, &token).await;
+            guest.get("/v1/rooms/hall/audience").ok().await;
+
+            // As in a reload.
+            visit.leave("CLIENT_INITIATED").await;
+            pass(Duration::from_secs(1)).await;
+            guest.get("/v1/rooms/hall/audience").ok().await;
+        });
+    }
 }
 
 #[test]

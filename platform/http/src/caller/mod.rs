@@ -29,6 +29,7 @@ pub struct Authenticator {
     clock: Clock,
     is_for_clients: bool,
     is_for_knock: bool,
+    is_for_join: bool,
 }
 
 impl Authenticator {
@@ -38,13 +39,27 @@ impl Authenticator {
     pub fn new(keys: Keys, log: LogClient) -> Self {
         let time = log.clone();
         let clock = Clock::new(move || time.now());
-        Self { keys: Arc::new(keys), log, clock, is_for_clients: false, is_for_knock: false }
+        Self {
+            keys: Arc::new(keys),
+            log,
+            clock,
+            is_for_clients: false,
+            is_for_knock: false,
+            is_for_join: false,
+        }
     }
 
     /// Accepts the scheme in any letter case, and without a bearer header the query parameter
     /// `access_token` (RFC 6750 2.3): browsers cannot set headers on a WebSocket.
     pub(crate) fn for_clients(keys: Keys, log: LogClient, clock: Clock) -> Self {
-        Self { keys: Arc::new(keys), log, clock, is_for_clients: true, is_for_knock: false }
+        Self {
+            keys: Arc::new(keys),
+            log,
+            clock,
+            is_for_clients: true,
+            is_for_knock: false,
+            is_for_join: false,
+        }
     }
 
     /// Finds the token of a request.

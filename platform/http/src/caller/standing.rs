@@ -9,7 +9,7 @@ use proto::{
     egress::Egress,
     error::ErrorCode,
     grant::Permission,
-    id::{EgressId, RoomName},
+    id::{EgressId, Identity, RoomName},
     level::Level,
     room::{Participant, command::TokenDates},
 };
@@ -26,7 +26,13 @@ impl Authenticator {
     /// The same for a knock, whose own answer says that somebody is kept out.
     #[must_use]
     pub fn for_knock(&self) -> Self {
-        Self { is_for_knock: true, ..self.clone() }
+        Self { is_for_knock: true, ..self.for_join() }
+    }
+
+    /// The same for a join, which must then pass the lock and the waiting room.
+    #[must_use]
+    pub fn for_join(&self) -> Self {
+        Self { is_for_join: true, ..self.clone() }
     }
 
     /// What the bearer of a token may do in its room now. If Stoa has signed it, a host may have
@@ -137,7 +143,12 @@ impl Authenticator {
             derivation,
         };
 
+        let is_guest = lineage.is_some() && credential.may_join && !credential.is_host;
+        let must_be_seen = has_standings && is_guest && !self.is_for_join;
         match state.check_credential(&credential) {
+            Ok(()) if must_be_seen && is_unseen(state, room, identity, &claims.token) => {
+                Err(Error::Refused(ErrorCode::AwaitingAdmission.into()))
+            }
             Ok(()) => Ok(()),
             // A viewer remains a viewer when it is removed from the call.
             Err(_) if grants::is_viewer_pass(claims) => Ok(()),
@@ -148,4 +159,22 @@ impl Authenticator {
             Err(Lapse::LeftBreakout) => Err(AuthError::LeftBreakout.into()),
         }
     }
+}
+
+/// Whether a guest has a token from before a meeting with a lock or a waiting room, and has not
+/// been in its call. The hosts see that guest in no list, and so could not remove them.
+fn is_unseen(state: &State, room: &RoomName, guest: &Identity, token: &Token) -> bool {
+    let Some(admission) = state.admissions.of(room) else { return false };
+    let is_guarded = admission.locked || admission.waiting_room;
+    // Only the visits of minted identities are remembered.
+    if !is_guarded || !guest.is_minted() {
+        return false;
+    }
+
+    // A knock dates its token back by this much.
+    let knocked_at_s = token.issued_at_s().unwrap_or_default().saturating_add(LEEWAY_S + 1);
+    let opened_at = state.rooms.room(&admission.room).map(|open| open.created_at);
+    let is_earlier = opened_at.or(admission.closed_at).is_none_or(|at| knocked_at_s < at.as_secs());
+    let has_visited = state.standing(room, guest).is_some_and(|own| own.inside_until.is_some());
+    is_earlier && !has_visited && !state.is_in_meeting(room, guest)
 }

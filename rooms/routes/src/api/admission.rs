@@ -185,7 +185,7 @@ impl RoomsApi {
             return Ok(());
         }
         // The token was verified before the offer, which may have been slow to come.
-        caller.0.grant.permission = self.authenticator.current_permission(caller)?;
+        caller.0.grant.permission = self.authenticator.for_join().current_permission(caller)?;
         self.require_admission(room, identity, &mut caller.0.grant, address).await
     }
 }

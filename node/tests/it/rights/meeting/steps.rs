@@ -46,7 +46,8 @@ pub(super) struct Meeting<'a> {
 
 impl<'a> Meeting<'a> {
     pub(super) async fn open(node: &'a Node, room: String, rng: StdRng) -> Self {
-        // It must stay open through the recess.
+        // It must stay open through the recess: the model has no token that is older than the room,
+        // and that the lock would therefore keep from routes and chat.
         let lasting = json!({ "name": room, "departureTimeout": 600 });
         node.room_admin(&room).twirp("RoomService/CreateRoom", lasting).ok().await;
         let mut model = Model::default();
