@@ -39,10 +39,11 @@ impl Chat {
 
         let mut room = name;
         if let Some(Viewing { stream, chat, access }) = pass.viewing.clone() {
+            let is_for_call = pass.broadcast.is_some();
             let is_banned = self
                 .shared
                 .log
-                .read(move |rows| stream_bans::is_viewer_banned(rows, &stream, &access));
+                .read(move |rows| stream_bans::is_pass_banned(rows, &stream, &access, is_for_call));
             if is_banned.await? {
                 return Err(ErrorCode::StreamDenied.into());
             }
@@ -95,7 +96,7 @@ impl Chat {
         }
     }
 
-    /// Removes the viewers who were banned from their stream.
+    /// Removes the viewers who were banned from their stream, and those of a call's banned stream.
     pub(crate) fn follow_stream_bans(&self, update: Update<StreamBans>) {
         match update {
             Update::Events { events, .. } => {
@@ -117,7 +118,10 @@ impl Chat {
         let call = state.egresses.egresses().find(is_meant).map(|egress| egress.room.clone());
 
         let is_banned = |pass: &ViewerPass| {
-            pass.viewing.as_ref().is_some_and(|viewing| ban.names(&viewing.stream, &viewing.access))
+            let is_for_all = ban.viewer.is_none() && pass.broadcast.is_some();
+            pass.viewing.as_ref().is_some_and(|Viewing { stream, access, .. }| {
+                ban.names(stream, access) || (is_for_all && *stream == ban.stream)
+            })
         };
         for room in call.into_iter().chain([stream_details::room_of(&ban.stream)]) {
             self.end_passes(&room, is_banned);

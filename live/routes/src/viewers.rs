@@ -130,6 +130,8 @@ async fn chat_token(
         let details =
             api.log.read(move |rows| stream_details::details(rows, stream.as_str())).await?;
         details.filter(|details| details.has_chat).ok_or(Error::NotFound)?;
+    } else {
+        require_no_ban(&api, viewer.viewing.clone(), true).await?;
     }
 
     let before = api.authenticator.credentials(&parts.headers, None).verify().ok();
@@ -203,16 +205,26 @@ async fn pass_for_call(
     named: RoomName,
 ) -> Result<(Claims, RoomName), Error> {
     let mut pass = caller.0.clone();
-    let Some(Viewing { stream, chat, access }) = Viewing::of(&api.keys, &pass) else {
+    let Some(of_pass) = Viewing::of(&api.keys, &pass) else {
         return Ok((pass, named));
     };
     caller.require_room(&named)?;
 
-    if api.log.read(move |rows| stream_bans::is_viewer_banned(rows, &stream, &access)).await? {
-        return Err(ErrorCode::StreamDenied.into());
-    }
+    let chat = of_pass.chat.clone();
+    let is_for_call = viewing::broadcast_of(&pass).is_some();
+    require_no_ban(api, of_pass, is_for_call).await?;
     pass.grant.room = Some(chat.clone());
     Ok((pass, chat))
+}
+
+async fn require_no_ban(api: &LiveApi, viewing: Viewing, is_for_call: bool) -> Result<(), Error> {
+    let Viewing { stream, access, .. } = viewing;
+    let is_banned =
+        api.log.read(move |rows| stream_bans::is_pass_banned(rows, &stream, &access, is_for_call));
+    if is_banned.await? {
+        return Err(ErrorCode::StreamDenied.into());
+    }
+    Ok(())
 }
 
 async fn audience(

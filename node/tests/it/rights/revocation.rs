@@ -207,6 +207,33 @@ fn the_guest_of_an_earlier_meeting_gets_nothing_of_a_guarded_one_before_joining_
 }
 
 #[test]
+fn the_viewers_of_a_call_lose_its_chat_while_its_stream_is_banned() {
+    simulate(async |world| {
+        let node = world.node(json!({ "live": { "play": { "open": true } } })).await;
+        let _ada = SignalSocket::join(&node, &undated_host_token("ada")).await;
+        let backend = node.anonymous().with_claims(json!({ "video": { "roomRecord": true } }));
+        let spec = json!({ "identity": "ada", "transcode": false });
+        let egress = backend.post("/v1/rooms/hall/egress", spec).ok().await;
+        let stream = string(&egress["stream"]);
+        let [passes, ban] = ["pass", "ban"].map(|route| format!("/v1/streams/{stream}/{route}"));
+        let issued = node.anonymous().post(&passes, json!({})).ok().await;
+        let viewer = node.anonymous().with_token(&string(&issued["token"]));
+        let join = json!({ "liveJoin": { "room": "hall" } });
+        let chat = ChatSocket::connect(&viewer, "page").await;
+        chat.ok(join.clone()).await;
+
+        backend.put(&ban, json!({})).ok().await;
+        assert_eq!(chat.closed().await, 4401);
+        assert_eq!(viewer.post(&passes, json!({})).await.json["name"], "StreamDenied");
+        let chat = ChatSocket::connect(&viewer, "page").await;
+        assert_eq!(chat.refused(join.clone()).await["name"], "StreamDenied");
+
+        backend.delete(&ban).ok().await;
+        chat.ok(join).await;
+    });
+}
+
+#[test]
 fn revoking_all_tokens_ends_those_that_the_back_end_signed_and_their_sockets() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

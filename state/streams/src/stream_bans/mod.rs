@@ -250,12 +250,24 @@ pub fn covers_recordings(rows: &dyn View, target: &Target) -> bool {
 }
 
 /// Whether a viewer is banned from a stream, by its address or by its label.
-#[must_use]
-pub fn is_viewer_banned(rows: &dyn View, stream: &StreamName, access: &ViewerAccess) -> bool {
+fn is_viewer_banned(rows: &dyn View, stream: &StreamName, access: &ViewerAccess) -> bool {
     let names =
         [Some(Viewer::Address(access.address.clone())), access.label.clone().map(Viewer::Label)];
     let target = |viewer| Target { stream: stream.clone(), viewer: Some(viewer) };
     names.into_iter().flatten().any(|viewer| find(rows, &target(viewer)).is_some())
+}
+
+/// Whether a ban stops a viewer's pass. That of the whole stream does if the pass `is_for_call`,
+/// because the call goes on without its audience.
+#[must_use]
+pub fn is_pass_banned(
+    rows: &dyn View,
+    stream: &StreamName,
+    access: &ViewerAccess,
+    is_for_call: bool,
+) -> bool {
+    is_viewer_banned(rows, stream, access)
+        || (is_for_call && find(rows, &Target::stream(stream.clone())).is_some())
 }
 
 /// At most `limit` bans of one stream or of all, from the [`Target::key`] `from` on.
