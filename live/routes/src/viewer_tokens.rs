@@ -97,11 +97,15 @@ pub(crate) fn admission(
         return Err(Error::WrongRoom);
     }
     let expires_at_s = now_s.saturating_add(ADMISSION_S);
-    let token = Token {
+    let mut token = Token {
         name: pass.token.name.clone(),
         nbf: invitation.token.issued_at_s(),
         ..Token::join(identity.as_str(), room.as_str(), expires_at_s)
     };
+    if room.is_breakout_name() {
+        // It then ends with a move out of that room.
+        token.move_to(room);
+    }
     let broadcast = viewing::broadcast_of(pass);
     let lineage = invitation.token.lineage().map(|lineage| Lineage { broadcast, ..lineage });
     Ok(lineage.iter().fold(token, Token::with_lineage))

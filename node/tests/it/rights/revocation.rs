@@ -6,7 +6,9 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 
 use super::{sequences::string, validate};
-use crate::harness::{ChatSocket, Node, SignalSocket, now_ms, pass, sign, simulate, until};
+use crate::harness::{
+    ChatSocket, Node, SignalSocket, host_token, now_ms, pass, sign, simulate, until,
+};
 
 /// A host's token that does not say when it was issued.
 fn undated_host_token(identity: &str) -> String {
@@ -29,12 +31,12 @@ async fn token_by_link(node: &Node, role: &str) -> String {
 }
 
 /// Has a host invite the viewer, and reads the invitation of this number in the live chat.
-async fn invite(node: &Node, host_token: &str, number: usize) -> Value {
+async fn invite(node: &Node, room: &str, host_token: &str, number: usize) -> Value {
     let host = node.anonymous().with_token(host_token);
-    host.post("/v1/rooms/hall/invitations", json!({ "identity": "viewer" })).ok().await;
+    host.post(&format!("/v1/rooms/{room}/invitations"), json!({ "identity": "viewer" })).ok().await;
 
     let data = until("the invitation in the live chat", async || {
-        let chat = node.backend().get("/v1/rooms/hall/live").ok().await;
+        let chat = node.backend().get(&format!("/v1/rooms/{room}/live")).ok().await;
         STANDARD.decode(chat["messages"][number]["content"]["custom"]["data"].as_str()?).ok()
     });
     serde_json::from_slice::<Value>(&data.await).unwrap()["invitation"].take()
@@ -70,11 +72,11 @@ fn a_removed_viewer_stays_a_viewer_and_returns_only_by_a_new_invitation() {
             viewer.post("/v1/rooms/hall/invitations/accept", json!({ "invitation": invitation }))
         };
 
-        let first = invite(&node, &host, 0).await;
+        let first = invite(&node, "hall", &host, 0).await;
         let admission = accept(&first).ok().await;
         let token = admission["token"].as_str().unwrap();
         let _in_call = SignalSocket::join(&node, token).await;
-        let second = invite(&node, &host, 1).await;
+        let second = invite(&node, "hall", &host, 1).await;
 
         remove(&node, "viewer").await;
         assert_eq!(validate(&node, token).await, 401);
@@ -82,7 +84,7 @@ fn a_removed_viewer_stays_a_viewer_and_returns_only_by_a_new_invitation() {
             assert_eq!(accept(invitation).await.json["name"], "TokenExpired");
         }
 
-        let admission = accept(&invite(&node, &host, 2).await).ok().await;
+        let admission = accept(&invite(&node, "hall", &host, 2).await).ok().await;
         assert_eq!(validate(&node, admission["token"].as_str().unwrap()).await, 200);
     });
 }
@@ -230,6 +232,36 @@ fn the_viewers_of_a_call_lose_its_chat_while_its_stream_is_banned() {
 
         backend.delete(&ban).ok().await;
         chat.ok(join).await;
+    });
+}
+
+#[test]
+fn an_invited_viewer_cannot_return_to_the_breakout_room_that_they_were_moved_out_of() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let backend = node.room_admin("hall");
+        let _ada = SignalSocket::join(&node, &undated_host_token("ada")).await;
+        let opened = backend.put("/v1/rooms/hall/breakouts", json!({ "titles": ["a"] })).ok().await;
+        let room = string(&opened["rooms"][0]["room"]);
+        let host = host_token(&room, "bob");
+        let _bob = SignalSocket::join(&node, &host).await;
+
+        let pass = sign(json!({ "sub": "viewer", "watches": true, "video": { "room": room } }));
+        let viewer = node.anonymous().with_token(&pass);
+        let invitation = invite(&node, &room, &host, 0).await;
+        let path = format!("/v1/rooms/{room}/invitations/accept");
+        let accept = || viewer.post(&path, json!({ "invitation": invitation }));
+        let first = string(&accept().ok().await["token"]);
+        let visit = SignalSocket::join(&node, &first).await;
+
+        let back = json!({ "room": "hall" });
+        backend.put("/v1/rooms/hall/breakouts/participants/viewer", back).ok().await;
+        let moved = string(&visit.told("roomMoved", |_| true).await["token"]);
+        let second = string(&accept().ok().await["token"]);
+        assert_eq!(validate(&node, &moved).await, 200);
+        for token in [first, second] {
+            assert_eq!(validate(&node, &token).await, 401);
+        }
     });
 }
 

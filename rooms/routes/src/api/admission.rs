@@ -166,6 +166,15 @@ impl RoomsApi {
             admitted: Some(true),
             muted: None,
         };
+        self.change_admission(room, action).await?;
+
+        // The token for a breakout room holds only while its bearer is assigned to it. That is not
+        // done on acceptance, which the viewer could repeat after a move.
+        if self.log.state().meeting_of(room) == room {
+            return Ok(());
+        }
+        let action =
+            AdmissionAction::Assign { identity: identity.into(), destination: room.clone() };
         self.change_admission(room, action).await
     }
 
