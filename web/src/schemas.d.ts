@@ -3666,6 +3666,7 @@ export interface components {
             scrubbedAt: number | null;
             scrubbing: boolean;
             standsAside: string[];
+            unreadable: number;
             unsaved: number;
             writing: number;
         };

@@ -96,6 +96,8 @@ pub struct NodeReport {
     pub missing: u64,
     /// Objects that it has found missing from their S3 bucket.
     pub not_in_bucket: u64,
+    /// Objects whose copies its last scrub could neither verify nor set aside.
+    pub unreadable: u64,
     /// Not zero while it has finished recordings that are not in the store yet.
     pub unsaved: u64,
     /// Growing files that only it has, and such objects whose rows are being committed.
@@ -230,6 +232,7 @@ impl Store {
                 .iter()
                 .map(|volume| volume.agenda.not_in_bucket().len() as u64)
                 .sum(),
+            unreadable: self.0.scrub_progress.unreadable(),
             unsaved: self.0.node.departures.unsaved.count(),
             writing: self.0.node.departures.writing.count(),
             scrubbing,
@@ -357,7 +360,7 @@ impl NodeReport {
     }
 
     fn warnings(&self, node: u16) -> Vec<String> {
-        let Self { missing, not_in_bucket, .. } = self;
+        let Self { missing, not_in_bucket, unreadable, .. } = self;
         let mut warnings = Vec::new();
 
         if *missing > 0 {
@@ -372,6 +375,11 @@ impl NodeReport {
         if self.unsaved > 0 {
             warnings.push(format!(
                 "Node {node} has finished recordings that are not among the stored objects yet, and have no second copy."
+            ));
+        }
+        if *unreadable > 0 {
+            warnings.push(format!(
+                "Node {node} could not check {unreadable} of its copies of stored objects. `stoa cluster storage` says why; correct that, and run `stoa cluster scrub`."
             ));
         }
         if *not_in_bucket > 0 {

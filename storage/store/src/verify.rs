@@ -64,16 +64,20 @@ pub(crate) fn may_be_damage(error: &io::Error) -> bool {
 }
 
 impl Volume {
-    /// Says whether this node has a sound copy of every part of an object.
-    pub(crate) async fn verify_object(&self, object: &Object, bytes_per_s: u64) -> bool {
-        let mut is_sound = true;
+    /// Says whether this node has a sound copy of every part of an object. `None`: one could not be
+    /// judged, or not be set aside.
+    pub(crate) async fn verify_object(&self, object: &Object, bytes_per_s: u64) -> Option<bool> {
+        let (mut is_sound, mut is_known) = (true, true);
         for part in &object.parts {
-            is_sound &= self.verify(&object.id, part, bytes_per_s).await.unwrap_or_else(|error| {
-                self.record_failure(&object.id, Operation::Verify, &error);
-                false
-            });
+            match self.verify(&object.id, part, bytes_per_s).await {
+                Ok(is_part_sound) => is_sound &= is_part_sound,
+                Err(error) => {
+                    self.record_failure(&object.id, Operation::Verify, &error);
+                    is_known = false;
+                }
+            }
         }
-        is_sound
+        is_known.then_some(is_sound)
     }
 
     /// Says whether this node has a sound copy of a part. A damaged one is set aside.

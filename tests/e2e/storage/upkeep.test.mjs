@@ -2,14 +2,14 @@
 
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
-import { readFile, rename } from "node:fs/promises";
+import { readFile, rename, symlink } from "node:fs/promises";
 import { join } from "node:path";
 
 import { backendToken, ok, text } from "../../harness/chat.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { filesIn } from "../library/kit/ingest.mjs";
-import { attempt, damage, dataOf, form, machines } from "./kit.mjs";
+import { attempt, copiesIn, damage, dataOf, form, machines, storeFile, whole } from "./kit.mjs";
 
 const MESSAGES = "/conversations/c:ada:bob/messages";
 const REFUSED_TO_START = 78;
@@ -119,3 +119,25 @@ extended(
     assert.match(printed, /has other members, but .*identity is missing/);
   },
 );
+
+scenario("a scrub fails, and the status warns, while a copy cannot be opened", {}, async ({ later }) => {
+  const cluster = later(await machines(1));
+  const [node] = cluster.all;
+  await form([node]);
+  const { file } = await storeFile(node);
+  await whole(node);
+
+  // Not even root can open a link to itself.
+  const [copy] = await copiesIn(dataOf(node), file);
+  const away = join(dataOf(node), "away");
+  await rename(copy, away);
+  await symlink(copy, copy);
+  const { code, printed } = await command("scrub", node);
+  assert.equal(code, 1, printed);
+  const warning = /^warning: Node 1 could not check 1 of its copies/m;
+  assert.match(await cluster.status(node), warning);
+
+  await rename(away, copy);
+  await command("scrub", node);
+  assert.doesNotMatch(await cluster.status(node), warning);
+});

@@ -38,6 +38,8 @@ struct ScrubState {
     is_running: bool,
     /// The last one broke off, and goes on at the next look.
     is_interrupted: bool,
+    /// Objects whose copies the current or last one could not judge.
+    unreadable: u64,
 }
 
 /// What outlasts a restart.
@@ -66,6 +68,10 @@ impl ScrubProgress {
 
     pub(crate) fn is_interrupted(&self) -> bool {
         self.state.lock().is_interrupted
+    }
+
+    pub(crate) fn unreadable(&self) -> u64 {
+        self.state.lock().unreadable
     }
 
     pub(crate) fn finished_at(&self) -> Option<LogTime> {
@@ -140,6 +146,9 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
     let mut after = progress.state.lock().position.after.clone();
     let first = after.as_ref().map_or(Collection::Files, ObjectId::collection);
     let mut saved_at = Instant::now();
+    if after.is_none() {
+        progress.state.lock().unreadable = 0;
+    }
 
     for collection in Collection::ALL.into_iter().filter(|collection| *collection >= first) {
         let volume = store.volume(collection);
@@ -162,9 +171,14 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
                 page.objects.iter().filter(|object| object.nodes().contains(&volume.node.id))
             {
                 volume.check_fit_to_scrub(Some(object))?;
-                if !volume.verify_object(object, store.0.scrub.bytes_per_s).await && !object.is_lost
-                {
-                    volume.agenda.set_missing(&object.id, true);
+                let is_sound = volume.verify_object(object, store.0.scrub.bytes_per_s).await;
+                if is_sound != Some(true) && !object.is_lost {
+                    if is_sound.is_none() {
+                        // A repair goes by the file's size, and would find nothing missing.
+                        progress.state.lock().unreadable += 1;
+                    } else {
+                        volume.agenda.set_missing(&object.id, true);
+                    }
                     volume.agenda.suspect(&object.id);
                 }
 
