@@ -73,6 +73,17 @@ pub async fn write_hashed(
     digest.finish().as_ref().try_into().map_err(io::Error::other)
 }
 
+/// Drops a file's clean pages from the kernel's cache, which would hide damage on the disk. Blocks.
+pub fn uncache(path: &Path) {
+    // Without it, a check only proves less.
+    #[cfg(target_os = "linux")]
+    if let Ok(file) = std::fs::File::open(path) {
+        let _refused = rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed);
+    }
+    #[cfg(not(target_os = "linux"))]
+    let _unused = path;
+}
+
 /// The SHA-256 of a file.
 ///
 /// # Errors

@@ -9,6 +9,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_storage::objects::{self, Collection, Object, ObjectId, Record};
+use storage_io::disk;
 use tokio::{
     fs,
     sync::Notify,
@@ -171,6 +172,7 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
                 page.objects.iter().filter(|object| object.nodes().contains(&volume.node.id))
             {
                 volume.check_fit_to_scrub(Some(object))?;
+                volume.uncache(object).await;
                 let is_sound = volume.verify_object(object, store.0.scrub.bytes_per_s).await;
                 if is_sound != Some(true) && !object.is_lost {
                     if is_sound.is_none() {
@@ -206,6 +208,14 @@ impl Volume {
         let message = format!("the scrub has stopped: {reason}");
         self.record_failure(&next.id, Operation::Verify, &message);
         Err(NodeError::new(ErrorCode::StorageUnavailable, message))
+    }
+
+    /// Makes the next read of an object's copy one of the disk.
+    async fn uncache(&self, object: &Object) {
+        for part in &object.parts {
+            let path = self.folder.copy(&object.id.part(part.variant));
+            let _stays_cached = spawn::blocking(move || disk::uncache(&path)).await;
+        }
     }
 
     /// Looks for the lost ones of `objects` among the copies that were set aside as damaged.
