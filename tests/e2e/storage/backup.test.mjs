@@ -56,7 +56,7 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   await ok(old[1], "DELETE", `/files/${deleted.file}`, { token: backendToken() });
   assert.match(await backUp(), /^1 file \(1 MB\) was new$/m);
   assert.equal((await copiesIn(folder, deleted.file)).length, 1);
-  await backUp("--keep", "1");
+  const [lastGood] = /up to entry \d+/.exec(await backUp("--keep", "1"));
   assert.equal((await readdir(join(folder, "rows"))).filter((name) => name.endsWith(".backup")).length, 1);
   assert.deepEqual(await copiesIn(folder, deleted.file), []);
 
@@ -67,6 +67,7 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   await fails(args, /1 file cannot be restored/, env);
   await fails(["serve", "--data", dataOf(restored)], /restore into this folder has not finished/, env);
   await fails(["backup", "--url", old[0].http, "--to", folder, "--keep", "1"], /no older one was deleted/);
+  assert.match(await cluster.status(old[0]), new RegExp(`^last backup: .*${lastGood}$`, "m"));
   await rm(copy);
   await backUp();
   assert.match(await succeeds(["backup", "--check", folder]), /is whole/);

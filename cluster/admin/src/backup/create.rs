@@ -145,13 +145,18 @@ async fn write_locked(
 
     show_faults(&faults)?;
     let is_whole = faults.is_empty();
+    // Pruning reads the backup again, and may yet find it damaged.
+    let has_succeeded = is_whole && options.retention.is_none();
     let is_recorded =
-        !rows.is_unconfirmed && record(target, location, &rows.position, is_whole).await;
+        !rows.is_unconfirmed && record(target, location, &rows.position, has_succeeded).await;
     ensure!(is_whole, "the backup is not whole");
 
     // Under the old receipt, a copy of the cluster that was made since would pass for it.
     if let Some(retention) = options.retention.filter(|_| is_recorded) {
         prune(location, lock, &name, retention).await?;
+        if let Err(error) = report(target, &rows.position, true).await {
+            warn(&format!("the backup is stored, but not recorded as the last one: {error:#}"));
+        }
     }
     Ok(())
 }
