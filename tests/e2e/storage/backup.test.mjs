@@ -203,4 +203,9 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   const token = (await succeeds(["token", "--identity", "me", "--grants", "record"])).trim();
   assert.deepEqual((await download(restored, "/v1/recordings/talk.mp4", { authorization: `Bearer ${token}` })).bytes, recording);
   assert.deepEqual(await copiesIn(dataOf(restored), "BL_"), []);
+
+  const authorization = "AWS4-HMAC-SHA256 Credential=key/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
+  assert.ok((await fetch(`${store.url}/lives/new/talk.mp4`, { method: "PUT", headers: { authorization }, body: "cut" })).ok);
+  const again = ["restore", folder, "--data", join(cluster.dir, "again")];
+  assert.match(await succeeds(again, restoring(folder, restored)[1]), /^warning: .*talk\.mp4 is shorter than in the backup/m);
 });

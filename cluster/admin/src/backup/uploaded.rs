@@ -14,6 +14,7 @@ use super::{
     fetch::{self, Cause, Copied},
     reader::{Flaw, Reader, SharedFile},
     restore::{cannot_restore, to_bucket},
+    warn,
     writer::Writer,
 };
 use crate::{
@@ -111,8 +112,14 @@ impl UploadedRecordings {
                     "the backup has recordings that were in S3: configure live.store, whose bucket may be a new one"
                 );
             };
-            // A recording that is there may be a longer version.
-            if bucket.len(&recording.name).await.is_ok() {
+            // A recording that is there may be a longer version, or a later one of that name.
+            if let Ok(bytes) = bucket.len(&recording.name).await {
+                if bytes < recording.bytes {
+                    warn(&format!(
+                        "{} is shorter than in the backup, and was left as it is. If it is damaged, delete it and restore again into an empty data folder",
+                        bucket.location(&recording.name)
+                    ));
+                }
                 continue;
             }
 
