@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use bytes::{Buf, Bytes};
+use bytes::{Buf, Bytes, BytesMut};
 use proto::media::MediaKind;
 
 use super::{
@@ -18,6 +18,7 @@ use crate::{
         AudioCodec, AudioConfig, Demuxed, Frame, LegacyAudio, LegacyCodec, PcmFormat, Time, Unit,
         VideoCodec, VideoConfig,
     },
+    nal::{NalCodec, NalRole},
 };
 
 /// A publisher that has sent so many tags of audio that cannot be passed on, and no video, has
@@ -27,6 +28,8 @@ const UNSUPPORTED_AUDIO_TAGS_MAX: u32 = 100;
 const DATA_BYTES_MAX: usize = 16 * 1024;
 /// Largest width or height accepted from metadata.
 const SIDE_MAX: f64 = 16_384.0;
+/// A lower composition time offset is not from reordered frames, and is ignored.
+const OFFSET_MS_MIN: i32 = -1_000;
 
 /// Why a tag could not be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,6 +61,8 @@ pub struct Reader {
     clock: TimestampUnwrapper<32>,
     /// Bytes before each NAL unit of H.264, where they are not 4.
     length_bytes: Option<u8>,
+    /// The lowest composition time offset so far; at most 0.
+    lowest_offset_ms: i32,
     has_video: bool,
     /// Audio that cannot be passed on, and how many tags of it came.
     left_out: Option<(FlvError, u32)>,
@@ -93,17 +98,28 @@ impl Reader {
             Some(VideoTag::Frame { codec, keyframe, offset_ms, offset_us, data }) => {
                 let data = match self.length_bytes.filter(|_| codec == VideoCodec::H264) {
                     Some(length_bytes) => h264::relength(&data, length_bytes).freeze(),
+                    None if codec == VideoCodec::H264 => without_start_codes(data),
                     None => data,
                 };
+                let keyframe = keyframe || (codec == VideoCodec::H264 && begins_idr(&data));
                 self.frame(MediaKind::Video, timestamp, offset_us, data).map(|mut frame| {
-                    let later_us = u64::try_from(offset_ms).unwrap_or_default() * 1_000;
-                    frame.pts = Time(frame.dts.0.saturating_add(later_us));
+                    self.apply_offset(&mut frame, offset_ms);
                     frame.keyframe = keyframe;
                     Unit::Frame(frame)
                 })
             }
             None => None,
         })
+    }
+
+    /// No frame may be shown before it is decoded, so negative offsets move the decoding earlier.
+    fn apply_offset(&mut self, frame: &mut Frame, offset_ms: i32) {
+        let offset_ms = if offset_ms < OFFSET_MS_MIN { 0 } else { offset_ms };
+        self.lowest_offset_ms = self.lowest_offset_ms.min(offset_ms);
+        let stated = frame.dts;
+        let moved = |by_ms: i32| Time(stated.0.saturating_add_signed(i64::from(by_ms) * 1_000));
+        frame.pts = moved(offset_ms);
+        frame.dts = moved(self.lowest_offset_ms);
     }
 
     fn read_audio(&mut self, timestamp: u32, body: Bytes) -> Result<Option<Demuxed>, FlvError> {
@@ -219,6 +235,24 @@ impl Reader {
         let at = Time(Time::from_ms(ms).0.saturating_add(offset_us));
         (!data.is_empty()).then_some(Frame { kind, dts: at, pts: at, keyframe: true, data })
     }
+}
+
+/// Some encoders send H.264 in the format of annex B. Read as a length, its start code would give a
+/// NAL unit of one byte, which none of these types can be.
+fn without_start_codes(frame: Bytes) -> Bytes {
+    let first_type = frame.strip_prefix(b"\0\0\0\x01").map(h264::nal_type);
+    if !matches!(first_type, Some(h264::SLICE | h264::IDR..=h264::AUD)) {
+        return frame;
+    }
+    let mut converted = BytesMut::with_capacity(frame.len());
+    h264::annex_b(&frame).for_each(|nal| h264::push(&mut converted, nal));
+    converted.freeze()
+}
+
+/// Whether H.264 has the first slice of an IDR picture, which not every encoder marks in its tag.
+fn begins_idr(frame: &[u8]) -> bool {
+    let is_first = |nal: &[u8]| NalCodec::H264.role(nal) == NalRole::Slice { is_first: true };
+    h264::nals(frame).any(|nal| h264::nal_type(nal) == h264::IDR && is_first(nal))
 }
 
 fn audio_config(codec: AudioCodec, record: Bytes) -> Result<Unit, FlvError> {

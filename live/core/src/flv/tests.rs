@@ -134,6 +134,40 @@ fn time_goes_on_where_timestamps_wrap() {
     );
 }
 
+/// Reads H.264 from a tag that is not marked as a key frame.
+fn unmarked(reader: &mut Reader, timestamp: u32, offset_ms: i32, data: &[u8]) -> Frame {
+    let body = [&[0x27_u8, 1][..], &offset_ms.to_be_bytes()[1..], data].concat();
+    match reader.read(MediaKind::Video, timestamp, body.into()) {
+        Ok(Some(Demuxed::Unit(Unit::Frame(frame)))) => frame,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn negative_offsets_keep_the_presentation_times() {
+    let mut reader = Reader::default();
+    let sent = [(0, 0), (40, 40), (80, -40), (120, 40), (160, -40), (200, -9_000)];
+    let times = sent.map(|(timestamp, offset_ms)| {
+        let frame = unmarked(&mut reader, timestamp, offset_ms, &[0, 0, 0, 2, 0x41, 0x9A]);
+        (frame.dts.as_ms(), frame.pts.as_ms())
+    });
+    assert_eq!(times, [(0, 0), (40, 80), (40, 40), (80, 160), (120, 120), (160, 200)]);
+}
+
+#[test]
+fn start_codes_become_lengths() {
+    let sent = [0, 0, 0, 1, 9, 0xF0, 0, 0, 1, 0x41, 0x9A];
+    let frame = unmarked(&mut Reader::default(), 0, 0, &sent);
+    assert_eq!(frame.data[..], [0, 0, 0, 2, 9, 0xF0, 0, 0, 0, 2, 0x41, 0x9A]);
+}
+
+#[test]
+fn an_idr_picture_is_a_key_frame_whatever_its_tag_says() {
+    let mut reader = Reader::default();
+    assert!(unmarked(&mut reader, 0, 0, &[0, 0, 0, 2, 0x65, 0x88]).keyframe);
+    assert!(!unmarked(&mut reader, 0, 0, &[0, 0, 0, 2, 0x65, 0x08]).keyframe, "a later slice");
+}
+
 #[test]
 fn one_track_of_several_is_taken() {
     // Many tracks of one codec: 1 is not ours, 0 is.

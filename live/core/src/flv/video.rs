@@ -141,6 +141,8 @@ fn read_enhanced(
 
 /// The composition time offset (PTS - DTS) in milliseconds: signed, 24 bits.
 fn offset(body: &mut Bytes) -> Result<i32, FlvError> {
-    let offset = body.try_get_int(3).map_err(|_| FlvError::Short)?;
-    i32::try_from(offset).map_err(|_| FlvError::Short)
+    // `Buf::try_get_int` does not extend the sign.
+    let high = body.try_get_i8().map_err(|_| FlvError::Short)?;
+    let low = body.try_get_u16().map_err(|_| FlvError::Short)?;
+    Ok(i32::from(high) * 0x1_0000 + i32::from(low))
 }
