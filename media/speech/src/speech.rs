@@ -166,6 +166,10 @@ impl Speech {
         let is_wanted = work.export.is_some() && targets.len() < asked;
         if is_new || is_wanted {
             outcome.files.push(files::original(work, &transcript, *format).await?);
+        } else if targets.len() < asked {
+            let tag = &transcript.language;
+            let warning = format!("the subtitles are in {tag}, so they are not translated into it");
+            outcome.warnings.push(warning);
         }
 
         let Some(engine) = &engine else { return Ok(outcome) };

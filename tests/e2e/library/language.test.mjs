@@ -80,7 +80,8 @@ async function subtitled() {
 
 scenario("uploaded subtitles become tracks in two more languages with their times, and no speech is recognised", shared, async ({ later }) => {
   const [asset, before] = [await subtitled(), recognitions];
-  await done({ asset }, { kind: "subtitles", parameters: { source: "subtitles", translateTo: ["German", "pt_br", "en"] } });
+  const { steps } = await done({ asset }, { kind: "subtitles", parameters: { source: "subtitles", translateTo: ["German", "pt_br", "en"] } });
+  assert.match(String(steps[0].warnings), /the subtitles are in en, so they are not translated/);
   const { path, key, model, response_format: format } = asked.at(-1);
   assert.deepEqual([path, key, model, format.type, recognitions], ["/v1/chat/completions", `Bearer ${KEY}`, "small", "json_schema", before]);
   const urls = await library().play(asset);
