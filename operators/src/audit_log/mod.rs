@@ -75,8 +75,8 @@ const TRAFFIC: &[&str] = &[
     "RoomService/UpdateSubscriptions",
 ];
 
-/// Routes that were renamed after a release had recorded them, and the name that their entries keep.
-/// Programs and alerts find entries by their action.
+/// Routes that were renamed after a release had recorded them, and the name that their entries
+/// keep. Programs and alerts find entries by their action.
 const RECORDED_ROUTES: [(&str, &str); 3] = [
     ("/v1/rooms/{room}/admission", "/v1/rooms/{room}/door"),
     ("/v1/rooms/{room}/live/mutes-and-bans", "/v1/rooms/{room}/live/restraints"),

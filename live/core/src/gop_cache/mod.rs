@@ -14,7 +14,7 @@ use proto::{media::MediaKind, time::Instant};
 pub use unit_reader::{NewUnits, UnitReader};
 
 use self::chunk::OpenChunk;
-pub use crate::player_audio::PlayerAudio;
+pub use crate::{ingest::IngestFault, player_audio::PlayerAudio};
 use crate::{
     ingest::{Ingest, IngestEvent},
     media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoConfig},
@@ -155,6 +155,12 @@ impl GopCache {
         }
         self.ingest.push(now, unit);
         self.take_ingested()
+    }
+
+    /// What was recently wrong with the latest publisher's frames.
+    #[must_use]
+    pub fn ingest_fault(&self) -> Option<IngestFault> {
+        self.ingest.fault()
     }
 
     /// The rates at which the latest publisher's frames arrive.

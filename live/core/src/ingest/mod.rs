@@ -6,6 +6,7 @@
 //! stopped. Parameter sets that only change details make a new configuration at key frames alone.
 
 mod config;
+mod fault;
 mod set_tracker;
 mod timeline;
 mod wrapping;
@@ -14,8 +15,9 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use proto::{media::MediaKind, time::Instant};
 
+pub use self::fault::IngestFault;
 pub(crate) use self::wrapping::TimestampUnwrapper;
-use self::{set_tracker::SetTracker, timeline::Timeline};
+use self::{fault::RecentFault, set_tracker::SetTracker, timeline::Timeline};
 use crate::{
     media::{AudioConfig, Frame, Time, Unit, VideoConfig},
     nal::NalCodec,
@@ -32,6 +34,9 @@ const HELD_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// A kind has stopped when the other one went on for this long without it, in microseconds, and for
 /// twice as long as it usually pauses.
 const STOPPED_US: u64 = 5_000_000;
+/// Frames may come without their configuration for this long before that is a fault. A relay that
+/// begins within a GOP has the parameter sets only at the next key frame.
+const UNCONFIGURED_FOR_MAX: Duration = Duration::from_secs(5);
 
 /// Output of [`Ingest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,6 +57,7 @@ pub(crate) struct Ingest {
     /// What came before the stream could begin.
     held: Vec<(Instant, Unit)>,
     has_begun: bool,
+    fault: RecentFault,
     out: VecDeque<IngestEvent>,
 }
 
@@ -63,6 +69,8 @@ struct TrackState {
     config: Option<Unit>,
     /// The configuration was passed on, and holds.
     is_config_sent: bool,
+    /// When the first frame was dropped for lack of a configuration.
+    unconfigured_since: Option<Instant>,
     has_come: bool,
     /// Its last frame, and how long after the one before.
     last: Option<Time>,
@@ -81,12 +89,14 @@ impl Ingest {
             sets: None,
             held: Vec::new(),
             has_begun: false,
+            fault: RecentFault::default(),
             out: VecDeque::new(),
         }
     }
 
     /// Takes a unit that came `now`; [`Self::poll`] says what follows.
     pub(crate) fn push(&mut self, now: Instant, unit: Unit) {
+        self.fault.expire(now);
         match unit {
             Unit::Video(config) => self.configure_video(config),
             Unit::Audio(config) => {
@@ -118,6 +128,11 @@ impl Ingest {
         let audio =
             if let Some(Unit::Audio(config)) = &self.audio.config { Some(config) } else { None };
         (video, audio)
+    }
+
+    /// What was recently wrong with the frames. Only [`Self::push`] ends a fault.
+    pub(crate) fn fault(&self) -> Option<IngestFault> {
+        self.fault.current()
     }
 
     /// The stream's timeline, for frames that are beside it.
@@ -165,10 +180,19 @@ impl Ingest {
         if frame.kind == MediaKind::Video {
             self.track_sets(&mut frame);
         }
-        let lane = self.lane(frame.kind);
-        if lane.config.is_none() || frame.data.is_empty() {
+        if frame.data.is_empty() {
             return;
         }
+
+        let lane = self.lane(frame.kind);
+        if lane.config.is_none() {
+            let since = *lane.unconfigured_since.get_or_insert(now);
+            if now.since(since) >= UNCONFIGURED_FOR_MAX {
+                self.fault.record(now, IngestFault::NoConfig(frame.kind));
+            }
+            return;
+        }
+
         lane.has_come = true;
         if self.has_begun {
             return self.pass(now, frame);
@@ -247,6 +271,10 @@ impl Ingest {
         let shown_after = frame.pts.since(frame.dts);
         frame.dts = self.timeline.place(now, frame.kind, frame.dts);
         frame.pts = Time(frame.dts.0.saturating_add(shown_after));
+        if self.timeline.is_out_of_sync(frame.kind) {
+            self.fault.record(now, IngestFault::TimestampsWentBack(frame.kind));
+        }
+
         let stream_is = self.timeline.latest();
         let other = match frame.kind {
             MediaKind::Audio => MediaKind::Video,

@@ -102,6 +102,48 @@ fn a_clock_that_jumps_leaves_no_trace() {
 }
 
 #[test]
+fn a_single_frame_that_is_dated_ahead_does_not_keep_its_kind_late() {
+    let says = |kind, at| if (kind, at) == (VIDEO, 2 * SECOND) { 5 * SECOND } else { at };
+    let all = send(both(0, 8, says));
+    assert_eq!(times(&all, VIDEO)[125..], every_40_ms(8)[125..]);
+    assert_eq!(times(&all, AUDIO), every_40_ms(8));
+}
+
+/// The fault after each second of 40, where only `configs` precede the frames.
+fn faults(configs: &[Unit], says: impl Fn(MediaKind, u64) -> u64) -> Vec<Option<IngestFault>> {
+    let mut ingest = Ingest::new(Time(0));
+    for config in configs {
+        ingest.push(Instant(0), config.clone());
+    }
+    let after = |second| {
+        for (kind, came_at, at) in both(second, second + 1, &says) {
+            ingest.push(Instant(came_at), frame(kind, at));
+        }
+        ingest.fault()
+    };
+    (0..40).map(after).collect()
+}
+
+#[test]
+fn timestamps_that_go_back_on_one_clock_are_a_fault_for_a_while() {
+    let configs = [Unit::Video(video_config(1280)), Unit::Audio(audio_config())];
+    let back_by = |us| faults(&configs, |_, at| if at < 3 * SECOND { at } else { at - us });
+
+    let seen = back_by(900_000);
+    let fault = Some(IngestFault::TimestampsWentBack(AUDIO));
+    assert_eq!([seen[2], seen[3], seen[32], seen[34]], [None, fault, fault, None]);
+    assert_eq!(back_by(100_000), [None; 40], "an encoder that rounds");
+    assert_eq!(back_by(3 * SECOND), [None; 40], "a new clock");
+}
+
+#[test]
+fn frames_without_a_configuration_are_a_fault() {
+    let seen = faults(&[Unit::Video(video_config(1280))], |_, at| at);
+    assert_eq!(seen[..5], [None; 5]);
+    assert_eq!(seen[5..], [Some(IngestFault::NoConfig(AUDIO)); 35]);
+}
+
+#[test]
 fn a_pause_is_a_pause() {
     let all = send((0..5).map(|n| (VIDEO, n * 12 * SECOND, n * 12 * SECOND)));
     assert_eq!(times(&all, VIDEO), [0, 12_000, 24_000, 36_000, 48_000]);

@@ -11,6 +11,8 @@ const BACK_US_MAX: u64 = 1_000_000;
 const AHEAD_US_MAX: u64 = 10_000_000;
 /// Audio and video of one clock are not further apart than this, in microseconds.
 const APART_US_MAX: u64 = 10_000_000;
+/// Audio is never reordered, so it is out of sync if it goes back by more microseconds than this.
+const AUDIO_BACK_US_MAX: u64 = 200_000;
 
 /// Moves frames from their publisher's clocks to the stream's time.
 #[derive(Clone, Debug)]
@@ -35,6 +37,8 @@ struct Clock {
     came_at: Instant,
     /// How long after the frame before.
     step_us: u64,
+    /// The frame before the last, as the publisher counts.
+    previous_theirs: Time,
 }
 
 impl Timeline {
@@ -58,18 +62,36 @@ impl Timeline {
     /// not go back within a kind.
     pub(super) fn place(&mut self, now: Instant, kind: MediaKind, at: Time) -> Time {
         let clock = match self.clocks(kind) {
-            (Some(clock), _) if clock.goes_on(now, at) => clock,
+            (Some(clock), _) if clock.goes_on(now, at) || clock.follows_outlier(at) => clock,
             (before, other) => self.begin_clock(now, before, other, at),
         };
         let ours = clock.read(at).max(clock.last_ours);
         let step_us = ours.since(clock.last_ours).min(BACK_US_MAX);
-        let clock = Clock { last_theirs: at, last_ours: ours, came_at: now, step_us, ..clock };
+        let clock = Clock {
+            last_theirs: at,
+            last_ours: ours,
+            came_at: now,
+            step_us,
+            previous_theirs: clock.last_theirs,
+            ..clock
+        };
         match kind {
             MediaKind::Audio => self.audio = Some(clock),
             MediaKind::Video => self.video = Some(clock),
         }
         self.latest = self.latest.max(ours);
         ours
+    }
+
+    /// Whether a kind's last frame had to be placed noticeably later than its clock says.
+    pub(super) fn is_out_of_sync(&self, kind: MediaKind) -> bool {
+        let late_us_max = match kind {
+            MediaKind::Audio => AUDIO_BACK_US_MAX,
+            MediaKind::Video => BACK_US_MAX,
+        };
+        let (clock, _) = self.clocks(kind);
+        clock
+            .is_some_and(|clock| clock.last_ours.since(clock.read(clock.last_theirs)) > late_us_max)
     }
 
     /// Where a time of the publisher is that belongs to no frame of the stream; `None`: nothing has
@@ -108,6 +130,7 @@ impl Timeline {
             last_ours,
             came_at: now,
             step_us: 0,
+            previous_theirs: at,
         };
         let Some(other) = other else {
             return new(self.first.filter(|_| before.is_none()).unwrap_or(at), expected);
@@ -130,6 +153,13 @@ impl Clock {
         let waited = u64::try_from(now.since(self.came_at).as_micros()).unwrap_or(u64::MAX);
         self.last_theirs.since(at) <= BACK_US_MAX
             && at.since(self.last_theirs) <= AHEAD_US_MAX.saturating_add(waited)
+    }
+
+    /// Whether only the last frame was dated ahead. A new clock would then keep the kind late for
+    /// good, while this one is right again once it has reached that date.
+    fn follows_outlier(&self, at: Time) -> bool {
+        (1..=BACK_US_MAX).contains(&at.since(self.previous_theirs))
+            && self.last_theirs.since(at) <= AHEAD_US_MAX
     }
 
     /// When the next frame is due, if it comes now.

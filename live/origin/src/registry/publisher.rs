@@ -66,7 +66,9 @@ impl Publisher {
             // Another node may have replaced it during its silence, and that publisher must win.
             self.stream.renew_claim();
         }
+        let former_fault = log.ingest_fault();
         let is_news = log.push(now, unit);
+        let fault = log.ingest_fault();
         let begins = is_news && is_frame && !self.is_coded.swap(true, Ordering::Relaxed);
         if begins {
             self.stream.events.on_first_frame(&log, now);
@@ -74,6 +76,11 @@ impl Publisher {
         let configs =
             begins.then(|| log.configs()).map(|(video, audio)| (video.cloned(), audio.cloned()));
         drop(log);
+
+        if fault != former_fault {
+            let reason = fault.map(|fault| fault.to_string());
+            self.registry.report_fault(&self.stream, FaultStage::Ingest, reason);
+        }
         if let Some((video, audio)) = configs {
             let size = video.as_ref().map(|video| format!("{}x{}", video.width, video.height));
             let [video, audio] =

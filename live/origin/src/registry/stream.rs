@@ -26,6 +26,8 @@ use crate::clock::unix_ms;
 pub enum FaultStage {
     /// What its publisher sends.
     Input,
+    /// The headers and timestamps of its frames. They are reported as part of the input.
+    Ingest,
     /// The transcoding of its publisher's audio. It is reported as part of the input.
     AudioTranscoder,
     /// Its segments.
@@ -45,7 +47,7 @@ impl FaultStage {
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Input | Self::AudioTranscoder => "input",
+            Self::Input | Self::Ingest | Self::AudioTranscoder => "input",
             Self::Hls => "hls",
             Self::Recording => "recording",
             Self::Whep => "whep",
