@@ -57,7 +57,7 @@ scenario(
     await first.reads("Waiting for a host");
     await inspect(first, "waiting");
     await teacher.reads("pupil-1 wants to join");
-    assert.match(await teacher.page.title(), /^1 person wants to join · /);
+    await until("the title to say so", async () => (await teacher.page.title()).startsWith("1 person wants to join"));
     await inspect(teacher, "knock");
     await teacher.press("Admit pupil-1");
     await first.isWith("teacher");

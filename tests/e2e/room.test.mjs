@@ -135,7 +135,9 @@ extended("connection quality is told", shared, async ({ room, later }) => {
   await ana.event("connectionQualityChanged", (e) => e.identity === "ana" && e.quality === "excellent");
 
   const late = later(await shared.chromium.join(shared.node, room, "late", { publish: [] }));
-  await late.event("connectionQualityChanged", (e) => e.identity === "ana");
+  // The SDK keeps a value that comes while it still connects, but emits no event for it.
+  await until("the latecomer to know ana's quality", () =>
+    late.run(() => window.room.remoteParticipants.get("ana").connectionQuality !== "unknown"));
 });
 
 scenario("a moderator takes the right to publish away and gives it back", shared, async ({ room, later }) => {
