@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { backendToken, chatToken, ok, privately, text } from "../harness/chat.mjs";
 import { Person } from "../harness/messages-page.mjs";
-import { ROOT } from "../harness/node.mjs";
+import { ROOT, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { callPath } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
@@ -57,6 +57,13 @@ scenario("two users become friends and write to each other, and the unread count
   await ben.hears("writing");
   await ben.reads("online", ".thread-head");
   for (const person of [ana, ben]) person.assertSound();
+});
+
+extended("where sign-up is closed, the login form does not speak of it", shared, async ({ later }) => {
+  const node = await StoaNode.start({ config: "chat.sign_up = false" });
+  later({ close: () => node.stop() });
+  const ana = await Person.at({ node, chromium: shared.chromium }, "/#messages", "ana", later);
+  await until("sign-up to go", async () => !/Sign(ing)? up/.test(await ana.text(".enter-form")));
 });
 
 extended("a pasted text that is too long stays whole in its field, and its writer is told", shared, async ({ later, room }) => {

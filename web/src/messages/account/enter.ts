@@ -54,7 +54,11 @@ export function enterView(enter: (user: string, password: string, fresh: boolean
   }
 
   function offer(codes: Codes): void {
-    if (!codes.signUp) signUpButton.remove();
+    if (!codes.signUp) {
+      signUpButton.remove();
+      // The password's hint is about signing up.
+      password.nextElementSibling?.remove();
+    }
     if (!codes.available) return;
 
     const byPhone = () => {
