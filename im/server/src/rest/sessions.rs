@@ -74,14 +74,16 @@ async fn log_in(
     let asked = request.required_body()?;
     let parts = &request.parts;
     let query = parts.uri.query();
-    let is_backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
-        None => false,
-        Some(_) => authenticate(&chat, parts).await?.is_backend(),
+    let caller = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
+        None => None,
+        Some(_) => Some(authenticate(&chat, parts).await?),
     };
     let platform = requests::read_platform(asked.platform());
     let user: UserId = requests::user(&asked.user)?;
     let device: DeviceId = requests::id("device", &asked.device)?;
-    if !is_backend {
+    if let Some(backend) = caller.filter(ChatCaller::is_backend) {
+        backend.check_may_manage(&user)?;
+    } else {
         let network = network_of(request.address());
         let hash =
             check_password(&chat, network, PasswordUse::LogIn, &user, &asked.password).await?;

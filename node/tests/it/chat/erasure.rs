@@ -211,6 +211,7 @@ fn a_back_end_that_acts_as_one_user_manages_no_other_account() {
             ("GET", "/v1/accounts/pupil?as=parent", Value::Null),
             ("GET", "/v1/files?user=pupil&as=parent", Value::Null),
             ("PUT", "/v1/accounts/pupil/password?as=parent", password),
+            ("POST", "/v1/sessions?as=parent", json!({ "user": "pupil", "device": "phone" })),
             ("DELETE", "/v1/accounts/pupil?as=parent", Value::Null),
             ("DELETE", "/v1/accounts/pupil?erase=true&as=parent", Value::Null),
         ] {
