@@ -74,9 +74,21 @@ export class SlackExport {
     return { id: `g:${source.id}`, label: source.name, source, members, group };
   }
 
-  /** What the files of a conversation's days hold. The folder of direct messages is named by their id. */
-  records({ source }) {
-    const name = this.folders.get(source.name?.normalize()) ?? this.folders.get(source.id);
+  /** The folder of direct messages is named by their id. A conversation without messages may have none. */
+  folderOf({ source }) {
+    return this.folders.get(source.name?.normalize()) ?? this.folders.get(source.id);
+  }
+
+  /** The folders of no conversation, as when unpacking has garbled their names. */
+  unknownFolders(conversations) {
+    const known = new Set(conversations.map((conversation) => this.folderOf(conversation)));
+    const entries = readdirSync(this.folder, { withFileTypes: true });
+    return entries.filter((entry) => entry.isDirectory() && !known.has(entry.name)).map(({ name }) => name);
+  }
+
+  /** What the files of a conversation's days hold. */
+  records(conversation) {
+    const name = this.folderOf(conversation);
     if (name === undefined) return [];
 
     const days = readdirSync(join(this.folder, name)).filter((file) => /^\d{4}-\d\d-\d\d\.json$/.test(file));

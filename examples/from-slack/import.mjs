@@ -166,6 +166,7 @@ async function importMessages(conversation, all) {
 
 const slack = new SlackExport(positionals[0]);
 const conversations = slack.conversations();
+for (const name of slack.unknownFolders(conversations)) count(`left out: the folder ${name}, of no conversation`);
 
 for (const accounts of chunks(slack.accounts(conversations), ACCOUNTS_AT_ONCE)) {
   report("accounts", await send("/accounts", "accounts", accounts), (index) => accounts[index].user);

@@ -94,17 +94,30 @@ function presentMessages(records) {
   return messages.values();
 }
 
-/** An export has no files, only links. Apps often leave `text` empty. */
+/** The texts of an app's sections, headers and contexts. A person's `rich_text` only repeats the message's `text`. */
+function blockTexts(blocks) {
+  return (blocks ?? [])
+    .flatMap(({ text, fields, elements }) => [text, ...(fields ?? []), ...(elements ?? [])])
+    .map((part) => part?.text)
+    .filter((text) => typeof text === "string");
+}
+
+function attachmentText({ pretext, title, title_link: link, text, fields, blocks, fallback }) {
+  const heading = title && link ? `${title} (<${link}>)` : title;
+  const pairs = (fields ?? []).map((field) => [field.title, field.value].filter(Boolean).join(": "));
+  return [pretext, heading, text, ...pairs, ...blockTexts(blocks)].filter(Boolean).join("\n") || fallback;
+}
+
+/** An export has no files, only links. An app's `text` is often empty, or only a summary of its blocks. */
 function markupOf({ text, changes, comment, blocks, attachments, files }) {
-  const ofBlocks = () => (blocks ?? []).map((block) => block.text?.text);
   const isLinkPreview = (one) => (one.from_url || one.original_url) && !one.is_share;
-  const textOf = (one) => [one.pretext, one.title, one.text].filter(Boolean).join("\n") || one.fallback;
   const words = changes.at(-1)?.text || text || comment?.comment;
+  const ofBlocks = blockTexts(changes.at(-1)?.blocks ?? blocks).filter((one) => !words?.includes(one));
 
   // Not `url_private`, which carries a token for all files of the export.
   const links = (files ?? []).map(({ name, permalink }) => (name && permalink ? `<${permalink}|${name}>` : name));
-  const attached = (attachments ?? []).filter((one) => !words || !isLinkPreview(one)).map(textOf);
-  return [...(words ? [words] : ofBlocks()), ...attached, ...links].filter(Boolean).join("\n");
+  const attached = (attachments ?? []).filter((one) => !words || !isLinkPreview(one)).map(attachmentText);
+  return [words, ...ofBlocks, ...attached, ...links].filter(Boolean).join("\n");
 }
 
 /** Slack's messages can be longer than Stoa's. */

@@ -70,7 +70,12 @@ const EXPORT = {
     }),
     ofBot(3, {
       text: "Build",
-      attachments: [{ fallback: "passed" }, { from_url: "https://example.org", title: "a preview" }],
+      blocks: [{ type: "section", text: { text: "Build" }, fields: [{ text: "main" }] }],
+      attachments: [
+        { fallback: "passed" },
+        { from_url: "https://example.org", title: "a preview" },
+        { fields: [{ title: "Tests", value: "7" }], blocks: [{ type: "context", elements: [{ text: "today" }] }] },
+      ],
     }),
     said(4, "U3", "", {
       files: [{ name: "a.pdf", permalink: "https://example.org/f", url_private: "https://example.org/f?t=secret" }],
@@ -86,6 +91,7 @@ const EXPORT = {
     said(4, "U1", "", { subtype: "message_deleted", original_ts: ts(2), previous: { text: "wrong channel" } }),
   ],
   "mpdm-ada--bob-1/2023-11-14.json": [said(1, "U2", "é".repeat(9_000))],
+  "garbled/2023-11-14.json": [said(1, "U2", "of no channel")],
   "D1/2023-11-14.json": [said(1, "U2", "lunch?"), ofBot(2, { text: "a third party" })],
 };
 
@@ -127,6 +133,7 @@ extended("a Slack export is tried, imported and imported again, and everything i
   assert.equal(status, 0, totals);
   assert.ok(prediction.startsWith(totals), prediction);
   assert.match(totals, /^messages created: 530$/m);
+  assert.match(totals, /^left out: the folder garbled, of no conversation: 1$/m);
   assert.match(
     totals,
     /^left out: conversations with oneself: 1\nleft out: messages of a third party in direct messages: 1$/m,
@@ -139,7 +146,7 @@ extended("a Slack export is tried, imported and imported again, and everything i
     [
       ["U1", "Hi @Bob B 👋, see #old", undefined],
       ["U2", "@here plan (https://example.org/a?b=1&c=:wave:), b@example.org `:wave:` &lt;", "1"],
-      ["B1", "Build\npassed", undefined],
+      ["B1", "Build\nmain\npassed\nTests: 7\ntoday", undefined],
       ["U3", "a.pdf (https://example.org/f)", undefined],
       ["U1", "its root is older than the export", undefined],
     ],
