@@ -28,7 +28,7 @@ export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
   const [problem, start] = useAction();
   const [role, setRole] = useState<Role>("guest");
   const [validFor, setValidFor] = useState(DAY_S);
-  const [revocations, setRevocations] = useState(0);
+  const [renewals, setRenewals] = useState(0);
   const [link, setLink] = useState<Link>();
   const lifetimes = useLifetimes(state);
 
@@ -41,15 +41,16 @@ export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
     return () => {
       isWanted = false;
     };
-  }, [role, validFor, revocations]);
+  }, [role, validFor, renewals]);
 
-  const renew = (change: () => void): void => {
+  const renew = (change?: () => void): void => {
     setLink(undefined);
-    change();
+    setRenewals((count) => count + 1);
+    change?.();
   };
   const revoke = async (): Promise<void> => {
     await askRoom(state.call, "DELETE", `invite-links/${role}`);
-    renew(() => setRevocations((count) => count + 1));
+    renew();
   };
 
   return (
