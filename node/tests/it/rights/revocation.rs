@@ -209,6 +209,30 @@ fn the_guest_of_an_earlier_meeting_gets_nothing_of_a_guarded_one_before_joining_
 }
 
 #[test]
+fn a_guest_who_was_let_back_in_gets_nothing_of_a_meeting_that_follows_at_once() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let backend = node.room_admin("hall");
+        let first = token_by_link(&node, "guest").await;
+        let _visit = SignalSocket::join(&node, &first).await;
+        let knock = node.anonymous().with_token(&first).post("/v1/rooms/hall/knock", json!({}));
+        let visitor = format!("/v1/rooms/hall/visitors/{}", string(&knock.ok().await["identity"]));
+        for admitted in [false, true] {
+            backend.patch(&visitor, json!({ "admitted": admitted })).ok().await;
+            pass(Duration::from_secs(2)).await;
+        }
+        let guest = node.anonymous().with_token(&token_by_link(&node, "guest").await);
+
+        backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
+        pass(Duration::from_secs(3)).await;
+        let _host = SignalSocket::join(&node, &undated_host_token("ada")).await;
+        backend.patch("/v1/rooms/hall/admission", json!({ "waitingRoom": true })).ok().await;
+
+        assert_eq!(guest.get("/v1/rooms/hall/notes").await.json["name"], "AwaitingAdmission");
+    });
+}
+
+#[test]
 fn the_viewers_of_a_call_lose_its_chat_while_its_stream_is_banned() {
     simulate(async |world| {
         let node = world.node(json!({ "live": { "play": { "open": true } } })).await;

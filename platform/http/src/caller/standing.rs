@@ -65,6 +65,7 @@ impl Authenticator {
         // This node may be behind the one that has made the caller's token.
         lineage.seen = lineage.seen.max(state.standings.last_ending());
         lineage.link_exp = Role::of(caller).map(|_| caller.expires_at_s);
+        lineage.knocked_at = Role::of(caller).map(|_| self.clock.now().as_secs());
         if caller.grant.room_join && lineage.sources.len() >= SOURCES_MAX {
             return Err(Error::TooMany {
                 what: "links and hosts before this one",
@@ -171,8 +172,9 @@ fn is_unseen(state: &State, room: &RoomName, guest: &Identity, token: &Token) ->
         return false;
     }
 
-    // A knock dates its token back by this much.
-    let knocked_at_s = token.issued_at_s().unwrap_or_default().saturating_add(LEEWAY_S + 1);
+    // No token is dated back by more than this.
+    let latest_s = token.issued_at_s().unwrap_or_default().saturating_add(LEEWAY_S + 1);
+    let knocked_at_s = token.lineage().and_then(|lineage| lineage.knocked_at).unwrap_or(latest_s);
     let opened_at = state.rooms.room(&admission.room).map(|open| open.created_at);
     let is_earlier = opened_at.or(admission.closed_at).is_none_or(|at| knocked_at_s < at.as_secs());
     let has_visited = state.standing(room, guest).is_some_and(|own| own.inside_until.is_some());
