@@ -12,7 +12,7 @@ use super::{
 use crate::{
     aac,
     amf::{self, Value},
-    h264,
+    h264, hevc,
     ingest::TimestampUnwrapper,
     media::{
         AudioCodec, AudioConfig, Demuxed, Frame, LegacyAudio, LegacyCodec, PcmFormat, Time, Unit,
@@ -98,10 +98,9 @@ impl Reader {
             Some(VideoTag::Frame { codec, keyframe, offset_ms, offset_us, data }) => {
                 let data = match self.length_bytes.filter(|_| codec == VideoCodec::H264) {
                     Some(length_bytes) => h264::relength(&data, length_bytes).freeze(),
-                    None if codec == VideoCodec::H264 => without_start_codes(data),
-                    None => data,
+                    None => without_start_codes(codec, data),
                 };
-                let keyframe = keyframe || (codec == VideoCodec::H264 && begins_idr(&data));
+                let keyframe = keyframe || begins_keyframe(codec, &data);
                 self.frame(MediaKind::Video, timestamp, offset_us, data).map(|mut frame| {
                     self.apply_offset(&mut frame, offset_ms);
                     frame.keyframe = keyframe;
@@ -237,11 +236,15 @@ impl Reader {
     }
 }
 
-/// Some encoders send H.264 in the format of annex B. Read as a length, its start code would give a
-/// NAL unit of one byte, which none of these types can be.
-fn without_start_codes(frame: Bytes) -> Bytes {
-    let first_type = frame.strip_prefix(b"\0\0\0\x01").map(h264::nal_type);
-    if !matches!(first_type, Some(h264::SLICE | h264::IDR..=h264::AUD)) {
+/// Some encoders send H.264 or HEVC in the format of annex B. Read as a length, its start code
+/// would give a NAL unit of one byte, which none of these types can be, and none of HEVC.
+fn without_start_codes(codec: VideoCodec, frame: Bytes) -> Bytes {
+    let is_annex_b = |nal: &[u8]| match NalCodec::of(codec) {
+        Some(NalCodec::H264) => matches!(h264::nal_type(nal), h264::SLICE | h264::IDR..=h264::AUD),
+        Some(NalCodec::Hevc) => true,
+        None => false,
+    };
+    if !frame.strip_prefix(b"\0\0\0\x01").is_some_and(is_annex_b) {
         return frame;
     }
     let mut converted = BytesMut::with_capacity(frame.len());
@@ -249,10 +252,16 @@ fn without_start_codes(frame: Bytes) -> Bytes {
     converted.freeze()
 }
 
-/// Whether H.264 has the first slice of an IDR picture, which not every encoder marks in its tag.
-fn begins_idr(frame: &[u8]) -> bool {
-    let is_first = |nal: &[u8]| NalCodec::H264.role(nal) == NalRole::Slice { is_first: true };
-    h264::nals(frame).any(|nal| h264::nal_type(nal) == h264::IDR && is_first(nal))
+/// Whether a frame has the first slice of an IDR picture, or of any IRAP picture in HEVC. Not every
+/// encoder marks those in its tags.
+fn begins_keyframe(codec: VideoCodec, frame: &[u8]) -> bool {
+    let Some(codec) = NalCodec::of(codec) else { return false };
+    let is_key = |nal: &[u8]| match codec {
+        NalCodec::H264 => h264::nal_type(nal) == h264::IDR,
+        NalCodec::Hevc => hevc::is_random_access(nal),
+    };
+    let is_first = |nal: &[u8]| codec.role(nal) == NalRole::Slice { is_first: true };
+    h264::nals(frame).any(|nal| is_key(nal) && is_first(nal))
 }
 
 fn audio_config(codec: AudioCodec, record: Bytes) -> Result<Unit, FlvError> {

@@ -169,6 +169,15 @@ fn an_idr_picture_is_a_key_frame_whatever_its_tag_says() {
 }
 
 #[test]
+fn hevc_may_have_start_codes_and_unmarked_key_frames() {
+    let body = Bytes::from_static(b"\xA3hvc1\0\0\0\x01\x26\x01\xAF");
+    let result = Reader::default().read(MediaKind::Video, 0, body);
+    let Ok(Some(Demuxed::Unit(Unit::Frame(frame)))) = result else { panic!("no frame") };
+    assert_eq!(frame.data[..], [0, 0, 0, 3, 0x26, 1, 0xAF]);
+    assert!(frame.keyframe);
+}
+
+#[test]
 fn one_track_of_several_is_taken() {
     // Many tracks of one codec: 1 is not ours, 0 is.
     let body = [&[0x80 | 0x10 | 6, 0x11][..], b"av01", &[1, 0, 0, 2, 8, 8], &[0, 0, 0, 3, 1, 2, 3]]
