@@ -109,6 +109,15 @@ fn a_single_frame_that_is_dated_ahead_does_not_keep_its_kind_late() {
     assert_eq!(times(&all, AUDIO), every_40_ms(8));
 }
 
+#[test]
+fn a_single_frame_that_is_dated_back_leaves_no_trace() {
+    for odd in [VIDEO, AUDIO] {
+        let all = send(both(0, 6, |kind, at| if (kind, at) == (odd, 2 * SECOND) { 0 } else { at }));
+        assert_eq!(times(&all, VIDEO), every_40_ms(6));
+        assert_eq!(times(&all, AUDIO), every_40_ms(6));
+    }
+}
+
 /// The fault after each second of 40, where only `configs` precede the frames.
 fn faults(configs: &[Unit], says: impl Fn(MediaKind, u64) -> u64) -> Vec<Option<IngestFault>> {
     let mut ingest = Ingest::new(Time(0));

@@ -39,6 +39,8 @@ struct Clock {
     step_us: u64,
     /// The frame before the last, as the publisher counts.
     previous_theirs: Time,
+    /// If the last frame began this clock: `theirs` and `ours` of the frame before, by its clock.
+    former: Option<(Time, Time)>,
 }
 
 impl Timeline {
@@ -62,7 +64,9 @@ impl Timeline {
     /// not go back within a kind.
     pub(super) fn place(&mut self, now: Instant, kind: MediaKind, at: Time) -> Time {
         let clock = match self.clocks(kind) {
-            (Some(clock), _) if clock.goes_on(now, at) || clock.follows_outlier(at) => clock,
+            (Some(clock), _) if clock.goes_on(now, at) || clock.follows_outlier(at) => {
+                clock.confirm_or_revert(now, at)
+            }
             (before, other) => self.begin_clock(now, before, other, at),
         };
         let ours = clock.read(at).max(clock.last_ours);
@@ -131,6 +135,7 @@ impl Timeline {
             came_at: now,
             step_us: 0,
             previous_theirs: at,
+            former: before.map(|clock| (clock.last_theirs, clock.read(clock.last_theirs))),
         };
         let Some(other) = other else {
             return new(self.first.filter(|_| before.is_none()).unwrap_or(at), expected);
@@ -160,6 +165,17 @@ impl Clock {
     fn follows_outlier(&self, at: Time) -> bool {
         (1..=BACK_US_MAX).contains(&at.since(self.previous_theirs))
             && self.last_theirs.since(at) <= AHEAD_US_MAX
+    }
+
+    /// Returns to the former clock if only the frame that began this one was dated back. The step
+    /// forward would otherwise count as a pause, and keep the kind late for good.
+    fn confirm_or_revert(&self, now: Instant, at: Time) -> Self {
+        let jumps_ahead = self.read(at).since(self.expects(now)) > BACK_US_MAX;
+        let (theirs, ours) = self
+            .former
+            .filter(|(theirs, _)| jumps_ahead && (1..=BACK_US_MAX).contains(&at.since(*theirs)))
+            .unwrap_or((self.theirs, self.ours));
+        Self { theirs, ours, former: None, ..*self }
     }
 
     /// When the next frame is due, if it comes now.
