@@ -143,10 +143,23 @@ pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCalle
         }
         Bearer::Backend => {
             chat.attempts.second(now, "backend".to_owned(), limits.backend_per_second)?;
-            let named = pairs(query)?.into_iter().find(|(name, _)| name == "as");
-            let named = named.map(|(_, name)| requests::id("as", &with_plus(&name))).transpose()?;
+            let named = value_of_as(query)?;
+            let named = named.map(|name| requests::id("as", &with_plus(&name))).transpose()?;
             Ok(ChatCaller { user: named, bearer: Bearer::Backend })
         }
+    }
+}
+
+/// The parameter `as`. A second one may come from the user whose request a back end passes on, and
+/// ignoring a misspelt one would leave the request all of a back end's rights.
+fn value_of_as(query: Option<&str>) -> Result<Option<String>, Error> {
+    let mut given = pairs(query)?;
+    given.retain(|(name, _)| name.eq_ignore_ascii_case("as") || name.starts_with("as["));
+
+    match given.as_slice() {
+        [] => Ok(None),
+        [(name, value)] if name == "as" => Ok(Some(value.clone())),
+        _ => Err(Error::field("as", "give this once, in lower case and without brackets")),
     }
 }
 

@@ -63,6 +63,20 @@ fn it_has_the_users_view_and_without_a_user_sees_all() {
 }
 
 #[test]
+fn a_repeated_or_misspelt_parameter_is_refused() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        school(&node).await;
+        let backend = node.backend();
+
+        for query in ["as=teacher&as=outsider", "As=outsider", "as%5B%5D=outsider"] {
+            let history = backend.get(&format!("{MESSAGES}?{query}"));
+            assert_eq!(refusal(history).await, "MalformedRequest", "{query}");
+        }
+    });
+}
+
+#[test]
 fn a_scheduled_message_meets_the_mute_or_the_removal_that_came_meanwhile() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
