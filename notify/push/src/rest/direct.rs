@@ -76,6 +76,13 @@ fn limited(caller: &ChatCaller) -> Option<UserId> {
 /// Whether a callee has targets, if it may be called.
 fn has_targets(rows: &dyn View, callee: &UserId, caller: &UserId) -> Result<bool, NodeError> {
     let chat = ChatRows(rows);
+    // No token vouches for a caller whom a back end names.
+    match chat.account(caller).map(|account| account.state) {
+        Some(AccountState::Active) => {}
+        Some(AccountState::Disabled) => return Err(ErrorCode::AccountDisabled.into()),
+        Some(AccountState::Deleted) | None => return Err(ErrorCode::AccountNotFound.into()),
+    }
+
     if chat.account(callee).is_none_or(|account| account.state == AccountState::Deleted) {
         return Err(ErrorCode::AccountNotFound.into());
     }
