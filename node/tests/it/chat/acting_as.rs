@@ -41,7 +41,8 @@ fn it_has_the_users_limits_but_needs_no_membership_to_send() {
         assert_eq!(refusal(say(&backend, "parent")).await, "AccountDisabled");
         backend.delete("/v1/sessions?as=parent").ok().await;
 
-        for (user, name) in [("parent", "AccountDisabled"), ("nobody", "AccountNotFound")] {
+        backend.delete("/v1/accounts/outsider").ok().await;
+        for (user, name) in [("parent", "AccountDisabled"), ("outsider", "AccountNotFound")] {
             let call = json!({ "user": "teacher", "call": "room" });
             let ring = backend.post(&format!("/v1/push/calls?as={user}"), call);
             assert_eq!(refusal(ring).await, name);

@@ -76,11 +76,12 @@ fn limited(caller: &ChatCaller) -> Option<UserId> {
 /// Whether a callee has targets, if it may be called.
 fn has_targets(rows: &dyn View, callee: &UserId, caller: &UserId) -> Result<bool, NodeError> {
     let chat = ChatRows(rows);
-    // No token vouches for a caller whom a back end names.
+    // No token vouches for a caller whom a back end names. One without an account, such as a
+    // doorbell, may ring.
     match chat.account(caller).map(|account| account.state) {
-        Some(AccountState::Active) => {}
+        Some(AccountState::Active) | None => {}
         Some(AccountState::Disabled) => return Err(ErrorCode::AccountDisabled.into()),
-        Some(AccountState::Deleted) | None => return Err(ErrorCode::AccountNotFound.into()),
+        Some(AccountState::Deleted) => return Err(ErrorCode::AccountNotFound.into()),
     }
 
     if chat.account(callee).is_none_or(|account| account.state == AccountState::Deleted) {
