@@ -136,6 +136,9 @@ scenario("a scrub fails, and the status warns, while a copy cannot be opened", {
   assert.equal(code, 1, printed);
   const warning = /^warning: Node 1 could not check 1 of its copies/m;
   assert.match(await cluster.status(node), warning);
+  await until("the count to be saved", async () => {
+    return JSON.parse(await readFile(join(dataOf(node), "scrub.json"), "utf8")).unreadable === 1;
+  });
 
   await rename(away, copy);
   await command("scrub", node);

@@ -39,8 +39,6 @@ struct ScrubState {
     is_running: bool,
     /// The last one broke off, and goes on at the next look.
     is_interrupted: bool,
-    /// Objects whose copies the current or last one could not judge.
-    unreadable: u64,
 }
 
 /// What outlasts a restart.
@@ -53,6 +51,9 @@ struct Position {
     /// Whether the last scrub has made the sums of blocks, which those of 0.3.0 did not.
     #[serde(default)]
     has_made_sums: bool,
+    /// Objects whose copies the current or last one could not judge.
+    #[serde(default)]
+    unreadable: u64,
 }
 
 impl ScrubProgress {
@@ -72,7 +73,7 @@ impl ScrubProgress {
     }
 
     pub(crate) fn unreadable(&self) -> u64 {
-        self.state.lock().unreadable
+        self.state.lock().position.unreadable
     }
 
     pub(crate) fn finished_at(&self) -> Option<LogTime> {
@@ -135,7 +136,8 @@ pub(super) async fn run(store: Store) {
         {
             let mut state = progress.state.lock();
             let finished_at = Some(store.0.node.log.now());
-            state.position = Position { finished_at, after: None, has_made_sums: true };
+            let unreadable = state.position.unreadable;
+            state.position = Position { finished_at, after: None, has_made_sums: true, unreadable };
             state.is_running = false;
         }
         progress.save(&path).await;
@@ -148,7 +150,7 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
     let first = after.as_ref().map_or(Collection::Files, ObjectId::collection);
     let mut saved_at = Instant::now();
     if after.is_none() {
-        progress.state.lock().unreadable = 0;
+        progress.state.lock().position.unreadable = 0;
     }
 
     for collection in Collection::ALL.into_iter().filter(|collection| *collection >= first) {
@@ -177,7 +179,7 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
                 if is_sound != Some(true) && !object.is_lost {
                     if is_sound.is_none() {
                         // A repair goes by the file's size, and would find nothing missing.
-                        progress.state.lock().unreadable += 1;
+                        progress.state.lock().position.unreadable += 1;
                     } else {
                         volume.agenda.set_missing(&object.id, true);
                     }
