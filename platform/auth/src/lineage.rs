@@ -31,7 +31,8 @@ pub struct Lineage {
     /// When the link that gave it expires, in seconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link_exp: Option<u64>,
-    /// When that link gave it, in the same unit. The token's own date is earlier by up to a minute.
+    /// When that link gave it, in the same unit. The token's own date is earlier by up to a
+    /// minute.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub knocked_at: Option<u64>,
     /// The broadcast from whose audience its bearer was invited.
