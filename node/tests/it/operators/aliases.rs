@@ -33,7 +33,7 @@ fn body_of(method: &str, route: &str) -> Value {
 #[test]
 fn a_released_route_has_the_rights_of_its_current_name_and_keeps_its_recorded_action() {
     simulate(async |world| {
-        let node = world.node(json!({})).await;
+        let node = world.node(json!({ "live": { "play": { "open": true } } })).await;
         for role in ["admin", "moderator", "viewer"] {
             add_operator(&node, role, role).await;
             let operator = sign_in(&node, role).await;

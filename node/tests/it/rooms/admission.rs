@@ -85,6 +85,8 @@ fn a_token_ends_with_the_expiry_of_its_link_unless_its_holder_has_joined() {
         let bearer = |name| LinkBearer { link: string(&link["token"]).to_owned(), name };
         let used = bearer("pupil-1").knock(&node).await;
         let unused = bearer("pupil-2").knock(&node).await;
+        // Visits count only while the room is open.
+        let _stays = bearer("pupil-3").enter(&node).await;
         SignalSocket::join(&node, string(&used["token"])).await.leave("CLIENT_INITIATED").await;
 
         pass(70 * SECOND).await;
