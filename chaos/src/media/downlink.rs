@@ -82,7 +82,7 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
         house.record(now);
         let mut is_asked = false;
         house.watch.tick(now, None, &mut |event| {
-            is_asked |= event == RtpSessionEvent::Keyframe(VIDEO_STREAM)
+            is_asked |= event == RtpSessionEvent::Keyframe(VIDEO_STREAM);
         });
         if is_asked && now >= house.key_at {
             (house.wants_key, house.key_at) = (true, now + KEY_EVERY);

@@ -151,7 +151,7 @@ pub fn run(path: &Path, video: Bitrate) -> Outcome {
         }
         let mut wants_key = false;
         watch.tick(now, None, &mut |event| {
-            wants_key |= event == RtpSessionEvent::Keyframe(VIDEO_STREAM)
+            wants_key |= event == RtpSessionEvent::Keyframe(VIDEO_STREAM);
         });
         if wants_key && now >= key_at {
             key_at = now + KEY_EVERY;
