@@ -9,7 +9,7 @@ const GROWTH_BYTES_MAX = 96 << 20;
 /** Share of a call's packets that may be lost beside a flood on a machine of two cores. */
 const LOSS_MAX = 0.02;
 
-/** A call whose undisturbed course is proved after `attack`. */
+/** A call whose undisturbed course is proved after `attack`, which gets the participant in the browser. */
 export async function besideACall({ node, chromium }, room, later, attack) {
   const py = later(await PythonParticipant.join(node, room, "py", { publish: ["camera", "microphone"] }));
   const ana = later(await chromium.join(node, room, "ana", { publish: ["microphone"] }));
@@ -17,7 +17,7 @@ export async function besideACall({ node, chromium }, room, later, attack) {
   await ana.hears("py");
   await py.hears("ana");
   const [before, memory, pid] = [await ana.received(), await node.memory(), node.pid];
-  await attack();
+  await attack(ana);
   await ana.sees("py");
   await ana.hears("py");
   await py.hears("ana");

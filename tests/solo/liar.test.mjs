@@ -5,7 +5,7 @@ import { strict as assert } from "node:assert";
 import { Load } from "../e2e/load/loadgen.mjs";
 import { besideACall } from "../harness/bystanders.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
-import { grows } from "../harness/wait.mjs";
+import { grows, until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
 
@@ -13,9 +13,19 @@ scenario("who has good keys and lies about every packet is seen by nobody else's
   const { node } = shared;
   // The generator numbers its rooms.
   const call = `${room}-1`;
-  const { before, after } = await besideACall(shared, call, later, async () => {
+  let before;
+  const { after } = await besideACall(shared, call, later, async (ana) => {
     const words = ["--publishers", "1", "--subscribers", "0", "--call", "--video", "360p", "--simulcast", "--audio", "--lies"];
     later(new Load(node, room, words));
+
+    // On two slow cores, the join of an honest publisher can delay a frame too. So freezes count from after the join.
+    await until("the liar's tracks to arrive", async () => {
+      const { py, ...others } = await ana.received();
+      return Object.values(others).some(({ camera, microphone }) => camera?.packets > 0 && microphone?.packets > 0);
+    });
+    await ana.sees("py");
+    before = await ana.received();
+
     // Its lies have all come: old packets again, and requests for packets that had reached it.
     await Promise.all([
       grows("packets that came before", () => node.counted("stoa_media_dropped_total", "reason", "repeated"), 500),
