@@ -41,7 +41,7 @@ export function readAnswer(status: number, body: string): Answer {
   if (status === 404) return { kind: "waiting" };
   if (status === 410) return { kind: "ended" };
   if (status !== 401 && status !== 403) return { kind: "away" };
-  // The server's reason is in English, and speaks to whoever signs URLs.
+  // The server's reason is in English, and is meant for the signer of URLs.
   const { code } = refusal(status, body);
   const problem = { title: t("refused"), advice: t("refusedAdvice") };
   return { kind: "refused", problem: code === undefined ? problem : { ...problem, code } };
