@@ -8,7 +8,7 @@ use std::{
 use serde_json::{Value, json};
 
 use super::{File, start, upload};
-use crate::harness::{Node, simulate, until};
+use crate::harness::{Node, SECOND, pass, simulate, until};
 
 /// A file of this size has sums of its blocks.
 const LARGE_BYTES: u32 = 900_000;
@@ -108,6 +108,8 @@ fn missing_or_damaged_sums_are_made_again_and_then_a_range_needs_no_whole_check(
 
         let mishaps: [fn(&Path); 2] = [flip_a_bit, |sums| fs::remove_file(sums).unwrap()];
         for mishap in mishaps {
+            // Until the check that wrote the sums has ended, readers take them from its memory.
+            pass(SECOND).await;
             mishap(&sums);
             assert_eq!(end().await, bytes[bytes.len() - 10..]);
             until_sound(&sums, &right).await;
