@@ -37,7 +37,7 @@ use proto::{
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat_services::chat_invitations::ChatInvitations;
-use state_machine::egress::Egresses;
+use state_machine::{egress::Egresses, rooms::Rooms};
 use state_operators::operators::Operators;
 use state_streams::stream_bans::StreamBans;
 use tokio::{
@@ -150,6 +150,7 @@ impl Chat {
     pub async fn run(self, mut notices: NodeEvents) {
         let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         let mut invitations = self.shared.log.subscribe::<ChatInvitations>();
+        let mut rooms = self.shared.log.subscribe::<Rooms>();
         let mut egresses = self.shared.log.subscribe::<Egresses>();
         let mut operators = self.shared.log.subscribe::<Operators>();
         let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
@@ -169,6 +170,7 @@ impl Chat {
                 () = self.earlier.notified() => {}
                 news = self.config.calls.next() => self.on_calls(news),
                 update = invitations.next() => self.push_calls(update),
+                update = rooms.next() => self.follow_attendance(update),
                 update = egresses.next() => self.follow_broadcasts(update),
                 _rights_lost = operators.next() => self.check_room_tokens(None),
                 update = stream_bans.next() => self.follow_stream_bans(update),

@@ -7,6 +7,7 @@
 //! [`ServiceContext`] what files, push, callbacks and SMS are started with.
 
 mod announcer;
+mod attendance;
 mod blocks;
 mod calls;
 mod chat;

@@ -15,7 +15,8 @@ const ALL: &str = "/v1/rooms/{room}/notes";
 const ONE: &str = "/v1/rooms/{room}/notes/{id}";
 
 const LIST: Endpoint<ApiCaller> =
-    Endpoint::get(ALL, ApiCaller::ROOM_ACCESS, "Lists the pinned notes of a room.");
+    Endpoint::get(ALL, ApiCaller::ROOM_ACCESS, "Lists the pinned notes of a room.")
+        .errors(&[ErrorCode::ParticipantNotFound]);
 const PIN: Endpoint<ApiCaller> =
     Endpoint::put(ONE, ApiCaller::ROOM_ADMIN, "Pins a note to an open room, or replaces its text.")
         .errors(&[ErrorCode::RoomNotFound, ErrorCode::FieldLength, ErrorCode::TooMany]);
@@ -35,6 +36,7 @@ async fn list(
     api.log.linearizable().await?;
     // Catching up may have brought a revocation, together with notes that came after it.
     api.authenticator.check_not_revoked(&request.caller)?;
+    api.authenticator.check_attendance(&request.caller)?;
     let notes = api.log.read(move |rows| notes::of_room(rows, &room)).await?;
     Ok(ProtoJson(pb::Notes { notes: notes.into_iter().map(to_wire).collect() }))
 }

@@ -7,7 +7,8 @@ use proto::{backoff::Backoff, error::ErrorCode, id::NodeId, im::live_chat::Restr
 use tokio::time::Instant;
 
 use super::{
-    ANSWER_AFTER_MAX, AccessProof, ChatMember, LiveChatError, SEEK_EVERY, TAKE_AFTER, ViewerPass,
+    ANSWER_AFTER_MAX, AccessProof, ChatMember, LiveChatError, LivePosition, SEEK_EVERY, TAKE_AFTER,
+    ViewerPass,
     audience_counts::{CatchUp, PushedCounts, ReadRequest, SyncWaiters, Takeovers, Totals},
     reply::Waiter,
     ring::Ring,
@@ -119,8 +120,8 @@ impl Edge {
         self.audience.get(&session).map(|member| &member.speaker)
     }
 
-    pub(super) fn speakers_mut(&mut self) -> impl Iterator<Item = &mut ChatMember> {
-        self.audience.values_mut().map(|member| &mut member.speaker)
+    pub(super) fn speakers_mut(&mut self) -> impl Iterator<Item = (u128, &mut ChatMember)> {
+        self.audience.iter_mut().map(|(session, member)| (*session, &mut member.speaker))
     }
 
     pub(super) fn resume_buffer(&self, session: u128) -> Option<Arc<ResumeBuffer>> {
@@ -217,7 +218,12 @@ impl Edge {
         (&self.ring, self.shown.likes)
     }
 
-    fn state(&self, room: &str) -> pb::LiveBatch {
+    /// That of the newest message that was fanned out.
+    pub(super) const fn position(&self) -> LivePosition {
+        LivePosition { epoch: self.shown.epoch, offset: self.have }
+    }
+
+    pub(super) fn state(&self, room: &str) -> pb::LiveBatch {
         pb::LiveBatch {
             room: room.to_owned(),
             epoch: self.shown.epoch,
@@ -230,10 +236,13 @@ impl Edge {
 
     /// The response to a session's join.
     fn joined(&self, session: u128, room: &str) -> Body {
-        let state = match self.speaker(session).and_then(ChatMember::pass) {
+        let mut state = match self.speaker(session).and_then(ChatMember::pass) {
             Some(pass) => pass.view_of(self.state(room)),
             None => self.state(room),
         };
+        if self.speaker(session).is_some_and(|member| member.absent_since.is_some()) {
+            state.messages.clear();
+        }
         Body::LiveJoined(pb::LiveJoined { state: Some(state) })
     }
 
@@ -497,6 +506,9 @@ impl Edge {
         let mut views = BTreeMap::new();
 
         for Member { resume_buffer, speaker } in self.audience.values() {
+            if speaker.absent_since.is_some() {
+                continue;
+            }
             let frame = match speaker.pass().filter(|pass| !pass.shows_unchanged(oldest_at)) {
                 Some(pass) => views
                     .entry((pass.on_air_at, pass.alias.as_ref()))

@@ -25,6 +25,7 @@ use proto::{
 };
 use tokio::{sync::oneshot, time::Instant};
 
+mod attendance;
 mod audience_counts;
 mod deletion;
 mod edge;
@@ -41,6 +42,7 @@ mod sequencer;
 mod tests;
 mod viewer_pass;
 
+pub use attendance::LivePosition;
 pub use audience_counts::ReadRequest;
 pub use deletion::Deletion;
 use edge::Edge;
@@ -175,6 +177,8 @@ pub struct ChatMember {
     pub proof: AccessProof,
     /// The token behind [`AccessProof::Token`].
     pub room_token: Option<RoomToken>,
+    /// It gets no message after this one until it is in the call.
+    pub absent_since: Option<LivePosition>,
     /// May send messages.
     pub may_send: bool,
     /// Join time, in milliseconds since 1970.
@@ -379,16 +383,10 @@ impl LiveChats {
         meeting: &RoomName,
         right_of: impl Fn(&Claims) -> Option<TokenRight>,
     ) {
-        let Ok(first) = LiveChatId::try_from(meeting.as_str()) else { return };
-        // The names of its breakout rooms begin with its own.
-        let rooms = self.edges.range(first..).map(|(room, _)| room);
-        let rooms = rooms.take_while(|room| room.as_str().starts_with(meeting.as_str()));
-        let is_of_meeting =
-            |room: &&LiveChatId| RoomName::from(room.as_str()).main_room() == meeting.as_str();
-        for room in rooms.filter(is_of_meeting).cloned().collect::<Vec<_>>() {
+        for room in self.chats_of_meeting(meeting) {
             let right = |member: &ChatMember| right_of(&member.room_token.as_ref()?.0);
             let mut has_ended = false;
-            for member in self.edges.get_mut(&room).into_iter().flat_map(Edge::speakers_mut) {
+            for (_, member) in self.edges.get_mut(&room).into_iter().flat_map(Edge::speakers_mut) {
                 let Some(right) = right(member) else { continue };
                 member.may_send = right == TokenRight::Write;
                 has_ended |= right == TokenRight::Ended;

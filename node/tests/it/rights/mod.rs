@@ -11,7 +11,21 @@ mod refused_requests;
 mod revocation;
 mod sequences;
 
-use crate::harness::Node;
+use serde_json::{Value, json};
+
+use crate::harness::{Node, text};
+
+/// Has the back end write in the live chat of a room.
+async fn announce(node: &Node, room: &str, words: &str) {
+    let path = format!("/v1/rooms/{room}/live/messages");
+    node.backend().post(&path, json!({ "content": text(words) })).ok().await;
+}
+
+/// The texts in some batches of a live chat.
+fn texts_of(batches: &[Value]) -> Vec<&str> {
+    let messages = batches.iter().filter_map(|batch| batch["messages"].as_array()).flatten();
+    messages.filter_map(|message| message["content"]["text"]["text"].as_str()).collect()
+}
 
 /// The status with which a join would be answered.
 async fn validate(node: &Node, token: &str) -> u16 {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 
-use super::{sequences::string, validate};
+use super::{announce, sequences::string, texts_of, validate};
 use crate::harness::{
     ChatSocket, Node, SignalSocket, host_token, now_ms, pass, sign, simulate, until,
 };
@@ -229,6 +229,52 @@ fn a_guest_who_was_let_back_in_gets_nothing_of_a_meeting_that_follows_at_once() 
         backend.patch("/v1/rooms/hall/admission", json!({ "waitingRoom": true })).ok().await;
 
         assert_eq!(guest.get("/v1/rooms/hall/notes").await.json["name"], "AwaitingAdmission");
+    });
+}
+
+/// Writes in the chat of the hall, with time for every node to follow before and after.
+async fn write_in_hall(node: &Node, words: &str) {
+    pass(Duration::from_secs(1)).await;
+    announce(node, "hall", words).await;
+    pass(Duration::from_secs(1)).await;
+}
+
+#[test]
+fn a_guest_reads_only_while_in_the_call_and_gets_what_was_missed_on_entering() {
+    simulate(async |world| {
+        let [node, other, _] = world.cluster(json!({})).await;
+        let _host = SignalSocket::join(&node, &undated_host_token("ada")).await;
+        let token = token_by_link(&node, "guest").await;
+        let guest = other.anonymous().with_token(&token);
+        let join = json!({ "liveJoin": { "room": "hall" } });
+        write_in_hall(&node, "before").await;
+
+        let chat = ChatSocket::connect(&guest, "browser").await;
+        assert_eq!(chat.ok(join).await["state"]["messages"], Value::Null);
+        let visit = SignalSocket::join(&node, &token).await;
+        write_in_hall(&node, "during").await;
+        guest.get("/v1/rooms/hall/notes").ok().await;
+
+        visit.leave("CLIENT_INITIATED").await;
+        write_in_hall(&node, "after").await;
+        assert_eq!(texts_of(&chat.pushes("live")), ["before", "during"]);
+        let gifts = chat.refused(json!({ "liveGiftsGet": { "room": "hall" } })).await;
+        assert_eq!(gifts["name"], "ParticipantNotFound");
+        for route in ["notes", "board"] {
+            let refusal = guest.get(&format!("/v1/rooms/hall/{route}")).await;
+            assert_eq!(refusal.json["name"], "ParticipantNotFound", "{route}");
+        }
+
+        // Neither a new knock nor an account helps.
+        let [eve] = node.enroll(["eve"]).await;
+        let account = ChatSocket::connect(&eve, "phone").await;
+        let fresh = token_by_link(&node, "guest").await;
+        let joined = account.ok(json!({ "liveJoin": { "room": "hall", "token": fresh } })).await;
+        assert_eq!(joined["state"]["messages"], Value::Null);
+
+        let _return = SignalSocket::join(&node, &token).await;
+        write_in_hall(&node, "again").await;
+        assert_eq!(texts_of(&chat.pushes("live")), ["before", "during", "after", "again"]);
     });
 }
 

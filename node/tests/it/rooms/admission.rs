@@ -235,8 +235,8 @@ fn a_guest_who_was_moved_away_and_back_still_ends_with_the_link() {
         visit.leave("CLIENT_INITIATED").await;
 
         let bearer = node.anonymous().with_token(string(&back["token"]));
-        assert_eq!(bearer.get("/v1/rooms/hall/notes").await.status, 200);
+        assert_eq!(bearer.get("/v1/rooms/hall/audience").await.status, 200);
         manage(&node, "DELETE", "invite-links/guest", Value::Null).await;
-        assert_eq!(bearer.get("/v1/rooms/hall/notes").await.status, 401);
+        assert_eq!(bearer.get("/v1/rooms/hall/audience").await.status, 401);
     });
 }

@@ -7,7 +7,7 @@ use platform_auth::{
 };
 use proto::{
     egress::Egress,
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     grant::Permission,
     id::{EgressId, Identity, RoomName},
     level::Level,
@@ -50,6 +50,31 @@ impl Authenticator {
         let changed =
             changed.filter(|_| claims.grant.room_join && claims.token.lineage().is_some());
         Ok(changed.unwrap_or(&claims.grant.permission).clone())
+    }
+
+    /// Whether Stoa has signed this token for somebody who is no host, and is in no room of its
+    /// meeting now. Nobody sees such a guest, so they may read nothing that is written there.
+    #[must_use]
+    pub fn is_absent_guest(&self, claims: &Claims) -> bool {
+        let Some((room, bearer)) = claims.grant.room.as_ref().zip(claims.identity.as_ref()) else {
+            return false;
+        };
+        claims.grant.room_join
+            && !claims.grant.room_admin
+            && !self.log.state().is_in_meeting(room, bearer)
+            && claims.token.lineage().is_some()
+    }
+
+    /// Refuses an [absent guest](Self::is_absent_guest).
+    ///
+    /// # Errors
+    /// `ParticipantNotFound`.
+    pub fn check_attendance(&self, claims: &Claims) -> Result<(), Error> {
+        if self.is_absent_guest(claims) {
+            let message = "a guest must join the call first";
+            return Err(Error::Refused(NodeError::new(ErrorCode::ParticipantNotFound, message)));
+        }
+        Ok(())
     }
 
     /// The lineage of a token that is made for a caller, or through the caller's link.

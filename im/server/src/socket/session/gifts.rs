@@ -56,6 +56,10 @@ impl ChatConnection {
     fn membership(&self, name: &str) -> Result<(LiveChatId, ChatMember), Error> {
         let room = self.joined_room(name)?;
         let member = self.chat.live(|live| live.member(self.resume_buffer.id, &room).cloned());
-        Ok((room, member.ok_or(Error::LiveNotJoined)?))
+        let member = member.ok_or(Error::LiveNotJoined)?;
+        if let Some(token) = &member.room_token {
+            self.chat.shared.authenticator.check_attendance(&token.0)?;
+        }
+        Ok((room, member))
     }
 }

@@ -7,7 +7,7 @@ use im_core::{
         SUBSCRIPTIONS_MAX,
         presence::{PresenceError, PresenceSetting},
     },
-    live_chat::{AccessProof, ChatMember, LiveChatError, TokenRight},
+    live_chat::{AccessProof, ChatMember, LiveChatError, LivePosition, TokenRight},
     requests,
     resume_buffer::ResumeBuffer,
     wire::{Codec, pb},
@@ -157,6 +157,9 @@ pub(super) async fn join_live(
             return Err(LiveChatError::Closed);
         }
         member.may_send &= right != Some(TokenRight::Read);
+        let token = member.room_token.as_ref();
+        let is_absent = token.is_some_and(|own| chat.shared.authenticator.is_absent_guest(&own.0));
+        member.absent_since = is_absent.then(LivePosition::default);
         live.join(Instant::now(), (Arc::clone(session), rid), &room, member)
     })?)
 }

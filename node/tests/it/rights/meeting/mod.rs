@@ -14,8 +14,11 @@ mod steps;
 
 use rand::{SeedableRng as _, rngs::StdRng};
 
-use self::steps::Meeting;
-use super::sequences::{PAUSE_AFTER_STEP, assert_as_promised, run_sequences};
+use self::{model::MAIN_ROOM, steps::Meeting};
+use super::{
+    announce,
+    sequences::{PAUSE_AFTER_STEP, assert_as_promised, run_sequences},
+};
 use crate::harness::pass;
 
 const STEPS: usize = 28;
@@ -31,9 +34,12 @@ fn every_credential_of_a_meeting_opens_what_the_manual_says_and_no_more() {
             let Some(step) = meeting.step().await else { continue };
             story.push(step);
             meeting.machines.follow_makers(&meeting.model);
-            pass(PAUSE_AFTER_STEP).await;
+            pass(PAUSE_AFTER_STEP / 3).await;
+            let news = format!("news of step {}", story.len());
+            announce(node, &meeting.rooms[MAIN_ROOM], &news).await;
+            pass(PAUSE_AFTER_STEP * 2 / 3).await;
 
-            let mut probes = meeting.probe_tokens_and_links().await;
+            let mut probes = meeting.probe_tokens_and_links(&news).await;
             probes.extend(meeting.probe_audience().await);
             probes.extend(meeting.probe_sessions().await);
             probes.extend(meeting.probe_machines().await);

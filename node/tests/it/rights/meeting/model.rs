@@ -155,6 +155,12 @@ impl Model {
         self.holds(credential) && self.passes_lock(credential.bearer(), credential.is_host)
     }
 
+    /// Whether it gets the messages of the chat, and the notes.
+    pub(super) fn may_read(&self, credential: &Credential) -> bool {
+        let is_guest = matches!(credential.kind, Kind::Derived(_)) && !credential.is_host;
+        self.holds(credential) && (!is_guest || self.inside.contains_key(credential.bearer()))
+    }
+
     pub(super) fn may_make_link(&self, host: &Credential) -> bool {
         let is_derived = matches!(host.kind, Kind::Derived(_));
         !(is_derived && host.has_seen_ending) || self.inside.contains_key(host.bearer())

@@ -1,6 +1,6 @@
 //! Where the tokens and links of a meeting are tried: at admission, on routes, and in the chat.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     model::{Credential, MAIN_ROOM},
@@ -10,19 +10,20 @@ use crate::{
     harness::ChatSocket,
     rights::{
         sequences::{Probe, is_accepted},
-        validate,
+        texts_of, validate,
     },
 };
 
 impl Meeting<'_> {
-    pub(super) async fn probe_tokens_and_links(&mut self) -> Vec<Probe> {
+    /// `news` was written in the main room's chat after the last step.
+    pub(super) async fn probe_tokens_and_links(&mut self, news: &str) -> Vec<Probe> {
         let mut chats = std::mem::take(&mut self.chats);
         chats.resize_with(self.model.credentials.len(), || None);
 
         let mut probes = Vec::new();
         for (credential, chat) in self.model.credentials.iter().zip(&mut chats) {
             let Credential { kind, chain, .. } = credential;
-            for mut probe in self.try_everywhere(credential, chat).await {
+            for mut probe in self.try_everywhere(credential, chat, news).await {
                 probe.what = format!("{}, {kind:?} by {chain:?}", probe.what);
                 probes.push(probe);
             }
@@ -36,6 +37,7 @@ impl Meeting<'_> {
         &self,
         credential: &Credential,
         chat: &mut Option<ChatSocket>,
+        news: &str,
     ) -> Vec<Probe> {
         let holds = self.model.holds(credential);
         let client = self.client(credential);
@@ -54,17 +56,24 @@ impl Meeting<'_> {
             Probe::new("a request", is_accepted(status), holds),
         ];
 
+        let may_read = self.model.may_read(credential);
         if credential.is_host {
             // Only a host is told that the viewer is missing.
             let invitation = client.post(&format!("/v1/rooms/{room}/invitations"), json!({}));
             let is_heard = invitation.await.json["name"] == "IdentityMissing";
             probes.push(Probe::new("an invitation", is_heard, holds));
+        } else {
+            let status = client.get(&format!("/v1/rooms/{room}/notes")).await.status;
+            probes.push(Probe::new("the notes", is_accepted(status), may_read));
         }
 
+        let gets_news = may_read && credential.room() == Some(MAIN_ROOM);
+        let has_news = |batches: &[Value]| texts_of(batches).contains(&news);
         let join = json!({ "liveJoin": { "room": room } });
         match chat.take() {
             Some(open) => {
                 probes.push(Probe::new("an open chat", open.pushes("liveEnded").is_empty(), holds));
+                probes.push(Probe::new("a push", has_news(&open.pushes("live")), gets_news));
                 if holds {
                     *chat = Some(open);
                 } else {
@@ -74,7 +83,10 @@ impl Meeting<'_> {
             }
             None if holds => {
                 let socket = ChatSocket::connect(&client, "browser").await;
-                probes.push(Probe::new("a new chat", socket.ask(join).await.is_ok(), true));
+                let joined = socket.ask(join).await;
+                probes.push(Probe::new("a new chat", joined.is_ok(), true));
+                let state = joined.unwrap_or_default()["state"].take();
+                probes.push(Probe::new("the recent chat", has_news(&[state]), gets_news));
                 *chat = Some(socket);
             }
             None => {}

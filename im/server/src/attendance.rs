@@ -1,0 +1,48 @@
+//! Follows who enters and leaves calls, because their guests read the chat only from inside.
+
+use platform_auth::Claims;
+use platform_log::Update;
+use proto::{
+    id::{Identity, RoomName},
+    room::{RoomEvent, event::EventKind},
+};
+use state_machine::rooms::{RoomDomainEvent, Rooms};
+
+use crate::chat::Chat;
+
+impl Chat {
+    /// Stops or resumes the live chats of the guests who have left or entered a call.
+    pub(crate) fn follow_attendance(&self, update: Update<Rooms>) {
+        match update {
+            Update::Events { events, .. } => {
+                for event in events {
+                    let RoomDomainEvent::Changed(changes) = event else { continue };
+                    for change in &changes {
+                        self.follow_room_event(change);
+                    }
+                }
+            }
+            Update::Gap => self.check_attendance(None, None),
+            Update::Done(never, _) => match never {},
+        }
+    }
+
+    fn follow_room_event(&self, event: &RoomEvent) {
+        let bearer = match &event.kind {
+            EventKind::ParticipantJoined(who) => Some(&who.identity),
+            EventKind::ParticipantLeft(gone, _) => Some(&gone.identity),
+            EventKind::RoomClosed(..) => None,
+            _ => return,
+        };
+        self.check_attendance(Some(&RoomName::from(event.room.main_room())), bearer);
+    }
+
+    /// `None` stands for all meetings, or all bearers.
+    fn check_attendance(&self, meeting: Option<&RoomName>, bearer: Option<&Identity>) {
+        let is_absent = |token: &Claims| {
+            let is_meant = bearer.is_none() || bearer == token.identity.as_ref();
+            is_meant.then(|| self.shared.authenticator.is_absent_guest(token))
+        };
+        self.live(|live| live.follow_attendance(meeting, &is_absent));
+    }
+}
