@@ -12,6 +12,8 @@ use state_chat::ChatRows;
 
 /// Most messages that are read for one digest, newest first.
 const MESSAGES_MAX: usize = 1_000;
+/// Most senders whose newest message a digest keeps. Each member may look at all of them.
+const SENDERS_MAX: usize = 8;
 
 /// A message that may be pushed.
 #[derive(Clone, Debug)]
@@ -28,11 +30,9 @@ pub(super) struct Item {
 #[derive(Debug, Default)]
 pub(super) struct Digest {
     pub(super) since: LogTime,
-    /// Of those that count as unread.
-    pub(super) latest: Option<Item>,
-    /// The same, of those that the sender of `latest` did not send. It is news to that sender if
-    /// `latest` was scheduled.
-    pub(super) latest_of_others: Option<Item>,
+    /// Of those that count as unread, one for each sender, the newest first. A message is no news
+    /// to a member who scheduled it or has blocked its sender, but an earlier one may be.
+    pub(super) latest: Vec<Item>,
     /// Of the replies in each thread, by root.
     pub(super) replies: BTreeMap<Sequence, Item>,
     /// Of the replies in each thread that mention or answer a user.
@@ -88,8 +88,9 @@ impl Digest {
     }
 
     fn add_counted(&mut self, item: &Item) {
-        if self.latest.get_or_insert_with(|| item.clone()).sender != item.sender {
-            self.latest_of_others.get_or_insert_with(|| item.clone());
+        let is_new_sender = self.latest.iter().all(|newer| newer.sender != item.sender);
+        if is_new_sender && self.latest.len() < SENDERS_MAX {
+            self.latest.push(item.clone());
         }
     }
 

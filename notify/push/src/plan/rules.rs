@@ -33,8 +33,7 @@ impl Recipient<'_> {
         let member = self.chat.member(conversation, self.user).ok_or(Skip::Read)?;
         let is_unread = |item: &&Item| self.is_new(item, &member, member.read);
         let is_heard = |item: &&Item| !self.chat.has_blocked(self.user, &item.sender);
-        let counted =
-            [&digest.latest, &digest.latest_of_others].into_iter().flatten().find(is_unread);
+        let counted = digest.latest.iter().filter(is_unread).find(is_heard);
         let (named_in_reply, reply) = self.unread_replies(conversation, digest, &member);
 
         // In a private conversation the newest message wins; in a group, the most personal.

@@ -216,6 +216,32 @@ fn a_muted_or_blocked_person_does_not_get_through_by_a_mention() {
 }
 
 #[test]
+fn nothing_of_a_blocked_person_is_pushed_not_even_what_waited() {
+    let mut world = with_group(GroupKind::Private);
+    world.send("ada", PRIVATE, "before");
+    world.act("bob", ChatAction::Relation { peer: user("ada"), action: RelationAction::Block });
+    world.send("ada", TEAM, "chatter");
+    world.send_with("ada", TEAM, "you", mentioning("bob"));
+    assert_eq!(world.pass(5), NONE);
+}
+
+#[test]
+fn messages_of_blocked_people_do_not_hide_the_one_before_them() {
+    let mut world = World::new();
+    world.enroll("friend");
+    world.enroll("pest");
+    world.create_group(GroupKind::Private, &["bob".into(), "friend".into(), "pest".into()]);
+    assert_eq!(world.pass(5), NONE);
+
+    world.send("friend", TEAM, "hello");
+    for name in ["ada", "pest"] {
+        world.act("bob", ChatAction::Relation { peer: user(name), action: RelationAction::Block });
+        world.send(name, TEAM, "insult");
+    }
+    assert_eq!(world.pass(5), ["alert Message hello"]);
+}
+
+#[test]
 fn a_meeting_pushes_only_to_who_is_mentioned() {
     let mut world = with_group(GroupKind::Meeting);
     world.send("ada", TEAM, "chatter");
