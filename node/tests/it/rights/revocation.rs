@@ -279,6 +279,33 @@ fn a_guest_reads_only_while_in_the_call_and_gets_what_was_missed_on_entering() {
 }
 
 #[test]
+fn an_invited_viewer_with_a_pass_of_the_back_end_reads_nothing_of_the_next_meeting() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let host = undated_host_token("ada");
+        let _ada = SignalSocket::join(&node, &host).await;
+        let claims = json!({ "sub": "viewer", "watches": true, "video": { "room": "hall" } });
+        let viewer = node.anonymous().with_token(&sign(claims));
+        let acceptance = json!({ "invitation": invite(&node, "hall", &host, 0).await });
+        let admission = viewer.post("/v1/rooms/hall/invitations/accept", acceptance).ok().await;
+        let invited = node.anonymous().with_token(&string(&admission["token"]));
+
+        let backend = node.room_admin("hall");
+        backend.twirp("RoomService/DeleteRoom", json!({ "room": "hall" })).ok().await;
+        pass(Duration::from_secs(3)).await;
+        let _next_meeting = SignalSocket::join(&node, &host).await;
+        write_in_hall(&node, "earlier").await;
+
+        let chat = ChatSocket::connect(&invited, "page").await;
+        let joined = chat.ok(json!({ "liveJoin": { "room": "hall" } })).await;
+        write_in_hall(&node, "later").await;
+        assert_eq!(joined["state"]["messages"], Value::Null);
+        assert!(chat.pushes("live").is_empty());
+        assert_eq!(invited.get("/v1/rooms/hall/notes").await.json["name"], "ParticipantNotFound");
+    });
+}
+
+#[test]
 fn the_viewers_of_a_call_lose_its_chat_while_its_stream_is_banned() {
     simulate(async |world| {
         let node = world.node(json!({ "live": { "play": { "open": true } } })).await;
