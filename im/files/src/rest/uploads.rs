@@ -105,6 +105,7 @@ async fn create(
     creation: Creation,
     body: &mut Pieces,
 ) -> Result<Response, Error> {
+    caller.check_not_deleted(&api.context.chat).await?;
     let file = api.create(caller.user, &creation).await?;
     let advanced = if creation.chunk.is_some() || creation.length == Some(0) {
         api.advance_here(file.id, creation.chunk, body).await

@@ -16,8 +16,9 @@ use platform_http::{
 };
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{UserId, command::Actor},
+    im::{AccountState, UserId, command::Actor},
 };
+use state_chat::ChatRows;
 use tokio::time::Instant;
 
 use crate::Chat;
@@ -105,6 +106,23 @@ impl ChatCaller {
         self.backend_only()?;
         let message = "a back end that acts as one user cannot manage another; leave out as";
         Err(NodeError::new(ErrorCode::ChatNotPermitted, message).into())
+    }
+
+    /// For a route that stores something in the acting user's name, which no erasure would look
+    /// for again. A user's own token has been checked already. A name without an account passes.
+    ///
+    /// # Errors
+    /// A back end acts as a deleted account, or the rows cannot be read.
+    pub async fn check_not_deleted(&self, chat: &Chat) -> Result<(), Error> {
+        let Some(user) = self.user.clone().filter(|_| self.is_backend()) else { return Ok(()) };
+
+        let log = &chat.shared.log;
+        log.try_catch_up().await;
+        let account = log.read(move |rows| ChatRows(rows).account(&user)).await?;
+        if account.is_some_and(|account| account.state == AccountState::Deleted) {
+            return Err(ErrorCode::AccountNotFound.into());
+        }
+        Ok(())
     }
 
     /// A key that identifies this caller.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{describe, download, start, upload};
+use super::{describe, download, start, tus, upload};
 use crate::harness::{SECOND, pass, simulate};
 
 fn ids_in(page: &Value) -> Vec<&str> {
@@ -45,5 +45,28 @@ fn users_list_and_delete_their_own_files_only_and_back_ends_everybodys() {
 
         let document = node.anonymous().get("/v1/openapi.json").ok().await;
         assert!(document["paths"]["/v1/uploads/{file}"]["patch"]["responses"]["2XX"].is_object());
+    });
+}
+
+#[test]
+fn a_back_end_adds_no_file_to_a_deleted_or_erased_account() {
+    simulate(async |world| {
+        let node = start(world).await;
+        node.enroll(["active", "disabled", "deleted", "erased"]).await;
+        let backend = node.backend();
+        backend.patch("/v1/accounts/disabled/state", json!({ "disabled": true })).ok().await;
+        backend.delete("/v1/accounts/deleted").ok().await;
+        backend.delete("/v1/accounts/erased?erase=true").ok().await;
+
+        for (user, status) in [
+            ("active", 201),
+            ("disabled", 201),
+            ("unknown", 201),
+            ("deleted", 404),
+            ("erased", 404),
+        ] {
+            let creation = tus(&backend, "POST", &format!("/v1/uploads?as={user}"));
+            assert_eq!(creation.header("upload-length", "2").await.status, status, "{user}");
+        }
     });
 }
