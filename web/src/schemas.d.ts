@@ -3654,6 +3654,7 @@ export interface components {
         };
         StorageNodeReport: {
             checking: boolean;
+            damagedInBucket: number;
             failures: components["schemas"]["StorageFailure"][];
             foreignFolders: string[];
             missing: number;

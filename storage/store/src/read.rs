@@ -140,6 +140,10 @@ impl Volume {
         let source = self.source(object);
         let mut written = self.download_from(source.clone(), &name, part, to).await;
 
+        if matches!(source, Source::Bucket) && written.as_ref().is_err_and(is_damage) {
+            self.note_damage_in_bucket(&object.id);
+        }
+
         // One copy is damaged, and the pieces may have come from several: each is tried alone.
         if let Source::Nodes(nodes) = source
             && written.as_ref().is_err_and(is_damage)
@@ -212,11 +216,34 @@ impl Volume {
         let volume = Arc::clone(self);
         let suspect = object.clone();
         let pieces = disk::verified(pieces, part.bytes, part.sha256).inspect_err(move |error| {
-            if is_damage(error) {
+            if is_damage(error) && matches!(suspect.place, Place::Bucket) {
+                volume.note_damage_in_bucket(&suspect.id);
+            } else if is_damage(error) {
                 spawn::task(Arc::clone(&volume).suspect_holders(suspect.clone()));
             }
         });
         with_first_piece(pieces.boxed()).await
+    }
+
+    /// No other copy can replace it, so the status warns until it is restored or deleted.
+    fn note_damage_in_bucket(&self, id: &ObjectId) {
+        self.record_failure(id, Operation::Verify, &"it has a wrong size or checksum in S3");
+        self.agenda.set_damaged_in_bucket(id, true);
+    }
+
+    /// Reads an object whole from its bucket. False also if that fails.
+    pub(crate) async fn is_sound_in_bucket(self: &Arc<Self>, object: &Object) -> bool {
+        for part in &object.parts {
+            let name = object.id.part(part.variant);
+            let pieces = self.read_from(Source::Bucket, &name, part.bytes, 0..part.bytes);
+            match disk::digest(pieces).await {
+                Ok(sha256) if sha256 == part.sha256 => continue,
+                Ok(_) => self.note_damage_in_bucket(&object.id),
+                Err(error) => self.record_failure(&object.id, Operation::Verify, &error),
+            }
+            return false;
+        }
+        true
     }
 
     async fn suspect_holders(self: Arc<Self>, object: Object) {
@@ -288,6 +315,7 @@ impl Volume {
         let wanted = range.end - range.start;
         let piece = self.require_bucket()?.read_range(&name.to_string(), range).await?;
         if piece.len() as u64 != wanted {
+            self.note_damage_in_bucket(&name.object);
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         Ok(piece)

@@ -96,6 +96,8 @@ pub struct NodeReport {
     pub missing: u64,
     /// Objects that it has found missing from their S3 bucket.
     pub not_in_bucket: u64,
+    /// Objects that it has read from their S3 bucket with a wrong size or checksum.
+    pub damaged_in_bucket: u64,
     /// Objects whose copies its last scrub could neither verify nor set aside.
     pub unreadable: u64,
     /// Not zero while it has finished recordings that are not in the store yet.
@@ -232,6 +234,10 @@ impl Store {
                 .iter()
                 .map(|volume| volume.agenda.not_in_bucket().len() as u64)
                 .sum(),
+            damaged_in_bucket: volumes
+                .iter()
+                .map(|volume| volume.agenda.damaged_in_bucket().len() as u64)
+                .sum(),
             unreadable: self.0.scrub_progress.unreadable(),
             unsaved: self.0.node.departures.unsaved.count(),
             writing: self.0.node.departures.writing.count(),
@@ -360,7 +366,7 @@ impl NodeReport {
     }
 
     fn warnings(&self, node: u16) -> Vec<String> {
-        let Self { missing, not_in_bucket, unreadable, .. } = self;
+        let Self { missing, not_in_bucket, damaged_in_bucket, unreadable, .. } = self;
         let mut warnings = Vec::new();
 
         if *missing > 0 {
@@ -380,6 +386,11 @@ impl NodeReport {
         if *unreadable > 0 {
             warnings.push(format!(
                 "Node {node} could not check {unreadable} of its copies of stored objects. `stoa cluster storage` says why; correct that, and run `stoa cluster scrub`."
+            ));
+        }
+        if *damaged_in_bucket > 0 {
+            warnings.push(format!(
+                "Node {node} found {damaged_in_bucket} stored objects damaged in their S3 bucket. Its log names them; restore or delete them, and run `stoa cluster scrub`."
             ));
         }
         if *not_in_bucket > 0 {

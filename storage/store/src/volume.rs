@@ -172,6 +172,7 @@ impl Volume {
     /// Removes all that this node has of an object, and records it if that fails.
     pub async fn remove_copy(&self, id: &ObjectId) {
         self.agenda.set_in_bucket(id, true);
+        self.agenda.set_damaged_in_bucket(id, false);
         if let Err(error) = self.remove_unless_foreign(id).await {
             self.record_failure(id, Operation::Delete, &error);
         }

@@ -36,6 +36,8 @@ struct Work {
     missing: BTreeSet<ObjectId>,
     /// Objects that their bucket turned out not to have; at most [`SUSPECTS_MAX`].
     not_in_bucket: BTreeSet<ObjectId>,
+    /// Objects of which their bucket has sent wrong bytes. Bounded likewise.
+    damaged_in_bucket: BTreeSet<ObjectId>,
     /// Since when this node's copy of each object has been spare. Bounded likewise.
     spares: BTreeMap<ObjectId, Instant>,
 }
@@ -135,6 +137,19 @@ impl Agenda {
 
     pub(crate) fn not_in_bucket(&self) -> BTreeSet<ObjectId> {
         self.work.lock().not_in_bucket.clone()
+    }
+
+    pub(crate) fn set_damaged_in_bucket(&self, id: &ObjectId, is_damaged: bool) {
+        let mut work = self.work.lock();
+        if !is_damaged {
+            work.damaged_in_bucket.remove(id);
+        } else if work.damaged_in_bucket.len() < SUSPECTS_MAX {
+            work.damaged_in_bucket.insert(id.clone());
+        }
+    }
+
+    pub(crate) fn damaged_in_bucket(&self) -> BTreeSet<ObjectId> {
+        self.work.lock().damaged_in_bucket.clone()
     }
 
     /// For how long this node's copy of an object has been spare.

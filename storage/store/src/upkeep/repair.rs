@@ -226,16 +226,18 @@ async fn discard(volume: &Arc<Volume>, view: &ClusterView, object: &Object) -> i
 /// The copy was left by a crash or a restore. Without a bucket it is served from here.
 async fn move_to_bucket(volume: &Volume, object: &Object) -> io::Result<Outcome> {
     let Some(bucket) = volume.bucket() else { return Ok(Outcome::Done) };
+    let is_damaged = volume.agenda.damaged_in_bucket().contains(&object.id);
 
     for part in &object.parts {
         match bucket.len(&object.id.part(part.variant).to_string()).await {
-            Ok(bytes) if bytes == part.bytes => {}
+            Ok(bytes) if bytes == part.bytes && !is_damaged => {}
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ if !volume.verify(&object.id, part, u64::MAX).await? => return Ok(Outcome::Done),
             _ => volume.upload(&object.id, &[*part]).await.map_err(io::Error::other)?,
         }
     }
     volume.agenda.set_in_bucket(&object.id, true);
+    volume.agenda.set_damaged_in_bucket(&object.id, false);
     volume.remove_unless_foreign(&object.id).await.map(|()| Outcome::Done)
 }
 

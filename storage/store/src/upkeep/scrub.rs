@@ -1,6 +1,6 @@
 //! Checking all of this node's copies against their checksums, slowly, every few days.
 
-use std::{io, path::Path, time::Duration};
+use std::{io, path::Path, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use proto::{
@@ -156,6 +156,7 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
     for collection in Collection::ALL.into_iter().filter(|collection| *collection >= first) {
         let volume = store.volume(collection);
         volume.forget_deleted().await;
+        volume.check_damaged_in_bucket().await;
         if let Err(error) = volume.scrub_stamp().await {
             tracing::warn!(folder = ?volume.root(), %error, "the stamp of a folder was not checked");
         }
@@ -236,6 +237,20 @@ impl Volume {
         for id in self.agenda.not_in_bucket() {
             if self.record(&id).await.is_ok_and(|record| !matches!(record, Record::Stored(_))) {
                 self.agenda.set_in_bucket(&id, true);
+            }
+        }
+    }
+
+    /// Forgets the damage of those objects in the bucket that were restored or deleted since.
+    async fn check_damaged_in_bucket(self: &Arc<Self>) {
+        for id in self.agenda.damaged_in_bucket() {
+            let is_over = match self.record(&id).await {
+                Ok(Record::Stored(object)) => self.is_sound_in_bucket(&object).await,
+                Ok(_) => true,
+                Err(_) => false,
+            };
+            if is_over {
+                self.agenda.set_damaged_in_bucket(&id, false);
             }
         }
     }
