@@ -7,7 +7,7 @@ use im_core::requests;
 use platform_http::{
     Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Reply},
-    json::quoted,
+    json::{is_typo, quoted},
     rest::{Decision, pairs},
 };
 use platform_protojson::{ProtoJson, pb};
@@ -85,11 +85,15 @@ async fn delete_account(
     if request.caller.is_backend() {
         request.caller.check_may_manage(&user)?;
     }
-    if request.fields.contains_key("erase") {
-        return Err(Error::field("erase", "this belongs in the query, not in the body"));
+    let erase = value_of_erase(request.parts.uri.query())?;
+    // Programs that are older than erasure may send any field, but never name `erase`.
+    if let Some(name) = request.fields.keys().find(|name| erase.is_some() || is_typo(name, "erase"))
+    {
+        let cause = "a deletion takes no fields; its only option is erase, in the query";
+        return Err(Error::field(&quoted(name), cause));
     }
 
-    if !asks_to_erase(request.parts.uri.query())? {
+    if erase != Some(true) {
         let action = ChatAction::Account { user, action: AccountAction::Delete };
         chat.change(im::ChatCommand { actor, action }).await?;
         return Ok(Reply::new(ProtoJson(pb::AccountDeletion::default())));
@@ -104,12 +108,13 @@ async fn delete_account(
     Ok(Reply::new(ProtoJson(pb::AccountDeletion { erasure: Some(erasure.await?) })).with(decision))
 }
 
-fn asks_to_erase(query: Option<&str>) -> Result<bool, Error> {
+fn value_of_erase(query: Option<&str>) -> Result<Option<bool>, Error> {
     let given = only_known(query, &["erase"])?;
     let values: Vec<&str> = given.iter().map(|(_, value)| value.as_str()).collect();
     match values.as_slice() {
-        [] | ["false"] => Ok(false),
-        ["true"] => Ok(true),
+        [] => Ok(None),
+        ["false"] => Ok(Some(false)),
+        ["true"] => Ok(Some(true)),
         _ => Err(Error::field("erase", "this must be true or false, once")),
     }
 }

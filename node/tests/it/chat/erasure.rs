@@ -186,8 +186,15 @@ fn a_deletion_that_is_not_understood_or_not_allowed_deletes_nothing() {
             let deletion = pupil.delete(&format!("/v1/accounts/pupil?{query}"));
             assert_eq!(refusal(deletion).await, "MalformedRequest", "{query}");
         }
-        let in_body = pupil.request("DELETE", "/v1/accounts/pupil", json!({ "erase": true }));
-        assert_eq!(refusal(in_body).await, "MalformedRequest");
+        for (path, body) in [
+            ("/v1/accounts/pupil", json!({ "erase": true })),
+            ("/v1/accounts/pupil", json!({ "Erase": true })),
+            ("/v1/accounts/pupil?erase=false", json!({ "messages": "hard" })),
+            (ERASE, json!({ "dryRun": true })),
+        ] {
+            let deletion = pupil.request("DELETE", path, body);
+            assert_eq!(refusal(deletion).await, "MalformedRequest", "{path}");
+        }
         assert_eq!(refusal(teacher.delete(ERASE)).await, "ChatNotPermitted");
         for path in ["/v1/erasures", "/v1/erasures/pupil", "/v1/message-removals"] {
             assert_eq!(refusal(teacher.get(path)).await, "GrantMissing");
@@ -195,6 +202,8 @@ fn a_deletion_that_is_not_understood_or_not_allowed_deletes_nothing() {
 
         pupil.get("/v1/account").ok().await;
         assert_eq!(pupil.delete("/v1/accounts/pupil?erase=false").ok().await, json!({}));
+        let as_released = json!({ "reason": "moved away" });
+        node.backend().request("DELETE", "/v1/accounts/parent", as_released).ok().await;
         assert_eq!(node.backend().get("/v1/erasures").ok().await, json!({}));
     });
 }
