@@ -8,7 +8,7 @@ use platform_http::{
     Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Reply},
     json::{is_typo, quoted},
-    rest::{Decision, pairs},
+    rest::{Decision, pairs, query_of},
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{
@@ -109,10 +109,14 @@ async fn delete_account(
 }
 
 fn value_of_erase(query: Option<&str>) -> Result<Option<bool>, Error> {
+    // Programs that are older than erasure may add parameters of their own.
+    if query_of(query, &["erase"])?.is_empty() {
+        return Ok(None);
+    }
+
     let given = only_known(query, &["erase"])?;
     let values: Vec<&str> = given.iter().map(|(_, value)| value.as_str()).collect();
     match values.as_slice() {
-        [] => Ok(None),
         ["false"] => Ok(Some(false)),
         ["true"] => Ok(Some(true)),
         _ => Err(Error::field("erase", "this must be true or false, once")),

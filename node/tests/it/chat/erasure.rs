@@ -182,7 +182,14 @@ fn a_deletion_that_is_not_understood_or_not_allowed_deletes_nothing() {
         let node = world.node(json!({})).await;
         let [teacher, pupil, ..] = school(&node).await;
 
-        for query in ["deleteMessages=true", "erase=1", "erase", "erase=true&erase=false"] {
+        for query in [
+            "Erase=true",
+            "erase=true&dryRun=true",
+            "erase=false&deleteMessages=true",
+            "erase=1",
+            "erase",
+            "erase=true&erase=false",
+        ] {
             let deletion = pupil.delete(&format!("/v1/accounts/pupil?{query}"));
             assert_eq!(refusal(deletion).await, "MalformedRequest", "{query}");
         }
@@ -203,7 +210,7 @@ fn a_deletion_that_is_not_understood_or_not_allowed_deletes_nothing() {
         pupil.get("/v1/account").ok().await;
         assert_eq!(pupil.delete("/v1/accounts/pupil?erase=false").ok().await, json!({}));
         let as_released = json!({ "reason": "moved away" });
-        node.backend().request("DELETE", "/v1/accounts/parent", as_released).ok().await;
+        node.backend().request("DELETE", "/v1/accounts/parent?trace=7", as_released).ok().await;
         assert_eq!(node.backend().get("/v1/erasures").ok().await, json!({}));
     });
 }
