@@ -14,19 +14,27 @@ pub(super) async fn run(
     damage: Damage,
     rng: &mut Rng,
 ) -> Result<(String, Ending)> {
-    let backups = stage.backups();
+    let key = stage.backup_key().display().to_string();
+    let (backups, flags, owner) = if rng.chance(50) {
+        (stage.single.plain_backups.clone(), vec![], "backup")
+    } else {
+        (stage.single.encrypted_backups.clone(), vec!["--identity", &key], "encrypted backup")
+    };
     copy_folder(&Copies::of(&backups).newest, &backups).await?;
     let file = damage.inflict(&backups, rng)?;
-    let ending = check(stage, &file).await.with_context(|| file.to_string())?;
-    Ok((format!("backup: {}", file.kind), ending))
+
+    let folder = backups.display().to_string();
+    let location = [&[&*folder], &flags[..]].concat();
+    let ending = check(stage, &location, &file).await.with_context(|| file.to_string())?;
+    Ok((format!("{owner}: {}", file.kind), ending))
 }
 
-async fn check(stage: &mut Stage, file: &DamagedFile) -> Result<Ending> {
-    let backups = stage.backups().display().to_string();
+/// `location` has the arguments that name the backup and open it.
+async fn check(stage: &mut Stage, location: &[&str], file: &DamagedFile) -> Result<Ending> {
     let Stage { single, spare, .. } = stage;
     remove_folder(&spare.data)?;
-    let checked = spare.run(&["backup", "--check", &backups]).await?;
-    let restored = spare.run(&["restore", &backups]).await?;
+    let checked = spare.run(&[&["backup", "--check"], location].concat()).await?;
+    let restored = spare.run(&[&["restore"], location].concat()).await?;
 
     if !restored.is_success {
         ensure!(!checked.is_success, "--check passes what cannot be restored: {}", restored.text);

@@ -1,15 +1,20 @@
 //! What users have stored in a cluster, and whether a node answers with exactly that.
 
 use anyhow::{Context, Result, ensure};
-use reqwest::Method;
+use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
-use super::process::{Process, patiently};
+use super::{
+    media::store_video,
+    process::{Process, patiently},
+};
 
 const HISTORY: &str = "/v1/conversations/c:ada:bob/messages";
 /// Of each batch of writes.
 const MESSAGES: usize = 12;
 const ACCOUNTS: usize = 60;
+/// A file of this size has a second one with the sums of its blocks.
+const LARGE_FILE_BYTES: usize = 300_000;
 
 /// All that a cluster has acknowledged.
 #[derive(Clone, Default)]
@@ -17,12 +22,14 @@ pub(super) struct Content {
     messages: Vec<String>,
     /// The id and the bytes of each.
     files: Vec<(String, Vec<u8>)>,
+    /// The path and the bytes of each file of an asset or a recording.
+    videos: Vec<(String, Vec<u8>)>,
     /// The paths of some accounts, also deleted ones, and what they answer.
     accounts: Vec<(String, (u16, Value))>,
 }
 
 impl Content {
-    /// Stores some of everything, marked with a word.
+    /// Stores accounts, messages and files, marked with a word.
     pub(super) async fn add(&mut self, node: &Process, word: &str) -> Result<()> {
         let users: Vec<_> = (0..ACCOUNTS).map(|number| format!("{word}{number}")).collect();
         let first =
@@ -37,6 +44,7 @@ impl Content {
             self.send(node, format!("note {word} {number}")).await?;
         }
         self.upload(node, word.repeat(2_000).into_bytes()).await?;
+        self.upload(node, word.bytes().cycle().take(LARGE_FILE_BYTES).collect()).await?;
 
         let deleted = format!("/v1/accounts/{word}0");
         let before = node.ask(Method::GET, &deleted, None).await?;
@@ -49,6 +57,15 @@ impl Content {
         for user in users.iter().step_by(ACCOUNTS / 3) {
             let path = format!("/v1/accounts/{user}");
             self.accounts.push((path.clone(), node.ask(Method::GET, &path, None).await?));
+        }
+        Ok(())
+    }
+
+    /// Stores an asset and a recording.
+    pub(super) async fn add_video(&mut self, node: &Process, word: &str) -> Result<()> {
+        for path in store_video(node, word).await? {
+            let answer = patiently(&path, || node.request(Method::GET, &path, None)).await?;
+            self.videos.push((path, answer.error_for_status()?.bytes().await?.to_vec()));
         }
         Ok(())
     }
@@ -119,15 +136,12 @@ impl Content {
             let link =
                 link.with_context(|| format!("wrong answer: a file is described as {described}"))?;
 
-            let answer = node.request(Method::GET, link, Some("ada")).send().await?;
-            let is_success = answer.status().is_success();
-            // A response that breaks off is a refusal too.
-            match answer.bytes().await {
-                Ok(body) if is_success => {
-                    ensure!(body == *bytes, "wrong answer: other bytes of a file");
-                }
-                _ => refused += 1,
-            }
+            let download = node.request(Method::GET, link, Some("ada"));
+            refused += usize::from(is_refused(download, bytes).await?);
+        }
+        for (path, bytes) in &self.videos {
+            let download = node.request(Method::GET, path, None);
+            refused += usize::from(is_refused(download, bytes).await.context(path.clone())?);
         }
         Ok(refused)
     }
@@ -140,6 +154,16 @@ impl Content {
         );
         Ok(())
     }
+}
+
+/// Fails if a download has other bytes than expected.
+async fn is_refused(download: RequestBuilder, expected: &[u8]) -> Result<bool> {
+    let answer = download.send().await?;
+    let is_success = answer.status().is_success();
+    // A response that breaks off is a refusal too.
+    let Some(body) = answer.bytes().await.ok().filter(|_| is_success) else { return Ok(true) };
+    ensure!(body == expected, "wrong answer: other bytes of a file");
+    Ok(false)
 }
 
 fn texts(messages: Option<&Value>) -> Vec<String> {

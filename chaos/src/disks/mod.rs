@@ -1,17 +1,18 @@
 //! The sweep over damaged files: real processes of the program, and real folders.
 //!
-//! A *stage* has a single node, a cluster of three and a backup folder, each with an older copy and
-//! a twin of another cluster. A *case* puts their folders back, lets one thing befall one file, and
-//! checks what users and the operator then see. The files are listed from the folder, so a new kind
-//! takes part by itself.
+//! A *stage* has a single node, a cluster of three and two backup folders, one of them encrypted.
+//! Each has an older copy and a twin of another cluster. A *case* puts their folders back, lets one
+//! thing befall one file, and checks what users and the operator then see. The files are listed
+//! from the folder, so a new kind takes part by itself.
 //!
 //! Codemap: `process` one node; `content` what users have stored, and whether a node has it;
-//! `stage` the prepared folders; `damage` kinds of files and of damage; `node_case` and
-//! `backup_case` the checks.
+//! `media` its videos; `stage` the prepared folders; `damage` kinds of files and of damage;
+//! `node_case` and `backup_case` the checks.
 
 mod backup_case;
 mod content;
 mod damage;
+mod media;
 mod node_case;
 mod process;
 mod stage;

@@ -24,6 +24,7 @@ const SECRET: &str = "a-secret-of-the-disk-sweep-0123456789";
 /// The ports of a node follow its first one. That of the mesh is the tenth.
 const PORTS: u16 = 20;
 const MESH_PORT: u16 = 10;
+const RTMP_PORT: u16 = 11;
 /// Far above what any step takes, also on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(90);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -54,7 +55,7 @@ impl Process {
         let data = dir.join(name);
         let config = data.with_extension("toml");
         let settings = format!(
-            "data = {}\nbind = \"127.0.0.1\"\nport_base = {port}\nkeys.{KEY} = \"{SECRET}\"\nchat.limits.rest_per_second = 2000\n",
+            "data = {}\nbind = \"127.0.0.1\"\nport_base = {port}\nkeys.{KEY} = \"{SECRET}\"\nchat.limits.rest_per_second = 2000\nlive.push.open = true\n",
             json!(data)
         );
         fs::write(&config, settings)?;
@@ -90,6 +91,10 @@ impl Process {
 
         let address = format!("127.0.0.1:{}", self.port + MESH_PORT);
         Ok(vec!["--join".into(), address, "--token-file".into(), file.display().to_string()])
+    }
+
+    pub(super) fn rtmp_url(&self, stream: &str) -> String {
+        format!("rtmp://127.0.0.1:{}/live/{stream}", self.port + RTMP_PORT)
     }
 
     pub(super) fn is_running(&mut self) -> bool {
@@ -173,7 +178,13 @@ impl Process {
     pub(super) fn request(&self, method: Method, path: &str, user: Option<&str>) -> RequestBuilder {
         let mut claims = match user {
             Some(user) => json!({ "sub": user, "im": true }),
-            None => json!({ "sub": "operator", "imAdmin": true, "nodeAdmin": true }),
+            None => json!({
+                "sub": "operator",
+                "imAdmin": true,
+                "nodeAdmin": true,
+                "library": "admin",
+                "video": { "roomRecord": true },
+            }),
         };
         if let Some(claims) = claims.as_object_mut() {
             let now_s = jsonwebtoken::get_current_timestamp();

@@ -5,6 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use age::{secrecy::ExposeSecret, x25519::Identity};
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
 use reqwest::Method;
@@ -17,11 +18,15 @@ use super::{
     process::{Process, until},
 };
 
+const BACKUP_KEY_FILE: &str = "backup.key";
+
 /// The nodes of one cluster, with copies of their folders.
 pub(super) struct Deployment {
     /// Of three, the last has joined by a snapshot.
     pub(super) nodes: Vec<Process>,
     pub(super) content: Content,
+    pub(super) plain_backups: PathBuf,
+    pub(super) encrypted_backups: PathBuf,
 }
 
 /// All that a case needs.
@@ -47,7 +52,13 @@ pub(super) struct Copies {
 impl Stage {
     pub(super) async fn make(program: &Path) -> Result<Self> {
         let dir = tempfile::tempdir()?;
-        let make = async |name, size| Deployment::make(program, dir.path(), name, size).await;
+        // One key for all clusters, so that another's file is not refused for its key alone.
+        let key = Identity::generate();
+        fs::write(dir.path().join(BACKUP_KEY_FILE), key.to_string().expose_secret())?;
+        let public_key = key.to_public().to_string();
+
+        let make =
+            async |name, size| Deployment::make(program, dir.path(), name, size, &public_key).await;
         let made = try_join_all([make("single", 1), make("cluster", 3), make("other", 3)]).await?;
         let mut made = made.into_iter();
         let (Some(single), Some(cluster)) = (made.next(), made.next()) else {
@@ -56,9 +67,9 @@ impl Stage {
         Ok(Self { single, cluster, spare: Process::new(program, dir.path(), "spare")?, dir })
     }
 
-    /// The single node's backups.
-    pub(super) fn backups(&self) -> PathBuf {
-        self.dir.path().join("single-backups")
+    /// The file that opens the encrypted backups.
+    pub(super) fn backup_key(&self) -> PathBuf {
+        self.dir.path().join(BACKUP_KEY_FILE)
     }
 
     pub(super) async fn kill_all(&mut self) {
@@ -83,16 +94,26 @@ impl Copies {
 }
 
 impl Deployment {
-    async fn make(program: &Path, dir: &Path, name: &str, size: usize) -> Result<Self> {
+    async fn make(
+        program: &Path,
+        dir: &Path,
+        name: &str,
+        size: usize,
+        public_key: &str,
+    ) -> Result<Self> {
         let nodes = (0..size).map(|place| Process::new(program, dir, &format!("{name}-{place}")));
-        let mut this = Self { nodes: nodes.collect::<Result<_>>()?, content: Content::default() };
-        let backups = dir.join(format!("{name}-backups"));
+        let mut this = Self {
+            nodes: nodes.collect::<Result<_>>()?,
+            content: Content::default(),
+            plain_backups: dir.join(format!("{name}-backups")),
+            encrypted_backups: dir.join(format!("{name}-encrypted")),
+        };
 
         this.found(name).await?;
-        this.write_and_copy(&format!("{name}b"), &backups, "older").await?;
+        this.write_and_copy(&format!("{name}b"), public_key, "older").await?;
         this.start().await?;
         this.first()?.expect(&["cluster", "compact"]).await?;
-        this.write_and_copy(&format!("{name}c"), &backups, "newest").await?;
+        this.write_and_copy(&format!("{name}c"), public_key, "newest").await?;
         Ok(this)
     }
 
@@ -102,6 +123,7 @@ impl Deployment {
         first.start(&[])?;
         first.expect_ready().await?;
         self.content.add(first, &format!("{name}a")).await?;
+        self.content.add_video(first, name).await?;
 
         if let [follower, joiner] = others {
             follower.start(&first.invitation().await?)?;
@@ -128,12 +150,17 @@ impl Deployment {
         .await
     }
 
-    async fn write_and_copy(&mut self, word: &str, backups: &Path, copy: &str) -> Result<()> {
-        let Self { nodes, content } = self;
+    async fn write_and_copy(&mut self, word: &str, public_key: &str, copy: &str) -> Result<()> {
+        let Self { nodes, content, plain_backups, encrypted_backups } = self;
         let Some(first) = nodes.first() else { return Ok(()) };
         content.add(first, word).await?;
-        first.expect(&["backup", "--to", &backups.to_string_lossy()]).await?;
-        copy_folder(backups, &backups.with_extension(copy)).await?;
+        let encrypt = ["--encrypt-to", public_key];
+        for (backups, flags) in [(plain_backups, &[][..]), (encrypted_backups, &encrypt)] {
+            first
+                .expect(&[&["backup", "--to", &backups.to_string_lossy()], flags].concat())
+                .await?;
+            copy_folder(backups, &backups.with_extension(copy)).await?;
+        }
 
         self.until_settled().await?;
         for node in &self.nodes {

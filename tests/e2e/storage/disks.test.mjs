@@ -19,7 +19,7 @@ async function sweep(from, cases) {
 }
 
 scenario("a flipped bit in a file of each kind of owner gives no wrong answer", {}, () => sweep(0, 5), {
-  timeoutMs: 300_000,
+  timeoutMs: 600_000,
 });
 
 extended("neither does a file that is cut short, deleted, old or another cluster's", {}, () => sweep(5, 20), {
