@@ -10,6 +10,8 @@ const LINE_BYTES_MAX: usize = 300;
 #[derive(Debug, Default)]
 pub(crate) struct Failures {
     lines: Vec<String>,
+    /// The first line of each, which names the test.
+    titles: Vec<String>,
     /// Whether node is listing its failures.
     is_listing: bool,
     /// How many more lines of the current failure are kept.
@@ -29,9 +31,18 @@ impl Failures {
         }
         let is_noise = line.trim().is_empty() || line.contains("(node:internal");
         if self.wanted > 0 && !is_noise && self.lines.len() < LINES_MAX {
+            let kept = line.split_at(line.floor_char_boundary(LINE_BYTES_MAX)).0;
+            if self.wanted == LINES_EACH_MAX {
+                self.titles.push(kept.to_owned());
+            }
             self.wanted -= 1;
-            self.lines.push(line.split_at(line.floor_char_boundary(LINE_BYTES_MAX)).0.to_owned());
+            self.lines.push(kept.to_owned());
         }
+    }
+
+    /// The lines that name the failed tests.
+    pub(crate) fn titles(&self) -> &[String] {
+        &self.titles
     }
 
     /// What was kept.
@@ -53,6 +64,7 @@ mod tests {
         let node = [kept[2], "✔ another (1ms)", "✖ failing tests:", kept[2], kept[3]];
         let after = ["> stoa-tests solo", "✔ a third (1ms)"];
         [&rust[..], &node, &after].concat().into_iter().for_each(|line| failures.read(line));
+        assert_eq!(failures.titles(), [kept[0], kept[2]]);
         assert_eq!(failures.lines(), kept);
     }
 }

@@ -30,6 +30,7 @@ pub(super) struct Summary {
     beside_rows: Vec<String>,
     details: Vec<String>,
     causes: Vec<String>,
+    failed_tests: Vec<String>,
 }
 
 /// The clock, and the processor time of the machine.
@@ -64,6 +65,7 @@ impl Summary {
             beside_rows: Vec::new(),
             details: Vec::new(),
             causes: Vec::new(),
+            failed_tests: Vec::new(),
         }
     }
 
@@ -100,7 +102,7 @@ impl Summary {
         say(&format!("== summary\n{:<16} {:>7} {:>7}", "step", "seconds", "CPU"));
         self.rows.iter().for_each(|line| say(line));
         say(&format!("{:<16} {}", "in all", self.last.columns_since(self.first)));
-        self.beside_rows.iter().for_each(|line| say(line));
+        self.beside_rows.iter().chain(&self.failed_tests).for_each(|line| say(line));
 
         let TestCounts { passed, failed } = self.total;
         say(&format!("{passed} passed, {failed} failed"));
@@ -127,6 +129,7 @@ impl Summary {
         self.total.failed += counts.failed;
         if let Err(error) = &done {
             self.causes.push(format!("== {name} failed: {error:#}"));
+            self.failed_tests.extend_from_slice(failures.titles());
             self.causes.extend(failures.lines());
         }
 
