@@ -65,8 +65,9 @@ mod tests {
 
     #[test]
     fn the_files_above_a_gap_are_counted() {
-        let mut files: Vec<File> = (0..100).map(|_| File::open("/dev/null").unwrap()).collect();
-        files.swap_remove(0);
+        let mut files: Vec<File> = (0..150).map(|_| File::open("/dev/null").unwrap()).collect();
+        // Other tests of this process open descriptors meanwhile, and would fill a narrow gap.
+        drop(files.drain(..50));
 
         assert!(lowest_free() < 100);
         assert!((100..200).contains(&recount()));
