@@ -21,20 +21,18 @@ pub(crate) struct Failures {
 impl Failures {
     /// Reads a line of a runner.
     pub(crate) fn read(&mut self, line: &str) {
+        let kept = line.split_at(line.floor_char_boundary(LINE_BYTES_MAX)).0;
         let is_rust_failure = line.starts_with("---- ") && line.ends_with(" stdout ----");
         if line == "✖ failing tests:" {
             self.is_listing = true;
         } else if is_rust_failure || (self.is_listing && line.starts_with("✖ ")) {
+            self.titles.push(kept.to_owned());
             self.wanted = LINES_EACH_MAX;
         } else if line == "failures:" || line.starts_with("> ") {
             (self.is_listing, self.wanted) = (false, 0);
         }
         let is_noise = line.trim().is_empty() || line.contains("(node:internal");
         if self.wanted > 0 && !is_noise && self.lines.len() < LINES_MAX {
-            let kept = line.split_at(line.floor_char_boundary(LINE_BYTES_MAX)).0;
-            if self.wanted == LINES_EACH_MAX {
-                self.titles.push(kept.to_owned());
-            }
             self.wanted -= 1;
             self.lines.push(kept.to_owned());
         }
@@ -53,7 +51,16 @@ impl Failures {
 
 #[cfg(test)]
 mod tests {
-    use super::Failures;
+    use super::{Failures, LINES_MAX};
+
+    #[test]
+    fn a_failure_is_named_even_if_no_room_is_left_for_its_cause() {
+        let mut failures = Failures::default();
+        for number in 0..=LINES_MAX {
+            failures.read(&format!("---- test_{number} stdout ----"));
+        }
+        assert_eq!(failures.titles().len(), LINES_MAX + 1);
+    }
 
     #[test]
     fn the_causes_that_both_runners_list_are_kept_and_nothing_else() {
