@@ -33,8 +33,10 @@ export function encode(side, frames, isBinary) {
   return isBinary ? type.encode(type.fromObject(frame)).finish() : JSON.stringify(frame);
 }
 
+const BODY_NAMES = new Set(Object.values(frameTypes).flatMap((type) => type.oneofs.body.oneof));
+
 /** The name of a frame's body, such as `send`. */
-export const bodyName = (frame) => Object.keys(frame).find((key) => key !== "rid" && key !== "push");
+export const bodyName = (frame) => Object.keys(frame).find((key) => BODY_NAMES.has(key));
 
 /** A server's frame as a later release might write it. */
 export function fromTheFuture(value, type = frameTypes.server) {
