@@ -28,17 +28,15 @@ pub(crate) fn send(image: RawFrame, out: NodeSender) {
 /// A frame as JPEG.
 pub(crate) fn jpeg(image: &RawFrame) -> anyhow::Result<Bytes> {
     // JPEG has square pixels and the matrix of BT.601, in full range.
-    let (width, height) = display_size(image);
-    let scaled = |from: &RawFrame, format: Pixel| -> anyhow::Result<RawFrame> {
-        let mut frame = RawFrame::empty();
-        let flags = Flags::FAST_BILINEAR;
-        Scaler::get(from.format(), from.width(), from.height(), format, width, height, flags)?
-            .run(from, &mut frame)?;
-        Ok(frame)
-    };
-    let mut limited = scaled(image, Pixel::YUV420P)?;
+    let mut limited = scaled(image, Pixel::YUV420P, display_size(image))?;
     Colours::after_scaling(image).convert_to_bt601(&mut limited);
-    let mut full = scaled(&limited, Pixel::YUVJ420P)?;
+    jpeg_of_bt601(&limited)
+}
+
+/// A frame that has square pixels and the matrix of BT.601 already, as a JPEG of the same size.
+pub(crate) fn jpeg_of_bt601(image: &RawFrame) -> anyhow::Result<Bytes> {
+    let (width, height) = (image.width(), image.height());
+    let mut full = scaled(image, Pixel::YUVJ420P, (width, height))?;
 
     let codec = encoder::find(codec::Id::MJPEG).context("FFmpeg has no JPEG encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
@@ -54,4 +52,12 @@ pub(crate) fn jpeg(image: &RawFrame) -> anyhow::Result<Bytes> {
     let mut packet = Packet::empty();
     encoder.receive_packet(&mut packet)?;
     Ok(Bytes::copy_from_slice(packet.data().unwrap_or_default()))
+}
+
+fn scaled(from: &RawFrame, format: Pixel, (width, height): (u32, u32)) -> anyhow::Result<RawFrame> {
+    let mut frame = RawFrame::empty();
+    let flags = Flags::FAST_BILINEAR;
+    Scaler::get(from.format(), from.width(), from.height(), format, width, height, flags)?
+        .run(from, &mut frame)?;
+    Ok(frame)
 }

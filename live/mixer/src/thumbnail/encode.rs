@@ -30,7 +30,7 @@ pub(super) fn thumbnail(
 
     let frame = bitmap.to_ycbcr()?;
     // The encoder writes its version into a comment.
-    let (mut encoded, mut jpeg) = (Cursor::new(still::jpeg(&frame)?), Vec::new());
+    let (mut encoded, mut jpeg) = (Cursor::new(still::jpeg_of_bt601(&frame)?), Vec::new());
     storage_formats::inspect(&mut encoded)?.write_clean(&mut encoded, &mut jpeg)?;
     if let Some(profile) = profile {
         let body = [b"ICC_PROFILE\0\x01\x01", profile].concat();
