@@ -30,6 +30,8 @@ use tokio::{
     time::timeout,
 };
 
+use crate::integrity::until;
+
 /// A command has an outcome by then.
 const PROPOSE_WITHIN: Duration = Duration::from_secs(20);
 
@@ -118,6 +120,10 @@ pub(crate) async fn run(config: Config) -> Node {
 }
 
 pub(crate) async fn run_with(config: Config, list: List) -> Node {
+    // quinn closes the socket of a stopped node a little later, and does not say when.
+    if let LinkConfig::Quic { listen, .. } = &config.link {
+        until("the node's port is free", || UdpSocket::bind(listen).is_ok()).await;
+    }
     let (handle, events) = start(config, list).await.unwrap();
     let waiting = Waiting::default();
     let seen = Arc::default();
