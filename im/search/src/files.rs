@@ -9,13 +9,13 @@ use std::{
 use proto::time::LogTime;
 use tantivy::{
     IndexSettings, IndexWriter, SegmentMeta,
-    directory::MmapDirectory,
     index::SegmentId,
     indexer::{IndexWriterOptions, LogMergePolicy, MergePolicy, NoMergePolicy},
 };
 
 use crate::{
     fingerprints::Fingerprints,
+    meta_checksum::{self, ChecksumDirectory, META_FILE},
     new_segment::{self, EmptyDocument},
     schema::{self, IdHasher},
     snapshot::Snapshot,
@@ -47,12 +47,13 @@ impl IndexFiles {
             return Self::create(dir, IdHasher { salt: new_salt });
         }
 
-        let index = tantivy::Index::open_in_dir(dir)?;
+        let index = tantivy::Index::open(ChecksumDirectory::open(dir)?)?;
         let Some(label) = index.load_metas()?.payload.filter(|label| has_own_folding(label)) else {
             // The node stopped before the first commit, or was upgraded. Neither is a failure.
             fs::remove_dir_all(dir)?;
             return Self::create(dir, IdHasher { salt: new_salt });
         };
+        meta_checksum::check(dir)?;
         let (hasher, complete_before) =
             parse_label(&label).ok_or_else(|| io::Error::other("it has another format"))?;
 
@@ -65,27 +66,28 @@ impl IndexFiles {
     /// Reads the folder again, which should have so many messages. The open index would not notice
     /// that a file which it has mapped is gone.
     pub(crate) fn verify(&self, messages: u64) -> tantivy::Result<()> {
+        meta_checksum::check(&self.dir)?;
         let index = tantivy::Index::open_in_dir(&self.dir)?;
         check_segments(&self.dir, &index, &self.fingerprints)?;
         self.fingerprints.check_list(&self.dir)?;
 
-        // The list of segments has no checksum. Before the first commit it has no label either.
+        // An older list of segments has a right checksum. Before the first commit it has no label.
         let found = index.load_metas()?.payload;
         let has_label = match found {
             Some(found) => found == label(self.hasher, self.complete_before),
             None => self.complete_before == LogTime(0),
         };
-        let is_same = has_label
-            && index.schema() == self.index.schema()
-            && Snapshot::open(&self.dir, &index, self.hasher)?.messages() == messages;
-        if is_same { Ok(()) } else { Err(io::Error::other("meta.json is damaged").into()) }
+        let is_same =
+            has_label && Snapshot::open(&self.dir, &index, self.hasher)?.messages() == messages;
+        if is_same { Ok(()) } else { Err(meta_checksum::damaged().into()) }
     }
 
     fn create(dir: &Path, hasher: IdHasher) -> tantivy::Result<Self> {
         fs::create_dir(dir)?;
         let settings =
             IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
-        let index = tantivy::Index::create(MmapDirectory::open(dir)?, schema::schema(), settings)?;
+        let directory = ChecksumDirectory::open(dir)?;
+        let index = tantivy::Index::create(directory, schema::schema(), settings)?;
         let fingerprints = Fingerprints::default();
         Ok(Self { dir: dir.to_owned(), index, fingerprints, hasher, complete_before: LogTime(0) })
     }
@@ -180,7 +182,7 @@ fn check_segments(
     let names = segment_files(dir, index)?;
     // tantivy neither checks nor deletes a file that its list lacks, so removed text would stay.
     let managed = index.directory().list_managed_files();
-    let mut needed = names.iter().map(String::as_str).chain(["meta.json"]);
+    let mut needed = names.iter().map(String::as_str).chain([META_FILE]);
     if !needed.all(|name| managed.contains(Path::new(name))) {
         return Err(io::Error::other(".managed.json is damaged").into());
     }

@@ -9,7 +9,8 @@
 //! Codemap: `feed` the changes in memory; `indexer` the thread; `catch_up` the comparison; `files`
 //! the folder, commits and merges; `update` what a commit changes; `new_segment` what it adds;
 //! `schema` documents; `terms` their tokens; `snapshot` reading; `candidates` answering;
-//! `fingerprints` which file has which name; `upkeep` an operator's requests.
+//! `fingerprints` which file has which name; `meta_checksum` guards the list of segments; `upkeep`
+//! an operator's requests.
 
 mod candidates;
 mod catch_up;
@@ -18,6 +19,7 @@ mod feed;
 mod files;
 mod fingerprints;
 mod indexer;
+mod meta_checksum;
 mod new_segment;
 mod schema;
 mod snapshot;

@@ -86,6 +86,35 @@ fn a_check_finds_a_file_that_was_damaged_or_deleted_while_the_index_is_open() {
 }
 
 #[test]
+fn a_flipped_bit_that_leaves_the_list_of_segments_readable_is_found() {
+    for place in ["\"docstore_blocksize\": ", "\"opstamp\": ", "\"max_doc\": ", "\"delete"] {
+        for is_running in [false, true] {
+            let mut node = node_with_files();
+            let segments = files(&node, "term");
+            if is_running {
+                node.restart();
+            }
+
+            let path = node.dir().join("meta.json");
+            let meta = fs::read_to_string(&path).unwrap();
+            let at = meta.find(place).unwrap() + place.len();
+            let mut bytes = meta.into_bytes();
+            bytes[at] ^= 2;
+            fs::write(&path, bytes).unwrap();
+
+            if is_running {
+                assert!(node.index.verify().unwrap().damage.is_some(), "{place}");
+                node.wait_until_complete();
+            } else {
+                node.restart();
+            }
+            assert_eq!(node.find("bob", "letter"), ["first letter"], "{place}");
+            assert!(segments.iter().all(|file| !file.exists()), "{place}: the index was kept");
+        }
+    }
+}
+
+#[test]
 fn a_sound_file_of_another_index_is_not_taken_for_the_own() {
     let mut other = Node::started();
     other.send("bob", "c:ada:bob", "some other words");
