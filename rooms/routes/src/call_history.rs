@@ -21,6 +21,7 @@ use crate::RoomsApi;
 
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 200;
+const WORDS_BYTES_MAX: usize = 256;
 
 /// See [`permitted_room`].
 const READER: Right<ApiCaller> =
@@ -30,7 +31,7 @@ const READER: Right<ApiCaller> =
 
 const LIST_CALLS: Endpoint<ApiCaller> =
     Endpoint::get("/v1/history/calls", READER, "Lists past and current calls, the newest first.")
-        .query(&["room", "identity", "limit", "after"]);
+        .query(&["room", "identity", "words", "limit", "after"]);
 const SHOW_CALL: Endpoint<ApiCaller> =
     Endpoint::get("/v1/history/calls/{call}", READER, "Returns the call of a room's sid.")
         .errors(&[ErrorCode::NotFound]);
@@ -62,12 +63,12 @@ async fn list_calls(
     request: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::HistoryCalls>, Error> {
     let own_room = permitted_room(&request.caller)?;
-    let Query { room, identity, limit, after } =
+    let Query { room, identity, words, limit, after } =
         Query::of(&request.parts, LIST_CALLS.operation.query)?;
     if own_room.is_some() && room.is_some() && own_room != room {
         return Err(Error::WrongRoom);
     }
-    let filter = CallFilter { room: own_room.or(room), identity };
+    let filter = CallFilter { room: own_room.or(room), identity, words };
 
     let read = api.log.read(move |rows| {
         (call_history::calls(rows, &filter, after, limit), call_history::settings(rows))
@@ -155,6 +156,7 @@ async fn read_call<T: Send + 'static>(
 struct Query {
     room: Option<RoomName>,
     identity: Option<Identity>,
+    words: Option<String>,
     limit: usize,
     after: Option<u64>,
 }
@@ -175,8 +177,13 @@ impl Query {
         let after = text("after").map(str::parse::<u64>).transpose();
         let after = after.map_err(|_| Error::field("after", "it must be the next of a page"))?;
 
+        let words = text("words").map(String::from);
+        if words.as_ref().is_some_and(|words| words.len() > WORDS_BYTES_MAX) {
+            return Err(Error::field("words", format!("it has at most {WORDS_BYTES_MAX} bytes")));
+        }
+
         let room = text("room").map(RoomName::from);
-        Ok(Self { room, identity: text("identity").map(Identity::from), limit, after })
+        Ok(Self { room, identity: text("identity").map(Identity::from), words, limit, after })
     }
 }
 

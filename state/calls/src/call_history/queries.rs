@@ -1,11 +1,12 @@
 //! Reading the history, page by page.
 
-use alloc::vec::Vec;
+use alloc::{format, string::String, vec::Vec};
 
 use proto::{
     id::{Identity, RoomName},
     store::View,
 };
+use state_folding::{has_terms, terms_of};
 use state_machine::key;
 
 use super::{
@@ -15,6 +16,8 @@ use super::{
 
 /// Calls that one page looks at. It may so be short, or empty, and still have a successor.
 const VISITS_MAX: usize = 2_000;
+/// After a search has read so many sessions, its page ends with the current call.
+const SEARCHED_SESSIONS_MAX: usize = 10_000;
 
 /// Which calls are wanted.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +26,9 @@ pub struct CallFilter {
     pub room: Option<RoomName>,
     /// Only those that this identity took part in.
     pub identity: Option<Identity>,
+    /// Only those that have all these words, or parts of words, in the name of their room and in
+    /// the name and identity of one participant. Case and accents are folded as in chat.
+    pub words: Option<String>,
 }
 
 /// A part of a list.
@@ -51,21 +57,38 @@ pub fn call(view: &dyn View, id: &str) -> Option<Call> {
 pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: usize) -> Page<Call> {
     let mut items = Vec::new();
     let mut position = after;
+    let terms = filter.words.as_deref().map(terms_of).unwrap_or_default();
+    let mut searched_sessions = 0;
 
     for _ in 0..VISITS_MAX {
         let Some(call) = call_before(view, filter, position) else {
             return Page { items, next: None };
         };
-        if items.len() == limit {
+        if items.len() == limit || searched_sessions >= SEARCHED_SESSIONS_MAX {
             break;
         }
 
         position = Some(call.number);
-        if filter.room.as_ref().is_none_or(|room| *room == call.room) {
+        if filter.room.as_ref().is_some_and(|room| *room != call.room) {
+            continue;
+        }
+        if terms.is_empty() || has_terms(call.room.as_str(), &terms) {
+            items.push(call);
+            continue;
+        }
+
+        let sessions = SESSIONS.list(view, &call.number.to_be_bytes(), usize::MAX);
+        searched_sessions += sessions.len();
+        if sessions.iter().any(|session| has_terms(&searched_text(&call, session), &terms)) {
             items.push(call);
         }
     }
     Page { items, next: position }
+}
+
+/// With the room, so that "maths ada" finds the lessons that Ada attended.
+fn searched_text(call: &Call, session: &Session) -> String {
+    format!("{} {} {}", call.room, session.name, session.identity)
 }
 
 /// The latest call below a number, from the index that fits the filter best.

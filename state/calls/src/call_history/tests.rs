@@ -169,6 +169,57 @@ fn a_repeated_report_changes_nothing_and_a_late_one_counts() {
     assert_eq!(all_calls(&replica)[0].troubled_sessions, 1);
 }
 
+/// Opens a room with one participant who has this display name.
+fn join_as(replica: &mut Replica, room: &str, identity: &str, name: &str) {
+    let participant = Participant::new(format!("PA_{room}_{identity}").into(), identity.into());
+    let action = RoomAction::Join {
+        room_sid: format!("RM_{room}").into(),
+        create: Some(RoomSettings::default()),
+        participant: Box::new(Participant { name: name.into(), ..participant }),
+    };
+    replica.room(room, action).unwrap();
+}
+
+fn search(words: &str) -> CallFilter {
+    CallFilter { words: Some(words.into()), ..CallFilter::default() }
+}
+
+#[test]
+fn a_search_finds_a_part_of_a_rooms_name_or_of_one_participants() {
+    let mut replica = Replica::new(DOMAINS);
+    join_as(&mut replica, "Class 4b", "host-1", "José García");
+    join_as(&mut replica, "Class 4b", "guest-2", "Ada King");
+    join_as(&mut replica, "四年级数学", "user-4711", "Ada Lee");
+    let rooms = |filter: CallFilter| -> Vec<String> {
+        let found = calls(&replica.rows, &filter, None, 10).items;
+        found.iter().map(|call| call.room.as_str().into()).collect()
+    };
+
+    assert_eq!(rooms(search("class")), ["Class 4b"]);
+    assert_eq!(rooms(search("数学")), ["四年级数学"]);
+    assert_eq!(rooms(search("garcia JOSE")), ["Class 4b"]);
+    assert_eq!(rooms(search("4711")), ["四年级数学"]);
+    assert_eq!(rooms(search("ada")), ["四年级数学", "Class 4b"]);
+    assert_eq!(rooms(search("ada class")), ["Class 4b"]);
+    assert_eq!(rooms(search(" ")).len(), 2);
+    assert!(rooms(search("ada garcia")).is_empty(), "the words of two people");
+    assert_eq!(rooms(CallFilter { room: Some("Class 4b".into()), ..search("ada") }), ["Class 4b"]);
+}
+
+#[test]
+fn a_search_through_many_sessions_goes_on_on_the_next_page() {
+    let mut replica = Replica::new(DOMAINS);
+    join_as(&mut replica, "yard", "ada", "");
+    for number in 0..ROOM_SESSIONS_MAX {
+        join(&mut replica, "hall", &format!("restless.{number}"), 1);
+    }
+
+    let first = calls(&replica.rows, &search("ada"), None, 10);
+    assert!(first.items.is_empty() && first.next.is_some());
+    let second = calls(&replica.rows, &search("ada"), first.next, 10);
+    assert_eq!((second.items[0].room.as_str(), second.next), ("yard", None));
+}
+
 #[test]
 fn retention_counts_for_each_session_and_leaves_no_row_behind() {
     let mut replica = Replica::new(DOMAINS);
@@ -232,7 +283,7 @@ fn visit(replica: &mut Replica, room: &str, identity: &str, number: u64) {
 }
 
 fn rooms_with_ada(replica: &Replica) -> Vec<String> {
-    let filter = CallFilter { room: None, identity: Some("ada".into()) };
+    let filter = CallFilter { identity: Some("ada".into()), ..CallFilter::default() };
     let found = calls(&replica.rows, &filter, None, 100).items;
     found.iter().map(|call| call.room.as_str().into()).collect()
 }
@@ -285,7 +336,8 @@ fn calls_are_found_by_room_and_identity_page_by_page() {
     }
 
     let pages = |room: Option<&str>, identity: Option<&str>| {
-        let filter = CallFilter { room: room.map(Into::into), identity: identity.map(Into::into) };
+        let identity = identity.map(Into::into);
+        let filter = CallFilter { room: room.map(Into::into), identity, words: None };
         let mut pages: Vec<Vec<u64>> = Vec::new();
         let mut after = None;
         loop {
