@@ -1,4 +1,4 @@
-// Two builds of the node, in turns: forwarding, chat, bytes written and idle cost, as one table.
+// Two builds of the node, in turns: forwarding, joins, chat, bytes written, start and idle cost, as one table.
 // `cargo xtask bench compare` builds them and runs this; docs/operating/load.md explains the options.
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -6,15 +6,19 @@ import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
 import { ROOT } from "../harness/node.mjs";
+import { NODES_EACH } from "../harness/ports.mjs";
 import { disk } from "./compare/disk.mjs";
 import { idle } from "./compare/idle.mjs";
+import { joins } from "./compare/joins.mjs";
 import { calls, camera, chat } from "./compare/loadgen.mjs";
+import { start } from "./compare/start.mjs";
 import { table } from "./compare/table.mjs";
 
 /**
  * @typedef {{name: string, program: string, isLiveKit?: boolean}} Side
  * @typedef {object} Setup
  * @property {string} folder An empty folder on the disk that is measured.
+ * @property {string} lastingFolder One beside it, which a side keeps through all its runs.
  * @property {string} loadgen
  * @property {number} history
  * @property {number} viewers
@@ -24,14 +28,13 @@ import { table } from "./compare/table.mjs";
  * @typedef {object} Part
  * @property {(setup: Setup) => string[]} rows The titles of its figures.
  * @property {(side: Side, setup: Setup) => Promise<Measurement>} measure Throws if the run was not sound.
+ * @property {number} [serversEach] The most servers that a run on one side starts on the harness's ports.
  * @property {boolean} [needsLoadgen]
  * @property {boolean} [suitsLiveKit]
  */
 
 /** @type {Record<string, Part>} */
-const PARTS = { camera, calls, chat, disk, idle };
-/** The harness has ports for 50 servers, and a run starts five on them. */
-const RUNS_MAX = 10;
+const PARTS = { camera, calls, joins, chat, disk, start, idle };
 const USAGE = `options: --programs EARLIER,CURRENT [--only ${Object.keys(PARTS)}] [--runs N] [--history N] [--seconds N]
          [--viewers N] [--writers N] [--data FOLDER] [--loadgen PROGRAM] [--livekit-server PROGRAM] [--check]`;
 
@@ -69,11 +72,16 @@ for (const name of ["runs", "history", "seconds", "viewers", "writers"].filter((
   if (!/^[1-9]\d*$/.test(options[name])) refuse(`--${name} is a positive whole number, not ${options[name]}`);
   numbers[name] = Number(options[name]);
 }
-if (numbers.runs > RUNS_MAX) refuse(`--runs is at most ${RUNS_MAX}`);
 
 const chosen = [...new Set(options.only.split(","))];
 const unknown = chosen.find((name) => !Object.hasOwn(PARTS, name));
 if (unknown !== undefined) refuse(`--only knows no part "${unknown}"`);
+
+const sideCount = (/** @type {Part} */ part) => (part.suitsLiveKit ? 3 : 2);
+const servers = chosen.reduce((sum, name) => sum + (PARTS[name].serversEach ?? 0) * sideCount(PARTS[name]), 0);
+if (numbers.runs * servers > NODES_EACH) {
+  refuse(`--runs is at most ${Math.floor(NODES_EACH / servers)} with these parts, for lack of ports`);
+}
 if (options.check) process.exit(0);
 
 const programs = options.programs?.split(",").map((path) => resolve(path)) ?? [];
@@ -113,8 +121,10 @@ const notes = [];
  */
 async function measureOnce(part, side, label) {
   const folder = mkdtempSync(join(scratch, `${side.name}-`));
+  const lastingFolder = join(scratch, side.name);
+  mkdirSync(lastingFolder, { recursive: true });
   try {
-    const { figures, caveat } = await part.measure(side, { ...setup, folder });
+    const { figures, caveat } = await part.measure(side, { ...setup, folder, lastingFolder });
     if (!figures.every(Number.isFinite)) throw new Error(`a counter could not be read: ${figures.join(", ")}`);
 
     console.error(`${label}: ${figures.map((figure) => figure.toFixed(2)).join(", ")}`);

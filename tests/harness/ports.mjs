@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 /** Distance between the port bases of two nodes: HTTP, ICE over TCP, media, RTMP and the node link behind it. */
 const PORTS_EACH = 20;
-const NODES_EACH = 50;
+export const NODES_EACH = 50;
 const FIRST = 20_000;
 /** Below the ports that Linux gives to outgoing connections. */
 const BLOCKS = 12;

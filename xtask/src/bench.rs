@@ -54,9 +54,9 @@ pub(crate) enum What {
     /// The chat clients with 5,000 conversations: the first screen, and a send during the first
     /// sync. Takes `--clients rust,node`, `--conversations N` and `--rounds N`.
     Clients,
-    /// The work tree beside an earlier commit, in turns: forwarding, chat, bytes written and idle
-    /// cost. Takes the commit, then `--only camera,calls,chat,disk,idle`, `--runs N`, `--history N`
-    /// and `--livekit`. With `--programs EARLIER,CURRENT` for the commit, nothing is built.
+    /// The work tree beside an earlier commit, in turns. Takes the commit, then `--only
+    /// camera,calls,joins,chat,disk,start,idle`, `--runs N`, `--history N` and `--livekit`. With
+    /// `--programs EARLIER,CURRENT` for the commit, nothing is built.
     Compare,
 }
 

@@ -67,6 +67,7 @@ async function bytesPerMessage(node, load, seconds) {
 
 /** @type {import("../compare.mjs").Part} */
 export const disk = {
+  serversEach: 1,
   rows: ({ history }) => [
     `history of ${messagesEach(history) * CONVERSATIONS}: bytes written per message`,
     "of these, the log's entries",

@@ -35,6 +35,7 @@ async function idleCost(pid, seconds) {
 
 /** @type {import("../compare.mjs").Part} */
 export const idle = {
+  serversEach: 1,
   suitsLiveKit: true,
   rows: () => [
     "idle: CPU, % of a core",
