@@ -9,6 +9,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 import { assertAccessible } from "../harness/accessibility.mjs";
 import { backendToken, Chatter, logIn, ok, rest, signUp } from "../harness/chat.mjs";
 import { Cluster, stoa } from "../harness/cluster.mjs";
+import { chooseTab } from "../harness/console.mjs";
 import { EDGE_KEY, startEdge } from "../harness/edge.mjs";
 import { film, LibraryClient } from "../harness/library.mjs";
 import { KEY, OPEN_STREAMS, SECRET, StoaNode, WEAK_KEY } from "../harness/node.mjs";
@@ -175,6 +176,8 @@ scenario("an operator sees three nodes and their metrics", shared, async ({ late
     return /Chat messages\s+[1-9][\d.,]*\/min/.test(await operator.text(".plots"));
   });
   await until("a line for each node", () => operator.page.$$eval("[aria-label=CPU] path[d^=M]", (lines) => lines.length === 3));
+  const diskAxis = await operator.page.$eval(".axes:has([aria-label=Disk]) .value-axis", (axis) => axis.innerText);
+  assert.deepEqual(diskAxis.split("\n"), ["0%", "25%", "50%", "75%", "100%"]);
   await operator.inspect("overview");
 
   // One range for all tabs, which the address keeps.
@@ -294,7 +297,7 @@ extended("the overview shows a call's people, loss and delay, and a reconnect", 
   await operator.page.bringToFront();
   await teacher.run(() => window.room.simulateScenario("signal-reconnect"));
 
-  for (const figure of [/Participants\s+2\s/, /Lost packets\s+[\d.]+%/, /Delay\s+[\d.]+ ms/, /Reconnects\s[^L]*top [\d.]+\/min/]) {
+  for (const figure of [/Participants\s+2\s/, /Lost packets\s+[\d.]+%/, /Delay\s+[\d.]+ ms/, /Reconnects\s[^L]*Peak: [\d.]+\/min/]) {
     await until(`the overview to match ${figure}`, async () => figure.test(await operator.text(".plots")));
   }
   operator.assertSound();
@@ -365,8 +368,7 @@ extended("every tab is accessible, and fits a desk by day and a phone by night f
     await operator.page.waitForSelector(".tab");
 
     for (const tab of await operator.page.$$eval(".tab", (tabs) => tabs.map(({ hash }) => hash))) {
-      await operator.page.click(`.tab[href="${tab}"]`);
-      await operator.page.waitForSelector(`.tab[href="${tab}"][aria-current]`);
+      await chooseTab(operator.page, tab);
       await operator.inspect(`${language}-${tab.slice(1)}`);
       assert.equal(await operator.page.$("main > .problem"), null, `${tab} shows a problem`);
     }
@@ -473,7 +475,7 @@ extended("an operator gives a stream a backup and a slate, reads its history, an
   await operator.reads("On air: slate");
   later(encoder(first, room));
   await operator.reads("On air: primary");
-  await operator.reads("top 2", ".plot");
+  await operator.reads("Peak: 2", ".plot");
 
   await operator.inspect("stream");
   await operator.page.setViewport(PHONE);

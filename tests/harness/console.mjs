@@ -1,4 +1,4 @@
-// Gets an operator into the console.
+// Gets an operator into the console, and around in it.
 
 import { chatToken } from "./chat.mjs";
 
@@ -39,4 +39,18 @@ export async function openConsole(browser, node, address = "", size = undefined)
   const page = await browser.open(`${node.http}/console${address}`, size);
   await enterConsole(page);
   return page;
+}
+
+/**
+ * Clicks on a tab in the side bar, which on a phone is a drawer that has to be opened first.
+ *
+ * @param {import("puppeteer-core").Page} page
+ * @param {string} hash The tab's address, such as `#rooms`.
+ */
+export async function chooseTab(page, hash) {
+  const link = `.tab[href="${hash}"]`;
+  await page.waitForSelector(link);
+  await (await page.$(".tab-menu > button"))?.click();
+  await page.click(link);
+  await page.waitForSelector(`${link}[aria-current]`);
 }

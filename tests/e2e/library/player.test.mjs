@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { join } from "node:path";
 
-import { openConsole } from "../../harness/console.mjs";
+import { chooseTab, openConsole } from "../../harness/console.mjs";
 import { EAGER, ffmpeg, film, LibraryClient, LOCAL_URLS, scratch } from "../../harness/library.mjs";
 import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -173,14 +173,14 @@ extended("an operator uploads, finds, edits, plays and inspects an asset in the 
   await page.waitForSelector('.lane [aria-label^="SolidColorScreen"]', { timeout: 0 });
   await fits();
 
-  await press("Tasks");
+  await chooseTab(page, "#tasks");
   await press("Templates and orchestrations");
   await enter("Try on", library().url("/healthz"));
   await press("Try");
   await reads("NotMedia");
   await press("Restart");
   await fits();
-  await press("Pages");
+  await chooseTab(page, "#pages");
   await reads("No page has been recorded.");
   assert.deepEqual(page.lines.filter((line) => /^page error|Content Security/.test(line)), []);
 });

@@ -163,14 +163,29 @@ function linkColumns(): Column<Link & { from: number }>[] {
 function measures(): Measure[] {
   return [
     { name: "connections", title: t("connections"), hint: t("connectionsHint"), together: "sum", format: short },
-    { name: "sentBitsPerSecond", title: t("mediaSent"), hint: t("mediaSentHint"), together: "sum", format: megabits },
-    { name: "memoryBytes", title: t("memory"), hint: t("memoryHint"), together: "max", format: bytes },
+    {
+      name: "sentBitsPerSecond",
+      title: t("mediaSent"),
+      hint: t("mediaSentHint"),
+      together: "sum",
+      format: megabits,
+      scale: { stepMin: 100_000 },
+    },
+    {
+      name: "memoryBytes",
+      title: t("memory"),
+      hint: t("memoryHint"),
+      together: "max",
+      format: bytes,
+      scale: { isBinary: true },
+    },
     {
       name: "writeMs",
       title: t("writeTime"),
       hint: t("writeTimeHint"),
       together: "max",
       format: (value) => amount(value, "millisecond"),
+      scale: { stepMin: 0.1 },
     },
     {
       name: "logSyncsPerSecond",

@@ -41,8 +41,22 @@ export function OverviewTab(props: TabProps): JSX.Element {
       together: "max",
       format: perMinute,
     },
-    { name: "cpuPercent", title: t("cpu"), hint: t("cpuHint"), together: "max", format: percent },
-    { name: "diskPercent", title: t("disk"), hint: t("diskHint"), together: "max", format: percent },
+    {
+      name: "cpuPercent",
+      title: t("cpu"),
+      hint: t("cpuHint"),
+      together: "max",
+      format: percent,
+      scale: { topMin: 100 },
+    },
+    {
+      name: "diskPercent",
+      title: t("disk"),
+      hint: t("diskHint"),
+      together: "max",
+      format: percent,
+      scale: { topMin: 100 },
+    },
   ];
 
   return (

@@ -1,4 +1,4 @@
-// The console after signing in: the line of health, the tabs, and the range of time that they share.
+// The console after signing in: the side bar, the line of health, the tab, and the range of time that tabs share.
 
 import { type ComponentChildren, type ComponentType, type JSX, render } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -12,6 +12,7 @@ import { t } from "../words/console";
 import { HealthLine, Sums, useHealth } from "./health/line";
 import type { TabProps } from "./kit/tab";
 import { RangePicker, useRange } from "./range-picker";
+import { SideBar } from "./side-bar";
 import { type Tab, TABS } from "./tabs";
 
 /** What depends on who has signed in. */
@@ -84,8 +85,8 @@ function Console({
   const [range, setRange] = useRange();
   useEffect(() => {
     document.title = [tab?.title(), t("console"), brandName()].join(" · ");
-    // On a phone the tabs are one line that scrolls.
-    document.querySelector(".tab[aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
+    // The side bar stays in sight while a long tab scrolls, and the next tab begins at its top.
+    scrollTo(0, 0);
   }, [tab]);
   useEffect(() => {
     document.addEventListener("keydown", findOnSlash);
@@ -103,14 +104,8 @@ function Console({
           {t("logOut")}
         </button>
       </header>
+      <SideBar tabs={tabs} current={tab} />
       <HealthLine health={health} problem={healthProblem} isOpen={tab?.name === "overview"} />
-      <nav class="tabs" aria-label={t("tabs")}>
-        {tabs.map((one) => (
-          <a key={one.name} class="tab" href={`#${one.name}`} aria-current={one === tab ? "page" : undefined}>
-            {one.title()}
-          </a>
-        ))}
-      </nav>
       <main class="console-main">
         <ProblemBox problem={problem === undefined ? undefined : problemOf(problem)} />
         {(tab?.hasRange === "below" ? rest.length > 0 : tab?.hasRange) && (

@@ -79,7 +79,7 @@ test("rows sort by number and by name, the empty ones last, and a third press en
 
 test("a line breaks where nothing is known", () => {
   const points = [0, 10, 90, 100].map((at) => ({ at, value: 0 }));
-  assert.equal(trace(points, { from: 0, to: 100, top: 0, gapMs: 15 }), "M0.0,70.0h0L30.0,70.0M270.0,70.0h0L300.0,70.0");
+  assert.equal(trace(points, { from: 0, to: 100, top: 0, gapMs: 15 }), "M0.0,72.0h0L30.0,72.0M270.0,72.0h0L300.0,72.0");
 });
 
 test("a range survives its address, and nonsense is the last hour", () => {

@@ -113,6 +113,7 @@ function Charts({ samples, span }: { samples: Sample[]; span: Span }): JSX.Eleme
           hint={t("frozenHint")}
           value={duration(frozenMs)}
           lines={frozen}
+          scale={{ topMin: 100 }}
           format={percent}
           {...frame}
         />

@@ -5,6 +5,7 @@ import { useRef } from "preact/hooks";
 import { t } from "../../words/console";
 import { Chart } from "../kit/chart";
 import { time } from "../kit/format";
+import type { Scale } from "../kit/scale";
 import { type TabProps, usePolled } from "../kit/tab";
 import { hueOf } from "../kit/trace";
 import { type Figures, figuresPath, latest, type NodeFigures, pointsOf, withLastKnown } from "./model";
@@ -21,6 +22,7 @@ export interface Measure {
   /** How the nodes' values become the one beside the title. */
   together: "sum" | "max";
   format: (value: number) => string;
+  scale?: Scale;
 }
 
 /** The charts of `measures` in the chosen range. */
@@ -35,7 +37,7 @@ export function FigureCharts({ api, showProblem, range, measures }: TabProps & {
   const [all] = usePolled(load, [path], showProblem, EVERY_MS);
   if (all === undefined) return <p class="about loading">{t("loading")}</p>;
 
-  const chart = ({ name, title, hint, together, format }: Measure) => {
+  const chart = ({ name, title, hint, together, format, scale }: Measure) => {
     const value = latest(all, name, together);
     const lines = all.nodes.map((one) => ({
       name: t("nodeNumber", { node: String(one.node) }),
@@ -52,6 +54,7 @@ export function FigureCharts({ api, showProblem, range, measures }: TabProps & {
         value={value === undefined ? "–" : format(value)}
         lines={lines}
         format={format}
+        scale={scale}
         {...frame}
       />
     );

@@ -1,9 +1,12 @@
-// A chart of values over time. A pointer or the arrow keys read out a moment.
+// A chart of values over time, with a scale on both axes. A pointer or the arrow keys read out a moment.
 
 import type { JSX, TargetedPointerEvent } from "preact";
 import { useState } from "preact/hooks";
 import { locale } from "../../core/words";
 import { t } from "../../words/console";
+import { clockTicks, Grid, TimeAxis, ValueAxis } from "./axes";
+import { HOUR_MS } from "./range";
+import { type Scale, valueTicks } from "./scale";
 import { HEIGHT, nearest, type Point, trace, WIDTH } from "./trace";
 
 /** How many presses of an arrow key cross the chart. */
@@ -34,26 +37,21 @@ interface Props {
   gapMs: number;
   /** A value with its unit. */
   format: (value: number) => string;
+  scale?: Scale;
 }
 
 /** A figure of the class `plot`; several go into a `<div class="plots">`. */
-export function Chart({ title, hint, value, lines, from, to, gapMs, format }: Props): JSX.Element {
+export function Chart(props: Props): JSX.Element {
+  const { title, hint, value, lines, from, to, gapMs, format, scale } = props;
   // From 0 at the left edge to 1 at the right one.
   const [cursor, setCursor] = useState<number>();
-  const top = lines.reduce((most, { points }) => points.reduce((high, point) => Math.max(high, point.value), most), 0);
-  const clock = (at: number) =>
-    new Date(at).toLocaleTimeString(locale(), {
-      timeStyle: to - from <= 3_600_000 && cursor !== undefined ? "medium" : "short",
-    });
 
-  const readOut = (share: number): string => {
-    const at = from + share * (to - from);
-    const readings = lines.flatMap(({ name, points }) => {
-      const point = nearest(points, at, Math.min(gapMs, to - from));
-      return point === undefined ? [] : [lines.length === 1 ? format(point.value) : `${name}: ${format(point.value)}`];
-    });
-    return [clock(at), ...readings].join(" · ");
-  };
+  const peak = peakOf(lines);
+  const steps = valueTicks(peak, scale);
+  const top = Math.max(...steps);
+  const values = steps.map((step) => ({ share: step / top, label: format(step) }));
+  const times = clockTicks(from, to);
+
   const point = (event: TargetedPointerEvent<HTMLElement>) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     setCursor(within((event.clientX - left) / width));
@@ -72,42 +70,60 @@ export function Chart({ title, hint, value, lines, from, to, gapMs, format }: Pr
         <span title={hint}>{title}</span>
         <strong>{value}</strong>
       </figcaption>
-      <div
-        class="canvas"
-        role="slider"
-        tabIndex={0}
-        aria-label={title}
-        aria-valuenow={Math.round((cursor ?? 1) * 100)}
-        aria-valuetext={readOut(cursor ?? 1)}
-        onPointerMove={point}
-        onPointerLeave={leave}
-        onKeyDown={step}
-        onBlur={leave}
-      >
-        <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
-          {lines.map(({ name, hue, points, isStale }) => (
-            <path
-              key={name}
-              d={trace(points, { from, to, top, gapMs })}
-              style={{ stroke: isStale ? "var(--muted)" : hue === undefined ? "var(--accent)" : `hsl(${hue} 55% 48%)` }}
-            />
-          ))}
-        </svg>
-        {cursor !== undefined && <div class="cursor" style={{ left: `${cursor * 100}%` }} />}
+      <div class="axes">
+        <ValueAxis ticks={values} />
+        <div
+          class="canvas"
+          role="slider"
+          tabIndex={0}
+          aria-label={title}
+          aria-valuenow={Math.round((cursor ?? 1) * 100)}
+          aria-valuetext={readOut(props, cursor)}
+          onPointerMove={point}
+          onPointerLeave={leave}
+          onKeyDown={step}
+          onBlur={leave}
+        >
+          <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
+            <Grid values={values} times={times} />
+            {lines.map((line) => (
+              <path
+                key={line.name}
+                d={trace(line.points, { from, to, top, gapMs })}
+                style={{ stroke: colorOf(line) }}
+              />
+            ))}
+          </svg>
+          {cursor !== undefined && <div class="cursor" style={{ left: `${cursor * 100}%` }} />}
+        </div>
+        <TimeAxis ticks={times} />
       </div>
-      {cursor === undefined ? (
-        <div class="axis">
-          <span>{clock(from)}</span>
-          <bdi>{top > 0 && t("top", { value: format(top) })}</bdi>
-          <span>{clock(to)}</span>
-        </div>
-      ) : (
-        <div class="axis">
-          <bdi>{readOut(cursor)}</bdi>
-        </div>
-      )}
+      <p class="reading">
+        {cursor === undefined ? peak > 0 && t("peak", { value: format(peak) }) : readOut(props, cursor)}
+      </p>
     </figure>
   );
+}
+
+function peakOf(lines: Line[]): number {
+  return lines.flatMap(({ points }) => points).reduce((peak, { value }) => Math.max(peak, value), 0);
+}
+
+function colorOf({ hue, isStale }: Line): string {
+  if (isStale) return "var(--muted)";
+  return hue === undefined ? "var(--accent)" : `hsl(${hue} 55% 48%)`;
+}
+
+/** The time at the cursor, or else at the right edge, and each line's value then. */
+function readOut({ lines, from, to, gapMs, format }: Props, cursor: number | undefined): string {
+  const at = from + (cursor ?? 1) * (to - from);
+  const timeStyle = to - from <= HOUR_MS && cursor !== undefined ? "medium" : "short";
+
+  const readings = lines.flatMap(({ name, points }) => {
+    const point = nearest(points, at, Math.min(gapMs, to - from));
+    return point === undefined ? [] : [lines.length === 1 ? format(point.value) : `${name}: ${format(point.value)}`];
+  });
+  return [new Date(at).toLocaleTimeString(locale(), { timeStyle }), ...readings].join(" · ");
 }
 
 function within(share: number): number {

@@ -24,7 +24,7 @@ export interface Frame {
 export function trace(points: Point[], { from, to, top, gapMs }: Frame): string {
   const steps = points.map(({ at, value }, index) => {
     const x = (WIDTH * (at - from)) / Math.max(1, to - from);
-    const y = HEIGHT - 2 - (top === 0 ? 0 : (value / top) * (HEIGHT - 6));
+    const y = HEIGHT * (1 - (top === 0 ? 0 : value / top));
     const place = `${x.toFixed(1)},${y.toFixed(1)}`;
     const before = points[index - 1];
     return before !== undefined && at - before.at <= gapMs ? `L${place}` : `M${place}h0`;
