@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { incidentsOf, participantsOf, pointsOf, resolutionOf, type Session } from "../console/calls/model";
+import { type Call, incidentsOf, participantsOf, pointsOf, resolutionOf, type Session } from "../console/calls/model";
+import { meetingsOf, recordingsOf } from "../console/calls/related";
 import { trace } from "../console/kit/trace";
 
 function lost(identity: string, node: number, at: number): Session {
@@ -53,4 +54,41 @@ test("a leave that a join follows at once is a lost connection, and no hang-up",
   assert.deepEqual(incidentsOf(participants), [
     { kind: "connection_lost", from: "9000", until: "9300", names: ["pupil"] },
   ]);
+});
+
+function call(id: string, room: string, start: string, end?: string): Call {
+  const at = (time: string) => String(Date.parse(`2027-01-04T${time}Z`));
+  return { id, room, startedAt: at(start), endedAt: end && at(end) };
+}
+
+test("a breakout stands under the meeting that it came from, or alone if that is on another page", () => {
+  const breakout = (room: string) => `${room}~breakout-0123456789abcdef`;
+  const newestFirst = [
+    call("afternoon", "maths", "14:00"),
+    call("second", breakout("maths"), "09:40"),
+    call("lookalike", "maths~breakout-notes", "09:35"),
+    call("first", breakout("maths"), "09:30"),
+    call("orphan", breakout("music"), "09:10"),
+    call("morning", "maths", "09:00", "09:30"),
+    call("early", "maths", "08:00", "08:45"),
+  ];
+
+  const rows = meetingsOf(newestFirst).map(({ id, breakouts }) => [id, ...breakouts.map((one) => one.id)].join(" "));
+  assert.deepEqual(rows, ["afternoon", "lookalike", "orphan", "morning first second", "early"]);
+});
+
+test("a call's recordings are those of its room that began during it", () => {
+  const names = [
+    "maths 2027-01-04 08:59 UTC",
+    "maths 2027-01-04 09:00 UTC",
+    "maths 2 2027-01-04 09:10 UTC",
+    "maths 2027-01-04 09:45 UTC",
+    "maths 2027-01-04 09:46 UTC",
+    "maths",
+  ];
+  const assets = names.map((name) => ({ name }));
+  const found = (one: Call) => recordingsOf(one, assets).map(({ name }) => names.indexOf(name));
+
+  assert.deepEqual(found(call("ended", "maths", "09:00:30", "09:45:10")), [1, 3]);
+  assert.deepEqual(found(call("open", "maths", "09:20")), [3, 4]);
 });

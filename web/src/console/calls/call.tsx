@@ -1,6 +1,6 @@
 // One call: its findings in words, and the timeline of its participants.
 
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Api } from "../../core/api";
 import { t } from "../../words/history";
@@ -8,7 +8,9 @@ import { Mark } from "../kit/controls";
 import { time } from "../kit/format";
 import { type TabProps, usePolled } from "../kit/tab";
 import { duration, sentence } from "./describe";
+import { MeetingLink, RecordingLinks, roomTitle } from "./links";
 import { type Call, type Incident, incidentsOf, participantsOf, type Session, spanOf } from "./model";
+import { isBreakout } from "./related";
 import { Timeline } from "./timeline";
 
 /** Nodes report every ten seconds, so more often would show little. */
@@ -45,7 +47,10 @@ export function CallView({ api, showProblem, path }: TabProps): JSX.Element {
       </a>
       {loaded && (
         <>
-          <Heading call={loaded.call} />
+          <Heading call={loaded.call}>
+            {isBreakout(loaded.call) && <MeetingLink api={api} showProblem={showProblem} call={loaded.call} />}
+            <RecordingLinks api={api} showProblem={showProblem} call={loaded.call} />
+          </Heading>
           <Incidents incidents={incidentsOf(participants)} />
           <Timeline
             api={api}
@@ -80,17 +85,18 @@ async function load(api: Api, url: string, pages: number): Promise<Loaded> {
   return { call, sessions, hasMore: after !== undefined };
 }
 
-function Heading({ call }: { call: Call }): JSX.Element {
+function Heading({ call, children }: { call: Call; children: ComponentChildren }): JSX.Element {
   const { from, to } = spanOf(call, Date.now());
   const facts = [time(from), duration(to - from), t("participantCount", { count: call.participantCount ?? 0 })];
 
   return (
     <header class="calls-head">
       <h2>
-        <bdi>{call.room}</bdi>
+        <bdi>{roomTitle(call)}</bdi>
       </h2>
       {call.endedAt === undefined && <Mark>{t("open")}</Mark>}
       <p>{facts.join(" · ")}</p>
+      {children}
     </header>
   );
 }

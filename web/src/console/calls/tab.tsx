@@ -12,7 +12,9 @@ import { type Column, Table } from "../kit/table";
 import { CallView } from "./call";
 import css from "./calls.css" with { type: "text" };
 import { duration } from "./describe";
+import { MeetingCell, roomTitle } from "./links";
 import { type Call, spanOf } from "./model";
+import { type Meeting, meetingsOf } from "./related";
 
 addStyle(css);
 
@@ -63,11 +65,12 @@ function CallList({
       <Table
         label={t("calls")}
         columns={columns()}
-        rows={page && (page.calls ?? [])}
+        rows={page && meetingsOf(page.calls ?? [])}
         rowKey={({ id }) => id}
         empty={isSearching ? t("noneFound") : t("noCalls")}
         finds={false}
       />
+      {room !== "" && <p class="about">{t("breakoutsLeftOut")}</p>}
       <div class="calls-foot">
         {page && (
           <p>{page.retentionDays === undefined ? t("turnedOff") : t("keptFor", { count: page.retentionDays })}</p>
@@ -95,43 +98,34 @@ function CallList({
   );
 }
 
-function columns(): Column<Call>[] {
+function columns(): Column<Meeting>[] {
   const lasted = (call: Call): number => {
     const { from, to } = spanOf(call, Date.now());
     return to - from;
   };
 
   return [
-    {
-      title: t("room"),
-      value: ({ room }) => room,
-      cell: ({ id, room }) => (
-        <a href={`#history/${encodeURIComponent(id)}`}>
-          <bdi>{room}</bdi>
-        </a>
-      ),
-    },
+    { title: t("room"), value: roomTitle, cell: (meeting) => <MeetingCell meeting={meeting} /> },
     timeColumn(t("started"), ({ startedAt }) => startedAt),
     shownColumn(t("duration"), lasted, duration),
     { title: t("participants"), value: ({ participantCount }) => participantCount },
     { title: t("nodes"), value: ({ nodes = [] }) => nodes.join(", ") },
-    {
-      title: t("state"),
-      value: ({ troubledSessionCount = 0 }) => troubledSessionCount,
-      cell: (call) => <State call={call} />,
-    },
+    { title: t("state"), value: troubledCountOf, cell: (meeting) => <State meeting={meeting} /> },
   ];
 }
 
-function State({ call: { endedAt, troubledSessionCount } }: { call: Call }): JSX.Element {
+function State({ meeting }: { meeting: Meeting }): JSX.Element {
+  const count = troubledCountOf(meeting);
+
   return (
     <span class="calls-marks">
-      {endedAt === undefined && <Mark>{t("open")}</Mark>}
-      {troubledSessionCount === undefined ? (
-        <Mark look="good">{t("noProblems")}</Mark>
-      ) : (
-        <Mark look="bad">{t("troubled", { count: troubledSessionCount })}</Mark>
-      )}
+      {[meeting, ...meeting.breakouts].some(({ endedAt }) => endedAt === undefined) && <Mark>{t("open")}</Mark>}
+      {count === 0 ? <Mark look="good">{t("noProblems")}</Mark> : <Mark look="bad">{t("troubled", { count })}</Mark>}
     </span>
   );
+}
+
+/** With those of its breakouts, which are folded away. */
+function troubledCountOf(meeting: Meeting): number {
+  return [meeting, ...meeting.breakouts].reduce((sum, { troubledSessionCount = 0 }) => sum + troubledSessionCount, 0);
 }
