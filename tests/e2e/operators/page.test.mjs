@@ -1,19 +1,14 @@
 // Signing in to the console, and its tabs Operators and Audit log, in a real browser.
 
 import { strict as assert } from "node:assert";
-import { mkdirSync } from "node:fs";
-import { join } from "node:path";
 import { after } from "node:test";
 
-import { assertAccessible } from "../../harness/accessibility.mjs";
 import { ok } from "../../harness/chat.mjs";
-import { ROOT } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { addOperator, adminToken, IdentityProvider, passwordOf, roomCall, signIn } from "./kit.mjs";
+import { DESKTOP, fill, inspect, press, reads } from "./page-kit.mjs";
 
-const DESKTOP = { width: 1280, height: 800 };
-const PHONE = { width: 390, height: 800 };
 let provider;
 
 const shared = stage({
@@ -30,53 +25,6 @@ async function openConsole(later, address = "") {
   later({ page, identity: "operator", close: () => page.close() });
   await page.waitForSelector(".sign-in");
   return page;
-}
-
-const reads = (page, words, selector = "body") =>
-  until(`the page to say ${words}`, async () =>
-    (await page.$eval(selector, (element) => element.textContent)).includes(words),
-  );
-
-/** Presses Enter on what is called so. */
-async function press(page, label, within = "body") {
-  await until(`${label} to be there`, () =>
-    page.$eval(
-      within,
-      (root, label) => {
-        const control = [...root.querySelectorAll("button, a")].find((one) => one.textContent === label);
-        control?.focus();
-        return Boolean(control);
-      },
-      label,
-    ),
-  );
-  await page.keyboard.press("Enter");
-}
-
-/** Types into a field and those after it, and sends the form. */
-async function fill(page, first, ...values) {
-  await page.waitForSelector(first);
-  await page.focus(first);
-  await page.$eval(first, (field) => field.form.reset());
-  for (const [index, value] of values.entries()) {
-    if (index > 0) await page.keyboard.press("Tab");
-    await page.keyboard.type(value);
-  }
-  await page.keyboard.press("Enter");
-}
-
-/** Runs axe at both widths, and keeps the pictures. */
-async function inspect(page, name) {
-  mkdirSync(join(ROOT, "tests/out"), { recursive: true });
-  for (const size of [PHONE, DESKTOP]) {
-    await page.setViewport(size);
-    await page.screenshot({ path: join(ROOT, `tests/out/operators-${name}-${size.width}.png`) });
-    await assertAccessible(page);
-    assert.ok(
-      await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
-      `${name} is wider than ${size.width} px`,
-    );
-  }
 }
 
 const tabsOf = (page) => page.$$eval("nav.tabs a", (links) => links.map((link) => link.hash));

@@ -1,10 +1,11 @@
-// Account administration: search, disable, end logins, export and erase.
+// Account administration: create, search, reset passwords, disable, end logins, export and erase.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
+import { type IssuedPassword, NewAccountForm, PasswordHandout, ResetPasswordButton } from "./account-passwords";
 import { Action } from "./kit/controls";
 import { timeColumn } from "./kit/format";
 import { useLongList } from "./kit/pages";
@@ -28,58 +29,44 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
     Infinity,
   );
   const [open, setOpen] = useState<{ user: string; part: "logins" | "data" }>();
+  const [issued, setIssued] = useState<IssuedPassword>();
 
-  const set = (user: string, disabled: boolean) => () =>
-    api.ask("PATCH", `/v1/accounts/${encodeURIComponent(user)}/state`, { disabled }).then(list.reload);
+  const shared = {
+    api,
+    showProblem,
+    onIssued: (password: IssuedPassword) => {
+      setIssued(password);
+      return list.reload();
+    },
+  };
+  const opener = (text: string, user: string, part: "logins" | "data") => (
+    <Action text={text} about={user} work={() => setOpen({ user, part })} showProblem={showProblem} />
+  );
   const buttons = (account: Account) => (
     <>
-      <Action
-        text={t("logins")}
-        about={account.user}
-        work={() => setOpen({ user: account.user, part: "logins" })}
-        showProblem={showProblem}
-      />
-      {stateOf(account) === "disabled" ? (
-        <Action
-          text={t("enable")}
-          about={account.user}
-          work={set(account.user, false)}
-          showProblem={showProblem}
-          needs="moderator"
-        />
-      ) : (
-        <Action
-          text={t("disable")}
-          question={t("reallyDisable")}
-          about={account.user}
-          work={set(account.user, true)}
-          showProblem={showProblem}
-          needs="moderator"
-        />
+      {stateOf(account) !== "deleted" && (
+        <>
+          {opener(t("logins"), account.user, "logins")}
+          <ResetPasswordButton {...shared} user={account.user} />
+          <DisableButton api={api} showProblem={showProblem} account={account} changed={list.reload} />
+        </>
       )}
+      {opener(t("personalData"), account.user, "data")}
     </>
   );
   const columns: Column<Account>[] = [
     { title: t("user"), value: ({ user }) => user },
     stateColumn(t("state"), stateOf),
     timeColumn(t("since"), ({ createdAt }) => createdAt),
-    { cell: (account) => stateOf(account) !== "deleted" && buttons(account) },
-    {
-      cell: ({ user }) => (
-        <Action
-          text={t("personalData")}
-          about={user}
-          work={() => setOpen({ user, part: "data" })}
-          showProblem={showProblem}
-        />
-      ),
-    },
+    { cell: buttons },
   ];
   const shown = list.rows?.find(({ user }) => user === open?.user);
 
   const empty = search.text === "" ? t("noAccounts") : t("noAccountBegins", { text: search.text });
   return (
     <section aria-label={t("accounts")}>
+      <NewAccountForm {...shared} />
+      {issued && <PasswordHandout key={issued.password} {...issued} />}
       {form}
       <Table
         label={t("accounts")}
@@ -102,6 +89,30 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
         />
       )}
     </section>
+  );
+}
+
+interface DisableProps {
+  api: Api;
+  showProblem: ShowProblem;
+  account: Account;
+  changed: () => Promise<void>;
+}
+
+/** Disables an account, or enables it again. */
+function DisableButton({ api, showProblem, account, changed }: DisableProps): JSX.Element {
+  const isDisabled = stateOf(account) === "disabled";
+  const path = `/v1/accounts/${encodeURIComponent(account.user)}/state`;
+
+  return (
+    <Action
+      text={t(isDisabled ? "enable" : "disable")}
+      question={isDisabled ? undefined : t("reallyDisable")}
+      about={account.user}
+      work={() => api.ask("PATCH", path, { disabled: !isDisabled }).then(changed)}
+      showProblem={showProblem}
+      needs="moderator"
+    />
   );
 }
 

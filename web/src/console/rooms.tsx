@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
+import { homeRoom } from "../core/token";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
@@ -11,6 +12,8 @@ import { countColumn, Detail, proseColumn } from "./kit/parts";
 import { StateMark, stateColumn, word } from "./kit/states";
 import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
+import { roomPath } from "./room/model";
+import { RoomAccessForm, RoomAccessLink, RoomAccessView } from "./room/view";
 
 /** The server API names these by word or by number. */
 const STATES = ["joining", "joined", "active", "disconnected"];
@@ -47,8 +50,18 @@ interface Participant {
 
 type Note = Schemas["Note"];
 
+export function RoomsTab(props: TabProps): JSX.Element {
+  if (props.path === "") return <OpenRooms {...props} />;
+
+  return (
+    <section aria-label={t("room")}>
+      <RoomAccessView key={props.path} {...props} />
+    </section>
+  );
+}
+
 /** The list, and one room below it. */
-export function RoomsTab({ api, showProblem }: TabProps): JSX.Element {
+function OpenRooms({ api, showProblem }: TabProps): JSX.Element {
   const [rooms, reload] = usePolled(
     async () => (await api.room<{ rooms?: Room[] }>("ListRooms", {})).rooms ?? [],
     [],
@@ -74,6 +87,7 @@ export function RoomsTab({ api, showProblem }: TabProps): JSX.Element {
 
   return (
     <section aria-label={t("rooms")}>
+      <RoomAccessForm showProblem={showProblem} />
       <Table label={t("rooms")} columns={columns} rows={rooms} rowKey={({ name }) => name} empty={t("noRooms")} />
       {open !== undefined && rooms?.some(({ name }) => name === open) && (
         <RoomDetail key={open} api={api} showProblem={showProblem} room={open} closed={reload} />
@@ -155,17 +169,20 @@ function RoomDetail({
     },
   ];
 
-  const close = (
-    <Action
-      text={t("closeRoom")}
-      question={t("reallyClose")}
-      work={() => api.room("DeleteRoom", { room }).then(closed)}
-      showProblem={showProblem}
-      needs="moderator"
-    />
+  const buttons = (
+    <div class="actions">
+      <RoomAccessLink room={homeRoom(room)} />
+      <Action
+        text={t("closeRoom")}
+        question={t("reallyClose")}
+        work={() => api.room("DeleteRoom", { room }).then(closed)}
+        showProblem={showProblem}
+        needs="moderator"
+      />
+    </div>
   );
   return (
-    <Detail title={room} buttons={close} isChosen>
+    <Detail title={room} buttons={buttons} isChosen>
       <Table
         label={t("participants")}
         columns={people}
@@ -188,7 +205,7 @@ async function look(api: Api, room: string): Promise<{ participants: Participant
 }
 
 function notesPath(room: string): string {
-  return `/v1/rooms/${encodeURIComponent(room)}/notes`;
+  return `${roomPath(room)}/notes`;
 }
 
 function nameOf(value: string | number | undefined, names: string[]): string {

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import type { Schemas } from "../schemas";
+import { t as share } from "../words/console-share";
 import { t } from "../words/console-tabs";
 import { Field, Form } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -14,6 +15,7 @@ import { Edges } from "./live/edges";
 import type { LiveStream } from "./live/model";
 import { LOOKS, StreamButtons, sourceText, stateOf } from "./live/parts";
 import { StreamView } from "./live/stream_view";
+import { hasRole } from "./operators/rights";
 
 /** What may name a stream. */
 const NAME_PATTERN = "[A-Za-z0-9_\\-][A-Za-z0-9_.\\-]{0,127}";
@@ -61,6 +63,11 @@ function AllStreams({ api, showProblem }: TabProps): JSX.Element {
           <input name="stream" required pattern={NAME_PATTERN} autocapitalize="none" />
         </Field>
       </Form>
+      {hasRole("admin") && (
+        <p>
+          <a href="#rooms">{share("keysAreInRooms")}</a>
+        </p>
+      )}
       <Edges api={api} showProblem={showProblem} />
       <Bans api={api} showProblem={showProblem} />
     </>

@@ -11,3 +11,14 @@ export type Minute = Schemas["StreamMinute"];
 export function streamPath(stream: string): string {
   return `/v1/streams/${encodeURIComponent(stream)}`;
 }
+
+/** Whether a stream exists only to record a call, and has no audience. */
+export function isOffAir(stream: string): boolean {
+  return stream.startsWith("stoa.rec.");
+}
+
+/** When a signed URL expires, in milliseconds since 1970; undefined if it has no signature. */
+export function signatureExpiry(url: string): number | undefined {
+  const hexSeconds = new URL(url).searchParams.get("txTime");
+  return hexSeconds === null ? undefined : Number.parseInt(hexSeconds, 16) * 1_000;
+}

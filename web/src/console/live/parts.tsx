@@ -37,6 +37,15 @@ export function sourceText({ room, pull, session }: LiveStream): string {
   return t("protocolFrom", { protocol: session.protocol?.toUpperCase() ?? "", address: session.address });
 }
 
+/** The signed address of a stream's watch page; undefined for a role that gets no playback URLs. */
+export function watchPageOf({ stream, playback }: LiveStream): string | undefined {
+  const flv = playback?.flv;
+  if (!flv) return undefined;
+
+  const origin = URL.canParse(flv) ? new URL("..", flv).href.slice(0, -1) : ownBase();
+  return watchLink(origin, stream, flv);
+}
+
 /** The kinds of viewers that can be named, each with its query parameter. */
 export function viewerKinds(): [string, string][] {
   return [
@@ -60,8 +69,7 @@ export function StreamButtons({
   live: LiveStream;
   stopped: () => Promise<void>;
 }): JSX.Element {
-  const flv = live.playback?.flv ?? "";
-  const origin = URL.canParse(flv) ? new URL("..", flv).href.slice(0, -1) : ownBase();
+  const watchPage = watchPageOf(live);
   const ownPath = ownPublisherPath(live);
   const path = ownPath ?? `${streamPath(live.stream)}/publisher`;
   const texts =
@@ -72,14 +80,8 @@ export function StreamButtons({
   // By its key, a question about one publisher is not answered for the next.
   return (
     <>
-      {flv !== "" && (
-        <a
-          class="quiet small"
-          href={watchLink(origin, live.stream, flv)}
-          target="_blank"
-          rel="noopener"
-          aria-description={live.stream}
-        >
+      {watchPage !== undefined && (
+        <a class="quiet small" href={watchPage} target="_blank" rel="noopener" aria-description={live.stream}>
           {t("watch")}
         </a>
       )}

@@ -1,4 +1,4 @@
-// One stream, live or not: its publisher, health, viewers, bans, targets and failover.
+// One stream, live or not: its publisher, links, health, viewers, bans, targets and failover.
 
 import type { JSX } from "preact";
 import { t } from "../../words/console-tabs";
@@ -12,6 +12,7 @@ import { Failover } from "./failover";
 import { Health } from "./health";
 import { type LiveStream, streamPath } from "./model";
 import { LOOKS, StreamButtons, sourceText, stateOf } from "./parts";
+import { ShareStream } from "./share";
 import { Targets } from "./targets";
 import { Viewers } from "./viewers";
 
@@ -38,6 +39,7 @@ export function StreamView({ api, showProblem, path: stream, range }: TabProps):
       </header>
       <p class="about">{found && (live === undefined ? t("appliesWhenPublished") : aboutText(live))}</p>
       {faults !== "" && <p class="alarm">{faults}</p>}
+      {found && <ShareStream {...shared} live={live} />}
       {live?.live && <Health {...shared} shownFaults={live.faults ?? []} />}
       <Viewers {...shared} live={live} range={range} />
       <Targets {...shared} />

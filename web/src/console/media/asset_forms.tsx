@@ -3,17 +3,12 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { Api } from "../../core/api";
-import { copy } from "../../core/copy";
-import { h } from "../../core/dom";
 import { t } from "../../words/console-tabs";
 import { Field, Form, options } from "../kit/controls";
 import { type ShowProblem, usePolled } from "../kit/tab";
 import { choices } from "./catalog";
 import { categoryOptions, useCategories } from "./categories";
-import type { Asset, PlaybackUrls } from "./model";
-import { when } from "./parts";
-
-const DAY_S = 86_400;
+import type { Asset } from "./model";
 
 export interface AssetProps {
   api: Api;
@@ -84,50 +79,6 @@ export function DetailsForm({ api, showProblem, asset, changed }: AssetProps): J
   );
 }
 
-export function EmbedForm({ api, showProblem, asset }: AssetProps): JSX.Element {
-  const [made, setMade] = useState<{ code: string; note: string }>();
-  const lifetimes: [string, string][] = [
-    ["3600", t("anHour")],
-    ...[1, 30, 365].map((count): [string, string] => [String(count * DAY_S), t("dayCount", { count })]),
-  ];
-
-  const make = async (value: (name: string) => string) => {
-    const { embed, expiresAt } = await api.get<PlaybackUrls>(`/v1/assets/${asset.id}/play?seconds=${value("seconds")}`);
-    const attrs = {
-      src: new URL(embed, location.href).href,
-      width: "640",
-      height: "360",
-      title: "Video",
-      allow: "autoplay; encrypted-media; fullscreen; picture-in-picture",
-    };
-    const code = h("iframe", { attrs }).outerHTML;
-    setMade({ code, note: t((await copy(code)) ? "copiedPlaysUntil" : "playsUntil", { time: when(expiresAt) }) });
-  };
-  return (
-    <div>
-      <Form
-        action={t("copyEmbedCode")}
-        work={make}
-        showProblem={showProblem}
-        after={
-          <span class="about" role="status">
-            {made?.note}
-          </span>
-        }
-      >
-        <Field label={t("embedFor")}>
-          <select name="seconds">{options(lifetimes, String(DAY_S))}</select>
-        </Field>
-      </Form>
-      {made && (
-        <code class="command" dir="ltr">
-          {made.code}
-        </code>
-      )}
-    </div>
-  );
-}
-
 export function TaskForm({ api, showProblem, asset, changed }: AssetProps): JSX.Element {
   const [tasks = []] = usePolled(() => choices(api), [], showProblem, Infinity);
   const start = (value: (name: string) => string) =>
@@ -141,37 +92,6 @@ export function TaskForm({ api, showProblem, asset, changed }: AssetProps): JSX.
         </select>
       </Field>
     </Form>
-  );
-}
-
-export function FileForms({ api, showProblem, asset, changed }: AssetProps): JSX.Element {
-  const put = async (path: string, form: HTMLFormElement) => {
-    await api.raw("PUT", `/v1/assets/${asset.id}/${path}`, {}, new FormData(form).get("file") as File);
-    form.reset();
-    await changed();
-  };
-
-  return (
-    <>
-      <Form action={t("setCover")} work={(_, form) => put("cover", form)} showProblem={showProblem} needs="admin">
-        <Field label={t("cover")}>
-          <input name="file" type="file" accept="image/*" required />
-        </Field>
-      </Form>
-      <Form
-        action={t("addSubtitles")}
-        work={(value, form) => put(`subtitles/${encodeURIComponent(value("language"))}`, form)}
-        showProblem={showProblem}
-        needs="admin"
-      >
-        <Field label={t("subtitleFormats")}>
-          <input name="file" type="file" accept=".vtt,.srt,.ass,.ssa,.ttml,.dfxp,.xml" required />
-        </Field>
-        <Field label={t("language")}>
-          <input name="language" defaultValue="en" required autocapitalize="none" />
-        </Field>
-      </Form>
-    </>
   );
 }
 

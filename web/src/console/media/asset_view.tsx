@@ -14,12 +14,15 @@ import { Drawer, facts, Short } from "../kit/parts";
 import { word } from "../kit/states";
 import { type TabProps, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
+import { isOffAir } from "../live/model";
 import { hasRole } from "../operators/rights";
-import { type AssetProps, DetailsForm, EmbedForm, FileForms, TaskForm } from "./asset_forms";
+import { type AssetProps, DetailsForm, TaskForm } from "./asset_forms";
+import { FileForms } from "./file_forms";
 import type { Asset, AssetFile, MediaInfo, PlaybackUrls, Task } from "./model";
 import { when } from "./parts";
 import { ReportView } from "./report";
 import { isWithheld, ReviewView } from "./review";
+import { ShareAsset } from "./share";
 import { Statistics } from "./statistics";
 import { TaskTable } from "./task_table";
 
@@ -48,8 +51,7 @@ export function AssetView({ api, showProblem, path: id }: TabProps): JSX.Element
     ]);
     const { tasks } = await api.get<{ tasks: Task[] }>(`/v1/tasks?asset=${asset.id}`);
     const isPreview = hasRole("moderator") && (isWithheld(asset) || files.some(({ role }) => role === "evidence"));
-    const mayPlay = !isWithheld(asset) && (asset.source !== "call" || hasRole("admin"));
-    const plays = asset.state === "ready" && (isPreview || mayPlay);
+    const plays = asset.state === "ready" && (isPreview || mayPlay(asset));
     lastLinks.current = plays
       ? await sign(api, `${path}${isPreview ? "/review" : ""}/play`, files, lastLinks.current)
       : undefined;
@@ -92,7 +94,7 @@ export function AssetView({ api, showProblem, path: id }: TabProps): JSX.Element
           <DetailsForm {...shared} />
         </div>
       </div>
-      {links && !isWithheld(asset) && hasRole("admin") && <EmbedForm {...shared} />}
+      {links && mayPlay(asset) && <ShareAsset key={id} {...shared} />}
       {links && <TaskForm {...shared} />}
       {report && <ReportView report={report} duration={asset.info?.duration ?? 0} seek={seek} />}
       <ReviewView {...shared} files={files} urls={links?.urls} seek={seek} />
@@ -112,6 +114,12 @@ export function AssetView({ api, showProblem, path: id }: TabProps): JSX.Element
       <FileForms {...shared} />
     </div>
   );
+}
+
+/** Whether the server signs viewers' URLs for this operator. Only admins hear calls, and a task may have had one. */
+function mayPlay(asset: Asset): boolean {
+  const isForAdmins = asset.source === "call" || asset.source === "task" || isOffAir(asset.stream ?? "");
+  return !isWithheld(asset) && (!isForAdmins || hasRole("admin"));
 }
 
 /** Fetches links when files have changed or the links have expired. */

@@ -16,6 +16,7 @@ export interface Asset {
   id: string;
   state: "uploading" | "preparing" | "ready" | "failed";
   source: string;
+  stream?: string;
   name: string;
   description: string;
   category?: string;

@@ -6,6 +6,7 @@ import { addStyle } from "../../core/style";
 import { t } from "../../words/operators";
 import { Action, Field, Form, Mark, options } from "../kit/controls";
 import { timeColumn } from "../kit/format";
+import { randomPassword } from "../kit/password";
 import { type TabProps, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import { isSession } from "../login";
@@ -183,8 +184,4 @@ function roleOptions(): JSX.Element[] {
 
 function stateText({ disabled, sessions }: Operator): string {
   return t(disabled ? "disabled" : sessions ? "signedIn" : "signedOut");
-}
-
-function randomPassword(): string {
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

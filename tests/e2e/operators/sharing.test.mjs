@@ -1,0 +1,265 @@
+// What an operator without a shell makes in the console for others. Each thing is tried as its receiver would use it.
+
+import { strict as assert } from "node:assert";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { assertAccessible } from "../../harness/accessibility.mjs";
+import { latestCall } from "../../harness/call-history.mjs";
+import { ok, rest } from "../../harness/chat.mjs";
+import { chooseTab } from "../../harness/console.mjs";
+import { EAGER, ffmpeg, film, LibraryClient, scratch } from "../../harness/library.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { Signal } from "../../harness/signal.mjs";
+import { joinToken } from "../../harness/token.mjs";
+import { until, within } from "../../harness/wait.mjs";
+import { push } from "../live/kit/stream.mjs";
+import { addOperator, adminToken, passwordOf, roomCall } from "./kit.mjs";
+import { DESKTOP, fill, inspect, PHONE, press, reads } from "./page-kit.mjs";
+
+const HOUR_MS = 3_600_000;
+/** Only a host has it on the watch page. */
+const EDIT_BUTTON = "::-p-aria(Edit)";
+
+const shared = stage({ chromium: true, node: { env: EAGER } });
+let operatorCount = 0;
+
+async function open(url, later, size = DESKTOP) {
+  const page = await shared.chromium.open(url, size);
+  later({ page, identity: "operator", close: () => page.close() });
+  return page;
+}
+
+/** Signs a new operator in at `address`. */
+async function consoleOf(role, address, later, size = DESKTOP) {
+  operatorCount += 1;
+  const name = `${role}-${operatorCount}`;
+  await addOperator(shared.node, name, role);
+
+  const page = await open(`${shared.node.http}/console${address}`, later, size);
+  await fill(page, ".sign-in [name=name]", name, passwordOf(name));
+  await page.waitForSelector(".console");
+  return page;
+}
+
+/** The value of the field to copy that has this label. */
+const handedOut = (page, label) =>
+  until(`${label} to be handed out`, () =>
+    page.$$eval(
+      ".copy-field label",
+      (labels, label) => labels.find(({ textContent }) => textContent === label)?.control.value,
+      label,
+    ),
+  );
+
+async function pressTwice(page, label, within = "body") {
+  await press(page, label, within);
+  await page.waitForSelector(".sure");
+  await page.keyboard.press("Enter");
+}
+
+const mainText = (page) => page.$eval("main", (main) => main.textContent);
+const tokenOf = (link) => new URL(link).hash.replace("#token=", "");
+const expiryOf = (link) => Number.parseInt(new URL(link).searchParams.get("txTime"), 16) * 1_000;
+const claimsOf = (token) => JSON.parse(Buffer.from(token.split(".")[1], "base64url"));
+
+scenario("an admin makes an account, resets its password, and gives a room's links", shared, async ({ later }) => {
+  const { node } = shared;
+  const logIn = async (password) =>
+    (await rest(node, "POST", "/sessions", { body: { user: "pupil", password, device: "phone" } })).status;
+  const page = await consoleOf("admin", "#accounts", later);
+
+  await fill(page, "[name=user]", "pupil ", "Zoë 李");
+  const first = await handedOut(page, "Password of pupil");
+  await page.waitForSelector("tr[data-key=pupil]");
+  assert.equal(await logIn(first), 200);
+  const { profiles } = await ok(node, "GET", "/profiles?users=pupil&as=pupil", { token: adminToken() });
+  assert.equal(profiles[0].name, "Zoë 李");
+
+  await page.browserContext().overridePermissions(node.http, ["clipboard-read", "clipboard-sanitized-write"]);
+  await press(page, "Copy");
+  await reads(page, "Copied.");
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), first);
+  await inspect(page, "accounts");
+
+  await fill(page, "[name=user]", "pupil");
+  await reads(page, "The user name pupil is taken.");
+  await pressTwice(page, "Reset password");
+  await until("another password", async () => (await handedOut(page, "Password of pupil")) !== first);
+  assert.deepEqual([await logIn(first), await logIn(await handedOut(page, "Password of pupil"))], [401, 200]);
+  const auditLog = JSON.stringify(await ok(node, "GET", "/audit-log", { token: adminToken() }));
+  assert.ok(auditLog.includes("/password") && !auditLog.includes(await handedOut(page, "Password of pupil")));
+
+  const room = "Class 4/b 数学";
+  const knock = (link) =>
+    rest(node, "POST", `/rooms/${encodeURIComponent(room)}/knock`, {
+      token: tokenOf(link),
+      body: { name: "Visitor", device: "a secret of this device" },
+    });
+  await chooseTab(page, "#rooms");
+  await fill(page, "[name=room]", " Class  4/b 数学");
+  await press(page, "Create link");
+  const forGuests = await handedOut(page, "Link for guests");
+  await page.select("[name=role]", "host");
+  await page.select("[name=seconds]", "3600");
+  await press(page, "Create link");
+  const forHosts = await handedOut(page, "Link for hosts");
+  await inspect(page, "room");
+
+  assert.equal(new URL(forHosts).searchParams.get("room"), room);
+  assert.ok(claimsOf(tokenOf(forHosts)).exp * 1_000 <= Date.now() + HOUR_MS);
+  assert.equal(claimsOf((await knock(forHosts)).body.token).video.roomAdmin, true);
+  assert.ok(!claimsOf((await knock(forGuests)).body.token).video.roomAdmin);
+  await pressTwice(page, "Revoke all guests’ links");
+  await reads(page, "The guests’ links no longer work.");
+  assert.deepEqual([(await knock(forGuests)).status, (await knock(forHosts)).status], [401, 200]);
+});
+
+extended("an encoder with a key from the console gets a watch page with a host", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const page = await consoleOf("admin", `#rooms/${room}`, later);
+  await fill(page, "main [name=name]", "Stage");
+  const url = `${await handedOut(page, "Server")}/${await handedOut(page, "Stream key")}`;
+  const encoder = later(push(url, { size: "160x120", fps: 10 }));
+  await reads(page, "live", "main [data-title=State]");
+  await inspect(page, "stream-key");
+
+  await press(page, "Watch page");
+  await press(page, "Link for viewers");
+  const link = await handedOut(page, "Link for viewers");
+  const stream = new URL(link).pathname.replace("/watch/", "");
+  assert.equal(Math.round((expiryOf(link) - Date.now()) / HOUR_MS), 24);
+  const viewer = await open(link, later);
+  await until("the stream to play", () => viewer.$eval("video", (video) => video.videoWidth === 160));
+  assert.equal(await viewer.$(EDIT_BUTTON), null);
+  await viewer.goto("about:blank");
+
+  await page.bringToFront();
+  await press(page, "Link for a host");
+  const forHost = await handedOut(page, "Link for a host");
+  await inspect(page, "stream-links");
+  const host = await open(forHost, later);
+  await host.waitForSelector(EDIT_BUTTON);
+  const retitle = async () =>
+    (await rest(node, "PUT", `/streams/${stream}/details`, { token: tokenOf(forHost), body: { title: "Talk" } }))
+      .status;
+  assert.equal(await retitle(), 200);
+
+  await page.bringToFront();
+  await pressTwice(page, "Revoke all hosts’ links");
+  await reads(page, "The hosts’ links no longer work.");
+  assert.equal(await retitle(), 401);
+
+  await page.goBack();
+  await pressTwice(page, "Delete");
+  await within("the encoder to be disconnected", encoder.ended);
+});
+
+extended("an asset is shared for as long as the role allows, and takes files by buttons", shared, async ({ later }) => {
+  const library = new LibraryClient(shared.node);
+  const { id } = await library.upload(await film("lesson.mp4", { seconds: 1, size: "160x120" }));
+  const admin = await consoleOf("admin", `#library/${id}`, later);
+  await admin.waitForSelector("[name=seconds]");
+  await admin.select("[name=seconds]", String(30 * 86_400));
+  await press(admin, "Create link");
+  const link = await handedOut(admin, "Link to the player page");
+  assert.equal(Math.round((expiryOf(link) - Date.now()) / HOUR_MS), 30 * 24);
+  const end = await admin.evaluate(
+    (at) => new Date(at).toLocaleDateString("en", { dateStyle: "medium" }),
+    expiryOf(link),
+  );
+  await reads(admin, `until ${end}`, ".handout");
+
+  const [cover, subtitles] = [join(scratch, "cover.png"), join(scratch, "lesson.srt")];
+  await ffmpeg("-f", "lavfi", "-i", "color=teal:s=160x120", "-frames:v", "1", cover);
+  writeFileSync(subtitles, "1\n00:00:00,000 --> 00:00:01,000\nHallo\n");
+  await admin.$eval("[name=language]", (field) => Object.assign(field, { value: "de" }));
+  for (const [button, file, outcome] of [
+    ["Set cover", subtitles, "lesson.srt was not uploaded."],
+    ["Set cover", cover, "cover.png was uploaded."],
+    ["Add subtitles", subtitles, "lesson.srt was uploaded."],
+  ]) {
+    const [chooser] = await Promise.all([admin.waitForFileChooser(), press(admin, button)]);
+    await chooser.accept([file]);
+    await reads(admin, outcome);
+  }
+  const urls = await library.play(id);
+  assert.deepEqual([Boolean(urls.cover), Object.keys(urls.subtitles)], [true, ["de"]]);
+  await inspect(admin, "asset");
+
+  const receiver = await open(link, later);
+  await (await receiver.waitForSelector("stoa-player >>> .start")).click();
+  await until("the asset to play", () => receiver.$eval("stoa-player", (player) => player.currentTime > 0));
+
+  const viewer = await consoleOf("viewer", `#library/${id}`, later);
+  await press(viewer, "Create link");
+  assert.equal(Math.round((expiryOf(await handedOut(viewer, "Link to the player page")) - Date.now()) / HOUR_MS), 2);
+  assert.doesNotMatch(await mainText(viewer), /Valid for|embed code|Set cover/);
+});
+
+extended("lower roles are offered nothing to make, and a phone has the tabs in a drawer", shared, async ({ later }) => {
+  await ok(shared.node, "POST", "/accounts", { token: adminToken(), body: { user: "parent" } });
+  const page = await consoleOf("moderator", "", later, PHONE);
+  const focused = () => page.evaluate(() => document.activeElement.textContent);
+
+  await press(page, "Overview", ".tab-menu");
+  await page.waitForSelector(".tab-drawer[open]");
+  await page.keyboard.press("Escape");
+  await page.waitForSelector(".tab-drawer", { hidden: true });
+  await page.keyboard.press("Enter");
+  await page.waitForSelector(".tab-drawer[open]");
+  await assertAccessible(page);
+  await page.keyboard.press("Tab");
+  assert.equal(await focused(), "Rooms");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector(".tab-drawer", { hidden: true });
+
+  await fill(page, "[name=room]", "hall");
+  await reads(page, "Revoke all hosts’ links");
+  assert.doesNotMatch(await mainText(page), /Create/);
+  await chooseTab(page, "#accounts");
+  await reads(page, "Disable", "tr[data-key=parent]");
+  assert.doesNotMatch(await mainText(page), /Create|Reset/);
+
+  await page.click(".tab-menu > button");
+  await page.mouse.click(PHONE.width - 10, 300);
+  await page.waitForSelector(".tab-drawer", { hidden: true });
+});
+
+extended(
+  "the history has a breakout under its meeting, and leads to the recording",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const ask = (method, path, body) => rest(node, method, `/rooms/${room}${path}`, { token: adminToken(), body });
+    const { url, streamKey } = (await ask("POST", "/ingress", { identity: "stage" })).body;
+    later(push(`${url}/${streamKey}`, { size: "160x120", fps: 10 }));
+    await until("the encoder to be in", async () => (await ask("GET", "/ingress")).body.ingresses[0].state === "live");
+    const egress = await ask("POST", "/egress", { identity: "stage", transcode: false, onAir: false, recording: {} });
+    assert.equal(egress.status, 201, JSON.stringify(egress.body));
+
+    const pupil = later(await Signal.open(node, await joinToken(room, "pupil")));
+    await pupil.told("join");
+    const [breakout] = (await ask("PUT", "/breakouts", { titles: ["Fractions"] })).body.rooms;
+    await ask("PUT", "/breakouts/participants/pupil", { room: breakout.room });
+    await until("the breakout's call", () => latestCall(node, breakout.room));
+
+    const page = await consoleOf("admin", "#history", later);
+    const row = `tr[data-key="${(await latestCall(node, room)).id}"]`;
+    await (await page.waitForSelector(`${row} summary`)).press("Enter");
+    await reads(page, "1 breakout room", row);
+    assert.doesNotMatch(await mainText(page), /~breakout|Breakout room of/);
+    await inspect(page, "breakouts");
+    await page.click(`${row} details a`);
+    await reads(page, `Breakout room of ${room}`, "main h2");
+    await press(page, "To its meeting");
+
+    await ask("DELETE", "/egress");
+    await roomCall(node, adminToken(), "DeleteRoom", { room });
+    const recording = await page.waitForSelector(".calls-head a[href^='#library/']");
+    await inspect(page, "recorded-call");
+    await recording.click();
+    await page.waitForSelector("stoa-player");
+    await reads(page, room, "main h2");
+  },
+);

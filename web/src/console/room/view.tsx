@@ -1,0 +1,57 @@
+// The ways into one room, open or not: `#rooms/NAME` has its invite links and its stream keys.
+
+import type { JSX } from "preact";
+import { NAME_BYTES_MAX } from "../../core/options";
+import { t } from "../../words/console-share";
+import { Field, Form } from "../kit/controls";
+import { limitBytes } from "../kit/fields";
+import type { ShowProblem, TabProps } from "../kit/tab";
+import { hasRole } from "../operators/rights";
+import { InviteLinks } from "./invite-links";
+import { StreamKeys } from "./stream-keys";
+
+/** Moderators may only revoke links, and viewers nothing. */
+export function RoomAccessView({ api, showProblem, path: room }: TabProps): JSX.Element {
+  return (
+    <div class="stack room-access">
+      <a href="#rooms">{t("allRooms")}</a>
+      <h2 dir="auto">{room}</h2>
+      {hasRole("moderator") && <InviteLinks api={api} showProblem={showProblem} room={room} />}
+      {hasRole("admin") && <StreamKeys api={api} showProblem={showProblem} room={room} />}
+    </div>
+  );
+}
+
+/** Leads to the view of an open room. */
+export function RoomAccessLink({ room }: { room: string }): JSX.Element | null {
+  if (!hasRole("moderator")) return null;
+
+  return (
+    <a class="quiet small" href={addressOf(room)}>
+      {t(hasRole("admin") ? "linksAndKeys" : "inviteLinks")}
+    </a>
+  );
+}
+
+/** Leads to the view of any room, by its name. */
+export function RoomAccessForm({ showProblem }: { showProblem: ShowProblem }): JSX.Element {
+  // The call page collapses white space too, so a link for the name as typed would be for another room.
+  const open = (value: (name: string) => string) => location.assign(addressOf(value("room").replace(/\s+/g, " ")));
+
+  return (
+    <Form
+      action={t(hasRole("admin") ? "linksAndKeys" : "inviteLinks")}
+      work={open}
+      showProblem={showProblem}
+      needs="moderator"
+    >
+      <Field label={t("anyRoom")}>
+        <input name="room" required pattern=".*\S.*" dir="auto" onInput={limitBytes(NAME_BYTES_MAX)} />
+      </Field>
+    </Form>
+  );
+}
+
+function addressOf(room: string): string {
+  return `#rooms/${encodeURIComponent(room)}`;
+}

@@ -1,0 +1,83 @@
+// What the console makes for others: accounts, invite links, stream keys, and links to streams and assets.
+
+export const en = {
+  copy: "Copy",
+  copied: "Copied.",
+  notCopied: "Select the text and copy it yourself.",
+  open: "Open",
+  createLink: "Create link",
+  validFor: "Valid for",
+  tooLong: "This is too long. At most {count} bytes fit, and some letters take several.",
+
+  createAccount: "Create account",
+  userName: "User name",
+  userNameHint: "Up to 64 Latin letters, digits and -_.@+=|~",
+  displayName: "Display name (optional)",
+  userTaken: "The user name {user} is taken.",
+  userTakenAdvice: "Choose another. The name of a deleted account cannot be used again.",
+  resetPassword: "Reset password",
+  reallyReset: "Really reset, and end all logins?",
+  passwordOf: "Password of {user}",
+  loginPage: "Login page",
+  passwordNote: "The password is shown only now. The user can change it after logging in.",
+
+  anyRoom: "Any room, open or not",
+  allRooms: "All rooms",
+  linksAndKeys: "Links and stream keys",
+  inviteLinks: "Invite links",
+  linkFor: "Link for",
+  hosts: "Hosts",
+  guests: "Guests",
+  hostLink: "Link for hosts",
+  guestLink: "Link for guests",
+  hostLinkNote:
+    "Anybody who has this link is a host until {time}, and can admit, remove, record and invite. It is shown only now.",
+  guestLinkNote: "Anybody who has this link can join until {time}, without an account. It is shown only now.",
+  hostRevoke: "Revoke all hosts’ links",
+  guestRevoke: "Revoke all guests’ links",
+  reallyRevoke: "Really revoke?",
+  hostRevoked: "The hosts’ links no longer work.",
+  guestRevoked: "The guests’ links no longer work.",
+
+  streamKeys: "Stream keys",
+  streamKeysAbout:
+    "With a stream key, an encoder such as OBS sends into this room. What it sends is also a live stream, whose watch page shows nobody else in the room.",
+  keysAreInRooms: "Create a stream key for OBS under Rooms",
+  nameInCall: "Name in the call",
+  createKey: "Create stream key",
+  noKeys: "This room has no stream key.",
+  state: "State",
+  created: "Created",
+  showKey: "Show key",
+  hideKey: "Hide key",
+  delete: "Delete",
+  reallyDelete: "Really delete?",
+  server: "Server",
+  streamKey: "Stream key",
+  keyNote:
+    "In OBS, open Settings, then Stream, and choose the service Custom. Anybody who has the key can send into this room until you delete it.",
+  whipKeyNote:
+    "In OBS, choose the service WHIP, and enter the key as the bearer token. Anybody who has the key can send into this room until you delete it.",
+  keyUnreadable: "This key still works, but cannot be shown: the API key that created it was removed.",
+
+  watchPage: "Watch page",
+  linksOnceLive: "Its links can be created once the stream is live.",
+  viewerLink: "Link for viewers",
+  viewerLinkNote:
+    "Anybody who has this link can watch this stream and what is recorded of it until {time}, without an account.",
+  viewerLinkOpenNote: "Playback is open on this server: anybody who knows the stream’s name can watch, at any time.",
+  streamHostLink: "Link for a host",
+  streamHostLinkNote:
+    "Anybody who has this link can edit the page and moderate its chat until {time}. It is shown only now.",
+
+  share: "Share",
+  playerPage: "Link to the player page",
+  assetLinkOpenNote:
+    "Playback is open on this server: anybody who has this link can play this asset, until it is blocked or deleted.",
+  assetLinkNote:
+    "Anybody who has this link can play this asset and open its files until {time}, without an account. To end that sooner, block or delete the asset.",
+  shortLinksOnly: "Your links last two hours longer than the asset plays. An admin can create longer ones.",
+  uploading: "Uploading {name}…",
+  uploaded: "{name} was uploaded.",
+  notUploaded: "{name} was not uploaded. The cause is at the top of the page.",
+} as const;

@@ -1,0 +1,86 @@
+// Spanish, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  copy: "Copiar",
+  copied: "Copiado.",
+  notCopied: "Selecciona el texto y cópialo tú.",
+  open: "Abrir",
+  createLink: "Crear enlace",
+  validFor: "Válido durante",
+  tooLong: "Es demasiado largo. Caben {count} bytes como máximo, y algunas letras ocupan varios.",
+
+  createAccount: "Crear cuenta",
+  userName: "Nombre de usuario",
+  userNameHint: "Hasta 64 letras sin tilde, cifras y -_.@+=|~",
+  displayName: "Nombre visible (opcional)",
+  userTaken: "El nombre de usuario {user} ya existe.",
+  userTakenAdvice: "Elige otro. El nombre de una cuenta eliminada no se puede volver a usar.",
+  resetPassword: "Restablecer contraseña",
+  reallyReset: "¿Restablecer y cerrar todas las sesiones?",
+  passwordOf: "Contraseña de {user}",
+  loginPage: "Página de inicio de sesión",
+  passwordNote: "La contraseña solo se muestra ahora. El usuario puede cambiarla tras iniciar sesión.",
+
+  anyRoom: "Cualquier sala, abierta o no",
+  allRooms: "Todas las salas",
+  linksAndKeys: "Enlaces y claves de emisión",
+  inviteLinks: "Enlaces de invitación",
+  linkFor: "Enlace para",
+  hosts: "Anfitriones",
+  guests: "Invitados",
+  hostLink: "Enlace para anfitriones",
+  guestLink: "Enlace para invitados",
+  hostLinkNote:
+    "Quien tenga este enlace es anfitrión hasta el {time} y puede admitir, expulsar, grabar e invitar. Solo se muestra ahora.",
+  guestLinkNote: "Quien tenga este enlace puede unirse hasta el {time}, sin cuenta. Solo se muestra ahora.",
+  hostRevoke: "Revocar todos los enlaces de anfitrión",
+  guestRevoke: "Revocar todos los enlaces de invitado",
+  reallyRevoke: "¿Revocar?",
+  hostRevoked: "Los enlaces de anfitrión ya no funcionan.",
+  guestRevoked: "Los enlaces de invitado ya no funcionan.",
+
+  streamKeys: "Claves de emisión",
+  streamKeysAbout:
+    "Con una clave de emisión, un codificador como OBS emite a esta sala. Lo que envía es también una emisión en directo, cuya página para espectadores no muestra a nadie más de la sala.",
+  keysAreInRooms: "Crea una clave de emisión para OBS en Salas",
+  nameInCall: "Nombre en la llamada",
+  createKey: "Crear clave de emisión",
+  noKeys: "Esta sala no tiene claves de emisión.",
+  state: "Estado",
+  created: "Creada",
+  showKey: "Mostrar clave",
+  hideKey: "Ocultar clave",
+  delete: "Eliminar",
+  reallyDelete: "¿Eliminar?",
+  server: "Servidor",
+  streamKey: "Clave de emisión",
+  keyNote:
+    "En OBS, abre Ajustes, luego Emisión, y elige el servicio Personalizado. Quien tenga la clave puede emitir a esta sala hasta que la elimines.",
+  whipKeyNote:
+    "En OBS, elige el servicio WHIP e introduce la clave como token de portador. Quien tenga la clave puede emitir a esta sala hasta que la elimines.",
+  keyUnreadable: "Esta clave aún funciona, pero no se puede mostrar: se quitó la clave de API que la creó.",
+
+  watchPage: "Página para espectadores",
+  linksOnceLive: "Sus enlaces se pueden crear cuando la emisión esté en directo.",
+  viewerLink: "Enlace para espectadores",
+  viewerLinkNote: "Quien tenga este enlace puede ver esta emisión y lo grabado de ella hasta el {time}, sin cuenta.",
+  viewerLinkOpenNote:
+    "La reproducción es libre en este servidor: quien conozca el nombre de la emisión puede verla en cualquier momento.",
+  streamHostLink: "Enlace para un anfitrión",
+  streamHostLinkNote:
+    "Quien tenga este enlace puede editar la página y moderar su chat hasta el {time}. Solo se muestra ahora.",
+
+  share: "Compartir",
+  playerPage: "Enlace a la página del reproductor",
+  assetLinkOpenNote:
+    "La reproducción es libre en este servidor: quien tenga este enlace puede reproducir este recurso hasta que se bloquee o elimine.",
+  assetLinkNote:
+    "Quien tenga este enlace puede reproducir este recurso y abrir sus archivos hasta el {time}, sin cuenta. Para impedirlo antes, bloquea o elimina el recurso.",
+  shortLinksOnly: "Tus enlaces duran dos horas más que el recurso. Un administrador puede crear otros más duraderos.",
+  uploading: "Subiendo {name}…",
+  uploaded: "Se subió {name}.",
+  notUploaded: "No se subió {name}. La causa está al principio de la página.",
+};
