@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Call, incidentsOf, participantsOf, pointsOf, resolutionOf, type Session } from "../console/calls/model";
-import { meetingsOf, recordingsOf } from "../console/calls/related";
+import { beganAfter, isInLastMinute, meetingsOf, recordingsOf } from "../console/calls/related";
 import { trace } from "../console/kit/trace";
 
 function lost(identity: string, node: number, at: number): Session {
@@ -91,4 +91,16 @@ test("a call's recordings are those of its room that began during it", () => {
 
   assert.deepEqual(found(call("ended", "maths", "09:00:30", "09:45:10")), [1, 3]);
   assert.deepEqual(found(call("open", "maths", "09:20")), [3, 4]);
+});
+
+test("in a call's last minute, the pieces of a recording tell whether it is of the next call", () => {
+  const at = (time: string) => Date.parse(`2027-01-04T${time}Z`);
+  const piece = (time: string) => ({ role: "original", name: `stoa.rec.a_1_${at(time) / 1_000}.mp4` });
+  const ended = call("ended", "maths", "09:00", "09:45:10");
+
+  assert.deepEqual([isInLastMinute(ended, at("09:44")), isInLastMinute(ended, at("09:45"))], [false, true]);
+  assert.equal(isInLastMinute(call("open", "maths", "09:00"), at("09:45")), false);
+  assert.equal(beganAfter(ended, [piece("09:45:40"), { role: "cover", name: "cover.jpg" }]), true);
+  assert.equal(beganAfter(ended, [piece("09:45:40"), piece("09:45:05")]), false);
+  assert.equal(beganAfter(ended, []), false);
 });

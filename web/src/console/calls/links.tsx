@@ -8,13 +8,28 @@ import type { Schemas } from "../../schemas";
 import { t } from "../../words/history";
 import { Mark } from "../kit/controls";
 import { type ShowProblem, usePolled } from "../kit/tab";
+import type { AssetFile } from "../media/model";
 import { hasRole } from "../operators/rights";
 import { duration } from "./describe";
 import { type Call, spanOf } from "./model";
-import { isBreakout, type Meeting, meetingOf, recordingSearch, recordingsOf } from "./related";
+import {
+  beganAfter,
+  isBreakout,
+  isInLastMinute,
+  type Meeting,
+  meetingOf,
+  recordingSearch,
+  recordingsOf,
+} from "./related";
 
 /** A recording reaches the library some seconds after its end. */
 const RECORDINGS_EVERY_MS = 5_000;
+
+interface Recording {
+  id: string;
+  /** The start of the minute in which it began. */
+  beganAt: number;
+}
 
 interface CallProps {
   api: Api;
@@ -77,28 +92,40 @@ export function MeetingLink({ api, showProblem, call }: CallProps): JSX.Element 
 
 /** Leads to a call's recordings in the library, which only admins may play. */
 export function RecordingLinks({ api, showProblem, call }: CallProps): JSX.Element {
-  const load = async (): Promise<Schemas["Asset"][]> => {
+  const load = async (): Promise<Recording[]> => {
     if (!hasRole("admin")) return [];
     try {
-      const query = new URLSearchParams(recordingSearch(call));
-      return (await api.get<{ assets: Schemas["Asset"][] }>(`/v1/assets?${query}`)).assets;
+      return await loadRecordings(api, call);
     } catch (error) {
       // A pasted token may read the history and not the library.
       if (error instanceof Refusal && [401, 403, 404].includes(error.status)) return [];
       throw error;
     }
   };
-  const [assets = []] = usePolled(load, [call.id], showProblem, RECORDINGS_EVERY_MS);
+  const [recordings = []] = usePolled(load, [call.id], showProblem, RECORDINGS_EVERY_MS);
 
   return (
     <>
-      {recordingsOf(call, assets).map(({ id, beganAt }) => (
+      {recordings.map(({ id, beganAt }) => (
         <a key={id} class="quiet small" href={`#library/${id}`}>
           {t("recordingAt", { time: timeOfDay(beganAt) })}
         </a>
       ))}
     </>
   );
+}
+
+async function loadRecordings(api: Api, call: Call): Promise<Recording[]> {
+  const query = new URLSearchParams(recordingSearch(call));
+  const { assets } = await api.get<{ assets: Schemas["Asset"][] }>(`/v1/assets?${query}`);
+  const filesOf = async (id: string) => (await api.get<{ files: AssetFile[] }>(`/v1/assets/${id}/files`)).files;
+
+  const recordings: Recording[] = [];
+  for (const { id, beganAt } of recordingsOf(call, assets)) {
+    const isOfNextCall = isInLastMinute(call, beganAt) && beganAfter(call, await filesOf(id));
+    if (!isOfNextCall) recordings.push({ id, beganAt });
+  }
+  return recordings;
 }
 
 function addressOf({ id }: Call): string {

@@ -2,6 +2,7 @@
 
 import { homeRoom } from "../../core/token";
 import { MINUTE_MS } from "../kit/range";
+import type { AssetFile } from "../media/model";
 import type { Call } from "./model";
 
 /** How much of a room's name the server puts into the name of its recording. */
@@ -62,6 +63,18 @@ export function recordingsOf<Asset extends Recording>(call: Call, assets: Asset[
     const isDuring = beganAt + MINUTE_MS > Number(call.startedAt) && beganAt <= Number(call.endedAt ?? Infinity);
     return title === titleOf(call.room) && isDuring ? [{ ...asset, beganAt }] : [];
   });
+}
+
+/** Whether a recording began in the minute in which the call ended. It may then be of the room's next call. */
+export function isInLastMinute({ endedAt }: Call, beganAt: number): boolean {
+  return beganAt + MINUTE_MS > Number(endedAt ?? Infinity);
+}
+
+/** Whether a recording began after the call's end, by the Unix seconds in the names of its pieces. */
+export function beganAfter({ endedAt }: Call, files: Pick<AssetFile, "role" | "name">[]): boolean {
+  const pieces = files.filter(({ role }) => role === "original");
+  const startsMs = pieces.map(({ name }) => Number(/_(\d+)\.mp4$/.exec(name)?.[1]) * 1_000);
+  return pieces.length > 0 && startsMs.every((startMs) => startMs > Number(endedAt ?? Infinity));
 }
 
 function titleOf(room: string): string {
