@@ -14,7 +14,7 @@ import { Signal } from "../../harness/signal.mjs";
 import { joinToken } from "../../harness/token.mjs";
 import { until, within } from "../../harness/wait.mjs";
 import { push } from "../live/kit/stream.mjs";
-import { addOperator, adminToken, passwordOf, roomCall } from "./kit.mjs";
+import { addOperator, adminToken, passwordOf, roomCall, signIn } from "./kit.mjs";
 import { DESKTOP, fill, inspect, PHONE, press, reads } from "./page-kit.mjs";
 
 const HOUR_MS = 3_600_000;
@@ -147,8 +147,9 @@ extended("an encoder with a key from the console gets a watch page with a host",
 
   await page.bringToFront();
   await pressTwice(page, "Revoke all hosts’ links");
-  await reads(page, "The hosts’ links no longer work.");
+  await reads(page, "The hosts’ links now only play the stream.");
   assert.equal(await retitle(), 401);
+  assert.equal((await rest(node, "GET", `/streams/${stream}/details${new URL(forHost).search}`)).status, 200);
 
   await page.goBack();
   await pressTwice(page, "Delete");
@@ -158,6 +159,7 @@ extended("an encoder with a key from the console gets a watch page with a host",
 extended("an asset is shared for as long as the role allows, and takes files by buttons", shared, async ({ later }) => {
   const library = new LibraryClient(shared.node);
   const { id } = await library.upload(await film("lesson.mp4", { seconds: 1, size: "160x120" }));
+  await library.ask("PATCH", `/v1/assets/${id}`, { expiresAt: new Date(Date.now() + 48 * HOUR_MS).toISOString() });
   const admin = await consoleOf("admin", `#library/${id}`, later);
   await admin.waitForSelector("[name=seconds]");
   await admin.select("[name=seconds]", String(30 * 86_400));
@@ -169,6 +171,7 @@ extended("an asset is shared for as long as the role allows, and takes files by 
     expiryOf(link),
   );
   await reads(admin, `until ${end}`, ".handout");
+  await reads(admin, "The asset is set to expire before that", ".handout");
 
   const [cover, subtitles] = [join(scratch, "cover.png"), join(scratch, "lesson.srt")];
   await ffmpeg("-f", "lavfi", "-i", "color=teal:s=160x120", "-frames:v", "1", cover);
@@ -261,5 +264,10 @@ extended(
     await recording.click();
     await page.waitForSelector("stoa-player");
     await reads(page, room, "main h2");
+    // The console reads the second in which a recording began from the name of its piece.
+    const { files } = await ok(node, "GET", `/assets/${page.url().split("/").at(-1)}/files`, {
+      token: await signIn(node, `admin-${operatorCount}`),
+    });
+    assert.match(files.find(({ role }) => role === "original").name, /_\d{10}\.mp4$/);
   },
 );

@@ -24,6 +24,7 @@ interface WatchLink {
   label: string;
   address: string;
   note: string;
+  isForHost: boolean;
 }
 
 /** The server signs a stream's URLs only for admins, and only while it knows the stream. */
@@ -38,14 +39,15 @@ export function ShareStream({
   const [isRevoked, setRevoked] = useState(false);
   if (!hasRole("admin") || isOffAir(stream)) return null;
 
+  const room = STREAM_ROOM_PREFIX + stream;
   const page = live && watchPageOf(live);
   const show = (made: WatchLink): void => {
     setLink(made);
     setRevoked(false);
   };
   const revoke = async (): Promise<void> => {
-    await api.ask("DELETE", `${roomPath(STREAM_ROOM_PREFIX + stream)}/invite-links/host`);
-    setLink(undefined);
+    await api.ask("DELETE", `${roomPath(room)}/invite-links/host`);
+    setLink((shown) => (shown?.isForHost ? undefined : shown));
     setRevoked(true);
   };
   // The stream of a call is moderated in that call.
@@ -59,7 +61,7 @@ export function ShareStream({
         {page && hasOwnHosts && (
           <Action
             text={t("streamHostLink")}
-            work={async () => show(await hostLink(api, stream, page))}
+            work={async () => show(await hostLink(api, room, page))}
             showProblem={showProblem}
           />
         )}
@@ -67,7 +69,7 @@ export function ShareStream({
           <Action text={t("hostRevoke")} question={t("reallyRevoke")} work={revoke} showProblem={showProblem} />
         )}
         <span class="about" role="status">
-          {isRevoked && t("hostRevoked")}
+          {isRevoked && t("streamHostRevoked", { room })}
         </span>
       </div>
       {link && (
@@ -82,18 +84,23 @@ export function ShareStream({
 function viewerLink(page: string): WatchLink {
   const expiry = signatureExpiry(page);
   const note = expiry === undefined ? t("viewerLinkOpenNote") : t("viewerLinkNote", { time: time(expiry) });
-  return { label: t("viewerLink"), address: page, note };
+  return { label: t("viewerLink"), address: page, note, isForHost: false };
 }
 
 /** The watch page takes a room token and no invite link, so this redeems a hosts' link as a call page would. */
-async function hostLink(api: Api, stream: string, page: string): Promise<WatchLink> {
-  const path = roomPath(STREAM_ROOM_PREFIX + stream);
+async function hostLink(api: Api, room: string, page: string): Promise<WatchLink> {
+  const path = roomPath(room);
   const spec = { role: "host", validFor: HOST_LINK_S };
   const invite = await api.ask<Schemas["InviteLink"]>("POST", `${path}/invite-links`, spec);
 
+  // The node that served this page may be gone, but the one that made the link has just answered.
+  const bearer = new Api(invite.token);
+  bearer.know([api.url("")]);
   const knock = { device: randomPassword() };
-  const { token } = await new Api(invite.token).ask<{ token: string }>("POST", `${path}/knock`, knock);
+  const { token } = await bearer.ask<{ token: string }>("POST", `${path}/knock`, knock);
 
-  const note = t("streamHostLinkNote", { time: time(Number(invite.expiresAt) * 1_000) });
-  return { label: t("streamHostLink"), address: `${page}#token=${token}`, note };
+  // It contains the viewers' link, which lasts longer and cannot be revoked.
+  const asHost = t("streamHostLinkNote", { time: time(Number(invite.expiresAt) * 1_000), room });
+  const note = `${viewerLink(page).note} ${asHost}`;
+  return { label: t("streamHostLink"), address: `${page}#token=${token}`, note, isForHost: true };
 }

@@ -14,13 +14,13 @@ import { withQuery } from "../kit/pages";
 import { Detail } from "../kit/parts";
 import { hasRole } from "../operators/rights";
 import type { AssetProps } from "./asset_forms";
-import type { PlaybackUrls } from "./model";
+import type { Asset, PlaybackUrls } from "./model";
 
 /** A signed player page. */
 interface PlayerPage {
   address: string;
-  /** When it stops playing, in words; undefined where playback is open, and needs no signature. */
-  until: string | undefined;
+  /** Who can open it, and until when. */
+  note: string;
 }
 
 /** Only admins choose how long a link lasts. The others get the server's default, which is also their limit. */
@@ -33,15 +33,14 @@ export function ShareAsset({ api, showProblem, asset }: AssetProps): JSX.Element
   const sign = async (): Promise<PlayerPage> => {
     const seconds = String(new FormData(form.current ?? undefined).get("seconds") ?? "");
     const urls = await api.get<PlaybackUrls>(withQuery(`/v1/assets/${asset.id}/play`, { seconds }));
-    const end = Math.min(Date.parse(urls.expiresAt), Date.parse(asset.expiresAt ?? urls.expiresAt));
-    return { address: new URL(urls.embed, location.href).href, until: urls.token === "" ? undefined : time(end) };
+    return { address: new URL(urls.embed, location.href).href, note: noteOf(urls, asset) };
   };
   const createLink = async (): Promise<void> => setPage(await sign());
   const copyEmbedCode = async (): Promise<void> => {
     const signed = await sign();
     const code = embedCode(signed.address);
     const outcome = (await copy(code)) ? "copied" : "notCopied";
-    setEmbed({ code, outcome, note: noteOf(signed) });
+    setEmbed({ code, outcome, note: signed.note });
   };
 
   return (
@@ -57,7 +56,7 @@ export function ShareAsset({ api, showProblem, asset }: AssetProps): JSX.Element
       </Form>
       {!hasRole("admin") && <p class="about">{t("shortLinksOnly")}</p>}
       {page && (
-        <Handout key={page.address} note={noteOf(page)}>
+        <Handout key={page.address} note={page.note}>
           <CopyField label={t("playerPage")} value={page.address} isPage />
         </Handout>
       )}
@@ -77,9 +76,14 @@ export function ShareAsset({ api, showProblem, asset }: AssetProps): JSX.Element
   );
 }
 
-/** Who can open the page, and until when. */
-function noteOf({ until }: PlayerPage): string {
-  return until === undefined ? t("assetLinkOpenNote") : t("assetLinkNote", { time: until });
+/** The asset's own expiry is named apart: if that is put off, the link plays on until its signature ends. */
+function noteOf(urls: PlaybackUrls, asset: Asset): string {
+  if (urls.token === "") return t("assetLinkOpenNote");
+
+  const linkEnd = Date.parse(urls.expiresAt);
+  const assetEnd = Date.parse(asset.expiresAt ?? urls.expiresAt);
+  const note = t("assetLinkNote", { time: time(linkEnd) });
+  return assetEnd < linkEnd ? `${note} ${t("assetExpiresSooner", { time: time(assetEnd) })}` : note;
 }
 
 function embedCode(src: string): string {

@@ -65,7 +65,7 @@ export function InviteLinks({ api, showProblem, room }: RoomProps): JSX.Element 
           />
         ))}
         <span class="about" role="status">
-          {revokedRole && t(`${revokedRole}Revoked`)}
+          {revokedRole && [t(`${revokedRole}Revoked`), t("participantsStay")].join(" ")}
         </span>
       </div>
     </Detail>

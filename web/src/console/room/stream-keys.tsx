@@ -63,7 +63,9 @@ export function StreamKeys({ api, showProblem, room }: RoomProps): JSX.Element {
 
   return (
     <Detail title={t("streamKeys")}>
-      <p class="about">{t("streamKeysAbout")}</p>
+      <p class="about">
+        {t("streamKeysAbout")} {t("hostsReadKeys")}
+      </p>
       <Form action={t("createKey")} work={create} showProblem={showProblem}>
         <Field label={t("nameInCall")}>
           <input name="name" required dir="auto" autocomplete="off" onInput={limitBytes(NAME_BYTES_MAX)} />

@@ -17,7 +17,8 @@ export const words: Translation<typeof en> = {
   userNameHint: "Bis zu 64 Buchstaben ohne Umlaute, Ziffern und -_.@+=|~",
   displayName: "Anzeigename (optional)",
   userTaken: "Der Benutzername {user} ist vergeben.",
-  userTakenAdvice: "Wählen Sie einen anderen. Der Name eines gelöschten Kontos kann nicht wieder verwendet werden.",
+  userTakenAdvice:
+    "Wählen Sie einen anderen, oder setzen Sie das Passwort zurück, falls Sie das Konto gerade erstellt haben. Ein gelöschtes Konto behält seinen Namen.",
   resetPassword: "Passwort zurücksetzen",
   reallyReset: "Wirklich zurücksetzen und überall abmelden?",
   passwordOf: "Passwort von {user}",
@@ -41,10 +42,12 @@ export const words: Translation<typeof en> = {
   reallyRevoke: "Wirklich widerrufen?",
   hostRevoked: "Die Host-Links funktionieren nicht mehr.",
   guestRevoked: "Die Gast-Links funktionieren nicht mehr.",
+  participantsStay: "Wer im Anruf ist, bleibt dort, bis Sie die Person entfernen.",
 
   streamKeys: "Streamschlüssel",
   streamKeysAbout:
     "Mit einem Streamschlüssel sendet ein Encoder wie OBS in diesen Raum. Was er sendet, ist auch ein Livestream, dessen Zuschauerseite niemanden sonst aus dem Raum zeigt.",
+  hostsReadKeys: "Die Hosts des Raums können seine Schlüssel lesen.",
   keysAreInRooms: "Streamschlüssel für OBS unter Räume erstellen",
   nameInCall: "Name im Anruf",
   createKey: "Streamschlüssel erstellen",
@@ -72,7 +75,9 @@ export const words: Translation<typeof en> = {
     "Die Wiedergabe ist auf diesem Server offen: Wer den Namen des Streams kennt, kann jederzeit zusehen.",
   streamHostLink: "Link für einen Host",
   streamHostLinkNote:
-    "Wer diesen Link hat, kann bis {time} die Seite bearbeiten und ihren Chat moderieren. Er wird nur jetzt angezeigt.",
+    "Bis {time} kann man mit diesem Link auch die Seite bearbeiten, ihren Chat moderieren und im Raum {room} Host sein. Er wird nur jetzt angezeigt.",
+  streamHostRevoked:
+    "Die Host-Links spielen den Stream nur noch ab. Ein Host, der im Raum {room} ist, bleibt Host, bis er entfernt wird.",
 
   share: "Teilen",
   playerPage: "Link zur Player-Seite",
@@ -80,6 +85,7 @@ export const words: Translation<typeof en> = {
     "Die Wiedergabe ist auf diesem Server offen: Wer diesen Link hat, kann dieses Medium abspielen, bis es gesperrt oder gelöscht wird.",
   assetLinkNote:
     "Wer diesen Link hat, kann dieses Medium bis {time} ohne Konto abspielen und seine Dateien öffnen. Früher endet das nur, wenn es gesperrt oder gelöscht wird.",
+  assetExpiresSooner: "Das Medium läuft schon vorher ab, am {time}.",
   shortLinksOnly: "Ihre Links gelten zwei Stunden länger, als das Medium dauert. Ein Admin kann längere erstellen.",
   uploading: "{name} wird hochgeladen…",
   uploaded: "{name} wurde hochgeladen.",

@@ -14,7 +14,8 @@ export const en = {
   userNameHint: "Up to 64 Latin letters, digits and -_.@+=|~",
   displayName: "Display name (optional)",
   userTaken: "The user name {user} is taken.",
-  userTakenAdvice: "Choose another. The name of a deleted account cannot be used again.",
+  userTakenAdvice:
+    "Choose another, or reset the password if you have just created it. A deleted account keeps its name.",
   resetPassword: "Reset password",
   reallyReset: "Really reset, and end all logins?",
   passwordOf: "Password of {user}",
@@ -38,10 +39,12 @@ export const en = {
   reallyRevoke: "Really revoke?",
   hostRevoked: "The hosts’ links no longer work.",
   guestRevoked: "The guests’ links no longer work.",
+  participantsStay: "People who are in the call stay until you remove them.",
 
   streamKeys: "Stream keys",
   streamKeysAbout:
     "With a stream key, an encoder such as OBS sends into this room. What it sends is also a live stream, whose watch page shows nobody else in the room.",
+  hostsReadKeys: "The room’s hosts can read its keys.",
   keysAreInRooms: "Create a stream key for OBS under Rooms",
   nameInCall: "Name in the call",
   createKey: "Create stream key",
@@ -68,7 +71,9 @@ export const en = {
   viewerLinkOpenNote: "Playback is open on this server: anybody who knows the stream’s name can watch, at any time.",
   streamHostLink: "Link for a host",
   streamHostLinkNote:
-    "Anybody who has this link can edit the page and moderate its chat until {time}. It is shown only now.",
+    "Until {time}, anybody who has this link can also edit the page, moderate its chat, and be a host in the room {room}. It is shown only now.",
+  streamHostRevoked:
+    "The hosts’ links now only play the stream. A host who is in the room {room} stays a host until removed.",
 
   share: "Share",
   playerPage: "Link to the player page",
@@ -76,6 +81,7 @@ export const en = {
     "Playback is open on this server: anybody who has this link can play this asset, until it is blocked or deleted.",
   assetLinkNote:
     "Anybody who has this link can play this asset and open its files until {time}, without an account. To end that sooner, block or delete the asset.",
+  assetExpiresSooner: "The asset is set to expire before that, on {time}.",
   shortLinksOnly: "Your links last two hours longer than the asset plays. An admin can create longer ones.",
   uploading: "Uploading {name}…",
   uploaded: "{name} was uploaded.",

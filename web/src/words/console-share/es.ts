@@ -17,7 +17,8 @@ export const words: Translation<typeof en> = {
   userNameHint: "Hasta 64 letras sin tilde, cifras y -_.@+=|~",
   displayName: "Nombre visible (opcional)",
   userTaken: "El nombre de usuario {user} ya existe.",
-  userTakenAdvice: "Elige otro. El nombre de una cuenta eliminada no se puede volver a usar.",
+  userTakenAdvice:
+    "Elige otro, o restablece la contraseña si acabas de crear la cuenta. Una cuenta eliminada conserva su nombre.",
   resetPassword: "Restablecer contraseña",
   reallyReset: "¿Restablecer y cerrar todas las sesiones?",
   passwordOf: "Contraseña de {user}",
@@ -41,10 +42,12 @@ export const words: Translation<typeof en> = {
   reallyRevoke: "¿Revocar?",
   hostRevoked: "Los enlaces de anfitrión ya no funcionan.",
   guestRevoked: "Los enlaces de invitado ya no funcionan.",
+  participantsStay: "Quienes están en la llamada siguen en ella hasta que los expulses.",
 
   streamKeys: "Claves de emisión",
   streamKeysAbout:
     "Con una clave de emisión, un codificador como OBS emite a esta sala. Lo que envía es también una emisión en directo, cuya página para espectadores no muestra a nadie más de la sala.",
+  hostsReadKeys: "Los anfitriones de la sala pueden leer sus claves.",
   keysAreInRooms: "Crea una clave de emisión para OBS en Salas",
   nameInCall: "Nombre en la llamada",
   createKey: "Crear clave de emisión",
@@ -71,7 +74,9 @@ export const words: Translation<typeof en> = {
     "La reproducción es libre en este servidor: quien conozca el nombre de la emisión puede verla en cualquier momento.",
   streamHostLink: "Enlace para un anfitrión",
   streamHostLinkNote:
-    "Quien tenga este enlace puede editar la página y moderar su chat hasta el {time}. Solo se muestra ahora.",
+    "Hasta el {time}, quien tenga este enlace también puede editar la página, moderar su chat y ser anfitrión en la sala {room}. Solo se muestra ahora.",
+  streamHostRevoked:
+    "Los enlaces de anfitrión ya solo reproducen la emisión. Un anfitrión que esté en la sala {room} lo sigue siendo hasta que se le expulse.",
 
   share: "Compartir",
   playerPage: "Enlace a la página del reproductor",
@@ -79,6 +84,7 @@ export const words: Translation<typeof en> = {
     "La reproducción es libre en este servidor: quien tenga este enlace puede reproducir este recurso hasta que se bloquee o elimine.",
   assetLinkNote:
     "Quien tenga este enlace puede reproducir este recurso y abrir sus archivos hasta el {time}, sin cuenta. Para impedirlo antes, bloquea o elimina el recurso.",
+  assetExpiresSooner: "El recurso caduca antes, el {time}.",
   shortLinksOnly: "Tus enlaces duran dos horas más que el recurso. Un administrador puede crear otros más duraderos.",
   uploading: "Subiendo {name}…",
   uploaded: "Se subió {name}.",
