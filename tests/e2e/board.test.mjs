@@ -10,6 +10,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 import { assertAccessible } from "../harness/accessibility.mjs";
 import {
   addSlides,
+  assertNoPageErrors,
   boardIsAt,
   boardShows,
   COLORS,
@@ -17,6 +18,7 @@ import {
   colorAt,
   drag,
   enterCall,
+  exported,
   inWindow,
   isColor,
   openBoard,
@@ -24,6 +26,7 @@ import {
   scannedPdf,
   showsColor,
   slidesPdf,
+  storesKinds,
 } from "../harness/board.mjs";
 import { ok, rest } from "../harness/chat.mjs";
 import { KEY, ROOT, SECRET } from "../harness/node.mjs";
@@ -47,46 +50,13 @@ function outPath(name) {
 const stored = async (room) =>
   ok(shared.node, "GET", `/rooms/${room}/board/elements`, { token: await adminToken(room) });
 
-/** Waits until the server has elements of these kinds, the lowest first. */
-const storesKinds = (room, kinds) =>
-  until(`the server to have ${kinds}`, async () => {
-    const { elements = [] } = await stored(room);
-    assert.deepEqual(
-      elements.map(({ shape }) => shape.kind),
-      kinds,
-    );
-    return elements;
-  });
-
-/** The bytes of the file that a button of the options saves. */
-async function exported(page, action) {
-  await page.evaluate(() => {
-    const create = URL.createObjectURL;
-    window.saved = new Promise((done) => {
-      URL.createObjectURL = (file) => {
-        done(file);
-        return create(file);
-      };
-    });
-  });
-  await press(page, action);
-  return Buffer.from(await page.evaluate(async () => [...new Uint8Array(await (await window.saved).arrayBuffer())]));
-}
-
+/** The colour of an image of a whole page at a point of the board. */
 const pixelOf = (image, x, y) =>
   execFileSync(
     "ffmpeg",
-    ["-v", "error", "-i", "-", "-vf", `crop=1:1:${x}:${y}`, "-f", "rawvideo", "-pix_fmt", "rgb24", "-"],
+    ["-v", "error", "-i", "-", "-vf", `crop=1:1:iw*${x}/1600:ih*${y}/900`, "-f", "rawvideo", "-pix_fmt", "rgb24", "-"],
     { input: image },
   );
-
-function assertNoPageErrors(...people) {
-  for (const { page } of people)
-    assert.deepEqual(
-      page.lines.filter((line) => line.startsWith("page error")),
-      [],
-    );
-}
 
 scenario("the server decides who draws and what, and only it announces changes", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
@@ -167,7 +137,7 @@ scenario(
     // The sheet has the focus, and its cursor is in the middle.
     await page.waitForSelector(".board-canvas:focus");
     for (const key of ["Enter", "ArrowRight", "ArrowRight", "ArrowDown", "Enter"]) await page.keyboard.press(key);
-    const [{ shape }] = await storesKinds(room, ["pen"]);
+    const [{ shape }] = await storesKinds(node, room, ["pen"]);
     assert.deepEqual(shape.points, [800, 450, 820, 450, 840, 450, 840, 470]);
 
     await addSlides(page, await slidesPdf(chromium, [YELLOW, MINT]));
@@ -182,7 +152,7 @@ scenario(
     await press(page, "text");
     await drag(page, [[800, 300]]);
     await page.keyboard.type("a² + b² <b>\n");
-    assert.equal((await storesKinds(room, ["pen", "rectangle", "text"]))[2].shape.text, "a² + b² <b>");
+    assert.equal((await storesKinds(node, room, ["pen", "rectangle", "text"]))[2].shape.text, "a² + b² <b>");
 
     const pupil = later(await enterCall(chromium, node, room, "pupil-1", { size: PHONE }));
     await boardShows(pupil.page, 2);
@@ -196,7 +166,7 @@ scenario(
     await pupil.page.touchscreen.touchStart(...from);
     await pupil.page.touchscreen.touchMove(...to);
     await pupil.page.touchscreen.touchEnd();
-    await storesKinds(room, ["pen", "rectangle", "text", "pen"]);
+    await storesKinds(node, room, ["pen", "rectangle", "text", "pen"]);
     await showsColor(page, [1150, 600], COLORS.blue);
 
     for (const [name, person] of Object.entries({ desktop: teacher, phone: pupil })) {
@@ -212,7 +182,7 @@ scenario(
       [1150, 500],
       [1150, 700],
     ]);
-    await storesKinds(room, ["pen", "rectangle", "text"]);
+    await storesKinds(node, room, ["pen", "rectangle", "text"]);
     await press(pupil.page, "undo");
     await boardShows(page, 3);
 
@@ -286,14 +256,14 @@ extended(
         [300 + 280 * index, 600],
       ]);
     }
-    await storesKinds(room, ["pen", "pen", ...tools]);
+    await storesKinds(node, room, ["pen", "pen", ...tools]);
     await showsColor(teacher.page, [940, 450], COLORS.black);
     await assertAccessible(pupil.page);
     await pupil.page.screenshot({ path: outPath("board-arabic.png") });
 
     await pupil.page.keyboard.down("Control");
     for (const key of ["z", "z", "y"]) await pupil.page.keyboard.press(key);
-    await storesKinds(room, ["pen", "pen", ...tools.slice(0, -1)]);
+    await storesKinds(node, room, ["pen", "pen", ...tools.slice(0, -1)]);
 
     const picture = outPath("board-slide.png");
     writeFileSync(
@@ -344,7 +314,7 @@ extended(
       [400, 400],
       [600, 600],
     ]);
-    await storesKinds(side, ["pen", "pen"]);
+    await storesKinds(node, side, ["pen", "pen"]);
     assertNoPageErrors(teacher, pupil);
   },
 );
@@ -371,7 +341,7 @@ extended("what is drawn on a shared screen shows over it, and ends with it", sha
     [400, 200],
     [1000, 700],
   ]);
-  const [{ page: sid }] = await storesKinds(room, ["rectangle"]);
+  const [{ page: sid }] = await storesKinds(node, room, ["rectangle"]);
   assert.match(sid, /^TR_/);
   await showsColor(pupil.page, [400, 450], COLORS.red, ".board-overlay");
   await until("the screen behind the drawing", () =>
@@ -383,7 +353,7 @@ extended("what is drawn on a shared screen shows over it, and ends with it", sha
   await teacher.page.evaluate(
     async () => void (await window.stoa.room.localParticipant.unpublishTrack(window.screenTrack)),
   );
-  await storesKinds(room, []);
+  await storesKinds(node, room, []);
   await teacher.page.waitForSelector(".board", { hidden: true });
   assertNoPageErrors(teacher, pupil);
 });
@@ -411,6 +381,10 @@ extended(
     });
     await until("the screen to be large", () =>
       pupil.page.evaluate(() => document.querySelector(".tile[data-source=screen]")?.offsetWidth > 600),
+    );
+    // The menu gets another line once a video plays, which would shift the one that is about to be pressed.
+    await until("the screen to play", () =>
+      pupil.page.$eval(".tile[data-source=screen] video", (video) => video.videoWidth > 0),
     );
     await chooseFromMore(pupil.page, "Whiteboard");
     await pupil.page.waitForSelector(".board", { visible: true });

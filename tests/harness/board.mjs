@@ -1,15 +1,19 @@
 // Drives the whiteboard of the call page as its users do. `page` is Puppeteer's, in a call. Points are those of the
 // board, which is 1600 by 900.
 
+import { strict as assert } from "node:assert";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { joinToken } from "./token.mjs";
+import { ok } from "./chat.mjs";
+import { adminToken, joinToken } from "./token.mjs";
 import { until } from "./wait.mjs";
 
 const SHEET = ".board-canvas";
+/** The whole page, also where it is out of sight. */
+const WHOLE_PAGE = ".board-sheet";
 
 /** The board's colours, and that of its paper. */
 export const COLORS = {
@@ -65,7 +69,7 @@ export const boardIsAt = (page, position) =>
 
 /** Where points of the board are in the window. */
 export async function inWindow(page, points) {
-  const { x, y, width } = await (await page.waitForSelector(SHEET)).boundingBox();
+  const { x, y, width } = await (await page.waitForSelector(WHOLE_PAGE, { visible: true })).boundingBox();
   return points.map(([left, top]) => [x + (left * width) / 1600, y + (top * width) / 1600]);
 }
 
@@ -81,21 +85,75 @@ export async function drag(page, points, meanwhile = async () => {}) {
 
 /** Adds slides, as a host. */
 export async function addSlides(page, ...paths) {
-  await press(page, "options");
-  await (await page.waitForSelector('.board-options input[type="file"]')).uploadFile(...paths);
-  await page.waitForSelector(".board-options", { hidden: true, timeout: 120_000 });
+  await page.waitForSelector('.board [data-action="slides"]');
+  await (await page.$('.board input[type="file"]')).uploadFile(...paths);
+  await page.waitForSelector('.board input[type="file"]:enabled', { timeout: 120_000 });
+}
+
+/** The bytes of the file that a button of the options saves. */
+export async function exported(page, action) {
+  await page.evaluate(() => {
+    const create = URL.createObjectURL;
+    window.saved = new Promise((done) => {
+      URL.createObjectURL = (file) => {
+        const reader = new FileReader();
+        reader.onload = () => done(reader.result);
+        reader.readAsDataURL(file);
+        return create(file);
+      };
+    });
+  });
+  await press(page, action);
+  return Buffer.from((await page.evaluate(() => window.saved)).split(",")[1], "base64");
+}
+
+/** Waits until the server has elements of these kinds, the lowest first, and returns them. */
+export const storesKinds = (node, room, kinds) =>
+  until(`the server to have ${kinds}`, async () => {
+    const elements = await storedElements(node, room);
+    assert.deepEqual(
+      elements.map(({ shape }) => shape.kind),
+      kinds,
+    );
+    return elements;
+  });
+
+export async function storedElements(node, room) {
+  return (await ok(node, "GET", `/rooms/${room}/board/elements`, { token: await adminToken(room) })).elements ?? [];
+}
+
+export function assertNoPageErrors(...people) {
+  for (const { page } of people)
+    assert.deepEqual(
+      page.lines.filter((line) => line.startsWith("page error")),
+      [],
+    );
 }
 
 /** The path of a PDF that Chromium prints, with a page of 16 by 9 in each of these colours. */
-export async function slidesPdf(chromium, colors) {
-  const page = await chromium.open("about:blank");
+export function slidesPdf(chromium, colors) {
   const slides = colors.map((color, index) => `<h1 style="background: rgb(${color})">Slide ${index + 1}</h1>`);
-  const style =
-    "body { margin: 0 } h1 { box-sizing: border-box; height: 9in; margin: 0; padding: 0.5in; font: 0.8in sans-serif; break-inside: avoid }";
-  await page.setContent(`<style>${style}</style>${slides.join("")}`);
+  const style = "h1 { height: 9in; padding: 0.5in; font: 0.8in sans-serif }";
+  return printed(chromium, style, slides, { width: "16in", height: "9in" });
+}
+
+/** The path of an A4 worksheet in letters of 11 points, with a page in each of these colours. */
+export function worksheetPdf(chromium, colors) {
+  const task = (_, index) =>
+    `<p>${index + 1}. A train covers ${60 + index} km in 45 minutes. How fast is it? _______</p>`;
+  const tasks = Array.from({ length: 24 }, task).join("");
+  const pages = colors.map((color) => `<div style="background: rgb(${color})"><h2>Worksheet</h2>${tasks}</div>`);
+  const style = "div { height: 297mm; padding: 15mm 20mm; font: 11pt/1.5 serif }";
+  return printed(chromium, `@page { size: A4; margin: 0 } ${style}`, pages, { preferCSSPageSize: true });
+}
+
+async function printed(chromium, style, pages, options) {
+  const page = await chromium.open("about:blank");
+  const common = "body { margin: 0 } body > * { box-sizing: border-box; margin: 0; break-inside: avoid }";
+  await page.setContent(`<style>${common} ${style}</style>${pages.join("")}`);
 
   const path = join(mkdtempSync(join(tmpdir(), "stoa-slides-")), "slides.pdf");
-  writeFileSync(path, await page.pdf({ width: "16in", height: "9in", printBackground: true }));
+  writeFileSync(path, await page.pdf({ ...options, printBackground: true }));
   await page.close();
   return path;
 }
@@ -141,21 +199,24 @@ export function scannedPdf(color) {
 
 /** The colour that the canvases below `within` show at a point of the board, on white paper. */
 export function colorAt(page, [x, y], within = SHEET) {
-  const read = (holder, x, y) => {
+  const read = (holder, x, y, wholePage) => {
     const context = new OffscreenCanvas(1, 1).getContext("2d");
     context.fillStyle = "white";
     context.fillRect(0, 0, 1, 1);
+
+    // Over a shared screen, the page covers its holder.
+    const box = (holder.parentElement.querySelector(wholePage) ?? holder).getBoundingClientRect();
+    const scale = Math.max(box.width / 1600, box.height / 900);
+    const left = box.x + box.width / 2 + (x - 800) * scale;
+    const top = box.y + box.height / 2 + (y - 450) * scale;
     for (const canvas of holder.querySelectorAll("canvas")) {
-      const scale = Math.max(canvas.width / 1600, canvas.height / 900);
-      context.drawImage(
-        canvas,
-        -Math.floor(canvas.width / 2 + (x - 800) * scale),
-        -Math.floor(canvas.height / 2 + (y - 450) * scale),
-      );
+      const shown = canvas.getBoundingClientRect();
+      const ratio = canvas.width / shown.width;
+      context.drawImage(canvas, -Math.floor((left - shown.x) * ratio), -Math.floor((top - shown.y) * ratio));
     }
     return [...context.getImageData(0, 0, 1, 1).data];
   };
-  return page.$eval(within, read, x, y);
+  return page.$eval(within, read, x, y, WHOLE_PAGE);
 }
 
 /** Waits until a point of the board has a colour. */

@@ -18,11 +18,12 @@ import {
   press,
   showsColor,
   slidesPdf,
+  worksheetPdf,
 } from "../harness/board.mjs";
 import { ok, rest } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
 import { ROOT } from "../harness/node.mjs";
-import { scenario, stage } from "../harness/scenario.mjs";
+import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { adminToken, token } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
@@ -132,6 +133,43 @@ scenario(
       "after it left",
     );
     await until("the track to be withdrawn", async () => !(await publishesBoard(other.page)));
+  },
+);
+
+extended(
+  "the live stream shows the part of a worksheet that its host has in sight, and what is drawn elsewhere",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const recorder = await token({ roomRecord: true });
+    const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true }));
+    await openBoard(teacher.page);
+    await addSlides(teacher.page, await worksheetPdf(chromium, [COLORS.white]));
+    const { board } = await ok(node, "GET", `/rooms/${room}/board`, { token: teacher.token });
+    const drawBar = (name, y) => {
+      const color = `#${Buffer.from(COLORS[name]).toString("hex")}`;
+      const body = { kind: "line", color, size: 100, points: [540, y, 1060, y] };
+      const path = `/rooms/${room}/board/pages/${board.pages[1].id}/elements/${name}`;
+      return ok(node, "PUT", path, { token: teacher.token, body });
+    };
+    await drawBar("red", 150);
+
+    const spec = { layout: "screen", video: VIDEO };
+    const { body: egress } = await rest(node, "POST", `/rooms/${room}/egress`, { token: recorder, body: spec });
+    const streams = (what, isWanted) =>
+      until(`the stream to show ${what}`, async () => {
+        const frames = await colorsOfFrames(egress.playback.flv, "-t", "1");
+        assert.ok(frames.some(isWanted), JSON.stringify(frames));
+        return true;
+      });
+
+    // On the whole page, a bar takes 4 % of the frame.
+    await streams("the top of the worksheet large", ({ red }) => red > 0.12);
+    await drawBar("blue", 800);
+    await streams("both bars", (frame) => isBoardWith(frame, "red", "blue"));
+    await press(teacher.page, "unseen");
+    await streams("the bottom of the worksheet large", ({ red, blue }) => blue > 0.12 && red < 0.01);
+    await ok(node, "DELETE", `/rooms/${room}/egress`, { token: recorder });
   },
 );
 

@@ -2,11 +2,12 @@
 
 import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
+import type { Rect } from "../call/layout";
 import { problemOf, Refusal } from "../core/api";
 import type { Schemas } from "../schemas";
 import { t } from "../words/board";
 import { DRAFT_TOPIC, DraftSender, Drafts } from "./drafts";
-import { UndoHistory } from "./edits";
+import { UndoHistory, update } from "./edits";
 import { type Announcement, type Board, type BoardElement, type BoardState, elementsOf, keyOf } from "./model";
 import { BOARD_TOPIC, boardPath } from "./names";
 import { type Edit, mayPass, pause, Replica } from "./replica";
@@ -14,19 +15,28 @@ import type { Scene } from "./surface";
 
 /** How often the version is compared, in case the last announcement was lost. */
 const CHECK_MS = 15_000;
-/** Most decoded slides that are kept. */
-const SLIDES_KEPT_MAX = 4;
-/** How often the upload of a slide is tried. */
-const UPLOAD_ATTEMPTS_MAX = 10;
+/** Most decoded slides that are kept. One of A4 takes 23 MB. */
+const SLIDES_KEPT_MAX = 3;
+/** How often the upload or download of a slide is tried. */
+const ATTEMPTS_MAX = 10;
 
 export class BoardClient {
   readonly replica: Replica;
-  readonly history = new UndoHistory((edit) => this.edit(edit));
+  readonly history = new UndoHistory(
+    (edit) => this.edit(edit),
+    (place) => this.replica.content.elements.has(keyOf(place)),
+  );
+  /** What this user has in sight. */
+  sight: { page: string; area: Rect } | undefined;
+  /** The page that this user last turned to or worked on. */
+  attendedPage: string | undefined;
   private readonly drafts = new Drafts(() => this.changed());
   private readonly draftSender: DraftSender;
   /** Who has drawn since the settings last changed. A page has no other proof that somebody is a host. */
   private readonly accepted = new Set<string>();
   private ownDraft: BoardElement | undefined;
+  /** What this user is dragging, at its new place. */
+  private lifted: BoardElement[] = [];
   /** By `Page.slide`; undefined while it loads. */
   private readonly slides = new Map<string, ImageBitmap | undefined>();
   private readonly listeners = new Set<() => void>();
@@ -70,7 +80,8 @@ export class BoardClient {
     return this.call.isHost() || (this.mayDraw && this.board.openedBy === this.identity);
   }
 
-  mayErase(element: BoardElement): boolean {
+  /** Whether this user may erase and move an element. */
+  mayChange(element: BoardElement): boolean {
     return this.call.isHost() || element.author === this.identity;
   }
 
@@ -82,6 +93,18 @@ export class BoardClient {
 
   edit(edit: Edit): void {
     this.replica.edit(edit);
+  }
+
+  /** Turns the board to a page, for everybody. */
+  turnTo(page: string): void {
+    this.attendedPage = page;
+    this.edit(update({ page }));
+  }
+
+  /** Shows elements at other places, here only. */
+  setLifted(elements: BoardElement[]): void {
+    this.lifted = elements;
+    this.changed();
   }
 
   /** Shows one's own stroke in progress here and to the others. */
@@ -96,19 +119,21 @@ export class BoardClient {
     const { content } = this.replica;
     const own = this.ownDraft?.page === page ? [this.ownDraft] : [];
     const drafts = [...this.drafts.of(page), ...own].filter((draft) => !content.elements.has(keyOf(draft)));
-    return { slide: this.slideOf(page), elements: elementsOf(content, page), drafts };
+    const lifted = this.lifted.filter((element) => element.page === page);
+    const liftedIds = new Set(lifted.map(({ id }) => id));
+    const elements = elementsOf(content, page).filter(({ id }) => !liftedIds.has(id));
+    return { slide: this.slideOf(page), elements, drafts: [...drafts, ...lifted] };
   }
 
   async uploadSlide(page: string, image: Blob): Promise<void> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        await this.call.api().raw("PUT", `${this.path}/pages/${page}/slide`, { "content-type": image.type }, image);
-        return;
-      } catch (error) {
-        if (!mayPass(error) || attempt === UPLOAD_ATTEMPTS_MAX) throw error;
-        await pause();
-      }
-    }
+    const headers = { "content-type": image.type };
+    await withRetries(() => this.call.api().raw("PUT", `${this.path}/pages/${page}/slide`, headers, image));
+  }
+
+  /** Downloads and decodes a page's slide. The caller owns the bitmap. */
+  async fetchSlide(page: string): Promise<ImageBitmap> {
+    const response = await withRetries(() => this.call.api().raw("GET", `${this.path}/pages/${page}/slide`));
+    return createImageBitmap(await response.blob());
   }
 
   /** Tells the user why something was refused. */
@@ -184,13 +209,26 @@ export class BoardClient {
 
   private async loadSlide(page: string, slide: string): Promise<void> {
     try {
-      const response = await this.call.api().raw("GET", `${this.path}/pages/${page}/slide`);
-      this.slides.set(slide, await createImageBitmap(await response.blob()));
+      const image = await this.fetchSlide(page);
+      // After quick turns, others have taken its place.
+      if (this.slides.has(slide)) this.slides.set(slide, image);
+      else image.close();
     } catch (error) {
       if (!mayPass(error)) return this.call.say(t("slideMissing"));
       await pause();
       this.slides.delete(slide);
     }
     this.changed();
+  }
+}
+
+async function withRetries(request: () => Promise<Response>): Promise<Response> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!mayPass(error) || attempt === ATTEMPTS_MAX) throw error;
+      await pause();
+    }
   }
 }

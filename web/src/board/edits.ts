@@ -34,7 +34,7 @@ function elementPath({ page, id }: Place): string {
   return `/pages/${page}/elements/${id}`;
 }
 
-/** What one gesture did. */
+/** What one gesture did. An element that it moved is in both lists: as it is now, and as it was. */
 export interface Step {
   page: string;
   drawn: BoardElement[];
@@ -46,7 +46,10 @@ export class UndoHistory {
   private done: Step[] = [];
   private undone: Step[] = [];
 
-  constructor(private readonly edit: (edit: Edit) => void) {}
+  constructor(
+    private readonly edit: (edit: Edit) => void,
+    private readonly exists: (place: Place) => boolean,
+  ) {}
 
   /** Notes a step whose edits were made. */
   record(step: Step): void {
@@ -77,7 +80,11 @@ export class UndoHistory {
 
     from.splice(index, 1);
     to.push({ page, drawn: step.erased, erased: step.drawn });
-    for (const element of step.drawn) this.edit(erase(element));
-    for (const element of step.erased) this.edit(draw(element));
+
+    // A move is taken back by one request, which cannot lose the element. One that was erased since stays erased.
+    const before = new Set(step.erased.map(({ id }) => id));
+    const after = new Set(step.drawn.map(({ id }) => id));
+    for (const element of step.drawn) if (!before.has(element.id)) this.edit(erase(element));
+    for (const element of step.erased) if (!after.has(element.id) || this.exists(element)) this.edit(draw(element));
   }
 }

@@ -1,24 +1,44 @@
 // Saves a board as files.
 
+import type { Area } from "../call/layout";
 import { h } from "../core/dom";
 import type { BoardClient } from "./client";
-import { PAGE_HEIGHT, PAGE_WIDTH } from "./model";
+import { scaleToFit } from "./geometry";
+import { type BoardElement, elementsOf, type Page } from "./model";
+import { type PdfPage, pdfOf } from "./pdf_writer";
 import { Surface } from "./surface";
 
 /** The browser has this long to begin a download. */
 const DOWNLOAD_MS = 60_000;
+/** Pixels for each unit of a page, unless its slide has more. */
+const SCALE_MIN = 1.5;
+/** Safari on phones draws no larger canvas. */
+const CANVAS_MAX: Area = { width: 4_096, height: 4_096 };
+const JPEG_QUALITY = 0.85;
+/** A slide is an image without a size on paper. Its longer side gets that of A4, in points. */
+const LONG_SIDE_POINTS = 841.89;
 
 /** Saves a page with its slide. */
-export function exportPng(client: BoardClient, page: string): void {
-  const canvas = h("canvas", { attrs: { width: String(PAGE_WIDTH), height: String(PAGE_HEIGHT) } });
-  const surface = new Surface(h("div"));
-  surface.resize(PAGE_WIDTH, PAGE_HEIGHT);
-  surface.show({ ...client.scene(page), drafts: [] });
-  surface.paint(canvas);
-  surface.destroy();
+export async function exportPng(client: BoardClient, id: string): Promise<void> {
+  const { content } = client.replica;
+  const index = content.board.pages.findIndex((page) => page.id === id);
+  const page = content.board.pages[index];
+  if (page === undefined) return;
 
-  const number = client.board.pages.findIndex(({ id }) => id === page) + 1;
-  canvas.toBlob((image) => image && save(image, `${client.call.room.name}-${number}.png`), "image/png");
+  const { image } = await render(client, page, elementsOf(content, id), "image/png");
+  save(image, `${client.call.room.name}-${index + 1}.png`);
+}
+
+/** Saves all pages as they are now. If one fails, nothing is saved. `progress` gets the number of each page. */
+export async function exportPdf(client: BoardClient, progress: (number: number) => void): Promise<void> {
+  const { content } = client.replica;
+  const pages: PdfPage[] = [];
+  for (const page of content.board.pages) {
+    progress(pages.length + 1);
+    const { image, pixels, size } = await render(client, page, elementsOf(content, page.id), "image/jpeg");
+    pages.push({ jpeg: image, pixels, size });
+  }
+  save(pdfOf(pages), `${client.call.room.name}.pdf`);
 }
 
 /** Saves the elements of all pages, in the form of the REST API. */
@@ -26,6 +46,36 @@ export function exportJson(client: BoardClient): void {
   const { board, elements } = client.replica.content;
   const text = JSON.stringify({ board, elements: [...elements.values()] });
   save(new Blob([text], { type: "application/json" }), `${client.call.room.name}.json`);
+}
+
+/** The image of a page's paper and of what is drawn beside it. */
+async function render(
+  client: BoardClient,
+  page: Page,
+  elements: BoardElement[],
+  type: string,
+): Promise<{ image: Blob; pixels: Area; size: Area }> {
+  const slide = page.slide ? await client.fetchSlide(page.id) : undefined;
+  const surface = new Surface(h("div"));
+  const canvas = h("canvas");
+  try {
+    surface.show({ slide, elements, drafts: [] });
+    const { extent, paper } = surface;
+    const scale = Math.min(Math.max(SCALE_MIN, (slide?.width ?? 0) / paper.width), scaleToFit(extent, CANVAS_MAX));
+    const pixelsOf = (length: number): number => Math.max(1, Math.round(length * scale));
+    const pixels = { width: pixelsOf(extent.width), height: pixelsOf(extent.height) };
+    surface.paint(Object.assign(canvas, pixels), extent);
+
+    const image = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, type, JPEG_QUALITY));
+    if (image === null) throw new Error("the browser made no image of the page");
+    const points = LONG_SIDE_POINTS / Math.max(paper.width, paper.height);
+    return { image, pixels, size: { width: extent.width * points, height: extent.height * points } };
+  } finally {
+    // A phone would run out of memory before these are collected.
+    surface.destroy();
+    slide?.close();
+    canvas.width = 0;
+  }
 }
 
 function save(file: Blob, name: string): void {

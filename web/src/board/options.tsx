@@ -1,13 +1,12 @@
-// The board's dialog: export for everybody; slides, rights and clearing for hosts.
+// The board's dialog: export for everybody; rights and clearing for hosts.
 
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { t } from "../words/board";
 import type { BoardClient } from "./client";
 import { clear, removePage, update } from "./edits";
-import { exportJson, exportPng } from "./export";
+import { exportJson, exportPdf, exportPng } from "./export";
 import type { Edit } from "./replica";
-import { addSlides } from "./slides";
 
 interface Props {
   client: BoardClient;
@@ -25,9 +24,9 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
     client.edit(edit);
     close();
   };
+  const savePng = (): void => void exportPng(client, page).catch(() => client.call.say(t("notSaved")));
   return (
     <div class="board-options">
-      {isHost && !isScreen && <SlidePicker client={client} done={close} />}
       {isHost && (
         <label class="check">
           <input
@@ -42,7 +41,8 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
       {isHost && board.restricted && <p>{t("restrictHint")}</p>}
       {!isScreen && (
         <>
-          <button type="button" class="quiet" data-action="png" onClick={() => exportPng(client, page)}>
+          <PdfButton client={client} />
+          <button type="button" class="quiet" data-action="png" onClick={savePng}>
             {t("exportPng")}
           </button>
           <button type="button" class="quiet" data-action="json" onClick={() => exportJson(client)}>
@@ -58,43 +58,30 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
   );
 }
 
-function SlidePicker({ client, done }: { client: BoardClient; done: () => void }): JSX.Element {
-  const input = useRef<HTMLInputElement>(null);
-  const [added, setAdded] = useState<number | undefined>(undefined);
-  // The upload goes on if the dialog is closed, and must not close another one then.
-  const isOpen = useRef(true);
-  useEffect(
-    () => () => {
-      isOpen.current = false;
-    },
-    [],
-  );
-
-  const add = async (files: File[]): Promise<void> => {
-    if (files.length === 0) return;
-    setAdded(0);
-    await addSlides(client, files, setAdded);
-    if (isOpen.current) done();
+/** The export goes on if the dialog is closed. */
+function PdfButton({ client }: { client: BoardClient }): JSX.Element {
+  const [number, setNumber] = useState<number | undefined>(undefined);
+  const [hasFailed, setFailed] = useState(false);
+  const save = async (): Promise<void> => {
+    setFailed(false);
+    await exportPdf(client, setNumber).catch(() => {
+      setFailed(true);
+      client.call.say(t("notSaved"));
+    });
+    setNumber(undefined);
   };
   return (
     <>
-      <input
-        ref={input}
-        type="file"
-        accept="application/pdf,image/png,image/jpeg,image/webp,image/gif,image/avif"
-        multiple
-        hidden
-        onChange={(event) => void add([...(event.currentTarget.files ?? [])])}
-      />
       <button
         type="button"
         class="quiet"
-        data-action="slides"
+        data-action="pdf"
         aria-live="polite"
-        onClick={() => added === undefined && input.current?.click()}
+        onClick={() => number === undefined && void save()}
       >
-        {added === undefined ? t("addSlides") : t("addingSlide", { number: added + 1 })}
+        {number === undefined ? t("exportPdf") : t("savingPage", { number })}
       </button>
+      {hasFailed && <p role="alert">{t("notSaved")}</p>}
     </>
   );
 }

@@ -8,7 +8,7 @@ export class ScreenOverlay {
   readonly element: HTMLDivElement = h("div", { class: "board-overlay", attrs: { "aria-hidden": "true" } });
   private readonly surface = new Surface(this.element);
   private readonly observer = new ResizeObserver(() =>
-    this.surface.resize(this.element.clientWidth, this.element.clientHeight),
+    this.surface.cover({ width: this.element.clientWidth, height: this.element.clientHeight }),
   );
   private readonly unsubscribe: () => void;
 

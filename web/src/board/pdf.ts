@@ -5,6 +5,7 @@ import { GlobalWorkerOptions, getDocument } from "pdfjs-dist/legacy/build/pdf.mj
 import workerUrl from "pdfjs-dist/legacy/build/pdf.worker.min.mjs?url";
 import jbig2Url from "pdfjs-dist/wasm/jbig2.wasm";
 import openjpegUrl from "pdfjs-dist/wasm/openjpeg.wasm";
+import type { Area } from "../call/layout";
 import { h } from "../core/dom";
 
 GlobalWorkerOptions.workerSrc = new URL(workerUrl, import.meta.url).href;
@@ -12,16 +13,20 @@ GlobalWorkerOptions.workerSrc = new URL(workerUrl, import.meta.url).href;
 /** The decoders of scanned pages, by the names under which pdf.js asks for them. */
 const DECODERS: Record<string, string> = { "jbig2.wasm": jbig2Url, "openjpeg.wasm": openjpegUrl };
 
-/** Each page, as large as fits into `size`. `lacksFont` is called when text has to be left out. */
-export async function* pagesOf(
-  file: File,
-  size: { width: number; height: number },
-  lacksFont: () => void,
-): AsyncGenerator<HTMLCanvasElement> {
+/** What the reader of a file learns on the way. */
+export interface PdfNotes {
+  /** Called before the first page. */
+  counted(pages: number): void;
+  /** Text has to be left out. */
+  lacksFont(): void;
+}
+
+/** Each page, as large as fits into `size`. */
+export async function* pagesOf(file: File, size: Area, notes: PdfNotes): AsyncGenerator<HTMLCanvasElement> {
   class Resources {
     async fetch({ kind, filename }: { kind: string; filename: string }): Promise<Uint8Array> {
       // The character maps for East Asian fonts that a file does not embed would add 169 files to the program.
-      if (kind === "cMapUrl") lacksFont();
+      if (kind === "cMapUrl") notes.lacksFont();
       const url = DECODERS[filename];
       if (url === undefined) throw new Error(`${filename} is not bundled`);
 
@@ -33,14 +38,15 @@ export async function* pagesOf(
   const task = getDocument({ data: await file.arrayBuffer(), isEvalSupported: false, BinaryDataFactory: Resources });
   try {
     const document = await task.promise;
+    notes.counted(document.numPages);
     for (let number = 1; number <= document.numPages; number += 1) {
       const page = await document.getPage(number);
       const natural = page.getViewport({ scale: 1 });
       const viewport = page.getViewport({ scale: Math.min(size.width / natural.width, size.height / natural.height) });
 
       const canvas = h("canvas");
-      canvas.width = Math.ceil(viewport.width);
-      canvas.height = Math.ceil(viewport.height);
+      canvas.width = Math.max(1, Math.round(viewport.width));
+      canvas.height = Math.max(1, Math.round(viewport.height));
       // Rendering for the display waits for animation frames, which a hidden tab does not have.
       await page.render({ canvas, viewport, intent: "print" }).promise;
       page.cleanup();

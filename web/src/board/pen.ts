@@ -2,17 +2,35 @@
 
 import type { BoardClient } from "./client";
 import { draw, erase, type Step } from "./edits";
-import { type BoardElement, isStroke, type Kind, keyOf, newId, POINTS_MAX, type Point, type Shape } from "./model";
+import {
+  type BoardElement,
+  isStroke,
+  type Kind,
+  keyOf,
+  newId,
+  PAGE_WIDTH,
+  POINTS_MAX,
+  type Point,
+  type Shape,
+} from "./model";
 import type { Surface } from "./surface";
 
-export type Tool = Kind | "eraser";
+/** The hand drags the page. */
+export type Tool = Kind | "eraser" | "select" | "hand";
 
-/** The size of each kind at the thickness 1. */
+/** What takes a gesture on a page. */
+export interface Instrument {
+  readonly isDown: boolean;
+  down(page: string, point: Point): void;
+  move(point: Point): void;
+  up(): void;
+  cancel(): void;
+}
+
+/** The size of each kind at the thickness 1, on paper as wide as the page. */
 const SIZES: Record<Kind, number> = { pen: 3, highlighter: 18, line: 3, arrow: 3, rectangle: 3, ellipse: 3, text: 24 };
-/** A stroke takes a point only this far from its last one. */
+/** A stroke takes a point only this far from its last one, in units of the page or in pixels, whichever is less. */
 const STEP_MIN = 3;
-/** The eraser looks at points this far apart, so that a quick one skips no line. */
-const ERASER_STEP = 12;
 
 interface Gesture {
   step: Step;
@@ -21,7 +39,7 @@ interface Gesture {
   draft: BoardElement | undefined;
 }
 
-export class Pen {
+export class Pen implements Instrument {
   tool: Tool = "pen";
   color = "#1b1b1b";
   /** 1 to 3. */
@@ -39,12 +57,12 @@ export class Pen {
 
   /** The height of the letters of a new text. */
   get textSize(): number {
-    return SIZES.text * this.thickness;
+    return this.sizeOf("text");
   }
 
   down(page: string, point: Point): void {
     const { tool } = this;
-    if (tool === "text") return;
+    if (tool === "text" || tool === "select" || tool === "hand") return;
 
     const points = tool !== "eraser" && isStroke(tool) ? [point.x, point.y] : [point.x, point.y, point.x, point.y];
     const draft = tool === "eraser" ? undefined : this.element(page, tool, points);
@@ -58,11 +76,12 @@ export class Pen {
     if (gesture === undefined) return;
     const { draft, last, step } = gesture;
     const distance = Math.hypot(point.x - last.x, point.y - last.y);
-    if (distance < STEP_MIN) return;
+    if (distance < Math.min(STEP_MIN, STEP_MIN / this.surface.scale)) return;
     gesture.last = point;
 
     if (draft === undefined) {
-      const count = Math.ceil(distance / ERASER_STEP);
+      // A quick eraser must skip no line.
+      const count = Math.ceil(distance / this.surface.reach);
       for (let index = 1; index <= count; index += 1) {
         this.eraseAt(step, {
           x: last.x + ((point.x - last.x) * index) / count,
@@ -99,12 +118,17 @@ export class Pen {
     this.client.edit(draw(element));
   }
 
+  /** An upright worksheet takes less than half of the page's width, and needs lines and letters to match. */
+  private sizeOf(kind: Kind): number {
+    return Math.max(1, Math.round((SIZES[kind] * this.thickness * this.surface.paper.width) / PAGE_WIDTH));
+  }
+
   private element(page: string, kind: Kind, points: number[]): BoardElement {
     return {
       page,
       id: newId(),
       author: this.client.identity,
-      shape: { kind, color: this.color, size: SIZES[kind] * this.thickness, points },
+      shape: { kind, color: this.color, size: this.sizeOf(kind), points },
     };
   }
 

@@ -11,8 +11,11 @@ import {
   Track,
   type TrackPublication,
 } from "livekit-client";
+import type { Rect } from "../call/layout";
 import { h } from "../core/dom";
+import { Arrivals } from "./arrivals";
 import type { BoardClient } from "./client";
+import { intersection, overlaps, padded, union, WHOLE_PAGE } from "./geometry";
 import { BOARD_TRACK } from "./names";
 import { Surface } from "./surface";
 
@@ -104,16 +107,23 @@ export class BoardPublisher {
   }
 }
 
-/** Makes a video of the page that the board shows. */
+/**
+ * Makes a video of the page that the board shows. A whole worksheet cannot be read in a video, so it shows what this
+ * host has in sight, and widens for what is drawn elsewhere. A host who only looks on must not crop the lesson: the
+ * video has the whole page until the host turns to it or works on it.
+ */
 class BoardCamera {
   readonly track: MediaStreamTrack;
   private readonly surface = new Surface(h("div"));
   private readonly canvas = h("canvas", { attrs: { width: String(WIDTH), height: String(HEIGHT) } });
   private readonly unsubscribe: () => void;
+  private readonly arrivals = new Arrivals();
   private isStale = true;
+  /** The page and the host's view of it, to notice a change. */
+  private followed = "";
+  private area: Rect = WHOLE_PAGE;
 
   constructor(private readonly client: BoardClient) {
-    this.surface.resize(WIDTH, HEIGHT);
     this.unsubscribe = client.subscribe(() => {
       this.isStale = true;
     });
@@ -125,10 +135,10 @@ class BoardCamera {
 
   /** Makes a frame. A board that stands still needs frames too: a recorder may ask for a key frame at any time. */
   shoot(): void {
+    this.followHost();
     if (this.isStale) {
       this.isStale = false;
-      this.surface.show(this.client.scene(this.client.board.page));
-      this.surface.paint(this.canvas);
+      this.paint();
     } else {
       this.canvas.getContext("2d")?.drawImage(this.canvas, 0, 0, 1, 1, 0, 0, 1, 1);
     }
@@ -138,6 +148,30 @@ class BoardCamera {
     this.unsubscribe();
     this.track.stop();
     this.surface.destroy();
+  }
+
+  private followHost(): void {
+    const { attendedPage, board, sight } = this.client;
+    const area = attendedPage === board.page && sight?.page === board.page ? sight.area : WHOLE_PAGE;
+    const followed = JSON.stringify([board.page, area]);
+    if (followed === this.followed) return;
+
+    this.followed = followed;
+    this.area = area;
+    this.isStale = true;
+  }
+
+  private paint(): void {
+    const { page } = this.client.board;
+    const scene = this.client.scene(page);
+    this.surface.show(scene);
+
+    for (const { shape } of this.arrivals.among(page, scene.elements)) {
+      const bounds = this.surface.boundsOf(shape);
+      if (overlaps(WHOLE_PAGE, bounds))
+        this.area = intersection(WHOLE_PAGE, union(this.area, padded(bounds, shape.size)));
+    }
+    this.surface.paint(this.canvas, this.area);
   }
 }
 

@@ -1,20 +1,27 @@
-// The board's two bars: tools above the sheet, pages and options below it.
+// The board's two bars: tools above the sheet, pages, zoom and options below it.
 
 import type { JSX } from "preact";
 import { iconPath } from "../core/icons";
+import { locale } from "../core/words";
 import { t } from "../words/board";
 import type { BoardClient } from "./client";
-import { addPage, update } from "./edits";
+import { addPage } from "./edits";
 import { KINDS, newId, PAGES_MAX } from "./model";
 import { Options } from "./options";
 import type { Pen, Tool } from "./pen";
+import type { Sheet } from "./sheet";
+import type { SlidePicker } from "./slides";
+import { Thumbnails } from "./thumbnails";
+import { ZOOM_STEP } from "./viewport";
 
-const TOOLS: Tool[] = [...KINDS, "eraser"];
+const TOOLS: Tool[] = ["hand", "select", ...KINDS, "eraser"];
 const COLORS = { black: "#1b1b1b", red: "#d92d20", blue: "#175cd3", green: "#099250", yellow: "#f5b400" } as const;
 const THICKNESSES = ["thin", "medium", "thick"] as const;
 
 /** On the grid of `core/icons.ts`. */
 const ICONS = {
+  hand: "M12 3v18M3 12h18M9.5 5.5 12 3l2.5 2.5M9.5 18.5 12 21l2.5-2.5M5.5 9.5 3 12l2.5 2.5M18.5 9.5 21 12l-2.5 2.5",
+  select: "M6 3.5v15l4.2-3.8 2.8 6 2.6-1.2-2.8-5.9 5.7-.4z",
   pen: iconPath("pen"),
   highlighter: "M9 15l-2-2 9-9 4 4-9 9zM7 13l-2 5h5l1-1M4 21h16",
   line: "M5 19 19 5",
@@ -28,6 +35,11 @@ const ICONS = {
   previous: iconPath("back"),
   next: "M9.5 5.5 16 12l-6.5 6.5",
   add: iconPath("attach"),
+  pages: iconPath("grid"),
+  zoomOut: "M10.5 17a6.5 6.5 0 1 0 0-13 6.5 6.5 0 0 0 0 13zM15.5 15.5l5 5M8 10.5h5",
+  zoomIn: "M10.5 17a6.5 6.5 0 1 0 0-13 6.5 6.5 0 0 0 0 13zM15.5 15.5l5 5M8 10.5h5M10.5 8v5",
+  fitPage: "M3.5 8V3.5H8M20.5 8V3.5H16M3.5 16v4.5H8M20.5 16v4.5H16M8.5 7.5h7v9h-7z",
+  fitWidth: "M3.5 5v14M20.5 5v14M7 12h10M9.5 9.5 7 12l2.5 2.5M14.5 9.5 17 12l-2.5 2.5",
   options: iconPath("settings"),
   close: iconPath("close"),
 };
@@ -120,12 +132,14 @@ export function ToolBar({ client, page, pen, changed }: BarProps & { pen: Pen; c
   );
 }
 
-export function PageBar({
-  client,
-  page,
-  isScreen,
-  putAway,
-}: BarProps & { isScreen: boolean; putAway: () => void }): JSX.Element {
+interface PageBarProps extends BarProps {
+  sheet: Sheet;
+  picker: SlidePicker;
+  isScreen: boolean;
+  putAway: () => void;
+}
+
+export function PageBar({ client, page, sheet, picker, isScreen, putAway }: PageBarProps): JSX.Element {
   const showOptions = (): void =>
     client.call.showDialog(t("options"), (close) => (
       <Options client={client} page={page} isScreen={isScreen} close={close} />
@@ -134,11 +148,46 @@ export function PageBar({
 
   return (
     <div class="board-bar">
+      {!isScreen && client.call.isHost() && <AddSlides picker={picker} />}
       {!isScreen && <Pages client={client} page={page} />}
-      {(!isScreen || client.call.isHost()) && <Button icon="options" label={t("options")} run={showOptions} />}
-      <Button icon="close" label={closeLabel} run={putAway} />
+      <Zoom sheet={sheet} />
+      <div class="board-group">
+        {(!isScreen || client.call.isHost()) && <Button icon="options" label={t("options")} run={showOptions} />}
+        <Button icon="close" label={closeLabel} run={putAway} />
+      </div>
       {client.replica.isSaving && <span class="board-saving">{t("saving")}</span>}
     </div>
+  );
+}
+
+function AddSlides({ picker: { added, input } }: { picker: SlidePicker }): JSX.Element {
+  return (
+    <button
+      type="button"
+      class="board-add-slides"
+      data-action="slides"
+      title={t("addSlidesHint")}
+      aria-live="polite"
+      onClick={() => input.click()}
+    >
+      {added === undefined ? t("addSlides") : t("addingSlide", { number: added + 1 })}
+    </button>
+  );
+}
+
+function Zoom({ sheet }: { sheet: Sheet }): JSX.Element {
+  const { viewport } = sheet;
+  const step = (icon: "zoomIn" | "zoomOut", factor: number): JSX.Element => (
+    <Button icon={icon} label={t(icon)} disabled={!viewport.canZoom(factor)} run={() => sheet.zoomBy(factor)} />
+  );
+  return (
+    <fieldset aria-label={t("zoom")}>
+      {step("zoomOut", 1 / ZOOM_STEP)}
+      <span class="board-zoom">{viewport.zoom.toLocaleString(locale(), { style: "percent" })}</span>
+      {step("zoomIn", ZOOM_STEP)}
+      <Button icon="fitPage" label={t("fitPage")} pressed={viewport.fit === "page"} run={() => sheet.fit("page")} />
+      <Button icon="fitWidth" label={t("fitWidth")} pressed={viewport.fit === "width"} run={() => sheet.fit("width")} />
+    </fieldset>
   );
 }
 
@@ -152,14 +201,16 @@ function Pages({ client, page }: BarProps): JSX.Element {
   );
   if (!client.call.isHost()) return position;
 
-  const turnTo = (id: string | undefined): void => client.edit(update({ page: id }));
+  const turnTo = (id: string | undefined): void => void (id && client.turnTo(id));
+  const showAll = (): void =>
+    client.call.showDialog(t("allPages"), (close) => <Thumbnails client={client} close={close} />);
   const add = (): void => {
     const id = newId();
     client.edit(addPage(client.board, id));
     turnTo(id);
   };
   return (
-    <>
+    <div class="board-group">
       <Button
         icon="previous"
         label={t("previousPage")}
@@ -173,7 +224,8 @@ function Pages({ client, page }: BarProps): JSX.Element {
         disabled={index >= pages.length - 1}
         run={() => turnTo(pages[index + 1]?.id)}
       />
+      <Button icon="pages" label={t("allPages")} run={showAll} />
       <Button icon="add" label={t("addPage")} disabled={pages.length >= PAGES_MAX} run={add} />
-    </>
+    </div>
   );
 }

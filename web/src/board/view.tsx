@@ -7,11 +7,13 @@ import { t } from "../words/board";
 import type { BoardClient } from "./client";
 import { type BoardElement, elementsOf } from "./model";
 import { Sheet } from "./sheet";
+import { SlidePicker } from "./slides";
 import { PageBar, ToolBar } from "./toolbar";
 
 export class BoardView {
   readonly element: HTMLElement;
   private readonly sheet: Sheet;
+  private readonly picker: SlidePicker;
   private readonly above = h("div");
   private readonly below = h("div");
   private isShown = false;
@@ -24,14 +26,21 @@ export class BoardView {
     private readonly client: BoardClient,
     private readonly putAway: () => void,
   ) {
-    this.sheet = new Sheet(client);
+    this.sheet = new Sheet(client, this.drawSoon);
+    this.picker = new SlidePicker(client, this.drawSoon);
     this.element = h(
       "section",
       { class: "board", attrs: { "aria-label": t("whiteboard") }, on: { keydown: (event) => this.onKey(event) } },
       this.above,
-      h("div", { class: "board-desk" }, this.sheet.element),
+      this.sheet.element,
       this.below,
+      this.picker.input,
     );
+    const attend = (): void => {
+      client.attendedPage = this.page;
+    };
+    for (const type of ["pointerdown", "wheel", "keydown"])
+      this.element.addEventListener(type, attend, { capture: true, passive: true });
     client.subscribe(this.drawSoon);
   }
 
@@ -78,7 +87,14 @@ export class BoardView {
     render(<ToolBar client={client} page={page} pen={sheet.pen} changed={this.drawSoon} />, this.above);
     render(
       <>
-        <PageBar client={client} page={page} isScreen={this.screen !== undefined} putAway={this.putAway} />
+        <PageBar
+          client={client}
+          page={page}
+          sheet={sheet}
+          picker={this.picker}
+          isScreen={this.screen !== undefined}
+          putAway={this.putAway}
+        />
         <Description elements={elements} />
       </>,
       this.below,

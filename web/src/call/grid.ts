@@ -164,7 +164,7 @@ export class Grid {
 
   private placeStage(area: Area, stage: string): Placed {
     const others = this.tiles.filter((tile) => tile.key !== stage);
-    const layout = stageLayout(area, others.length, this.chosen === "sideBySide");
+    const layout = stageLayout(area, others.length, this.chosen === "sideBySide", stage === ELEMENT);
     const rects = keyed(chooseShown(others, layout.others.length), layout.others);
     return { rects: rects.set(stage, layout.stage), height: area.height };
   }

@@ -46,6 +46,8 @@ const OWN_WIDTH_MAX = 240;
 /** What the stage takes of a landscape area's width, and of a portrait area's height. */
 const STAGE_SHARE_LANDSCAPE = 0.78;
 const STAGE_SHARE_PORTRAIT = 0.5;
+/** What a document on the stage takes of a portrait area's height. It leaves one row of tiles. */
+const DOCUMENT_SHARE_PORTRAIT = 0.86;
 /** With many others a portrait area's stage is no taller than this, as height over width: screens are wide. */
 const STAGE_TALL_MAX = 0.72;
 /** How many others are many. */
@@ -75,20 +77,21 @@ export interface StageLayout {
   others: Rect[];
 }
 
-/** The stage with up to `count` others. With `halves`, they get as much room as the stage. */
-export function stageLayout(area: Area, count: number, halves = false): StageLayout {
+/** The stage with up to `count` others. With `halves`, they get as much room as the stage; beside a document, less. */
+export function stageLayout(area: Area, count: number, halves = false, isDocument = false): StageLayout {
   if (count === 0) return { stage: rect(0, 0, area.width, area.height), others: [] };
   const landscape = area.width >= area.height;
   const stage = landscape
     ? rect(0, 0, area.width * (halves ? 0.5 : STAGE_SHARE_LANDSCAPE) - GAP / 2, area.height)
-    : rect(0, 0, area.width, (halves ? area.height / 2 : portraitStageHeight(area, count)) - GAP / 2);
+    : rect(0, 0, area.width, (halves ? area.height / 2 : portraitStageHeight(area, count, isDocument)) - GAP / 2);
   const offset = landscape ? { x: stage.width + GAP, y: 0 } : { x: 0, y: stage.height + GAP };
   const side = { width: area.width - offset.x, height: area.height - offset.y };
   const others = largestFit(side, count).map((r) => ({ ...r, x: r.x + offset.x, y: r.y + offset.y }));
   return { stage, others };
 }
 
-function portraitStageHeight(area: Area, count: number): number {
+function portraitStageHeight(area: Area, count: number, isDocument: boolean): number {
+  if (isDocument) return area.height * DOCUMENT_SHARE_PORTRAIT;
   const share = area.height * STAGE_SHARE_PORTRAIT;
   return count < MANY ? share : Math.min(share, area.width * STAGE_TALL_MAX);
 }

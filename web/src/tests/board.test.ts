@@ -92,7 +92,10 @@ test("a read that stays refused is reported once", async (context) => {
 
 test("undo and redo keep to their page", () => {
   const edits: Edit[] = [];
-  const history = new UndoHistory((edit) => edits.push(edit));
+  const history = new UndoHistory(
+    (edit) => edits.push(edit),
+    () => true,
+  );
   history.record({ page: "1", drawn: [element("a")], erased: [] });
   history.record({ page: "2", drawn: [element("b", "2")], erased: [] });
   history.undo("1");
@@ -103,6 +106,23 @@ test("undo and redo keep to their page", () => {
     edits.map(({ method, path }) => `${method} ${path}`),
     ["DELETE /pages/1/elements/a", "PUT /pages/1/elements/a"],
   );
+});
+
+test("a move is undone and redone by one request, and does not bring back what was erased since", () => {
+  const edits: Edit[] = [];
+  let exists = true;
+  const history = new UndoHistory(
+    (edit) => edits.push(edit),
+    () => exists,
+  );
+  const before = element("a");
+  const after = { ...before, shape: { ...before.shape, points: [50, 60] } };
+  history.record({ page: "1", drawn: [after], erased: [before] });
+  history.undo("1");
+  history.redo("1");
+  exists = false;
+  history.undo("1");
+  assert.deepEqual(edits, [draw(before), draw(after)]);
 });
 
 test("a draft is shown only if the server would take its shape", () => {

@@ -1,0 +1,133 @@
+// The part of a page that one user has in sight. Pure geometry between the page's points and the pixels of a box.
+
+import type { Area, Rect } from "../call/layout";
+import { clamp, intersection, middleOf, scaleToFit, WHOLE_PAGE } from "./geometry";
+import { PAGE_WIDTH, type Point } from "./model";
+
+export const FITS = ["page", "width"] as const;
+export type Fit = (typeof FITS)[number];
+
+/** What a button or a key enlarges by. */
+export const ZOOM_STEP = 1.4;
+/** The largest scale. The letters of a worksheet are then about 70 pixels high. */
+const SCALE_MAX = 6;
+const TOP: Point = { x: PAGE_WIDTH / 2, y: 0 };
+
+export class Viewport {
+  /** In CSS pixels. */
+  box: Area = WHOLE_PAGE;
+  paper: Rect = WHOLE_PAGE;
+  /** The paper and the drawings beside it. Scrolling ends at its edges. */
+  extent: Rect = WHOLE_PAGE;
+  /** Set while the user's zoom overrides the fit. */
+  private zoomedScale: number | undefined;
+  /** The point that is in the middle of the box, as far as the edges allow. */
+  private middle: Point = TOP;
+
+  /** Without a `chosenFit`, an upright slide fills the width, and any other shows whole. */
+  constructor(private chosenFit?: Fit) {}
+
+  /** Undefined after zooming. */
+  get fit(): Fit | undefined {
+    if (this.zoomedScale !== undefined) return undefined;
+    return this.chosenFit ?? (this.paper.height > this.paper.width ? "width" : "page");
+  }
+
+  /** Pixels for each unit of the page. */
+  get scale(): number {
+    if (this.zoomedScale !== undefined) return this.allowed(this.zoomedScale);
+    return this.fit === "width" ? this.widthScale : scaleToFit(this.extent, this.box);
+  }
+
+  /** The scale as the user reads it: 1 shows the whole paper. */
+  get zoom(): number {
+    return this.scale / scaleToFit(this.paper, this.box);
+  }
+
+  /** What the box covers. It may reach beyond the page. */
+  get covered(): Rect {
+    const { box, extent, middle, scale } = this;
+    const width = box.width / scale;
+    const height = box.height / scale;
+    return {
+      x: startOf(width, middle.x, extent.x, extent.width),
+      y: startOf(height, middle.y, extent.y, extent.height),
+      width,
+      height,
+    };
+  }
+
+  /** The part of the page that is in the box. */
+  get visible(): Rect {
+    return intersection(this.covered, WHOLE_PAGE);
+  }
+
+  canZoom(factor: number): boolean {
+    return Math.abs(this.allowed(this.scale * factor) / this.scale - 1) > 0.001;
+  }
+
+  toPage(pixel: Point): Point {
+    const { covered, scale } = this;
+    return { x: covered.x + pixel.x / scale, y: covered.y + pixel.y / scale };
+  }
+
+  toBox({ x, y, width = 0, height = 0 }: Point & Partial<Area>): Rect {
+    const { covered, scale } = this;
+    return { x: (x - covered.x) * scale, y: (y - covered.y) * scale, width: width * scale, height: height * scale };
+  }
+
+  choose(fit: Fit): void {
+    this.chosenFit = fit;
+    this.zoomedScale = undefined;
+    this.middle = { x: TOP.x, y: fit === "page" ? TOP.y : this.middle.y };
+  }
+
+  /** Goes to the top of a page, in the chosen fit. */
+  reset(): void {
+    this.zoomedScale = undefined;
+    this.middle = TOP;
+  }
+
+  /** Draws what is at the pixel `from` to the pixel `to`, and enlarges it by `factor`. */
+  drag(from: Point, to: Point, factor = 1): void {
+    const held = this.toPage(from);
+    if (this.canZoom(factor)) this.zoomedScale = this.allowed(this.scale * factor);
+
+    const { box, scale } = this;
+    this.centre({ x: held.x + (box.width / 2 - to.x) / scale, y: held.y + (box.height / 2 - to.y) / scale });
+  }
+
+  zoomBy(factor: number, around: Point = { x: this.box.width / 2, y: this.box.height / 2 }): void {
+    this.drag(around, around, factor);
+  }
+
+  scrollBy(pixels: Point): void {
+    this.drag(pixels, { x: 0, y: 0 });
+  }
+
+  /** Scrolls just far enough to have a point in sight. */
+  reveal(point: Point): void {
+    const { x, y } = this.toBox(point);
+    this.drag({ x, y }, { x: clamp(x, 0, this.box.width), y: clamp(y, 0, this.box.height) });
+  }
+
+  centre(point: Point): void {
+    this.middle = point;
+    // Scrolling beyond an edge is not kept, or the view would jump when the extent grows.
+    this.middle = middleOf(this.covered);
+  }
+
+  private get widthScale(): number {
+    return this.box.width / this.paper.width;
+  }
+
+  private allowed(scale: number): number {
+    return clamp(scale, scaleToFit(WHOLE_PAGE, this.box), Math.max(SCALE_MAX, this.widthScale));
+  }
+}
+
+/** Where a window of `length` begins on one axis. Content is centred while it fits, and else leaves no edge empty. */
+function startOf(length: number, middle: number, contentStart: number, contentLength: number): number {
+  const spare = contentLength - length;
+  return spare <= 0 ? contentStart + spare / 2 : clamp(middle - length / 2, contentStart, contentStart + spare);
+}

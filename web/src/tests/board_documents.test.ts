@@ -1,0 +1,120 @@
+// The whiteboard's geometry: the part of a page that is in sight, moving drawings, and the PDF file that it writes.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Arrivals } from "../board/arrivals";
+import { boundsOf, extentOf, paperOf, shifted, shiftOnPage, WHOLE_PAGE } from "../board/geometry";
+import type { BoardElement } from "../board/model";
+import { pdfOf } from "../board/pdf_writer";
+import { type Fit, Viewport } from "../board/viewport";
+import { type Area, stageLayout } from "../call/layout";
+
+/** 600 by 900 units, from x = 500 on. */
+const UPRIGHT = { width: 2_000, height: 3_000 };
+const LAPTOP = { width: 1_200, height: 600 };
+
+function viewportOf(slide: Area | undefined, fit?: Fit): Viewport {
+  const paper = paperOf(slide);
+  return Object.assign(new Viewport(fit), { box: LAPTOP, paper, extent: paper });
+}
+
+function assertNear(actual: object, expected: Record<string, number>): void {
+  for (const [key, value] of Object.entries(expected)) {
+    const found = (actual as Record<string, number>)[key] ?? Number.NaN;
+    assert.ok(Math.abs(found - value) < 1e-6, `${key} is ${found}, not ${value}`);
+  }
+}
+
+test("an upright slide opens at its top in the full width, and any other page whole", () => {
+  assertNear(viewportOf(UPRIGHT).visible, { x: 500, y: 0, width: 600, height: 300 });
+  assertNear(viewportOf(undefined).visible, { ...WHOLE_PAGE });
+  assertNear(viewportOf(UPRIGHT, "page").visible, { ...WHOLE_PAGE });
+});
+
+test("zooming keeps the point under the pointer, also at the limit", () => {
+  const viewport = viewportOf(UPRIGHT);
+  const pointer = { x: 300, y: 450 };
+  const held = viewport.toPage(pointer);
+  for (const factor of [1.5, 1_000, 2, 0.5]) {
+    viewport.zoomBy(factor, pointer);
+    assertNear(viewport.toPage(pointer), { ...held });
+    assertNear(viewport.toBox(held), pointer);
+  }
+  assert.equal(viewport.scale, 3);
+
+  viewport.zoomBy(0.001);
+  assertNear(viewport.visible, { ...WHOLE_PAGE });
+  assert.deepEqual([viewport.canZoom(0.5), viewport.canZoom(2)], [false, true]);
+});
+
+test("scrolling ends at the paper's edges, and turns back at once", () => {
+  const viewport = viewportOf(UPRIGHT);
+  viewport.scrollBy({ x: 5_000, y: 5_000 });
+  assertNear(viewport.visible, { x: 500, y: 600 });
+  viewport.scrollBy({ x: 0, y: -100 });
+  assertNear(viewport.visible, { x: 500, y: 550 });
+  assert.equal(viewport.fit, "width");
+
+  viewport.reveal({ x: 800, y: 100 });
+  assertNear(viewport.visible, { y: 100 });
+  viewport.zoomBy(2);
+  viewport.reset();
+  assertNear(viewport.visible, { x: 500, y: 0, width: 600 });
+});
+
+test("a drawing beside the slide widens the extent on both sides, but never beyond the page", () => {
+  const paper = paperOf(UPRIGHT);
+  assertNear(extentOf(paper, [boundsOf([499, 0, 1_101, 900])]), { ...paper });
+  assertNear(extentOf(paper, [boundsOf([1_200, 10, 1_300, 20])]), { x: 300, y: 0, width: 1_000, height: 900 });
+  assertNear(extentOf(paper, [boundsOf([-4_000, -4_000])]), { ...WHOLE_PAGE });
+});
+
+test("a drawing cannot be moved off the page, and keeps whole points", () => {
+  const shape = { kind: "line", color: "#000000", size: 4, points: [100, 200, 300, 100] } as BoardElement["shape"];
+  const moved = (x: number, y: number): number[] =>
+    shifted(shape, shiftOnPage(boundsOf(shape.points), { x, y })).points;
+  assert.deepEqual(moved(10.5, -20), [110, 180, 310, 80]);
+  assert.deepEqual(moved(5_000, -5_000), [1_400, 100, 1_600, 0]);
+  assertNear(shiftOnPage(boundsOf([-50, 10, 20, 20]), { x: -10, y: 0 }), { x: 0, y: 0 });
+});
+
+test("what is drawn or moved arrives once, and nothing does with a turn of the page", () => {
+  const dot = (id: string, x: number): BoardElement => ({
+    page: "1",
+    id,
+    shape: { kind: "pen", color: "#000000", size: 4, points: [x, 0] },
+  });
+  const arrivals = new Arrivals();
+  assert.deepEqual(arrivals.among("1", [dot("a", 1)]), []);
+  assert.deepEqual(arrivals.among("1", [dot("a", 1), dot("b", 1)]), [dot("b", 1)]);
+  assert.deepEqual(arrivals.among("1", [dot("a", 2), dot("b", 1)]), [dot("a", 2)]);
+  assert.deepEqual(arrivals.among("2", [dot("c", 1)]), []);
+});
+
+test("on an upright phone the board leaves one row of tiles", () => {
+  const { stage, others } = stageLayout({ width: 374, height: 640 }, 20, false, true);
+  assert.ok(stage.height > 540);
+  assert.deepEqual([others.length, new Set(others.map(({ y }) => y)).size], [3, 1]);
+});
+
+// Readers mend wrong offsets silently, so opening the file would not show them.
+test("the table of a PDF file points at each object, and its streams have their lengths", async () => {
+  const jpeg = new Blob([new Uint8Array([0xff, 0xd8, 0xe4, 0x00, 0xff, 0xd9])]);
+  const page = { jpeg, pixels: { width: 20, height: 30 }, size: { width: 595.276, height: 841.89 } };
+  const file = Buffer.from(await pdfOf([page, page]).arrayBuffer()).toString("latin1");
+
+  const table = file.slice(Number(/startxref\n(\d+)\n%%EOF\n$/.exec(file)?.[1]));
+  assert.match(table, /^xref\n0 9\n/);
+  const starts = [...table.matchAll(/(\d{10}) 00000 n \n/g)].map(([, offset]) => file.slice(Number(offset)));
+  assert.deepEqual(
+    starts.map((start) => /^(\d+) 0 obj\n/.exec(start)?.[1]),
+    ["1", "2", "3", "4", "5", "6", "7", "8"],
+  );
+
+  const streams = [...file.matchAll(/\/Length (\d+) >>\nstream\n(.*?)\nendstream/gs)];
+  assert.deepEqual(
+    streams.map(([, length, data]) => Number(length) === data?.length),
+    [true, true, true, true],
+  );
+  assert.match(file, /\/Kids \[3 0 R 6 0 R\] \/Count 2/);
+});
