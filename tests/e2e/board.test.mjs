@@ -371,6 +371,12 @@ extended(
       [1000, 700],
     ]);
     await boardShows(pupil.page, 1);
+    await pupil.page.click('.bar button[aria-label="More"]');
+    const lines = await pupil.page.$$('[role="menu"] button');
+    const places = () =>
+      Promise.all(lines.map((line) => line.evaluate((one) => [one.textContent, one.getBoundingClientRect().top])));
+    const placesAtFirst = await places();
+    assert.ok(lines.length > 3);
 
     await teacher.page.evaluate(async () => {
       const canvas = document.createElement("canvas");
@@ -382,11 +388,10 @@ extended(
     await until("the screen to be large", () =>
       pupil.page.evaluate(() => document.querySelector(".tile[data-source=screen]")?.offsetWidth > 600),
     );
-    // The menu gets another line once a video plays, which would shift the one that is about to be pressed.
-    await until("the screen to play", () =>
-      pupil.page.$eval(".tile[data-source=screen] video", (video) => video.videoWidth > 0),
-    );
-    await chooseFromMore(pupil.page, "Whiteboard");
+    // The open menu gets more lines, which shift no other.
+    await pupil.page.waitForSelector('[role="menu"] ::-p-text(Picture in picture)');
+    assert.deepEqual(await places(), placesAtFirst);
+    await pupil.page.locator('[role="menu"] ::-p-text(Whiteboard)').click();
     await pupil.page.waitForSelector(".board", { visible: true });
 
     await pupil.page.click(".bar [aria-label=Leave]");

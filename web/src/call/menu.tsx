@@ -1,7 +1,7 @@
 // A menu that opens at a button.
 
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Icon } from "../core/preact";
 import type { MenuItem } from "./features";
 
@@ -29,8 +29,12 @@ interface MenuProps {
 export function Menu({ menu, close, choose }: MenuProps): JSX.Element {
   const element = useRef<HTMLDivElement>(null);
 
+  const linesOf = useMemo(() => steadyLines(opensAbove(menu.button)), [menu]);
+
   useLayoutEffect(() => {
     if (element.current !== null) place(element.current, menu.button);
+    // The line that had the focus may be gone.
+    if (document.activeElement === document.body) element.current?.focus();
   });
 
   useLayoutEffect(() => {
@@ -71,11 +75,31 @@ export function Menu({ menu, close, choose }: MenuProps): JSX.Element {
       aria-label={menu.label}
       onKeyDown={onKey}
     >
-      {menu.items().map((item) => (
-        <Line item={item} choose={choose} />
+      {linesOf(menu.items()).map(({ id, item }) => (
+        <Line key={id} item={item} choose={choose} />
       ))}
     </div>
   );
+}
+
+/**
+ * Keeps the lines of an open menu in their places, or a press could hit another one. A line that comes later goes to
+ * the end that is far from the button, where the menu grows.
+ */
+function steadyLines(isAbove: boolean): (items: MenuItem[]) => { id: string; item: MenuItem }[] {
+  let order: string[] = [];
+  return (items) => {
+    // A line with a key keeps it when its label changes. Devices may have the same label.
+    const names = items.map(({ key, label }) => key ?? label);
+    const lines = items.map((item, index) => {
+      const name = names[index];
+      return { id: `${names.slice(0, index).filter((other) => other === name).length} ${name}`, item };
+    });
+
+    const added = lines.map(({ id }) => id).filter((id) => !order.includes(id));
+    order = isAbove ? [...added, ...order] : [...order, ...added];
+    return lines.sort((a, b) => order.indexOf(a.id) - order.indexOf(b.id));
+  };
 }
 
 function Line({ item, choose }: { item: MenuItem; choose(item: MenuItem): void }): JSX.Element {
@@ -109,12 +133,18 @@ function nextIndex(key: string, index: number, isReversed: boolean): number | un
   return step === undefined ? undefined : index + (isReversed ? -step : step);
 }
 
-/** Puts the menu below its button or above it, wherever there is more room. */
+/** Whether there is more room above a button than below it. */
+function opensAbove(button: HTMLElement): boolean {
+  const { top, bottom } = button.getBoundingClientRect();
+  return top > innerHeight - bottom;
+}
+
+/** Puts the menu below its button or above it. */
 function place(menu: HTMLElement, button: HTMLElement): void {
   if (button.offsetWidth === 0) return;
 
   const at = button.getBoundingClientRect();
-  const isAbove = at.top > innerHeight - at.bottom;
+  const isAbove = opensAbove(button);
   menu.style.maxHeight = `${(isAbove ? at.top : innerHeight - at.bottom) - 2 * MARGIN_PX}px`;
   menu.style.top = `${isAbove ? at.top - menu.offsetHeight - MARGIN_PX : at.bottom + MARGIN_PX}px`;
 
