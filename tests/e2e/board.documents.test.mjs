@@ -1,6 +1,7 @@
 // A worksheet on the whiteboard: zoom, thumbnails, moving drawings, and the export as PDF.
 
 import { strict as assert } from "node:assert";
+import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -242,7 +243,76 @@ extended(
     await press(page, "pen");
     await drag(page, [[1400, 100]]);
     await storesKinds(node, room, ["line", "line", "pen"]);
+
+    // Nor does what is cleared while its move waits. The dot is sent after the move.
+    await chooseTool(page, "select");
+    await page.setOfflineMode(true);
+    await dragBetween(page, [700, 400, 700, 600]);
+    await showsColor(page, [700, 600], COLORS.black);
+    await press(page, "pen");
+    await drag(page, [[1400, 200]]);
+    await ok(node, "DELETE", `/rooms/${room}/board/pages/1/elements`, { token: teacher.token });
+    await page.setOfflineMode(false);
+    await storesKinds(node, room, ["pen"]);
     assertNoPageErrors(teacher, pupil);
+  },
+);
+
+extended(
+  "a stroke outlasts a second finger and a turn of the page, and an export without its slide saves nothing",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true, size: PHONE }));
+    const { page } = teacher;
+    await openBoard(page);
+    await chooseTool(page, "line");
+
+    const session = await page.createCDPSession();
+    const start = Date.now() / 1_000;
+    const touch = async (type, second, ...points) => {
+      const touchPoints = (await inWindow(page, points)).map(([x, y], id) => ({ x, y, id }));
+      await session.send("Input.dispatchTouchEvent", { type, touchPoints, timestamp: start + second });
+    };
+    await touch("touchStart", 0, [200, 200]);
+    await touch("touchMove", 0, [600, 200]);
+    await touch("touchCancel", 0);
+    await touch("touchStart", 0, [200, 400]);
+    await touch("touchMove", 0, [600, 400]);
+    await touch("touchStart", 1, [600, 400], [1200, 700]);
+    await touch("touchMove", 1, [800, 400], [1300, 700]);
+    await touch("touchEnd", 1);
+    await storesKinds(node, room, ["line"]);
+    await storesAt(room, 0, [200, 400, 800, 400]);
+
+    // Noise of the largest size does not fit the server's limit in the best quality.
+    const noise = outPath("board-noise.png");
+    const source = "color=gray:2880x2880,format=gbrp,noise=alls=100";
+    execFileSync("ffmpeg", ["-v", "error", "-y", "-f", "lavfi", "-i", source, "-frames:v", "1", noise]);
+    await dragBetween(page, [200, 600, 800, 600], async () => {
+      await addSlides(page, noise);
+      await boardIsAt(page, "Page 2 of 2");
+      await storesAt(room, 1, [200, 600, 800, 600]);
+    });
+
+    await session.send("Fetch.enable", { patterns: [{ urlPattern: "*/slide" }] });
+    session.on("Fetch.requestPaused", ({ requestId }) =>
+      session.send("Fetch.fulfillRequest", { requestId, responseCode: 404 }),
+    );
+    await page.evaluate(() => {
+      URL.createObjectURL = () => {
+        window.hasSaved = true;
+      };
+    });
+    for (const format of ["pdf", "png"]) {
+      await press(page, "options");
+      await press(page, format);
+      await page.waitForSelector('.board-options [role="alert"]');
+      await page.keyboard.press("Escape");
+      await page.waitForSelector(".board-options", { hidden: true });
+    }
+    assert.equal(await page.evaluate(() => window.hasSaved), undefined);
+    assertNoPageErrors(teacher);
   },
 );
 

@@ -169,6 +169,11 @@ extended(
     await streams("both bars", (frame) => isBoardWith(frame, "red", "blue"));
     await press(teacher.page, "unseen");
     await streams("the bottom of the worksheet large", ({ red, blue }) => blue > 0.12 && red < 0.01);
+
+    // The host only looks on when the API turns away from the page and back.
+    for (const { id } of board.pages)
+      await ok(node, "PATCH", `/rooms/${room}/board`, { token: teacher.token, body: { page: id } });
+    await streams("the whole page", (frame) => isBoardWith(frame, "red", "blue"));
     await ok(node, "DELETE", `/rooms/${room}/egress`, { token: recorder });
   },
 );

@@ -22,13 +22,10 @@ const ATTEMPTS_MAX = 10;
 
 export class BoardClient {
   readonly replica: Replica;
-  readonly history = new UndoHistory(
-    (edit) => this.edit(edit),
-    (place) => this.replica.content.elements.has(keyOf(place)),
-  );
-  /** What this user has in sight. */
+  readonly history = new UndoHistory((edit) => this.edit(edit));
+  /** What this user has in sight; undefined while the board is not. */
   sight: { page: string; area: Rect } | undefined;
-  /** The page that this user last turned to or worked on. */
+  /** The page that this user has turned to or worked on, until somebody else turns away from it. */
   attendedPage: string | undefined;
   private readonly drafts = new Drafts(() => this.changed());
   private readonly draftSender: DraftSender;
@@ -119,7 +116,7 @@ export class BoardClient {
     const { content } = this.replica;
     const own = this.ownDraft?.page === page ? [this.ownDraft] : [];
     const drafts = [...this.drafts.of(page), ...own].filter((draft) => !content.elements.has(keyOf(draft)));
-    const lifted = this.lifted.filter((element) => element.page === page);
+    const lifted = this.lifted.filter((element) => element.page === page && content.elements.has(keyOf(element)));
     const liftedIds = new Set(lifted.map(({ id }) => id));
     const elements = elementsOf(content, page).filter(({ id }) => !liftedIds.has(id));
     return { slide: this.slideOf(page), elements, drafts: [...drafts, ...lifted] };
@@ -167,7 +164,9 @@ export class BoardClient {
   };
 
   private follow(announcement: Announcement): void {
+    const { page } = this.board;
     this.replica.receive(announcement);
+    if (page === this.attendedPage && page !== this.board.page) this.attendedPage = undefined;
     if (announcement.board !== undefined) this.accepted.clear();
     if (announcement.drawn === undefined) return;
 

@@ -10,6 +10,11 @@ export function draw(element: BoardElement): Edit {
   return { method: "PUT", path: elementPath(element), body: element.shape, preview: { drawn: element } };
 }
 
+/** Puts an element at its new place, unless it has been erased. */
+export function move(element: BoardElement): Edit {
+  return { ...draw(element), moves: element };
+}
+
 export function erase(place: Place): Edit {
   return { method: "DELETE", path: elementPath(place), preview: { erased: place } };
 }
@@ -46,10 +51,7 @@ export class UndoHistory {
   private done: Step[] = [];
   private undone: Step[] = [];
 
-  constructor(
-    private readonly edit: (edit: Edit) => void,
-    private readonly exists: (place: Place) => boolean,
-  ) {}
+  constructor(private readonly edit: (edit: Edit) => void) {}
 
   /** Notes a step whose edits were made. */
   record(step: Step): void {
@@ -85,6 +87,6 @@ export class UndoHistory {
     const before = new Set(step.erased.map(({ id }) => id));
     const after = new Set(step.drawn.map(({ id }) => id));
     for (const element of step.drawn) if (!before.has(element.id)) this.edit(erase(element));
-    for (const element of step.erased) if (!after.has(element.id) || this.exists(element)) this.edit(draw(element));
+    for (const element of step.erased) this.edit(after.has(element.id) ? move(element) : draw(element));
   }
 }

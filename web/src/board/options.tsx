@@ -24,7 +24,6 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
     client.edit(edit);
     close();
   };
-  const savePng = (): void => void exportPng(client, page).catch(() => client.call.say(t("notSaved")));
   return (
     <div class="board-options">
       {isHost && (
@@ -39,17 +38,7 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
         </label>
       )}
       {isHost && board.restricted && <p>{t("restrictHint")}</p>}
-      {!isScreen && (
-        <>
-          <PdfButton client={client} />
-          <button type="button" class="quiet" data-action="png" onClick={savePng}>
-            {t("exportPng")}
-          </button>
-          <button type="button" class="quiet" data-action="json" onClick={() => exportJson(client)}>
-            {t("exportJson")}
-          </button>
-        </>
-      )}
+      {!isScreen && <Exports client={client} page={page} />}
       {isHost && <SureButton action="clear" label={t("clear")} run={() => finish(clear(page))} />}
       {isHost && !isScreen && board.pages.length > 1 && (
         <SureButton action="remove" label={t("removePage")} run={() => finish(removePage(page))} />
@@ -58,28 +47,33 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
   );
 }
 
-/** The export goes on if the dialog is closed. */
-function PdfButton({ client }: { client: BoardClient }): JSX.Element {
+/** An export goes on if the dialog is closed. */
+function Exports({ client, page }: Pick<Props, "client" | "page">): JSX.Element {
   const [number, setNumber] = useState<number | undefined>(undefined);
   const [hasFailed, setFailed] = useState(false);
-  const save = async (): Promise<void> => {
+  const attempt = (saving: Promise<void>): Promise<void> => {
     setFailed(false);
-    await exportPdf(client, setNumber).catch(() => {
+    return saving.catch(() => {
+      // The dialog covers notices, but it may be closed by now.
       setFailed(true);
       client.call.say(t("notSaved"));
     });
+  };
+  const savePdf = async (): Promise<void> => {
+    if (number !== undefined) return;
+    await attempt(exportPdf(client, setNumber));
     setNumber(undefined);
   };
   return (
     <>
-      <button
-        type="button"
-        class="quiet"
-        data-action="pdf"
-        aria-live="polite"
-        onClick={() => number === undefined && void save()}
-      >
+      <button type="button" class="quiet" data-action="pdf" aria-live="polite" onClick={savePdf}>
         {number === undefined ? t("exportPdf") : t("savingPage", { number })}
+      </button>
+      <button type="button" class="quiet" data-action="png" onClick={() => attempt(exportPng(client, page))}>
+        {t("exportPng")}
+      </button>
+      <button type="button" class="quiet" data-action="json" onClick={() => exportJson(client)}>
+        {t("exportJson")}
       </button>
       {hasFailed && <p role="alert">{t("notSaved")}</p>}
     </>

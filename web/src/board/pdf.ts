@@ -7,6 +7,7 @@ import jbig2Url from "pdfjs-dist/wasm/jbig2.wasm";
 import openjpegUrl from "pdfjs-dist/wasm/openjpeg.wasm";
 import type { Area } from "../call/layout";
 import { h } from "../core/dom";
+import { scaleToFit } from "./geometry";
 
 GlobalWorkerOptions.workerSrc = new URL(workerUrl, import.meta.url).href;
 
@@ -42,7 +43,7 @@ export async function* pagesOf(file: File, size: Area, notes: PdfNotes): AsyncGe
     for (let number = 1; number <= document.numPages; number += 1) {
       const page = await document.getPage(number);
       const natural = page.getViewport({ scale: 1 });
-      const viewport = page.getViewport({ scale: Math.min(size.width / natural.width, size.height / natural.height) });
+      const viewport = page.getViewport({ scale: scaleToFit(natural, size) });
 
       const canvas = h("canvas");
       canvas.width = Math.max(1, Math.round(viewport.width));

@@ -6,6 +6,8 @@ import type { Viewport } from "./viewport";
 
 /** A finger draws once it has moved this far or is lifted. Until then it may be the first of two. */
 const FINGER_SLOP_PX = 6;
+/** The fingers of a pinch land within this time. A later one is the hand, which must not take a stroke away. */
+const SECOND_FINGER_MS = 300;
 const WHEEL_LINE_PX = 16;
 /** How far the wheel turns to double the size. Touchpads send small steps; a mouse's notch is cut to the most. */
 const WHEEL_DOUBLES_PX = 100;
@@ -30,6 +32,7 @@ export class Pointers {
   /** What the last pointers did, or still do. */
   private mode: "undecided" | "drawing" | "dragging" = "dragging";
   private isTouch = false;
+  private drawingSince = 0;
 
   constructor(
     private readonly element: HTMLElement,
@@ -48,7 +51,8 @@ export class Pointers {
   /** The owner listens for it, because the wheel also turns over what lies on top of the element. */
   onWheel(event: WheelEvent): void {
     event.preventDefault();
-    const unit = event.deltaMode === WheelEvent.DOM_DELTA_PIXEL ? 1 : WHEEL_LINE_PX;
+    // By `deltaMode`: pixels, lines or pages.
+    const unit = [1, WHEEL_LINE_PX, this.viewport.box.height][event.deltaMode] ?? 1;
     const x = event.deltaX * unit;
     const y = event.deltaY * unit;
 
@@ -64,8 +68,8 @@ export class Pointers {
 
   private onDown(event: PointerEvent): void {
     const isTouch = event.pointerType === "touch";
-    // A stylus takes over from the hand that rests on the screen, and that hand does not disturb it.
-    if (event.button > MIDDLE_BUTTON || (isTouch && !this.isTouch && this.pixels.size > 0)) return;
+    if (event.button > MIDDLE_BUTTON || (isTouch && this.isRestingHand(event))) return;
+    // A stylus takes over from the hand that rests on the screen.
     if (this.pixels.size > 0) this.target.cancel();
     if (!isTouch) this.pixels.clear();
 
@@ -78,7 +82,13 @@ export class Pointers {
     if (event.button === MIDDLE_BUTTON) event.preventDefault();
     if (this.pixels.size > 1 || event.button === MIDDLE_BUTTON || !this.target.drawsAt(pixel)) this.mode = "dragging";
     else if (isTouch) this.mode = "undecided";
-    else this.beginDrawing(pixel);
+    else this.beginDrawing(pixel, event);
+  }
+
+  /** Whether a touch comes while a stylus or the mouse is down, or in the middle of a finger's stroke. */
+  private isRestingHand({ timeStamp }: PointerEvent): boolean {
+    if (this.pixels.size === 0) return false;
+    return !this.isTouch || (this.mode === "drawing" && timeStamp - this.drawingSince > SECOND_FINGER_MS);
   }
 
   private onMove(event: PointerEvent): void {
@@ -88,7 +98,7 @@ export class Pointers {
 
     if (this.mode === "undecided") {
       if (distance(from, to) < FINGER_SLOP_PX) return;
-      this.beginDrawing(from);
+      this.beginDrawing(from, event);
     }
     this.pixels.set(event.pointerId, to);
     if (this.mode === "drawing") {
@@ -107,11 +117,12 @@ export class Pointers {
     if (pixel === undefined) return;
 
     this.pixels.delete(event.pointerId);
-    if (this.mode === "undecided") this.beginDrawing(pixel);
+    if (this.mode === "undecided") this.beginDrawing(pixel, event);
     if (this.mode === "drawing") this.target.up();
   }
 
-  private beginDrawing(pixel: Point): void {
+  private beginDrawing(pixel: Point, { timeStamp }: PointerEvent): void {
+    this.drawingSince = timeStamp;
     this.mode = "drawing";
     this.target.down(pixel);
   }

@@ -1,8 +1,21 @@
 // This page's copy of a board. The server orders all changes; one's own show at once, on top of that order, and are
 // sent one after the other until a node has taken them.
+//
+// The server has no request that only replaces an element: it draws one that is missing. So a move is dropped here if
+// its element was erased meanwhile, and one that was on its way already is followed by an erase.
 
 import { Refusal } from "../core/api";
-import { type Announcement, applyChange, type BoardState, type Change, type Content, contentOf } from "./model";
+import { erase } from "./edits";
+import {
+  type Announcement,
+  applyChange,
+  type BoardState,
+  type Change,
+  type Content,
+  contentOf,
+  keyOf,
+  type Place,
+} from "./model";
 
 /** The pause before a request is repeated, and the time that an acknowledged change has to come back. */
 const RETRY_MS = 1_000;
@@ -22,6 +35,8 @@ export interface Edit {
   body?: object;
   /** What is shown until the server's own change arrives. */
   preview: Change;
+  /** The element that it moves, which must not come back if somebody erases it first. */
+  moves?: Place;
 }
 
 /** What a replica needs of the world. */
@@ -36,6 +51,8 @@ export interface Link {
 interface PendingEdit extends Edit {
   /** Set once it is acknowledged. */
   version?: number;
+  /** The highest version that was known when it was sent. A request without effect is answered with an old one. */
+  sentAtVersion?: number;
 }
 
 export class Replica {
@@ -45,6 +62,9 @@ export class Replica {
   private pending: PendingEdit[] = [];
   /** While the board is being read: the announcements that came meanwhile. */
   private early: Announcement[] | undefined;
+  private reading: Promise<void> | undefined;
+  /** A request has failed since the board was last read, so announcements may be lost too. */
+  private mayBeStale = false;
   private isSending = false;
   private isClosed = false;
 
@@ -54,7 +74,7 @@ export class Replica {
   get content(): Content {
     if (this.shown === undefined) {
       this.shown = { board: this.confirmed.board, elements: new Map(this.confirmed.elements) };
-      for (const { preview } of this.pending) applyChange(this.shown, preview);
+      for (const edit of this.pending) if (!isOrphan(edit, this.shown)) applyChange(this.shown, edit.preview);
     }
     return this.shown;
   }
@@ -65,19 +85,9 @@ export class Replica {
   }
 
   /** Reads the whole board, until that succeeds. */
-  async reload(): Promise<void> {
-    if (this.early !== undefined) return;
-    this.early = [];
-
-    const state = await this.read();
-    if (state === undefined) return;
-
-    const early = this.early;
-    this.early = undefined;
-    this.version = state.version ?? 0;
-    this.confirmed = contentOf(state);
-    for (const announcement of early) this.receive(announcement);
-    this.settle();
+  reload(): Promise<void> {
+    this.reading ??= this.readAndReplace();
+    return this.reading;
   }
 
   /** Takes a change that the server announced. */
@@ -114,6 +124,21 @@ export class Replica {
     this.isClosed = true;
   }
 
+  private async readAndReplace(): Promise<void> {
+    this.early = [];
+    const state = await this.read();
+    if (state === undefined) return;
+
+    const early = this.early;
+    this.early = undefined;
+    this.reading = undefined;
+    this.mayBeStale = false;
+    this.version = state.version ?? 0;
+    this.confirmed = contentOf(state);
+    for (const announcement of early) this.receive(announcement);
+    this.settle();
+  }
+
   /** Undefined if the replica was closed first. A refusal may end too, with a new token. */
   private async read(): Promise<BoardState | undefined> {
     let refusals = 0;
@@ -140,29 +165,55 @@ export class Replica {
     while (!this.isClosed) {
       const edit = this.pending.find(({ version }) => version === undefined);
       if (edit === undefined) break;
-      await this.send(edit);
+
+      if (edit.moves !== undefined && this.mayBeStale) await this.reload();
+      else if (isOrphan(edit, this.content)) this.drop(edit);
+      else await this.send(edit);
       this.settle();
     }
     this.isSending = false;
   }
 
   private async send(edit: PendingEdit): Promise<void> {
+    edit.sentAtVersion = Math.max(this.version, ...this.pending.map(({ version = 0 }) => version));
     try {
       edit.version = await this.link.send(edit);
       this.expect(edit.version);
     } catch (error) {
-      if (mayPass(error)) return pause();
-      this.pending = this.pending.filter((other) => other !== edit);
+      if (mayPass(error)) {
+        // A rate limit is no outage, and a read would only add to the load.
+        this.mayBeStale ||= (error as Refusal).status !== 429;
+        return pause();
+      }
+      this.drop(edit);
       this.link.refused(error);
     }
   }
 
+  private drop(edit: PendingEdit): void {
+    this.pending = this.pending.filter((other) => other !== edit);
+  }
+
   /** Drops the previews that the server's changes have overtaken. */
   private settle(): void {
+    const revived = this.pending.flatMap((edit) => this.revivedBy(edit) ?? []);
     this.pending = this.pending.filter(({ version }) => version === undefined || version > this.version);
+    this.pending.push(...revived.map(erase));
     this.shown = undefined;
     if (!this.isClosed) this.link.changed();
+    if (revived.length > 0) void this.sendAll();
   }
+
+  /** The element that a move has brought back. An element's order is the version that added it. */
+  private revivedBy({ moves, version = 0, sentAtVersion = 0 }: PendingEdit): Place | undefined {
+    if (moves === undefined || version <= sentAtVersion) return undefined;
+    return this.confirmed.elements.get(keyOf(moves))?.order === version ? moves : undefined;
+  }
+}
+
+/** Whether an edit moves an element that is gone. */
+function isOrphan({ moves }: Edit, content: Content): boolean {
+  return moves !== undefined && !content.elements.has(keyOf(moves));
 }
 
 /** Whether the same request may succeed later. */

@@ -5,7 +5,7 @@
 
 import type { Rect } from "../call/layout";
 import type { BoardClient } from "./client";
-import { draw, erase } from "./edits";
+import { erase, move } from "./edits";
 import { boundsOf, contains, encloses, padded, shifted, shiftOnPage, union } from "./geometry";
 import { type BoardElement, elementsOf, type Point } from "./model";
 import type { Instrument } from "./pen";
@@ -117,7 +117,7 @@ export class SelectTool implements Instrument {
     if (moved.length === 0 || (shift.x === 0 && shift.y === 0)) return;
 
     this.client.history.record({ page: this.page, drawn: moved, erased: this.selected() });
-    for (const element of moved) this.client.edit(draw(element));
+    for (const element of moved) this.client.edit(move(element));
   }
 }
 

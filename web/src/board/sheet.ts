@@ -87,7 +87,11 @@ export class Sheet {
 
   show(page: string): void {
     const { client, pen, surface, viewport } = this;
-    if (page !== this.page) viewport.reset();
+    if (page !== this.page) {
+      // A stroke would go on unseen, with a jump to the top of its page.
+      pen.up();
+      viewport.reset();
+    }
     if (page !== this.page || pen.tool !== "select" || !client.mayDraw) this.selection.clear();
     this.page = page;
 
@@ -181,7 +185,10 @@ export class Sheet {
   private layOut(): void {
     const { client, pen, viewport } = this;
     const { clientWidth: width, clientHeight: height } = this.element;
-    if (width < 1 || height < 1) return;
+    if (width < 1 || height < 1) {
+      client.sight = undefined;
+      return;
+    }
     viewport.box = { width, height };
     const { visible, scale } = viewport;
     client.sight = { page: this.page, area: visible };

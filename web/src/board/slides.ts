@@ -5,6 +5,7 @@ import { Refusal } from "../core/api";
 import { h } from "../core/dom";
 import { t } from "../words/board";
 import type { BoardClient } from "./client";
+import { scaleToFit } from "./geometry";
 import { newId, PAGES_MAX } from "./model";
 import type { PdfNotes } from "./pdf";
 
@@ -87,7 +88,7 @@ async function* canvasesOf(file: File, notes: PdfNotes): AsyncGenerator<HTMLCanv
   }
 
   const image = await createImageBitmap(file);
-  const scale = Math.min(SLIDE_SIZE.width / image.width, SLIDE_SIZE.height / image.height, 1);
+  const scale = Math.min(scaleToFit(image, SLIDE_SIZE), 1);
   const canvas = h("canvas");
   canvas.width = Math.ceil(image.width * scale);
   canvas.height = Math.ceil(image.height * scale);

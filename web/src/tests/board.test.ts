@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as settled } from "node:timers/promises";
 import { readDraft } from "../board/drafts";
-import { draw, UndoHistory } from "../board/edits";
+import { draw, move, UndoHistory } from "../board/edits";
 import type { BoardElement, BoardState } from "../board/model";
 import { type Edit, Replica } from "../board/replica";
 import { Refusal } from "../core/api";
@@ -15,14 +15,18 @@ function element(id: string, page = "1"): BoardElement {
   return { page, id, shape: { kind: "pen", color: "#000000", size: 4, points: [1, 2] } };
 }
 
+function moved(id: string): BoardElement {
+  return { ...element(id), shape: { ...element(id).shape, points: [50, 60] } };
+}
+
 /** A replica whose requests wait until the test answers them. */
 function replicaWithServer() {
   const reads: ((state: BoardState) => void)[] = [];
-  const sends: { acknowledge: (version: number) => void; fail: (error: unknown) => void }[] = [];
+  const sends: { edit: Edit; acknowledge: (version: number) => void; fail: (error: unknown) => void }[] = [];
   const refusals: unknown[] = [];
   const replica = new Replica({
     read: () => new Promise((resolve) => reads.push(resolve)),
-    send: () => new Promise((acknowledge, fail) => sends.push({ acknowledge, fail })),
+    send: (edit) => new Promise((acknowledge, fail) => sends.push({ edit, acknowledge, fail })),
     changed: () => {},
     refused: (error) => refusals.push(error),
   });
@@ -92,10 +96,7 @@ test("a read that stays refused is reported once", async (context) => {
 
 test("undo and redo keep to their page", () => {
   const edits: Edit[] = [];
-  const history = new UndoHistory(
-    (edit) => edits.push(edit),
-    () => true,
-  );
+  const history = new UndoHistory((edit) => edits.push(edit));
   history.record({ page: "1", drawn: [element("a")], erased: [] });
   history.record({ page: "2", drawn: [element("b", "2")], erased: [] });
   history.undo("1");
@@ -108,21 +109,60 @@ test("undo and redo keep to their page", () => {
   );
 });
 
-test("a move is undone and redone by one request, and does not bring back what was erased since", () => {
+test("a move is undone and redone by one request", () => {
   const edits: Edit[] = [];
-  let exists = true;
-  const history = new UndoHistory(
-    (edit) => edits.push(edit),
-    () => exists,
-  );
-  const before = element("a");
-  const after = { ...before, shape: { ...before.shape, points: [50, 60] } };
-  history.record({ page: "1", drawn: [after], erased: [before] });
+  const history = new UndoHistory((edit) => edits.push(edit));
+  history.record({ page: "1", drawn: [moved("a")], erased: [element("a")] });
   history.undo("1");
   history.redo("1");
-  exists = false;
-  history.undo("1");
-  assert.deepEqual(edits, [draw(before), draw(after)]);
+  assert.deepEqual(edits, [move(element("a")), move(moved("a"))]);
+});
+
+test("a move that waited out an outage is dropped if its element was erased meanwhile", async (context) => {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  const { replica, reads, sends, ids } = replicaWithServer();
+  replica.receive({ version: 1, drawn: element("a") });
+  replica.receive({ version: 2, drawn: element("b") });
+  replica.edit(move(moved("a")));
+  replica.edit(move(moved("b")));
+  sends[0]?.fail(new Refusal(0, undefined, "no node", ""));
+  await settled();
+  context.mock.timers.tick(1_000);
+  await settled();
+
+  reads[0]?.({ version: 3, board, elements: [element("b")] });
+  await settled();
+  assert.deepEqual([ids(), sends.slice(1).map(({ edit }) => edit.preview)], [["b"], [{ drawn: moved("b") }]]);
+});
+
+test("when a clear overtakes moves, the one on its way is erased and the others are dropped", async (context) => {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  const { replica, sends, ids } = replicaWithServer();
+  replica.receive({ version: 1, drawn: element("a") });
+  replica.receive({ version: 2, drawn: element("b") });
+  replica.edit(move(moved("a")));
+  replica.edit(move(moved("b")));
+  replica.receive({ version: 3, cleared: { page: "1" } });
+  assert.deepEqual(ids(), []);
+
+  sends[0]?.acknowledge(4);
+  await settled();
+  replica.receive({ version: 4, drawn: { ...moved("a"), order: 4 } });
+  assert.deepEqual([ids(), sends.slice(1).map(({ edit }) => edit.path)], [[], ["/pages/1/elements/a"]]);
+  assert.equal(sends[1]?.edit.method, "DELETE");
+});
+
+test("a move that changes nothing erases nothing, though its version is that of its element", async (context) => {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  const { replica, sends, ids } = replicaWithServer();
+  replica.edit(draw(element("a")));
+  replica.edit(move(element("a")));
+  for (const index of [0, 1]) {
+    sends[index]?.acknowledge(1);
+    await settled();
+  }
+  replica.receive({ version: 1, drawn: { ...element("a"), order: 1 } });
+  assert.deepEqual([ids(), sends.length], [["a"], 2]);
 });
 
 test("a draft is shown only if the server would take its shape", () => {
