@@ -10,6 +10,11 @@ export function draw(element: BoardElement): Edit {
   return { method: "PUT", path: elementPath(element), body: element.shape, preview: { drawn: element } };
 }
 
+/** Puts an element at its new place, unless it has been erased. */
+export function move(element: BoardElement): Edit {
+  return { ...draw(element), moves: element };
+}
+
 export function erase(place: Place): Edit {
   return { method: "DELETE", path: elementPath(place), preview: { erased: place } };
 }
@@ -34,7 +39,7 @@ function elementPath({ page, id }: Place): string {
   return `/pages/${page}/elements/${id}`;
 }
 
-/** What one gesture did. */
+/** What one gesture did. An element that it moved is in both lists: as it is now, and as it was. */
 export interface Step {
   page: string;
   drawn: BoardElement[];
@@ -77,7 +82,11 @@ export class UndoHistory {
 
     from.splice(index, 1);
     to.push({ page, drawn: step.erased, erased: step.drawn });
-    for (const element of step.drawn) this.edit(erase(element));
-    for (const element of step.erased) this.edit(draw(element));
+
+    // A move is taken back by one request, which cannot lose the element. One that was erased since stays erased.
+    const before = new Set(step.erased.map(({ id }) => id));
+    const after = new Set(step.drawn.map(({ id }) => id));
+    for (const element of step.drawn) if (!before.has(element.id)) this.edit(erase(element));
+    for (const element of step.erased) this.edit(after.has(element.id) ? move(element) : draw(element));
   }
 }

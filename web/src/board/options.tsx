@@ -1,13 +1,12 @@
-// The board's dialog: export for everybody; slides, rights and clearing for hosts.
+// The board's dialog: export for everybody; rights and clearing for hosts.
 
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { t } from "../words/board";
 import type { BoardClient } from "./client";
 import { clear, removePage, update } from "./edits";
-import { exportJson, exportPng } from "./export";
+import { exportJson, exportPdf, exportPng } from "./export";
 import type { Edit } from "./replica";
-import { addSlides } from "./slides";
 
 interface Props {
   client: BoardClient;
@@ -27,7 +26,6 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
   };
   return (
     <div class="board-options">
-      {isHost && !isScreen && <SlidePicker client={client} done={close} />}
       {isHost && (
         <label class="check">
           <input
@@ -40,16 +38,7 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
         </label>
       )}
       {isHost && board.restricted && <p>{t("restrictHint")}</p>}
-      {!isScreen && (
-        <>
-          <button type="button" class="quiet" data-action="png" onClick={() => exportPng(client, page)}>
-            {t("exportPng")}
-          </button>
-          <button type="button" class="quiet" data-action="json" onClick={() => exportJson(client)}>
-            {t("exportJson")}
-          </button>
-        </>
-      )}
+      {!isScreen && <Exports client={client} page={page} />}
       {isHost && <SureButton action="clear" label={t("clear")} run={() => finish(clear(page))} />}
       {isHost && !isScreen && board.pages.length > 1 && (
         <SureButton action="remove" label={t("removePage")} run={() => finish(removePage(page))} />
@@ -58,43 +47,35 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
   );
 }
 
-function SlidePicker({ client, done }: { client: BoardClient; done: () => void }): JSX.Element {
-  const input = useRef<HTMLInputElement>(null);
-  const [added, setAdded] = useState<number | undefined>(undefined);
-  // The upload goes on if the dialog is closed, and must not close another one then.
-  const isOpen = useRef(true);
-  useEffect(
-    () => () => {
-      isOpen.current = false;
-    },
-    [],
-  );
-
-  const add = async (files: File[]): Promise<void> => {
-    if (files.length === 0) return;
-    setAdded(0);
-    await addSlides(client, files, setAdded);
-    if (isOpen.current) done();
+/** An export goes on if the dialog is closed. */
+function Exports({ client, page }: Pick<Props, "client" | "page">): JSX.Element {
+  const [number, setNumber] = useState<number | undefined>(undefined);
+  const [hasFailed, setFailed] = useState(false);
+  const attempt = (saving: Promise<void>): Promise<void> => {
+    setFailed(false);
+    return saving.catch(() => {
+      // The dialog covers notices, but it may be closed by now.
+      setFailed(true);
+      client.call.say(t("notSaved"));
+    });
+  };
+  const savePdf = async (): Promise<void> => {
+    if (number !== undefined) return;
+    await attempt(exportPdf(client, setNumber));
+    setNumber(undefined);
   };
   return (
     <>
-      <input
-        ref={input}
-        type="file"
-        accept="application/pdf,image/png,image/jpeg,image/webp,image/gif,image/avif"
-        multiple
-        hidden
-        onChange={(event) => void add([...(event.currentTarget.files ?? [])])}
-      />
-      <button
-        type="button"
-        class="quiet"
-        data-action="slides"
-        aria-live="polite"
-        onClick={() => added === undefined && input.current?.click()}
-      >
-        {added === undefined ? t("addSlides") : t("addingSlide", { number: added + 1 })}
+      <button type="button" class="quiet" data-action="pdf" aria-live="polite" onClick={savePdf}>
+        {number === undefined ? t("exportPdf") : t("savingPage", { number })}
       </button>
+      <button type="button" class="quiet" data-action="png" onClick={() => attempt(exportPng(client, page))}>
+        {t("exportPng")}
+      </button>
+      <button type="button" class="quiet" data-action="json" onClick={() => exportJson(client)}>
+        {t("exportJson")}
+      </button>
+      {hasFailed && <p role="alert">{t("notSaved")}</p>}
     </>
   );
 }
