@@ -13,7 +13,7 @@ export function splitLinks(text: string): Piece[] {
   let end = 0;
   // Brackets belong to an address in pairs. Chinese and Japanese have no space after their punctuation.
   for (const match of text.matchAll(/https?:\/\/(\([^\s<>"()]*\)|[^\s<>"()、。，！？（）])+/gi)) {
-    const url = match[0].replace(/[.,;:!?\]']+$/, "");
+    const url = withoutPunctuation(match[0]);
     if (!URL.canParse(url)) continue;
     if (match.index > end) pieces.push({ text: text.slice(end, match.index), href: undefined });
     pieces.push({ text: url, href: url });
@@ -21,4 +21,11 @@ export function splitLinks(text: string): Piece[] {
   }
   if (end < text.length) pieces.push({ text: text.slice(end), href: undefined });
   return pieces;
+}
+
+/** Drops the sentence's punctuation from the end. A pattern with `+$` would read a run of dots again from each dot. */
+function withoutPunctuation(url: string): string {
+  let end = url.length;
+  while (end > 0 && ".,;:!?]'".includes(url.charAt(end - 1))) end -= 1;
+  return url.slice(0, end);
 }

@@ -55,6 +55,16 @@ test("a link keeps its own brackets, ends at a CJK full stop, and may be in capi
   assert.deepEqual(links("HTTPS://EXAMPLE.COM/A"), ["HTTPS://EXAMPLE.COM/A"]);
 });
 
+// Quadratic work on this input takes an hour, so the test would not end.
+test("a million dots within a link stay in it, and those after it do not", () => {
+  const dots = ".".repeat(1_000_000);
+  const link = `https://example.org/${dots}a`;
+  assert.deepEqual(splitLinks(link + dots), [
+    { text: link, href: link },
+    { text: dots, href: undefined },
+  ]);
+});
+
 test("a message is trimmed and bounded; empty is none", () => {
   assert.equal(tidyMessage("  \n "), undefined);
   assert.equal(tidyMessage(` ${"x".repeat(5000)}`)?.length, 2000);
