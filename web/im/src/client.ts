@@ -255,6 +255,11 @@ export class Client {
     );
   }
 
+  /** The server's time in Unix milliseconds, once connected: the device's clock may be wrong. */
+  serverNow(): number {
+    return this.model.context.serverNow();
+  }
+
   muted(id: string): boolean {
     return this.conversation(id).mutedUntil > this.model.context.serverNow();
   }
