@@ -6,7 +6,7 @@ import { readFile, readdir, rm, mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
-import { build } from "esbuild";
+import { build, transform } from "esbuild";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const COMMITTED = join(here, "../gateway/pages");
@@ -29,7 +29,7 @@ const PLAYER = { entryPoints: { player: "src/player/main.ts" }, chunkNames: "ass
 /** The service workers. Their names have no hash: browsers keep the address, and its folder bounds their scope. */
 const WORKERS = { "service-worker": "src/worker/main.ts", "watch-worker": "src/watch/worker.ts" };
 /** The lazy parts that the service worker keeps. The others are of little use without a network. */
-const OFFLINE_PARTS = /^src\/(join\/view|messages\/(view|contacts\/people|write\/attach))\.tsx?$/;
+const OFFLINE_PARTS = /^src\/(join\/view|messages\/(view|later|contacts\/people|write\/attach))\.tsx?$/;
 /**
  * What a view may weigh until it can be used, in bytes of Brotli: its page, style and script, and the lazy `parts` that
  * it needs at once, named by their sources without an ending.
@@ -38,7 +38,7 @@ const BUDGETS = [
   { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
   { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 170_000 },
   // It includes the chat client's store and outbox, which cannot be lazy: the first screen is read from them.
-  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 84_000 },
+  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 79_000 },
   { view: "watching", page: WATCH, parts: [], bytesMax: 25_000 },
   { view: "console", page: CONSOLE, parts: [], bytesMax: 30_000 },
   { view: "embed", page: EMBED, parts: [], bytesMax: 5_000 },
@@ -53,6 +53,17 @@ const URL_IMPORTS = {
       return { path: found.path, errors: found.errors, pluginData: "url" };
     });
     builder.onLoad({ filter: /\.(m?js|binarypb|tflite)$/ }, async ({ path, pluginData }) => (pluginData === "url" ? { contents: await readFile(path), loader: "file" } : undefined));
+  },
+};
+/** A style sheet that a script imports as text is minified like the others. */
+const TEXT_STYLES = {
+  name: "text styles",
+  setup(builder) {
+    builder.onLoad({ filter: /\.css$/ }, async ({ path, with: { type } }) => {
+      if (type !== "text") return undefined;
+      const { code } = await transform(await readFile(path), { loader: "css", minify: true });
+      return { contents: code, loader: "text" };
+    });
   },
 };
 const shared = { absWorkingDir: here, preserveSymlinks: true, bundle: true, format: "esm", target: "es2022", logLevel: "warning" };
@@ -164,7 +175,7 @@ async function buildPage(out, { name, entry, style, split = false, guests = {} }
     chunkNames: "assets/part-[hash]",
     assetNames: "assets/[name]-[hash]",
     loader: { ".wasm": "file" },
-    plugins: [URL_IMPORTS],
+    plugins: [URL_IMPORTS, TEXT_STYLES],
     splitting: split,
     outdir: out,
     minify,

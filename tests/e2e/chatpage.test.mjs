@@ -167,11 +167,12 @@ extended("what was begun is kept, what is pinned stands first, and what is muted
     await ana.openChat(ben.name);
     return (await ana.page.$eval(".compose textarea", (field) => field.value)) === "half a thought";
   });
-  await ana.press("About", ".thread-head");
-  await ana.press("Pin", ".members");
+  await ana.chatMenu("Pin");
   await until("the pinned one to stand first", async () => (await ana.text(".talk .talk-name")) === ben.name);
-  await ana.press("Mute", ".members");
-  await ana.reads("Unmute", ".members");
+  await ana.chatMenu("Mute");
+  await ana.press("Actions for this chat");
+  await ana.reads("Unmute", ".messages-menu");
+  await ana.key("Escape");
   await ana.openChat("Newer");
   await ben.say("are you there?");
   await until("the unread count", async () => (await ana.unread()) === "1");
@@ -184,23 +185,23 @@ extended("a message is answered, changed, withdrawn and reacted to", shared, asy
   await ben.say("a first try");
   await ana.openChat(ben.name);
   await ana.hears("a first try");
-  await ana.tap(".said .bubble");
-  await ana.press("React with", ".choices");
+  await ana.tap(".said .said-more");
+  await ana.press("React with", ".messages-menu");
   await ben.reads("👍", ".said-log");
-  await ben.tap(".said.own .bubble");
-  await ben.press("Edit", ".choices");
+  await ben.tap(".said.own .said-more");
+  await ben.press("Edit", ".messages-menu");
   await ben.page.keyboard.down("Control");
   await ben.page.keyboard.press("a");
   await ben.page.keyboard.up("Control");
   await ben.say("a better try");
   await ana.hears("a better try");
   await ana.hears("edited");
-  await ana.tap(".said .bubble");
-  await ana.press("Reply", ".choices");
+  await ana.tap(".said .said-more");
+  await ana.press("Reply", ".messages-menu");
   await ana.say("much better");
   await ben.reads(`${ben.name}: a better try`, ".quote");
-  await ben.tap(".said.own .bubble");
-  await ben.press("Delete for everyone", ".choices");
+  await ben.tap(".said.own .said-more");
+  await ben.press("Delete for everyone", ".messages-menu");
   await ana.hears("Message deleted");
 });
 
@@ -222,25 +223,25 @@ extended("a message is pinned, sent on and taken away for oneself, and its write
   await ana.makeGroup("Readers");
   await ana.say("chapter one");
   await ana.page.waitForSelector("[data-tick=sent], [data-tick=delivered]");
-  await ana.tap(".said.own .bubble");
+  await ana.tap(".said.own .said-more");
   await ana.reads("Nobody has read it yet", ".readers");
   await ben.openChat("Readers");
   await ben.hears("chapter one");
   await ana.reads(`Read by ${ben.name}`, ".readers");
-  await ana.press("Pin", ".choices");
+  await ana.press("Pin", ".messages-menu");
   await ben.reads(`${ana.name}: chapter one`, ".pinned");
-  await ben.tap(".said:not(.own) .bubble");
-  await ben.press("Forward", ".choices");
+  await ben.tap(".said:not(.own) .said-more");
+  await ben.press("Forward", ".messages-menu");
   await ben.press(ana.name, ".forward");
   await ben.reads(ana.name, ".thread-head");
   await ben.hears("chapter one");
   await ben.openChat("Readers");
-  await ben.tap(".said:not(.own) .bubble");
-  await ben.press("Delete for me", ".choices");
+  await ben.tap(".said:not(.own) .said-more");
+  await ben.press("Delete for me", ".messages-menu");
   await until("it to be gone for ben", async () => !(await ben.text(".said-log")).includes("chapter one"));
   await ana.hears("chapter one");
-  await ana.tap(".said.own .bubble");
-  await ana.press("Unpin", ".choices");
+  await ana.tap(".said.own .said-more");
+  await ana.press("Unpin", ".messages-menu");
   await until("nothing to be pinned", () => ana.page.$eval(".pinned", (pinned) => !pinned.checkVisibility()));
   await ana.press("Members", ".thread-head");
   await ana.type("Notice for everybody", "Bring your own book");
@@ -374,10 +375,10 @@ extended("what is done without a connection shows in every tab, can be taken bac
 
   await shared.node.end("SIGKILL");
   await otherTab.reads("Connecting…", ".notice");
-  await otherTab.tap(".said.own .bubble");
-  await otherTab.press("React with", ".choices");
-  await otherTab.tap(".said.own .bubble");
-  await otherTab.press("Delete for everyone", ".choices");
+  await otherTab.tap(".said.own .said-more");
+  await otherTab.press("React with", ".messages-menu");
+  await otherTab.tap(".said.own .said-more");
+  await otherTab.press("Delete for everyone", ".messages-menu");
   await otherTab.hears("Message deleted");
   await otherTab.say("angry words");
 
@@ -414,7 +415,7 @@ extended("one's last message is changed with the keyboard alone", shared, async 
   await until("the field to be empty", () => ben.page.$eval(".compose textarea", (field) => field.value === ""));
   await ana.page.focus(".said .said-more");
   await ana.key("Enter");
-  await ana.page.waitForSelector(".choices");
+  await ana.page.waitForSelector(".messages-menu");
 });
 
 extended("who comes late into a call reads what was said before, and nothing stands there twice", shared, async ({ later, room }) => {
@@ -502,8 +503,8 @@ extended("what is half written stays while an earlier message is changed, and co
   await ben.type("Message", "half a thought", false);
   const field = () => ben.page.$eval(".compose textarea", (field) => field.value);
   for (const end of ["Escape", "Enter"]) {
-    await ben.tap(".said.own .bubble");
-    await ben.press("Edit", ".choices");
+    await ben.tap(".said.own .said-more");
+    await ben.press("Edit", ".messages-menu");
     assert.equal(await field(), "helo");
     if (end === "Enter") await ben.type("Message", " there", false);
     await ben.key(end);
@@ -587,7 +588,7 @@ extended("messages fit a phone", shared, async ({ later }) => {
   await fits("the conversation");
   await ana.press("About", ".thread-head");
   await ana.press("Attach");
-  await ana.reads("Hide chat");
+  await ana.reads("Remove friend");
   await ana.reads("Photo or video");
   await fits("what lies beside the conversation");
   await ana.press("All conversations");

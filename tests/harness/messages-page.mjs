@@ -102,6 +102,18 @@ export class Person {
     await until("the chat to open", () => this.page.$(".thread"));
   }
 
+  /** Chooses from the menu of the open conversation. */
+  async chatMenu(label) {
+    await this.press("Actions for this chat", ".thread-head");
+    await this.press(label, ".messages-menu");
+  }
+
+  /** Chooses from the menu of a message. */
+  async messageMenu(seq, label) {
+    await this.tap(`[data-seq="${seq}"] .said-more`);
+    await this.press(label, ".messages-menu");
+  }
+
   /** Makes a group with the first of the contacts. */
   async makeGroup(name, kind = "GROUP_KIND_PRIVATE") {
     await this.press("New", ".desk-head");

@@ -133,14 +133,14 @@ extended(
     await until("all to be read", async () => (await as(pupil, "GET", `/conversations/${chat}`)).unread === undefined);
     await phone.page.focus("[data-seq='62'] .said-more");
     await phone.key("Enter");
-    await focused(phone, ".choices button");
+    await focused(phone, ".messages-menu button");
     await inspect(phone, "actions");
     await phone.press("More reactions");
     await phone.type("Find emoji", "owl");
     await phone.reads("🦉", ".reactions");
 
     await phone.tap("[data-seq='62'] .said-more");
-    await phone.press("Report", ".choices");
+    await phone.press("Report", ".messages-menu");
     await phone.tap("dialog [value=REPORT_REASON_SPAM]");
     await inspect(phone, "report");
     await phone.press("Send report");
@@ -182,6 +182,10 @@ scenario(
       await desk.hears("Page 12");
       await desk.page.reload();
       await desk.hears("Page 12");
+
+      await desk.tap(".said-more");
+      await desk.reads("Copy text", ".messages-menu");
+      await desk.key("Escape");
 
       await desk.page.type("input[type=search]", "homework\n");
       await desk.reads("Is there homework?", ".search-pane");
@@ -228,19 +232,32 @@ extended("replies stay in their thread, which has an unread count of its own", s
   await inspect(desk, "thread-root");
 
   await desk.press("1 unread reply", ".replies-bar");
-  await desk.hears("What is a gerund?");
+  await desk.reads("What is a gerund?", ".side-thread");
   await until("the reply to count as read", async () => !(await desk.text(".talk")).includes("↳"));
-  await desk.say("A verb as a noun");
+  await desk.page.keyboard.type("A verb as a noun\n");
   await desk.hears("2 replies");
+  const [log, thread] = await desk.page.$$eval(".said-log", (logs) => logs.map((one) => one.getBoundingClientRect().x));
+  assert.ok(thread > log + 300, "the thread is beside the conversation");
   await inspect(desk, "thread");
 
-  const written = () => desk.page.$eval(".compose textarea", (field) => field.value);
-  await desk.page.type(".compose textarea", "For example");
+  const written = () => desk.page.$$eval(".compose textarea", (fields) => fields.map(({ value }) => value));
+  await desk.page.keyboard.type("For example");
   await desk.press("Back to the conversation");
-  assert.equal(await desk.times("A verb as a noun"), 0);
-  assert.equal(await written(), "");
+  await until("the thread to close", async () => (await desk.times("A verb as a noun")) === 0);
+  assert.deepEqual(await written(), [""]);
   await desk.press("2 replies", ".said-log");
-  assert.equal(await written(), "For example");
+  assert.deepEqual(await written(), ["", "For example"]);
+
+  // On a phone it covers the conversation, whose messages then stay unread. Its root is far back by now.
+  await desk.page.setViewport(PHONE);
+  for (let line = 1; line <= 110; line += 1) await say(pupil, chat, `Line ${line}`);
+  await desk.page.reload();
+  for (const words of ["Questions on page 12?", "A verb as a noun"]) await desk.reads(words, ".side-thread");
+  assert.deepEqual(await written(), ["", "For example"]);
+  await inspect(desk, "thread-phone");
+  assert.equal((await as(teacher, "GET", `/conversations/${chat}`)).unread, "110");
+  await desk.page.goBack();
+  await desk.hears("Line 110");
 });
 
 extended(
@@ -326,21 +343,18 @@ extended("a conversation is marked as unread and archived, on all devices", shar
   await say(teacher, chat, "See you tomorrow.");
   const desk = await visit(teacher, later, DESKTOP, `/#messages/${chat}`);
   const phone = await visit(teacher, later, PHONE);
-  await desk.press("About", ".thread-head");
-  await desk.press("Mark as unread");
+  await desk.chatMenu("Mark as unread");
   await phone.page.waitForSelector("[aria-label='Marked as unread']");
   await inspect(phone, "list");
   await phone.openChat(pupil);
   await desk.page.waitForSelector("[aria-label='Marked as unread']", { hidden: true });
 
-  await phone.press("About", ".thread-head");
-  await phone.press("Archive");
+  await phone.chatMenu("Archive");
   await desk.reads("Archived (1)");
   assert.equal(await desk.page.$(".talk"), null);
   await desk.press("Archived");
   await desk.openChat(pupil);
-  await desk.press("About", ".thread-head");
-  await desk.press("Unarchive");
+  await desk.chatMenu("Unarchive");
   await phone.reads("See you tomorrow.", "ul[aria-label=Conversations]");
   await desk.press("People", ".tabs");
   await desk.reads("Join a group");

@@ -186,7 +186,7 @@ extended("a voice message is recorded, shows its duration and plays on while its
   await ada.page.$eval(".voice audio", (audio) => (audio.loop = true));
   await ada.press("Play voice message");
   await ada.sees(".voice input", (slider) => slider.valueAsNumber > 0);
-  await bob.page.locator(".bubble-foot").click();
+  await bob.page.locator(".said-more").click();
   await bob.press("React with 👍");
   await ada.reads("👍", ".reactions");
   assert.deepEqual(await ada.page.$eval(".voice", (voice) => [voice.querySelector("audio").paused, document.activeElement.ariaLabel]), [false, "Pause voice message"]);

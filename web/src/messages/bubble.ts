@@ -10,44 +10,34 @@ import { icon } from "../core/icons";
 import { lineParts, type Line } from "../core/parts";
 import { locale } from "../core/words";
 import { refusalText } from "./failure";
-import { clock, listText, messageText, tipText } from "./format";
-import { iconButton, textButton } from "./parts";
+import { clock, lineText, messageText, tipText } from "./format";
+import { parseMarkup, plainText, type Span } from "./markup";
+import { avatar, iconButton, pathButton, pictureOf, textButton } from "./parts";
 import { t } from "../words/messages";
 
-const REACTIONS = ["👍", "❤️", "😂", "🎉"];
-/** Names that are written out. */
-const READERS_MAX = 8;
+const REPLY_ICON = "M9.5 6 4 11.5 9.5 17M4 11.5h10a6 6 0 0 1 6 6v1";
 
 /** What can be done with a message. */
 export interface BubbleActions {
   reply: (message: Message) => void;
   /** Shows the replies in its thread. */
   openThread: (message: Message) => void;
-  edit: (message: Message) => void;
-  recall: (message: Message) => void;
   react: (message: Message, reaction: string) => void;
-  /** Asks for any emoji to react with. */
-  pickReaction: (message: Message) => void;
-  report: (message: Message) => void;
+  /** Opens its menu at `anchor`, or only the menu's reactions. */
+  openMenu: (message: Message, anchor: DOMRect, only?: "reactions") => void;
   joinCall: () => void;
-  forward: (message: Message) => void;
-  pin: (message: Message) => void;
-  /** Takes it away for the reader alone. */
-  hide: (message: Message) => void;
   resend: (outgoing: Outgoing) => void;
   discard: (outgoing: Outgoing) => void;
   /** Shows the message that another one quotes. */
   reveal: (seq: number) => void;
-  /** Unfolds or folds what can be done with it. */
-  unfold: (message: Message) => void;
 }
 
 /** How a message stands among the others. */
 export interface Place {
   /** Directly below another from the same sender. */
   joined: boolean;
-  /** What can be done with it is shown. */
-  unfolded: boolean;
+  /** The text that is drawn under its file. */
+  caption?: Message | undefined;
 }
 
 /** The status of an own message across all recipients: `sent`, `delivered` or `read`. */
@@ -61,11 +51,11 @@ export function progress(conversation: Conversation, message: number | Message):
 export function signature(client: Client, conversation: Conversation, message: Message, place: Place): string {
   const tick = message.sender === client.user ? progress(conversation, message) : "";
   const quoted = message.replyTo === undefined ? undefined : quote(client, conversation, message.replyTo);
-  const names = [message.sender, ...(message.content?.tip?.users ?? [])].map((user) => client.name(user));
-  const readers = place.unfolded ? conversation.receipts(message).read : 0;
+  const { caption } = place;
+  const names = [message.sender, ...(message.content?.tip?.users ?? []), ...((caption ?? message).options.mentions ?? [])].map((user) => client.name(user));
   // A change that waits has no revision yet.
   const waiting = message.isChanging && [message.content, message.reactions, message.pinned];
-  return JSON.stringify([message.seq, message.revision, waiting, message.gone, tick, quoted, names, place, readers, conversation.threads.get(message.seq)?.unread]);
+  return JSON.stringify([message.seq, message.revision, waiting, message.gone, tick, quoted, names, pictureOf(client, message.sender), place, conversation.threads.get(message.seq)?.unread]);
 }
 
 /** Draws a stored message. `media` is its picture, player or card, if it has one. */
@@ -73,41 +63,35 @@ export function bubble(client: Client, conversation: Conversation, message: Mess
   if (message.content?.tip !== undefined) return h("li", { class: "tip", text: tipText(message.content.tip, client.user, (user) => client.name(user)) });
   const own = message.sender === client.user;
   const body = h("div", { class: "bubble" });
-  if (!own && conversation.group !== undefined && !place.joined) body.append(h("span", { class: "chat-name", text: client.name(message.sender), attrs: { dir: "auto" } }));
+  const { caption } = place;
+  const name = client.name(message.sender);
+  const hasSender = !own && conversation.group !== undefined;
+  if (hasSender && !place.joined) body.append(h("span", { class: "chat-name", text: name, attrs: { dir: "auto" } }));
   if (message.replyTo !== undefined) body.append(quoteButton(client, conversation, message.replyTo, actions));
   const call = callSummary(message.content);
-  body.append(call === undefined ? (media ?? text(message, client.name(client.user))) : callCard(message, call, actions));
+  body.append(call === undefined ? (media ?? text(client, message)) : callCard(message, call, actions));
+  if (caption !== undefined) body.append(h("div", { class: "caption", attrs: { "data-caption": String(caption.seq) } }, text(client, caption)));
   // The server writes the end of a call into its message, which is no edit to the reader.
-  body.append(foot(message.at, message.edited && call === undefined, own ? progress(conversation, message) : undefined));
-  const row = h("div", { class: "said-row" }, body);
-  if (message.gone === undefined) {
-    const more = iconButton("more", t("messageActions"), () => actions.unfold(message));
-    more.classList.add("said-more");
-    more.setAttribute("aria-expanded", String(place.unfolded));
-    row.append(more);
-    body.addEventListener("click", (event) => {
-      const onControl = event.composedPath().some((target) => target instanceof Element && target.matches("a, button, input"));
-      if (!onControl && String(getSelection()) === "") actions.unfold(message);
-    });
-  }
+  body.append(foot(message.at, (caption ?? message).edited && call === undefined, own ? progress(conversation, message) : undefined));
+  const face = hasSender ? h("span", { class: "said-face" }, place.joined ? undefined : avatar(name, undefined, message.sender, pictureOf(client, message.sender))) : undefined;
+  const row = h("div", { class: "said-row" }, face, body, message.gone === undefined ? actionBar(message, actions) : undefined);
   const reactions = Object.entries(message.reactions).map(([reaction, count]) =>
     h("button", { class: "reaction", text: count > 1 ? `${reaction} ${count}` : reaction, attrs: { type: "button" }, on: { click: () => actions.react(message, reaction) } }),
   );
-  const { mentions, mentionAll } = message.options;
+  const { mentions, mentionAll } = (caption ?? message).options;
   const meant = !own && (mentionAll === true || mentions?.includes(client.user) === true);
   const item = h("li", { class: classes(own, place, message.gone !== undefined, meant), attrs: { "data-seq": String(message.seq) } }, row);
   if (reactions.length > 0) item.append(h("div", { class: "reactions" }, ...reactions));
   if (message.replies > 0) item.append(repliesButton(conversation, message, actions));
-  if (place.unfolded) item.append(...readers(client, conversation, message), choices(message, own, actions));
   item.style.setProperty("--hue", String(hue(message.sender)));
   return item;
 }
 
-/** Draws a message that is not acknowledged. `own` is what its sender is called. */
-export function outgoingBubble(outgoing: Outgoing, { joined, isOffline }: { joined: boolean; isOffline: boolean }, own: string, media: HTMLElement | undefined, actions: BubbleActions): HTMLElement {
-  const pending = { content: outgoing.content, gone: undefined };
-  const body = h("div", { class: "bubble" }, media ?? text(pending, own), foot(outgoing.at, false, outgoing.failure === undefined ? "sending" : "failed"));
-  const item = h("li", { class: classes(true, { joined, unfolded: false }, false) }, h("div", { class: "said-row" }, body));
+/** Draws a message that is not acknowledged. */
+export function outgoingBubble(outgoing: Outgoing, { joined, isOffline }: { joined: boolean; isOffline: boolean }, client: Client, media: HTMLElement | undefined, actions: BubbleActions): HTMLElement {
+  const pending = { content: outgoing.content, gone: undefined, options: outgoing.options };
+  const body = h("div", { class: "bubble" }, media ?? text(client, pending), foot(outgoing.at, false, outgoing.failure === undefined ? "sending" : "failed"));
+  const item = h("li", { class: classes(true, { joined }, false) }, h("div", { class: "said-row" }, body));
   if (outgoing.failure !== undefined) {
     const again = textButton(t("sendAgain"), "quiet", () => actions.resend(outgoing));
     const discard = textButton(t("discard"), "quiet", () => actions.discard(outgoing));
@@ -134,11 +118,26 @@ function classes(own: boolean, place: Place, gone: boolean, meant = false): stri
   return ["said", own ? "own" : "", place.joined ? "joined" : "", gone ? "gone" : "", meant ? "meant" : ""].filter(Boolean).join(" ");
 }
 
-function text(message: Pick<Message, "content" | "gone">, own: string): HTMLElement {
-  const pieces = splitLinks(messageText(message)).map(({ text, href }) =>
-    href === undefined ? document.createTextNode(text) : h("a", { text, attrs: { href: namedInvite(href, ownBase(), own), target: "_blank", rel: "noopener noreferrer nofollow" } }),
-  );
-  return h("span", { class: "words", attrs: { dir: "auto" } }, ...pieces);
+function text(client: Client, message: Pick<Message, "content" | "gone" | "options">): HTMLElement {
+  const words = messageText(message);
+  const spans: Span[] = message.content?.text === undefined ? splitLinks(words).map(({ text, href }) => ({ kind: href === undefined ? "text" : "link", text })) : parseMarkup(words, message.options);
+  return h("span", { class: "words", attrs: { dir: "auto" } }, ...spans.map((span) => spanNode(client, span)));
+}
+
+function spanNode(client: Client, span: Span): Node {
+  switch (span.kind) {
+    case "text":
+      return document.createTextNode(span.text);
+    case "link":
+      return h("a", { text: span.text, attrs: { href: namedInvite(span.text, ownBase(), client.name(client.user)), target: "_blank", rel: "noopener noreferrer nofollow" } });
+    case "mention":
+      return h("bdi", { class: "mention", text: plainText([span], (user) => client.name(user)), attrs: { title: span.text } });
+    case "code":
+    case "block":
+      return h("code", { class: span.kind, text: span.text, attrs: { dir: "auto" } });
+    default:
+      return h(span.kind === "bold" ? "strong" : "em", {}, ...span.spans.map((inner) => spanNode(client, inner)));
+  }
 }
 
 function foot(at: number, edited: boolean, tick: "sending" | "failed" | "sent" | "delivered" | "read" | undefined): HTMLElement {
@@ -154,36 +153,19 @@ function callCard(message: Message, call: CallSummary, actions: BubbleActions): 
   return h("span", { class: "call-card", attrs: { "data-outcome": call.outcome } }, icon(call.video ? "camera" : "phone"), h("span", { text: messageText(message) }), join);
 }
 
-function choices(message: Message, own: boolean, actions: BubbleActions): HTMLElement {
-  const reactions = REACTIONS.map((reaction) => h("button", { class: "reaction", text: reaction, attrs: { type: "button", "aria-label": t("reactWith", { reaction }) }, on: { click: () => actions.react(message, reaction) } }));
-  const anyReaction = iconButton("emoji", t("moreReactions"), () => actions.pickReaction(message));
-  anyReaction.className = "reaction";
-
-  const offered = [
-    ["reply", true, actions.reply],
-    ["replyInThread", message.thread === undefined, actions.openThread],
-    ["forward", callSummary(message.content) === undefined, actions.forward],
-    [message.pinned ? "unpin" : "pin", true, actions.pin],
-    ["edit", own && message.content?.text !== undefined, actions.edit],
-    ["deleteForMe", true, actions.hide],
-    ["deleteForEveryone", own, actions.recall],
-    ["report", !own, actions.report],
-  ] as const;
-  const buttons = offered.filter(([, isOffered]) => isOffered).map(([key, , act]) => textButton(t(key), "quiet", () => act(message)));
-
-  const keydown = ({ key }: KeyboardEvent) => key === "Escape" && actions.unfold(message);
-  return h("div", { class: "choices", on: { keydown } }, ...reactions, anyReaction, ...buttons);
-}
-
-/** Who has read a message of one's own in a group, as far as it is known here. */
-function readers(client: Client, conversation: Conversation, message: Message): HTMLElement[] {
-  if (message.sender !== client.user || conversation.group === undefined) return [];
-  const read = conversation.readers(message).map((user) => client.name(user));
-  const names = listText(read.slice(0, READERS_MAX), read.length - READERS_MAX);
-  return [h("span", { class: "talk-line readers", text: read.length === 0 ? t("readByNobody") : t("readBy", { names }) })];
+/** The buttons beside a message. They keep their room while out of sight, so that nothing moves. */
+function actionBar(message: Message, actions: BubbleActions): HTMLElement {
+  const react = iconButton("emoji", t("react"), () => actions.openMenu(message, react.getBoundingClientRect(), "reactions"));
+  const reply = pathButton(REPLY_ICON, t("reply"), () => actions.reply(message));
+  const more = iconButton("more", t("messageActions"), () => actions.openMenu(message, more.getBoundingClientRect()));
+  // The menu has both, and Tab should stop once at a message.
+  react.tabIndex = reply.tabIndex = -1;
+  more.classList.add("said-more");
+  more.ariaHasPopup = "menu";
+  return h("span", { class: "said-bar" }, react, reply, more);
 }
 
 function quote(client: Client, conversation: Conversation, seq: number): Line {
   const answered = conversation.log?.messages.find((message) => message.seq === seq);
-  return answered === undefined ? { who: "", words: t("earlierMessage") } : { who: client.name(answered.sender), words: messageText(answered).slice(0, 100) };
+  return answered === undefined ? { who: "", words: t("earlierMessage") } : { who: client.name(answered.sender), words: lineText(answered, (user) => client.name(user)).slice(0, 100) };
 }

@@ -2,7 +2,8 @@
 
 import type { Client, WaitingChange } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
-import { t } from "../words/messages";
+import { t as messages } from "../words/messages";
+import { t } from "../words/messages-later";
 import { refusalText } from "./failure";
 import { textButton } from "./parts";
 
@@ -37,6 +38,6 @@ export class ChangesBar {
         ? t("changesWait")
         : `${t("changeRefused")} ${refusalText(refused.failureCode, refused.failure ?? "")}`,
     );
-    setText(this.button, t(refused === undefined ? "takeBackChange" : "discard"));
+    setText(this.button, refused === undefined ? t("takeBackChange") : messages("discard"));
   }
 }

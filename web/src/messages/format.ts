@@ -3,6 +3,7 @@
 import { type CallSummary, callSummary, type Content, type Conversation, type Message, type Status } from "@stoa/im";
 import type { Line } from "../core/parts";
 import { locale } from "../core/words";
+import { parseMarkup, plainText } from "./markup";
 import { t } from "../words/messages";
 
 /** Messages of one sender closer than this are grouped. */
@@ -82,7 +83,13 @@ export function preview(message: Message | undefined, me: string, group: boolean
   if (message === undefined) return { who: "", words: "" };
   if (message.content?.tip !== undefined) return { who: "", words: tipText(message.content.tip, me, called) };
   const who = message.sender === me ? t("you") : group ? called(message.sender) : "";
-  return { who, words: messageText(message).replace(/\s+/g, " ").slice(0, 120) };
+  return { who, words: lineText(message, called).slice(0, 120) };
+}
+
+/** A message on one line, without its marks, and with the names of those it mentions. */
+export function lineText(message: Pick<Message, "content" | "gone" | "options">, called: Names): string {
+  const text = message.content?.text === undefined ? messageText(message) : plainText(parseMarkup(messageText(message), message.options), called);
+  return text.replace(/\s+/g, " ");
 }
 
 /** The part of a message where the first of `sought` stands, on one line. */

@@ -6,6 +6,8 @@ import { icon, type IconName } from "../core/icons";
 import { lineParts } from "../core/parts";
 import { arrange, redraw } from "../core/rows";
 import { preview, title, when, writingText } from "./format";
+import { onMenuGesture } from "./menu_gesture";
+import { unsavedEdits } from "./write/drafts";
 import { avatar, counter, pictureOf } from "./parts";
 import { t } from "../words/messages";
 
@@ -27,9 +29,11 @@ export class ListView {
   constructor(
     private readonly client: Client,
     private readonly open: (id: string) => void,
+    openMenu: (id: string, anchor: DOMRect) => void,
   ) {
     this.element = h("div", { class: "pane" }, this.archive, this.empty, this.list, this.more);
     this.list.addEventListener("keydown", moveFocus);
+    onMenuGesture(this.list, ".talk", (row, anchor) => openMenu(row.dataset["conversation"] ?? "", anchor));
     this.more.hidden = true;
   }
 
@@ -53,9 +57,10 @@ export class ListView {
     const conversations = all.slice(0, this.rowsMax);
     this.more.hidden = all.length <= this.rowsMax;
     this.empty.hidden = listed.length > 0 || !this.client.ready;
+    const edits = unsavedEdits(this.client.user);
     arrange(
       this.list,
-      conversations.map((conversation) => this.row(conversation, conversation.id === chosen)),
+      conversations.map((conversation) => this.row(conversation, conversation.id === chosen, edits)),
     );
     const present = new Set(conversations.map(({ id }) => id));
     for (const id of this.rows.keys()) if (!present.has(id)) this.rows.delete(id);
@@ -71,7 +76,7 @@ export class ListView {
     this.render(this.chosen);
   }
 
-  private row(conversation: Conversation, chosen: boolean): HTMLElement {
+  private row(conversation: Conversation, chosen: boolean, edits: Map<string, string>): HTMLElement {
     const { client } = this;
     const { id, peer, group, unread, at, last } = conversation;
     const called = (user: string) => client.name(user);
@@ -79,7 +84,7 @@ export class ListView {
     const status = peer === undefined ? undefined : client.roster.status(peer);
     const writing = writingText(client.writing(id), group !== undefined, called);
     const unsent = conversation.outgoing.at(-1)?.content.text?.text;
-    const draft = chosen ? "" : conversation.draft;
+    const draft = chosen ? "" : (edits.get(id) ?? conversation.draft);
     const said = draft !== "" ? { who: t("draft"), words: draft } : unsent !== undefined ? { who: t("you"), words: unsent } : preview(last, client.user, group !== undefined, called);
     const line = writing !== "" ? { who: "", words: writing } : said;
     const time = when(at, Date.now());

@@ -6,7 +6,7 @@ import { h, setText, show } from "../core/dom";
 import { setIcon, type IconName } from "../core/icons";
 import { badge } from "../chat/message";
 import { hue, initials } from "../call/model";
-import { isOwn } from "./media/attachment";
+import { isOwn } from "./media/own_file";
 
 /** The address of a user's picture. One on another server is never loaded, because its host could track readers. */
 export function pictureOf(client: Client, user: string | undefined): string | undefined {
@@ -26,6 +26,13 @@ export function avatar(name: string, status?: string, id = name, picture?: strin
 export function iconButton(name: IconName, label: string, click: () => void): HTMLButtonElement {
   const button = h("button", { class: "plain", attrs: { type: "button", "aria-label": label, title: label }, on: { click } });
   setIcon(button, name);
+  return button;
+}
+
+/** The same with an icon that only this page has, as the data of an SVG path. */
+export function pathButton(path: string, label: string, click: () => void): HTMLButtonElement {
+  const button = iconButton("more", label, click);
+  button.querySelector("path")?.setAttribute("d", path);
   return button;
 }
 

@@ -5,7 +5,7 @@ import { h, setText, show } from "../core/dom";
 import { icon } from "../core/icons";
 import { lineParts } from "../core/parts";
 import { t } from "../words/messages";
-import { messageText } from "./format";
+import { lineText } from "./format";
 
 /** One pinned message at a time; a press shows it in its place, and the next press the one before. */
 export class PinsView {
@@ -56,7 +56,7 @@ export class PinsView {
     const message = this.pinned[this.shown];
     show(this.element, message !== undefined);
     if (message === undefined) return;
-    this.line.replaceChildren(...lineParts({ who: this.client.name(message.sender), words: messageText(message).replace(/\s+/g, " ").slice(0, 200) }));
+    this.line.replaceChildren(...lineParts({ who: this.client.name(message.sender), words: lineText(message, (user) => this.client.name(user)).slice(0, 200) }));
     setText(this.count, this.pinned.length > 1 ? t("partOf", { part: this.shown + 1, whole: this.pinned.length }) : "");
   }
 }

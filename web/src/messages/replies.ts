@@ -1,4 +1,4 @@
-// The bar above a conversation's messages that leads into threads with unread replies, and out of an open thread.
+// The bar above a conversation's messages that leads into threads with unread replies.
 
 import type { Client } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
@@ -7,29 +7,23 @@ import { textButton } from "./parts";
 
 export class RepliesBar {
   readonly element: HTMLElement;
-  private readonly heading = h("strong", { text: t("thread") });
-  private readonly back: HTMLButtonElement;
   private readonly next: HTMLButtonElement;
 
-  /** `open` is called with a thread's root, or without one for the conversation itself. */
+  /** `open` is called with a thread's root. */
   constructor(
     private readonly client: Client,
     private readonly id: string,
-    open: (root: number | undefined) => void,
+    open: (root: number) => void,
   ) {
-    this.back = textButton(t("closeThread"), "quiet", () => open(undefined));
-    this.next = textButton("", "quiet", () => void this.firstUnread().then(open, () => {}));
-    this.element = h("div", { class: "replies-bar" }, this.heading, this.next, this.back);
+    const openFirst = (root: number | undefined): void => void (root !== undefined && open(root));
+    this.next = textButton("", "quiet", () => void this.firstUnread().then(openFirst, () => {}));
+    this.element = h("div", { class: "replies-bar" }, this.next);
   }
 
-  render(root: number | undefined): void {
+  render(): void {
     const count = this.client.conversation(this.id).threadUnread;
     setText(this.next, t("unreadReplies", { count }));
-
-    show(this.heading, root !== undefined);
-    show(this.back, root !== undefined);
-    show(this.next, root === undefined);
-    show(this.element, root !== undefined || count > 0);
+    show(this.element, count > 0);
   }
 
   private async firstUnread(): Promise<number | undefined> {

@@ -4,7 +4,7 @@
 export const MESSAGES_HASH = "#messages";
 
 /** In an entry of the history: how many entries below it the list is. */
-const DEPTH = "stoa.depth";
+export const DEPTH = "stoa.depth";
 
 /** The part of the browser's history and address that is used. */
 export interface Browsing {
@@ -22,7 +22,7 @@ export interface Browsing {
 /** The conversation that an address names. */
 export function named(hash: string): string | undefined {
   try {
-    const id = decodeURIComponent(hash.slice(MESSAGES_HASH.length + 1));
+    const id = decodeURIComponent(hash.slice(MESSAGES_HASH.length + 1).replace(/\/thread\/\d+$/, ""));
     return /^[cg]:./.test(id) ? id : undefined;
   } catch {
     return undefined;
@@ -74,7 +74,7 @@ export const browsing: Browsing = {
   go: (by) => history.go(by),
 };
 
-function depth(state: unknown): number | undefined {
+export function depth(state: unknown): number | undefined {
   const found = typeof state === "object" && state !== null ? (state as Record<string, unknown>)[DEPTH] : undefined;
   return typeof found === "number" ? found : undefined;
 }

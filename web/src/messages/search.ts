@@ -5,7 +5,8 @@ import { h, setText, show } from "../core/dom";
 import { lineParts } from "../core/parts";
 import { excerpt, messageText, title, when } from "./format";
 import { avatar, textButton } from "./parts";
-import { t } from "../words/messages";
+import { t as messages } from "../words/messages";
+import { t } from "../words/messages-later";
 import { failureText } from "./failure";
 
 const PAGE = 30;
@@ -18,31 +19,26 @@ interface Found {
   next?: string;
 }
 
-/** The field and what was found. `open` is called with a conversation and the place in it, if a message was found. */
+/** What was found for the words in `field`. `open` is called with a conversation and the place in it, if a message was found. */
 export class SearchView {
-  readonly element: HTMLElement;
-  private readonly field = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", maxlength: "680", autocomplete: "off", enterkeyhint: "search" } });
-  private readonly rows = h("ul", { class: "talks", attrs: { "aria-label": t("found") } });
+  private readonly rows = h("ul", { class: "talks", attrs: { "aria-label": messages("found") } });
   private readonly note = h("p", { class: "empty", attrs: { role: "status" } });
   private readonly more: HTMLButtonElement;
   private words = "";
   private next = "";
 
   constructor(
+    parent: HTMLElement,
+    private readonly field: HTMLInputElement,
     private readonly client: Client,
     private readonly open: (id: string, seq?: number) => void,
     private readonly changed: () => void,
   ) {
-    this.more = textButton(t("more"), "quiet", () => void this.page());
-    const form = h("form", { class: "search-form", attrs: { role: "search" } }, this.field);
-    form.addEventListener("submit", (event) => {
-      event.preventDefault();
-      void this.begin();
-    });
+    this.more = textButton(messages("more"), "quiet", () => void this.page());
     this.field.addEventListener("input", () => {
       if (this.field.value.trim() === "") void this.begin();
     });
-    this.element = h("div", { class: "search-pane" }, form, this.note, this.rows, this.more);
+    parent.append(this.note, this.rows, this.more);
     this.tell("");
     show(this.more, false);
   }
@@ -52,7 +48,7 @@ export class SearchView {
     return this.words !== "";
   }
 
-  private async begin(): Promise<void> {
+  async begin(): Promise<void> {
     this.words = this.field.value.trim();
     this.next = "";
     this.rows.replaceChildren(...this.namedRows());
@@ -118,7 +114,7 @@ export class SearchView {
       avatar(name, undefined, peer ?? name),
       h("span", { class: "talk-name", text: name, attrs: { dir: "auto" } }),
       message && h("time", { text: when(message.at, Date.now()) }),
-      message && h("span", { class: "talk-line" }, ...lineParts({ who: message.sender === client.user ? t("you") : called(message.sender), words: excerpt(messageText(message), this.words) })),
+      message && h("span", { class: "talk-line" }, ...lineParts({ who: message.sender === client.user ? messages("you") : called(message.sender), words: excerpt(messageText(message), this.words) })),
     );
     return h("li", {}, button);
   }

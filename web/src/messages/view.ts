@@ -7,7 +7,6 @@ import { h, setAttr, setText, show } from "../core/dom";
 import { brand } from "../core/parts";
 import type { Problem } from "../core/problem";
 import { withWords } from "../core/words";
-import filesCss from "../style/files.css" with { type: "text" };
 import listCss from "../style/messages.css" with { type: "text" };
 import threadCss from "../style/thread.css" with { type: "text" };
 import { enterView } from "./account/enter";
@@ -15,16 +14,16 @@ import { ListView } from "./list";
 import type { AccountPage } from "./account/page";
 import { failureText, refusalText } from "./failure";
 import { enter, keptLogIn, leave, tokenSource } from "./account/login";
-import { PushApi } from "./notify/api";
-import { Notifier } from "./notify/notifier";
-import { keepPageOffline } from "./offline";
+import { later, type Later, loadLater } from "./load_later";
+import type { Notifier } from "./notify/notifier";
 import { counter, iconButton, soon, textButton } from "./parts";
 import { restorePresence } from "./presence";
 import { ownConversation } from "./own";
 import { backToList, browsing, invitationCode, MESSAGES_HASH, named, openThread, threadHash } from "./route";
-import { SearchView } from "./search";
+import type { SearchView } from "./search";
 import { ThreadView } from "./thread";
-import { Uploads } from "./write/uploads";
+import { threadRoot } from "./thread_route";
+import { forgetDrafts } from "./write/drafts";
 import { t } from "../words/messages";
 
 /** After so many tries the user may want to try by hand. */
@@ -34,7 +33,7 @@ const AWAY_TRIES = 2;
 export class MessagesView {
   readonly element = h("div", { class: "messages-page" });
   /** The style leaves with the view, because a call's page uses some of its class names otherwise. */
-  private readonly style = h("style", { text: listCss + filesCss + threadCss });
+  private readonly style = h("style", { text: listCss + threadCss });
   private desk: Desk | undefined;
 
   constructor() {
@@ -76,9 +75,9 @@ class Desk {
   private readonly client: Client;
   private readonly list: ListView;
   private readonly people = h("div", { class: "pane people-pane" });
-  private readonly search: SearchView;
+  private readonly searchField = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", maxlength: "680", autocomplete: "off", enterkeyhint: "search" } });
+  private readonly searchPane = h("div", { class: "search-pane" });
   private readonly me = h("div", { class: "pane people-pane" });
-  private readonly notifier: Notifier;
   private readonly offer: HTMLElement;
   private readonly ringing = h("div", { class: "ringing-place" });
   private readonly failure = h("p", { class: "chat-failure", attrs: { role: "alert", hidden: "" } });
@@ -97,6 +96,8 @@ class Desk {
   private thread: ThreadView | undefined;
   private tab: Side = "chats";
   /** The parts that are loaded when they are needed, once they are there. */
+  private search: SearchView | undefined;
+  private notifier: Notifier | undefined;
   private account: AccountPage | undefined;
   private closePeople: (() => void) | undefined;
   private closeRinging: (() => void) | undefined;
@@ -113,17 +114,15 @@ class Desk {
   ) {
     const store = new IndexedDbStore(ownBase(), user);
     this.client = new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
-    this.list = new ListView(this.client, go);
-    this.notifier = new Notifier(this.client, new PushApi(this.client.rest), soon(() => this.renderNotifications()), (id) => void (id !== "" && go(id)));
-    const accept = textButton(t("turnOn"), "quiet", () => void this.notifier.turnOn());
-    const decline = iconButton("close", t("noNotifications"), () => void this.notifier.turnOff());
+    this.list = new ListView(this.client, go, (id, anchor) => this.withLater(({ openChatMenu }) => openChatMenu(this.client, id, anchor, (error) => this.fail(error))));
+    const accept = textButton(t("turnOn"), "quiet", () => void this.notifier?.turnOn());
+    const decline = iconButton("close", t("noNotifications"), () => void this.notifier?.turnOff());
     this.offer = h("div", { class: "offer" }, h("span", { text: t("notifyOffer") }), accept, decline);
-    const found = (id: string, seq?: number) => {
-      go(id);
-      this.sought = seq === undefined ? undefined : { id, seq };
-      this.route();
+    const submit = (event: Event) => {
+      event.preventDefault();
+      this.withLater(() => this.search?.begin());
     };
-    this.search = new SearchView(this.client, found, () => this.renderLists());
+    this.searchPane.append(h("form", { class: "search-form", attrs: { role: "search" }, on: { submit } }, this.searchField));
     this.sides = { chats: this.tabButton("chats", t("chats"), this.unread.element), people: this.tabButton("people", t("people"), this.asking.element), me: this.tabButton("me", t("me")) };
     this.noticeButton = textButton("", "quiet", () => {
       this.client.start();
@@ -141,11 +140,11 @@ class Desk {
     const calls = h("a", { class: "quiet small", text: t("calls"), attrs: { href: "#" } });
     const sides = h("nav", { class: "tabs" }, this.sides.chats, this.sides.people, this.sides.me);
     const head = h("header", { class: "desk-head" }, brand(), this.who, this.newButton, calls, out);
-    const side = h("div", { class: "desk-side" }, head, sides, this.failure, this.search.element, this.list.element, this.people, this.me, this.offer);
+    const side = h("div", { class: "desk-side" }, head, sides, this.failure, this.searchPane, this.list.element, this.people, this.me, this.offer);
     this.place.append(this.hint);
     this.element = h("main", { class: "desk" }, h("h1", { class: "hidden", text: t("messages") }), this.ringing, this.skip, this.notice, side, this.place);
     this.listen();
-    Uploads.of(this.client);
+    this.withLater(() => {});
     restorePresence(this.client);
     this.client.start();
     this.renderAll();
@@ -158,7 +157,8 @@ class Desk {
     this.closeRinging?.();
     this.account?.close();
     this.thread?.close();
-    this.notifier.close();
+    this.notifier?.close();
+    closeDialogs();
     void this.client.close();
   }
 
@@ -169,12 +169,16 @@ class Desk {
     const isKnown = this.client.ready || (this.client.conversations.get(wanted ?? "")?.head ?? 0) > 0;
     const id = isKnown ? wanted : undefined;
     setAttr(this.element, "data-open", id === undefined ? undefined : "");
-    if (id !== undefined && id === this.thread?.id) return this.reveal();
+    if (id !== undefined && id === this.thread?.id) {
+      this.thread.showThread(threadRoot(location.hash));
+      return this.reveal();
+    }
     if (id === this.thread?.id) return;
     const left = this.thread?.id;
     this.thread?.close();
     this.thread = id === undefined ? undefined : new ThreadView(this.client, id, () => backToList(browsing), go);
     this.place.replaceChildren(this.thread?.element ?? this.hint);
+    this.thread?.showThread(threadRoot(location.hash));
     this.thread?.focus();
     this.reveal();
     this.renderLists();
@@ -187,7 +191,7 @@ class Desk {
   }
 
   private unsentCount(): number {
-    return [...this.client.conversations.values()].reduce((sum, { outgoing }) => sum + outgoing.length, 0);
+    return [...this.client.conversations.values()].reduce((sum, { outgoing }) => sum + outgoing.length, later?.Uploads.of(this.client).count ?? 0);
   }
 
   /** The server or another tab has ended the login. The device may be a lost one, so nothing stays on it. */
@@ -200,7 +204,9 @@ class Desk {
     if (this.isLoggingOut) return;
     this.isLoggingOut = true;
 
-    void this.notifier.stop();
+    closeDialogs();
+    forgetDrafts();
+    void this.notifier?.stop();
     void leave(this.client.user).then(() => this.gone(notice));
     // A store that does not respond must not keep the messages on the screen.
     this.client.erase().catch(() => {});
@@ -226,6 +232,7 @@ class Desk {
         thread();
       }),
       client.on("conversations", lists),
+      client.on("scheduled", thread),
       client.on("calls", () => this.onCall()),
       client.on("people", () => {
         lists();
@@ -300,8 +307,9 @@ class Desk {
       this.thread = undefined;
     }
     this.route();
+    if (state.kind === "online" && this.search === undefined) this.withLater(() => {});
     if (ready && !this.wasReady) {
-      keepPageOffline();
+      this.withLater(({ keepPageOffline }) => keepPageOffline());
       this.renderLists();
       this.focusList();
     }
@@ -315,8 +323,8 @@ class Desk {
     this.renderNotifications();
     setText(this.who, client.name(client.user));
     show(this.me, this.tab === "me");
-    show(this.search.element, this.tab === "chats");
-    show(this.list.element, this.tab === "chats" && !this.search.active);
+    show(this.searchPane, this.tab === "chats");
+    show(this.list.element, this.tab === "chats" && this.search?.active !== true);
     show(this.people, this.tab === "people");
     for (const [name, button] of Object.entries(this.sides)) setAttr(button, "aria-pressed", String(name === this.tab));
     const unread = client.unread();
@@ -326,7 +334,7 @@ class Desk {
   }
 
   private renderNotifications(): void {
-    show(this.offer, this.tab === "chats" && this.client.conversations.size > 0 && this.notifier.state === "unasked");
+    show(this.offer, this.tab === "chats" && this.client.conversations.size > 0 && this.notifier?.state === "unasked");
     this.account?.renderNotifications();
   }
 
@@ -334,7 +342,7 @@ class Desk {
     const click = () => {
       this.tab = name;
       if (name === "people") this.load(import("./contacts/people"), ({ showPeople }) => (this.closePeople ??= showPeople(this.people, this.client, go)));
-      if (name === "me") this.load(import("./account/page"), ({ AccountPage }) => (this.account ??= new AccountPage(this.me, this.client, this.notifier)).refresh());
+      if (name === "me") this.withLater(() => this.load(import("./account/page"), ({ AccountPage }) => this.notifier && (this.account ??= new AccountPage(this.me, this.client, this.notifier)).refresh()));
       this.renderLists();
     };
     return h("button", { class: "tab", attrs: { type: "button" }, on: { click } }, h("span", { text }), count);
@@ -364,12 +372,40 @@ class Desk {
   /** Uses a part that is loaded when it is needed, or says that it could not be loaded. */
   private load<Part>(part: Promise<Part>, use: (loaded: Part) => unknown): void {
     show(this.failure, false);
-    const failed = (error: unknown) => {
-      setText(this.failure, failureText(error));
-      show(this.failure, true);
-    };
-    withWords(part).then((loaded) => this.isClosed || use(loaded), failed);
+    withWords(part).then((loaded) => this.isClosed || this.isLoggingOut || use(loaded), (error) => this.fail(error));
   }
+
+  /** Uses what follows the first screen, and starts it if it has just come. */
+  private withLater(use: (part: Later) => unknown): void {
+    this.load(loadLater(), (part) => {
+      if (this.search === undefined) this.start(part);
+      use(part);
+    });
+  }
+
+  private start({ Notifier, PushApi, SearchView, Uploads }: Later): void {
+    const { client } = this;
+    const found = (id: string, seq?: number) => {
+      go(id);
+      this.sought = seq === undefined ? undefined : { id, seq };
+      this.route();
+    };
+    this.search = new SearchView(this.searchPane, this.searchField, client, found, () => this.renderLists());
+    this.notifier = new Notifier(client, new PushApi(client.rest), soon(() => this.renderNotifications()), (id) => void (id !== "" && go(id)));
+    this.endings.push(Uploads.of(client).on(soon(() => this.thread?.render())));
+    this.renderNotifications();
+    this.thread?.render();
+  }
+
+  private fail(error: unknown): void {
+    setText(this.failure, failureText(error));
+    show(this.failure, true);
+  }
+}
+
+/** Dialogs lie outside the view, and would show a user's messages to the next one. */
+function closeDialogs(): void {
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
 }
 
 function go(id: string): void {

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { durationText } from "../messages/format";
-import { Attachment, isOwn } from "../messages/media/attachment";
+import { Attachment } from "../messages/media/attachment";
+import { isOwn } from "../messages/media/own_file";
 import { decodeBlurhash } from "../messages/media/blurhash";
 import { frameSize } from "../messages/media/frame";
 import { contentToSend } from "../messages/write/chosen";

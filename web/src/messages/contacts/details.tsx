@@ -1,4 +1,4 @@
-// The panel of a conversation: the other user or the group, and the user's own settings for it.
+// The panel of a conversation: the other user or the group.
 
 import type { Client, Conversation } from "@stoa/im";
 import { type JSX, render } from "preact";
@@ -24,28 +24,12 @@ export function showDetails(parent: HTMLElement, props: Props): () => void {
 function Details({ client, conversation, leave }: Props): JSX.Element {
   useClient(client, "people", "presence", "conversations", "group");
   const work = useWork();
-  const { id, peer, group, pinned } = conversation;
-  const { settings } = client;
-  const isMuted = client.muted(id);
-  const isArchived = conversation.isMarked("archived");
+  const { peer, group } = conversation;
 
   return (
     <>
       <Note text={work.note} />
       {peer !== undefined && <PersonDetails client={client} user={peer} work={work} />}
-      <div class="deeds" hidden={conversation.head === 0 && peer !== undefined}>
-        <Button text={t(pinned ? "unpinChat" : "pinChat")} press={() => work.run(() => settings.pin(id, !pinned))} />
-        <Button
-          text={t(isMuted ? "unmuteChat" : "muteChat")}
-          press={() => work.run(() => settings.mute(id, !isMuted))}
-        />
-        <Button text={t("markUnread")} press={() => work.run(() => settings.mark(id, "unread", true).then(leave))} />
-        <Button
-          text={t(isArchived ? "unarchive" : "archive")}
-          press={() => work.run(() => settings.mark(id, "archived", !isArchived).then(isArchived ? undefined : leave))}
-        />
-        <Button text={t("hideChat")} press={() => work.run(() => settings.hide(id).then(leave))} />
-      </div>
       {group !== undefined && <GroupDetails client={client} group={group} work={work} leave={leave} />}
     </>
   );

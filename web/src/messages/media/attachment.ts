@@ -2,6 +2,7 @@
 
 import type { Content, Files, WireMedia } from "@stoa/im";
 import { fileLink, PREFIX } from "../../core/base";
+import { isOwn } from "./own_file";
 import { t } from "../../words/messages";
 
 const KINDS = ["image", "video", "voice", "file"] as const;
@@ -11,12 +12,6 @@ type Kind = (typeof KINDS)[number];
 
 /** The file itself, or a thumbnail of up to 320 or 1 280 pixels. */
 export type Variant = "original" | "small" | "large";
-
-/** Whether the page may load this: an inline image, or something on this node. */
-export function isOwn(url: string, origin: string): boolean {
-  if (url.startsWith("data:")) return /^data:image\/(png|jpeg|gif|webp);base64,[A-Za-z0-9+/=]+$/.test(url);
-  return /^(\/|https?:)/.test(url) && URL.canParse(url, origin) && new URL(url, origin).origin === origin;
-}
 
 /** An image, video, voice message or document. */
 export class Attachment {

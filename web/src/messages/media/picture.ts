@@ -8,7 +8,7 @@ import { decodeBlurhash } from "./blurhash";
 import { fileCard } from "./card";
 import { frameSize } from "./frame";
 import { load } from "./load";
-import { t } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 /** An image without thumbnails is shown by itself only up to this: a small file can claim gigabytes of pixels. */
 const ORIGINAL_PIXELS_MAX = 50_000_000;

@@ -6,7 +6,7 @@ import type { Attachment } from "./attachment";
 import { downloadLink } from "./card";
 import { openDialog } from "./dialog";
 import { load } from "./load";
-import { t } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 /** Shows it. An original on another server is opened there instead. */
 export function openViewer(attachment: Attachment): void {

@@ -7,7 +7,8 @@ import { isTouch } from "../../core/keys";
 import { textButton } from "../parts";
 import { withWords } from "../../core/words";
 import { failureText } from "../failure";
-import { t } from "../../words/messages";
+import { t as messages } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 /** Named one by one, so that Safari converts HEIC, which other browsers cannot show. */
 const IMAGES = "image/jpeg,image/png,image/gif,image/webp,image/avif";
@@ -51,7 +52,7 @@ function picker(attrs: Record<string, string>, { choose }: AttachActions): HTMLI
 
 function addressForm({ send, fail }: AttachActions): HTMLElement {
   const address = h("input", { attrs: { type: "text", "aria-label": t("addressOrPlace"), placeholder: t("addressExample"), autocomplete: "off", spellcheck: "false", maxlength: "2000", required: "" } });
-  const form = h("form", { class: "invite" }, address, h("button", { class: "quiet small", text: t("send"), attrs: { type: "submit" } }));
+  const form = h("form", { class: "invite" }, address, h("button", { class: "quiet small", text: messages("send"), attrs: { type: "submit" } }));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     const content = contentAt(address.value.trim());

@@ -4,7 +4,7 @@ import { h } from "../../core/dom";
 import { openDialog } from "../media/dialog";
 import { textButton } from "../parts";
 import { closeDevice, openDevice } from "./devices";
-import { t } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 const QUALITY = 0.9;
 

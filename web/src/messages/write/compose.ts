@@ -6,32 +6,31 @@ import { setIcon } from "../../core/icons";
 import { isComposing, isTouch, sends } from "../../core/keys";
 import { withWords } from "../../core/words";
 import { failureText } from "../failure";
-import { messageText } from "../format";
+import { lineText, messageText } from "../format";
 import type { Chosen } from "./chosen";
-import { mentionAt, mentionsIn } from "./mention";
+import type { Caption } from "../captions";
+import { later, loadLater } from "../load_later";
+import { Drafts, type Edit } from "./drafts";
+import { changedMentions, mentionsIn } from "./mention";
+import type { MentionList } from "./mention_list";
+import { CHARS_MAX } from "./limits";
 import type { Recorder } from "./recorder";
-import { Tray } from "./tray";
-import { Uploads, UPLOADS_MAX } from "./uploads";
-import { avatar, iconButton } from "../parts";
+import type { Tray } from "./tray";
+import { iconButton, pathButton } from "../parts";
 import { t } from "../../words/messages";
 import { t as common } from "../../words/common";
 
-/** The longest message that can be sent, in characters. As `maxlength` it would cut a pasted text silently. */
-const CHARS_MAX = 4_000;
-const MATCHES_MAX = 6;
 
-/** What was begun in threads, by their roots. The server has one draft for each conversation, and none for threads. */
-const threadDrafts = new WeakMap<Conversation, Map<number, string>>();
+const CLOCK_ICON = "M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18zM12 7.5V12l3 2";
 
 /** What becomes of what is written. */
 export interface ComposeActions {
   send: (content: Content, options: Options) => void;
-  upload: (chosen: Chosen, options: Options) => void;
-  edit: (message: Message, content: Content) => void;
+  upload: (chosen: Chosen, options: Options, caption?: Caption) => void;
   fail: (text: string) => void;
 }
 
-/** The lower end of a conversation. */
+/** The lower end of a conversation, or of the thread of `root`. */
 export class Compose {
   readonly element: HTMLElement;
   /** Members that can be meant; empty in private conversations. */
@@ -39,35 +38,41 @@ export class Compose {
   private readonly input: HTMLTextAreaElement;
   private readonly aside = h("div", { class: "aside" });
   private readonly asideText = h("span", { class: "talk-line" });
-  private readonly matches = h("ul", { class: "matches", attrs: { role: "listbox", id: "mention-matches", "aria-label": t("people") } });
+  private matches: MentionList | undefined;
   private readonly attach = h("div");
-  private readonly tray = new Tray(() => this.focus());
+  private readonly drafts: Drafts;
+  private tray: Tray | undefined;
+  private readonly voiceButton = iconButton("mic", t("recordVoice"), () => this.carry(this.record()));
+  private readonly scheduleButton = pathButton(CLOCK_ICON, t("schedule"), () => this.carry(this.schedule()));
   private recorder: Recorder | undefined;
   private readonly form: HTMLFormElement;
-  /** The root of the thread that is written in. */
-  private root: number | undefined;
   private replying: Message | undefined;
-  private editing: Message | undefined;
+  private editing: Edit | undefined;
   /** What was being written when a change of an earlier message began. */
   private begun = "";
   private wasTooLong = false;
-  private chosen = 0;
-  private found: string[] = [];
 
   constructor(
     private readonly client: Client,
     private readonly conversation: Conversation,
+    private readonly root: number | undefined,
     private readonly actions: ComposeActions,
   ) {
+    this.drafts = new Drafts(client, conversation.id, root);
     this.input = h("textarea", {
-      attrs: { rows: "1", placeholder: t("message"), "aria-label": t("message"), dir: "auto", "aria-autocomplete": "list", "aria-controls": "mention-matches", enterkeyhint: isTouch() ? "enter" : "send" },
-      on: { input: () => this.onInput(), keydown: (event) => this.onKey(event), blur: () => this.offer([]) },
+      attrs: { rows: "1", placeholder: t("message"), "aria-label": t("message"), dir: "auto", enterkeyhint: isTouch() ? "enter" : "send" },
+      on: { input: () => this.onInput(), keydown: (event) => this.onKey(event), blur: () => this.matches?.close() },
     });
     this.aside.append(this.asideText, iconButton("close", common("cancel"), () => this.plain()));
     this.form = this.textForm();
-    this.element = h("div", { class: "compose" }, this.aside, this.matches, this.attach, this.tray.element, this.form);
-    for (const part of [this.aside, this.matches, this.attach]) show(part, false);
-    this.input.value = conversation.draft;
+    this.element = h("div", { class: "compose" }, this.aside, this.attach, this.form);
+    for (const part of [this.aside, this.attach]) show(part, false);
+    this.input.value = this.drafts.text;
+    this.drafts.watch((change) => this.rewrite(change));
+    if (this.drafts.edit !== undefined) this.resume(this.drafts.edit);
+    if (later !== undefined) this.showTray(later.Tray);
+    // The field has no height to measure before it is on the page.
+    queueMicrotask(() => this.grow());
   }
 
   focus(): void {
@@ -77,49 +82,86 @@ export class Compose {
   /** Releases the microphone. */
   close(): void {
     this.recorder?.discard();
+    this.drafts.unwatch();
   }
 
   /** Puts files into the tray, where they wait for Send. */
   addFiles(files: File[]): void {
-    const room = Math.max(0, Uploads.of(this.client).room - this.tray.count);
-    for (const file of files.slice(0, room)) this.tray.add(file);
-    this.actions.fail(files.length > room ? t("tooManyFiles", { count: UPLOADS_MAX }) : "");
-    show(this.attach, false);
-    if (!isTouch()) this.focus();
-  }
-
-  /** Goes on in a thread, or without one in the conversation. What was begun stays where it was written. */
-  moveTo(root: number | undefined): void {
-    if (root === this.root) return;
-    this.plain();
-    this.root = root;
-    this.input.value = root === undefined ? this.conversation.draft : (threadDrafts.get(this.conversation)?.get(root) ?? "");
-    this.grow();
+    const added = loadLater().then(({ Tray, Uploads, UPLOADS_MAX }) => {
+      const tray = this.showTray(Tray);
+      const room = Math.max(0, Uploads.of(this.client).room - tray.count);
+      for (const file of files.slice(0, room)) tray.add(file);
+      this.grow();
+      this.actions.fail(files.length > room ? t("tooManyFiles", { count: UPLOADS_MAX }) : "");
+      show(this.attach, false);
+      if (!isTouch()) this.focus();
+    });
+    this.carry(added);
   }
 
   /** Answers a message. */
   answer(message: Message): void {
     this.plain();
     this.replying = message;
-    this.note(t("replyingTo", { name: this.client.name(message.sender), text: messageText(message).slice(0, 80) }));
+    this.note(t("replyingTo", { name: this.client.name(message.sender), text: lineText(message, (user) => this.client.name(user)).slice(0, 80) }));
+    this.focus();
   }
 
   /** Changes a message of one's own. */
   change(message: Message): void {
     this.plain();
+    const { mentions, mentionAll } = message.options;
+    this.resume({ seq: message.seq, text: messageText(message), mentions, mentionAll });
+    this.focus();
+  }
+
+  private resume(edit: Edit): void {
     this.begun = this.input.value;
-    this.editing = message;
-    this.input.value = messageText(message);
+    this.editing = edit;
+    this.input.value = edit.text;
     this.note(t("editing"));
+  }
+
+  /** Changes the text that is not sent yet, also while an edit has taken its place in the field. */
+  private rewrite(change: (text: string) => string): void {
+    if (this.editing === undefined) this.input.value = change(this.input.value);
+    else this.begun = change(this.begun);
+    this.drafts.text = this.editing === undefined ? this.input.value : this.begun;
+    this.grow();
+  }
+
+  private showTray(trays: typeof Tray): Tray {
+    this.tray = trays.of(this.client, this.drafts.key);
+    this.tray.removed = () => {
+      this.grow();
+      this.focus();
+    };
+    this.form.before(this.tray.element);
+    return this.tray;
+  }
+
+  /** Asks for a time. The text stays in the field until the server has it. */
+  private async schedule(): Promise<void> {
+    if (!this.checkLength()) return;
+    const { client, conversation, drafts, replying, root } = this;
+    const text = this.input.value.trim();
+    const options = { ...this.answering(), ...mentionsIn(text, this.members), thread: root?.toString() };
+    const scheduled = () => {
+      drafts.change((now) => (now.trim() === text ? "" : now));
+      client.typing(conversation.id, false);
+      if (replying !== undefined && replying === this.replying) this.plain();
+      this.focus();
+    };
+    const { openSchedule } = await withWords(import("../schedule/dialogs"));
+    if (this.element.isConnected) openSchedule(client, { conversation: conversation.id, content: { text: { text } }, options }, scheduled);
   }
 
   private textForm(): HTMLFormElement {
     const button = h("button", { class: "primary square", attrs: { type: "submit", "aria-label": t("send"), title: t("send") } });
     setIcon(button, "send");
     const more = iconButton("attach", t("attach"), () => this.carry(this.toggleAttach()));
-    const voice = iconButton("mic", t("recordVoice"), () => this.carry(this.record()));
     const emoji = iconButton("emoji", t("emoji"), () => this.pickEmoji());
-    const form = h("form", { class: "chat-form" }, more, this.input, emoji, voice, button);
+    const form = h("form", { class: "chat-form" }, more, this.input, emoji, this.voiceButton, this.scheduleButton, button);
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.submit();
@@ -139,7 +181,7 @@ export class Compose {
 
   private async toggleAttach(): Promise<void> {
     show(this.attach, this.attach.hidden);
-    const { attachForm } = await import("./attach");
+    const { attachForm } = await withWords(import("./attach"));
     if (this.attach.hasChildNodes()) return;
 
     const send = (content: Content) => {
@@ -169,23 +211,27 @@ export class Compose {
 
     const text = this.input.value.trim();
     const { editing } = this;
-    const files = editing === undefined ? this.tray.take() : [];
+    const files = editing === undefined ? (this.tray?.take() ?? []) : [];
     if (text === "" && files.length === 0) return;
-    for (const file of files) this.actions.upload({ blob: file, name: file.name }, this.answering());
-    const options = { ...this.answering(), ...mentionsIn(text, this.members) };
+    const answering = this.answering();
+    const mentions = mentionsIn(text, this.members);
+    for (const file of files) this.actions.upload({ blob: file, name: file.name }, answering, file === files.at(-1) && text !== "" ? { text, mentions } : undefined);
     this.input.value = "";
     this.plain();
-    this.grow();
-    this.saveDraft(this.input.value);
+    this.drafts.text = this.input.value;
     this.actions.fail("");
-    if (editing !== undefined) this.actions.edit(editing, { text: { text } });
-    else if (text !== "") this.actions.send({ text: { text } }, options);
+    if (editing !== undefined) this.carry(this.saveEdit(editing, text));
+    else if (files.length === 0) this.actions.send({ text: { text } }, { ...answering, ...mentions });
   }
 
-  private saveDraft(text: string): void {
-    const { conversation, root } = this;
-    if (root === undefined) this.client.settings.draft(conversation.id, text);
-    else threadDrafts.set(conversation, (threadDrafts.get(conversation) ?? new Map()).set(root, text));
+  private async saveEdit(edit: Edit, text: string): Promise<void> {
+    try {
+      await this.client.edit(this.conversation.id, edit.seq, { text: { text } }, changedMentions(edit, text, this.members));
+    } catch (error) {
+      // Only the server's refusals have a code. Any other edit still waits, or was taken back.
+      if ((error as { code?: number }).code) this.drafts.giveBack(text);
+      throw error;
+    }
   }
 
   private async record(): Promise<void> {
@@ -216,23 +262,30 @@ export class Compose {
     setText(this.asideText, text);
     show(this.aside, true);
     this.grow();
-    this.input.focus();
   }
 
   /** Neither an answer nor a change any more. */
   private plain(): void {
-    if (this.editing !== undefined) this.input.value = this.begun;
+    if (this.editing !== undefined) {
+      this.input.value = this.begun;
+      this.drafts.edit = undefined;
+    }
     this.editing = undefined;
     this.begun = "";
     this.replying = undefined;
     show(this.aside, false);
-    this.offer([]);
+    this.matches?.close();
     this.grow();
   }
 
   /** Follows every change of the text. */
   private grow(): void {
     this.checkLength();
+    const isCaption = this.editing === undefined && (this.tray?.count ?? 0) > 0;
+    const canSchedule = this.editing === undefined && !isCaption && this.input.value.trim() !== "";
+    this.input.placeholder = t(isCaption ? "addCaption" : this.root === undefined ? "message" : "reply");
+    show(this.scheduleButton, canSchedule);
+    show(this.voiceButton, !canSchedule);
     this.input.style.height = "auto";
     this.input.style.height = `${Math.min(this.input.scrollHeight + 2, 140)}px`;
   }
@@ -241,54 +294,15 @@ export class Compose {
     this.grow();
     const { value } = this.input;
     this.client.typing(this.conversation.id, value !== "");
-    if (this.editing === undefined) this.saveDraft(value.trim() === "" ? "" : value);
-    const begun = mentionAt(value, this.input.selectionStart)?.toLowerCase();
-    if (begun === undefined || this.members.length === 0) return this.offer([]);
-    const fits = (user: string) => user.toLowerCase().startsWith(begun) || this.client.name(user).toLowerCase().startsWith(begun);
-    this.offer([...this.members.filter((user) => user !== this.client.user && fits(user)), ...("all".startsWith(begun) ? ["all"] : [])].slice(0, MATCHES_MAX));
-  }
-
-  /** Shows whom an @ may mean. */
-  private offer(users: string[]): void {
-    this.found = users;
-    this.chosen = 0;
-    const option = (user: string) => {
-      const label = user === "all" ? t("everybody") : this.client.name(user);
-      const element = h("li", { attrs: { role: "option", id: `mention-${user}` } }, avatar(label, undefined, user), h("span", { text: label, attrs: { dir: "auto" } }), h("span", { class: "talk-line", text: `@${user}` }));
-      // Before the field loses its focus.
-      element.addEventListener("mousedown", (event) => {
-        event.preventDefault();
-        this.mention(user);
-      });
-      return element;
-    };
-    this.matches.replaceChildren(...users.map(option));
-    show(this.matches, users.length > 0);
-    this.choose(0);
-  }
-
-  private choose(by: number): void {
-    if (this.found.length > 0) this.chosen = (this.chosen + by + this.found.length) % this.found.length;
-    [...this.matches.children].forEach((option, index) => option.setAttribute("aria-selected", String(index === this.chosen)));
-    const user = this.found[this.chosen];
-    if (user === undefined) this.input.removeAttribute("aria-activedescendant");
-    else this.input.setAttribute("aria-activedescendant", `mention-${user}`);
-  }
-
-  /** Writes the name out. */
-  private mention(user: string): void {
-    const { value, selectionStart } = this.input;
-    const before = value.slice(0, selectionStart).replace(/@[^\s@]*$/, `@${user} `);
-    this.input.value = before + value.slice(selectionStart);
-    this.input.setSelectionRange(before.length, before.length);
-    this.offer([]);
-    this.onInput();
+    if (this.editing === undefined) this.drafts.text = value.trim() === "" ? "" : value;
+    else this.drafts.edit = { ...this.editing, text: value };
+    if (later !== undefined && this.members.length > 0) this.matches ??= new later.MentionList(this.client, this.input, this.aside, () => this.onInput());
+    this.matches?.update(this.members);
   }
 
   private onKey(event: KeyboardEvent): void {
     if (isComposing(event)) return;
-    const user = this.found[this.chosen];
-    if (user !== undefined && this.onMatchKey(event, user)) return event.preventDefault();
+    if (this.matches?.takes(event.key) === true) return event.preventDefault();
     if (event.key === "Escape") this.plain();
     if (event.key === "ArrowUp" && this.input.value === "") this.changeLast(event);
     if (!sends(event, isTouch())) return;
@@ -296,18 +310,9 @@ export class Compose {
     this.submit();
   }
 
-  private onMatchKey(event: KeyboardEvent, user: string): boolean {
-    if (event.key === "ArrowDown") this.choose(1);
-    else if (event.key === "ArrowUp") this.choose(-1);
-    else if (event.key === "Enter" || event.key === "Tab") this.mention(user);
-    else if (event.key === "Escape") this.offer([]);
-    else return false;
-    return true;
-  }
-
   /** The arrow upwards in an empty field takes up one's last message. */
   private changeLast(event: KeyboardEvent): void {
-    const own = [...(this.conversation.log?.messages ?? [])].reverse().find(({ sender, content }) => sender === this.client.user && content?.text !== undefined);
+    const own = [...(this.conversation.log?.messages ?? [])].reverse().find(({ sender, content, thread }) => sender === this.client.user && thread === this.root && content?.text !== undefined);
     if (own === undefined) return;
     event.preventDefault();
     this.change(own);

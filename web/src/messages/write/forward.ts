@@ -4,7 +4,7 @@ import type { Client, Message } from "@stoa/im";
 import { h, setText, show } from "../../core/dom";
 import { messageText, title } from "../format";
 import { avatar, iconButton } from "../parts";
-import { t } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 const CHOICES_MAX = 50;
 
@@ -24,17 +24,17 @@ export class ForwardView {
   }
 
   /** Asks where the message is to go. */
-  open(message: Message): void {
+  open(message: Message, caption?: Message): void {
     setText(this.what, t("forwardWhat", { text: messageText(message).replace(/\s+/g, " ").slice(0, 60) }));
     const { client } = this;
     const friends = [...client.roster.friends.keys()].map((user) => client.privateWith(user));
     const ids = new Set([...client.list(), ...friends].map(({ id }) => id));
-    this.list.replaceChildren(...[...ids].slice(0, CHOICES_MAX).map((id) => this.row(id, message)));
+    this.list.replaceChildren(...[...ids].slice(0, CHOICES_MAX).map((id) => this.row(id, message, caption)));
     show(this.element, true);
     this.list.querySelector("button")?.focus();
   }
 
-  private row(id: string, { content }: Message): HTMLElement {
+  private row(id: string, { content }: Message, caption?: Message): HTMLElement {
     const { client } = this;
     const conversation = client.conversation(id);
     const { group, peer } = conversation;
@@ -43,6 +43,7 @@ export class ForwardView {
       show(this.element, false);
       if (content === undefined) return;
       void client.send(id, content);
+      if (caption?.content !== undefined) void client.send(id, caption.content, { data: caption.options.data });
       this.sent(id);
     };
     return h("li", {}, h("button", { class: "talk", attrs: { type: "button", "aria-label": name }, on: { click } }, avatar(name, undefined, peer ?? name), h("span", { class: "talk-name", text: name, attrs: { dir: "auto" } })));

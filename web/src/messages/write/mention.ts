@@ -16,15 +16,33 @@ export function mentionAt(text: string, caret: number): string | undefined {
   return BEGUN_NAME.exec(text.slice(0, caret))?.[1];
 }
 
+/** Where a text mentions one of `users`: `at` is the place of the @. */
+export function findMentions(text: string, users: Set<string>): { at: number; user: string }[] {
+  return [...text.matchAll(NAMES)].flatMap(({ index, 1: before = "", 2: name = "" }) => {
+    // A full stop ends the sentence, and an underscore its italics.
+    const user = users.has(name) ? name : name.replace(/[._]+$/, "");
+    return users.has(user) ? [{ at: index + before.length, user }] : [];
+  });
+}
+
 /** The members that a message mentions, or all with `@all`. A full stop after a name is not part of it. */
 export function mentionsIn(text: string, members: string[]): Options {
   const known = new Set(members);
   const users = new Set<string>();
   let all = false;
-  for (const [, , name = ""] of text.matchAll(NAMES)) {
-    const user = known.has(name) ? name : name.replace(/[.]+$/, "");
+  for (const { user } of findMentions(text, new Set(members.length > 0 ? [...members, "all"] : []))) {
     if (known.has(user)) users.add(user);
-    else if (user === "all" && members.length > 0) all = true;
+    else all = true;
   }
   return { ...(users.size > 0 ? { mentions: [...users].slice(0, MENTIONS_MAX) } : {}), ...(all ? { mentionAll: true } : {}) };
+}
+
+/** What an edit to `text` changes of a message's mentions; undefined if nothing. */
+export function changedMentions(before: Options, text: string, members: string[]): (Options & { clearMentions: boolean }) | undefined {
+  const earlier = before.mentions ?? [];
+  // Without the members, as in a private chat, nothing can be told.
+  if (members.length === 0) return undefined;
+  const { mentions = [], mentionAll = false } = mentionsIn(text, [...members, ...earlier]);
+  const isSame = mentions.join() === earlier.join() && mentionAll === (before.mentionAll ?? false);
+  return isSame ? undefined : { mentions, mentionAll, clearMentions: mentions.length === 0 };
 }

@@ -6,7 +6,8 @@ import { durationText } from "../format";
 import { iconButton } from "../parts";
 import type { Chosen } from "./chosen";
 import { closeDevice, openDevice } from "./devices";
-import { t } from "../../words/messages";
+import { t as messages } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 /** Formats and their endings, the preferred first; Safari has only MP4. */
 const FORMATS = [["audio/webm;codecs=opus", "webm"], ["audio/ogg;codecs=opus", "ogg"], ["audio/mp4", "m4a"]] as const;
@@ -25,7 +26,7 @@ interface Recording {
 export class Recorder {
   readonly element: HTMLElement;
   private readonly time = h("span", { class: "recording-time", attrs: { role: "timer", "aria-label": t("recorded") } });
-  private readonly send = h("button", { class: "primary square", attrs: { type: "button", "aria-label": t("sendVoice"), title: t("send") } });
+  private readonly send = h("button", { class: "primary square", attrs: { type: "button", "aria-label": t("sendVoice"), title: messages("send") } });
   private state: "idle" | "opening" | Recording = "idle";
 
   constructor(private readonly ended: (voice: Chosen | undefined) => void) {

@@ -1,20 +1,32 @@
 // Files that are chosen and wait for Send, above the text field.
 
+import type { Client } from "@stoa/im";
 import { h, show } from "../../core/dom";
 import { icon } from "../../core/icons";
 import { bytes } from "../../core/size";
 import { iconButton } from "../parts";
-import { t } from "../../words/messages";
+import { t } from "../../words/messages-later";
 
 /** Images that a browser shows without running anything. */
 const PREVIEWED = /^image\/(jpeg|png|gif|webp|avif)$/;
 
-/** The chosen files. `removed` is called when the user takes one away. */
+const trays = new WeakMap<Client, Map<string, Tray>>();
+
+/** The chosen files. */
 export class Tray {
+  /** The tray of the composer with this key. It keeps its files while another conversation is open. */
+  static of(client: Client, key: string): Tray {
+    const known = trays.get(client) ?? new Map<string, Tray>();
+    const tray = known.get(key) ?? new Tray();
+    trays.set(client, known.set(key, tray));
+    return tray;
+  }
+
   readonly element = h("ul", { class: "tray", attrs: { "aria-label": t("filesToSend"), hidden: "" } });
   private readonly chosen = new Map<HTMLElement, File>();
 
-  constructor(private readonly removed: () => void) {}
+  /** Called when the user takes a file away. */
+  removed = (): void => {};
 
   get count(): number {
     return this.chosen.size;

@@ -1,6 +1,7 @@
 // Files that wait to be sent, kept in IndexedDB so that they go on after a reload.
 
 import type { Options } from "@stoa/im";
+import type { Caption } from "../captions";
 import type { Chosen } from "./chosen";
 
 const DATABASE = "stoa.uploads";
@@ -17,6 +18,8 @@ export interface KeptUpload extends Chosen {
   at: number;
   /** The upload on the server, once there is one. */
   id?: string;
+  /** The text that follows the file, with the id of its own message. */
+  caption?: Caption & { cmid: string };
 }
 
 /** Stores or updates an upload. */

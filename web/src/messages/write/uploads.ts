@@ -2,9 +2,11 @@
 
 import { newCmid, type Client, type Content, type Options } from "@stoa/im";
 import { keptLogIn } from "../account/login";
+import { captionData, type Caption } from "../captions";
+import { Drafts } from "./drafts";
 import { contentToSend, type Chosen } from "./chosen";
 import { forget, forgetAll, keep, keptUploads, type KeptUpload } from "./upload_store";
-import { t } from "../../words/messages";
+import { t } from "../../words/messages-later";
 import { failureText } from "../failure";
 
 /** Files that may wait at once. */
@@ -56,16 +58,22 @@ export class Uploads {
     return this.all.filter(({ kept }) => kept.conversation === conversation);
   }
 
+  get count(): number {
+    return this.all.length;
+  }
+
   /** How many more files may be queued. */
   get room(): number {
     return UPLOADS_MAX - this.all.length;
   }
 
   /** Queues a file; its message is sent when it is uploaded. */
-  add(conversation: string, chosen: Chosen, options: Options): void {
+  add(conversation: string, chosen: Chosen, options: Options, caption?: Caption): void {
     this.latestAt = Math.max(Date.now(), this.latestAt + 1);
-    const kept = { ...chosen, cmid: newCmid(this.latestAt), user: this.client.user, conversation, options, at: this.latestAt };
+    const kept = { ...chosen, cmid: newCmid(this.latestAt), user: this.client.user, conversation, options, at: this.latestAt, caption: caption && { ...caption, cmid: newCmid(this.latestAt) } };
     const lock = claim(kept.cmid);
+    // The browser may have no room for the file, or be closed while it copies it. What is left then counts as too old.
+    if (caption !== undefined) void keep({ ...kept, blob: new Blob(), at: 0 });
     void keep(kept);
     this.enqueue(kept, () => void lock.then((release) => release?.()));
   }
@@ -79,17 +87,28 @@ export class Uploads {
     const { id, cmid } = upload.kept;
     // If this fails, the upload expires.
     if (id !== undefined) this.client.files.cancel(id).catch(() => {});
+    this.giveBackCaption(upload.kept);
     void forget(cmid).then(upload.release);
     this.remove(upload);
+  }
+
+  /** The caption of a file that will not be sent becomes a draft again. */
+  private giveBackCaption({ caption, conversation, options }: KeptUpload): void {
+    if (caption !== undefined) new Drafts(this.client, conversation, Number(options.thread) || undefined).giveBack(caption.text);
   }
 
   /** Takes up what an earlier page left unsent, unless another tab has. */
   private async adopt(): Promise<void> {
     for (const kept of await keptUploads()) {
-      if (kept.user !== this.client.user || kept.at < Date.now() - KEPT_MS) void forget(kept.cmid);
+      if (kept.user !== this.client.user) void forget(kept.cmid);
       else if (!this.all.some((known) => known.kept.cmid === kept.cmid)) {
         const release = await claim(kept.cmid);
-        if (release !== undefined) this.enqueue(kept, release);
+        if (release === undefined) continue;
+        if (kept.at >= Date.now() - KEPT_MS) this.enqueue(kept, release);
+        else {
+          this.giveBackCaption(kept);
+          void forget(kept.cmid).then(release);
+        }
       }
     }
   }
@@ -143,7 +162,12 @@ export class Uploads {
 
   /** The upload stays in the store until its message is stored or refused. */
   private async send({ kept, release }: Upload, content: Content): Promise<void> {
-    await this.client.send(kept.conversation, contentToSend(content, kept.voiceMs), kept.options, kept.cmid);
+    const { conversation, caption, options } = kept;
+    const file = contentToSend(content, kept.voiceMs);
+    const sent = this.client.send(conversation, file, options, kept.cmid);
+    // The outbox keeps their order, and shows either of them if it is refused.
+    if (caption !== undefined) await this.client.send(conversation, { text: { text: caption.text } }, { ...caption.mentions, thread: options.thread, data: captionData(file) }, caption.cmid);
+    await sent;
     if (this.client.state.kind !== "ended") await forget(kept.cmid);
     release();
   }

@@ -1,0 +1,290 @@
+// The messages page: marks, mentions, menus, captions, unsaved edits and scheduled messages.
+
+import { strict as assert } from "node:assert";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+
+import { assertAccessible } from "../../harness/accessibility.mjs";
+import { backendToken, newCmid, ok, privately, signUp, text } from "../../harness/chat.mjs";
+import { Person } from "../../harness/messages-page.mjs";
+import { ROOT } from "../../harness/node.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { until } from "../../harness/wait.mjs";
+
+const shared = stage({ node: { config: "chat.sign_up = true" }, chromium: true });
+const DESKTOP = { width: 1280, height: 800 };
+const PHONE = { width: 390, height: 780, isMobile: true, hasTouch: true };
+const PICTURE = join(ROOT, "docs/images/call.png");
+const OUT = join(ROOT, "tests/out");
+const HOUR_MS = 3_600_000;
+
+let teams = 0;
+
+const as = (user, method, path, body) => ok(shared.node, method, `${path}?as=${user}`, { token: backendToken(), body });
+const say = (user, conversation, words, options) =>
+  as(user, "POST", `/conversations/${conversation}/messages`, { content: text(words), options });
+const history = async (user, conversation) =>
+  (await as(user, "GET", `/conversations/${conversation}/messages`)).messages;
+const scheduled = async (user) => (await as(user, "GET", "/scheduled")).messages ?? [];
+const hasWritten = (person, words) =>
+  until(`the field to hold "${words}"`, () =>
+    person.page.$eval(".compose textarea", ({ value }, words) => value === words, words),
+  );
+
+/** Ada with the group "Team" open. Bob is in it too, and has written to her alone. */
+async function team(later) {
+  teams += 1;
+  const [ada, bob, id] = [`ada-${teams}`, `bob-${teams}`, `team-${teams}`];
+  for (const user of [ada, bob]) await signUp(shared.node, user);
+  await as(ada, "PATCH", "/profile", { name: "Ada Lovelace" });
+  await as(bob, "PATCH", "/profile", { name: "Bob Builder" });
+  await as(ada, "POST", "/groups", { id, kind: "GROUP_KIND_PRIVATE", name: "Team", members: [bob] });
+  await say(bob, privately(ada, bob), "A word in private");
+
+  const desk = await (await Person.at(shared, "/#messages", ada, later, DESKTOP)).enter("Log in");
+  await desk.openChat("Team");
+  return { ada, bob, group: `g:${id}`, desk };
+}
+
+/** axe finds nothing. The picture is for people to look at. */
+async function inspect(person, name) {
+  mkdirSync(OUT, { recursive: true });
+  await person.page.screenshot({ path: join(OUT, `messages-${name}.png`) });
+  await assertAccessible(person.page);
+  person.assertSound();
+}
+
+async function choosePicture(person) {
+  await person.press("Attach");
+  await (await person.page.waitForSelector(".attach input[type=file]")).uploadFile(PICTURE);
+  await person.reads("call.png", ".tray");
+}
+
+scenario(
+  "marks and mentions are drawn, a menu copies what was typed, a photo has a caption, and a message is scheduled",
+  shared,
+  async ({ later }) => {
+    const { ada, bob, group, desk } = await team(later);
+    const typed = `*Look*, @${ada}: \`2*3*4\` is _not_ for @${bob}\n\`\`\`\nls *.ts\n\`\`\``;
+    const { seq } = await say(bob, group, typed, { mentions: [ada] });
+    await desk.hears("Look, @Ada Lovelace: 2*3*4");
+    await desk.reads("Bob Builder", ".chat-name");
+    await desk.reads("BB", ".said-face");
+    assert.deepEqual(await desk.page.$$eval(".words *", (all) => all.map((one) => [one.localName, one.textContent])), [
+      ["strong", "Look"],
+      ["bdi", "@Ada Lovelace"],
+      ["code", "2*3*4"],
+      ["em", "not"],
+      ["code", "ls *.ts"],
+    ]);
+
+    const layout = () => desk.page.$eval(".said-log ol", (list) => JSON.stringify(list.getBoundingClientRect()));
+    const before = await layout();
+    await desk.page.locator(".said-more").click();
+    await desk.reads("Copy text", ".messages-menu");
+    assert.equal(await layout(), before);
+    await inspect(desk, "menu");
+    const rights = ["clipboard-read", "clipboard-sanitized-write"];
+    await desk.page.browserContext().overridePermissions(shared.node.http, rights);
+    await desk.page.locator("::-p-aria(Copy text)").click();
+    await until("the copy", async () => (await desk.page.evaluate(() => navigator.clipboard.readText())) === typed);
+    assert.ok(await desk.page.$(`[data-seq="${seq}"] .said-more:focus`));
+
+    await choosePicture(desk);
+    await desk.say("Our *first* call");
+    await desk.reads("Our first call", ".bubble:has(.picture) .caption");
+    const [photo, caption] = (await history(bob, group)).slice(-2);
+    assert.deepEqual([photo.content.image.file.name, caption.content], ["call.png", text("Our *first* call")]);
+
+    await desk.type("Message", "Good morning", false);
+    await desk.press("Schedule message");
+    await desk.press("Tomorrow morning", "dialog");
+    await inspect(desk, "schedule");
+    await desk.press("Schedule", "dialog");
+    await hasWritten(desk, "");
+    await desk.press("1 scheduled message");
+    await desk.reads("9:00", "dialog");
+    await inspect(desk, "scheduled");
+    await desk.press("Send now", "dialog");
+    await desk.hears("Good morning");
+    await desk.reads("No messages are scheduled", "dialog");
+  },
+);
+
+extended("a long press opens the menus of a message and of a chat, also in Arabic", shared, async ({ later }) => {
+  const { ada, bob, group, desk: phone } = await team(later);
+  await say(bob, group, `*Hello* @${ada}, run \`make\``, { mentions: [ada] });
+  await say(bob, group, "And then tell me how it went, with as many words as you like.");
+  await phone.page.setViewport(PHONE);
+  const longPress = async (selector) => {
+    const { x, y } = await (await phone.page.waitForSelector(selector, { visible: true })).boundingBox();
+    await phone.page.touchscreen.touchStart(x + 20, y + 15);
+    await phone.page.waitForSelector(".messages-menu");
+    await phone.page.touchscreen.touchEnd();
+  };
+
+  await phone.hears("@Ada Lovelace");
+  await inspect(phone, "group-phone");
+  await longPress(".bubble");
+  await inspect(phone, "menu-phone");
+  await phone.page.tap("[aria-label='React with 🎉']");
+  await phone.reads("🎉", ".reactions");
+
+  await phone.press("All conversations");
+  await longPress(`[data-conversation="${group}"]`);
+  await phone.page.tap("::-p-aria(Mute notifications)");
+  await phone.page.waitForSelector("[aria-label=Muted]");
+  assert.equal(await phone.page.$(".thread"), null, "lifting the finger opened no chat");
+
+  await phone.page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: "dark" }]);
+  await phone.page.goto(`${shared.node.http}/?lang=ar#messages/${group}`);
+  await longPress(".joined .bubble");
+  await inspect(phone, "menu-arabic");
+  await phone.page.touchscreen.tap(5, 770);
+  await phone.page.waitForSelector(".messages-menu", { hidden: true });
+});
+
+extended("an unsaved edit outlives another chat and a reload, and changes mentions", shared, async ({ later }) => {
+  const { ada, bob, group, desk } = await team(later);
+  const { seq } = await say(ada, group, "*Lunch*");
+  await desk.type("Message", "half a thought", false);
+  await desk.messageMenu(seq, "Edit");
+  await desk.page.keyboard.type(" with ");
+  await desk.openChat("Bob Builder");
+  await desk.reads("Draft: *Lunch* with", `[data-conversation="${group}"]`);
+
+  await desk.page.reload();
+  await desk.openChat("Team");
+  await hasWritten(desk, "*Lunch* with ");
+  await desk.page.keyboard.type("@Bob");
+  await until("the members to be offered", async () => {
+    for (const key of ["Backspace", "b"]) await desk.key(key);
+    return desk.page.$(".matches li");
+  });
+  await desk.key("Tab");
+  await hasWritten(desk, `*Lunch* with @${bob} `);
+  await desk.press("Send", ".chat-form");
+  await desk.hears("Lunch with @Bob Builder");
+  await hasWritten(desk, "half a thought");
+
+  await desk.messageMenu(seq, "Edit");
+  await desk.page.keyboard.type(" in secret");
+  await desk.press("Log out");
+  await desk.reads("Your messages");
+  assert.doesNotMatch(await desk.page.evaluate(() => JSON.stringify(localStorage)), /secret/);
+});
+
+extended("a caption waits with its file, and is a draft again if that is not sent", shared, async ({ later }) => {
+  const { ada, bob, group, desk } = await team(later);
+  let isBroken = true;
+  await desk.page.setRequestInterception(true);
+  desk.page.on("request", (request) =>
+    isBroken && request.url().includes("/v1/files") ? request.abort() : request.continue(),
+  );
+  const uploads = (isAged) =>
+    desk.page.evaluate(async (isAged) => {
+      const result = (request) =>
+        new Promise((done) => request.addEventListener("success", () => done(request.result)));
+      const store = (await result(indexedDB.open("stoa.uploads"))).transaction("uploads", "readwrite");
+      const all = await result(store.objectStore("uploads").getAll());
+      if (isAged) for (const upload of all) await result(store.objectStore("uploads").put({ ...upload, at: 1 }));
+      return all.filter(({ blob }) => blob.size > 0).length;
+    }, isAged);
+  const sendPicture = async () => {
+    await choosePicture(desk);
+    await desk.press("Send", ".chat-form");
+    await desk.reads("The caption", ".upload");
+    await until("the upload to be kept", async () => (await uploads(false)) === 1);
+  };
+
+  await choosePicture(desk);
+  await desk.type("Message", "The caption", false);
+  await desk.openChat("Bob Builder");
+  await desk.hears("in private");
+  await desk.openChat("Team");
+  await desk.reads("call.png", ".tray");
+  await desk.press("Send", ".chat-form");
+  await desk.press("Cancel call.png");
+  await hasWritten(desk, "The caption");
+
+  await sendPicture();
+  await uploads(true);
+  await desk.page.reload();
+  await hasWritten(desk, "The caption");
+
+  await sendPicture();
+  await desk.page.reload();
+  await desk.reads("The caption", ".upload");
+  isBroken = false;
+  await desk.reads("The caption", ".caption");
+  const [photo] = (await history(ada, group)).slice(-2);
+
+  await desk.messageMenu(photo.seq, "Edit");
+  await desk.say(", changed");
+  await desk.reads("The caption, changed", ".caption");
+  await desk.messageMenu(photo.seq, "Forward");
+  await desk.press("Bob Builder", ".forward");
+  await desk.hears("in private");
+  await desk.reads("The caption, changed", ".caption");
+
+  await desk.openChat("Team");
+  await desk.hears("You made the group");
+  await desk.messageMenu(photo.seq, "Delete for everyone");
+  await until("both to go", async () => (await history(bob, group)).slice(-2).every(({ gone }) => gone));
+});
+
+extended(
+  "scheduling goes by the server's clock, keeps a refused text, changes and cancels, and ends at logout",
+  shared,
+  async ({ later }) => {
+    const { ada, bob, group, desk } = await team(later);
+    await desk.page.evaluateOnNewDocument((behindMs) => {
+      const now = Date.now;
+      Date.now = () => now() - behindMs;
+    }, 3 * HOUR_MS);
+    await desk.page.reload();
+    await desk.hears("You made the group");
+    await desk.type("Message", "Soon", false);
+    await desk.press("Schedule message");
+    await desk.reads("clock is wrong", "dialog");
+    await desk.press("In an hour", "dialog");
+
+    // By the device's clock this is an hour ahead.
+    await desk.page.$eval("dialog input", (field) => {
+      field.valueAsNumber -= 3 * 3_600_000;
+      field.dispatchEvent(new Event("input"));
+    });
+    await desk.press("Schedule", "dialog");
+    await desk.reads("This time has passed", "dialog");
+
+    const fill = (cmid) =>
+      as(ada, "POST", "/scheduled", { send: { user: bob, content: text("x"), cmid }, at: Date.now() + HOUR_MS });
+    const cmids = Array.from({ length: 100 }, newCmid);
+    for (const cmid of cmids) await fill(cmid);
+    await desk.press("In an hour", "dialog");
+    await desk.press("Schedule", "dialog");
+    await desk.reads("Too many messages are scheduled", "dialog");
+    await hasWritten(desk, "Soon");
+
+    await as(ada, "POST", "/scheduled/cancel", { cmid: cmids[0] });
+    await desk.press("Schedule", "dialog");
+    await hasWritten(desk, "");
+    const ours = async () => (await scheduled(ada)).find(({ conversation }) => conversation === group);
+    assert.ok(Math.abs((await ours()).at - Date.now() - HOUR_MS) < HOUR_MS / 12);
+
+    await desk.page.setViewport({ width: 390, height: 780 });
+    await desk.press("1 scheduled message");
+    await desk.press("Change", "dialog");
+    await (await desk.page.waitForSelector("dialog textarea:focus")).type(` @${bob} `);
+    await inspect(desk, "schedule-phone");
+    await desk.press("Schedule", "dialog");
+    await until("the change", async () => (await ours()).options?.mentions?.[0] === bob);
+    await desk.pressSurely("Cancel sending", "dialog");
+    await until("the cancellation", async () => (await ours()) === undefined);
+
+    const token = await desk.page.evaluate(() => JSON.parse(localStorage.getItem("stoa.login")).accessToken);
+    await ok(shared.node, "DELETE", "/sessions/current", { token });
+    await desk.reads("Your login has ended.");
+    await desk.page.waitForSelector("dialog", { hidden: true });
+  },
+);

@@ -1,0 +1,39 @@
+// Captions of files. Pure.
+//
+// The protocol has no field for one. A caption is a text message that follows its file and names it in `options.data`,
+// so it is searched, filtered and edited like any text, and other clients show it as a message of its own.
+
+import type { Content, Message, Options } from "@stoa/im";
+
+/** A text that waits for its file. */
+export interface Caption {
+  text: string;
+  mentions: Options;
+}
+
+/** The id of the uploaded file in a message. */
+export function fileIdOf(content: Content | undefined): string | undefined {
+  return (content?.image ?? content?.video ?? content?.voice ?? content?.file)?.file?.id;
+}
+
+/** The `options.data` that makes a text the caption of this file. */
+export function captionData(file: Content | undefined): string {
+  return JSON.stringify({ captionOf: fileIdOf(file) });
+}
+
+/** The captions among `messages`, by the `seq` of their files. */
+export function findCaptions(messages: Message[]): Map<number, Message> {
+  const captions = new Map<number, Message>();
+  const files = new Map<string, Message>();
+  for (const message of messages) {
+    const { sender, content, options, replies, reactions } = message;
+    if (fileIdOf(content) !== undefined) files.set(`${sender} ${captionData(content)}`, message);
+
+    const file = files.get(`${sender} ${options.data}`);
+    // What users of other clients have added to the text must stay in sight.
+    const standsAlone = replies > 0 || Object.keys(reactions).length > 0;
+    if (file !== undefined && content?.text !== undefined && !standsAlone && !captions.has(file.seq))
+      captions.set(file.seq, message);
+  }
+  return captions;
+}

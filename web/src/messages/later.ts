@@ -1,0 +1,23 @@
+// What the first screen does not wait for: files, menus, bars, the search and notifications. It loads right after.
+
+import { addStyle } from "../core/style";
+import filesCss from "../style/files.css" with { type: "text" };
+import css from "./later.css" with { type: "text" };
+
+addStyle(filesCss + css);
+
+export { ChangesBar } from "./changes_bar";
+export { media } from "./media/media";
+export { openChatMenu } from "./menus/chat_menu";
+export { openMessageMenu } from "./menus/message_menu";
+export { PushApi } from "./notify/api";
+export { Notifier } from "./notify/notifier";
+export { keepPageOffline } from "./offline";
+export { PinsView } from "./pins";
+export { RepliesBar } from "./replies";
+export { ScheduledButton } from "./schedule/button";
+export { SearchView } from "./search";
+export { MentionList } from "./write/mention_list";
+export { Tray } from "./write/tray";
+export { UploadRow } from "./write/upload_row";
+export { UPLOADS_MAX, Uploads } from "./write/uploads";

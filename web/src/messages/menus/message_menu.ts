@@ -1,0 +1,102 @@
+// The menu of a message.
+
+import { type Client, type Conversation, callSummary, type Message } from "@stoa/im";
+import { copy } from "../../core/copy";
+import { h, setText } from "../../core/dom";
+import { icon } from "../../core/icons";
+import { withWords } from "../../core/words";
+import { t as messages } from "../../words/messages";
+import { t } from "../../words/messages-later";
+import { listText } from "../format";
+import { menuItem, openMenu } from "./menu";
+
+const REACTIONS = ["👍", "❤️", "😂", "🎉"];
+/** Names that are written out. */
+const READERS_MAX = 8;
+
+/** A message, and what its timeline does for the menu. */
+export interface MessageMenu {
+  client: Client;
+  conversation: Conversation;
+  message: Message;
+  /** The text under its file. Copy and Edit mean that, and it is forwarded and deleted with the file. */
+  caption: Message | undefined;
+  anchor: DOMRect;
+  only: "reactions" | undefined;
+  reply: () => void;
+  openThread: () => void;
+  edit: (text: Message) => void;
+  react: (reaction: string) => void;
+  forward: () => Promise<void>;
+  pinned: () => Promise<void>;
+  /** Shows the failure of a piece of work. */
+  carry: (work: Promise<unknown>) => void;
+  closed: () => void;
+}
+
+export function openMessageMenu(menu: MessageMenu): void {
+  const { client, conversation, message, anchor } = menu;
+  const isWhole = menu.only === undefined;
+  const hasReaders = isWhole && message.sender === client.user && conversation.group !== undefined;
+
+  const readers = h("p", { class: "note readers" });
+  const renderReaders = (): void => setText(readers, readersText(menu));
+  const unlisten = hasReaders ? client.on("messages", renderReaders) : undefined;
+  if (hasReaders) renderReaders();
+
+  openMenu({
+    label: messages("messageActions"),
+    anchor,
+    items: [reactionRow(menu), ...(isWhole ? actionItems(menu) : [])],
+    note: hasReaders ? readers : undefined,
+    closed: () => {
+      unlisten?.();
+      menu.closed();
+    },
+  });
+}
+
+function reactionRow({ react, carry }: MessageMenu): HTMLElement {
+  const usual = REACTIONS.map((reaction) => menuItem(reaction, () => react(reaction), t("reactWith", { reaction })));
+  const pick = async (): Promise<void> => (await withWords(import("../emoji/picker"))).pickEmoji(react);
+  const any = menuItem("", () => carry(pick()), t("moreReactions"));
+  any.append(icon("attach"));
+  return h("div", { class: "menu-reactions", attrs: { role: "group" } }, ...usual, any);
+}
+
+function actionItems(menu: MessageMenu): HTMLElement[] {
+  const { client, message, caption, carry } = menu;
+  const { id } = menu.conversation;
+  const isOwn = message.sender === client.user;
+  const written = caption ?? message;
+  const text = written.content?.text?.text;
+  const seqs = caption === undefined ? [message.seq] : [message.seq, caption.seq];
+
+  const copyText = async (): Promise<void> => {
+    if (!(await copy(text ?? ""))) throw new Error(t("notCopied"));
+  };
+  const report = async (reported: Message): Promise<void> =>
+    (await withWords(import("../contacts/report"))).openReport({ client, conversation: id, message: reported });
+  const pin = (): Promise<void> => client.pin(id, message.seq, !message.pinned).then(menu.pinned);
+
+  const offered: [text: string, isOffered: boolean, choose: () => void][] = [
+    [messages("reply"), true, menu.reply],
+    [t("replyInThread"), message.thread === undefined, menu.openThread],
+    [t("copyText"), text !== undefined, () => carry(copyText())],
+    [t("forward"), callSummary(message.content) === undefined, () => carry(menu.forward())],
+    [t(message.pinned ? "unpin" : "pin"), true, () => carry(pin())],
+    [t("edit"), isOwn && text !== undefined, () => menu.edit(written)],
+    [t("deleteForMe"), true, () => carry(Promise.all(seqs.map((seq) => client.hide(id, seq))))],
+    [t("deleteForEveryone"), isOwn, () => carry(Promise.all(seqs.map((seq) => client.recall(id, seq))))],
+    [t("report"), !isOwn, () => carry(report(message))],
+    [t("reportCaption"), !isOwn && caption !== undefined, () => carry(report(written))],
+  ];
+  return offered.filter(([, isOffered]) => isOffered).map(([label, , choose]) => menuItem(label, choose));
+}
+
+/** Who has read a message of one's own in a group, as far as it is known here. */
+function readersText({ client, conversation, message }: MessageMenu): string {
+  const read = conversation.readers(message).map((user) => client.name(user));
+  const names = listText(read.slice(0, READERS_MAX), read.length - READERS_MAX);
+  return read.length === 0 ? t("readByNobody") : t("readBy", { names });
+}
