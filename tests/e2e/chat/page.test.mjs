@@ -258,6 +258,11 @@ extended("replies stay in their thread, which has an unread count of its own", s
   assert.equal((await as(teacher, "GET", `/conversations/${chat}`)).unread, "110");
   await desk.page.goBack();
   await desk.hears("Line 110");
+
+  await desk.press("All conversations");
+  await desk.type("Search messages", "gerund");
+  await desk.press("", "ul[aria-label=Found]");
+  await desk.reads("What is a gerund?", ".side-thread .found");
 });
 
 extended(

@@ -10,7 +10,9 @@ export function onMenuGesture(
 ): void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isTouch = false;
-  const find = ({ target }: Event): HTMLElement | null => (target as Element).closest(selector);
+  // A finger rests on a player's slider to move it.
+  const find = ({ target }: Event): HTMLElement | null =>
+    target instanceof HTMLInputElement ? null : (target as Element).closest(selector);
 
   // Safari on a phone has no event for a long press.
   area.addEventListener("pointerdown", (event) => {

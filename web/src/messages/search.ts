@@ -19,7 +19,7 @@ interface Found {
   next?: string;
 }
 
-/** What was found for the words in `field`. `open` is called with a conversation and the place in it, if a message was found. */
+/** The hits for the words in `field`. `open` gets a conversation and, if a message was found, its place there. */
 export class SearchView {
   private readonly rows = h("ul", { class: "talks", attrs: { "aria-label": messages("found") } });
   private readonly note = h("p", { class: "empty", attrs: { role: "status" } });

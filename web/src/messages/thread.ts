@@ -174,7 +174,8 @@ export class ThreadView {
       this.side.element.prepend(h("header", { class: "thread-head" }, h("h2", { class: "person", text: t("thread") }), close));
       this.side.compose.members = this.main.compose.members;
       this.element.append(this.side.element);
-      if (!keepsPlace) this.side.toEnd();
+      if (keepsPlace) this.side.hold();
+      else this.side.toEnd();
       void this.side.loadThread(this.entering);
     }
     this.render();

@@ -9,7 +9,7 @@ const MARGIN_PX = 8;
 
 export interface Menu {
   label: string;
-  /** What it opens at. */
+  /** The button that it opens at, or the point of a gesture. */
   anchor: DOMRect;
   /** Made by `menuItem`, alone or in groups. */
   items: HTMLElement[];
@@ -49,14 +49,15 @@ export function openMenu({ label, anchor, items, note, closed }: Menu): void {
   dialog.addEventListener("close", close, { signal });
   window.addEventListener("hashchange", close, { signal });
 
-  // Lifting the finger of a long press clicks on what has opened under it.
-  let isPressed = false;
+  // Lifting the finger of a long press clicks on what has opened under it. A menu that a button opened takes every
+  // click, because that of a screen reader may come without a pointer.
+  let takesClicks = anchor.width > 0;
   const onClick = (event: MouseEvent): void => {
-    if (event.detail > 0 && !isPressed) event.stopPropagation();
+    if (event.detail > 0 && !takesClicks) event.stopPropagation();
     else if (event.target === dialog) close();
   };
   dialog.addEventListener("pointerdown", () => {
-    isPressed = true;
+    takesClicks = true;
   });
   dialog.addEventListener("click", onClick, { capture: true });
   dialog.addEventListener("contextmenu", (event) => event.preventDefault());
