@@ -29,8 +29,8 @@ interface Mark {
 const ONLY_CLOSES = 1;
 const STAYS = 2;
 
-/** Not within a word or a path, and not before what makes a glob, as in `*.ts`. */
-const OPENS = /(?<=(?:^|[\s\p{Ps}\p{Pi}\p{ExtPict}"'¿¡—，。：；！？、])[*_]{0,3})[*_]+(?![\s*./\\,;:)])/uy;
+/** Not within a word or a path, and not where it makes a glob, as in `*.ts` and `"*test*"`. */
+const OPENS = /(?<=(?:^|[\s\p{Ps}\p{Pi}\p{ExtPict}¿¡—，。：；！？、])[*_]{0,3})[*_]+(?![\s*./\\,;:)])/uy;
 const CLOSES = /(?<![\s(\\])[*_]{1,4}(?:$|[\s\p{Pe}\p{Pf}\p{ExtPict}"',;:!?…—，。：；！？、،؛؟]|\.(?![\w*]))/uy;
 /** These scripts have no spaces. A single asterisk between their words is a product, so only two make bold there. */
 const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}]/u;
@@ -133,7 +133,7 @@ function pairMarks(text: string, marks: Mark[]): void {
 
 /** A backtick after a letter is an apostrophe. */
 function opensCode(text: string, { at, endsLink, text: run }: Mark, closer: Mark): boolean {
-  const isInWord = run === "`" && /[\p{sc=Latin}\d]/u.test(text.charAt(at - 1));
+  const isInWord = run === "`" && /[\p{sc=Latin}\p{sc=Cyrl}\d]/u.test(text.charAt(at - 1));
   return !endsLink && !isInWord && text.slice(at + run.length, closer.at).trim() !== "";
 }
 

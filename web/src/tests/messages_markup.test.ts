@@ -34,6 +34,7 @@ test("formulas, names, globs, faces and unmatched marks stay as typed", () => {
     ...["2*3*4", "2 * 3 * 4", "2**3**4", "(a+b)*c*(d)", "长*宽*高", "*args, **kwargs", "5* or 4*"],
     ...["snake_case_names", "__init__", "_private_name", "MAX_A and MIN_", "用户_名_称"],
     ...["*.ts and *.js", "*.*", "src/*/a/*", "**/*.ts", "**/a/**", "rm *.tmp a*", "*a*.txt", "test_*_a_*", "*/5 * * *"],
+    ...['find -name "*test*"', "LIKE '_a_'", "п`ять м`ячів"],
     ...["*_*", "-_- ^_^", "***", "****", "``", "` `", "``````", "don`t say it`s"],
     ...["*open", "shut*", "`open", "```open", "*two\nlines*", "`two\nlines`", "* one\n* two", "**odd*"],
   ];
@@ -68,6 +69,8 @@ test("only those whom the message names are mentions, and not in addresses or co
 test("an edit changes the mentions only if its text does", () => {
   const before = { mentions: ["gone"] };
   assert.equal(changedMentions(before, "hello @gone", ["ada"]), undefined);
+  // The server sorts them.
+  assert.equal(changedMentions({ mentions: ["ada", "bob"] }, "@bob @ada", ["ada", "bob"]), undefined);
   assert.deepEqual(changedMentions(before, "@ada", ["ada"]), {
     mentions: ["ada"],
     mentionAll: false,

@@ -43,6 +43,6 @@ export function changedMentions(before: Options, text: string, members: string[]
   // Without the members, as in a private chat, nothing can be told.
   if (members.length === 0) return undefined;
   const { mentions = [], mentionAll = false } = mentionsIn(text, [...members, ...earlier]);
-  const isSame = mentions.join() === earlier.join() && mentionAll === (before.mentionAll ?? false);
+  const isSame = mentions.sort().join() === [...earlier].sort().join() && mentionAll === (before.mentionAll ?? false);
   return isSame ? undefined : { mentions, mentionAll, clearMentions: mentions.length === 0 };
 }
