@@ -5,6 +5,9 @@
 
 import type { Content, Message, Options } from "@stoa/im";
 
+/** A later text would change an old message without a trace, and count as read without being seen. */
+const DELAY_MS_MAX = 60_000;
+
 /** A text that waits for its file. */
 export interface Caption {
   text: string;
@@ -30,10 +33,11 @@ export function findCaptions(messages: Message[]): Map<number, Message> {
     if (fileIdOf(content) !== undefined) files.set(`${sender} ${captionData(content)}`, message);
 
     const file = files.get(`${sender} ${options.data}`);
+    if (file === undefined || message.at - file.at > DELAY_MS_MAX) continue;
+
     // What users of other clients have added to the text must stay in sight.
     const standsAlone = replies > 0 || Object.keys(reactions).length > 0;
-    if (file !== undefined && content?.text !== undefined && !standsAlone && !captions.has(file.seq))
-      captions.set(file.seq, message);
+    if (content?.text !== undefined && !standsAlone && !captions.has(file.seq)) captions.set(file.seq, message);
   }
   return captions;
 }

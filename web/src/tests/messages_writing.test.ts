@@ -18,8 +18,9 @@ test("a caption goes to the latest earlier message of its sender with that file"
   assert.deepEqual(pairs(photo(1), photo(2), caption(3, "bob"), caption(4), caption(5)), [[2, 4]]);
 });
 
-test("a caption stays a message of its own without its file, or with reactions or replies", () => {
+test("a caption stays a message of its own without its file, long after it, or with reactions or replies", () => {
   assert.deepEqual(pairs(caption(1), photo(2)), []);
+  assert.deepEqual(pairs(photo(1), { ...caption(2), at: 61_000 }), []);
   assert.deepEqual(pairs(photo(1), { ...caption(2), reactions: { "👍": 1 } }), []);
   assert.deepEqual(pairs(photo(1), { ...caption(2), replies: 1 }), []);
 });

@@ -1,6 +1,6 @@
 // Message composer: text field, reply or edit target, mentions, attachments, voice and draft.
 
-import { type Client, type Content, type Conversation, type Message, type Options } from "@stoa/im";
+import { type Client, type Content, type Conversation, type Message, type Options, type RequestError } from "@stoa/im";
 import { h, setText, show } from "../../core/dom";
 import { setIcon } from "../../core/icons";
 import { isComposing, isTouch, sends } from "../../core/keys";
@@ -19,7 +19,6 @@ import type { Tray } from "./tray";
 import { iconButton, pathButton } from "../parts";
 import { t } from "../../words/messages";
 import { t as common } from "../../words/common";
-
 
 const CLOCK_ICON = "M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18zM12 7.5V12l3 2";
 
@@ -228,14 +227,16 @@ export class Compose {
     try {
       await this.client.edit(this.conversation.id, edit.seq, { text: { text } }, changedMentions(edit, text, this.members));
     } catch (error) {
-      // Only the server's refusals have a code. Any other edit still waits, or was taken back.
-      if ((error as { code?: number }).code) this.drafts.giveBack(text);
+      // When the client has ended, the edit waits for its next start, or was erased by a logout.
+      if ((error as RequestError).errorName !== "Ended") this.drafts.giveBack(text);
       throw error;
     }
   }
 
   private async record(): Promise<void> {
     this.actions.fail("");
+    // Without the queue of uploads, the recording would be lost at its end.
+    await loadLater();
     const { Recorder } = await withWords(import("./recorder"));
     // The conversation may have been left meanwhile, and nothing would release the microphone.
     if (!this.element.isConnected) return;

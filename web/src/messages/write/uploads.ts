@@ -160,13 +160,15 @@ export class Uploads {
     }
   }
 
-  /** The upload stays in the store until its message is stored or refused. */
+  /** The upload stays in the store until the outbox has stored its messages, or without a store has sent them. */
   private async send({ kept, release }: Upload, content: Content): Promise<void> {
     const { conversation, caption, options } = kept;
     const file = contentToSend(content, kept.voiceMs);
-    const sent = this.client.send(conversation, file, options, kept.cmid);
+    // Kept any longer, it could expire and give back a caption that the outbox sends.
+    const handOver = this.client.storeFailure === undefined ? "queue" : "send";
+    const sent = this.client[handOver](conversation, file, options, kept.cmid);
     // The outbox keeps their order, and shows either of them if it is refused.
-    if (caption !== undefined) await this.client.send(conversation, { text: { text: caption.text } }, { ...caption.mentions, thread: options.thread, data: captionData(file) }, caption.cmid);
+    if (caption !== undefined) await this.client[handOver](conversation, { text: { text: caption.text } }, { ...caption.mentions, thread: options.thread, data: captionData(file) }, caption.cmid);
     await sent;
     if (this.client.state.kind !== "ended") await forget(kept.cmid);
     release();
