@@ -258,6 +258,9 @@ extended("replies stay in their thread, which has an unread count of its own", s
   assert.equal((await as(teacher, "GET", `/conversations/${chat}`)).unread, "110");
   await desk.page.goBack();
   await desk.hears("Line 110");
+  await until("the first unread message to be in sight", async () =>
+    (await desk.page.$(".unread-line"))?.isIntersectingViewport(),
+  );
 
   await desk.press("All conversations");
   await desk.type("Search messages", "gerund");

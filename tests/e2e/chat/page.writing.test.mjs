@@ -1,7 +1,7 @@
 // The messages page: marks, mentions, menus, captions, unsaved edits and scheduled messages.
 
 import { strict as assert } from "node:assert";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { assertAccessible } from "../../harness/accessibility.mjs";
@@ -58,6 +58,17 @@ async function choosePicture(person) {
   await person.press("Attach");
   await (await person.page.waitForSelector(".attach input[type=file]")).uploadFile(PICTURE);
   await person.reads("call.png", ".tray");
+}
+
+/** Counts the files that the browser keeps to send them. */
+function keptUploads(person, { makesOld = false } = {}) {
+  return person.page.evaluate(async (makesOld) => {
+    const result = (request) => new Promise((done) => request.addEventListener("success", () => done(request.result)));
+    const store = (await result(indexedDB.open("stoa.uploads"))).transaction("uploads", "readwrite");
+    const all = await result(store.objectStore("uploads").getAll());
+    if (makesOld) for (const upload of all) await result(store.objectStore("uploads").put({ ...upload, at: 1 }));
+    return all.filter(({ blob }) => blob.size > 0).length;
+  }, makesOld);
 }
 
 scenario(
@@ -174,6 +185,24 @@ extended("an unsaved edit outlives another chat and a reload, and changes mentio
   assert.doesNotMatch(await desk.page.evaluate(() => JSON.stringify(localStorage)), /secret/);
 });
 
+extended("a thread that a search has opened keeps its earlier replies after an answer", shared, async ({ later }) => {
+  const { ada, bob, group, desk } = await team(later);
+  await desk.openChat("Bob Builder");
+  const { seq } = await say(bob, group, "Lunch?");
+  await say(bob, group, "Dumplings", { thread: seq });
+  // The jump fetches as far as the next reply, and so stops before the end.
+  for (let line = 1; line <= 160; line += 1) await say(bob, group, `Line ${line}`, line === 60 ? { thread: seq } : {});
+  await say(ada, group, "Enough");
+  await desk.page.reload();
+  await desk.type("Search messages", "dumplings");
+  await desk.press("", "ul[aria-label=Found]");
+  await until("the next reply", () => desk.page.$(".side-thread ::-p-text(Line 60)"));
+
+  await desk.page.type(".side-thread textarea", "Gladly\n");
+  await desk.hears("Enough");
+  for (const words of ["Gladly", "Dumplings", "Lunch?"]) await desk.reads(words, ".side-thread");
+});
+
 extended("a caption waits with its file, and is a draft again if that is not sent", shared, async ({ later }) => {
   const { ada, bob, group, desk } = await team(later);
   let isBroken = true;
@@ -181,20 +210,11 @@ extended("a caption waits with its file, and is a draft again if that is not sen
   desk.page.on("request", (request) =>
     isBroken && request.url().includes("/v1/files") ? request.abort() : request.continue(),
   );
-  const uploads = (isAged) =>
-    desk.page.evaluate(async (isAged) => {
-      const result = (request) =>
-        new Promise((done) => request.addEventListener("success", () => done(request.result)));
-      const store = (await result(indexedDB.open("stoa.uploads"))).transaction("uploads", "readwrite");
-      const all = await result(store.objectStore("uploads").getAll());
-      if (isAged) for (const upload of all) await result(store.objectStore("uploads").put({ ...upload, at: 1 }));
-      return all.filter(({ blob }) => blob.size > 0).length;
-    }, isAged);
   const sendPicture = async () => {
     await choosePicture(desk);
     await desk.press("Send", ".chat-form");
     await desk.reads("The caption", ".upload");
-    await until("the upload to be kept", async () => (await uploads(false)) === 1);
+    await until("the upload to be kept", async () => (await keptUploads(desk)) === 1);
   };
 
   await choosePicture(desk);
@@ -208,7 +228,7 @@ extended("a caption waits with its file, and is a draft again if that is not sen
   await hasWritten(desk, "The caption");
 
   await sendPicture();
-  await uploads(true);
+  await keptUploads(desk, { makesOld: true });
   await desk.page.reload();
   await hasWritten(desk, "The caption");
 
@@ -231,6 +251,44 @@ extended("a caption waits with its file, and is a draft again if that is not sen
   await desk.hears("You made the group");
   await desk.messageMenu(photo.seq, "Delete for everyone");
   await until("both to go", async () => (await history(bob, group)).slice(-2).every(({ gone }) => gone));
+});
+
+extended("without its lazy part the page still sends, and a logout erases the files", shared, async ({ later }) => {
+  const { desk } = await team(later);
+  const { page } = desk;
+  const assets = join(ROOT, "gateway/pages/assets");
+  const part = readdirSync(assets).find((name) => / as RepliesBar\b/.test(readFileSync(join(assets, name), "utf8")));
+  let onPart = (request) => request.continue();
+  await page.setBypassServiceWorker(true);
+  await page.setCacheEnabled(false);
+  await page.setRequestInterception(true);
+  page.on("request", (request) => {
+    if (request.url().endsWith(part)) onPart(request);
+    else if (request.url().includes("/v1/files")) request.abort();
+    else request.continue();
+  });
+  await choosePicture(desk);
+  await desk.say("A secret");
+  await until("the upload to be kept", async () => (await keptUploads(desk)) === 1);
+
+  onPart = (request) => request.abort();
+  await page.reload();
+  await desk.reads("cannot be reached");
+  await desk.say("Still here");
+  await page.waitForSelector("[data-tick=sent], [data-tick=delivered]");
+  onPart = (request) => request.continue();
+  await desk.tap(".said-more");
+  await desk.reads("Copy text", ".messages-menu");
+  await page.waitForSelector(".desk-side > .chat-failure", { hidden: true });
+
+  const asked = new Promise((done) => {
+    onPart = done;
+  });
+  await page.reload();
+  await desk.press("Log out");
+  await desk.reads("Your messages");
+  await (await asked).continue();
+  await until("the upload to be erased", async () => (await keptUploads(desk)) === 0);
 });
 
 extended(

@@ -26,6 +26,7 @@ export class ThreadView {
   private readonly about = h("span", { class: "talk-line", attrs: { role: "status" } });
   private readonly face = h("span", { class: "face" });
   private readonly details = h("div", { class: "members", attrs: { hidden: "" } });
+  private readonly menuButton = iconButton("more", t("chatActions"), () => void this.carry(this.openMenu()));
   private closeDetails: (() => void) | undefined;
   private pins: PinsView | undefined;
   private forward: ForwardView | undefined;
@@ -44,6 +45,8 @@ export class ThreadView {
       // Both timelines show the same stretch of the conversation.
       this.main.followEnd();
       this.side?.followEnd();
+      // The thread's earlier replies have gone with the old stretch.
+      void this.side?.loadThread(this.entering);
       return this.entering;
     },
   };
@@ -70,9 +73,9 @@ export class ThreadView {
     if (this.conversation.isMarked("unread")) void this.carry(client.settings.mark(id, "unread", false));
   }
 
-  /** Whether opening it again would lose nothing that the user has begun. */
+  /** Whether opening it again would lose nothing that the user has begun. A thread comes back with its draft. */
   get isUntouched(): boolean {
-    return this.side === undefined && this.conversation.draft === "";
+    return this.conversation.draft === "";
   }
 
   /** Takes it away. */
@@ -145,6 +148,8 @@ export class ThreadView {
     const name = title(conversation, info?.name, called);
     const status = peer === undefined ? undefined : client.roster.status(peer);
     this.renderDoor(info?.member === undefined && info !== undefined);
+    // A private conversation has no settings before its first message.
+    show(this.menuButton, conversation.exists);
     setText(this.name, name);
     const picture = pictureOf(client, peer);
     if (this.face.dataset["for"] !== `${name} ${status} ${picture}`) {
@@ -234,11 +239,14 @@ export class ThreadView {
       void this.carry(this.loadDetails(back));
     });
     about.setAttribute("aria-expanded", "false");
-    const openMenu = async () => (await loadLater()).openChatMenu(this.client, this.id, more.getBoundingClientRect(), (error) => this.fail(failureText(error)));
-    const more = iconButton("more", t("chatActions"), () => void this.carry(openMenu()));
-    more.classList.add("chat-more");
-    more.ariaHasPopup = "menu";
-    return h("header", { class: "thread-head" }, leave, this.face, h("div", { class: "person" }, this.name, this.about), ...calls, about, more);
+    this.menuButton.classList.add("chat-more");
+    this.menuButton.ariaHasPopup = "menu";
+    return h("header", { class: "thread-head" }, leave, this.face, h("div", { class: "person" }, this.name, this.about), ...calls, about, this.menuButton);
+  }
+
+  private async openMenu(): Promise<void> {
+    const { openChatMenu } = await loadLater();
+    openChatMenu(this.client, this.id, this.menuButton.getBoundingClientRect(), (error) => this.fail(failureText(error)));
   }
 
   private async listScheduled(): Promise<void> {

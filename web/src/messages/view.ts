@@ -14,7 +14,7 @@ import { ListView } from "./list";
 import type { AccountPage } from "./account/page";
 import { failureText, refusalText } from "./failure";
 import { enter, keptLogIn, leave, tokenSource } from "./account/login";
-import { later, type Later, loadLater } from "./load_later";
+import { later, type Later, laterLoaded, loadLater } from "./load_later";
 import type { Notifier } from "./notify/notifier";
 import { counter, iconButton, soon, textButton } from "./parts";
 import { restorePresence } from "./presence";
@@ -145,6 +145,7 @@ class Desk {
     this.element = h("main", { class: "desk" }, h("h1", { class: "hidden", text: t("messages") }), this.ringing, this.skip, this.notice, side, this.place);
     this.listen();
     this.withLater(() => {});
+    void laterLoaded.then(() => this.withLater(() => {}));
     restorePresence(this.client);
     this.client.start();
     this.renderAll();
@@ -206,6 +207,8 @@ class Desk {
 
     closeDialogs();
     forgetDrafts();
+    // The queue erases the unsent files, and may not have been loaded yet.
+    loadLater().then(({ Uploads }) => Uploads.of(this.client), () => {});
     void this.notifier?.stop();
     void leave(this.client.user).then(() => this.gone(notice));
     // A store that does not respond must not keep the messages on the screen.
