@@ -111,7 +111,14 @@ impl Damage {
 impl DamagedFile {
     /// Whether the file is as the damage has left it. A deleted one may not be needed any more.
     pub(super) fn is_unchanged(&self) -> bool {
-        self.bytes.is_some() && fs::read(&self.path).ok() == self.bytes
+        self.bytes.is_some() && fs::read(&self.path).ok() == self.bytes && !self.names_its_rows()
+    }
+
+    /// Whether it is a sound `CURRENT`. A scrub raises that number by one, as a flipped bit may.
+    fn names_its_rows(&self) -> bool {
+        let rows = |number| self.path.with_file_name(format!("rows-{number}"));
+        self.path.ends_with("store/CURRENT")
+            && fs::read_to_string(&self.path).is_ok_and(|number| rows(number).is_dir())
     }
 
     /// Whether a text names the file, or the folder that it is one part of.
