@@ -68,10 +68,10 @@ async function lookInConsole(room, later) {
   await page.waitForSelector(".calls tbody a");
   await checkLook(page, "calls");
 
-  await page.type("[name=identity]", "stranger\n");
+  await page.type("[name=words]", "stranger\n");
   await until("no call to be found", async () => (await textOf(page, ".calls tbody")).includes("No call was found"));
-  await page.$eval("[name=identity]", (field) => field.select());
-  await page.keyboard.type("pupil\n");
+  await page.$eval("[name=words]", (field) => field.select());
+  await page.keyboard.type("PUP\n");
   await (await page.waitForSelector(".calls tbody a")).press("Enter");
 
   await page.waitForSelector(".calls-findings");
@@ -173,6 +173,8 @@ scenario(
     assert.deepEqual([first.calls.map(({ room }) => room), first.retentionDays], [["maths", "music"], 30]);
     assert.deepEqual(await rooms(`?after=${first.next}`), ["maths"]);
     assert.deepEqual(await rooms("?identity=pupil"), ["music", "maths"]);
+    assert.deepEqual(await rooms("?words=MUS+pup"), ["music"]);
+    assert.deepEqual(await rooms("?words=pup", await adminToken("music")), ["music"]);
     assert.deepEqual(await rooms("", await adminToken("music")), ["music"]);
 
     const {
@@ -190,6 +192,7 @@ scenario(
       ["", await token({ roomList: true, roomAdmin: true }), /GrantMissing/],
       [`/${lesson.id}/sessions/PA_unknown`, operatorToken(), /NotFound/],
       ["?limit=201", operatorToken(), /limit.*from 1 to 200/],
+      [`?words=${"a".repeat(257)}`, operatorToken(), /words.*at most 256 bytes/],
       ["?after=last", operatorToken(), /after.*next of a page/],
       ["?identiy=pupil", operatorToken(), /did you mean identity/],
     ]) {

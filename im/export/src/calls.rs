@@ -24,7 +24,7 @@ pub(crate) async fn write(pages: &mut Pages) -> Result<(), NodeError> {
 fn page(rows: &dyn View, user: &UserId, cursor: Option<Cursor>) -> Page<Cursor> {
     let Cursor { before_call, after_session } = cursor.unwrap_or_default();
     let identity = Identity::from(user.as_str());
-    let filter = CallFilter { room: None, identity: Some(identity.clone()) };
+    let filter = CallFilter { identity: Some(identity.clone()), ..CallFilter::default() };
     let Some(call) = call_history::calls(rows, &filter, before_call, 1).items.pop() else {
         return Page { lines: Vec::new(), next: None };
     };

@@ -26,7 +26,7 @@ pub struct CallFilter {
     pub room: Option<RoomName>,
     /// Only those that this identity took part in.
     pub identity: Option<Identity>,
-    /// Only those that have all these words, or parts of words, in the name of their room and in
+    /// Only those that have all these words, or parts of words, in the name of their meeting and in
     /// the name and identity of one participant. Case and accents are folded as in chat.
     pub words: Option<String>,
 }
@@ -72,7 +72,7 @@ pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: us
         if filter.room.as_ref().is_some_and(|room| *room != call.room) {
             continue;
         }
-        if terms.is_empty() || has_terms(call.room.as_str(), &terms) {
+        if terms.is_empty() || has_terms(call.room.main_room(), &terms) {
             items.push(call);
             continue;
         }
@@ -88,7 +88,9 @@ pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: us
 
 /// With the room, so that "maths ada" finds the lessons that Ada attended.
 fn searched_text(call: &Call, session: &Session) -> String {
-    format!("{} {} {}", call.room, session.name, session.identity)
+    // Short names would be found among the random letters of a minted identity.
+    let identity = if session.identity.is_minted() { "" } else { session.identity.as_str() };
+    format!("{} {} {identity}", call.room.main_room(), session.name)
 }
 
 /// The latest call below a number, from the index that fits the filter best.

@@ -188,7 +188,7 @@ fn search(words: &str) -> CallFilter {
 fn a_search_finds_a_part_of_a_rooms_name_or_of_one_participants() {
     let mut replica = Replica::new(DOMAINS);
     join_as(&mut replica, "Class 4b", "host-1", "José García");
-    join_as(&mut replica, "Class 4b", "guest-2", "Ada King");
+    join_as(&mut replica, "Class 4b", "guest-LeeQ7w2Zk9Xm4T0aBcDe", "Ada King");
     join_as(&mut replica, "四年级数学", "user-4711", "Ada Lee");
     let rooms = |filter: CallFilter| -> Vec<String> {
         let found = calls(&replica.rows, &filter, None, 10).items;
@@ -199,6 +199,7 @@ fn a_search_finds_a_part_of_a_rooms_name_or_of_one_participants() {
     assert_eq!(rooms(search("数学")), ["四年级数学"]);
     assert_eq!(rooms(search("garcia JOSE")), ["Class 4b"]);
     assert_eq!(rooms(search("4711")), ["四年级数学"]);
+    assert_eq!(rooms(search("lee")), ["四年级数学"], "not the random letters of an identity");
     assert_eq!(rooms(search("ada")), ["四年级数学", "Class 4b"]);
     assert_eq!(rooms(search("ada class")), ["Class 4b"]);
     assert_eq!(rooms(search(" ")).len(), 2);

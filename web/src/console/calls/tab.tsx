@@ -20,21 +20,34 @@ addStyle(css);
 
 type CallPage = Schemas["HistoryCalls"];
 
+/** A search may read the whole history, so it is repeated seldom. */
+const SEARCH_EVERY_MS = 60_000;
+
 /** What the list shows. It outlasts a look at one of its calls. */
 interface Search {
-  room: string;
+  words: string;
   identity: string;
   /** The `after` of each page up to the one that is shown. */
   cursors: string[];
 }
 
 export function HistoryTab(props: TabProps): JSX.Element {
-  const [search, setSearch] = useState<Search>({ room: "", identity: "", cursors: [] });
+  const [search, setSearch] = useState<Search>({ words: "", identity: "", cursors: [] });
   return props.path === "" ? (
     <CallList {...props} search={search} setSearch={setSearch} />
   ) : (
     <CallView key={props.path} {...props} />
   );
+}
+
+/** The next page that has calls, or else the last. A search ends its page after a bounded amount of work. */
+async function nextCalls(api: TabProps["api"], { words, identity, cursors }: Search): Promise<CallPage> {
+  let after = cursors.at(-1) ?? "";
+  for (;;) {
+    const page = await api.get<CallPage>(`/v1/history/calls?${new URLSearchParams({ words, identity, after })}`);
+    if (page.next === undefined || page.calls?.length) return page;
+    after = page.next;
+  }
 }
 
 function CallList({
@@ -43,20 +56,20 @@ function CallList({
   search,
   setSearch,
 }: TabProps & { search: Search; setSearch: (search: Search) => void }): JSX.Element {
-  const { room, identity, cursors } = search;
-  const query = String(new URLSearchParams({ room, identity, after: cursors.at(-1) ?? "" }));
-  const [page] = usePolled(() => api.get<CallPage>(`/v1/history/calls?${query}`), [query], showProblem);
+  const { words, identity, cursors } = search;
+  const load = () => nextCalls(api, search);
+  const [page] = usePolled(load, [search], showProblem, words === "" ? undefined : SEARCH_EVERY_MS);
 
   const next = page?.next;
-  const isSearching = room !== "" || identity !== "";
+  const isSearching = words !== "" || identity !== "";
   const find = (value: (name: string) => string) =>
-    setSearch({ room: value("room"), identity: value("identity"), cursors: [] });
+    setSearch({ words: value("words"), identity: value("identity"), cursors: [] });
 
   return (
     <section class="calls" aria-label={t("calls")}>
       <Form action={t("find")} work={find} showProblem={showProblem}>
-        <Field label={t("room")}>
-          <input name="room" type="search" dir="auto" defaultValue={room} />
+        <Field label={t("roomOrPerson")}>
+          <input name="words" type="search" dir="auto" defaultValue={words} />
         </Field>
         <Field label={t("identity")}>
           <input name="identity" type="search" dir="auto" defaultValue={identity} />
@@ -70,7 +83,6 @@ function CallList({
         empty={isSearching ? t("noneFound") : t("noCalls")}
         finds={false}
       />
-      {room !== "" && <p class="about">{t("breakoutsLeftOut")}</p>}
       <div class="calls-foot">
         {page && (
           <p>{page.retentionDays === undefined ? t("turnedOff") : t("keptFor", { count: page.retentionDays })}</p>
