@@ -4,6 +4,7 @@ use platform_auth::Claims;
 use platform_log::Update;
 use proto::{
     id::{Identity, RoomName},
+    im::LiveChatId,
     room::{RoomEvent, event::EventKind},
 };
 use state_machine::rooms::{RoomDomainEvent, Rooms};
@@ -31,7 +32,12 @@ impl Chat {
         let bearer = match &event.kind {
             EventKind::ParticipantJoined(who) => Some(&who.identity),
             EventKind::ParticipantLeft(gone, _) => Some(&gone.identity),
-            EventKind::RoomClosed(..) => None,
+            EventKind::RoomClosed(..) => {
+                if let Ok(room) = LiveChatId::try_from(event.room.as_str()) {
+                    self.live(|live| live.forget_missed(&room));
+                }
+                None
+            }
             _ => return,
         };
         self.check_attendance(Some(&RoomName::from(event.room.main_room())), bearer);

@@ -10,7 +10,7 @@ use im_core::{
     config::{Config, Limits, Secret},
     hub::Hub,
     links::Links,
-    live_chat::{LeaseRequest, LiveChats, Reactions, TokenRight},
+    live_chat::{ChatMember, LeaseRequest, LiveChats, Reactions, TokenRight},
     node_api::{
         CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
         RequestError, Requests,
@@ -224,11 +224,24 @@ impl Chat {
         });
     }
 
-    /// Checks the room tokens of one session, or of all. Each ping does that for its session, since
-    /// a link expires without an event, and a snapshot skips events.
+    /// Checks the room tokens and passes of one session, or of all. Each ping does that for its
+    /// session, since they expire without an event, and a snapshot skips events.
     pub(crate) fn check_room_tokens(&self, session: Option<u128>) {
-        let has_ended = |token: &Claims| self.right_in_live_chat(token) == TokenRight::Ended;
-        self.live(|live| live.end_lapsed(Instant::now(), session, has_ended));
+        let is_lapsed = |member: &ChatMember| self.has_lapsed(member);
+        self.live(|live| live.end_lapsed(Instant::now(), session, is_lapsed));
+    }
+
+    fn has_lapsed(&self, member: &ChatMember) -> bool {
+        let token = member.room_token.as_ref().map(|token| &*token.0);
+        let has_expired = member.proof_expires_at_s.is_some_and(|at_s| at_s <= self.now_s());
+        // A call refreshes its participants' tokens, and clients need not present each of them.
+        let is_in_call = || {
+            let bearer = token.and_then(|own| own.grant.room.as_ref().zip(own.identity.as_ref()));
+            bearer.is_some_and(|(room, who)| self.shared.log.state().is_in_meeting(room, who))
+        };
+
+        (has_expired && !is_in_call())
+            || token.is_some_and(|token| self.right_in_live_chat(token) == TokenRight::Ended)
     }
 
     /// What the token of a participant is good for now.
@@ -248,10 +261,15 @@ impl Chat {
         if permission.can_publish_data { TokenRight::Write } else { TokenRight::Read }
     }
 
-    /// Whether a live chat belongs to a call and requires its room token.
+    /// Whether a live chat belongs to a call and requires its room token. A waiting room guards it
+    /// between meetings too.
     pub(crate) fn is_for_its_call(&self, room: &LiveChatId) -> bool {
         let Config { live_in_calls, live_in_calls_open, calls, .. } = &self.config;
-        *live_in_calls && !live_in_calls_open && calls.is_open(room)
+        let has_waiting_room = || {
+            let state = self.shared.log.state();
+            state.admissions.of(&room.as_str().into()).is_some_and(|own| own.waiting_room)
+        };
+        *live_in_calls && !live_in_calls_open && (calls.is_open(room) || has_waiting_room())
     }
 
     fn on_node_events(&self, notices: impl Iterator<Item = NodeEvent>) {

@@ -9,6 +9,7 @@
 mod announcer;
 mod attendance;
 mod blocks;
+mod call_chat;
 mod calls;
 mod chat;
 mod context;

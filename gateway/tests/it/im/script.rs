@@ -184,6 +184,9 @@ async fn node(
                     QueryKind::Memberships(_) => {
                         Ok(Box::new(Answer::Memberships(vec!["team".parse().unwrap()])))
                     }
+                    QueryKind::LiveChat(room) => {
+                        Ok(Box::new(Answer::LiveChat(leases.get(room).cloned())))
+                    }
                     other => panic!("not in the script: {other:?}"),
                 });
                 let _ = back.send(answer);

@@ -37,6 +37,16 @@ impl LiveChats {
         }
     }
 
+    /// A room has closed: those who are absent never get what they have missed in its chat, even if
+    /// they enter the next meeting before the chat has ended.
+    pub fn forget_missed(&mut self, room: &LiveChatId) {
+        let Some(edge) = self.edges.get_mut(room) else { return };
+        let end = LivePosition { offset: u64::MAX, ..edge.position() };
+        for (_, member) in edge.speakers_mut() {
+            member.absent_since = member.absent_since.map(|_| end);
+        }
+    }
+
     /// The live chats of a main room and its breakout rooms that have an edge here.
     pub(super) fn chats_of_meeting(&self, meeting: &RoomName) -> Vec<LiveChatId> {
         let Ok(first) = LiveChatId::try_from(meeting.as_str()) else { return Vec::new() };

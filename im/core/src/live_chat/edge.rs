@@ -218,6 +218,12 @@ impl Edge {
         (&self.ring, self.shown.likes)
     }
 
+    /// Drops the recent messages. The holder sends them again, if it still has them.
+    pub(super) fn forget_messages(&mut self) {
+        self.ring = Ring::default();
+        self.have = 0;
+    }
+
     /// That of the newest message that was fanned out.
     pub(super) const fn position(&self) -> LivePosition {
         LivePosition { epoch: self.shown.epoch, offset: self.have }

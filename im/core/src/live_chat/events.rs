@@ -120,6 +120,13 @@ impl LiveChats {
         self.schedule_wake(now, room);
     }
 
+    /// Whether this node has yet to learn that a room's lease has this epoch, or that it has none.
+    #[must_use]
+    pub fn is_behind(&self, room: &LiveChatId, epoch: Option<u64>) -> bool {
+        let known = self.edges.get(room).and_then(|edge| edge.holder);
+        known.is_some_and(|(_, known)| epoch.is_none_or(|epoch| known < epoch))
+    }
+
     /// Part of the log was skipped: all leases are queried again.
     pub fn lose_track(&mut self, now: Instant) {
         for (room, hold) in &mut self.sequencers {
@@ -128,6 +135,8 @@ impl LiveChats {
         }
         for (room, edge) in &mut self.edges {
             edge.mark_unsynced();
+            // The chat may have ended meanwhile, and its messages must not seed the next one.
+            edge.forget_messages();
             edge.seek = Some((now, None));
             self.wakes.set(room, Some(now));
         }

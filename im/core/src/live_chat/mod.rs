@@ -177,6 +177,9 @@ pub struct ChatMember {
     pub proof: AccessProof,
     /// The token behind [`AccessProof::Token`].
     pub room_token: Option<RoomToken>,
+    /// When the token or pass that an account has presented expires, in seconds since 1970. A
+    /// guest's whole session ends with its token.
+    pub proof_expires_at_s: Option<u64>,
     /// It gets no message after this one until it is in the call.
     pub absent_since: Option<LivePosition>,
     /// May send messages.
@@ -397,16 +400,14 @@ impl LiveChats {
         }
     }
 
-    /// Removes the members whose room tokens have ended, from the live chats in which that is so
+    /// Removes the members whose credentials have lapsed, from the live chats in which that is so
     /// for one session, or from all for `None`.
     pub fn end_lapsed(
         &mut self,
         now: Instant,
         session: Option<u128>,
-        has_ended: impl Fn(&Claims) -> bool,
+        is_lapsed: impl Fn(&ChatMember) -> bool + Copy,
     ) {
-        let is_lapsed =
-            |member: &ChatMember| member.room_token.as_ref().is_some_and(|own| has_ended(&own.0));
         let rooms: Vec<LiveChatId> = match session {
             None => self.edges.keys().cloned().collect(),
             Some(session) => {

@@ -60,6 +60,7 @@ impl Guest {
                     name: claims.grant.name.chars().take(NAME_CHARS_MAX).collect(),
                     guest: true,
                     room_token,
+                    proof_expires_at_s: None,
                     absent_since: None,
                     may_send: claims.grant.permission.can_publish_data,
                     at: 0,

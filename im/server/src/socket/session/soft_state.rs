@@ -7,7 +7,7 @@ use im_core::{
         SUBSCRIPTIONS_MAX,
         presence::{PresenceError, PresenceSetting},
     },
-    live_chat::{AccessProof, ChatMember, LiveChatError, LivePosition, TokenRight},
+    live_chat::{AccessProof, ChatMember, LiveChatError, LiveChats, LivePosition, TokenRight},
     requests,
     resume_buffer::ResumeBuffer,
     wire::{Codec, pb},
@@ -143,7 +143,8 @@ pub(super) async fn join_live(
     let room = chat.admit_viewer(&mut member, room).await?;
     check_chat_of_stream(chat, &room, &member).await?;
 
-    Ok(chat.live(|live| {
+    let join = |live: &mut LiveChats| {
+        let mut member = member.clone();
         // Checked under the live chat lock, so that a room that opens next sees this member.
         if member.proof == AccessProof::Nothing && chat.is_for_its_call(&room) {
             return Err(LiveChatError::Closed);
@@ -161,7 +162,8 @@ pub(super) async fn join_live(
         let is_absent = token.is_some_and(|own| chat.shared.authenticator.is_absent_guest(&own.0));
         member.absent_since = is_absent.then(LivePosition::default);
         live.join(Instant::now(), (Arc::clone(session), rid), &room, member)
-    })?)
+    };
+    chat.join_current_chat(&room, join).await
 }
 
 /// The chat of a stream is for those with a token for it, and only while its details give it one.
@@ -194,7 +196,8 @@ fn member_of_account(
     }
     let guest = Guest::read(chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
     let ChatMember { proof, room_token, may_send, .. } = guest.speaker_in(chat, room)?;
-    Ok(ChatMember { proof, room_token, may_send, ..own })
+    let proof_expires_at_s = Some(guest.dates.expires_at_s);
+    Ok(ChatMember { proof, room_token, proof_expires_at_s, may_send, ..own })
 }
 
 fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {
