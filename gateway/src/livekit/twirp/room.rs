@@ -14,13 +14,17 @@ use prost::Message as _;
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
+    level::Level,
     room::{Participant, model::NAME_BYTES_MAX},
 };
 use rooms_signal::{
     livekit::{convert, unknown_enums},
     node_api::{AdminAnswer, AdminCall, NodeError},
 };
-use state_calls::agents::{self, Agents};
+use state_calls::{
+    admissions::{AdmissionAction, AdmissionCommand, Admissions, RoomAdmission},
+    agents::{self, Agents},
+};
 
 use super::{Api, body::Form, error::TwirpError, spelling::Shape};
 use crate::livekit::agents::dispatch;
@@ -117,7 +121,28 @@ impl Rpc<'_> {
         self.caller.require_room_create()?;
         let room = room_name(&request.room)?;
         self.caller.require_reach(&room)?;
-        self.done(AdminCall::DeleteRoom { room }, &pb::DeleteRoomResponse {}).await
+
+        let shared = &self.api.shared;
+        let call = AdminCall::DeleteRoom { room: room.clone() };
+        shared.rooms_api.await_subject(&call).await;
+        match shared.rooms.call(call).await {
+            Ok(AdminAnswer::Done) => {}
+            Ok(other) => return unexpected(&other),
+            Err(error) if error.code == ErrorCode::RoomNotFound && self.has_meeting(&room) => {
+                let command = AdmissionCommand { room, action: AdmissionAction::EndMeeting };
+                shared.submit::<Admissions>(&command).await?;
+            }
+            Err(error) => return Err(error.into()),
+        }
+        self.form.write(&pb::DeleteRoomResponse {})
+    }
+
+    /// Whether a room that has closed because it was empty still admits its last guests.
+    fn has_meeting(&self, room: &RoomName) -> bool {
+        let log = &self.api.shared.log;
+        let state = log.state();
+        let admission = state.admissions.of(room).filter(|own| own.room == *room);
+        log.level() >= Level::RELEASE_0_4 && admission.is_some_and(RoomAdmission::has_meeting)
     }
 
     async fn list_participants(&self, request: pb::ListParticipantsRequest) -> Outcome {

@@ -3,6 +3,7 @@
 
 mod blocks;
 mod calls;
+mod closed_rooms;
 mod group;
 mod keys;
 mod meeting;

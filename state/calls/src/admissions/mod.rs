@@ -100,6 +100,8 @@ pub enum AdmissionAction {
     CloseBreakouts,
     /// Forgets what has run out.
     Expire,
+    /// Ends the meeting of a room that has closed, as deleting it would have while it was open.
+    EndMeeting,
 }
 
 /// The admission domain.
@@ -113,8 +115,12 @@ impl Domain for Admissions {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &AdmissionCommand) -> Level {
-        Level::STORE
+    fn level(command: &AdmissionCommand) -> Level {
+        if command.action == AdmissionAction::EndMeeting {
+            Level::RELEASE_0_4
+        } else {
+            Level::STORE
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: AdmissionCommand) -> Result<(), NodeError> {
@@ -156,6 +162,13 @@ impl Domain for Admissions {
             AdmissionAction::OpenBreakouts(rooms) => breakouts::open(tx, &mut admission, rooms)?,
             AdmissionAction::Assign { identity, destination } => {
                 breakouts::assign(tx, &mut admission, &identity, &destination)?;
+            }
+            AdmissionAction::EndMeeting => {
+                // The next meeting may have begun since the command was made.
+                if tx.state().rooms.room(&admission.room).is_some() {
+                    return Err(NodeError::new(ErrorCode::RoomNotFound, "it has opened again"));
+                }
+                end_meeting(tx, &mut admission);
             }
             AdmissionAction::CloseBreakouts => ended = breakouts::close(tx, &mut admission),
         }
