@@ -7,7 +7,7 @@ import { backendToken, chatToken, ok, privately, text } from "../harness/chat.mj
 import { Person } from "../harness/messages-page.mjs";
 import { ROOT, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
-import { callPath } from "../harness/token.mjs";
+import { callPath, joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const shared = stage({ node: { config: "chat.sign_up = true\ntimeouts.offline_s = 2" }, chromium: true });
@@ -416,6 +416,19 @@ extended("one's last message is changed with the keyboard alone", shared, async 
   await ana.page.focus(".said .said-more");
   await ana.key("Enter");
   await ana.page.waitForSelector(".messages-menu");
+});
+
+extended("a participant whose first token has expired still writes in the call's live chat", shared, async ({ later, room }) => {
+  const token = await joinToken(room, "ana", {}, { ttl: 15 });
+  const expiresAt = Date.now() + 15_000;
+  const ana = new Person("Ana", await shared.chromium.open(`${shared.node.http}/?room=${room}&name=Ana&join=1&camera=0&mic=0#token=${token}`));
+  later({ page: ana.page, identity: "Ana", close: () => ana.page.close() });
+  await ana.press("Chat");
+  await until("the first token to have expired", () => Date.now() > expiresAt + 2_000);
+
+  await ana.say("still here");
+  const chat = () => ok(shared.node, "GET", `/rooms/${room}/live`, { token: backendToken() });
+  await until("the line in the live chat", async () => JSON.stringify(await chat()).includes("still here"));
 });
 
 extended("who comes late into a call reads what was said before, and nothing stands there twice", shared, async ({ later, room }) => {

@@ -25,15 +25,20 @@ export class LiveChat {
   private readonly link: Link;
   private joined = false;
 
-  /** `twins` knows what the page shows already. */
+  /** `call.token` gives the call's newest token. `twins` knows what the page shows already. */
   constructor(
-    call: { url: string; token: string; room: string; identity: string },
+    call: { url: string; token: () => string; room: string; identity: string },
     private readonly twins: Twins,
     private readonly events: LiveEvents,
   ) {
     const { url, token, room, identity } = call;
-    // The call's token is all there is: when it is not taken, this ends.
-    const tokens = async (fresh: boolean) => (fresh ? undefined : { token, device: "call" });
+    let presented = "";
+    const tokens = async (fresh: boolean) => {
+      // The link tries again later, and the call refreshes its token for as long as it lasts.
+      if (fresh && token() === presented) throw new Error("The call has no newer token yet.");
+      presented = token();
+      return { token: presented, device: "call" };
+    };
     this.link = new Link(platform(), url, tokens, {
       state: () => {},
       connected: () => {

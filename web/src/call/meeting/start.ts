@@ -61,8 +61,9 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   room.on(RoomEvent.RecordingStatusChanged, () => live.changed());
   room.on(RoomEvent.Reconnected, () => live.changed());
 
+  const token = () => ticket().token;
   const joinChat = () =>
-    new LiveChat({ ...ticket(), room: room.name, identity: room.localParticipant.identity }, view.twins, {
+    new LiveChat({ url: ticket().url, token, room: room.name, identity: room.localParticipant.identity }, view.twins, {
       earlier: (messages) => view.addEarlier(messages),
       message: (message) =>
         view.addMessage(message, message.viewer === true ? t("viewerNamed", { name: message.name }) : message.name),
