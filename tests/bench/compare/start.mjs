@@ -1,6 +1,6 @@
 // How long a node takes from the start of its process until it is ready, empty and with a history.
 
-import { existsSync, mkdirSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { UNLIMITED } from "../../harness/callbacks.mjs";
@@ -67,6 +67,7 @@ async function medianStartMs(program, data) {
  */
 async function makeHistory(program, data, history) {
   const partial = `${data}.partial`;
+  rmSync(partial, { recursive: true, force: true });
   mkdirSync(partial);
   const node = await startNode(program, partial);
   try {

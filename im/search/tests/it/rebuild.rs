@@ -109,7 +109,8 @@ fn a_flipped_bit_that_leaves_the_list_of_segments_readable_is_found() {
                 node.restart();
             }
             assert_eq!(node.find("bob", "letter"), ["first letter"], "{place}");
-            assert!(segments.iter().all(|file| !file.exists()), "{place}: the index was kept");
+            let is_rebuilt = !segments.is_empty() && segments.iter().all(|file| !file.exists());
+            assert!(is_rebuilt, "{place}");
         }
     }
 }
