@@ -1,0 +1,1 @@
+var r="abcdefghijkmnpqrstuvwxyz23456789";function s(){return Array.from({length:5},()=>{let n=crypto.getRandomValues(new Uint8Array(4));return Array.from(n,t=>r[t%r.length]).join("")}).join("-")}export{s as a};

@@ -1,0 +1,1 @@
+import{a,b,c,d}from"./part-V4MOT3MP.js";import"./part-2LQIZVH6.js";import"./part-4WPGLYL7.js";import"./part-X3AY62U6.js";import"./part-EGUVEDQW.js";import"./part-UTD7SY5G.js";export{d as finishAtProvider,b as signInByPassword,a as signInMethods,c as startAtProvider};

@@ -1,0 +1,1 @@
+function r(o){return`/v1/rooms/${encodeURIComponent(o)}`}export{r as a};

@@ -1,1 +1,0 @@
-function c(n){let i=[],e=0;for(let t of n.matchAll(/https?:\/\/(\([^\s<>"()]*\)|[^\s<>"()、。，！？（）])+/gi)){let s=t[0].replace(/[.,;:!?\]']+$/,"");URL.canParse(s)&&(t.index>e&&i.push({text:n.slice(e,t.index),href:void 0}),i.push({text:s,href:s}),e=t.index+s.length)}return e<n.length&&i.push({text:n.slice(e),href:void 0}),i}export{c as a};

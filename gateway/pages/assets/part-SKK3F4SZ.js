@@ -1,1 +1,0 @@
-import{a,b,c,d}from"./part-GNWEU2HV.js";import"./part-2LQIZVH6.js";import"./part-DYWIHRL3.js";import"./part-EGUVEDQW.js";import"./part-UTD7SY5G.js";export{d as finishAtProvider,b as signInByPassword,a as signInMethods,c as startAtProvider};
