@@ -115,6 +115,12 @@ export function roomOptions(request: JoinRequest, single: boolean | undefined): 
 
 /** Joins; throws the SDK's error when that fails. `room` has not been connected before. */
 export async function joinCall(room: Room, ticket: Ticket, request: JoinRequest): Promise<Call> {
+  // The first refreshed token comes while the room still connects, and the next only after five minutes.
+  let { token } = ticket;
+  room.engine.on("tokenRefreshed", (fresh) => {
+    token = fresh;
+  });
+
   const sounds = playSounds(room);
   try {
     await room.connect(ticket.url, ticket.token);
@@ -122,10 +128,10 @@ export async function joinCall(room: Room, ticket: Ticket, request: JoinRequest)
     sounds.remove();
     throw error;
   }
-  return startCall(room, ticket, request, sounds);
+  return startCall(room, () => ({ ...ticket, token }), request, sounds);
 }
 
-function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTMLElement): Call {
+function startCall(room: Room, newestTicket: () => Ticket, request: JoinRequest, sounds: HTMLElement): Call {
   const devices = new CallDevices(request.captures, publications(room), {
     changed: () => redraw(),
     failed: ({ title, advice }) => view.toasts.say(`${title} ${advice}`),
@@ -151,17 +157,13 @@ function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTM
   room.registerTextStreamHandler(CHAT_TOPIC, (reader, from) => void receive(room, show, reader, from.identity));
   view.render(look());
 
-  let { token } = ticket;
-  room.engine.on("tokenRefreshed", (fresh) => {
-    token = fresh;
-    redraw();
-  });
+  room.engine.on("tokenRefreshed", redraw);
 
   // Sound and pictures do not wait for the rest of a meeting.
   let meeting: Meeting | undefined;
   withWords(import("./meeting/start")).then(
     ({ startMeeting }) => {
-      if (room.state !== "disconnected") meeting = startMeeting(room, () => ({ ...ticket, token }), view, redraw);
+      if (room.state !== "disconnected") meeting = startMeeting(room, newestTicket, view, redraw);
     },
     () => view.toasts.say(t("notLoaded")),
   );
