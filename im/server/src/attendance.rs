@@ -8,6 +8,7 @@ use proto::{
     room::{RoomEvent, event::EventKind},
 };
 use state_machine::rooms::{RoomDomainEvent, Rooms};
+use tokio::time::Instant;
 
 use crate::chat::Chat;
 
@@ -17,14 +18,27 @@ impl Chat {
         match update {
             Update::Events { events, .. } => {
                 for event in events {
-                    let RoomDomainEvent::Changed(changes) = event else { continue };
-                    for change in &changes {
-                        self.follow_room_event(change);
+                    match event {
+                        RoomDomainEvent::Changed(changes) => {
+                            changes.iter().for_each(|change| self.follow_room_event(change));
+                        }
+                        RoomDomainEvent::Announced { room, event: "door_changed", .. } => {
+                            self.follow_admission(&room);
+                        }
+                        _ => {}
                     }
                 }
             }
             Update::Gap => self.check_attendance(None, None),
             Update::Done(never, _) => match never {},
+        }
+    }
+
+    /// A closed room may have got a waiting room, which guards its chat.
+    fn follow_admission(&self, room: &RoomName) {
+        let room = LiveChatId::try_from(room.as_str());
+        if let Some(room) = room.ok().filter(|room| self.is_for_its_call(room)) {
+            self.live(|live| live.require_room_token(Instant::now(), &room));
         }
     }
 

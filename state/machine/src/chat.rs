@@ -5,6 +5,7 @@ use core::time::Duration;
 
 use proto::{
     error::NodeError,
+    id::RoomName,
     im::{
         Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatId, Query, QueryKind,
         Reject, UserId, limit::EXPIRE_ROWS_MAX,
@@ -82,12 +83,8 @@ impl Domain for Chat {
 
     fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
         let closed = events.iter().filter(|event| matches!(event.kind, EventKind::RoomClosed(..)));
-        for room in closed.filter_map(|event| LiveChatId::try_from(event.room.as_str()).ok()) {
-            if tx.level >= Level::JOBS && state_chat::has_live_chat(tx, &room) {
-                let policy = JobPolicy { keep_for: Duration::ZERO, ..JobPolicy::default() };
-                // Beyond the job limit, the live chat ends when its last member leaves.
-                let _ = Jobs::apply(tx, jobs::put::<EndLiveChat>(room.as_str(), &(), policy));
-            }
+        for event in closed {
+            end_live_chat(tx, &event.room);
         }
     }
 
@@ -105,6 +102,19 @@ impl Domain for Chat {
     fn due(tick: &Tick<'_>) -> Vec<ChatCommand> {
         if is_housekeeping_due(tick.rows, tick.now) { vec![housekeeping()] } else { Vec::new() }
     }
+}
+
+/// Queues the [end](EndLiveChat) of a room's live chat, and returns whether it has one.
+pub fn end_live_chat(tx: &mut Transaction<'_>, room: &RoomName) -> bool {
+    let chat = LiveChatId::try_from(room.as_str());
+    let has_chat =
+        tx.level >= Level::JOBS && chat.is_ok_and(|chat| state_chat::has_live_chat(tx, &chat));
+    if has_chat {
+        let policy = JobPolicy { keep_for: Duration::ZERO, ..JobPolicy::default() };
+        // Beyond the job limit, the live chat ends when its last member leaves.
+        let _ = Jobs::apply(tx, jobs::put::<EndLiveChat>(room.as_str(), &(), policy));
+    }
+    has_chat
 }
 
 /// Runs `apply` unless a request has succeeded before, and returns the output of the first time.

@@ -22,7 +22,7 @@ use rooms_signal::{
     node_api::{AdminAnswer, AdminCall, NodeError},
 };
 use state_calls::{
-    admissions::{AdmissionAction, AdmissionCommand, Admissions, RoomAdmission},
+    admissions::{AdmissionAction, AdmissionCommand, Admissions},
     agents::{self, Agents},
 };
 
@@ -128,7 +128,7 @@ impl Rpc<'_> {
         match shared.rooms.call(call).await {
             Ok(AdminAnswer::Done) => {}
             Ok(other) => return unexpected(&other),
-            Err(error) if error.code == ErrorCode::RoomNotFound && self.has_meeting(&room) => {
+            Err(error) if error.code == ErrorCode::RoomNotFound && self.has_admission(&room) => {
                 let command = AdmissionCommand { room, action: AdmissionAction::EndMeeting };
                 shared.submit::<Admissions>(&command).await?;
             }
@@ -137,12 +137,11 @@ impl Rpc<'_> {
         self.form.write(&pb::DeleteRoomResponse {})
     }
 
-    /// Whether a room that has closed because it was empty still admits its last guests.
-    fn has_meeting(&self, room: &RoomName) -> bool {
+    /// Whether a room that has closed may still admit its last guests, or guard a chat.
+    fn has_admission(&self, room: &RoomName) -> bool {
         let log = &self.api.shared.log;
-        let state = log.state();
-        let admission = state.admissions.of(room).filter(|own| own.room == *room);
-        log.level() >= Level::RELEASE_0_4 && admission.is_some_and(RoomAdmission::has_meeting)
+        log.level() >= Level::RELEASE_0_4
+            && log.state().admissions.of(room).is_some_and(|own| own.room == *room)
     }
 
     async fn list_participants(&self, request: pb::ListParticipantsRequest) -> Outcome {

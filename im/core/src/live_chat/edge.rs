@@ -120,6 +120,10 @@ impl Edge {
         self.audience.get(&session).map(|member| &member.speaker)
     }
 
+    pub(super) fn speaker_mut(&mut self, session: u128) -> Option<&mut ChatMember> {
+        self.audience.get_mut(&session).map(|member| &mut member.speaker)
+    }
+
     pub(super) fn speakers_mut(&mut self) -> impl Iterator<Item = (u128, &mut ChatMember)> {
         self.audience.iter_mut().map(|(session, member)| (*session, &mut member.speaker))
     }

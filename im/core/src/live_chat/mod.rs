@@ -35,6 +35,7 @@ mod lease;
 mod node_batches;
 mod rate_limits;
 mod reactions;
+mod renewal;
 mod reply;
 mod ring;
 mod sequencer;

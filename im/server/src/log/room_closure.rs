@@ -15,6 +15,7 @@ use state_machine::{
     chat::{Chat, EndLiveChat},
     rooms::{RoomDomainEvent, Rooms},
 };
+use state_streams::stream_details;
 
 /// Runs the jobs that closing rooms leave. They do nothing unless calls have live chats.
 pub fn end_live_chats_with_rooms(log: &LogClient, live_in_calls: bool) {
@@ -61,6 +62,11 @@ async fn end_at_level_0(log: LogClient) {
 }
 
 fn end(room: &str) -> Option<ChatCommand> {
+    // A stream's hosts can visit the room of its name, and its chat and bans outlast that visit.
+    if stream_details::stream_of(room).is_some() {
+        return None;
+    }
+
     let (room, action) = (LiveChatId::try_from(room).ok()?, LiveChatAction::End { epoch: None });
     Some(ChatCommand {
         actor: Actor::Backend { user: None },

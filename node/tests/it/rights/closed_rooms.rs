@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::{announce, sequences::string, texts_of};
 use crate::harness::{
     ChatSocket, Client, Node, SECOND, SignalSocket, host_token, join_claims, now_ms, pass, sign,
-    simulate,
+    simulate, text,
 };
 
 /// Longer than a socket goes without a ping.
@@ -111,10 +111,18 @@ fn a_waiting_room_guards_the_chat_between_meetings() {
         let node = world.node(json!({})).await;
         let [eve] = node.enroll(["eve"]).await;
         let socket = ChatSocket::connect(&eve, "phone").await;
+        socket.ok(live_join("")).await;
         turn_on_waiting_room(&node).await;
 
+        assert_eq!(socket.push("liveEnded", |_| true).await["removed"], true);
         assert_eq!(socket.refused(live_join("")).await["name"], "GrantMissing");
-        socket.ok(live_join(&host_token("hall", "eve"))).await;
+        let join = live_join(&host_token("hall", "eve"));
+        socket.ok(join.clone()).await;
+        announce(&node, "hall", "private").await;
+        pass(SECOND).await;
+
+        assert_eq!(delete_room(&node).await, 200);
+        assert_eq!(socket.ok(join).await["state"]["messages"], Value::Null);
     });
 }
 
@@ -170,6 +178,38 @@ fn an_expired_room_token_keeps_an_account_in_the_chat_only_during_its_visit() {
 }
 
 #[test]
+fn a_renewal_sets_the_rights_of_a_guest_along_with_its_lifetime() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let _host = SignalSocket::join(&node, &host_token("hall", "ada")).await;
+        let mut claims = join_claims("hall", "ann");
+        claims["exp"] = (now_ms() / 1_000 + 8).into();
+        let ann = node.anonymous().with_token(&sign(claims.clone()));
+        let viewer = ChatSocket::connect(&ann, "one").await;
+        let muted = ChatSocket::connect(&ann, "other").await;
+        let renew = |claims: Value| json!({ "renew": { "token": sign(claims) } });
+        let send = json!({ "liveSend": { "room": "hall", "content": text("hello") } });
+        viewer.ok(live_join("")).await;
+        muted.ok(live_join("")).await;
+
+        // The call is not on air.
+        viewer
+            .refused(renew(json!({ "sub": "ann", "watches": true, "video": { "room": "hall" } })))
+            .await;
+        claims["exp"] = (now_ms() / 1_000 + 600).into();
+        claims["video"]["canPublishData"] = false.into();
+        muted.ok(renew(claims)).await;
+        assert_eq!(muted.refused(send).await["name"], "GrantMissing");
+
+        pass(PING).await;
+        announce(&node, "hall", "later").await;
+        pass(SECOND).await;
+        assert_eq!(viewer.close_code(), Some(4401));
+        assert_eq!(all_texts(&muted, &[]), ["later"]);
+    });
+}
+
+#[test]
 fn an_account_leaves_the_chat_of_a_stream_when_its_pass_expires() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
@@ -187,6 +227,9 @@ fn an_account_leaves_the_chat_of_a_stream_when_its_pass_expires() {
         let socket = ChatSocket::connect(&ann, "phone").await;
         socket.ok(json!({ "liveJoin": { "room": room, "token": token } })).await;
 
+        // The chat of a stream outlasts a visit to the room of its name.
+        let _visit = SignalSocket::join(&node, &host_token(room, "ada")).await;
+        node.room_admin(room).twirp("RoomService/DeleteRoom", json!({ "room": room })).ok().await;
         pass(PING).await;
         assert!(socket.pushes("liveEnded").is_empty());
         pass(2 * PING).await;

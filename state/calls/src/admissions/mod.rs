@@ -25,7 +25,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use state_machine::{
-    Domain, Growth, Tick, Transaction, admission_table, outbox,
+    Domain, Growth, Tick, Transaction, admission_table, chat, outbox,
     rooms::{RoomDomainEvent, Rooms},
     standing_table,
 };
@@ -100,7 +100,8 @@ pub enum AdmissionAction {
     CloseBreakouts,
     /// Forgets what has run out.
     Expire,
-    /// Ends the meeting of a room that has closed, as deleting it would have while it was open.
+    /// Ends the meeting and the chat of a room that has closed, as deleting it would have while it
+    /// was open. Without either, the room is not found.
     EndMeeting,
 }
 
@@ -163,13 +164,7 @@ impl Domain for Admissions {
             AdmissionAction::Assign { identity, destination } => {
                 breakouts::assign(tx, &mut admission, &identity, &destination)?;
             }
-            AdmissionAction::EndMeeting => {
-                // The next meeting may have begun since the command was made.
-                if tx.state().rooms.room(&admission.room).is_some() {
-                    return Err(NodeError::new(ErrorCode::RoomNotFound, "it has opened again"));
-                }
-                end_meeting(tx, &mut admission);
-            }
+            AdmissionAction::EndMeeting => end_closed_meeting(tx, &mut admission)?,
             AdmissionAction::CloseBreakouts => ended = breakouts::close(tx, &mut admission),
         }
 
@@ -297,6 +292,20 @@ fn expire(tx: &mut Transaction<'_>, mut admission: RoomAdmission) {
         visitors::clear_waiting(tx, &admission.room);
     }
     admission_table::save(tx, admission);
+}
+
+fn end_closed_meeting(
+    tx: &mut Transaction<'_>,
+    admission: &mut RoomAdmission,
+) -> Result<(), NodeError> {
+    // The next meeting may have begun since the command was made.
+    let is_closed = tx.state().rooms.room(&admission.room).is_none();
+    let had_chat = is_closed && chat::end_live_chat(tx, &admission.room);
+    if !(had_chat || (is_closed && admission.has_meeting())) {
+        return Err(Reject::RoomNotFound { room: admission.room.clone() }.into());
+    }
+    end_meeting(tx, admission);
+    Ok(())
 }
 
 /// Forgets all but the waiting room.

@@ -448,6 +448,7 @@ impl ChatConnection {
                     "the token belongs to another session: reconnect with it",
                 ));
             }
+            Box::pin(soft_state::renew_live(&self.chat, self.resume_buffer.id, &renewed)).await?;
             self.expires_at = instant_of(&self.chat, Instant::now(), renewed.dates.expires_at_s);
             self.guest = Some(Box::new(renewed));
             return Ok(());

@@ -144,26 +144,45 @@ pub(super) async fn join_live(
     check_chat_of_stream(chat, &room, &member).await?;
 
     let join = |live: &mut LiveChats| {
-        let mut member = member.clone();
-        // Checked under the live chat lock, so that a room that opens next sees this member.
-        if member.proof == AccessProof::Nothing && chat.is_for_its_call(&room) {
-            return Err(LiveChatError::Closed);
-        }
-        // So does a broadcast that ends next.
-        if member.pass().is_some_and(|pass| chat.is_off_air(pass)) {
-            return Err(LiveChatError::Closed);
-        }
-        let right = member.room_token.as_ref().map(|token| chat.right_in_live_chat(&token.0));
-        if right == Some(TokenRight::Ended) {
-            return Err(LiveChatError::Closed);
-        }
-        member.may_send &= right != Some(TokenRight::Read);
-        let token = member.room_token.as_ref();
-        let is_absent = token.is_some_and(|own| chat.shared.authenticator.is_absent_guest(&own.0));
-        member.absent_since = is_absent.then(LivePosition::default);
+        let member = with_current_rights(chat, &room, member.clone())?;
         live.join(Instant::now(), (Arc::clone(session), rid), &room, member)
     };
     chat.join_current_chat(&room, join).await
+}
+
+/// Gives a guest who is in a live chat the rights of a newer token or pass. That sets how long the
+/// session lasts, so it must set what the session may do too.
+pub(super) async fn renew_live(chat: &Chat, session: u128, guest: &Guest) -> Result<(), Error> {
+    if !chat.live(|live| live.has_joined(session)) {
+        return Ok(());
+    }
+
+    let mut member = guest.speaker_in(chat, &guest.room)?;
+    let room = chat.admit_viewer(&mut member, guest.room.clone()).await?;
+    check_chat_of_stream(chat, &room, &member).await?;
+    Ok(chat.live(|live| live.renew(session, &room, with_current_rights(chat, &room, member)?))?)
+}
+
+/// Call it under the lock of the live chats, so that a room that opens next, or a right that ends
+/// next, finds this member.
+fn with_current_rights(
+    chat: &Chat,
+    room: &LiveChatId,
+    mut member: ChatMember,
+) -> Result<ChatMember, LiveChatError> {
+    let token = member.room_token.as_ref().map(|token| &*token.0);
+    let right = token.map(|token| chat.right_in_live_chat(token));
+    let is_absent = token.is_some_and(|token| chat.shared.authenticator.is_absent_guest(token));
+
+    let lacks_token = member.proof == AccessProof::Nothing && chat.is_for_its_call(room);
+    let is_off_air = member.pass().is_some_and(|pass| chat.is_off_air(pass));
+    if lacks_token || is_off_air || right == Some(TokenRight::Ended) {
+        return Err(LiveChatError::Closed);
+    }
+
+    member.may_send &= right != Some(TokenRight::Read);
+    member.absent_since = is_absent.then(LivePosition::default);
+    Ok(member)
 }
 
 /// The chat of a stream is for those with a token for it, and only while its details give it one.
