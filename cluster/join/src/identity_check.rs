@@ -161,7 +161,7 @@ pub(crate) fn scrub_configured(folder: &Path, node: NodeId) -> ScrubReport {
 /// The sums by name; `None` if the text is damaged.
 fn parse_checksums(text: &[u8]) -> Option<BTreeMap<String, String>> {
     let (lines, own) = str::from_utf8(text).ok()?.rsplit_once("# ")?;
-    if own.trim_end() != hex::encode(sha256(lines.as_bytes())) {
+    if own.trim_ascii_end() != hex::encode(sha256(lines.as_bytes())) {
         return None;
     }
     let sums = lines.lines().filter_map(|line| line.split_once("  "));

@@ -23,10 +23,12 @@ pub(crate) fn claim(dir: &Path, node: NodeId, sole: Option<NodeId>) -> Result<()
 
 /// Writes the file unless it is right, and returns whether it had to.
 pub(crate) fn write(dir: &Path, node: NodeId) -> io::Result<bool> {
-    if owner_of(dir).is_ok_and(|owner| owner == Some(node)) {
+    // A flipped bit may turn the newline into other white space, and still tells of the disk.
+    let text = format!("{}\n", node.0);
+    if fs::read(dir.join(FILE)).is_ok_and(|found| found == text.as_bytes()) {
         return Ok(false);
     }
-    write_durably(&dir.join(FILE), format!("{}\n", node.0).as_bytes()).map(|()| true)
+    write_durably(&dir.join(FILE), text.as_bytes()).map(|()| true)
 }
 
 /// The node that a folder belongs to, if it says so.
@@ -64,7 +66,7 @@ fn parse(path: &Path, text: &str) -> io::Result<NodeId> {
 mod tests {
     use proto::id::NodeId;
 
-    use super::claim;
+    use super::{FILE, claim, write};
 
     #[test]
     fn a_folder_belongs_to_the_first_node_that_used_it() {
@@ -73,6 +75,14 @@ mod tests {
         claim(dir.path(), NodeId(13), Some(NodeId(13))).unwrap();
         let error = claim(dir.path(), NodeId(14), None).unwrap_err().to_string();
         assert!(error.contains("node 13") && error.contains("node 14"), "{error}");
+    }
+
+    #[test]
+    fn damage_that_leaves_the_id_readable_is_mended_too() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join(FILE), "13\x0b").unwrap();
+        assert!(write(dir.path(), NodeId(13)).unwrap());
+        assert!(!write(dir.path(), NodeId(13)).unwrap());
     }
 
     #[test]
