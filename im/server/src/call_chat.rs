@@ -14,6 +14,13 @@ use crate::chat::Chat;
 /// The job takes a few entries of the log.
 const RETRY_EVERY: Duration = Duration::from_millis(20);
 
+/// How far the job is that ends a chat.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EndJob {
+    Pending,
+    Finished,
+}
+
 impl Chat {
     /// Runs `join` on the live chats once this node has nothing left of an ended chat of that name.
     ///
@@ -29,26 +36,46 @@ impl Chat {
         }
 
         let give_up_at = Instant::now() + ANSWER_AFTER_MAX;
+        let mut had_job = false;
         while Instant::now() < give_up_at {
-            // The job may be done while the event of the end still waits in this node's queue.
-            let was_ending = self.is_ending(room);
-            let epoch = self.lease_epoch(room).await?;
-            let joined = self.live(|live| {
-                let must_wait = was_ending || self.is_ending(room) || live.is_behind(room, epoch);
-                (!must_wait).then(|| join(live))
-            });
-            match joined {
-                Some(joined) => return Ok(joined?),
-                None => sleep(RETRY_EVERY).await,
+            let job_state = self.state_of_end_job(room);
+            had_job |= job_state.is_some();
+            if job_state != Some(EndJob::Pending) {
+                // A job's end is in the state before the rows of the same entries can be read.
+                if had_job {
+                    self.catch_up().await?;
+                }
+                if let Some(joined) = self.try_join(room, &join).await? {
+                    return Ok(joined?);
+                }
             }
+            sleep(RETRY_EVERY).await;
         }
         Err(LiveChatError::Unavailable.into())
     }
 
-    fn is_ending(&self, room: &LiveChatId) -> bool {
+    /// `None` if a room has closed meanwhile, or the event of its chat's end is still in a queue.
+    async fn try_join<T>(
+        &self,
+        room: &LiveChatId,
+        join: impl FnOnce(&mut LiveChats) -> T,
+    ) -> Result<Option<T>, Error> {
+        // Joins of other chats, which may come by the thousand, read no row.
+        let is_of_call = self.live(|live| live.epoch_of_call(room)).is_some();
+        let current = if is_of_call { self.lease_epoch(room).await? } else { None };
+
+        Ok(self.live(|live| {
+            let known = live.epoch_of_call(room);
+            let is_behind = known.is_some_and(|known| current.is_none_or(|epoch| known < epoch));
+            let is_ending = self.state_of_end_job(room) == Some(EndJob::Pending);
+            (!is_behind && !is_ending).then(|| join(live))
+        }))
+    }
+
+    fn state_of_end_job(&self, room: &LiveChatId) -> Option<EndJob> {
         let state = self.shared.log.state();
-        let job = state.jobs.get(&JobId::of::<EndLiveChat>(room.as_str()));
-        job.is_some_and(|job| !job.is_finished())
+        let job = state.jobs.get(&JobId::of::<EndLiveChat>(room.as_str()))?;
+        Some(if job.is_finished() { EndJob::Finished } else { EndJob::Pending })
     }
 
     async fn lease_epoch(&self, room: &LiveChatId) -> Result<Option<u64>, Error> {

@@ -233,7 +233,9 @@ impl Chat {
 
     fn has_lapsed(&self, member: &ChatMember) -> bool {
         let token = member.room_token.as_ref().map(|token| &*token.0);
-        let has_expired = member.proof_expires_at_s.is_some_and(|at_s| at_s <= self.now_s());
+        let needs_no_token = token.is_some() && self.config.live_in_calls_open;
+        let has_expired =
+            !needs_no_token && member.proof_expires_at_s.is_some_and(|at_s| at_s <= self.now_s());
         // A call refreshes its participants' tokens, and clients need not present each of them.
         let is_in_call = || {
             let bearer = token.and_then(|own| own.grant.room.as_ref().zip(own.identity.as_ref()));

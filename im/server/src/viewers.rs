@@ -22,6 +22,7 @@ impl Chat {
     /// The proof of a token that is a pass. [`Self::admit_viewer`] completes it.
     pub(crate) fn proof_of_pass(&self, claims: &Claims) -> AccessProof {
         AccessProof::ViewerToken(Box::new(ViewerPass {
+            identity: claims.identity.clone(),
             viewing: Viewing::of(&self.shared.keys, claims),
             broadcast: viewing::broadcast_of(claims),
             ..ViewerPass::default()

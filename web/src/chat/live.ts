@@ -32,13 +32,8 @@ export class LiveChat {
     private readonly events: LiveEvents,
   ) {
     const { url, token, room, identity } = call;
-    let presented = "";
-    const tokens = async (fresh: boolean) => {
-      // The link tries again later, and the call refreshes its token for as long as it lasts.
-      if (fresh && token() === presented) throw new Error("The call has no newer token yet.");
-      presented = token();
-      return { token: presented, device: "call" };
-    };
+    // The call refreshes its token for as long as it lasts, and the link backs off while that is refused.
+    const tokens = async () => ({ token: token(), device: "call" });
     this.link = new Link(platform(), url, tokens, {
       state: () => {},
       connected: () => {

@@ -6,7 +6,7 @@
 use platform_auth::Claims;
 use proto::{id::RoomName, im::live_chat::LiveChatId};
 
-use super::{Edge, LiveChats};
+use super::{ChatMember, Edge, LiveChats};
 use crate::{
     send_queue::{Priority, QueueItem},
     wire::{Encoded, pb::server_frame::Body},
@@ -69,18 +69,26 @@ fn update_members(edge: &mut Edge, room: &LiveChatId, is_absent: AbsenceTest<'_>
             None => {}
         }
     }
-    // Nobody's join has been answered yet.
-    if newest.epoch == 0 {
-        return;
-    }
-
     for (session, since) in arrivals {
-        let Some(resume_buffer) = edge.resume_buffer(session) else { continue };
-        let mut missed = edge.state(room.as_str());
-        if since.epoch == newest.epoch {
-            missed.messages.retain(|message| message.offset > since.offset);
-        }
-        let frame = Encoded::new(Body::Live(missed)).frame(resume_buffer.codec);
-        resume_buffer.push(QueueItem::Live(frame, Priority::High));
+        push_missed(edge, room, session, since);
     }
+}
+
+/// Sends a member the recent messages after a position.
+pub(super) fn push_missed(edge: &Edge, room: &LiveChatId, session: u128, since: LivePosition) {
+    let newest = edge.position();
+    // Without an epoch, nobody's join has been answered yet.
+    let Some(resume_buffer) = edge.resume_buffer(session).filter(|_| newest.epoch > 0) else {
+        return;
+    };
+
+    let mut missed = edge.state(room.as_str());
+    if since.epoch == newest.epoch {
+        missed.messages.retain(|message| message.offset > since.offset);
+    }
+    if let Some(pass) = edge.speaker(session).and_then(ChatMember::pass) {
+        missed = pass.view_of(missed);
+    }
+    let frame = Encoded::new(Body::Live(missed)).frame(resume_buffer.codec);
+    resume_buffer.push(QueueItem::Live(frame, Priority::High));
 }

@@ -71,6 +71,8 @@ pub(super) struct Edge {
     /// The lease holder and its epoch.
     pub(super) holder: Option<(NodeId, u64)>,
     pub(super) seek: Option<Seek>,
+    /// A member has come with a token or a pass, so the messages may not be for everybody.
+    pub(super) is_of_call: bool,
     takes: Takeovers,
     /// The holder has sent its state and is considered reachable.
     synced: bool,
@@ -93,6 +95,7 @@ impl Edge {
         Self {
             holder: None,
             seek: Some((now, None)),
+            is_of_call: false,
             takes: Takeovers::default(),
             synced: false,
             restrictions: Vec::new(),
@@ -148,9 +151,9 @@ impl Edge {
         self.restrictions.iter().find(|restriction| {
             let who = restriction.who.as_str();
             let is_named = (restriction.guest, who) == (speaker.guest, speaker.id.as_str());
-            // Any account can present the token of a participant.
+            // Any account can present the token of a participant, or the pass of a viewer.
             let has_their_token = restriction.guest
-                && matches!(&speaker.proof, AccessProof::Token(own) if own.as_str() == who);
+                && speaker.proof.identity().is_some_and(|own| own.as_str() == who);
             (is_named || has_their_token) && restriction.until.0 > at_ms
         })
     }
@@ -267,6 +270,7 @@ impl Edge {
         if self.waits.joining.len() >= JOINING_MAX {
             return Err(LiveChatError::Unavailable);
         }
+        self.is_of_call |= speaker.proof != AccessProof::Nothing;
         let member = Member { resume_buffer: Arc::clone(&resume_buffer), speaker };
         if self.audience.insert(resume_buffer.id, member).is_none() {
             self.totals.came = self.totals.came.saturating_add(1);

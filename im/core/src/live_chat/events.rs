@@ -120,11 +120,11 @@ impl LiveChats {
         self.schedule_wake(now, room);
     }
 
-    /// Whether this node has yet to learn that a room's lease has this epoch, or that it has none.
+    /// The epoch that this node knows of a chat, if a member here has come with a token or a pass.
     #[must_use]
-    pub fn is_behind(&self, room: &LiveChatId, epoch: Option<u64>) -> bool {
-        let known = self.edges.get(room).and_then(|edge| edge.holder);
-        known.is_some_and(|(_, known)| epoch.is_none_or(|epoch| known < epoch))
+    pub fn epoch_of_call(&self, room: &LiveChatId) -> Option<u64> {
+        let (_, epoch) = self.edges.get(room).filter(|edge| edge.is_of_call)?.holder?;
+        Some(epoch)
     }
 
     /// Part of the log was skipped: all leases are queried again.

@@ -147,6 +147,16 @@ pub enum AccessProof {
     Token(Identity),
 }
 
+impl AccessProof {
+    fn identity(&self) -> Option<&Identity> {
+        match self {
+            Self::Nothing => None,
+            Self::ViewerToken(pass) => pass.identity.as_ref(),
+            Self::Token(identity) => Some(identity),
+        }
+    }
+}
+
 /// The token with which a participant came, which can end while it is a member.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RoomToken(pub Arc<Claims>);

@@ -2,7 +2,7 @@
 
 use proto::im::live_chat::LiveChatId;
 
-use super::{ChatMember, LiveChatError, LiveChats};
+use super::{ChatMember, LiveChatError, LiveChats, attendance::push_missed};
 
 impl LiveChats {
     /// Whether a session is in any live chat.
@@ -27,11 +27,14 @@ impl LiveChats {
         let Some(edge) = self.edges.get_mut(room) else { return Ok(()) };
 
         let newest = edge.position();
-        if let Some(member) = edge.speaker_mut(session) {
-            // It has had the messages so far, unless it was absent before.
-            let since = member.absent_since.unwrap_or(newest);
-            renewed.absent_since = renewed.absent_since.map(|_| since);
-            *member = renewed;
+        let Some(member) = edge.speaker_mut(session) else { return Ok(()) };
+        let missed_since = member.absent_since;
+        let has_arrived = renewed.absent_since.is_none();
+        renewed.absent_since = renewed.absent_since.map(|_| missed_since.unwrap_or(newest));
+        *member = renewed;
+
+        if let Some(since) = missed_since.filter(|_| has_arrived) {
+            push_missed(edge, room, session, since);
         }
         Ok(())
     }

@@ -1,13 +1,18 @@
 //! A viewer's part of a live chat: what was written on air, under the name that the viewer knows.
 
 use platform_auth::viewing::Viewing;
-use proto::{id::EgressId, im::live_chat::LiveChatId};
+use proto::{
+    id::{EgressId, Identity},
+    im::live_chat::LiveChatId,
+};
 
 use crate::wire::pb;
 
 /// The terms on which a stream's viewer is in a live chat.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ViewerPass {
+    /// Whom it names, which an account that presents it does not show.
+    pub identity: Option<Identity>,
     /// Its right to play the stream. Passes of releases before 0.4.0 do not say.
     pub viewing: Option<Viewing>,
     /// The broadcast that it ends with, if the chat is a call's.

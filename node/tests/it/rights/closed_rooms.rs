@@ -210,7 +210,51 @@ fn a_renewal_sets_the_rights_of_a_guest_along_with_its_lifetime() {
 }
 
 #[test]
-fn an_account_leaves_the_chat_of_a_stream_when_its_pass_expires() {
+fn a_guest_who_renews_with_a_pass_leaves_with_the_audience() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let _host = SignalSocket::join(&node, &host_token("hall", "ada")).await;
+        let recorder = node.anonymous().with_claims(json!({ "video": { "roomRecord": true } }));
+        let on_air = json!({ "onAir": true, "identity": "ada", "transcode": false });
+        recorder.post("/v1/rooms/hall/egress", on_air).ok().await;
+        let ann = node.anonymous().with_claims(join_claims("hall", "ann"));
+        let socket = ChatSocket::connect(&ann, "page").await;
+        socket.ok(live_join("")).await;
+
+        let token = sign(json!({ "sub": "ann", "watches": true, "video": { "room": "hall" } }));
+        socket.ok(json!({ "renew": { "token": token } })).await;
+        pass(SECOND).await;
+        announce(&node, "hall", "on air").await;
+        pass(SECOND).await;
+        recorder.delete("/v1/rooms/hall/egress").ok().await;
+        pass(SECOND).await;
+        announce(&node, "hall", "private").await;
+        pass(SECOND).await;
+        assert_eq!(all_texts(&socket, &[]), ["on air"]);
+    });
+}
+
+#[test]
+fn a_listener_whom_a_host_has_let_write_may_still_write_after_a_renewal() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let mut claims = join_claims("hall", "ann");
+        claims["video"]["canPublishData"] = false.into();
+        let token = sign(claims);
+        let _visit = SignalSocket::join(&node, &token).await;
+        let socket = ChatSocket::connect(&node.anonymous().with_token(&token), "page").await;
+        socket.ok(live_join("")).await;
+
+        let permission = json!({ "canSubscribe": true, "canPublishData": true });
+        let update = json!({ "room": "hall", "identity": "ann", "permission": permission });
+        node.room_admin("hall").twirp("RoomService/UpdateParticipant", update).ok().await;
+        socket.ok(json!({ "renew": { "token": token } })).await;
+        socket.ok(json!({ "liveSend": { "room": "hall", "content": text("hello") } })).await;
+    });
+}
+
+#[test]
+fn an_account_with_a_viewers_pass_is_muted_with_it_and_leaves_when_it_expires() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let details = json!({ "title": "Show", "chat": true });
@@ -226,6 +270,11 @@ fn an_account_leaves_the_chat_of_a_stream_when_its_pass_expires() {
             sign(json!({ "sub": "ann", "exp": exp, "watches": true, "video": { "room": room } }));
         let socket = ChatSocket::connect(&ann, "phone").await;
         socket.ok(json!({ "liveJoin": { "room": room, "token": token } })).await;
+
+        let mute = json!({ "who": "ann", "guest": true, "forMs": 60_000 });
+        node.backend().put(&format!("/v1/rooms/{room}/live/mutes-and-bans"), mute).ok().await;
+        let send = json!({ "liveSend": { "room": room, "content": text("hello") } });
+        assert_eq!(socket.refused(send).await["name"], "Muted");
 
         // The chat of a stream outlasts a visit to the room of its name.
         let _visit = SignalSocket::join(&node, &host_token(room, "ada")).await;

@@ -180,7 +180,7 @@ fn with_current_rights(
         return Err(LiveChatError::Closed);
     }
 
-    member.may_send &= right != Some(TokenRight::Read);
+    member.may_send = right.map_or(member.may_send, |right| right == TokenRight::Write);
     member.absent_since = is_absent.then(LivePosition::default);
     Ok(member)
 }
