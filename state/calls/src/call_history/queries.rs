@@ -26,8 +26,8 @@ pub struct CallFilter {
     pub room: Option<RoomName>,
     /// Only those that this identity took part in.
     pub identity: Option<Identity>,
-    /// Only those that have all these words, or parts of words, in the name of their meeting and in
-    /// the name and identity of one participant. Case and accents are folded as in chat.
+    /// Only those that have all these words, or parts of words, in the name of their meeting and
+    /// in the name and identity of one participant. Case and accents are folded as in chat.
     pub words: Option<String>,
 }
 

@@ -24,7 +24,7 @@ export function LifetimeField({ days }: { days: number[] }): JSX.Element {
   );
 }
 
-/** An `onInput` that keeps a form from being sent with more than `bytesMax` of UTF-8. `maxLength` would cut silently. */
+/** An `onInput` that keeps a form from being sent with more than `bytesMax` of UTF-8. `maxLength` cuts silently. */
 export function limitBytes(bytesMax: number): (event: TargetedEvent<HTMLInputElement>) => void {
   return ({ currentTarget: field }) => {
     const isTooLong = new TextEncoder().encode(field.value.trim()).length > bytesMax;
