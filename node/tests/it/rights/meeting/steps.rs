@@ -309,7 +309,9 @@ impl<'a> Meeting<'a> {
         if let Some((socket, token)) = self.visits.get(&person).filter(|_| is_moved) {
             let newest = async || socket.all("roomMoved").get(moves_before?).cloned();
             let moved = crate::harness::until("the move", newest).await;
-            self.model.credentials.push(token.successor(string(&moved["token"]), room));
+            // The visit's copy knows nothing of what has ended since the join.
+            let current = self.model.credentials.iter().rfind(|own| own.token == token.token)?;
+            self.model.credentials.push(current.successor(string(&moved["token"]), room));
         }
         self.model.assign(&person, room);
         Some(format!("{person} is assigned to room {room}"))
