@@ -221,6 +221,10 @@ impl<'a> Meeting<'a> {
     /// Leaves, and comes back with any earlier token that still joins.
     async fn reload(&mut self, person: &str) -> Option<String> {
         self.leave_as(person).await?;
+        // A token of an operator's ended link holds only during a visit, and its chat ends here.
+        for (credential, chat) in self.model.credentials.iter().zip(&mut self.chats) {
+            chat.take_if(|_| !self.model.holds(credential));
+        }
         let token = self.pick_valid(|one| one.bearer() == person)?;
         self.join_with(token).await
     }
