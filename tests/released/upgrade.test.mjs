@@ -18,7 +18,7 @@ import { until } from "../harness/wait.mjs";
 const RELEASES = {
   "482b4d42": { level: 4, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 4/, refusesBackup: /needs feature level/ },
   "5882bd6": { level: 3, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 3/, refusesBackup: /needs feature level/ },
-  "1633759": { level: 0, obstacle: /node 3 has not told/, refusesData: /Is a directory/, refusesBackup: /not a file of rows/ },
+  "1633759": { level: 0, obstacle: /node 3 has not told/, refusesData: /\.log is damaged at byte \d+ before a place that was durable/, refusesBackup: /not a file of rows/ },
 };
 const COMMIT = process.env.RELEASE ?? "482b4d42";
 const release = RELEASES[COMMIT];
