@@ -36,6 +36,9 @@ use crate::{
 
 /// How long a request to remove a node waits for its hand-over, before it reports the progress.
 const HANDED_OVER_WITHIN: Duration = Duration::from_secs(10);
+/// A hand-over is refused for want of a member only after this time. A node that has just joined
+/// or started has yet to link to some of the others.
+const LINKED_WITHIN: Duration = Duration::from_secs(5);
 /// The pause between two looks at a hand-over.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// Keys of the bucket that one request reads.
@@ -164,10 +167,19 @@ impl Admin {
         }
 
         let deadline = Instant::now() + HANDED_OVER_WITHIN;
+        let mut impossible_since = None;
         loop {
-            match self.store.hand_over(node, &self.answering().await).await? {
+            let answering = self.answering().await;
+            let hand_over = self.store.hand_over(node, &answering).await?;
+            impossible_since = matches!(hand_over, HandOver::Impossible(_))
+                .then(|| impossible_since.unwrap_or_else(Instant::now));
+            let may_yet_link = !members.is_subset(&answering)
+                && impossible_since.is_some_and(|since| since.elapsed() < LINKED_WITHIN);
+
+            match hand_over {
                 HandOver::Complete => return Ok(()),
                 HandOver::InProgress(_) if Instant::now() < deadline => sleep(LOOK_EVERY).await,
+                HandOver::Impossible(_) if may_yet_link => sleep(LOOK_EVERY).await,
                 HandOver::InProgress(progress) => {
                     let retry = Retry::After(RETRY_AFTER);
                     return Err(refused(ErrorCode::ClusterUnchanged, progress, retry));

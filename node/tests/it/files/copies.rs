@@ -160,3 +160,25 @@ fn copies_move_to_another_region_when_there_is_one_and_new_ones_go_there() {
         }
     });
 }
+
+#[test]
+fn a_removal_waits_for_a_link_that_is_missing_for_a_moment() {
+    simulate(async |world| {
+        let mut config = config(0);
+        config["storage"] = json!({ "copies": 1 });
+        let [asked, other, leaving] = world.cluster(config).await;
+        let bytes = content(1_000);
+        let file = upload(&leaving.backend(), "file", &bytes).await;
+        assert!(path(&leaving, "stored", &file).exists());
+
+        leaving.cut_off(true);
+        let removal = asked.operator().delete(&format!("/v1/nodes/{}", leaving.id().0));
+        let link_comes_up = async {
+            pass(3 * SECOND).await;
+            leaving.cut_off(false);
+        };
+        let (removed, ()) = tokio::join!(removal.into_future(), link_comes_up);
+        assert_eq!(removed.status, 204, "{}", removed.text());
+        assert!(other.anonymous().get(&file.url).await.body == bytes);
+    });
+}
