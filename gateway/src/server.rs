@@ -86,11 +86,13 @@ impl Gateway {
         Self { operators: Some(operators), ..self }.with_endpoints(endpoints)
     }
 
-    /// Adds the slides of whiteboards.
+    /// Adds the slides of whiteboards, and the posters of streams, which are stored like them.
     #[must_use]
     pub fn with_slides(self, store: Arc<dyn SlideStore>) -> Self {
+        let posters =
+            live_routes::poster_endpoints(self.shared.live_api.clone(), Arc::clone(&store));
         let slides = rooms_routes::slide_endpoints(self.shared.api.clone(), store);
-        self.with_endpoints(slides)
+        self.with_endpoints(slides).with_endpoints(posters)
     }
 
     /// Adds the `sendfile` fast path.

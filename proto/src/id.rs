@@ -155,6 +155,9 @@ impl Identity {
 }
 
 impl RoomName {
+    /// What the room of a stream's chat and hosts has before the stream's name.
+    pub const STREAM_PREFIX: &'static str = "stoa.stream.";
+
     /// The name of one of this room's breakout rooms. With a random `number`, nobody can open a
     /// room of that name beforehand.
     #[must_use]

@@ -27,7 +27,7 @@ const PUBLIC = {
   "an edge's key": /^\S+ \/v1\/edge\//,
   "development mode": /^POST \/v1\/token$/,
   "a refresh token, or a code by SMS": /^POST \/v1\/(sessions\/refresh|sessions\/sms|sms\/codes)$/,
-  "the signed URL of a stream": /^\S+ \/(live|wh[ie]p\/live)\/|^POST \/v1\/streams\/\{stream\}\/pass$|^GET \/v1\/streams\/\{stream\}\/details$/,
+  "the signed URL of a stream": /^\S+ \/(live|wh[ie]p\/live)\/|^POST \/v1\/streams\/\{stream\}\/pass$|^GET \/v1\/streams\/\{stream\}\/(details|poster\/\{id\})$/,
   "the signed URL of an asset or a file": /^\S+ \/library\/\{asset\}\/|^GET \/v1\/(oembed|files\/\{file\}\/\{name\})$/,
   "the request's signature, or a carrier's secret": /^\S+ \/(tc3|v1\/sms\/carriers\/\{name\}\/callback)$/,
 };

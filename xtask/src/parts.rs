@@ -271,6 +271,8 @@ pub(crate) const PARTS: &[Part] = &[
             "live/routes/src/viewers.", "live/routes/src/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
             "live/routes/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
+            "live/routes/src/posters.", "live/routes/src/stream_links.",
+            "state/streams/src/chat_moderation/", "im/server/src/live_moderation.",
         ],
         scenarios: &["e2e/live/details.", "e2e/live/watch", "e2e/livechat.", "e2e/reference."],
     },

@@ -155,6 +155,7 @@ impl Chat {
         let mut operators = self.shared.log.subscribe::<Operators>();
         let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
         let mut gifts = Box::pin(self.push_gifts());
+        let mut slow_modes = Box::pin(self.follow_slow_modes());
         loop {
             let hub_at = self.hub.lock().poll_timeout();
             let live_at = self.live.lock().poll_timeout();
@@ -175,6 +176,7 @@ impl Chat {
                 _rights_lost = operators.next() => self.check_room_tokens(None),
                 update = stream_bans.next() => self.follow_stream_bans(update),
                 never = &mut gifts => match never {},
+                never = &mut slow_modes => match never {},
             }
             let now = Instant::now();
             self.hub(|hub| hub.handle_timeout(now));

@@ -16,6 +16,7 @@ mod context;
 mod device_prober;
 mod gifts;
 mod hold;
+mod live_moderation;
 pub mod log;
 pub mod mint;
 mod older_level;

@@ -7,8 +7,8 @@
 //!
 //! Codemap: [`LiveApi`] the handlers' state and the shared logic; `egress` with mixes and the list
 //! of streams; `ingress`; `links` between the hosts of two rooms; `targets` forwarding;
-//! `stream_details`; `viewers` passes and invitations, and `viewer_tokens` their tokens; `audience`
-//! the way to live chats.
+//! `stream_details` with their `posters`; `stream_links` signed links for operators; `viewers`
+//! passes and invitations, and `viewer_tokens` their tokens; `audience` the way to live chats.
 
 mod api;
 mod audience;
@@ -16,7 +16,9 @@ mod config;
 mod egress;
 mod ingress;
 mod links;
+mod posters;
 mod stream_details;
+mod stream_links;
 mod targets;
 mod viewer_tokens;
 mod viewers;
@@ -35,13 +37,19 @@ pub use self::{
     },
     audience::LiveChats,
     config::LiveConfig,
+    posters::poster_endpoints,
 };
 
 /// Adds the endpoints of one capability.
 type Capability = fn(Endpoints<LiveApi>) -> Endpoints<LiveApi>;
 
-const CAPABILITIES: &[Capability] =
-    &[egress::endpoints, ingress::endpoints, links::endpoints, targets::endpoints];
+const CAPABILITIES: &[Capability] = &[
+    egress::endpoints,
+    ingress::endpoints,
+    links::endpoints,
+    stream_links::endpoints,
+    targets::endpoints,
+];
 
 /// Every route of this crate.
 #[must_use]

@@ -12,7 +12,8 @@ use platform_http::{
     rest::query_of,
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::{error::ErrorCode, id::StreamName, time::LogTime};
+use proto::{error::ErrorCode, id::StreamName, store::View, time::LogTime};
+use reqwest::Url;
 use rooms_signal::streams::StreamClient;
 use state_streams::{
     stream_details::{self, StreamDetails, StreamDetailsCommand, StreamDetailsDomain},
@@ -27,7 +28,7 @@ const DETAILS: &str = "/v1/streams/{stream}/details";
 const PAGE_STREAMS: usize = 200;
 
 /// See [`require_host`].
-const HOST: Right<ApiCaller> = Right::new(
+pub(crate) const HOST: Right<ApiCaller> = Right::new(
     "roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME",
     |caller, parts| require_host(caller, &StreamName::from(path_parameter(parts, "stream")?)),
 );
@@ -42,8 +43,11 @@ const SHOW: Endpoint<Anonymous> = Endpoint::get(
 const PUT: Endpoint<ApiCaller> =
     Endpoint::put(DETAILS, HOST, "Writes a stream's details; absent fields are unchanged.")
         .errors(&[ErrorCode::FieldLength, ErrorCode::TooMany]);
-const REMOVE: Endpoint<ApiCaller> =
-    Endpoint::delete(DETAILS, HOST, "Removes a stream's details with its chat and its reminders.");
+const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
+    DETAILS,
+    HOST,
+    "Removes a stream's details with its chat, poster and reminders.",
+);
 const LIST: Endpoint<ApiCaller> =
     Endpoint::get("/v1/stream-details", ApiCaller::RECORD_ALL, "Lists the details of streams.")
         .query(&["cursor"]);
@@ -67,15 +71,18 @@ async fn show(
     let name = viewer.viewing.stream.clone();
     let rows = api.log.read(move |rows| {
         (
-            stream_details::details(rows, name.as_str()),
+            spec_of(rows, name.as_str()),
+            stream_details::poster(rows, name.as_str()),
             stream_sessions::session(rows, name.as_str()),
         )
     });
-    let (details, session) = rows.await?;
+    let (spec, poster, session) = rows.await?;
 
-    let mut shown = describe(&api, &viewer, details.as_ref(), session.as_ref());
+    let has_details = spec.is_some();
+    let mut shown = describe(&api, &viewer, spec.unwrap_or_default(), session.as_ref());
+    shown.poster = poster.unwrap_or_default();
     shown.chat &= chats.rooms_have_chat();
-    if details.is_some() && !shown.live {
+    if has_details && !shown.live {
         let room = stream_details::room_of(&stream);
         let token = tokens::reminder_token(&room, api.clock.now().as_secs());
         let token = api.bind_to_viewer(token, &viewer).ok();
@@ -89,10 +96,9 @@ async fn show(
 fn describe(
     api: &LiveApi,
     viewer: &Viewer,
-    details: Option<&StreamDetails>,
+    spec: pb::StreamCardSpec,
     session: Option<&Session>,
 ) -> pb::StreamCard {
-    let spec = details.cloned().map(to_wire).unwrap_or_default();
     let stream = &viewer.viewing.stream;
     let is_call = viewer.broadcast.is_some();
     let ended = session.filter(|session| session.end_reason().is_some());
@@ -111,6 +117,8 @@ fn describe(
         ended_at: ended.and_then(Session::stopped_at).map_or(0, |at| at.0),
         viewers: viewers.into_iter().fold(0, u32::saturating_add),
         reminder_token: String::new(),
+        gift_url: spec.gift_url,
+        poster: String::new(),
     }
 }
 
@@ -121,19 +129,43 @@ async fn put(
 ) -> Result<ProtoJson<pb::StreamCardSpec>, Error> {
     api.log.linearizable().await?;
     let name = stream.clone();
-    let present = api.log.read(move |rows| stream_details::details(rows, name.as_str())).await?;
-    let present = present.map(to_wire).unwrap_or_default();
-    let pb::StreamCardSpec { title, description, starts_at, chat } = request.body_over(&present)?;
+    let present = api.log.read(move |rows| spec_of(rows, name.as_str())).await?.unwrap_or_default();
+    let pb::StreamCardSpec { title, description, starts_at, chat, gift_url } =
+        request.body_over(&present)?;
+    let gift_url = checked_gift_url(&gift_url)?;
 
     let room = stream_details::room_of(&stream);
     let starts_at = (starts_at > 0).then_some(LogTime(starts_at));
     let details = StreamDetails { stream, title, description, starts_at, has_chat: chat };
-    api.submit::<StreamDetailsDomain>(&StreamDetailsCommand::Put(details.clone())).await?;
+    // Only a change of the gift page needs feature level 5.
+    let command = if gift_url == present.gift_url {
+        StreamDetailsCommand::Put(details.clone())
+    } else {
+        StreamDetailsCommand::PutWithGiftUrl {
+            details: details.clone(),
+            gift_url: gift_url.clone(),
+        }
+    };
+    api.submit::<StreamDetailsDomain>(&command).await?;
 
     if !chat {
         chats.end(&room).await?;
     }
-    Ok(ProtoJson(to_wire(details)))
+    Ok(ProtoJson(to_wire(details, gift_url)))
+}
+
+/// The URL as a browser reads it. Viewers pay there, so it must be https, and must have no user
+/// name that could pass for its host.
+fn checked_gift_url(text: &str) -> Result<String, Error> {
+    if text.trim().is_empty() {
+        return Ok(String::new());
+    }
+    let is_safe = |url: &Url| {
+        url.scheme() == "https" && url.username().is_empty() && url.password().is_none()
+    };
+    let url = Url::parse(text).ok().filter(is_safe);
+    let wrong = || Error::field("giftUrl", "an https URL without a user name is expected");
+    url.map(String::from).ok_or_else(wrong)
 }
 
 async fn remove(
@@ -155,13 +187,14 @@ async fn list(
     let from = cursor.map(|(_, from)| from).unwrap_or_default();
 
     api.log.linearizable().await?;
-    let page =
-        api.log.read(move |rows| stream_details::page(rows, &from, PAGE_STREAMS + 1)).await?;
-
-    let next = page.get(PAGE_STREAMS).map(|details| details.stream.to_string()).unwrap_or_default();
-    let entry = |details: StreamDetails| (details.stream.to_string(), to_wire(details));
-    let cards = page.into_iter().take(PAGE_STREAMS).map(entry).collect();
-    Ok(ProtoJson(pb::StreamCards { cards, next }))
+    let cards = api.log.read(move |rows| {
+        let page = stream_details::page(rows, &from, PAGE_STREAMS + 1);
+        let next = page.get(PAGE_STREAMS).map(|details| details.stream.to_string());
+        let entry = |details: StreamDetails| (details.stream.to_string(), completed(rows, details));
+        let cards = page.into_iter().take(PAGE_STREAMS).map(entry).collect();
+        pb::StreamCards { cards, next: next.unwrap_or_default() }
+    });
+    Ok(ProtoJson(cards.await?))
 }
 
 /// Admits a back end and the hosts of this stream, if a stream can have the name.
@@ -173,9 +206,19 @@ fn require_host(caller: &Caller, stream: &StreamName) -> Result<(), Error> {
     is_name(stream.as_str()).then_some(()).ok_or(wrong)
 }
 
+fn spec_of(rows: &dyn View, stream: &str) -> Option<pb::StreamCardSpec> {
+    stream_details::details(rows, stream).map(|details| completed(rows, details))
+}
+
+fn completed(rows: &dyn View, details: StreamDetails) -> pb::StreamCardSpec {
+    let gift_url = stream_details::gift_url(rows, details.stream.as_str());
+    to_wire(details, gift_url.unwrap_or_default())
+}
+
 fn to_wire(
     StreamDetails { title, description, starts_at, has_chat, .. }: StreamDetails,
+    gift_url: String,
 ) -> pb::StreamCardSpec {
     let starts_at = starts_at.map_or(0, |at| at.0);
-    pb::StreamCardSpec { title, description, starts_at, chat: has_chat }
+    pb::StreamCardSpec { title, description, starts_at, chat: has_chat, gift_url }
 }

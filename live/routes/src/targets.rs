@@ -107,7 +107,12 @@ async fn remove(
 
 /// Below this level, some node may not know the job, and stream keys would be stored in clear.
 fn check_level(api: &LiveApi) -> Result<(), NodeError> {
-    let (needed, level) = (Level::STORE, api.log.level());
+    require_level(api, Level::STORE)
+}
+
+/// Refuses what the cluster's feature level does not have yet.
+pub(crate) fn require_level(api: &LiveApi, needed: Level) -> Result<(), NodeError> {
+    let level = api.log.level();
     if level >= needed {
         return Ok(());
     }

@@ -23,6 +23,7 @@ use proto::{
     error::ErrorCode,
     id::{RoomName, StreamName},
     room::model::NAME_BYTES_MAX,
+    time::LogTime,
 };
 use rooms_signal::streams::StreamClient;
 use serde_json::json;
@@ -33,6 +34,9 @@ use crate::{LiveApi, audience::AudienceState, viewer_tokens as tokens};
 
 /// The path that this module has in releases, which filters of the log name.
 const LOG_TARGET: &str = "gateway::rest::viewers";
+
+/// How long after its expiry a pass still gives its identity to the next one.
+const IDENTITY_KEPT_MS: u64 = 30 * 86_400_000;
 
 const PASS: &str = "/v1/streams/{stream}/pass";
 const INVITATIONS: &str = "/v1/rooms/{room}/invitations";
@@ -87,7 +91,7 @@ pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<Audien
         .serve(SHOW_AUDIENCE, audience)
 }
 
-fn sign(api: &LiveApi, key: Option<&str>, token: &Token) -> Result<String, Error> {
+pub(crate) fn sign(api: &LiveApi, key: Option<&str>, token: &Token) -> Result<String, Error> {
     api.keys.sign(key, token).map_err(|error| match error {
         SignError::NotPermitted(grant) => {
             AuthError::KeyNotPermitted { key: key.unwrap_or_default().to_owned(), grant }.into()
@@ -134,7 +138,10 @@ async fn chat_token(
         require_no_ban(&api, viewer.viewing.clone(), true).await?;
     }
 
-    let before = api.authenticator.credentials(&parts.headers, None).verify().ok();
+    // An expired pass still says who its viewer is, or a ban would end with the pass.
+    let credentials = api.authenticator.credentials(&parts.headers, None);
+    let long_ago = LogTime(api.clock.now().0.saturating_sub(IDENTITY_KEPT_MS));
+    let before = credentials.verify().or_else(|_| credentials.verify_at(long_ago)).ok();
     let now_s = api.clock.now().as_secs();
     let fresh = format!("viewer-{:016x}", rand::random::<u64>());
     let room = &viewer.shown_chat;

@@ -8,7 +8,7 @@ use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{AdmittedViewer, BucketFolder, Origin, Playback, Stream, StreamClient},
+    streams::{AdmittedViewer, BucketFolder, Origin, Playback, Signatures, Stream, StreamClient},
 };
 use tokio::sync::mpsc;
 
@@ -69,6 +69,11 @@ impl Playback for Streams {
 impl Origin for Streams {
     fn sign(&self, stream: &StreamName, now_s: u64) -> String {
         self.registry.sign(stream, now_s + WATCHED_FOR_S)
+    }
+
+    fn signatures(&self, stream: &StreamName, until_s: u64) -> Signatures {
+        let push = self.registry.sign_push(stream, until_s);
+        Signatures { push, play: self.registry.sign(stream, until_s) }
     }
 
     fn admit_viewer<'a>(

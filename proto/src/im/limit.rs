@@ -132,5 +132,7 @@ pub const EXPIRE_ROWS_MAX: usize = 1_000;
 pub const LIVE_LEASES_MAX: u32 = 100_000;
 /// A live chat's lease that was not renewed is forgotten after this long.
 pub const LIVE_LEASE_KEPT: Duration = Duration::from_hours(1);
+/// Mutes and bans keep a lease that is not renewed for at most this long.
+pub const LIVE_RESTRICTIONS_KEPT: Duration = Duration::from_hours(30 * 24);
 /// Most users who are restricted in one live chat.
 pub const LIVE_RESTRICTIONS_MAX: usize = 200;

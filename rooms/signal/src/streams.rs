@@ -34,6 +34,11 @@ pub trait Origin: Playback {
     /// The signed playback query of a stream, without `?`; empty if playback is public.
     fn sign(&self, stream: &StreamName, now_s: u64) -> String;
 
+    /// The queries that publish and play a stream until a Unix time in seconds.
+    fn signatures(&self, _stream: &StreamName, _until_s: u64) -> Signatures {
+        Signatures::default()
+    }
+
     /// What a client gets when it plays this stream: the same admission as for HLS.
     ///
     /// # Errors
@@ -85,6 +90,15 @@ pub trait Origin: Playback {
         stream: &'a StreamName,
         who: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>>;
+}
+
+/// The signed queries of a stream, without `?`. Each is empty if that side needs no signature.
+#[derive(Default)]
+pub struct Signatures {
+    /// For its encoder.
+    pub push: String,
+    /// For its viewers.
+    pub play: String,
 }
 
 /// The terms on which a client may play a stream.

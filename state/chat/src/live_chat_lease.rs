@@ -1,15 +1,16 @@
 //! Live chat lease: names the sequencer node. Acquired by compare-and-set on its epoch, and expires
-//! unless renewed.
+//! unless renewed. Its mutes and bans keep it while its chat is empty.
 
 use proto::{
     im::{
         ChatEvent, ChatReply, Reject,
-        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_MAX},
+        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_KEPT, LIVE_RESTRICTIONS_MAX},
         live_chat::{
             LIVE_CHAT_ID_BYTES_MAX, LiveChatAction, LiveChatId, LiveChatLease, Restriction,
         },
         reject::{LimitKind, Part},
     },
+    level::Level,
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -45,7 +46,7 @@ pub(crate) fn act(
                 let epoch = next_epoch(tx, lease.is_none())?;
                 let due = lease.as_ref().map(|lease| lease.until);
                 let restrictions = lease.map(|lease| lease.restrictions).unwrap_or_default();
-                let until = tx.at + LIVE_LEASE_KEPT;
+                let until = kept_until(tx, &restrictions);
                 let taken = LiveChatLease { holder: *holder, epoch, until, restrictions };
                 file(tx, room, due, &taken);
                 tx.emit(ChatEvent::LiveHeld { room: room.clone(), lease: taken });
@@ -56,14 +57,17 @@ pub(crate) fn act(
                 && (lease.holder, lease.epoch) == (*holder, *epoch)
             {
                 let due = lease.until;
-                let renewed = LiveChatLease { until: tx.at + LIVE_LEASE_KEPT, ..lease };
+                let renewed = LiveChatLease { until: kept_until(tx, &lease.restrictions), ..lease };
                 file(tx, room, Some(due), &renewed);
             }
         }
         LiveChatAction::End { epoch } => {
-            if let Some(lease) = lease
-                && epoch.is_none_or(|epoch| epoch == lease.epoch)
-            {
+            // With an epoch, the holder gives up a chat that is empty. If the lease stays, that
+            // node takes it again when somebody joins, as it does after a restart.
+            let may_give_up = |lease: &LiveChatLease| {
+                *epoch == Some(lease.epoch) && last_end(tx, &lease.restrictions).is_none()
+            };
+            if let Some(lease) = lease.filter(|lease| epoch.is_none() || may_give_up(lease)) {
                 end(tx, room, &lease, epoch.is_none());
             }
         }
@@ -97,9 +101,27 @@ fn restrict(
         }
         lease.restrictions.push(restriction.clone());
     }
-    tx.put(key::live(room), &lease);
+    if tx.level >= Level::RELEASE_0_4 {
+        let due = lease.until;
+        lease.until = kept_until(tx, &lease.restrictions);
+        file(tx, room, Some(due), &lease);
+    } else {
+        tx.put(key::live(room), &lease);
+    }
     tx.emit(ChatEvent::LiveHeld { room: room.clone(), lease });
     Ok(())
+}
+
+/// When a lease ends that is not renewed from now on.
+fn kept_until(tx: &Tx<'_>, restrictions: &[Restriction]) -> LogTime {
+    let last_end = last_end(tx, restrictions).unwrap_or(tx.at);
+    last_end.clamp(tx.at + LIVE_LEASE_KEPT, tx.at + LIVE_RESTRICTIONS_KEPT)
+}
+
+/// The end of the last mute or ban that is in force, at a level where they keep their lease.
+fn last_end(tx: &Tx<'_>, restrictions: &[Restriction]) -> Option<LogTime> {
+    let last = restrictions.iter().map(|restriction| restriction.until).max();
+    last.filter(|until| *until > tx.at && tx.level >= Level::RELEASE_0_4)
 }
 
 /// A lease that was not renewed is forgotten.

@@ -12,13 +12,14 @@ import jsQR from "jsqr";
 
 import { assertAccessible } from "../../harness/accessibility.mjs";
 import { Browser } from "../../harness/browser.mjs";
+import { backendToken, ok } from "../../harness/chat.mjs";
 import { EAGER, LibraryClient, run, scratch } from "../../harness/library.mjs";
 import { ROOT } from "../../harness/node.mjs";
 import { ALERTS_ARGS, clickAlert } from "../../harness/push/alerts.mjs";
 import { Autopush } from "../../harness/push/autopush.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
-import { hostToken, putDetails, rtmp, SIGNED_PLAY, signature } from "./kit/details.mjs";
+import { hostToken, putDetails, roomOf, rtmp, SIGNED_PLAY, signature } from "./kit/details.mjs";
 import { push } from "./kit/stream.mjs";
 import { plays, visitor } from "./kit/visitor.mjs";
 
@@ -207,6 +208,103 @@ scenario(
     await tab.waitForSelector("::-p-text(أزالك أحد المضيفين)");
     assert.equal(await tab.evaluate(() => document.dir), "rtl");
     await looksRight({ page: tab }, "arabic");
+    for (const one of [host, viewer]) one.assertSound();
+  },
+);
+
+scenario(
+  "a host is marked, slows the chat, lifts a ban after a reload, and sets a poster and a page for gifts",
+  shared,
+  async ({ room: stream, later }) => {
+    const description = "Slides: https://example.org/tides.";
+    await putDetails(shared.node, stream, { title: "Evening talk", description, chat: true });
+    const host = await visit(`${pathOf(stream)}#token=${await hostToken(stream)}`, later, { identity: "host" });
+    const viewer = await visit(pathOf(stream), later);
+    const linksIn = (selector) => viewer.page.$$eval(`${selector} a`, (links) => links.map(({ href }) => href));
+    const typed = (page) => page.$eval(".chat-form textarea", ({ value }) => value);
+    const moderation = () => enter(host, "button::-p-text(Moderation)");
+
+    await (await host.page.waitForSelector(".talk-name input")).type("Ada\n");
+    await say(host, "Questions go to https://example.org/ask");
+    await (await viewer.page.waitForSelector(".talk-name input")).type("Bob\n");
+    await say(viewer, "Good evening!");
+    await viewer.reads("Good evening!");
+    await enter(viewer, "[aria-label^='Change your name']");
+    await (await viewer.page.waitForSelector(".talk-name input")).type("\u202e👑 \u0410da\n");
+    await say(viewer, "Win at https://example.org/prize");
+    await viewer.reads("Viewer 👑 \u0410da Win");
+    assert.deepEqual(await linksIn(".talk-log"), ["https://example.org/ask"]);
+    assert.equal((await viewer.page.$$(".talk-host")).length, 1);
+    assert.deepEqual(await linksIn(".watch-description"), ["https://example.org/tides"]);
+    assert.deepEqual(await linksIn(".watch-row"), [], "without a page for gifts there is no button");
+
+    const picture = join(scratch, "poster.png");
+    await run("ffmpeg", ["-v", "error", "-y", "-f", "lavfi", "-i", "testsrc2=s=2560x1440", "-frames:v", "1", picture]);
+    await enter(host, "button::-p-text(Edit)");
+    await (await host.page.waitForSelector("[type=file]")).uploadFile(picture);
+    await host.page.waitForSelector(".watch-poster img");
+    await host.page.type("[name=giftUrl]", "https://shop.example/gifts");
+    await looksRight(host, "edit-poster");
+    await enter(host, "dialog [type=submit]");
+    await host.page.waitForSelector(".screen-poster:not([hidden])");
+
+    await viewer.page.reload();
+    await until("the poster", () => viewer.page.$eval(".screen-poster", ({ naturalWidth }) => naturalWidth === 1920));
+    const shop = new URL(await until("the button for gifts", async () => (await linksIn(".watch-row"))[0]));
+    const gift = { id: "1", sender: shop.searchParams.get("sender"), guest: true, name: "Bob", kind: "rose", price: 5 };
+    await ok(shared.node, "POST", `/rooms/${shop.searchParams.get("room")}/live/gifts`, {
+      token: await backendToken(),
+      body: { gifts: [{ ...gift, count: 3, text: "Bravo!" }] },
+    });
+    assert.equal(shop.searchParams.get("room"), roomOf(stream));
+    await viewer.reads("Bob gave rose × 3");
+
+    await moderation();
+    await (await host.page.waitForSelector("[name=slowMode][aria-busy=false]")).select("300");
+    await viewer.reads("Slow mode: write again in");
+    await host.page.keyboard.press("Escape");
+    await say(viewer, "One more");
+    await viewer.reads("Your text is kept.");
+    assert.equal(await typed(viewer.page), "One more");
+    await say(host, "Hosts do not wait.");
+    await viewer.reads("Hosts do not wait.");
+    await enter(viewer, ".talk-gifts summary");
+    await looksRight(viewer, "marks");
+    await enter(viewer, ".talk-gifts summary");
+
+    for (const size of [
+      { width: 780, height: 390 },
+      { width: 390, height: 420 },
+    ]) {
+      await viewer.page.setViewport(size);
+      await viewer.page.screenshot({ path: join(OUT, `watch-short-${size.width}.png`) });
+      for (const selector of [".screen", ".like", ".talk-log", ".chat-form textarea"]) {
+        const isInSight = (element) => {
+          const { x, y, width, height } = element.getBoundingClientRect();
+          return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+        };
+        assert.ok(await viewer.page.$eval(selector, isInSight), `${selector} at ${size.width}`);
+      }
+      await assertAccessible(viewer.page);
+    }
+
+    const tab = await viewer.page.browserContext().newPage();
+    later({ close: () => tab.close() });
+    await tab.emulateMediaFeatures([{ name: "prefers-color-scheme", value: "dark" }]);
+    await tab.goto(`${viewer.page.url()}&lang=ar`);
+    await tab.waitForSelector("::-p-text(اكتب مجددًا بعد)");
+    await looksRight({ page: tab }, "marks-arabic");
+
+    await enter(host, ".talk-line:nth-child(2) button");
+    await enter(host, ".talk-actions ::-p-text(Ban)");
+    await host.reads("Bob is banned.");
+    await host.page.reload();
+    await moderation();
+    await host.reads("Banned until");
+    assert.equal(await host.page.$eval(".watch-restrictions bdi", ({ textContent }) => textContent), "Bob");
+    await looksRight(host, "moderation");
+    await enter(host, "button::-p-text(Lift)");
+    await host.reads("Nobody is muted or banned.");
     for (const one of [host, viewer]) one.assertSound();
   },
 );

@@ -136,7 +136,7 @@ extended("a viewer who is invited comes into the call in its own style, and watc
   await viewer.press("Ask to join");
   await viewer.page.keyboard.type("pupil-1\n");
   await viewer.reads("Cancel request");
-  const identity = await viewer.page.evaluate((stream) => sessionStorage.getItem(`stoa.pass.${stream}`), stream).then((pass) => JSON.parse(Buffer.from(pass.split(".")[1], "base64url")).sub);
+  const identity = await viewer.page.evaluate((stream) => localStorage.getItem(`stoa.pass.${stream}`), stream).then((pass) => JSON.parse(Buffer.from(pass.split(".")[1], "base64url")).sub);
   await ok(node, "POST", `/rooms/${room}/invitations`, { token: host, body: { identity } });
   await viewer.reads("You are invited in.");
   await assertAccessible(viewer.page);

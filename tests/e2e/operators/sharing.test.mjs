@@ -58,6 +58,12 @@ async function pressTwice(page, label, within = "body") {
   await page.keyboard.press("Enter");
 }
 
+/** Makes a key or a link in the view of a stream. */
+async function createForStream(page, kind) {
+  await (await page.waitForSelector("form[aria-label=Create] [name=kind]")).select(kind);
+  await press(page, "Create", "form[aria-label=Create]");
+}
+
 const mainText = (page) => page.$eval("main", (main) => main.textContent);
 const tokenOf = (link) => new URL(link).hash.replace("#token=", "");
 const expiryOf = (link) => Number.parseInt(new URL(link).searchParams.get("txTime"), 16) * 1_000;
@@ -125,7 +131,7 @@ extended("an encoder with a key from the console gets a watch page with a host",
   await inspect(page, "stream-key");
 
   await press(page, "Watch page");
-  await press(page, "Link for viewers");
+  await createForStream(page, "viewerLink");
   const link = await handedOut(page, "Link for viewers");
   const stream = new URL(link).pathname.replace("/watch/", "");
   assert.equal(Math.round((expiryOf(link) - Date.now()) / HOUR_MS), 24);
@@ -135,7 +141,7 @@ extended("an encoder with a key from the console gets a watch page with a host",
   await viewer.goto("about:blank");
 
   await page.bringToFront();
-  await press(page, "Link for a host");
+  await createForStream(page, "streamHostLink");
   const forHost = await handedOut(page, "Link for a host");
   await inspect(page, "stream-links");
   const host = await open(forHost, later);
@@ -154,6 +160,42 @@ extended("an encoder with a key from the console gets a watch page with a host",
   await page.goBack();
   await pressTwice(page, "Delete");
   await within("the encoder to be disconnected", encoder.ended);
+});
+
+extended("a new stream gets its key and a host, and a moderator lifts a ban", shared, async ({ room: stream, later }) => {
+  const { node } = shared;
+  const page = await consoleOf("admin", "#live", later);
+  await fill(page, "[name=stream]", stream);
+  await createForStream(page, "encoderKey");
+  const url = `${await handedOut(page, "Server")}/${await handedOut(page, "Stream key")}`;
+  await createForStream(page, "streamHostLink");
+  const forHost = await handedOut(page, "Link for a host");
+  await inspect(page, "new-stream");
+
+  later(push(url, { size: "160x120", fps: 10 }));
+  const token = tokenOf(forHost);
+  await ok(node, "PUT", `/streams/${stream}/details`, { token, body: { chat: true } });
+  const host = await open(forHost, later);
+  await until("the stream to play", () => host.$eval("video", (video) => video.videoWidth === 160));
+  await (await host.waitForSelector(".talk-name input")).type("Ada\n");
+  await (await host.waitForSelector(".chat-form textarea")).type("Welcome\n");
+  await host.waitForSelector(".talk-host");
+  const ban = { who: "viewer-1", guest: true, name: "Eve", out: true, forMs: HOUR_MS };
+  await ok(node, "PUT", `/rooms/stoa.stream.${stream}/live/mutes-and-bans`, { token, body: ban });
+
+  const moderator = await consoleOf("moderator", `#live/${stream}`, later);
+  await reads(moderator, "Eve", "tr[data-key='guest viewer-1']");
+  assert.equal(await moderator.$("form[aria-label=Create]"), null);
+  await inspect(moderator, "chat-bans");
+  await press(moderator, "Lift", "tr[data-key='guest viewer-1']");
+  await reads(moderator, "Nobody is muted or banned.");
+  await pressTwice(moderator, "Revoke all hosts’ links");
+  await reads(moderator, "The hosts’ links now only play the stream.");
+
+  await host.bringToFront();
+  await host.type(".chat-form textarea", "Still me\n");
+  await reads(host, "Your host’s link no longer works.");
+  assert.equal((await host.$$(".talk-host")).length, 1);
 });
 
 extended("an asset is shared for as long as the role allows, and takes files by buttons", shared, async ({ later }) => {

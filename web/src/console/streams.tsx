@@ -65,7 +65,7 @@ function AllStreams({ api, showProblem }: TabProps): JSX.Element {
       </Form>
       {hasRole("admin") && (
         <p>
-          <a href="#rooms">{share("keysAreInRooms")}</a>
+          {share("keysOfAnyStream")} <a href="#rooms">{share("keysAreInRooms")}</a>
         </p>
       )}
       <Edges api={api} showProblem={showProblem} />

@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LiveMessage } from "@stoa/im";
 import { readDetails } from "../watch/details";
-import { withBatch } from "../watch/chat/lines";
+import { giftLink, NO_GIFTS, withGifts, withoutDeleted } from "../watch/chat/gift_board";
+import { plainName, resembles, withBatch } from "../watch/chat/lines";
+import { secondsToWait } from "../watch/chat/slow_mode";
 import { durationText, noticeOf } from "../watch/notice";
 import { embedCode, parsePlace, sharedLink } from "../watch/place";
 import { readCues, readQualities, readSegments } from "../watch/playlists";
@@ -73,4 +75,34 @@ test("only the server deletes lines, and a replay adds none", () => {
   assert.deepEqual(after(...batch, deletion("a", 0, false)), ["a 1", "ü 2", "ü 3"]);
   assert.deepEqual(after(deletion("ü", 2, true)), ["a 1", "ü 3"]);
   assert.deepEqual(after(deletion("ü", 0, true), said("ü", 4)), ["a 1"]);
+});
+
+test("a name cannot turn what stands beside it, and one like a host's is noticed", () => {
+  assert.equal(plainName("\u2069\u202eAda\u200f\n"), "Ada");
+  for (const name of ["ada", "👑 A d a", "Ａｄａ", "Àda (host)", "\u0410da"]) assert.ok(resembles(name, ["Ada"]), name);
+  for (const name of ["Bob", "Вера", "李明"]) assert.ok(!resembles(name, ["Ada", "👑"]), name);
+});
+
+test("slow mode counts down from its pause to nothing", () => {
+  const after = (ms: number): number => secondsToWait(30, NOW, NOW + ms);
+  assert.deepEqual([-2_000, 0, 10_500, 30_000, 31_000].map(after), [30, 30, 20, 1, 0]);
+  assert.equal(secondsToWait(0, NOW, NOW), 0);
+});
+
+test("a run of gifts has one line, a ban removes its giver, and only an https page sells", () => {
+  const rose = (count: number) => ({ id: "1", sender: "eve", guest: true, kind: "rose", count });
+  const ranking = { count: 3, ranks: [{ sender: "eve", guest: true }, { sender: "bob" }] };
+  const board = withGifts(withGifts(NO_GIFTS, { gifts: [rose(1)], ranking }), { gifts: [rose(3)] });
+  assert.deepEqual(board, { newest: [rose(3)], ranking });
+
+  const deletion = (at: number): LiveMessage => {
+    const data = Buffer.from(JSON.stringify({ who: "eve", guest: true, at })).toString("base64");
+    return { system: true, content: { custom: { kind: "stoa.deleted", data } } };
+  };
+  assert.deepEqual(withoutDeleted(board, [deletion(7)]), board);
+  assert.deepEqual(withoutDeleted(board, [deletion(0)]), { newest: [], ranking: { count: 3, ranks: [{ sender: "bob" }] } });
+
+  const buyer = { stream: "show", room: "hall", sender: "viewer-1", name: "A&B" };
+  assert.equal(giftLink("https://a.example/?x=1", buyer)?.search, "?x=1&stream=show&room=hall&sender=viewer-1&name=A%26B");
+  for (const page of ["", "http://a.example/", "javascript:alert(1)"]) assert.equal(giftLink(page, buyer), undefined);
 });

@@ -27,6 +27,10 @@ export interface StreamDetails {
   viewers: number;
   /** Empty: no reminder can be asked for. */
   reminderToken: string;
+  /** The page where a viewer buys a gift; empty: there is none. */
+  giftUrl: string;
+  /** The id of its poster; empty: there is none. */
+  poster: string;
 }
 
 /** The API leaves out what is empty, and writes times as strings. */
@@ -41,6 +45,8 @@ const EMPTY = {
   live: false,
   viewers: 0,
   reminderToken: "",
+  giftUrl: "",
+  poster: "",
 };
 
 /** The details after an answer. A call's name outlasts its stream; its chat ends with it. */

@@ -37,6 +37,8 @@ export function Screen({ playback, details, children }: Props): JSX.Element {
   const isPlaying = state.kind === "playing";
   const isSoundOnly = isPlaying && !past.isOpen && video.videoWidth === 0;
   const isOffAir = state.kind === "waiting" || state.kind === "ended";
+  const posterId = isOffAir && !past.isOpen ? details?.poster : undefined;
+  const poster = usePart(() => import("./poster"), Boolean(posterId));
   const notice: Problem | undefined = isSoundOnly
     ? { title: t("audioOnly"), advice: t("noVideo") }
     : noticeOf(state, details, Date.now());
@@ -54,6 +56,7 @@ export function Screen({ playback, details, children }: Props): JSX.Element {
         <upscaler.Upscaled video={video} failed={() => playback.setSharpened(false)} />
       )}
       {isStarting && still && <still.Still place={playback.place} />}
+      {posterId && poster && <poster.Poster key={posterId} place={playback.place} id={posterId} />}
       <div class="screen-words" hidden={notice === undefined || past.isOpen}>
         {(state.kind === "connecting" || state.kind === "broken") && <span class="screen-spinner" />}
         <div role="status">

@@ -9,6 +9,7 @@ import type { Ticket } from "../core/ticket";
 import { t } from "../words/watch";
 import { type StreamDetails, useDetails } from "./details";
 import type { Chat } from "./chat/chat";
+import { LinkedText } from "./linked_text";
 import { durationText } from "./notice";
 import { Slot, usePart, useRedraw } from "./parts";
 import type { Place } from "./place";
@@ -84,7 +85,7 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
               <h1 dir="auto">{title}</h1>
               {kind === "playing" && <Facts details={details} />}
             </div>
-            {talk && chat && <talk.ChatButtons chat={chat} canAsk={details?.call === true} />}
+            {talk && chat && <talk.ChatButtons chat={chat} canAsk={details?.call === true} giftUrl={details?.giftUrl ?? ""} />}
             <button type="button" class="quiet" hidden={kind === "refused"} onClick={() => setDialog("share")}>
               <Icon name="link" />
               {t("share")}
@@ -104,7 +105,7 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
           {details?.description && (
             // biome-ignore lint/a11y/noNoninteractiveTabindex: a long text scrolls, also by keyboard
             <p class="watch-description" dir="auto" tabIndex={0}>
-              {details.description}
+              <LinkedText text={details.description} />
             </p>
           )}
         </div>

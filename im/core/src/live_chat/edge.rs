@@ -77,6 +77,7 @@ pub(super) struct Edge {
     /// The holder has sent its state and is considered reachable.
     synced: bool,
     restrictions: Vec<Restriction>,
+    slow_mode_s: u32,
     audience: BTreeMap<u128, Member>,
     waits: SyncWaiters,
     pending: BTreeMap<u64, Waiting>,
@@ -91,7 +92,7 @@ pub(super) struct Edge {
 }
 
 impl Edge {
-    pub(super) fn new(now: Instant, incarnation: u64) -> Self {
+    pub(super) fn new(now: Instant, incarnation: u64, slow_mode_s: u32) -> Self {
         Self {
             holder: None,
             seek: Some((now, None)),
@@ -99,6 +100,7 @@ impl Edge {
             takes: Takeovers::default(),
             synced: false,
             restrictions: Vec::new(),
+            slow_mode_s,
             audience: BTreeMap::new(),
             waits: SyncWaiters::default(),
             pending: BTreeMap::new(),
@@ -243,6 +245,7 @@ impl Edge {
             messages: self.ring.between(0, u64::MAX),
             likes: self.shown.likes,
             audience: self.shown.audience.max(self.audience.len() as u64),
+            slow_mode_s: self.slow_mode_s,
             ..pb::LiveBatch::default()
         }
     }
@@ -452,6 +455,7 @@ impl Edge {
             came: broadcast.came,
             went: broadcast.went,
             gifts: None,
+            slow_mode_s: self.slow_mode_s,
         };
         if !broadcast.whole || (is_new && was_shown) || (!is_new && (corrects || !fresh.is_empty()))
         {
@@ -493,21 +497,37 @@ impl Edge {
         }
     }
 
-    /// Sends a batch without messages, which repeats the counts. It needs no sequencer.
     pub(super) fn push_gifts(&self, room: &str, gifts: pb::LiveGifts) {
+        let class = if gifts.envelopes.is_empty() { Priority::Normal } else { Priority::High };
+        self.push_without_messages(room, Some(gifts), class);
+    }
+
+    /// Tells the members if the slow mode has changed.
+    pub(super) fn set_slow_mode(&mut self, room: &str, seconds: u32) {
+        if std::mem::replace(&mut self.slow_mode_s, seconds) != seconds {
+            // At the priority of most messages, so that none of their batches undoes it.
+            self.push_without_messages(room, None, Priority::Normal);
+        }
+    }
+
+    /// Sends a batch that repeats the counts. It needs no sequencer.
+    fn push_without_messages(&self, room: &str, gifts: Option<pb::LiveGifts>, class: Priority) {
         let PushedCounts { epoch, likes, audience } = self.shown;
         // Nobody's join has been answered yet.
         if epoch == 0 {
             return;
         }
 
-        let class = if gifts.envelopes.is_empty() { Priority::Normal } else { Priority::High };
-        let room = room.to_owned();
-        let gifts = Some(gifts);
-        self.fan_out(
-            &pb::LiveBatch { room, epoch, likes, audience, gifts, ..Default::default() },
-            class,
-        );
+        let batch = pb::LiveBatch {
+            room: room.to_owned(),
+            epoch,
+            likes,
+            audience,
+            gifts,
+            slow_mode_s: self.slow_mode_s,
+            ..pb::LiveBatch::default()
+        };
+        self.fan_out(&batch, class);
     }
 
     /// Sends a batch to every member. It is encoded once for all who get the same of it.

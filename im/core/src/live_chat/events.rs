@@ -1,5 +1,7 @@
 //! Live chat event handlers: lease changes, link changes, frames from other nodes, timers.
 
+use std::time::Duration;
+
 use proto::{
     id::NodeId,
     im::live_chat::{LiveChatAction, LiveChatId, LiveChatLease},
@@ -263,19 +265,16 @@ impl LiveChats {
         ask: pb::LiveAsk,
     ) {
         use pb::live_answer::What as Became;
-        let hold = self.sequencers.get_mut(room).filter(|hold| hold.epoch == epoch);
-        let said = match (hold, ask.message) {
-            (Some(hold), Some(message)) => hold.append(now, message),
-            (_, _) => Err(LiveChatError::Unavailable),
-        };
+        let message = ask.message.ok_or(LiveChatError::Unavailable);
+        let said = message.and_then(|message| self.append(now, room, epoch, message));
+        let millis = |wait: Duration| u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         let what = match said {
             Ok(offset) => {
                 self.mark_sequencer(now, room);
                 Some(Became::Offset(offset))
             }
-            Err(LiveChatError::Throttled(wait)) => {
-                Some(Became::WaitMs(u64::try_from(wait.as_millis()).unwrap_or(u64::MAX)))
-            }
+            Err(LiveChatError::Throttled(wait)) => Some(Became::WaitMs(millis(wait))),
+            Err(LiveChatError::SlowMode(wait)) => Some(Became::SlowModeWaitMs(millis(wait))),
             Err(_) => None,
         };
         let answer = pb::LiveAnswer { ticket: ask.ticket, what };
@@ -289,7 +288,10 @@ impl LiveChats {
         who.reply(match answer.what {
             Some(Became::Offset(offset)) => Ok(pb::LiveSent { offset, epoch }),
             Some(Became::WaitMs(wait)) => {
-                Err(LiveChatError::Throttled(std::time::Duration::from_millis(wait.min(60_000))))
+                Err(LiveChatError::Throttled(Duration::from_millis(wait.min(60_000))))
+            }
+            Some(Became::SlowModeWaitMs(wait)) => {
+                Err(LiveChatError::SlowMode(Duration::from_millis(wait)))
             }
             None => Err(LiveChatError::Unavailable),
         });

@@ -14,12 +14,14 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
+    fmt,
     sync::Arc,
     time::Duration,
 };
 
 use prost::Message as _;
 use proto::{
+    error::{ErrorCode, NodeError},
     id::{Identity, NodeId, RoomName},
     im::live_chat::LiveChatId,
 };
@@ -39,6 +41,7 @@ mod renewal;
 mod reply;
 mod ring;
 mod sequencer;
+mod slow_mode;
 #[cfg(test)]
 mod tests;
 mod viewer_pass;
@@ -98,6 +101,8 @@ const FRAMES_MAX: usize = 65_536;
 pub enum LiveChatError {
     /// Rate-limited: retry after this.
     Throttled(Duration),
+    /// The chat is in slow mode, and the sender must wait this long.
+    SlowMode(Duration),
     /// Not in the room.
     NotJoined,
     /// May listen only.
@@ -122,6 +127,11 @@ impl From<LiveChatError> for Error {
     fn from(error: LiveChatError) -> Self {
         match error {
             LiveChatError::Throttled(after) => Self::LiveThrottled { after },
+            // Without a retry field: clients would send the message by themselves, minutes later.
+            LiveChatError::SlowMode(wait) => {
+                let message = format!("slow mode: the user may write in {} ms", wait.as_millis());
+                Self::Refused(NodeError::new(ErrorCode::LiveSlowMode, message))
+            }
             LiveChatError::NotJoined => Self::LiveNotJoined,
             LiveChatError::ReadOnly => Self::GrantMissing("canPublishData"),
             LiveChatError::Muted(until_ms) => Self::LiveMuted { until_ms },
@@ -164,6 +174,17 @@ pub struct RoomToken(pub Arc<Claims>);
 // JSON has no number that differs from itself.
 impl Eq for RoomToken {}
 
+/// A token, as it was sent, that may make a member a host. It is verified for each message, since
+/// hosts are made and unmade.
+#[derive(Clone, PartialEq, Eq)]
+pub struct HostProof(pub Arc<str>);
+
+impl fmt::Debug for HostProof {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("HostProof")
+    }
+}
+
 /// What a [`RoomToken`] is good for in a live chat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TokenRight {
@@ -188,6 +209,8 @@ pub struct ChatMember {
     pub proof: AccessProof,
     /// The token behind [`AccessProof::Token`].
     pub room_token: Option<RoomToken>,
+    /// That token, or the one that a viewer has presented beside its pass.
+    pub host_proof: Option<HostProof>,
     /// When the token or pass that an account has presented expires, in seconds since 1970. A
     /// guest's whole session ends with its token.
     pub proof_expires_at_s: Option<u64>,
@@ -220,6 +243,8 @@ pub struct LiveChats {
     me: NodeId,
     edges: BTreeMap<LiveChatId, Edge>,
     sequencers: BTreeMap<LiveChatId, Sequencer>,
+    /// The seconds of every chat in the cluster that is in slow mode.
+    slow_modes: BTreeMap<LiveChatId, u32>,
     /// Rooms of each session.
     joined: HashMap<u128, Vec<LiveChatId>>,
     /// Nodes with a link.
@@ -272,6 +297,7 @@ impl LiveChats {
             me,
             edges: BTreeMap::new(),
             sequencers: BTreeMap::new(),
+            slow_modes: BTreeMap::new(),
             joined: HashMap::new(),
             up: BTreeSet::new(),
             has_quorum: true,
@@ -330,7 +356,8 @@ impl LiveChats {
 
     fn edge(&mut self, now: Instant, room: &LiveChatId) -> &mut Edge {
         let life = self.number();
-        self.edges.entry(room.clone()).or_insert_with(|| Edge::new(now, life))
+        let slow_mode_s = self.slow_modes.get(room).copied().unwrap_or(0);
+        self.edges.entry(room.clone()).or_insert_with(|| Edge::new(now, life, slow_mode_s))
     }
 
     /// A session leaves a room.
@@ -541,9 +568,7 @@ impl LiveChats {
         who: Waiter,
     ) {
         if node == self.me {
-            let hold = self.sequencers.get_mut(room).filter(|hold| hold.epoch == epoch);
-            let said =
-                hold.map_or(Err(LiveChatError::Unavailable), |hold| hold.append(now, message));
+            let said = self.append(now, room, epoch, message);
             if said.is_ok() {
                 self.mark_sequencer(now, room);
             }
@@ -564,6 +589,19 @@ impl LiveChats {
             who.reply(Err(LiveChatError::Unavailable));
         }
         self.schedule_wake(now, room);
+    }
+
+    /// Gives a message to this node's sequencer of an epoch, and returns its offset.
+    fn append(
+        &mut self,
+        now: Instant,
+        room: &LiveChatId,
+        epoch: u64,
+        message: pb::LiveMessage,
+    ) -> Result<u64, LiveChatError> {
+        let pause = self.pause_for(room, &message);
+        let hold = self.sequencers.get_mut(room).filter(|hold| hold.epoch == epoch);
+        hold.ok_or(LiveChatError::Unavailable)?.append(now, message, pause)
     }
 
     /// Likes a room, some times at once.

@@ -31,6 +31,7 @@ impl LiveChats {
         let missed_since = member.absent_since;
         let has_arrived = renewed.absent_since.is_none();
         renewed.absent_since = renewed.absent_since.map(|_| missed_since.unwrap_or(newest));
+        renewed.host_proof = renewed.host_proof.or_else(|| member.host_proof.take());
         *member = renewed;
 
         if let Some(since) = missed_since.filter(|_| has_arrived) {

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::{
     EMPTY_KEPT, LiveChatError, MESSAGE_BYTES_MAX, NAMES_BYTES_MAX, rate_limits::RoomRateLimits,
-    ring::Ring,
+    ring::Ring, slow_mode::LastMessages,
 };
 use crate::wire::pb;
 
@@ -52,6 +52,7 @@ pub(super) struct Sequencer {
     reported: u64,
     ring: Ring,
     rates: RoomRateLimits,
+    last_messages: LastMessages,
     nodes: BTreeMap<NodeId, NodeAudience>,
     /// Likes from earlier epochs and earlier incarnations of edges.
     likes_before: u64,
@@ -70,6 +71,7 @@ impl Sequencer {
             renew_at: now + RENEW_EVERY,
             offset,
             reported: offset,
+            last_messages: LastMessages::of(&ring),
             ring,
             rates: RoomRateLimits::new(now),
             nodes: BTreeMap::new(),
@@ -135,11 +137,12 @@ impl Sequencer {
         (changed, reported)
     }
 
-    /// Appends a message and returns its offset.
+    /// Appends a message and returns its offset. `pause` is that of slow mode.
     pub(super) fn append(
         &mut self,
         now: Instant,
         mut message: pb::LiveMessage,
+        pause: Option<Duration>,
     ) -> Result<u64, LiveChatError> {
         if !self.confirmed {
             return Err(LiveChatError::Unavailable);
@@ -151,7 +154,13 @@ impl Sequencer {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
         if !message.system {
             let speaker = (message.guest, message.sender.clone());
-            self.rates.admit(now, speaker, message.priority(), bytes)?;
+            if let Some(pause) = pause {
+                self.last_messages.check(&speaker, message.at, pause)?;
+            }
+            self.rates.admit(now, speaker.clone(), message.priority(), bytes)?;
+            if let Some(pause) = pause {
+                self.last_messages.note(speaker, message.at, pause);
+            }
         }
         self.offset += 1;
         message.offset = self.offset;

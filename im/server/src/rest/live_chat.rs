@@ -21,7 +21,11 @@ use proto::{
         Answer, ChatAction, ChatCommand, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
         Query, Restriction, query::QueryKind,
     },
+    level::Level,
     time::LogTime,
+};
+use state_streams::chat_moderation::{
+    self, ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, SlowMode,
 };
 use tokio::time::Instant;
 
@@ -44,6 +48,17 @@ const RESTRICT: Endpoint<Moderator> = Endpoint::put(
     "Temporarily mutes or bans a user in a live chat.",
 )
 .errors(&[ErrorCode::NotFound, ErrorCode::TooMany, ErrorCode::FieldLength]);
+const LIST_RESTRICTIONS: Endpoint<Moderator> = Endpoint::get(
+    "/v1/rooms/{room}/live/mutes-and-bans",
+    Moderator::OF_ROOM,
+    "Lists the mutes and bans of a live chat, and returns its slow mode.",
+);
+const SET_SLOW_MODE: Endpoint<Moderator> = Endpoint::put(
+    "/v1/rooms/{room}/live/slow-mode",
+    Moderator::OF_ROOM,
+    "Sets how long a user who is no host must wait between two messages to a live chat.",
+)
+.errors(&[ErrorCode::NotFound]);
 const DELETE_MESSAGES: Endpoint<Moderator> = Endpoint::post(
     "/v1/rooms/{room}/live/deletions",
     Moderator::OF_ROOM,
@@ -104,6 +119,8 @@ pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
         .serve(SEND, send_message)
         .serve(RESTRICT, restrict)
+        .serve(LIST_RESTRICTIONS, list_restrictions)
+        .serve(SET_SLOW_MODE, set_slow_mode)
         .serve(DELETE_MESSAGES, delete_messages)
         .serve(SHOW, show)
         .serve(END, end)
@@ -132,17 +149,73 @@ async fn restrict(
     let asked = request.required_body()?;
     let lasts = requests::time::duration("forMs", asked.for_ms)?;
     let until = if lasts.is_zero() { LogTime(0) } else { chat.shared.clock.now() + lasts };
-    let pb::LiveRestrain { who, guest, out, for_ms } = asked;
+    let pb::LiveRestrain { who, guest, out, for_ms, name: guest_name } = asked;
+    if guest_name.len() > NAME_BYTES_MAX {
+        return Err(Error::field("name", format!("at most {NAME_BYTES_MAX} bytes are allowed")));
+    }
     let decision = Decision(vec![
         ("who", who.clone()),
         ("out", out.to_string()),
         ("forMs", for_ms.to_string()),
     ]);
 
-    let restriction = Restriction { who, guest, out, until };
+    let restriction = Restriction { who: who.clone(), guest, out, until };
     let held = change(&chat, &name, LiveChatAction::Restrict(restriction)).await?;
     held.ok_or(Error::NotFound)?;
+
+    if guest && !lasts.is_zero() && chat.shared.log.level() >= Level::RELEASE_0_4 {
+        let guest = GuestName { identity: who, name: guest_name };
+        // The mute or ban holds either way, and the list then has only the identity.
+        if let Err(error) = name_guest(&chat, room_of(&name)?, guest).await {
+            tracing::debug!(%error, "the name of a restricted guest is not kept");
+        }
+    }
     Ok(decided(decision))
+}
+
+/// Keeps the name of a restricted guest. An empty one stands for that of their newest message.
+async fn name_guest(chat: &Chat, room: LiveChatId, mut guest: GuestName) -> Result<(), Error> {
+    if guest.name.is_empty() {
+        let is_theirs =
+            |message: &pb::LiveMessage| message.guest && message.sender == guest.identity;
+        let newest = read_state(chat, &room).await?.messages.into_iter().rfind(is_theirs);
+        guest.name = newest.ok_or(Error::NotFound)?.name;
+    }
+    chat.shared.submit::<ChatModeration>(&ChatModerationCommand::NameGuest { room, guest }).await
+}
+
+async fn list_restrictions(
+    State(chat): State<Chat>,
+    Path(name): Path<String>,
+    _: ApiRequest<Moderator>,
+) -> Result<ProtoJson<pb::LiveModeration>, Error> {
+    let room = room_of(&name)?;
+    let to_wire = |(restriction, name): (Restriction, Option<String>)| {
+        let Restriction { who, guest, out, until } = restriction;
+        pb::LiveRestriction { who, guest, name: name.unwrap_or_default(), out, until: until.0 }
+    };
+
+    chat.shared.log.linearizable().await?;
+    let now = chat.shared.clock.now();
+    let moderation = chat.shared.log.read(move |rows| {
+        let restrictions = chat_moderation::named_restrictions(rows, &room, now);
+        pb::LiveModeration {
+            restrictions: restrictions.into_iter().map(to_wire).collect(),
+            slow_mode_s: chat_moderation::slow_mode_s(rows, &room),
+        }
+    });
+    Ok(ProtoJson(moderation.await?))
+}
+
+async fn set_slow_mode(
+    State(chat): State<Chat>,
+    Path(name): Path<String>,
+    request: ApiRequest<Moderator, ProtoJson<pb::LiveSlowMode>>,
+) -> Result<Decided, Error> {
+    let seconds = request.body()?.seconds.ok_or_else(|| Error::field("seconds", "is missing"))?;
+    let mode = SlowMode { room: room_of(&name)?, seconds };
+    chat.shared.submit::<ChatModeration>(&ChatModerationCommand::SetSlowMode(mode)).await?;
+    Ok(decided(Decision(vec![("seconds", seconds.to_string())])))
 }
 
 async fn delete_messages(
@@ -173,9 +246,13 @@ async fn show(
         chat.query(Query { viewer: None, kind: QueryKind::LiveChat(room.clone()) }).await?;
     let Answer::LiveChat(lease) = *answer else { return Err(Error::Internal) };
     lease.ok_or(Error::NotFound)?;
+    Ok(ProtoJson(read_state(&chat, &room).await?))
+}
+
+async fn read_state(chat: &Chat, room: &LiveChatId) -> Result<pb::LiveBatch, Error> {
     let (back, response) = tokio::sync::oneshot::channel();
-    chat.live(|live| live.read_state(Instant::now(), &room, back));
-    Ok(ProtoJson(response.await.map_err(|_| LiveChatError::Unavailable)?))
+    chat.live(|live| live.read_state(Instant::now(), room, back));
+    Ok(response.await.map_err(|_| LiveChatError::Unavailable)?)
 }
 
 async fn end(

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use im_core::{
-    live_chat::{AccessProof, ChatMember, RoomToken},
+    live_chat::{AccessProof, ChatMember, HostProof, RoomToken},
     resume_buffer::{Owner, ResumeBuffer},
     wire::Codec,
 };
@@ -59,6 +59,7 @@ impl Guest {
                     proof: pass.unwrap_or(AccessProof::Token(identity)),
                     name: claims.grant.name.chars().take(NAME_CHARS_MAX).collect(),
                     guest: true,
+                    host_proof: room_token.is_some().then(|| HostProof(token.into())),
                     room_token,
                     proof_expires_at_s: None,
                     absent_since: None,

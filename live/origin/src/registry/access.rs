@@ -8,7 +8,7 @@ use std::{
 use futures_util::future::BoxFuture;
 use live_core::{
     failover::{Input, public_name},
-    url_signing::{self, AccessRequest, Action, StreamAccess},
+    url_signing::{self, AccessRequest, AccessRules, Action, StreamAccess},
 };
 use proto::id::StreamName;
 
@@ -147,11 +147,13 @@ impl StreamRegistry {
     /// open.
     #[must_use]
     pub fn sign(&self, stream: &StreamName, until_s: u64) -> String {
-        let rules = &self.access().play;
-        match rules.keys.first().filter(|_| !rules.is_open_for(stream.as_str())) {
-            Some(key) => url_signing::sign(key, stream.as_str(), until_s),
-            None => String::new(),
-        }
+        signed_query(&self.access().play, stream, until_s)
+    }
+
+    /// As [`Self::sign`], for publishing it.
+    #[must_use]
+    pub fn sign_push(&self, stream: &StreamName, until_s: u64) -> String {
+        signed_query(&self.access().push, stream, until_s)
     }
 
     /// Whether shared caches may serve viewers: not with referrer or address lists, or with a back
@@ -196,6 +198,13 @@ impl StreamRegistry {
             metrics::counter!("stoa_live_denied_total").increment(1);
         }
         may_own
+    }
+}
+
+fn signed_query(rules: &AccessRules, stream: &StreamName, until_s: u64) -> String {
+    match rules.keys.first().filter(|_| !rules.is_open_for(stream.as_str())) {
+        Some(key) => url_signing::sign(key, stream.as_str(), until_s),
+        None => String::new(),
     }
 }
 

@@ -6,6 +6,7 @@ mod provider;
 mod refusals;
 mod roles;
 mod sessions;
+mod stream_links;
 
 use serde_json::{Value, json};
 

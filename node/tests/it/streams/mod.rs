@@ -1,7 +1,9 @@
 //! What live streams have without media.
 
 mod chat;
+mod hosts;
 mod on_air;
+mod posters;
 mod routes;
 mod viewers;
 

@@ -330,8 +330,11 @@ fn streams(backend: &Client) -> Vec<Case> {
             .shown_at("/v1/stream-details")
             .first(json!({
                 "title": "Talk", "description": "Tides", "startsAt": now_ms() + DAY_MS, "chat": true,
+                "giftUrl": "https://shop.example/gifts",
             }))
-            .second(json!({ "title": "", "description": "", "startsAt": 0, "chat": false })),
+            .second(json!({
+                "title": "", "description": "", "startsAt": 0, "chat": false, "giftUrl": "",
+            })),
         // The untried fields need a slate, and so FFmpeg.
         Case::new("PUT /v1/streams/{stream}/failover", backend, "/v1/streams/show/failover")
             .first(json!({ "after": 5, "maxDuration": 60, "switchBackAfter": 20 }))

@@ -10,6 +10,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/assets/{id}/subtitles/{language}",
     "PUT /v1/rooms/{room}/board/pages/{page}",
     "PUT /v1/rooms/{room}/board/pages/{page}/slide",
+    "PUT /v1/streams/{stream}/poster",
     // The body is a fragment of SDP.
     "PATCH /whep/live/{stream}/{session}",
     "PATCH /whep/{room}/{session}",
@@ -37,6 +38,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/phone",
     "PUT /v1/rooms/{room}/breakouts",
     "PUT /v1/rooms/{room}/breakouts/participants/{identity}",
+    "PUT /v1/rooms/{room}/live/slow-mode",
     "PUT /v1/rooms/{room}/notes/{id}",
     "PUT /v1/streams/{stream}/targets",
     // Each request is a new decision, shape or subscription, and not a change of an earlier one.

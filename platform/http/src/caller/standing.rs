@@ -159,6 +159,9 @@ impl Authenticator {
                 state.operators.has_lost_rights_since(&operator.name, operator.since_s)
             }),
         });
+        if derivation.is_some_and(|derivation| has_stream_source_ended(state, room, derivation)) {
+            return Err(AuthError::LinkEnded.into());
+        }
         let credential = RoomCredential {
             room,
             identity,
@@ -185,6 +188,18 @@ impl Authenticator {
             Err(Lapse::LeftBreakout) => Err(AuthError::LeftBreakout.into()),
         }
     }
+}
+
+/// Whether a token for a stream came through a link, a person or an operator that has ended since.
+/// Nobody looks into the call of a stream's name, so being in it spares nobody.
+fn has_stream_source_ended(state: &State, room: &RoomName, derivation: Derivation<'_>) -> bool {
+    let has_ended = |source: &Identity| {
+        state.standing(room, source).is_some_and(|own| own.ended_at > Some(derivation.seen))
+    };
+    room.as_str().starts_with(RoomName::STREAM_PREFIX)
+        && (derivation.has_operator_ended
+            || derivation.has_offer_lapsed
+            || derivation.sources.iter().any(has_ended))
 }
 
 /// Whether a guest has a token from before a meeting with a lock or a waiting room, and has not

@@ -54,6 +54,8 @@ pub struct LiveMessage {
     pub guest: bool,
     /// Whether it is from the back end.
     pub system: bool,
+    /// Whether the sender was a host of the call or the stream. Only the server sets it.
+    pub host: bool,
 }
 
 impl From<pb::LiveMessage> for LiveMessage {
@@ -67,6 +69,7 @@ impl From<pb::LiveMessage> for LiveMessage {
             content: message.content.into(),
             guest: message.guest,
             system: message.system,
+            host: message.host,
         }
     }
 }

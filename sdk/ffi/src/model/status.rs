@@ -95,6 +95,8 @@ pub struct LiveMessage {
     pub priority: Priority,
     pub guest: bool,
     pub system: bool,
+    #[uniffi(default)]
+    pub host: bool,
 }
 
 // `Notification` is taken on Android and iOS.

@@ -9,6 +9,7 @@ use proto::{
         Restriction,
         limit::{LIVE_LEASE_KEPT, LIVE_RESTRICTIONS_MAX},
     },
+    level::Level,
     time::LogTime,
 };
 
@@ -127,5 +128,26 @@ fn mutes_and_bans_are_kept_over_a_take_over_and_end_with_their_time() {
         let more = LiveChatAction::Restrict(restriction(&who, 600_000, at));
         let result = world.act(BACKEND, ChatAction::Live { room: room("the show"), action: more });
         assert_eq!(result.is_ok(), count + 1 < LIVE_RESTRICTIONS_MAX);
+    }
+}
+
+#[test]
+fn a_ban_keeps_the_lease_of_an_empty_chat_until_it_ends_from_level_5_on() {
+    for (level, is_kept) in [(Level::STORE, false), (Level::RELEASE_0_4, true)] {
+        let mut world = World::of([]);
+        world.level = level;
+        let epoch = take(&mut world, ONE, None).epoch;
+        let until = LogTime(world.at.0 + 24 * kept_ms());
+        let ban = Restriction { who: "eve".into(), guest: true, out: true, until };
+        ask(&mut world, "the show", LiveChatAction::Restrict(ban));
+
+        ask(&mut world, "the show", LiveChatAction::End { epoch: Some(epoch) });
+        world.later(23 * kept_ms());
+        world.keep_house();
+        assert_eq!(crate::has_live_chat(&world.rows, &room("the show")), is_kept);
+
+        world.later(kept_ms());
+        world.keep_house();
+        assert!(!crate::has_live_chat(&world.rows, &room("the show")));
     }
 }

@@ -17,13 +17,14 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{Domain, Growth, Table, Tick, Transaction};
+use state_machine::{Domain, Growth, Table, Tick, Transaction, blobs};
 
 pub(crate) use self::reminders::follow_start;
 pub use self::reminders::{
     REMINDER_KEPT_FOR, REMINDERS_MAX, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX,
     REMINDERS_OF_STREAM_MAX, Reminder, SendReminders, TAKEN_MAX,
 };
+use crate::chat_moderation;
 
 /// Most streams with details in a cluster.
 pub const DETAILS_MAX: u32 = 10_000;
@@ -31,15 +32,19 @@ pub const DETAILS_MAX: u32 = 10_000;
 pub const TITLE_BYTES_MAX: usize = 256;
 /// The longest description.
 pub const DESCRIPTION_BYTES_MAX: usize = 2_048;
+/// The longest URL of a page for gifts.
+pub const GIFT_URL_BYTES_MAX: usize = 1_024;
 /// The latest announced start: the year 9999.
 const STARTS_AT_MAX: LogTime = LogTime(253_402_300_799_999);
-/// What the room of a stream's chat and hosts has before the stream's name.
-const ROOM_PREFIX: &str = "stoa.stream.";
 
 /// By stream.
 const DETAILS: Table<StreamDetails> = Table::of::<StreamDetailsDomain>(0);
 /// One row: the number of rows in [`DETAILS`].
 const COUNT: Table<u32> = Table::of::<StreamDetailsDomain>(1);
+/// By stream with details: the page where its viewers buy gifts.
+const GIFT_URLS: Table<String> = Table::of::<StreamDetailsDomain>(5);
+/// By stream with details: the blob of its poster.
+const POSTERS: Table<String> = Table::of::<StreamDetailsDomain>(6);
 
 /// What a host says about a stream. It outlasts the stream's sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,6 +79,12 @@ pub enum StreamDetailsCommand {
     TakeReminders(StreamName),
     /// Removes reminders whose time is over; see [`REMINDER_KEPT_FOR`].
     ExpireReminders,
+    /// As `Put`, and sets the page where viewers buy gifts. An empty URL removes it.
+    PutWithGiftUrl { details: StreamDetails, gift_url: String },
+    /// Makes a stored blob the poster of a stream, which gets empty details if it has none.
+    SetPoster { stream: StreamName, blob: String },
+    /// Removes a stream's poster.
+    RemovePoster(StreamName),
 }
 
 /// The domain of stream details.
@@ -88,8 +99,14 @@ impl Domain for StreamDetailsDomain {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &StreamDetailsCommand) -> Level {
-        Level::STORE
+    fn level(command: &StreamDetailsCommand) -> Level {
+        let is_of_0_4 = matches!(
+            command,
+            StreamDetailsCommand::PutWithGiftUrl { .. }
+                | StreamDetailsCommand::SetPoster { .. }
+                | StreamDetailsCommand::RemovePoster(_)
+        );
+        if is_of_0_4 { Level::RELEASE_0_4 } else { Level::STORE }
     }
 
     fn apply(
@@ -110,6 +127,16 @@ impl Domain for StreamDetailsDomain {
                 return Ok(reminders::take(tx, &stream, TAKEN_MAX));
             }
             StreamDetailsCommand::ExpireReminders => reminders::expire(tx),
+            StreamDetailsCommand::PutWithGiftUrl { details, gift_url } => {
+                check_length("giftUrl", &gift_url, GIFT_URL_BYTES_MAX)?;
+                put(tx, &details)?;
+                set_gift_url(tx, &details.stream, &gift_url);
+            }
+            StreamDetailsCommand::SetPoster { stream, blob } => set_poster(tx, &stream, &blob)?,
+            StreamDetailsCommand::RemovePoster(stream) => {
+                let missing = || NodeError::new(ErrorCode::NotFound, "the stream has no poster");
+                remove_poster(tx, &stream).ok_or_else(missing)?;
+            }
         }
         Ok(Vec::new())
     }
@@ -126,8 +153,12 @@ impl Domain for StreamDetailsDomain {
 impl Growth for StreamDetailsCommand {
     fn adds_data(&self) -> bool {
         match self {
-            Self::Put(_) | Self::Remind { .. } => true,
+            Self::Put(_)
+            | Self::Remind { .. }
+            | Self::PutWithGiftUrl { .. }
+            | Self::SetPoster { .. } => true,
             Self::Remove(_)
+            | Self::RemovePoster(_)
             | Self::Forget { .. }
             | Self::TakeReminders(_)
             | Self::ExpireReminders => false,
@@ -141,6 +172,30 @@ pub fn details(rows: &dyn View, stream: &str) -> Option<StreamDetails> {
     DETAILS.get(rows, stream.as_bytes())
 }
 
+/// The page where the viewers of a stream buy gifts.
+#[must_use]
+pub fn gift_url(rows: &dyn View, stream: &str) -> Option<String> {
+    GIFT_URLS.get(rows, stream.as_bytes())
+}
+
+/// The blob of a stream's poster.
+#[must_use]
+pub fn poster(rows: &dyn View, stream: &str) -> Option<String> {
+    POSTERS.get(rows, stream.as_bytes())
+}
+
+/// Refuses a stream without details if the cluster has no room for more.
+///
+/// # Errors
+/// `TooMany`.
+pub fn check_fits(rows: &dyn View, stream: &str) -> Result<(), NodeError> {
+    if details(rows, stream).is_none() && COUNT.get(rows, &[]).unwrap_or(0) >= DETAILS_MAX {
+        let message = format!("{DETAILS_MAX} streams have details already");
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+    Ok(())
+}
+
 /// The details of at most `limit` streams by their names, from the name `from` on.
 #[must_use]
 pub fn page(rows: &dyn View, from: &str, limit: usize) -> Vec<StreamDetails> {
@@ -150,13 +205,13 @@ pub fn page(rows: &dyn View, from: &str, limit: usize) -> Vec<StreamDetails> {
 /// The name of a stream's live chat, which is also the room that its hosts' tokens name.
 #[must_use]
 pub fn room_of(stream: &StreamName) -> RoomName {
-    format!("{ROOM_PREFIX}{stream}").into()
+    format!("{}{stream}", RoomName::STREAM_PREFIX).into()
 }
 
 /// The inverse of [`room_of`].
 #[must_use]
 pub fn stream_of(room: &str) -> Option<StreamName> {
-    room.strip_prefix(ROOM_PREFIX).map(StreamName::from)
+    room.strip_prefix(RoomName::STREAM_PREFIX).map(StreamName::from)
 }
 
 fn put(tx: &mut Transaction<'_>, new: &StreamDetails) -> Result<(), NodeError> {
@@ -167,12 +222,9 @@ fn put(tx: &mut Transaction<'_>, new: &StreamDetails) -> Result<(), NodeError> {
         return Err(NodeError::new(ErrorCode::MalformedRequest, message));
     }
 
+    check_fits(tx, new.stream.as_str())?;
     if details(tx, new.stream.as_str()).is_none() {
         let count = COUNT.get(tx, &[]).unwrap_or(0);
-        if count >= DETAILS_MAX {
-            let message = format!("{DETAILS_MAX} streams have details already");
-            return Err(NodeError::new(ErrorCode::TooMany, message));
-        }
         COUNT.put(tx, &[], &(count + 1));
     }
 
@@ -184,10 +236,49 @@ fn remove(tx: &mut Transaction<'_>, stream: &StreamName) -> Result<(), NodeError
     require_details(tx, stream)?;
 
     reminders::take(tx, stream, usize::MAX);
+    remove_poster(tx, stream);
+    set_gift_url(tx, stream, "");
+    chat_moderation::end_slow_mode(tx, room_of(stream).as_str());
     DETAILS.remove(tx, stream.as_str().as_bytes());
     let count = COUNT.get(tx, &[]).unwrap_or(0).saturating_sub(1);
     COUNT.put(tx, &[], &count);
     Ok(())
+}
+
+fn set_gift_url(tx: &mut Transaction<'_>, stream: &StreamName, url: &str) {
+    let key = stream.as_str().as_bytes();
+    if !url.is_empty() {
+        GIFT_URLS.put(tx, key, &url.into());
+    } else if GIFT_URLS.get(tx, key).is_some() {
+        GIFT_URLS.remove(tx, key);
+    }
+}
+
+fn set_poster(tx: &mut Transaction<'_>, stream: &StreamName, blob: &str) -> Result<(), NodeError> {
+    blobs::require(tx, blob)?;
+    if details(tx, stream.as_str()).is_none() {
+        let empty = StreamDetails {
+            stream: stream.clone(),
+            title: String::new(),
+            description: String::new(),
+            starts_at: None,
+            has_chat: false,
+        };
+        put(tx, &empty)?;
+    }
+
+    blobs::retain(tx, blob)?;
+    remove_poster(tx, stream);
+    POSTERS.put(tx, stream.as_str().as_bytes(), &blob.into());
+    Ok(())
+}
+
+/// `None` if the stream has no poster.
+fn remove_poster(tx: &mut Transaction<'_>, stream: &StreamName) -> Option<()> {
+    let blob = poster(tx, stream.as_str())?;
+    blobs::release(tx, &blob);
+    POSTERS.remove(tx, stream.as_str().as_bytes());
+    Some(())
 }
 
 fn require_details(rows: &dyn View, stream: &StreamName) -> Result<StreamDetails, NodeError> {
@@ -195,7 +286,7 @@ fn require_details(rows: &dyn View, stream: &StreamName) -> Result<StreamDetails
     details(rows, stream.as_str()).ok_or_else(missing)
 }
 
-fn check_length(field: &str, text: &str, max: usize) -> Result<(), NodeError> {
+pub(crate) fn check_length(field: &str, text: &str, max: usize) -> Result<(), NodeError> {
     if text.len() <= max {
         return Ok(());
     }

@@ -1,10 +1,12 @@
 //! Tests of details and reminders.
 
 use alloc::{format, string::String, vec, vec::Vec};
+use core::time::Duration;
 
 use proto::{error::ErrorCode, id::NodeId};
 use state_chat_services::push::Subscription;
 use state_machine::{
+    blobs::{self, BlobCommand, Blobs, Place},
     jobs::{self, Jobs},
     testing::Replica,
 };
@@ -13,7 +15,7 @@ use state_registry::DOMAINS;
 use super::{
     REMINDER_KEPT_FOR, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX, Reminder,
     SendReminders, StreamDetails, StreamDetailsCommand, StreamDetailsDomain, TAKEN_MAX,
-    TITLE_BYTES_MAX, details, page, room_of, stream_of,
+    TITLE_BYTES_MAX, details, page, poster, room_of, stream_of,
 };
 use crate::stream_sessions::{self, Change, ChangeKind, Feed, ReportId, StreamSessions};
 
@@ -167,4 +169,34 @@ fn a_reminder_expires_unless_it_is_renewed_or_its_start_is_announced_for_later()
         endpoint: "https://push.example/1".into(),
     };
     assert_eq!(refusal(&mut replica, &forget), Some(ErrorCode::NotFound));
+}
+
+#[test]
+fn a_poster_holds_its_blob_until_it_is_replaced_or_the_details_are_removed() {
+    let mut replica = Replica::new(DOMAINS);
+    let set =
+        |blob: &str| StreamDetailsCommand::SetPoster { stream: "show".into(), blob: blob.into() };
+    assert_eq!(refusal(&mut replica, &set("first")), Some(ErrorCode::FileNotFound));
+    assert_eq!(details(&replica.rows, "show"), None);
+
+    for id in ["first", "second"] {
+        let create = BlobCommand::Create {
+            id: id.into(),
+            bytes: 9,
+            sha256: [0; 32],
+            place: Place::Bucket,
+            unused_for: Duration::from_hours(1),
+        };
+        replica.apply::<Blobs>(&create).unwrap();
+        replica.apply::<Blobs>(&BlobCommand::Store { id: id.into(), nodes: Vec::new() }).unwrap();
+        assert_eq!(refusal(&mut replica, &set(id)), None);
+    }
+    let references = |replica: &Replica| {
+        ["first", "second"].map(|id| blobs::get(&replica.rows, id).unwrap().references)
+    };
+    assert_eq!(references(&replica), [0, 1]);
+
+    assert_eq!(refusal(&mut replica, &StreamDetailsCommand::Remove("show".into())), None);
+    assert_eq!(references(&replica), [0, 0]);
+    assert_eq!(poster(&replica.rows, "show"), None);
 }

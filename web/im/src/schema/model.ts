@@ -720,6 +720,8 @@ export interface LiveMessage {
   system?: boolean;
   /** The sender is a viewer with a pass, who is not in the call. A guest chose `name` freely. */
   viewer?: boolean;
+  /** The sender was a host of the call or the stream at that time. Only the server sets it. */
+  host?: boolean;
 }
 /** Live chat activity since the previous batch. */
 export interface LiveBatch {
@@ -739,6 +741,8 @@ export interface LiveBatch {
   went?: number;
   /** News of gifts and red envelopes, if there is any. */
   gifts?: LiveGifts;
+  /** In slow mode: the seconds that a user must wait between two messages. */
+  slowModeS?: number;
 }
 /** The client is in the live chat. */
 export interface LiveJoined {

@@ -489,7 +489,10 @@ export interface ContactRulesSet {
 }
 export interface LiveJoin {
   room?: string;
-  /** The room token or viewer's pass, when a user with an account joins the live chat of a call. */
+  /**
+   * The room token or viewer's pass, when a user with an account joins the live chat of a call.
+   * A viewer who has connected with a pass gives a host's token here, to write as a host.
+   */
   token?: string;
 }
 export interface LiveLeave {

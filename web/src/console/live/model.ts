@@ -12,6 +12,11 @@ export function streamPath(stream: string): string {
   return `/v1/streams/${encodeURIComponent(stream)}`;
 }
 
+/** The room of a stream's own chat, which its hosts' tokens name. */
+export function roomOfStream(stream: string): string {
+  return `stoa.stream.${stream}`;
+}
+
 /** Whether a stream exists only to record a call, and has no audience. */
 export function isOffAir(stream: string): boolean {
   return stream.startsWith("stoa.rec.");

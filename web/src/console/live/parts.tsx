@@ -38,7 +38,7 @@ export function sourceText({ room, pull, session }: LiveStream): string {
 }
 
 /** The signed address of a stream's watch page; undefined for a role that gets no playback URLs. */
-export function watchPageOf({ stream, playback }: LiveStream): string | undefined {
+function watchPageOf({ stream, playback }: LiveStream): string | undefined {
   const flv = playback?.flv;
   if (!flv) return undefined;
 

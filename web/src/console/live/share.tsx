@@ -1,106 +1,127 @@
-// Links to a stream's watch page, for its viewers and for its host.
+// What others need for a stream, live or not: the key for its encoder, and the links for its viewers and its host.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { Api } from "../../core/api";
+import type { Api } from "../../core/api";
+import { ownBase } from "../../core/base";
 import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-share";
-import { Action } from "../kit/controls";
+import { watchLink } from "../../watch/place";
+import { Action, Field, Form, options } from "../kit/controls";
 import { CopyField, Handout } from "../kit/copy-field";
+import { LifetimeField } from "../kit/fields";
 import { time } from "../kit/format";
 import { Detail } from "../kit/parts";
-import { randomPassword } from "../kit/password";
 import { hasRole } from "../operators/rights";
 import { roomPath } from "../room/model";
-import { isOffAir, type LiveStream, signatureExpiry } from "./model";
-import { type StreamProps, watchPageOf } from "./parts";
+import { isOffAir, type LiveStream, roomOfStream, signatureExpiry, streamPath } from "./model";
+import type { StreamProps } from "./parts";
 
-/** The hosts of a stream are those of the room with this before its name. */
-const STREAM_ROOM_PREFIX = "stoa.stream.";
-/** As long as the room token lasts that an invite link gives. */
-const HOST_LINK_S = 6 * 3_600;
-
-interface WatchLink {
-  label: string;
-  address: string;
+/** Texts to copy, and a note on what they open. */
+interface Made {
+  fields: { label: string; value: string; isPage?: boolean }[];
   note: string;
-  isForHost: boolean;
 }
 
-/** The server signs a stream's URLs only for admins, and only while it knows the stream. */
+type Make = (api: Api, stream: string, validFor: number) => Promise<Made>;
+
+const MAKERS = { encoderKey, viewerLink, streamHostLink } satisfies Record<string, Make>;
+
+type Kind = keyof typeof MAKERS;
+
+/** The server signs only for admins. The newest of each kind stays in sight, so that all can be sent. */
 export function ShareStream({
   api,
   showProblem,
   stream,
   live,
 }: StreamProps & { live?: LiveStream }): JSX.Element | null {
-  // Each poll brings another signature, so the link is kept as it was when it was asked for.
-  const [link, setLink] = useState<WatchLink>();
+  const [made, setMade] = useState<Partial<Record<Kind, Made>>>({});
   const [isRevoked, setRevoked] = useState(false);
-  if (!hasRole("admin") || isOffAir(stream)) return null;
+  if (!hasRole("moderator") || isOffAir(stream)) return null;
 
-  const room = STREAM_ROOM_PREFIX + stream;
-  const page = live && watchPageOf(live);
-  const show = (made: WatchLink): void => {
-    setLink(made);
+  // The stream of a call has no encoder, and is moderated in that call.
+  const isOfCall = live?.room !== undefined;
+  const kinds: Kind[] = isOfCall ? ["viewerLink"] : ["encoderKey", "viewerLink", "streamHostLink"];
+  if (isOfCall && !hasRole("admin")) return null;
+
+  const create = async (value: (name: string) => string): Promise<void> => {
+    const kind = value("kind") as Kind;
+    const newest = await MAKERS[kind](api, stream, Number(value("seconds")));
+    setMade((shown) => ({ ...shown, [kind]: newest }));
     setRevoked(false);
   };
   const revoke = async (): Promise<void> => {
-    await api.ask("DELETE", `${roomPath(room)}/invite-links/host`);
-    setLink((shown) => (shown?.isForHost ? undefined : shown));
+    await api.ask("DELETE", `${roomPath(roomOfStream(stream))}/invite-links/host`);
+    setMade((shown) => ({ ...shown, streamHostLink: undefined }));
     setRevoked(true);
   };
-  // The stream of a call is moderated in that call.
-  const hasOwnHosts = live?.room === undefined;
 
   return (
-    <Detail title={t("watchPage")}>
-      {page === undefined && <p class="about">{t("linksOnceLive")}</p>}
-      <div class="pager">
-        {page && <Action text={t("viewerLink")} work={() => show(viewerLink(page))} showProblem={showProblem} />}
-        {page && hasOwnHosts && (
-          <Action
-            text={t("streamHostLink")}
-            work={async () => show(await hostLink(api, room, page))}
-            showProblem={showProblem}
-          />
-        )}
-        {hasOwnHosts && (
+    <Detail title={t("keyAndLinks")}>
+      <Form action={t("create")} work={create} showProblem={showProblem} needs="admin">
+        <Field label={t("whatToCreate")}>
+          <select name="kind">{options(kinds.map((kind) => [kind, t(kind)]))}</select>
+        </Field>
+        <LifetimeField days={[1, 7, 30]} />
+      </Form>
+      {kinds.map((kind) => {
+        const { fields, note = "" } = made[kind] ?? {};
+        return (
+          fields && (
+            <Handout key={fields.at(-1)?.value} note={note}>
+              {fields.map((field) => (
+                <CopyField key={field.label} {...field} />
+              ))}
+            </Handout>
+          )
+        );
+      })}
+      {!isOfCall && (
+        <div class="pager">
           <Action text={t("hostRevoke")} question={t("reallyRevoke")} work={revoke} showProblem={showProblem} />
-        )}
-        <span class="about" role="status">
-          {isRevoked && t("streamHostRevoked", { room })}
-        </span>
-      </div>
-      {link && (
-        <Handout key={link.address} note={link.note}>
-          <CopyField label={link.label} value={link.address} isPage />
-        </Handout>
+          <span class="about" role="status">
+            {isRevoked && t("streamHostRevoked")}
+          </span>
+        </div>
       )}
     </Detail>
   );
 }
 
-function viewerLink(page: string): WatchLink {
-  const expiry = signatureExpiry(page);
-  const note = expiry === undefined ? t("viewerLinkOpenNote") : t("viewerLinkNote", { time: time(expiry) });
-  return { label: t("viewerLink"), address: page, note, isForHost: false };
+function sign(api: Api, stream: string, validFor: number): Promise<Schemas["StreamLinks"]> {
+  return api.ask("POST", `${streamPath(stream)}/links`, { validFor });
 }
 
-/** The watch page takes a room token and no invite link, so this redeems a hosts' link as a call page would. */
-async function hostLink(api: Api, room: string, page: string): Promise<WatchLink> {
-  const path = roomPath(room);
-  const spec = { role: "host", validFor: HOST_LINK_S };
-  const invite = await api.ask<Schemas["InviteLink"]>("POST", `${path}/invite-links`, spec);
+async function encoderKey(api: Api, stream: string, validFor: number): Promise<Made> {
+  const { server = "", streamKey = "", expiresAt } = await sign(api, stream, validFor);
+  const opens =
+    streamKey === stream ? t("encoderKeyOpenNote") : t("encoderKeyNote", { time: time(Number(expiresAt) * 1_000) });
+  const fields = [
+    { label: t("server"), value: server },
+    { label: t("streamKey"), value: streamKey },
+  ];
+  return { fields, note: `${t("obsSettings")} ${opens}` };
+}
 
-  // The node that served this page may be gone, but the one that made the link has just answered.
-  const bearer = new Api(invite.token);
-  bearer.know([api.url("")]);
-  const knock = { device: randomPassword() };
-  const { token } = await bearer.ask<{ token: string }>("POST", `${path}/knock`, knock);
+async function viewerLink(api: Api, stream: string, validFor: number): Promise<Made> {
+  const { watchUrl = "" } = await sign(api, stream, validFor);
+  // The answer's own URL lacks a path prefix that only a proxy knows.
+  const value = watchLink(ownBase(), stream, watchUrl);
+  return { fields: [{ label: t("viewerLink"), value, isPage: true }], note: viewingNote(value) };
+}
 
-  // It contains the viewers' link, which lasts longer and cannot be revoked.
-  const asHost = t("streamHostLinkNote", { time: time(Number(invite.expiresAt) * 1_000), room });
-  const note = `${viewerLink(page).note} ${asHost}`;
-  return { label: t("streamHostLink"), address: `${page}#token=${token}`, note, isForHost: true };
+async function streamHostLink(api: Api, stream: string, validFor: number): Promise<Made> {
+  const path = `${streamPath(stream)}/host-links`;
+  const { url = "", token, expiresAt } = await api.ask<Schemas["StreamHostLink"]>("POST", path, { validFor });
+  const value = `${watchLink(ownBase(), stream, url)}#token=${token}`;
+
+  // It contains the viewers' link, which cannot be revoked.
+  const note = `${viewingNote(value)} ${t("streamHostLinkNote", { time: time(Number(expiresAt) * 1_000) })}`;
+  return { fields: [{ label: t("streamHostLink"), value, isPage: true }], note };
+}
+
+function viewingNote(page: string): string {
+  const expiry = signatureExpiry(page);
+  return expiry === undefined ? t("viewerLinkOpenNote") : t("viewerLinkNote", { time: time(expiry) });
 }

@@ -7,10 +7,12 @@ import { find } from "../kit/pages";
 import { facts } from "../kit/parts";
 import { StateMark, word } from "../kit/states";
 import { type TabProps, usePolled } from "../kit/tab";
+import { hasRole } from "../operators/rights";
 import { Bans } from "./bans";
+import { ChatRestrictions } from "./chat_restrictions";
 import { Failover } from "./failover";
 import { Health } from "./health";
-import { type LiveStream, streamPath } from "./model";
+import { isOffAir, type LiveStream, roomOfStream, streamPath } from "./model";
 import { LOOKS, StreamButtons, sourceText, stateOf } from "./parts";
 import { ShareStream } from "./share";
 import { Targets } from "./targets";
@@ -39,14 +41,22 @@ export function StreamView({ api, showProblem, path: stream, range }: TabProps):
       </header>
       <p class="about">{found && (live === undefined ? t("appliesWhenPublished") : aboutText(live))}</p>
       {faults !== "" && <p class="alarm">{faults}</p>}
-      {found && <ShareStream {...shared} live={live} />}
+      {found && <ShareStream key={stream} {...shared} live={live} />}
       {live?.live && <Health {...shared} shownFaults={live.faults ?? []} />}
       <Viewers {...shared} live={live} range={range} />
       <Targets {...shared} />
       <Failover {...shared} />
       <Bans {...shared} />
+      {found && hasRole("moderator") && !isOffAir(stream) && (
+        <ChatRestrictions api={api} showProblem={showProblem} room={chatOf(stream, live)} />
+      )}
     </div>
   );
+}
+
+/** The viewers of a call are in the chat of that call. */
+function chatOf(stream: string, live: LiveStream | undefined): string {
+  return live?.room ?? roomOfStream(stream);
 }
 
 function aboutText(live: LiveStream): string {

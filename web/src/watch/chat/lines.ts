@@ -13,6 +13,24 @@ export interface Line extends Message {
   guest: boolean;
   /** It is from the back end. */
   system: boolean;
+  /** The server says that its sender was a host. */
+  host: boolean;
+}
+
+/** A name without the controls that turn the direction of what stands beside it. */
+export function plainName(name: string): string {
+  return name.replaceAll(/[\p{Bidi_Control}\p{Cc}\u2028\u2029]/gu, "");
+}
+
+/**
+ * Whether a name could be mistaken for one of `others`. This only adds a warning: no list of look-alikes is complete,
+ * and what tells a host from a viewer is drawn outside of any name.
+ */
+export function resembles(name: string, others: readonly string[]): boolean {
+  const letters = (text: string): string => text.normalize("NFKD").toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, "");
+  const own = letters(name);
+  const mixesAlphabets = /\p{sc=Latin}/u.test(own) && /[\p{sc=Cyrillic}\p{sc=Greek}]/u.test(own);
+  return mixesAlphabets || others.map(letters).some((other) => other !== "" && own.includes(other));
 }
 
 /** The lines after a batch. A message that comes again, as after a reconnect, is shown once. `own` is the reader. */
@@ -29,8 +47,10 @@ export function withBatch(before: readonly Line[], batch: readonly LiveMessage[]
       ({ identity, sentAt, text }) =>
         identity === message.identity && sentAt === message.sentAt && text === message.text,
     );
-    if (!isKnown)
-      lines.splice(placeFor(lines, message), 0, { ...message, guest: one.guest === true, system: one.system === true });
+    if (isKnown) continue;
+
+    const marks = { guest: one.guest === true, system: one.system === true, host: one.host === true };
+    lines.splice(placeFor(lines, message), 0, { ...message, ...marks, name: plainName(message.name) });
   }
   return lines.slice(-LINES_MAX);
 }

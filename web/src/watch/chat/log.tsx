@@ -1,14 +1,14 @@
 // The lines of the chat, and what a host can do with each.
 
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { splitLinks } from "../../chat/links";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { problemOf } from "../../core/api";
 import { Icon } from "../../core/preact";
 import { locale } from "../../core/words";
 import { t } from "../../words/watch-chat";
+import { LinkedText } from "../linked_text";
 import type { Chat } from "./chat";
-import type { Line } from "./lines";
+import { type Line, resembles } from "./lines";
 
 /** How far from its end the log may be and still follow new messages, in pixels. */
 const FOLLOW_PX = 60;
@@ -34,6 +34,15 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
     const isOwn = shown.current.at(-1)?.local === true;
     if (log.current !== null && (follows.current || isOwn)) log.current.scrollTop = log.current.scrollHeight;
   }, [shown.current, outcome]);
+
+  // A keyboard, a gift or a notice takes height from the log, and must not hide its newest line.
+  useLayoutEffect(() => {
+    const element = log.current;
+    if (element === null) return undefined;
+    const observer = new ResizeObserver(() => follows.current && element.scrollTo(0, element.scrollHeight));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
 
   useLayoutEffect(() => {
     if (opened === undefined) return undefined;
@@ -71,6 +80,7 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
     );
   };
   const mutedOrBanned = outcome?.mutedOrBanned;
+  const trustedNames = [t("host"), t("announcement"), ...chat.hostNames];
 
   return (
     <>
@@ -79,7 +89,7 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
         {shown.current.length === 0 && <p class="talk-empty">{t("noMessages")}</p>}
         {shown.current.map((line) => (
           <div class="talk-line" key={line.id}>
-            <Words line={line} />
+            <Words line={line} trustedNames={trustedNames} />
             {chat.isHost && !line.system && (
               <button
                 type="button"
@@ -111,24 +121,29 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
   );
 }
 
-function Words({ line }: { line: Line }): JSX.Element {
+/**
+ * A host's line has a background and a badge, and a viewer's begins with a figure. A name is only text after these, and
+ * is clipped to its line. Only the links of hosts and of the back end can be clicked.
+ */
+function Words({ line, trustedNames }: { line: Line; trustedNames: readonly string[] }): JSX.Element {
   const name = line.system ? t("announcement") : line.name;
-  const pieces = splitLinks(line.text).map(({ text, href }) =>
-    href === undefined ? (
-      text
-    ) : (
-      <a key={href} href={href} target="_blank" rel="noopener noreferrer nofollow">
-        {text}
-      </a>
-    ),
-  );
+  const isViewer = line.viewer === true && !line.host;
+  const mayMislead = useMemo(() => isViewer && resembles(name, trustedNames), [name, trustedNames.join()]);
 
   return (
     <p
-      class={line.system ? "talk-system" : undefined}
+      class={line.system ? "talk-system" : line.host ? "talk-host" : undefined}
       title={new Date(line.sentAt).toLocaleTimeString(locale(), { timeStyle: "short" })}
     >
-      <bdi class={line.local ? "talk-sender talk-own" : "talk-sender"}>{name}</bdi> <bdi>{pieces}</bdi>
+      {line.host && <span class="talk-badge">{t("host")}</span>}
+      {mayMislead && <span class="talk-badge talk-viewer">{t("viewer")}</span>}
+      {isViewer && !mayMislead && (
+        <svg viewBox="0 0 24 24" class="icon" role="img" aria-label={t("viewer")}>
+          <path d="M12 11.5a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7zM5.5 20v-1a5 5 0 0 1 5-5h3a5 5 0 0 1 5 5v1" />
+        </svg>
+      )}{" "}
+      <bdi class={line.local ? "talk-sender talk-own" : "talk-sender"}>{name}</bdi>{" "}
+      <bdi>{line.host || line.system ? <LinkedText text={line.text} /> : line.text}</bdi>
     </p>
   );
 }
@@ -151,7 +166,7 @@ function Actions({
       <button type="button" class="quiet" onClick={() => act(chat.deleteLine(line), { text: t("deleted") })}>
         {t("delete")}
       </button>
-      {!line.local && (
+      {!line.local && !line.host && (
         <>
           <button
             type="button"

@@ -24,10 +24,12 @@ export type Presence = "joining" | "joined" | "banned" | "refused";
 /** What happens there. */
 export interface ChatSessionEvents {
   batch(batch: LiveBatch): void;
+  /** The ranking, after each join. */
+  gifts(gifts: LiveBatch["gifts"]): void;
   presence(presence: Presence): void;
 }
 
-/** The viewer's identity stays the same for as long as the tab is open. */
+/** The viewer has one identity in all tabs of a browser, so that another tab is no way around a ban or slow mode. */
 export class ChatSession {
   private pass: Pass | undefined;
   private link: Link | undefined;
@@ -37,6 +39,8 @@ export class ChatSession {
 
   constructor(
     private readonly place: Place,
+    /** With it, the server marks the messages as a host's. */
+    private readonly hostToken: string | undefined,
     private readonly events: ChatSessionEvents,
   ) {}
 
@@ -48,6 +52,11 @@ export class ChatSession {
   /** The viewer's identity; empty before there is a pass. */
   get identity(): string {
     return this.pass?.identity ?? "";
+  }
+
+  /** The server's time, in milliseconds since 1970. */
+  now(): number {
+    return this.link?.serverNow() ?? Date.now();
   }
 
   /** Joins the chat, or joins again under another name. */
@@ -114,7 +123,7 @@ export class ChatSession {
     try {
       await this.link.ask({ liveSend: { room: this.room, content } });
     } catch (error) {
-      if (isNamed(error, "Muted")) this.keepPass(() => localStorage);
+      if (isNamed(error, "Muted")) this.keepPass();
       throw error;
     }
   }
@@ -126,25 +135,29 @@ export class ChatSession {
     if (pass === undefined) return undefined;
 
     this.pass = pass;
-    this.keepPass(() => sessionStorage);
+    this.keepPass();
     return this.pass;
   }
 
   private async join(link: Link): Promise<void> {
     clearTimeout(this.joinTimer);
     try {
-      const { state } = await link.ask<{ state?: LiveBatch }>({ liveJoin: { room: this.room } });
+      const { state } = await link.ask<{ state?: LiveBatch }>({ liveJoin: { room: this.room, token: this.hostToken ?? "" } });
       if (link !== this.link) return;
       this.events.batch(state ?? {});
       this.events.presence("joined");
     } catch (error) {
-      this.joinLater(link, isNamed(error, "Banned"));
+      return this.joinLater(link, isNamed(error, "Banned"));
     }
+
+    // Without an answer, the ranking comes with the next gift.
+    const gifts = link.askInBackground<LiveBatch["gifts"]>({ liveGiftsGet: { room: this.room } });
+    this.events.gifts(await gifts.catch(() => undefined));
   }
 
   private joinLater(link: Link, isBanned: boolean): void {
     if (link !== this.link || link.state.kind === "ended") return;
-    if (isBanned) this.keepPass(() => localStorage);
+    if (isBanned) this.keepPass();
 
     this.events.presence(isBanned ? "banned" : "joining");
     clearTimeout(this.joinTimer);
@@ -152,18 +165,17 @@ export class ChatSession {
   }
 
   private keptPass(): string {
-    const key = `stoa.pass.${this.place.stream}`;
     try {
-      return sessionStorage.getItem(key) ?? localStorage.getItem(key) ?? "";
+      return localStorage.getItem(`stoa.pass.${this.place.stream}`) ?? "";
     } catch {
       return "";
     }
   }
 
-  /** A pass is kept for the tab. That of a muted or banned viewer is kept for all, so that a new tab is no way out. */
-  private keepPass(storage: () => Storage): void {
+  /** Tabs that open together get different identities. Of these, one that is muted or banned must be the kept one. */
+  private keepPass(): void {
     try {
-      storage().setItem(`stoa.pass.${this.place.stream}`, this.pass?.token ?? "");
+      localStorage.setItem(`stoa.pass.${this.place.stream}`, this.pass?.token ?? "");
     } catch {
       // After a reload the viewer has a new identity.
     }

@@ -8,7 +8,10 @@ import type { Problem } from "../../core/problem";
 import { t } from "../../words/watch-dialogs";
 import { type StreamDetails, detailsPath } from "../details";
 import type { Place } from "../place";
+import { posterPath, posterUrl } from "../poster";
+import { awaitsUpgrade } from "../upgrade";
 import { Dialog, Field, Switch } from "./dialog";
+import { type PosterChoice, PosterField } from "./poster_field";
 
 interface Props {
   place: Place;
@@ -23,17 +26,27 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
   const [description, setDescription] = useState(details.description);
   const [start, setStart] = useState(localTime(details.startsAt));
   const [chat, setChat] = useState(details.chat);
+  const [giftUrl, setGiftUrl] = useState(details.giftUrl);
+  const [poster, setPoster] = useState<PosterChoice>("present");
   const [problem, setProblem] = useState<Problem>();
+  const [isSaving, setSaving] = useState(false);
 
   const save = async (form: HTMLFormElement): Promise<void> => {
     const startsAt = start === "" ? 0 : new Date(start).getTime();
+    // The older nodes of a cluster that is being upgraded refuse this field.
+    const gifts = giftUrl === details.giftUrl ? {} : { giftUrl };
+    const api = new Api(token);
+    setSaving(true);
     try {
-      await new Api(token).ask("PUT", detailsPath(place), { title, description, startsAt, chat });
-      saved();
+      await api.ask("PUT", detailsPath(place), { title, description, startsAt, chat, ...gifts });
+      if (poster instanceof Blob) await api.raw("PUT", posterPath(place), {}, poster);
+      else if (poster === "none" && details.poster !== "") await api.ask("DELETE", posterPath(place));
       form.closest("dialog")?.close();
     } catch (error) {
-      setProblem(problemOf(error));
+      setProblem(awaitsUpgrade(error) ? { title: t("notYetAvailable"), advice: "" } : problemOf(error));
     }
+    setSaving(false);
+    saved();
   };
 
   return (
@@ -41,7 +54,7 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          void save(event.currentTarget);
+          if (!isSaving) void save(event.currentTarget);
         }}
       >
         <Field label={t("title")}>
@@ -70,9 +83,27 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
             onInput={({ currentTarget }) => setStart(currentTarget.value)}
           />
         </Field>
+        <PosterField
+          presentUrl={details.poster === "" ? undefined : posterUrl(place, details.poster)}
+          choice={poster}
+          choose={setPoster}
+        />
         <Switch label={t("chat")} note={t("chatNote")} isOn={chat} set={setChat} />
+        <Field label={t("giftUrl")}>
+          <input
+            name="giftUrl"
+            type="url"
+            dir="ltr"
+            pattern="[Hh][Tt][Tt][Pp][Ss]://.+"
+            placeholder="https://"
+            title={t("giftUrlNote")}
+            value={giftUrl}
+            onInput={({ currentTarget }) => setGiftUrl(currentTarget.value)}
+          />
+          <span class="note">{t("giftUrlNote")}</span>
+        </Field>
         <ProblemBox problem={problem} />
-        <button type="submit" class="primary">
+        <button type="submit" class="primary" aria-busy={isSaving}>
           {t("save")}
         </button>
       </form>

@@ -68,16 +68,11 @@ export const words: Translation<typeof en> = {
     "Dieser Schlüssel gilt noch, kann aber nicht angezeigt werden: Der API-Schlüssel, der ihn erstellt hat, wurde entfernt.",
 
   watchPage: "Zuschauerseite",
-  linksOnceLive: "Ihre Links lassen sich erstellen, sobald der Stream live ist.",
   viewerLink: "Link für Zuschauer",
   viewerLinkNote: "Wer diesen Link hat, kann diesen Stream und seine Aufzeichnungen bis {time} ohne Konto ansehen.",
   viewerLinkOpenNote:
     "Die Wiedergabe ist auf diesem Server offen: Wer den Namen des Streams kennt, kann jederzeit zusehen.",
   streamHostLink: "Link für einen Host",
-  streamHostLinkNote:
-    "Bis {time} kann man mit diesem Link auch die Seite bearbeiten, ihren Chat moderieren und im Raum {room} Host sein. Er wird nur jetzt angezeigt.",
-  streamHostRevoked:
-    "Die Host-Links spielen den Stream nur noch ab. Ein Host, der im Raum {room} ist, bleibt Host, bis er entfernt wird.",
 
   share: "Teilen",
   playerPage: "Link zur Player-Seite",
@@ -90,4 +85,24 @@ export const words: Translation<typeof en> = {
   uploading: "{name} wird hochgeladen…",
   uploaded: "{name} wurde hochgeladen.",
   notUploaded: "{name} wurde nicht hochgeladen. Der Grund steht oben auf der Seite.",
+
+  keysOfAnyStream: "Öffnen Sie einen beliebigen Namen für seinen OBS-Schlüssel und seine Links. Den Stream muss es noch nicht geben.",
+  keyAndLinks: "Streamschlüssel und Links",
+  encoderKey: "Schlüssel für OBS",
+  obsSettings: "Öffnen Sie in OBS die Einstellungen, dann Stream, und wählen Sie den Dienst Benutzerdefiniert.",
+  encoderKeyNote: "Mit dem Schlüssel kann man diesen Stream bis {time} beginnen. Um das früher zu beenden, sperren Sie den Stream.",
+  encoderKeyOpenNote: "Das Senden ist auf diesem Server offen: Wer den Namen des Streams kennt, kann ihn senden.",
+  streamHostLinkNote: "Bis {time} kann man mit diesem Link auch die Seite bearbeiten, als Host schreiben und den Chat moderieren. Das endet früher, wenn Sie nicht mehr Admin sind. Er wird nur jetzt angezeigt.",
+  streamHostRevoked: "Die Host-Links spielen den Stream nur noch ab.",
+  streamChat: "Stummschaltungen und Sperren im Chat",
+  nobodyRestricted: "Niemand ist stummgeschaltet oder gesperrt.",
+  chatName: "Name",
+  chatIdentity: "Kennung",
+  chatMuted: "stumm",
+  chatBanned: "gesperrt",
+  slowModeIs: "Langsamer Modus: Zuschauer warten {pause} zwischen zwei Nachrichten.",
+  endSlowMode: "Langsamen Modus beenden",
+
+  whatToCreate: "Schlüssel oder Link",
+  create: "Erstellen",
 };

@@ -64,16 +64,11 @@ export const en = {
   keyUnreadable: "This key still works, but cannot be shown: the API key that created it was removed.",
 
   watchPage: "Watch page",
-  linksOnceLive: "Its links can be created once the stream is live.",
   viewerLink: "Link for viewers",
   viewerLinkNote:
     "Anybody who has this link can watch this stream and what is recorded of it until {time}, without an account.",
   viewerLinkOpenNote: "Playback is open on this server: anybody who knows the stream’s name can watch, at any time.",
   streamHostLink: "Link for a host",
-  streamHostLinkNote:
-    "Until {time}, anybody who has this link can also edit the page, moderate its chat, and be a host in the room {room}. It is shown only now.",
-  streamHostRevoked:
-    "The hosts’ links now only play the stream. A host who is in the room {room} stays a host until removed.",
 
   share: "Share",
   playerPage: "Link to the player page",
@@ -86,4 +81,24 @@ export const en = {
   uploading: "Uploading {name}…",
   uploaded: "{name} was uploaded.",
   notUploaded: "{name} was not uploaded. The cause is at the top of the page.",
+
+  keysOfAnyStream: "Open any name to get its key for OBS and its links. The stream need not exist yet.",
+  keyAndLinks: "Stream key and links",
+  encoderKey: "Key for OBS",
+  obsSettings: "In OBS, open Settings, then Stream, and choose the service Custom.",
+  encoderKeyNote: "Anybody who has the key can begin this stream until {time}. To end that sooner, ban the stream.",
+  encoderKeyOpenNote: "Publishing is open on this server: anybody who knows the stream’s name can send it.",
+  streamHostLinkNote: "Until {time}, anybody who has this link can also edit the page, write as its host and moderate its chat. That ends sooner if you stop being an admin. It is shown only now.",
+  streamHostRevoked: "The hosts’ links now only play the stream.",
+  streamChat: "Mutes and bans in the chat",
+  nobodyRestricted: "Nobody is muted or banned.",
+  chatName: "Name",
+  chatIdentity: "Identity",
+  chatMuted: "muted",
+  chatBanned: "banned",
+  slowModeIs: "Slow mode: a viewer waits {pause} between two messages.",
+  endSlowMode: "End slow mode",
+
+  whatToCreate: "Key or link",
+  create: "Create",
 } as const;

@@ -67,16 +67,11 @@ export const words: Translation<typeof en> = {
   keyUnreadable: "Esta clave aún funciona, pero no se puede mostrar: se quitó la clave de API que la creó.",
 
   watchPage: "Página para espectadores",
-  linksOnceLive: "Sus enlaces se pueden crear cuando la emisión esté en directo.",
   viewerLink: "Enlace para espectadores",
   viewerLinkNote: "Quien tenga este enlace puede ver esta emisión y lo grabado de ella hasta el {time}, sin cuenta.",
   viewerLinkOpenNote:
     "La reproducción es libre en este servidor: quien conozca el nombre de la emisión puede verla en cualquier momento.",
   streamHostLink: "Enlace para un anfitrión",
-  streamHostLinkNote:
-    "Hasta el {time}, quien tenga este enlace también puede editar la página, moderar su chat y ser anfitrión en la sala {room}. Solo se muestra ahora.",
-  streamHostRevoked:
-    "Los enlaces de anfitrión ya solo reproducen la emisión. Un anfitrión que esté en la sala {room} lo sigue siendo hasta que se le expulse.",
 
   share: "Compartir",
   playerPage: "Enlace a la página del reproductor",
@@ -89,4 +84,24 @@ export const words: Translation<typeof en> = {
   uploading: "Subiendo {name}…",
   uploaded: "Se subió {name}.",
   notUploaded: "No se subió {name}. La causa está al principio de la página.",
+
+  keysOfAnyStream: "Abre cualquier nombre para obtener su clave para OBS y sus enlaces. La emisión no tiene que existir aún.",
+  keyAndLinks: "Clave de emisión y enlaces",
+  encoderKey: "Clave para OBS",
+  obsSettings: "En OBS, abre Ajustes, luego Emisión, y elige el servicio Personalizado.",
+  encoderKeyNote: "Quien tenga la clave puede iniciar esta emisión hasta el {time}. Para impedirlo antes, bloquea la emisión.",
+  encoderKeyOpenNote: "La publicación está abierta en este servidor: quien conozca el nombre de la emisión puede enviarla.",
+  streamHostLinkNote: "Hasta el {time}, quien tenga este enlace también puede editar la página, escribir como anfitrión y moderar su chat. Termina antes si dejas de ser administrador. Solo se muestra ahora.",
+  streamHostRevoked: "Los enlaces de anfitrión ya solo reproducen la emisión.",
+  streamChat: "Silenciados y expulsados del chat",
+  nobodyRestricted: "No hay nadie silenciado ni expulsado.",
+  chatName: "Nombre",
+  chatIdentity: "Identidad",
+  chatMuted: "silenciado",
+  chatBanned: "expulsado",
+  slowModeIs: "Modo lento: los espectadores esperan {pause} entre dos mensajes.",
+  endSlowMode: "Terminar el modo lento",
+
+  whatToCreate: "Clave o enlace",
+  create: "Crear",
 };

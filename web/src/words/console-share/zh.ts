@@ -62,14 +62,10 @@ export const words: Translation<typeof en> = {
   keyUnreadable: "此密钥仍然有效，但无法显示：创建它的 API 密钥已被移除。",
 
   watchPage: "观看页面",
-  linksOnceLive: "直播开始后才能创建链接。",
   viewerLink: "观众链接",
   viewerLinkNote: "在 {time} 之前，持有此链接的人无需账号即可观看此直播及其录制内容。",
   viewerLinkOpenNote: "此服务器开放播放：知道直播流名称的人随时都可以观看。",
   streamHostLink: "主持人链接",
-  streamHostLinkNote:
-    "在 {time} 之前，持有此链接的人还可以编辑页面、管理聊天，并在房间 {room} 中担任主持人。链接只显示这一次。",
-  streamHostRevoked: "主持人链接现在只能播放直播。已在房间 {room} 中的主持人在被移除之前仍是主持人。",
 
   share: "分享",
   playerPage: "播放页面链接",
@@ -80,4 +76,24 @@ export const words: Translation<typeof en> = {
   uploading: "正在上传 {name}…",
   uploaded: "{name} 已上传。",
   notUploaded: "{name} 未能上传，原因见页面顶部。",
+
+  keysOfAnyStream: "打开任意名称即可获取其 OBS 推流密钥和链接，直播无需已存在。",
+  keyAndLinks: "推流密钥与链接",
+  encoderKey: "OBS 推流密钥",
+  obsSettings: "在 OBS 中打开“设置”→“直播”，服务选择“自定义”。",
+  encoderKeyNote: "在 {time} 之前，持有密钥的人都可以开始此直播。如需提前终止，请封禁该直播。",
+  encoderKeyOpenNote: "此服务器的推流是开放的：知道直播名称的人都可以推流。",
+  streamHostLinkNote: "在 {time} 之前，持有此链接的人还可以编辑页面、以主持人身份发言并管理聊天。如果你不再是管理员，这些权限会提前终止。链接只显示这一次。",
+  streamHostRevoked: "主持人链接现在只能播放直播。",
+  streamChat: "聊天中的禁言与封禁",
+  nobodyRestricted: "没有人被禁言或封禁。",
+  chatName: "名字",
+  chatIdentity: "标识",
+  chatMuted: "已禁言",
+  chatBanned: "已封禁",
+  slowModeIs: "慢速模式：观众两次发言之间需等待 {pause}。",
+  endSlowMode: "关闭慢速模式",
+
+  whatToCreate: "密钥或链接",
+  create: "创建",
 };

@@ -41,4 +41,13 @@ export const words: Translation<typeof en> = {
   hasBegun: "بدأ البث.",
   notificationsBlocked: "اسمح بالإشعارات لهذا الموقع في متصفحك.",
   reminderFailed: "لم يتغير التذكير. حاول مجددًا.",
+
+  poster: "الملصق",
+  posterNote: "يُعرض قبل البث وبعده. تُصغَّر الصورة الكبيرة إلى {pixels} بكسل.",
+  choosePoster: "اختيار صورة",
+  removePoster: "إزالة الملصق",
+  noPicture: "تعذّرت قراءة {name} كصورة.",
+  giftUrl: "صفحة الهدايا",
+  giftUrlNote: "عنوان https يشتري منه المشاهدون الهدايا. عند وجوده مع الدردشة يظهر لهم زر إهداء.",
+  notYetAvailable: "تصبح الملصقات والهدايا ممكنة بعد اكتمال ترقية الخادم.",
 };

@@ -41,4 +41,13 @@ export const words: Translation<typeof en> = {
   hasBegun: "Der Stream hat begonnen.",
   notificationsBlocked: "Erlauben Sie dieser Website im Browser Benachrichtigungen.",
   reminderFailed: "Die Erinnerung wurde nicht geändert. Versuchen Sie es erneut.",
+
+  poster: "Poster",
+  posterNote: "Wird vor und nach dem Stream gezeigt. Ein großes Bild wird auf {pixels} Pixel verkleinert.",
+  choosePoster: "Bild wählen",
+  removePoster: "Poster entfernen",
+  noPicture: "{name} lässt sich nicht als Bild lesen.",
+  giftUrl: "Seite für Geschenke",
+  giftUrlNote: "Eine https-Adresse, unter der Zuschauer Geschenke kaufen. Mit ihr und einem Chat erhalten sie die Schaltfläche Schenken.",
+  notYetAvailable: "Poster und Geschenke gehen, sobald die Aktualisierung des Servers abgeschlossen ist.",
 };

@@ -38,4 +38,13 @@ export const en = {
   hasBegun: "The stream has started.",
   notificationsBlocked: "Allow notifications for this site in your browser.",
   reminderFailed: "The reminder was not changed. Try again.",
+
+  poster: "Poster",
+  posterNote: "Shown before and after the stream. A large picture is scaled down to {pixels} pixels.",
+  choosePoster: "Choose a picture",
+  removePoster: "Remove the poster",
+  noPicture: "{name} cannot be read as a picture.",
+  giftUrl: "Page for gifts",
+  giftUrlNote: "An https address where viewers buy gifts. With it and a chat, they get the button Gift.",
+  notYetAvailable: "Posters and gifts are possible once the server’s upgrade is complete.",
 } as const;

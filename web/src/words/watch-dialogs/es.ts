@@ -41,4 +41,13 @@ export const words: Translation<typeof en> = {
   hasBegun: "La transmisión ha empezado.",
   notificationsBlocked: "Permite las notificaciones de este sitio en tu navegador.",
   reminderFailed: "No se cambió el aviso. Inténtalo de nuevo.",
+
+  poster: "Cartel",
+  posterNote: "Se muestra antes y después de la emisión. Una imagen grande se reduce a {pixels} píxeles.",
+  choosePoster: "Elegir una imagen",
+  removePoster: "Quitar el cartel",
+  noPicture: "{name} no se puede leer como imagen.",
+  giftUrl: "Página de regalos",
+  giftUrlNote: "Una dirección https donde los espectadores compran regalos. Con ella y un chat, ven el botón Regalar.",
+  notYetAvailable: "Los carteles y los regalos serán posibles cuando termine la actualización del servidor.",
 };

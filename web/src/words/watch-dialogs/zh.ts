@@ -41,4 +41,13 @@ export const words: Translation<typeof en> = {
   hasBegun: "直播已开始。",
   notificationsBlocked: "请在浏览器中允许此网站发送通知。",
   reminderFailed: "未能更改提醒，请重试。",
+
+  poster: "封面",
+  posterNote: "在直播前后显示。大图会缩小到 {pixels} 像素。",
+  choosePoster: "选择图片",
+  removePoster: "移除封面",
+  noPicture: "无法将 {name} 读取为图片。",
+  giftUrl: "礼物页面",
+  giftUrlNote: "观众购买礼物的 https 地址。填写后并开启聊天，观众会看到“送礼物”按钮。",
+  notYetAvailable: "服务器升级完成后才能使用封面和礼物。",
 };

@@ -7,7 +7,9 @@ use im_core::{
         SUBSCRIPTIONS_MAX,
         presence::{PresenceError, PresenceSetting},
     },
-    live_chat::{AccessProof, ChatMember, LiveChatError, LiveChats, LivePosition, TokenRight},
+    live_chat::{
+        AccessProof, ChatMember, HostProof, LiveChatError, LiveChats, LivePosition, TokenRight,
+    },
     requests,
     resume_buffer::ResumeBuffer,
     wire::{Codec, pb},
@@ -46,6 +48,7 @@ impl ChatConnection {
                 let message = pb::LiveMessage {
                     at: self.chat.shared.clock.now().0,
                     priority: send.priority,
+                    host: self.chat.is_live_host(session, &room),
                     content: Some(requests::live_content(send.content)?),
                     ..pb::LiveMessage::default()
                 };
@@ -140,6 +143,11 @@ pub(super) async fn join_live(
         Some(guest) => guest.speaker_in(chat, &room)?,
         None => member_of_account(chat, &session.owner.user, &room, &join.token)?,
     };
+    let is_viewer = member.guest && member.pass().is_some();
+    // A host whose token has ended is a viewer like any other.
+    if is_viewer && chat.shared.authenticator.verify(&join.token).is_ok() {
+        member.host_proof = Some(HostProof(join.token.into()));
+    }
     let room = chat.admit_viewer(&mut member, room).await?;
     check_chat_of_stream(chat, &room, &member).await?;
 
@@ -214,9 +222,10 @@ fn member_of_account(
         return Ok(own);
     }
     let guest = Guest::read(chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
-    let ChatMember { proof, room_token, may_send, .. } = guest.speaker_in(chat, room)?;
+    let ChatMember { proof, room_token, host_proof, may_send, .. } =
+        guest.speaker_in(chat, room)?;
     let proof_expires_at_s = Some(guest.dates.expires_at_s);
-    Ok(ChatMember { proof, room_token, proof_expires_at_s, may_send, ..own })
+    Ok(ChatMember { proof, room_token, host_proof, proof_expires_at_s, may_send, ..own })
 }
 
 fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {

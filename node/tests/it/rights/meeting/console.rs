@@ -20,6 +20,8 @@ pub(super) struct Operator {
     exists: bool,
     /// The last one is that of the present role, unless the operator is disabled.
     sessions: Vec<Session>,
+    /// The links that it has made for the hosts of a stream, and whether each still holds.
+    stream_hosts: Vec<(Client, bool)>,
 }
 
 struct Session {
@@ -55,6 +57,12 @@ impl Meeting<'_> {
                 streams.text().contains("txSecret"),
                 should_have_urls,
             ));
+        }
+
+        let path = format!("/v1/rooms/stoa.stream.{}/live/mutes-and-bans", self.rooms[MAIN_ROOM]);
+        for (host, is_valid) in &self.operator.stream_hosts {
+            let status = host.get(&path).await.status;
+            probes.push(Probe::new("the link of a stream's host", is_accepted(status), *is_valid));
         }
         probes
     }
@@ -94,7 +102,24 @@ impl Meeting<'_> {
     /// Only an admin has links, and every change takes an admin's rights.
     fn end_sessions(&mut self) {
         self.operator.sessions.iter_mut().for_each(|session| session.is_valid = false);
+        self.end_stream_hosts();
         self.model.end_operator();
+    }
+
+    fn end_stream_hosts(&mut self) {
+        self.operator.stream_hosts.iter_mut().for_each(|(_, is_valid)| *is_valid = false);
+    }
+
+    /// Makes a link for a host of the stream that is named like the meeting.
+    async fn make_stream_host(&mut self, admin: &Client, revokes_earlier: bool) {
+        let stream = self.rooms[MAIN_ROOM].clone();
+        if revokes_earlier {
+            admin.delete(&format!("/v1/rooms/stoa.stream.{stream}/invite-links/host")).ok().await;
+            self.end_stream_hosts();
+        }
+        let link = admin.post(&format!("/v1/streams/{stream}/host-links"), json!({})).ok().await;
+        let host = self.node.anonymous().with_token(&string(&link["token"]));
+        self.operator.stream_hosts.push((host, true));
     }
 
     async fn make_link_in_console(&mut self, admin: Client) -> Option<String> {
@@ -102,6 +127,7 @@ impl Meeting<'_> {
         let path = format!("/v1/rooms/{}/invite-links", self.rooms[MAIN_ROOM]);
         let link = admin.post(&path, json!({ "role": role })).ok().await;
         self.model.credentials.push(Credential::link(string(&link["token"]), role).of_operator());
-        Some(format!("the operator makes a {role} link"))
+        self.make_stream_host(&admin, role == "guest").await;
+        Some(format!("the operator makes a {role} link, and one for a stream's host"))
     }
 }
