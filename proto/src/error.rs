@@ -142,7 +142,7 @@ codes! {
     3054 EnvelopeExpired "the red envelope has expired" "Nothing can be done; this user has no share.";
     3060 CallbackRefused "the application's back end refused this" "Show the message; it starts with the back end's own code, if any.";
     3061 CallbackUnavailable "the back end that must approve this does not answer" "Try again after the retry field says.";
-    3080 LiveSlowMode "the live chat is in slow mode, and this user has just written" "Send it again when the `slowModeS` of the chat have passed since the user's last message.";
+    3080 LiveSlowMode "the live chat is in slow mode" "Wait `slowModeS` after the user's last message; this one was not sent.";
     4001 SdpMalformed "the session description could not be read" "Correct the SDP; the message says where it fails.";
     4002 SdpUnacceptable "the session description offers nothing that can be used" "Offer VP8, H.264, VP9, AV1 or Opus with ICE and DTLS.";
     4003 CandidateMalformed "the ICE candidate could not be read" "Send the candidate as the browser gave it.";

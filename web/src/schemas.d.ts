@@ -1889,6 +1889,7 @@ export interface components {
         };
         LiveAnswer: {
             offset?: string;
+            slowModeWaitMs?: string;
             ticket?: string;
             waitMs?: string;
         };
@@ -1912,6 +1913,7 @@ export interface components {
             likes?: string;
             messages?: components["schemas"]["LiveMessage"][];
             room?: string;
+            slowModeS?: number;
             went?: number;
         };
         LiveCaption: {
@@ -2014,12 +2016,17 @@ export interface components {
             at?: string;
             content?: components["schemas"]["Content"];
             guest?: boolean;
+            host?: boolean;
             name?: string;
             offset?: string;
             priority?: components["schemas"]["Priority"];
             sender?: string;
             system?: boolean;
             viewer?: boolean;
+        };
+        LiveModeration: {
+            restrictions?: components["schemas"]["LiveRestriction"][];
+            slowModeS?: number;
         };
         LivePassageList: {
             pieces: components["schemas"]["LivePassages"][];
@@ -2071,7 +2078,15 @@ export interface components {
         LiveRestrain: {
             forMs?: string;
             guest?: boolean;
+            name?: string;
             out?: boolean;
+            who?: string;
+        };
+        LiveRestriction: {
+            guest?: boolean;
+            name?: string;
+            out?: boolean;
+            until?: string;
             who?: string;
         };
         LiveReview: {
@@ -2111,6 +2126,9 @@ export interface components {
         LiveSent: {
             epoch?: string;
             offset?: string;
+        };
+        LiveSlowMode: {
+            seconds?: number;
         };
         LiveSnapshot: {
             asset?: string | null;
@@ -3718,7 +3736,9 @@ export interface components {
             chat?: boolean;
             description?: string;
             endedAt?: string;
+            giftUrl?: string;
             live?: boolean;
+            poster?: string;
             reminderToken?: string;
             room?: string;
             startedAt?: string;
@@ -3729,6 +3749,7 @@ export interface components {
         StreamCardSpec: {
             chat?: boolean;
             description?: string;
+            giftUrl?: string;
             startsAt?: string;
             title?: string;
         };
@@ -3764,6 +3785,20 @@ export interface components {
             targets: components["schemas"]["StreamTargetHealth"][];
             videoBitrate: number;
         };
+        StreamHostLink: {
+            expiresAt?: string;
+            token?: string;
+            url?: string;
+        };
+        StreamLinkSpec: {
+            validFor?: number;
+        };
+        StreamLinks: {
+            expiresAt?: string;
+            server?: string;
+            streamKey?: string;
+            watchUrl?: string;
+        };
         StreamMinute: {
             at: string;
             averageViewers?: number;
@@ -3791,6 +3826,9 @@ export interface components {
         StreamMixSpec: {
             inputs?: components["schemas"]["StreamMixInputSpec"][];
             output?: components["schemas"]["BypassSpec"];
+        };
+        StreamPoster: {
+            id?: string;
         };
         StreamPullSpec: {
             source: string;

@@ -162,41 +162,45 @@ extended("an encoder with a key from the console gets a watch page with a host",
   await within("the encoder to be disconnected", encoder.ended);
 });
 
-extended("a new stream gets its key and a host, and a moderator lifts a ban", shared, async ({ room: stream, later }) => {
-  const { node } = shared;
-  const page = await consoleOf("admin", "#live", later);
-  await fill(page, "[name=stream]", stream);
-  await createForStream(page, "encoderKey");
-  const url = `${await handedOut(page, "Server")}/${await handedOut(page, "Stream key")}`;
-  await createForStream(page, "streamHostLink");
-  const forHost = await handedOut(page, "Link for a host");
-  await inspect(page, "new-stream");
+extended(
+  "a new stream gets its key and a host, and a moderator lifts a ban",
+  shared,
+  async ({ room: stream, later }) => {
+    const { node } = shared;
+    const page = await consoleOf("admin", "#live", later);
+    await fill(page, "[name=stream]", stream);
+    await createForStream(page, "encoderKey");
+    const url = `${await handedOut(page, "Server")}/${await handedOut(page, "Stream key")}`;
+    await createForStream(page, "streamHostLink");
+    const forHost = await handedOut(page, "Link for a host");
+    await inspect(page, "new-stream");
 
-  later(push(url, { size: "160x120", fps: 10 }));
-  const token = tokenOf(forHost);
-  await ok(node, "PUT", `/streams/${stream}/details`, { token, body: { chat: true } });
-  const host = await open(forHost, later);
-  await until("the stream to play", () => host.$eval("video", (video) => video.videoWidth === 160));
-  await (await host.waitForSelector(".talk-name input")).type("Ada\n");
-  await (await host.waitForSelector(".chat-form textarea")).type("Welcome\n");
-  await host.waitForSelector(".talk-host");
-  const ban = { who: "viewer-1", guest: true, name: "Eve", out: true, forMs: HOUR_MS };
-  await ok(node, "PUT", `/rooms/stoa.stream.${stream}/live/mutes-and-bans`, { token, body: ban });
+    later(push(url, { size: "160x120", fps: 10 }));
+    const token = tokenOf(forHost);
+    await ok(node, "PUT", `/streams/${stream}/details`, { token, body: { chat: true } });
+    const host = await open(forHost, later);
+    await until("the stream to play", () => host.$eval("video", (video) => video.videoWidth === 160));
+    await (await host.waitForSelector(".talk-name input")).type("Ada\n");
+    await (await host.waitForSelector(".chat-form textarea")).type("Welcome\n");
+    await host.waitForSelector(".talk-host");
+    const ban = { who: "viewer-1", guest: true, name: "Eve", out: true, forMs: HOUR_MS };
+    await ok(node, "PUT", `/rooms/stoa.stream.${stream}/live/mutes-and-bans`, { token, body: ban });
 
-  const moderator = await consoleOf("moderator", `#live/${stream}`, later);
-  await reads(moderator, "Eve", "tr[data-key='guest viewer-1']");
-  assert.equal(await moderator.$("form[aria-label=Create]"), null);
-  await inspect(moderator, "chat-bans");
-  await press(moderator, "Lift", "tr[data-key='guest viewer-1']");
-  await reads(moderator, "Nobody is muted or banned.");
-  await pressTwice(moderator, "Revoke all hosts’ links");
-  await reads(moderator, "The hosts’ links now only play the stream.");
+    const moderator = await consoleOf("moderator", `#live/${stream}`, later);
+    await reads(moderator, "Eve", "tr[data-key='guest viewer-1']");
+    assert.equal(await moderator.$("form[aria-label=Create]"), null);
+    await inspect(moderator, "chat-bans");
+    await press(moderator, "Lift", "tr[data-key='guest viewer-1']");
+    await reads(moderator, "Nobody is muted or banned.");
+    await pressTwice(moderator, "Revoke all hosts’ links");
+    await reads(moderator, "The hosts’ links now only play the stream.");
 
-  await host.bringToFront();
-  await host.type(".chat-form textarea", "Still me\n");
-  await reads(host, "Your host’s link no longer works.");
-  assert.equal((await host.$$(".talk-host")).length, 1);
-});
+    await host.bringToFront();
+    await host.type(".chat-form textarea", "Still me\n");
+    await reads(host, "Your host’s link no longer works.");
+    assert.equal((await host.$$(".talk-host")).length, 1);
+  },
+);
 
 extended("an asset is shared for as long as the role allows, and takes files by buttons", shared, async ({ later }) => {
   const library = new LibraryClient(shared.node);

@@ -100,9 +100,15 @@ test("a run of gifts has one line, a ban removes its giver, and only an https pa
     return { system: true, content: { custom: { kind: "stoa.deleted", data } } };
   };
   assert.deepEqual(withoutDeleted(board, [deletion(7)]), board);
-  assert.deepEqual(withoutDeleted(board, [deletion(0)]), { newest: [], ranking: { count: 3, ranks: [{ sender: "bob" }] } });
+  assert.deepEqual(withoutDeleted(board, [deletion(0)]), {
+    newest: [],
+    ranking: { count: 3, ranks: [{ sender: "bob" }] },
+  });
 
   const buyer = { stream: "show", room: "hall", sender: "viewer-1", name: "A&B" };
-  assert.equal(giftLink("https://a.example/?x=1", buyer)?.search, "?x=1&stream=show&room=hall&sender=viewer-1&name=A%26B");
+  assert.equal(
+    giftLink("https://a.example/?x=1", buyer)?.search,
+    "?x=1&stream=show&room=hall&sender=viewer-1&name=A%26B",
+  );
   for (const page of ["", "http://a.example/", "javascript:alert(1)"]) assert.equal(giftLink(page, buyer), undefined);
 });

@@ -85,7 +85,9 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
               <h1 dir="auto">{title}</h1>
               {kind === "playing" && <Facts details={details} />}
             </div>
-            {talk && chat && <talk.ChatButtons chat={chat} canAsk={details?.call === true} giftUrl={details?.giftUrl ?? ""} />}
+            {talk && chat && (
+              <talk.ChatButtons chat={chat} canAsk={details?.call === true} giftUrl={details?.giftUrl ?? ""} />
+            )}
             <button type="button" class="quiet" hidden={kind === "refused"} onClick={() => setDialog("share")}>
               <Icon name="link" />
               {t("share")}

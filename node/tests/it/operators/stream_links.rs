@@ -7,6 +7,7 @@ use super::{add_operator, installer, read_audit_log, sign_in};
 use crate::harness::{SignalSocket, simulate};
 
 const PUSH_KEY: &str = "a key for encoders, long enough to be one";
+const PLAY_KEY: &str = "a key for viewers, long enough to be one";
 const LINKS: &str = "/v1/streams/show/links";
 const HOST_LINKS: &str = "/v1/streams/show/host-links";
 const DETAILS: &str = "/v1/streams/show/details";
@@ -14,7 +15,8 @@ const DETAILS: &str = "/v1/streams/show/details";
 #[test]
 fn an_admin_signs_the_links_of_a_stream_that_is_not_live_and_the_audit_log_says_so() {
     simulate(async |world| {
-        let node = world.node(json!({ "live": { "push": { "keys": [PUSH_KEY] } } })).await;
+        let live = json!({ "push": { "keys": [PUSH_KEY] }, "play": { "keys": [PLAY_KEY] } });
+        let node = world.node(json!({ "live": live })).await;
         add_operator(&node, "ada", "admin").await;
         let ada = sign_in(&node, "ada").await;
 
@@ -23,8 +25,7 @@ fn an_admin_signs_the_links_of_a_stream_that_is_not_live_and_the_audit_log_says_
         let signature = url_signing::sign(PUSH_KEY, "show", until_s);
         assert_eq!(links["streamKey"], format!("show?{signature}"));
         let (_, play) = links["watchUrl"].as_str().unwrap().split_once("/watch/show?").unwrap();
-        assert_ne!(play, signature);
-        node.anonymous().get(&format!("{DETAILS}?{play}")).ok().await;
+        assert_eq!(play, url_signing::sign(PLAY_KEY, "show", until_s));
 
         let entries = json!(read_audit_log(&node, "actor=ada&text=links").await).to_string();
         assert!(entries.contains("show") && !entries.contains("txSecret"), "{entries}");

@@ -131,13 +131,6 @@ pub fn named_restrictions(
     restrictions(rows, room, now).into_iter().map(with_name).collect()
 }
 
-/// Switches a chat's slow mode off, if it is on.
-pub(crate) fn end_slow_mode(tx: &mut Transaction<'_>, room: &str) {
-    let Some(mode) = SLOW_MODES.get(tx, room.as_bytes()) else { return };
-    SLOW_MODES.remove(tx, room.as_bytes());
-    tx.emit::<ChatModeration>(vec![SlowMode { seconds: 0, ..mode }]);
-}
-
 impl GuestName {
     fn is_named_by(&self, restriction: &Restriction) -> bool {
         restriction.guest && restriction.who == self.identity
@@ -166,6 +159,13 @@ fn set_slow_mode(tx: &mut Transaction<'_>, mode: SlowMode) -> Result<(), NodeErr
     SLOW_MODES.put(tx, mode.room.as_str().as_bytes(), &mode);
     tx.emit::<ChatModeration>(vec![mode]);
     Ok(())
+}
+
+/// Switches a chat's slow mode off, if it is on.
+fn end_slow_mode(tx: &mut Transaction<'_>, room: &str) {
+    let Some(mode) = SLOW_MODES.get(tx, room.as_bytes()) else { return };
+    SLOW_MODES.remove(tx, room.as_bytes());
+    tx.emit::<ChatModeration>(vec![SlowMode { seconds: 0, ..mode }]);
 }
 
 fn name_guest(

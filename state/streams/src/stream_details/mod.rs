@@ -24,7 +24,6 @@ pub use self::reminders::{
     REMINDER_KEPT_FOR, REMINDERS_MAX, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX,
     REMINDERS_OF_STREAM_MAX, Reminder, SendReminders, TAKEN_MAX,
 };
-use crate::chat_moderation;
 
 /// Most streams with details in a cluster.
 pub const DETAILS_MAX: u32 = 10_000;
@@ -238,7 +237,6 @@ fn remove(tx: &mut Transaction<'_>, stream: &StreamName) -> Result<(), NodeError
     reminders::take(tx, stream, usize::MAX);
     remove_poster(tx, stream);
     set_gift_url(tx, stream, "");
-    chat_moderation::end_slow_mode(tx, room_of(stream).as_str());
     DETAILS.remove(tx, stream.as_str().as_bytes());
     let count = COUNT.get(tx, &[]).unwrap_or(0).saturating_sub(1);
     COUNT.put(tx, &[], &count);

@@ -228,7 +228,7 @@ export class Chat {
     const ofHosts = this.lines.filter((line) => line.host).map((line) => line.name);
     this.hostNames = [...new Set([...ofHosts, ...this.hostNames])].slice(0, HOST_NAMES_MAX);
 
-    const own = this.lines.findLast((line) => line.local);
+    const own = this.lines.filter((line) => line.local).at(-1);
     if (own === undefined || own.sentAt === this.newestOwnAt) return;
     this.newestOwnAt = own.sentAt;
     this.writtenAt = Math.max(this.writtenAt, own.sentAt);

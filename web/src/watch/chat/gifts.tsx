@@ -46,7 +46,13 @@ export function GiftButton({ chat, giftUrl }: { chat: Chat; giftUrl: string }): 
   if (link === undefined) return null;
 
   return (
-    <a class="quiet" href={link.href} title={t("giveGiftAt", { site: link.host })} target="_blank" rel="noopener noreferrer">
+    <a
+      class="quiet"
+      href={link.href}
+      title={t("giveGiftAt", { site: link.host })}
+      target="_blank"
+      rel="noopener noreferrer"
+    >
       <GiftIcon />
       {t("giveGift")}
     </a>

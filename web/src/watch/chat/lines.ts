@@ -27,7 +27,11 @@ export function plainName(name: string): string {
  * and what tells a host from a viewer is drawn outside of any name.
  */
 export function resembles(name: string, others: readonly string[]): boolean {
-  const letters = (text: string): string => text.normalize("NFKD").toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, "");
+  const letters = (text: string): string =>
+    text
+      .normalize("NFKD")
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N}]/gu, "");
   const own = letters(name);
   const mixesAlphabets = /\p{sc=Latin}/u.test(own) && /[\p{sc=Cyrillic}\p{sc=Greek}]/u.test(own);
   return mixesAlphabets || others.map(letters).some((other) => other !== "" && own.includes(other));

@@ -175,7 +175,15 @@ function NameForm({ chat, done }: { chat: Chat; done: () => void }): JSX.Element
   );
 }
 
-function MessageForm({ chat, takesFocus, isHidden }: { chat: Chat; takesFocus: boolean; isHidden: boolean }): JSX.Element {
+function MessageForm({
+  chat,
+  takesFocus,
+  isHidden,
+}: {
+  chat: Chat;
+  takesFocus: boolean;
+  isHidden: boolean;
+}): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null);
   const [problem, setProblem] = useState("");
   // `maxLength` would cut a pasted text silently.

@@ -142,7 +142,9 @@ export class ChatSession {
   private async join(link: Link): Promise<void> {
     clearTimeout(this.joinTimer);
     try {
-      const { state } = await link.ask<{ state?: LiveBatch }>({ liveJoin: { room: this.room, token: this.hostToken ?? "" } });
+      const { state } = await link.ask<{ state?: LiveBatch }>({
+        liveJoin: { room: this.room, token: this.hostToken ?? "" },
+      });
       if (link !== this.link) return;
       this.events.batch(state ?? {});
       this.events.presence("joined");

@@ -56,7 +56,13 @@ export function PosterField({ presentUrl, choice, choose }: Props): JSX.Element 
           <Icon name="trash" />
         </button>
       )}
-      <input ref={input} type="file" accept="image/*" hidden onChange={({ currentTarget }) => void read(currentTarget)} />
+      <input
+        ref={input}
+        type="file"
+        accept="image/*"
+        hidden
+        onChange={({ currentTarget }) => void read(currentTarget)}
+      />
       <p class="note">{t("posterNote", { pixels: SIDE_PIXELS_MAX })}</p>
       {problem !== "" && (
         <p class="problem" role="alert">

@@ -86,13 +86,16 @@ export const words: Translation<typeof en> = {
   uploaded: "{name} wurde hochgeladen.",
   notUploaded: "{name} wurde nicht hochgeladen. Der Grund steht oben auf der Seite.",
 
-  keysOfAnyStream: "Öffnen Sie einen beliebigen Namen für seinen OBS-Schlüssel und seine Links. Den Stream muss es noch nicht geben.",
+  keysOfAnyStream:
+    "Öffnen Sie einen beliebigen Namen für seinen OBS-Schlüssel und seine Links. Den Stream muss es noch nicht geben.",
   keyAndLinks: "Streamschlüssel und Links",
   encoderKey: "Schlüssel für OBS",
   obsSettings: "Öffnen Sie in OBS die Einstellungen, dann Stream, und wählen Sie den Dienst Benutzerdefiniert.",
-  encoderKeyNote: "Mit dem Schlüssel kann man diesen Stream bis {time} beginnen. Um das früher zu beenden, sperren Sie den Stream.",
+  encoderKeyNote:
+    "Mit dem Schlüssel kann man diesen Stream bis {time} beginnen. Um das früher zu beenden, sperren Sie den Stream.",
   encoderKeyOpenNote: "Das Senden ist auf diesem Server offen: Wer den Namen des Streams kennt, kann ihn senden.",
-  streamHostLinkNote: "Bis {time} kann man mit diesem Link auch die Seite bearbeiten, als Host schreiben und den Chat moderieren. Das endet früher, wenn Sie nicht mehr Admin sind. Er wird nur jetzt angezeigt.",
+  streamHostLinkNote:
+    "Bis {time} kann man mit diesem Link auch die Seite bearbeiten, als Host schreiben und den Chat moderieren. Das endet früher, wenn Sie nicht mehr Admin sind. Er wird nur jetzt angezeigt.",
   streamHostRevoked: "Die Host-Links spielen den Stream nur noch ab.",
   streamChat: "Stummschaltungen und Sperren im Chat",
   nobodyRestricted: "Niemand ist stummgeschaltet oder gesperrt.",

@@ -88,7 +88,8 @@ export const en = {
   obsSettings: "In OBS, open Settings, then Stream, and choose the service Custom.",
   encoderKeyNote: "Anybody who has the key can begin this stream until {time}. To end that sooner, ban the stream.",
   encoderKeyOpenNote: "Publishing is open on this server: anybody who knows the stream’s name can send it.",
-  streamHostLinkNote: "Until {time}, anybody who has this link can also edit the page, write as its host and moderate its chat. That ends sooner if you stop being an admin. It is shown only now.",
+  streamHostLinkNote:
+    "Until {time}, anybody who has this link can also edit the page, write as its host and moderate its chat. That ends sooner if you stop being an admin. It is shown only now.",
   streamHostRevoked: "The hosts’ links now only play the stream.",
   streamChat: "Mutes and bans in the chat",
   nobodyRestricted: "Nobody is muted or banned.",

@@ -85,13 +85,17 @@ export const words: Translation<typeof en> = {
   uploaded: "Se subió {name}.",
   notUploaded: "No se subió {name}. La causa está al principio de la página.",
 
-  keysOfAnyStream: "Abre cualquier nombre para obtener su clave para OBS y sus enlaces. La emisión no tiene que existir aún.",
+  keysOfAnyStream:
+    "Abre cualquier nombre para obtener su clave para OBS y sus enlaces. La emisión no tiene que existir aún.",
   keyAndLinks: "Clave de emisión y enlaces",
   encoderKey: "Clave para OBS",
   obsSettings: "En OBS, abre Ajustes, luego Emisión, y elige el servicio Personalizado.",
-  encoderKeyNote: "Quien tenga la clave puede iniciar esta emisión hasta el {time}. Para impedirlo antes, bloquea la emisión.",
-  encoderKeyOpenNote: "La publicación está abierta en este servidor: quien conozca el nombre de la emisión puede enviarla.",
-  streamHostLinkNote: "Hasta el {time}, quien tenga este enlace también puede editar la página, escribir como anfitrión y moderar su chat. Termina antes si dejas de ser administrador. Solo se muestra ahora.",
+  encoderKeyNote:
+    "Quien tenga la clave puede iniciar esta emisión hasta el {time}. Para impedirlo antes, bloquea la emisión.",
+  encoderKeyOpenNote:
+    "La publicación está abierta en este servidor: quien conozca el nombre de la emisión puede enviarla.",
+  streamHostLinkNote:
+    "Hasta el {time}, quien tenga este enlace también puede editar la página, escribir como anfitrión y moderar su chat. Termina antes si dejas de ser administrador. Solo se muestra ahora.",
   streamHostRevoked: "Los enlaces de anfitrión ya solo reproducen la emisión.",
   streamChat: "Silenciados y expulsados del chat",
   nobodyRestricted: "No hay nadie silenciado ni expulsado.",

@@ -83,7 +83,8 @@ export const words: Translation<typeof en> = {
   obsSettings: "在 OBS 中打开“设置”→“直播”，服务选择“自定义”。",
   encoderKeyNote: "在 {time} 之前，持有密钥的人都可以开始此直播。如需提前终止，请封禁该直播。",
   encoderKeyOpenNote: "此服务器的推流是开放的：知道直播名称的人都可以推流。",
-  streamHostLinkNote: "在 {time} 之前，持有此链接的人还可以编辑页面、以主持人身份发言并管理聊天。如果你不再是管理员，这些权限会提前终止。链接只显示这一次。",
+  streamHostLinkNote:
+    "在 {time} 之前，持有此链接的人还可以编辑页面、以主持人身份发言并管理聊天。如果你不再是管理员，这些权限会提前终止。链接只显示这一次。",
   streamHostRevoked: "主持人链接现在只能播放直播。",
   streamChat: "聊天中的禁言与封禁",
   nobodyRestricted: "没有人被禁言或封禁。",

@@ -69,5 +69,4 @@ export const words: Translation<typeof en> = {
   somebody: "شخص ما",
   giveGift: "إهداء",
   giveGiftAt: "يفتح {site} في علامة تبويب جديدة",
-
 };

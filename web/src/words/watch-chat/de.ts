@@ -69,5 +69,4 @@ export const words: Translation<typeof en> = {
   somebody: "Jemand",
   giveGift: "Schenken",
   giveGiftAt: "Öffnet {site} in einem neuen Tab",
-
 };

@@ -66,5 +66,4 @@ export const en = {
   somebody: "Somebody",
   giveGift: "Gift",
   giveGiftAt: "Opens {site} in a new tab",
-
 } as const;

@@ -69,5 +69,4 @@ export const words: Translation<typeof en> = {
   somebody: "Alguien",
   giveGift: "Regalar",
   giveGiftAt: "Abre {site} en una pestaña nueva",
-
 };

@@ -69,5 +69,4 @@ export const words: Translation<typeof en> = {
   somebody: "有人",
   giveGift: "送礼物",
   giveGiftAt: "在新标签页中打开 {site}",
-
 };

@@ -48,6 +48,7 @@ export const words: Translation<typeof en> = {
   removePoster: "Poster entfernen",
   noPicture: "{name} lässt sich nicht als Bild lesen.",
   giftUrl: "Seite für Geschenke",
-  giftUrlNote: "Eine https-Adresse, unter der Zuschauer Geschenke kaufen. Mit ihr und einem Chat erhalten sie die Schaltfläche Schenken.",
+  giftUrlNote:
+    "Eine https-Adresse, unter der Zuschauer Geschenke kaufen. Mit ihr und einem Chat erhalten sie die Schaltfläche Schenken.",
   notYetAvailable: "Poster und Geschenke gehen, sobald die Aktualisierung des Servers abgeschlossen ist.",
 };
