@@ -146,7 +146,8 @@ extended("a viewer who is invited comes into the call in its own style, and watc
   assert.equal(await viewer.page.$eval(".call", (call) => getComputedStyle(call).display), "grid");
   await viewer.press("Leave");
   await viewer.reads("You are watching again.");
-  await viewer.reads("Ask to join");
+  // The invitation is still good. The button says "Ask to join" only until the chat has been read again.
+  await viewer.reads("Join now");
   viewer.assertSound();
 });
 
