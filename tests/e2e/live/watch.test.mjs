@@ -136,7 +136,7 @@ extended("a viewer who is invited comes into the call in its own style, and watc
   await viewer.press("Ask to join");
   await viewer.page.keyboard.type("pupil-1\n");
   await viewer.reads("Cancel request");
-  const identity = await viewer.page.evaluate((stream) => sessionStorage.getItem(`stoa.pass.${stream}`), stream).then((pass) => JSON.parse(Buffer.from(pass.split(".")[1], "base64url")).sub);
+  const identity = await viewer.page.evaluate((stream) => localStorage.getItem(`stoa.pass.${stream}`), stream).then((pass) => JSON.parse(Buffer.from(pass.split(".")[1], "base64url")).sub);
   await ok(node, "POST", `/rooms/${room}/invitations`, { token: host, body: { identity } });
   await viewer.reads("You are invited in.");
   await assertAccessible(viewer.page);
@@ -146,7 +146,8 @@ extended("a viewer who is invited comes into the call in its own style, and watc
   assert.equal(await viewer.page.$eval(".call", (call) => getComputedStyle(call).display), "grid");
   await viewer.press("Leave");
   await viewer.reads("You are watching again.");
-  await viewer.reads("Ask to join");
+  // The invitation is still good. The button says "Ask to join" only until the chat has been read again.
+  await viewer.reads("Join now");
   viewer.assertSound();
 });
 
