@@ -22,6 +22,10 @@ use crate::{
     tx::Tx,
 };
 
+/// With more leases than this, mutes and bans keep none. Otherwise hosts of many rooms could use up
+/// all leases with empty chats, and nobody could open a chat for weeks.
+const KEEPING_LEASES_MAX: u32 = LIVE_LEASES_MAX / 2;
+
 /// What is known of all leases together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LeaseCount {
@@ -118,10 +122,11 @@ fn kept_until(tx: &Tx<'_>, restrictions: &[Restriction]) -> LogTime {
     last_end.clamp(tx.at + LIVE_LEASE_KEPT, tx.at + LIVE_RESTRICTIONS_KEPT)
 }
 
-/// The end of the last mute or ban that is in force, at a level where they keep their lease.
+/// The end of the last mute or ban that is in force, if they may keep their lease.
 fn last_end(tx: &Tx<'_>, restrictions: &[Restriction]) -> Option<LogTime> {
-    let last = restrictions.iter().map(|restriction| restriction.until).max();
-    last.filter(|until| *until > tx.at && tx.level >= Level::RELEASE_0_4)
+    let last = restrictions.iter().map(|restriction| restriction.until).max()?;
+    let leases = tx.read(&key::lease_count()).unwrap_or_default().leases;
+    (last > tx.at && tx.level >= Level::RELEASE_0_4 && leases <= KEEPING_LEASES_MAX).then_some(last)
 }
 
 /// A lease that was not renewed is forgotten.

@@ -5,15 +5,17 @@ use alloc::{format, vec};
 use proto::{
     id::NodeId,
     im::{
-        ChatAction, ChatEvent, ChatReply, LiveChatAction, LiveChatId, LiveChatLease, Reject,
-        Restriction,
-        limit::{LIVE_LEASE_KEPT, LIVE_RESTRICTIONS_MAX},
+        ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
+        Reject, Restriction,
+        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_MAX},
     },
     level::Level,
+    store::Batch,
     time::LogTime,
 };
 
 use super::make::{BACKEND, World, by};
+use crate::{apply_at_level, key, live_chat_lease::LeaseCount, tx::encode};
 
 const ONE: NodeId = NodeId(1);
 const TWO: NodeId = NodeId(2);
@@ -149,5 +151,28 @@ fn a_ban_keeps_the_lease_of_an_empty_chat_until_it_ends_from_level_5_on() {
         world.later(kept_ms());
         world.keep_house();
         assert!(!crate::has_live_chat(&world.rows, &room("the show")));
+    }
+}
+
+#[test]
+fn bans_of_empty_chats_leave_half_of_all_leases_to_others() {
+    for (leases, is_kept) in [(LIVE_LEASES_MAX / 2, true), (LIVE_LEASES_MAX / 2 + 1, false)] {
+        let mut world = World::of([]);
+        let epoch = take(&mut world, ONE, None).epoch;
+        let until = LogTime(world.at.0 + 24 * kept_ms());
+        let ban = Restriction { who: "eve".into(), guest: true, out: true, until };
+        ask(&mut world, "the show", LiveChatAction::Restrict(ban));
+
+        // Only the count is real, so the command runs without the check of invariants.
+        let mut batch = Batch::new();
+        batch.put(key::lease_count().into_bytes(), encode(&LeaseCount { leases, epoch }));
+        world.rows.write(batch);
+
+        let give_up = LiveChatAction::End { epoch: Some(epoch) };
+        let action = ChatAction::Live { room: room("the show"), action: give_up };
+        let command = ChatCommand { actor: BACKEND, action };
+        let output =
+            apply_at_level(&world.rows, world.at, world.level, &command, &mut Batch::new());
+        assert_eq!(matches!(output.unwrap().reply, ChatReply::Live(Some(_))), is_kept);
     }
 }
