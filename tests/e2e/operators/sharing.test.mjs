@@ -185,6 +185,9 @@ extended(
     await host.waitForSelector(".talk-host");
     const ban = { who: "viewer-1", guest: true, name: "Eve", out: true, forMs: HOUR_MS };
     await ok(node, "PUT", `/rooms/stoa.stream.${stream}/live/mutes-and-bans`, { token, body: ban });
+    const cohost = await open(forHost, later);
+    await (await cohost.waitForSelector("button::-p-text(Moderation)")).click();
+    await cohost.waitForSelector(".watch-restrictions button");
 
     const moderator = await consoleOf("moderator", `#live/${stream}`, later);
     await reads(moderator, "Eve", "tr[data-key='guest viewer-1']");
@@ -199,6 +202,15 @@ extended(
     await host.type(".chat-form textarea", "Still me\n");
     await reads(host, "Your host’s link no longer works.");
     assert.equal((await host.$$(".talk-host")).length, 1);
+
+    // A dialog that was open meanwhile gets a refusal each time, and so claims no success.
+    await cohost.bringToFront();
+    for (const attempt of ["first", "second"]) {
+      const answer = cohost.waitForResponse((response) => response.request().method() === "PUT");
+      await cohost.click(".watch-restrictions button");
+      assert.equal((await answer).status(), 403, `the ${attempt} attempt`);
+      await cohost.waitForSelector("dialog .problem");
+    }
   },
 );
 

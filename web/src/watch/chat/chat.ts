@@ -52,7 +52,9 @@ export class Chat {
   /** Reading needs no name, writing does. */
   name: string = recall("name") ?? "";
   private readonly session: ChatSession;
-  private host: Api | undefined;
+  private readonly host: Api | undefined;
+  /** Its token is still sent after that, so that an open dialog gets a refusal and reports no success. */
+  private isHostRefused = false;
   /** The chat's real name, which a pass may hide. */
   private readonly hostRoom: string | undefined;
   /** Waits for a name, and for the session that has it. */
@@ -83,7 +85,7 @@ export class Chat {
 
   /** The page has a host's token, which the server has not refused. */
   get isHost(): boolean {
-    return this.host !== undefined;
+    return this.host !== undefined && !this.isHostRefused;
   }
 
   /** What the back end's page for gifts must know to report one. */
@@ -181,7 +183,7 @@ export class Chat {
       return await this.host?.ask<T>(method, path, body);
     } catch (error) {
       if (error instanceof Refusal && [401, 403].includes(error.status)) {
-        this.host = undefined;
+        this.isHostRefused = true;
         this.events.note(t("hostLinkEnded"));
         this.events.changed();
       }
@@ -191,7 +193,7 @@ export class Chat {
 
   /** A link that has expired or was revoked says so, and does not leave its host wondering about a missing badge. */
   private checkHost(): void {
-    this.readModeration().catch(() => {});
+    if (this.isHost) this.readModeration().catch(() => {});
   }
 
   private setPresence(presence: Presence): void {
