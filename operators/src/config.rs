@@ -2,9 +2,9 @@
 
 use std::{fmt, time::Duration};
 
+use platform_oidc::{Registration, secure_url};
 use serde::{Deserialize, Serialize};
 use state_operators::operators::{ProviderClaims, Role};
-use url::{Host, Url};
 
 /// The longest session: 30 days.
 const SESSION_H_MAX: u32 = 720;
@@ -70,6 +70,18 @@ impl Default for OidcConfig {
 }
 
 impl OidcConfig {
+    /// The console as a client of the provider; `None` if there is no provider.
+    pub(crate) fn registration(&self) -> Option<Registration> {
+        (!self.issuer.is_empty()).then(|| Registration {
+            section: "operators.oidc",
+            issuer: self.issuer.clone(),
+            client_id: self.client_id.clone(),
+            client_secret: self.client_secret.clone(),
+            label: self.label.clone(),
+            scopes: self.scopes.clone(),
+        })
+    }
+
     /// The role of somebody of whom the provider has said this.
     pub(crate) fn role_of(&self, subject: &str, claims: &ProviderClaims) -> Option<Role> {
         let by_group = self.groups.highest(|group| {
@@ -163,16 +175,4 @@ impl OperatorsConfig {
     pub(crate) fn audit_log_retention(&self) -> Duration {
         Duration::from_hours(u64::from(self.audit_log_days) * 24)
     }
-}
-
-/// A URL that secrets may be sent to: one of HTTPS, or one that does not leave this machine.
-pub(crate) fn secure_url(text: &str) -> Option<Url> {
-    let url = Url::parse(text).ok()?;
-    let is_local = match url.host()? {
-        Host::Domain(name) => name == "localhost",
-        Host::Ipv4(address) => address.is_loopback(),
-        Host::Ipv6(address) => address.is_loopback(),
-    };
-    let is_secure = url.scheme() == "https" || (url.scheme() == "http" && is_local);
-    is_secure.then_some(url)
 }

@@ -7,7 +7,7 @@
 //! roles it has only the grants of that route. The same middleware writes the audit log.
 //!
 //! Codemap: `middleware`; `access` which role a route needs; `session` tokens and their look-up;
-//! `sign_in` and `accounts` the endpoints; [`oidc`] the identity provider; `audit_log` what is
+//! `sign_in` and `accounts` the endpoints; `oidc` the identity provider's roles; `audit_log` what is
 //! recorded, its batches and its endpoint; `config`.
 
 mod access;
@@ -15,7 +15,7 @@ mod accounts;
 mod audit_log;
 mod config;
 mod middleware;
-pub mod oidc;
+mod oidc;
 mod session;
 mod sign_in;
 
@@ -25,6 +25,7 @@ use axum::{Router, extract::FromRef};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
+use platform_oidc::Provider;
 use platform_password::Hasher;
 use tokio::task::AbortHandle;
 
@@ -34,7 +35,7 @@ pub use self::{
 };
 use self::{
     audit_log::AuditRecorder,
-    oidc::{Provider, RoleRules},
+    oidc::RoleRules,
 };
 
 /// The service on one node. Cheap to clone.
@@ -79,8 +80,7 @@ impl OperatorService {
     /// # Errors
     /// The system's certificates cannot be read.
     pub fn start(config: &OperatorsConfig, api: &ApiState) -> Result<Self, reqwest::Error> {
-        let has_provider = !config.oidc.issuer.is_empty();
-        let provider = has_provider.then(|| Provider::new(config.oidc.clone())).transpose()?;
+        let provider = config.oidc.registration().map(Provider::new).transpose()?;
         let role_rules = RoleRules { config: config.oidc.clone(), since: api.log.log_time() };
 
         let service = Self(Shared(Arc::new(Parts {

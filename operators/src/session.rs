@@ -91,11 +91,11 @@ fn parse(token: &str) -> Option<(String, SessionDigest)> {
 }
 
 /// 256 random bits as text for URLs.
-pub(crate) fn random_secret() -> String {
+fn random_secret() -> String {
     URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>())
 }
 
-pub(crate) fn sha256(text: &str) -> [u8; 32] {
+fn sha256(text: &str) -> [u8; 32] {
     let mut bytes = [0; 32];
     bytes.copy_from_slice(digest(&SHA256, text.as_bytes()).as_ref());
     bytes

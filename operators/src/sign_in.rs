@@ -8,6 +8,7 @@ use platform_http::{
     endpoint::{Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, Right, Unread},
     rate_limit::network_of,
 };
+use platform_oidc::{Provider, Purpose, Ticket};
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_operators::operators::{
@@ -19,7 +20,7 @@ use crate::{
     AuditNote, Shared,
     accounts::{hash, stored_name},
     audit_log,
-    oidc::{self, Person, Provider, Ticket},
+    oidc::{self, Person},
     session::{self, SignedIn},
 };
 
@@ -124,8 +125,7 @@ async fn start_oidc(
     let start = request.required_body()?;
     count_attempt(&shared, &request.parts)?;
 
-    let secret = session::random_secret();
-    let ticket = Ticket::new(&secret, &start.redirect_url)?;
+    let (ticket, secret) = Ticket::issue(Purpose::Operator, &start.redirect_url)?;
     let url = provider(&shared)?.authorization_url(&ticket).await?;
     Ok(ProtoJson(pb::OidcStarted { url: url.into(), ticket: secret }))
 }
@@ -137,15 +137,12 @@ async fn finish_oidc(
     let finish = request.required_body()?;
     count_attempt(&shared, &request.parts)?;
 
-    let ticket = Ticket::new(&finish.ticket, &finish.redirect_url)?;
-    if finish.state != ticket.state {
-        let message = "the provider's answer is for a sign-in that this browser did not start";
-        return Err(NodeError::new(ErrorCode::SignInRefused, message).into());
-    }
-
+    let ticket =
+        Ticket::presented(Purpose::Operator, &finish.ticket, &finish.redirect_url, &finish.state)?;
     let now_s = shared.api.clock.now().as_secs();
     let rules = shared.role_rules.get();
-    let person = provider(&shared)?.redeem(&ticket, &finish.code, &rules.config, now_s).await?;
+    let redeemed = provider(&shared)?.redeem(&ticket, &finish.code, now_s).await?;
+    let person = Person::redeemed(redeemed, &rules.config)?;
     let name = stored_name(&person.name);
     AuditNote::set_actor(&request.parts.extensions, audit_log::anonymous_actor(name.clone()));
 

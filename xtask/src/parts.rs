@@ -173,7 +173,7 @@ pub(crate) const PARTS: &[Part] = &[
             "operators/", "state/operators/src/operators/", "state/operators/src/audit_log/",
             "state/machine/src/operator_table.",
             "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
-            "web/src/words/", "platform/outbound/", "platform/password/",
+            "web/src/words/", "platform/oidc/", "platform/outbound/", "platform/password/",
         ],
         scenarios: &[
             "e2e/console.", "e2e/operators/", "e2e/reference.", "e2e/routes.", "e2e/sms/page.",

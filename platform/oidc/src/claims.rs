@@ -1,11 +1,8 @@
-//! ID tokens, and the name and role that follow from their claims. Time is an argument.
+//! ID tokens, and what their claims say of a person. Time is an argument.
 
 use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation, jwk::Jwk};
 use platform_auth::LEEWAY_S;
 use serde_json::{Map, Value};
-use state_operators::operators::{Credential, ProviderClaims, Role};
-
-use crate::config::OidcConfig;
 
 /// The longest subject (OpenID Connect Core 1.0 section 2).
 const SUBJECT_BYTES_MAX: usize = 255;
@@ -14,8 +11,6 @@ const SUBJECT_BYTES_MAX: usize = 255;
 const VERIFIED_FLAGS: [&str; 2] = ["email_verified", "xms_edov"];
 /// Google documents that its tokens may name it without the scheme.
 const GOOGLE_ISSUERS: (&str, &str) = ("https://accounts.google.com", "accounts.google.com");
-/// The most bytes that are kept of the groups of one person which give no role today.
-const OTHER_GROUPS_BYTES_MAX: usize = 8_192;
 
 /// What a provider says about a person.
 pub type Claims = Map<String, Value>;
@@ -25,7 +20,7 @@ pub type Claims = Map<String, Value>;
 pub struct Expected<'a> {
     /// The provider.
     pub issuer: &'a str,
-    /// The console.
+    /// The client.
     pub client_id: &'a str,
     /// The sign-in.
     pub nonce: &'a str,
@@ -35,18 +30,55 @@ pub struct Expected<'a> {
 
 /// Somebody whom the provider has vouched for.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Person {
-    pub(crate) name: String,
-    pub(crate) credential: Credential,
-    pub(crate) role: Option<Role>,
-    /// What the role follows from, beside the subject.
-    pub(crate) claims: ProviderClaims,
+pub struct Identity<'a> {
+    /// With the issuer, it names the person for good.
+    pub subject: &'a str,
+    /// The e-mail address, if the provider has verified it.
+    pub email: Option<&'a str>,
+    /// Whether the provider has said at all if an address is verified.
+    pub tells_verification: bool,
+    /// The person's groups; `None` if the provider has sent no such claim.
+    pub groups: Option<Vec<String>>,
     /// Whether the provider says that there are groups, and does not name them.
-    pub(crate) has_withheld_groups: bool,
-    /// The highest role that depends on claims which the provider has left out.
-    pub(super) undecided_role: Option<Role>,
-    /// What the role was decided by, for somebody who is refused and has to tell an admin.
-    pub(crate) grounds: String,
+    pub has_withheld_groups: bool,
+    /// The claim `preferred_username`. People can often choose it, so it proves nothing.
+    pub user_name: Option<&'a str>,
+    /// The claim `name`, or else the given and the family name. It may be empty.
+    pub full_name: String,
+}
+
+impl<'a> Identity<'a> {
+    /// Reads verified claims. Dots in `groups_claim` lead into objects.
+    #[must_use]
+    pub fn read(claims: &'a Claims, groups_claim: &str) -> Self {
+        // At some providers people can enter any address.
+        let flag = VERIFIED_FLAGS.into_iter().find_map(|name| claims.get(name));
+        let groups = nested(claims, groups_claim).map(group_names);
+        let has_no_groups = groups.as_ref().is_none_or(Vec::is_empty);
+        let name_parts = ["given_name", "family_name"].map(|part| text(claims, part));
+        let joined_name = || name_parts.into_iter().flatten().collect::<Vec<_>>().join(" ");
+
+        Self {
+            subject: text(claims, "sub").unwrap_or_default(),
+            email: text(claims, "email").filter(|_| flag.is_some_and(is_true)),
+            tells_verification: flag.is_some(),
+            groups,
+            has_withheld_groups: has_no_groups && is_withheld(claims, groups_claim),
+            user_name: text(claims, "preferred_username"),
+            full_name: text(claims, "name").map_or_else(joined_name, str::to_owned),
+        }
+    }
+
+    /// What a refusal was decided by, for somebody who has to tell an admin.
+    #[must_use]
+    pub fn grounds(&self, groups_claim: &str) -> String {
+        format!(
+            "the provider gave the subject {:?}, {} verified address, and {} claim {groups_claim:?}",
+            self.subject,
+            if self.email.is_some() { "a" } else { "no" },
+            if self.groups.is_some() { "no listed group in the" } else { "no" },
+        )
+    }
 }
 
 /// Checks an ID token against the keys of the provider's JWK set, as OpenID Connect Core 1.0
@@ -89,7 +121,7 @@ fn verify_signature(token: &str, keys: &[Value]) -> Result<Claims, &'static str>
 }
 
 /// Some providers write null or nothing for a claim that they lack, and a subject as a number.
-pub(super) fn in_standard_form(mut claims: Claims) -> Claims {
+pub(crate) fn in_standard_form(mut claims: Claims) -> Claims {
     claims.retain(|_, value| !value.is_null() && *value != "");
     if let Some(subject) = claims.get_mut("sub").filter(|subject| subject.is_u64()) {
         *subject = subject.to_string().into();
@@ -97,7 +129,7 @@ pub(super) fn in_standard_form(mut claims: Claims) -> Claims {
     claims
 }
 
-pub(super) fn check_claims(claims: &Claims, expected: Expected<'_>) -> Result<(), &'static str> {
+pub(crate) fn check_claims(claims: &Claims, expected: Expected<'_>) -> Result<(), &'static str> {
     let issuer = text(claims, "iss").unwrap_or_default();
     if issuer != expected.issuer && (expected.issuer, issuer) != GOOGLE_ISSUERS {
         return Err("is of another issuer");
@@ -129,7 +161,7 @@ pub(super) fn check_claims(claims: &Claims, expected: Expected<'_>) -> Result<()
 }
 
 /// Adds what the UserInfo endpoint says of the same subject (section 5.3.2). The ID token prevails.
-pub(super) fn add_user_info(claims: &mut Claims, user_info: Claims) {
+pub(crate) fn add_user_info(claims: &mut Claims, user_info: Claims) {
     let mut user_info = in_standard_form(user_info);
     if user_info.get("sub") != claims.get("sub") {
         return;
@@ -148,48 +180,6 @@ pub(super) fn add_user_info(claims: &mut Claims, user_info: Claims) {
     }
 }
 
-/// The person of verified claims.
-pub(super) fn person(claims: &Claims, config: &OidcConfig) -> Person {
-    let subject = text(claims, "sub").unwrap_or_default();
-
-    // At some providers people can enter any address.
-    let flag = VERIFIED_FLAGS.into_iter().find_map(|name| claims.get(name));
-    let email = text(claims, "email").filter(|_| flag.is_some_and(is_true));
-
-    let groups_claim = nested(claims, &config.groups_claim);
-    let kept = ProviderClaims {
-        email: email.map(str::to_owned),
-        groups_claim: config.groups_claim.clone(),
-        groups: kept_groups(group_names(groups_claim), config),
-    };
-    let has_withheld_groups = kept.groups.is_empty() && is_withheld(claims, &config.groups_claim);
-
-    let by_untold_group = config.groups.highest(|_| groups_claim.is_none());
-    let by_untold_address = config.users.highest(|user| flag.is_none() && user.contains('@'));
-    let grounds = format!(
-        "the provider gave the subject {subject:?}, {} verified address, and {} claim {:?}",
-        if email.is_some() { "a" } else { "no" },
-        if groups_claim.is_some() { "no listed group in the" } else { "no" },
-        config.groups_claim,
-    );
-
-    // People can choose their user name, and must not pass for the owner of an address by it.
-    let unverified = || text(claims, "preferred_username").unwrap_or(subject).replace('@', "_");
-    let name = email.map_or_else(unverified, str::to_owned);
-    Person {
-        name: name.replace(char::is_whitespace, "_"),
-        credential: Credential::Provider {
-            issuer: config.issuer.clone(),
-            subject: subject.to_owned(),
-        },
-        role: config.role_of(subject, &kept),
-        claims: kept,
-        has_withheld_groups,
-        undecided_role: by_untold_group.max(by_untold_address),
-        grounds,
-    }
-}
-
 /// Providers write a flag as `true`, `"true"`, `"True"`, `1` or `"1"`.
 fn is_true(flag: &Value) -> bool {
     let is_true_text = |text: &str| text == "1" || text.eq_ignore_ascii_case("true");
@@ -198,7 +188,7 @@ fn is_true(flag: &Value) -> bool {
 
 /// The groups in a claim: a name or a number, a list of them, or as at Zitadel the keys of an
 /// object. A text is never split, because a name may have commas and spaces.
-fn group_names(claim: Option<&Value>) -> Vec<String> {
+fn group_names(claim: &Value) -> Vec<String> {
     let name = |group: &Value| {
         group.as_str().map(str::to_owned).or_else(|| group.as_u64().map(|id| id.to_string()))
     };
@@ -206,31 +196,14 @@ fn group_names(claim: Option<&Value>) -> Vec<String> {
         *value == true || value.as_object().is_some_and(|details| !details.is_empty())
     };
     match claim {
-        Some(Value::Array(groups)) => groups.iter().filter_map(name).collect(),
-        Some(Value::Object(groups)) => groups
+        Value::Array(groups) => groups.iter().filter_map(name).collect(),
+        Value::Object(groups) => groups
             .iter()
             .filter(|(_, value)| is_member(value))
             .map(|(key, _)| key.clone())
             .collect(),
-        other => other.and_then(name).into_iter().collect(),
+        other => name(other).into_iter().collect(),
     }
-}
-
-/// The groups that give a role, and of the others as many as fit: a later configuration may name
-/// them.
-fn kept_groups(mut groups: Vec<String>, config: &OidcConfig) -> Vec<String> {
-    groups.sort_unstable();
-    groups.dedup();
-
-    let mut other_bytes = 0;
-    groups.retain(|group| {
-        if config.groups.highest(|listed| listed == group).is_some() {
-            return true;
-        }
-        other_bytes += group.len();
-        other_bytes <= OTHER_GROUPS_BYTES_MAX
-    });
-    groups
 }
 
 /// Whether a claim is elsewhere (section 5.6.2). Microsoft Entra ID says so of more than 200

@@ -8,13 +8,12 @@ use reqwest::{Client, RequestBuilder, header};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use tokio::sync::Semaphore;
-use url::{Url, form_urlencoded};
+use url::{Host, Url, form_urlencoded};
 
-use super::{
+use crate::{
     Ticket,
-    claims::{self, Claims, Expected, Person},
+    claims::{self, Claims, Expected},
 };
-use crate::config::{OidcConfig, secure_url};
 
 /// The time for one request. A sign-in makes four, within the gateway's 30 s.
 const ANSWER_WITHIN: Duration = Duration::from_secs(6);
@@ -23,9 +22,32 @@ const ANSWER_BYTES_MAX: usize = 1 << 20;
 /// Requests to the provider at once. Anybody can cause them.
 const REQUESTS_MAX: usize = 32;
 
-/// The configured provider.
-pub(crate) struct Provider {
-    config: OidcConfig,
+/// A provider, and how Stoa is registered there.
+pub struct Registration {
+    /// The section of the configuration, which errors name.
+    pub section: &'static str,
+    /// The provider's URL, exactly as it writes it into its tokens.
+    pub issuer: String,
+    pub client_id: String,
+    /// Empty for a public client.
+    pub client_secret: String,
+    /// The provider's name for people; empty for the issuer's host.
+    pub label: String,
+    /// What is asked for besides `openid`.
+    pub scopes: Vec<String>,
+}
+
+/// What a provider has said of somebody who signed in.
+pub struct Redeemed {
+    /// Those of the verified ID token, and of the UserInfo endpoint.
+    pub claims: Claims,
+    /// Why the claims of that endpoint are missing. It matters only if they could have given more.
+    pub user_info_failure: Option<Error>,
+}
+
+/// A configured provider.
+pub struct Provider {
+    config: Registration,
     client: Client,
     requests: Semaphore,
 }
@@ -53,14 +75,19 @@ struct KeySet {
 }
 
 impl Provider {
-    pub(crate) fn new(config: OidcConfig) -> reqwest::Result<Self> {
+    /// The provider is not contacted.
+    ///
+    /// # Errors
+    /// The system's certificates cannot be read.
+    pub fn new(config: Registration) -> reqwest::Result<Self> {
         // The operator has named the provider, which often is in a private network.
         let client = platform_outbound::client_builder().timeout(ANSWER_WITHIN).build()?;
         Ok(Self { config, client, requests: Semaphore::new(REQUESTS_MAX) })
     }
 
     /// Its name on the sign-in page.
-    pub(crate) fn label(&self) -> String {
+    #[must_use]
+    pub fn label(&self) -> String {
         if !self.config.label.is_empty() {
             return self.config.label.clone();
         }
@@ -69,7 +96,10 @@ impl Provider {
     }
 
     /// Where the browser signs in.
-    pub(crate) async fn authorization_url(&self, ticket: &Ticket) -> Result<Url, Error> {
+    ///
+    /// # Errors
+    /// The provider's metadata cannot be fetched, or is unusable.
+    pub async fn authorization_url(&self, ticket: &Ticket) -> Result<Url, Error> {
         let mut url = endpoint(&self.discover().await?.authorization_endpoint)?;
         let mut scopes = vec!["openid"];
         scopes.extend(self.config.scopes.iter().map(String::as_str).filter(|it| *it != "openid"));
@@ -86,22 +116,19 @@ impl Provider {
         Ok(url)
     }
 
-    /// Exchanges the code that the browser came back with for the person who signed in. `roles` is
-    /// the configuration after the latest reload.
-    pub(crate) async fn redeem(
-        &self,
-        ticket: &Ticket,
-        code: &str,
-        roles: &OidcConfig,
-        now_s: u64,
-    ) -> Result<Person, Error> {
+    /// Exchanges the code that the browser came back with for the claims of the person who signed
+    /// in. `now_s` is in seconds since 1970.
+    ///
+    /// # Errors
+    /// The provider refuses the code, or gives no usable answer.
+    pub async fn redeem(&self, ticket: &Ticket, code: &str, now_s: u64) -> Result<Redeemed, Error> {
         let metadata = self.discover().await?;
         let request = self.token_request(&metadata, ticket, code)?;
         let tokens: Tokens = self.fetch("token endpoint", request).await?;
         let request = self.client.get(endpoint(&metadata.jwks_uri)?);
         let key_set: KeySet = self.fetch("key set", request).await?;
 
-        let OidcConfig { issuer, client_id, .. } = &self.config;
+        let Registration { issuer, client_id, .. } = &self.config;
         let expected = Expected { issuer, client_id, nonce: &ticket.nonce, now_s };
         let claims = claims::verify_id_token(&tokens.id_token, &key_set.keys, expected);
         let mut claims = claims.map_err(|fault| failure(format_args!("ID token {fault}")))?;
@@ -111,15 +138,10 @@ impl Provider {
             let request = self.client.get(endpoint(url)?).bearer_auth(token);
             match self.fetch::<Claims>("UserInfo endpoint", request).await {
                 Ok(user_info) => claims::add_user_info(&mut claims, user_info),
-                Err(error) => {
-                    // A role that is too low would be stored, and end the person's other sessions.
-                    let person = claims::person(&claims, roles);
-                    let is_decided = person.role >= person.undecided_role;
-                    return is_decided.then_some(person).ok_or(error);
-                }
+                Err(error) => return Ok(Redeemed { claims, user_info_failure: Some(error) }),
             }
         }
-        Ok(claims::person(&claims, roles))
+        Ok(Redeemed { claims, user_info_failure: None })
     }
 
     async fn discover(&self) -> Result<Metadata, Error> {
@@ -129,7 +151,8 @@ impl Provider {
 
         if metadata.issuer != *issuer {
             let named: String = metadata.issuer.chars().take(256).collect();
-            return Err(failure(format_args!("issuer is {named:?}, unlike operators.oidc.issuer")));
+            let section = self.config.section;
+            return Err(failure(format_args!("issuer is {named:?}, unlike {section}.issuer")));
         }
         Ok(metadata)
     }
@@ -140,7 +163,7 @@ impl Provider {
         ticket: &Ticket,
         code: &str,
     ) -> Result<RequestBuilder, Error> {
-        let OidcConfig { client_id, client_secret, .. } = &self.config;
+        let Registration { client_id, client_secret, .. } = &self.config;
         let mut request = self.client.post(endpoint(&metadata.token_endpoint)?);
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.append_pair("grant_type", "authorization_code")
@@ -202,13 +225,26 @@ impl Provider {
     }
 }
 
+/// A URL that secrets may be sent to: one of HTTPS, or one that does not leave this machine.
+#[must_use]
+pub fn secure_url(text: &str) -> Option<Url> {
+    let url = Url::parse(text).ok()?;
+    let is_local = match url.host()? {
+        Host::Domain(name) => name == "localhost",
+        Host::Ipv4(address) => address.is_loopback(),
+        Host::Ipv6(address) => address.is_loopback(),
+    };
+    let is_secure = url.scheme() == "https" || (url.scheme() == "http" && is_local);
+    is_secure.then_some(url)
+}
+
 fn endpoint(url: &str) -> Result<Url, Error> {
     secure_url(url).ok_or_else(|| failure("metadata names an endpoint that is not HTTPS"))
 }
 
 /// A tilde, which generated secrets often have, stays. It is then read rightly both by providers
 /// that decode and by those that do not.
-pub(super) fn form_encoded(text: &str) -> String {
+pub(crate) fn form_encoded(text: &str) -> String {
     let encoded: String = form_urlencoded::byte_serialize(text.as_bytes()).collect();
     encoded.replace("%7E", "~")
 }
