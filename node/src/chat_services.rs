@@ -1,10 +1,10 @@
-//! The services around chat: push, callbacks, files, SMS and exports.
+//! The services around chat: push, callbacks, files, SMS, exports and logins by OIDC.
 
 use std::sync::Arc;
 
 use anyhow::Context as _;
 use cluster_admin::EraseFiles;
-use im_server::{Chat, ServiceContext};
+use im_server::{Chat, ServiceContext, oidc::OidcLogins};
 use live_origin::registry::BackEnd;
 use mesh::Mesh;
 use platform_auth::{Keys, Reloadable};
@@ -14,7 +14,7 @@ use storage_store::Store;
 
 use crate::config::Config;
 
-/// All five. Cheap to clone.
+/// All six. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct ChatServices {
     context: ServiceContext,
@@ -23,6 +23,7 @@ pub(crate) struct ChatServices {
     files: im_files::Files,
     sms: notify_sms::Sms,
     exporter: im_export::Exporter,
+    oidc: OidcLogins,
 }
 
 impl ChatServices {
@@ -47,6 +48,7 @@ impl ChatServices {
         let phones = sms.clone();
         let sections: Vec<im_export::Section> = vec![
             Box::new(notify_push::personal_data),
+            Box::new(im_server::oidc::personal_data),
             Box::new(move |rows, user| phones.personal_data(rows, user)),
         ];
 
@@ -56,6 +58,7 @@ impl ChatServices {
             files: crate::files::start(config, &context, store).context("starting file storage")?,
             sms,
             exporter: im_export::Exporter::start(&context, store, sections),
+            oidc: OidcLogins::new(&config.chat.oidc, chat)?,
             context,
         })
     }
@@ -77,6 +80,7 @@ impl ChatServices {
             self.files.endpoints(),
             self.sms.endpoints(),
             self.exporter.endpoints(),
+            self.oidc.endpoints(),
         ];
         others.into_iter().fold(self.callbacks.endpoints(), Endpoints::merge)
     }
@@ -99,6 +103,7 @@ impl ChatServices {
         self.push.reload(&config.push);
         self.files.reload(&config.files);
         self.sms.reload(&config.sms);
+        self.oidc.reload(&config.chat.oidc);
     }
 
     pub(crate) async fn stop(&self) {

@@ -43,8 +43,7 @@ pub(crate) struct Args {
 /// Prints the link on standard output, and hints on standard error.
 pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     let config = Config::for_command(args.config.as_deref(), args.dev)?;
-    let proxy = Some(config.cluster.http.clone()).filter(|url| url.starts_with("https://"));
-    let public = args.url.clone().map(String::from).or_else(|| config.tls.public_url()).or(proxy);
+    let public = args.url.clone().map(String::from).or_else(|| https_url(&config));
     let (local, port) = (reached_here(config.http()), config.http().port());
     let mut link = parse_url(&public.clone().unwrap_or_else(|| format!("localhost:{port}")))?;
     // Under a path prefix, the page names its files relative to that folder.
@@ -74,6 +73,12 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         writeln!(hints, "    ssh -L {port}:{local} USER@THIS-SERVER")?;
     }
     Ok(())
+}
+
+/// Where browsers reach the node by HTTPS, if its configuration tells.
+pub(crate) fn https_url(config: &Config) -> Option<String> {
+    let proxy = Some(config.cluster.http.clone()).filter(|url| url.starts_with("https://"));
+    config.tls.public_url().or(proxy)
 }
 
 /// A token with a random identity: a second join under one identity would replace the first.
@@ -114,7 +119,7 @@ fn parse_name(text: &str) -> anyhow::Result<String> {
 }
 
 /// Without a scheme, a domain means HTTPS, and localhost or an IP address HTTP.
-fn parse_url(text: &str) -> anyhow::Result<Url> {
+pub(crate) fn parse_url(text: &str) -> anyhow::Result<Url> {
     let text = text.trim();
     if !text.contains("://") {
         let plain = Url::parse(&format!("http://{text}"))?;

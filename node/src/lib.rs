@@ -38,6 +38,7 @@ mod preflight;
 mod public_address;
 mod reload;
 mod search_index;
+mod setup_link;
 mod signals;
 mod slides;
 mod systemd;
@@ -113,7 +114,7 @@ enum CliCommand {
     Invite(invite::Args),
     /// Make an access token.
     Token(token::Args),
-    /// Add an operator of the console, or give one a new password.
+    /// Print the link that makes the first operator, add one, or give one a new password.
     #[command(subcommand)]
     Operator(operator::Operator),
     /// Sign the URLs of a live stream.

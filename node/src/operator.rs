@@ -8,7 +8,7 @@ use cluster_admin::say;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::cli::Target;
+use crate::{cli::Target, setup_link};
 
 /// A node hashes a password and writes a row within this.
 const ANSWER_WITHIN: Duration = Duration::from_secs(30);
@@ -16,6 +16,8 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(30);
 /// `stoa operator`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Operator {
+    /// Print a link that makes the first operator in a browser. This needs no running node.
+    SetupLink(setup_link::Args),
     /// Add an operator, and print a random password for it.
     Add {
         /// The name to sign in with.
@@ -46,6 +48,7 @@ impl Operator {
         let password = hex::encode(random);
 
         match self {
+            Self::SetupLink(args) => return setup_link::print(args).await,
             Self::Add { name, role, target } => {
                 let body = json!({ "name": name, "role": role, "password": password });
                 ask(target, Method::POST, "/v1/operators", &body).await?;

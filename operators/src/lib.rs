@@ -7,13 +7,14 @@
 //! roles it has only the grants of that route. The same middleware writes the audit log.
 //!
 //! Codemap: `middleware`; `access` which role a route needs; `session` tokens and their look-up;
-//! `sign_in` and `accounts` the endpoints; `oidc` the identity provider's roles; `audit_log` what is
-//! recorded, its batches and its endpoint; `config`.
+//! `sign_in`, `accounts` and `first_operator` the endpoints; `oidc` the identity provider's roles;
+//! `audit_log` what is recorded, its batches and its endpoint; `config`.
 
 mod access;
 mod accounts;
 mod audit_log;
 mod config;
+mod first_operator;
 mod middleware;
 mod oidc;
 mod session;
@@ -32,11 +33,9 @@ use tokio::task::AbortHandle;
 pub use self::{
     audit_log::AuditNote,
     config::{ConfigError, OperatorsConfig},
+    first_operator::{SETUP_LINK_LIFETIME, setup_secret},
 };
-use self::{
-    audit_log::AuditRecorder,
-    oidc::RoleRules,
-};
+use self::{audit_log::AuditRecorder, oidc::RoleRules};
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -121,7 +120,7 @@ impl OperatorService {
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
         let all = sign_in::endpoints().merge(accounts::endpoints()).merge(audit_log::endpoints());
-        all.with_state(self.0.clone())
+        all.merge(first_operator::endpoints()).with_state(self.0.clone())
     }
 
     /// Admits operators to `routes` by their roles, and records what is done there.

@@ -90,7 +90,8 @@ async fn methods(
 
     let password = shared.api.log.read(operators::has_any_password).await?;
     let provider = shared.provider.as_ref().map(Provider::label).unwrap_or_default();
-    Ok(ProtoJson(pb::OperatorSignInMethods { password, provider }))
+    let had_operator = shared.api.log.read(operators::check_never_had_one).await?.is_err();
+    Ok(ProtoJson(pb::OperatorSignInMethods { password, provider, had_operator }))
 }
 
 async fn sign_in(
@@ -167,13 +168,7 @@ async fn check_needs_no_groups(shared: &Shared, person: &Person) -> Result<(), E
     if person.role.is_some() && person.role >= known.map(|operator| operator.role) {
         return Ok(());
     }
-
-    let message = format!(
-        "the identity provider left out the claim {:?}, as Microsoft Entra ID does for more than \
-         200 groups: have it send only the groups that are assigned to the application",
-        person.claims.groups_claim,
-    );
-    Err(NodeError::new(ErrorCode::ProviderFailed, message).into())
+    Err(platform_oidc::withheld_groups(&person.claims.groups_claim))
 }
 
 async fn show(
@@ -218,7 +213,7 @@ fn provider(shared: &Shared) -> Result<&Provider, Error> {
 }
 
 /// Counts a request against its client's network, which it returns.
-fn count_attempt(shared: &Shared, parts: &Parts) -> Result<IpAddr, Error> {
+pub(crate) fn count_attempt(shared: &Shared, parts: &Parts) -> Result<IpAddr, Error> {
     let network = network_of(client_address::address(&parts.extensions));
     let bucket = format!("network {network}");
     shared.attempts.minute(Instant::now(), bucket, ATTEMPTS_PER_NETWORK_MAX)?;

@@ -73,8 +73,8 @@ codes! {
     1017 MethodUnknown "the path has no such method" "Use one of the methods that the Allow header names; /v1/openapi.json lists them.";
     1020 OperatorSessionEnded "the operator's session has ended" "Sign in again.";
     1021 RoleMissing "the operator's role does not allow this" "Ask an administrator for the role that the message names.";
-    1022 SignInRefused "the operator may not sign in" "Try again; if it stays so, ask an administrator.";
-    1023 ProviderFailed "the identity provider gave no usable answer" "Try again; if it stays so, check the provider and [operators.oidc].";
+    1022 SignInRefused "the sign-in is refused" "Try again; if it stays so, ask an administrator.";
+    1023 ProviderFailed "the identity provider gave no usable answer" "Try again; if it stays so, check the provider and its configuration.";
     1024 OperatorExists "another operator has this name" "Choose another name, or remove that operator.";
     1070 KeyNotPermitted "the API key may not sign this grant" "Sign with another key, or add the grant to key_grants.";
     2001 RoomNotFound "the room does not exist" "Create the room, or check its name.";

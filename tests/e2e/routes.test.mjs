@@ -24,6 +24,8 @@ const PUBLIC = {
   "nothing: they name only URLs that are declared public": /^GET \/(v1\/nearest|settings\/regions)$/,
   "a port that is not public": /^GET \/metrics$/,
   "an operator's password, or the identity provider": /^GET \/v1\/console\/sign-in$|^POST \/v1\/console\/(session|oidc\/(start|finish))$/,
+  "a setup link": /^POST \/v1\/console\/setup(\/check)?$/,
+  "the identity provider of accounts": /^GET \/v1\/sessions\/oidc$|^POST \/v1\/sessions\/oidc\/(start|finish)$/,
   "an edge's key": /^\S+ \/v1\/edge\//,
   "development mode": /^POST \/v1\/token$/,
   "a refresh token, or a code by SMS": /^POST \/v1\/(sessions\/refresh|sessions\/sms|sms\/codes)$/,

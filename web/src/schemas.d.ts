@@ -1183,6 +1183,11 @@ export interface components {
             speech?: number | null;
             unreadLines?: number | null;
         };
+        FirstOperator: {
+            name?: string;
+            password?: string;
+            secret?: string;
+        };
         Fit: "black" | "white" | "blur" | "stretch" | "crop";
         Folders: {
             names?: string[];
@@ -2581,11 +2586,34 @@ export interface components {
             role: components["schemas"]["FileRole"];
             url: string;
         };
+        OidcBinding: {
+            hasPassword?: boolean;
+            issuer?: string;
+            provider?: string;
+            since?: string;
+            subject?: string;
+        };
         OidcFinish: {
             code?: string;
             redirectUrl?: string;
             state?: string;
             ticket?: string;
+        };
+        OidcInfo: {
+            provider?: string;
+        };
+        OidcLogIn: {
+            code?: string;
+            device?: string;
+            name?: string;
+            platform?: components["schemas"]["Platform"];
+            redirectUrl?: string;
+            state?: string;
+            ticket?: string;
+        };
+        OidcLoggedIn: {
+            created?: boolean;
+            tokens?: components["schemas"]["TokenPair"];
         };
         OidcStart: {
             redirectUrl?: string;
@@ -2622,6 +2650,7 @@ export interface components {
             password?: string;
         };
         OperatorSignInMethods: {
+            hadOperator?: boolean;
             password?: boolean;
             provider?: string;
         };
@@ -3337,6 +3366,9 @@ export interface components {
             recallWithinMs?: string;
             requestLivesMs?: string;
             retentionMs?: string;
+        };
+        SetupLink: {
+            secret?: string;
         };
         Severity: "info" | "notice" | "warning" | "error" | "fatal";
         SignUp: {

@@ -172,7 +172,9 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "operators/", "state/operators/src/operators/", "state/operators/src/audit_log/",
             "state/machine/src/operator_table.",
-            "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
+            "node/src/operator.", "node/src/setup_link.", "im/server/src/oidc/",
+            "state/chat-services/src/oidc_bindings/", "web/src/messages/account/",
+            "web/src/console", "web/src/core/", "web/src/style/",
             "web/src/words/", "platform/oidc/", "platform/outbound/", "platform/password/",
         ],
         scenarios: &[

@@ -4,7 +4,8 @@
 //!
 //! Codemap: [`socket`] and [`rest`] the endpoints; [`log`] the way to the log and to other nodes;
 //! [`review`] what the back end is asked, and `hold` requests that wait for it; [`mint`] ids;
-//! [`ServiceContext`] what files, push, callbacks and SMS are started with.
+//! [`oidc`] logins at an identity provider; [`ServiceContext`] what files, push, callbacks and SMS
+//! are started with.
 
 mod announcer;
 mod attendance;
@@ -18,6 +19,7 @@ mod gifts;
 mod hold;
 pub mod log;
 pub mod mint;
+pub mod oidc;
 mod older_level;
 pub mod rest;
 pub mod review;

@@ -9,6 +9,11 @@ const RELOADABLE: &[&str] = &[
     "brand",
     "callbacks",
     "chat.limits",
+    "chat.oidc.domains",
+    "chat.oidc.everybody",
+    "chat.oidc.groups",
+    "chat.oidc.groups_claim",
+    "chat.oidc.users",
     "chat.secret",
     "egress.private_networks",
     "files.limits",
@@ -59,6 +64,9 @@ impl Config {
         // Roles that are meant for another provider wait with it.
         if key.starts_with("operators.") && self.operators.oidc.issuer != next.operators.oidc.issuer
         {
+            return false;
+        }
+        if key.starts_with("chat.oidc.") && self.chat.oidc.issuer != next.chat.oidc.issuer {
             return false;
         }
         is_among(key, RELOADABLE)

@@ -243,6 +243,7 @@ impl Config {
         stun_servers::check(&self.rtc.stun_servers)?;
         self.otlp.check()?;
         self.operators.check()?;
+        self.chat.oidc.check()?;
         for (key, value, most) in [
             ("streams_max", self.live.streams_max, 100_000),
             ("viewers_max", self.live.viewers_max, 1_000_000),

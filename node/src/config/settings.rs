@@ -236,6 +236,9 @@ pub(crate) struct Chat {
     /// Within how many hours after a person is [erased](../chat/personal-data.md#the-disks) this
     /// node compacts its files. It begins after half of that time, so 0 means at once.
     pub(crate) purge_within_hours: u32,
+    /// Accounts can [log in at an OpenID Connect provider](../chat/oidc.md) if its issuer is
+    /// given. Give all nodes the same section.
+    pub(crate) oidc: im_server::oidc::AccountOidcConfig,
     /// What clients of chat may use. Each node counts for itself, and a reload applies changes to
     /// new requests and connections. Rates and bursts are from 1 to 1000000. An address is an IPv4
     /// address or an IPv6 /64; set `behind_proxy` behind a proxy, or all users share one.
@@ -253,6 +256,7 @@ impl Default for Chat {
             findable_by_default: false,
             search_index_disabled: false,
             purge_within_hours: 24,
+            oidc: im_server::oidc::AccountOidcConfig::default(),
             limits: ChatLimits::default(),
         }
     }

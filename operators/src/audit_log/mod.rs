@@ -64,6 +64,8 @@ const TRAFFIC: &[&str] = &[
     "POST /v1/rooms/{room}/live/envelopes/{id}/claims",
     "POST /v1/rooms/{room}/live/gifts",
     "POST /v1/rooms/{room}/live/messages",
+    "POST /v1/sessions/oidc/finish",
+    "POST /v1/sessions/oidc/start",
     "POST /v1/sms/codes",
     "POST /v1/sms/messages",
     "POST /v1/streams/{stream}/pass",
@@ -112,7 +114,10 @@ pub(crate) fn is_traffic(action: &str) -> bool {
 }
 
 pub(crate) fn is_sign_in(action: &str) -> bool {
-    matches!(action, "POST /v1/console/session" | "POST /v1/console/oidc/finish")
+    matches!(
+        action,
+        "POST /v1/console/session" | "POST /v1/console/oidc/finish" | "POST /v1/console/setup"
+    )
 }
 
 /// The name under which an action is recorded.

@@ -46,9 +46,7 @@ fn the_highest_role_counts_and_an_unverified_address_gives_none() {
 #[test]
 fn claims_count_in_the_forms_of_common_providers_and_doubtful_ones_give_nothing() {
     let role = |changes: Value| person(&claims(&changes), &config()).role;
-    let with_flag = |flag: &Value| {
-        role(json!({ "email": "lead@example.org", "xms_edov": flag }))
-    };
+    let with_flag = |flag: &Value| role(json!({ "email": "lead@example.org", "xms_edov": flag }));
     for flag in [json!("1"), json!(1), json!("True")] {
         assert_eq!(with_flag(&flag), Some(Role::Admin), "{flag}");
     }

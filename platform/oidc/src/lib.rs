@@ -5,8 +5,8 @@
 //! ticket, from which any node derives state, nonce and code verifier again. The provider's
 //! metadata and keys are fetched for each sign-in, which is rare, so they are never stale.
 //!
-//! Codemap: `provider` the requests; `ticket` what binds their answers to one sign-in; `claims` what
-//! is believed of them. What a person may do is for the users of this crate to decide.
+//! Codemap: `provider` the requests; `ticket` what binds their answers to one sign-in; `claims`
+//! what is believed of them. What a person may do is for the users of this crate to decide.
 
 mod claims;
 mod provider;
@@ -16,6 +16,6 @@ mod ticket;
 
 pub use self::{
     claims::{Claims, Expected, Identity, verify_id_token},
-    provider::{Provider, Redeemed, Registration, secure_url},
+    provider::{Provider, Redeemed, Registration, secure_url, withheld_groups},
     ticket::{Purpose, Ticket},
 };

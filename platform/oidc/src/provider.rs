@@ -225,6 +225,16 @@ impl Provider {
     }
 }
 
+/// The error of a sign-in that depends on groups which the provider has withheld.
+#[must_use]
+pub fn withheld_groups(groups_claim: &str) -> Error {
+    let message = format!(
+        "the identity provider left out the claim {groups_claim:?}, as Microsoft Entra ID does for \
+         more than 200 groups: have it send only the groups that are assigned to the application",
+    );
+    NodeError::new(ErrorCode::ProviderFailed, message).into()
+}
+
 /// A URL that secrets may be sent to: one of HTTPS, or one that does not leave this machine.
 #[must_use]
 pub fn secure_url(text: &str) -> Option<Url> {

@@ -13,6 +13,7 @@ pub mod envelopes;
 pub mod erasures;
 pub mod exports;
 pub mod gifts;
+pub mod oidc_bindings;
 pub mod push;
 pub mod reports;
 pub mod sms;

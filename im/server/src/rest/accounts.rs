@@ -76,7 +76,12 @@ const SET_PASSWORD: Endpoint<ChatCaller> = Endpoint::put(
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
     "Sets or changes a password and ends all other log-ins.",
 )
-.errors(&[ErrorCode::AccountNotFound, ErrorCode::PasswordWrong, ErrorCode::PasswordWeak]);
+.errors(&[
+    ErrorCode::AccountNotFound,
+    ErrorCode::PasswordWrong,
+    ErrorCode::PasswordWeak,
+    ErrorCode::ChatNotPermitted,
+]);
 const PRESENCE: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/presence",
     ChatCaller::TOKEN,

@@ -17,7 +17,7 @@ mod groups;
 mod handle;
 mod import;
 mod live_chat;
-mod passwords;
+pub(crate) mod passwords;
 mod people;
 mod repetition;
 mod reports;

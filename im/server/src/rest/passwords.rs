@@ -15,7 +15,7 @@ use proto::{
         query::QueryKind,
     },
 };
-use state_chat_services::sms::phones;
+use state_chat_services::{oidc_bindings, sms::phones};
 
 use super::sessions::{PasswordUse, check_password};
 use crate::Chat;
@@ -38,6 +38,9 @@ pub(super) async fn authorize_change(
             .await
             .map(drop);
     }
+
+    let owner = user.clone();
+    chat.shared.log.read(move |rows| oidc_bindings::check_unbound(rows, &owner)).await??;
 
     // With a password, a user of a back end's tokens could log in without that back end.
     let owner = user.clone();
@@ -83,7 +86,7 @@ pub(super) async fn replace_imported(
 
 /// The cluster's present credential. On a node that lags, an older one would let a new password be
 /// overwritten.
-async fn credential(chat: &Chat, user: &UserId) -> Result<Credential, Error> {
+pub(crate) async fn credential(chat: &Chat, user: &UserId) -> Result<Credential, Error> {
     chat.shared.log.linearizable().await?;
     let query = Query { viewer: None, kind: QueryKind::Credential(user.clone()) };
     match *chat.query(query).await? {

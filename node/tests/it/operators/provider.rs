@@ -10,13 +10,13 @@ use crate::harness::{Answer, Client, Node, StandIn, now_ms, simulate, until};
 const CONSOLE: &str = "https://stoa.example.org/console";
 
 /// A provider that takes any ID token for its own code.
-struct Provider {
+pub(super) struct Provider {
     server: StandIn,
     key: EncodingKey,
 }
 
 impl Provider {
-    async fn start() -> Self {
+    pub(super) async fn start() -> Self {
         let pair = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap();
         let key = EncodingKey::from_ec_der(pair.to_pkcs8v1().unwrap().as_ref());
         let public = Jwk::from_encoding_key(&key, Algorithm::ES256).unwrap();
@@ -36,29 +36,38 @@ impl Provider {
         Self { server: server.await, key }
     }
 
-    fn config(&self, groups: &Value, users: &Value) -> Value {
+    pub(super) fn config(&self, groups: &Value, users: &Value) -> Value {
         let issuer = self.server.url();
         let oidc =
             json!({ "issuer": issuer, "client_id": "stoa", "groups": groups, "users": users });
         json!({ "operators": { "oidc": oidc } })
     }
 
-    /// The answer to the sign-in of somebody with these claims.
-    async fn sign_in(&self, node: &Node, mut claims: Value) -> Value {
+    pub(super) fn issuer(&self) -> &str {
+        self.server.url()
+    }
+
+    /// Starts a sign-in below `path`, and returns the body that finishes it with these claims.
+    pub(super) async fn visit(&self, node: &Node, path: &str, mut claims: Value) -> Value {
         let start = json!({ "redirectUrl": CONSOLE });
-        let started = node.anonymous().post("/v1/console/oidc/start", start).ok().await;
+        let started = node.anonymous().post(&format!("{path}/start"), start).ok().await;
         let url = started["url"].as_str().unwrap();
 
         claims["iss"] = self.server.url().into();
         claims["aud"] = "stoa".into();
         claims["exp"] = (now_ms() / 1_000 + 600).into();
         claims["nonce"] = parameter(url, "nonce").into();
-        let finish = json!({
+        json!({
             "redirectUrl": CONSOLE,
             "ticket": started["ticket"],
             "state": parameter(url, "state"),
             "code": jsonwebtoken::encode(&Header::new(Algorithm::ES256), &claims, &self.key).unwrap(),
-        });
+        })
+    }
+
+    /// The answer to the sign-in of somebody with these claims.
+    async fn sign_in(&self, node: &Node, claims: Value) -> Value {
+        let finish = self.visit(node, "/v1/console/oidc", claims).await;
         node.anonymous().post("/v1/console/oidc/finish", finish).await.json
     }
 

@@ -29,7 +29,12 @@ const BIND: Endpoint<ChatCaller> = Endpoint::put(
     "Gives the account a number. A user needs codes for the new and the present one.",
 )
 .query(&["as"])
-.errors(&[ErrorCode::SmsNotConfigured, ErrorCode::CodeWrong, ErrorCode::PhoneNumberTaken]);
+.errors(&[
+    ErrorCode::SmsNotConfigured,
+    ErrorCode::CodeWrong,
+    ErrorCode::PhoneNumberTaken,
+    ErrorCode::ChatNotPermitted,
+]);
 const UNBIND: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/phone/unbind",
     ChatCaller::USER,

@@ -17,6 +17,7 @@ use super::{
     messages,
     rows::{self, Number, table},
 };
+use crate::oidc_bindings;
 
 /// Most messages that are erased with an account: more than its limits admit while they are kept.
 const ERASED_MAX: usize = 1_000;
@@ -107,7 +108,10 @@ pub(super) fn bind(tx: &mut Transaction<'_>, binding: Binding) -> Result<(), Nod
     }
     let new = match authority {
         Authority::Backend => None,
-        Authority::Codes { new, .. } => Some(verify(tx, phone.number, Purpose::Bind, new)?),
+        Authority::Codes { new, .. } => {
+            oidc_bindings::check_unbound(tx, &user)?;
+            Some(verify(tx, phone.number, Purpose::Bind, new)?)
+        }
     };
     let old = verify_present(tx, present.as_ref(), &authority)?;
     // Only who has the phone learns that its number has an account.

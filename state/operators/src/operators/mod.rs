@@ -30,6 +30,8 @@ pub const NAME_BYTES_MAX: usize = 254;
 
 /// By name. An operator who last signed in before level 5 has none.
 const PROVIDER_CLAIMS: Table<ProviderClaims> = Table::of::<Operators>(2);
+/// One row without a key, from the first removal of an operator on.
+const HAS_REMOVED: Table<bool> = Table::of::<Operators>(3);
 
 /// What an administrator changes; `None` leaves a field as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,6 +104,12 @@ pub enum OperatorCommand {
     /// Lowers the operator with this credential to at most this role, and ends its sessions. It is
     /// rejected if that changes nothing.
     Demote(Credential, Role),
+    /// Adds an admin who signs in by password. It is rejected if there has ever been an operator.
+    AddFirst {
+        name: String,
+        /// The hash of its password.
+        password_hash: String,
+    },
 }
 
 /// An operator was removed, disabled or demoted, which ends the invite links that it has made.
@@ -129,9 +137,9 @@ impl Domain for Operators {
             | OperatorCommand::SignOut(..)
             | OperatorCommand::SignOutEverywhere(_)
             | OperatorCommand::SetOwnPassword { .. } => Level::STORE,
-            OperatorCommand::SignInAtProvider(..) | OperatorCommand::Demote(..) => {
-                Level::RELEASE_0_4
-            }
+            OperatorCommand::SignInAtProvider(..)
+            | OperatorCommand::Demote(..)
+            | OperatorCommand::AddFirst { .. } => Level::RELEASE_0_4,
         }
     }
 
@@ -176,6 +184,10 @@ impl Domain for Operators {
                     .ok_or(ErrorCode::NotFound)?;
                 Operator { role: operator.role.min(role), sessions: Vec::new(), ..operator }
             }
+            OperatorCommand::AddFirst { name, password_hash } => {
+                check_never_had_one(tx)?;
+                new_operator(tx, name, Role::Admin, Credential::Password(password_hash))?
+            }
         };
 
         save(tx, &operator);
@@ -201,6 +213,18 @@ pub fn has_any_password(rows: &dyn View) -> bool {
     all(rows).iter().any(|operator| matches!(operator.credential, Credential::Password(_)))
 }
 
+/// Checks that the cluster has no operator, and has removed none since level 5.
+///
+/// # Errors
+/// It has, or has had one.
+pub fn check_never_had_one(rows: &dyn View) -> Result<(), NodeError> {
+    if OPERATORS.list(rows, &[], 1).is_empty() && HAS_REMOVED.get(rows, &[]).is_none() {
+        return Ok(());
+    }
+    let message = "the first operator has been made already: sign in, or run `stoa operator add`";
+    Err(NodeError::new(ErrorCode::SignInRefused, message))
+}
+
 fn save(tx: &mut Transaction<'_>, operator: &Operator) {
     let has_lost_rights = find(tx, &operator.name).is_some_and(|before| {
         operator.role < before.role || (operator.is_disabled && !before.is_disabled)
@@ -216,6 +240,9 @@ fn remove(tx: &mut Transaction<'_>, operator: &Operator) {
     rights::note_loss(tx, operator);
     if provider_claims(tx, &operator.name).is_some() {
         PROVIDER_CLAIMS.remove(tx, operator.name.as_bytes());
+    }
+    if tx.level >= Level::RELEASE_0_4 {
+        HAS_REMOVED.put(tx, &[], &true);
     }
     OPERATORS.remove(tx, operator.name.as_bytes());
     operator_table::refresh(tx, &operator.name);

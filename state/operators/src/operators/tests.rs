@@ -192,3 +192,16 @@ fn a_removal_before_level_5_leaves_no_row() {
     assert_eq!(replica.rows, proto::store::Memory::default());
     assert!(has_lost_rights_since(&replica, 0));
 }
+
+#[test]
+fn there_is_one_first_operator_also_after_all_are_removed() {
+    let first =
+        |name: &str| OperatorCommand::AddFirst { name: name.into(), password_hash: "hash".into() };
+    let mut replica = Replica::new(DOMAINS);
+    assert_eq!(run(&mut replica, &first("two words")), Err(ErrorCode::MalformedRequest));
+    assert_eq!(run(&mut replica, &first("night")).unwrap().role, Role::Admin);
+    assert_eq!(run(&mut replica, &first("day")), Err(ErrorCode::SignInRefused));
+
+    run(&mut replica, &OperatorCommand::Remove("night".into())).unwrap();
+    assert_eq!(run(&mut replica, &first("day")), Err(ErrorCode::SignInRefused));
+}

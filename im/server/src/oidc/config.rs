@@ -1,0 +1,134 @@
+//! The `[chat.oidc]` section of the configuration, and whom it admits.
+
+use std::fmt;
+
+use platform_oidc::{Identity, Registration, secure_url};
+use serde::{Deserialize, Serialize};
+
+/// The identity provider of accounts.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AccountOidcConfig {
+    /// The provider's issuer URL, exactly as it writes it into its tokens. It must be HTTPS,
+    /// unless the provider runs on this machine. Accounts are bound to it.
+    pub issuer: String,
+    /// The id under which the pages are registered at the provider.
+    pub client_id: String,
+    /// The secret of that client. Empty means a public client.
+    pub client_secret: String,
+    /// The provider's name on the button of the login form. Empty means the issuer's host.
+    pub label: String,
+    /// The scopes that are asked for besides `openid`. Some providers need `groups` here.
+    pub scopes: Vec<String>,
+    /// The claim that lists a person's groups or roles. Dots lead into objects, as in
+    /// `realm_access.roles`.
+    pub groups_claim: String,
+    /// The values of that claim whose people may log in.
+    pub groups: Vec<String>,
+    /// The domains, such as `example.org`, whose verified e-mail addresses may log in. Subdomains
+    /// do not count.
+    pub domains: Vec<String>,
+    /// Further people who may log in, by their verified e-mail address or their subject.
+    pub users: Vec<String>,
+    /// Whether all whom the provider signs in may log in. At a public provider, that is anybody.
+    pub everybody: bool,
+}
+
+impl Default for AccountOidcConfig {
+    fn default() -> Self {
+        Self {
+            issuer: String::new(),
+            client_id: String::new(),
+            client_secret: String::new(),
+            label: String::new(),
+            scopes: vec!["email".to_owned(), "profile".to_owned()],
+            groups_claim: "groups".to_owned(),
+            groups: Vec::new(),
+            domains: Vec::new(),
+            users: Vec::new(),
+            everybody: false,
+        }
+    }
+}
+
+impl AccountOidcConfig {
+    /// Checks the values, without contacting the provider.
+    ///
+    /// # Errors
+    /// [`AccountOidcError`].
+    pub fn check(&self) -> Result<(), AccountOidcError> {
+        if self.issuer.is_empty() && self.client_id.is_empty() {
+            return Ok(());
+        }
+        secure_url(&self.issuer).ok_or(AccountOidcError::Issuer)?;
+        if self.client_id.is_empty() {
+            return Err(AccountOidcError::ClientId);
+        }
+
+        let is_foreign = |sign: char| sign.is_whitespace() || "@*/:,".contains(sign);
+        let is_no_domain =
+            |text: &&String| text.is_empty() || text.starts_with('.') || text.contains(is_foreign);
+        if let Some(text) = self.domains.iter().find(is_no_domain) {
+            return Err(AccountOidcError::Domain(text.clone()));
+        }
+
+        let has_list = [&self.groups, &self.domains, &self.users].iter().any(|it| !it.is_empty());
+        match (self.everybody, has_list) {
+            (false, false) => Err(AccountOidcError::Nobody),
+            (true, true) => Err(AccountOidcError::EverybodyAndList),
+            (true, false) | (false, true) => Ok(()),
+        }
+    }
+
+    /// The pages as a client of the provider; `None` if there is no provider.
+    pub(super) fn registration(&self) -> Option<Registration> {
+        (!self.issuer.is_empty()).then(|| Registration {
+            section: "chat.oidc",
+            issuer: self.issuer.clone(),
+            client_id: self.client_id.clone(),
+            client_secret: self.client_secret.clone(),
+            label: self.label.clone(),
+            scopes: self.scopes.clone(),
+        })
+    }
+
+    /// Whether somebody may log in.
+    pub(super) fn admits(&self, identity: &Identity<'_>) -> bool {
+        let is_listed = |list: &[String], own: Option<&str>| {
+            own.is_some_and(|own| list.iter().any(|listed| listed.eq_ignore_ascii_case(own)))
+        };
+        let domain = identity.email.and_then(|email| Some(email.rsplit_once('@')?.1));
+
+        self.everybody
+            || identity.groups.iter().flatten().any(|group| self.groups.contains(group))
+            || is_listed(&self.domains, domain)
+            || is_listed(&self.users, identity.email)
+            || self.users.iter().any(|user| user == identity.subject)
+    }
+}
+
+impl fmt::Debug for AccountOidcConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AccountOidcConfig").field("issuer", &self.issuer).finish_non_exhaustive()
+    }
+}
+
+/// What is wrong with an [`AccountOidcConfig`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AccountOidcError {
+    /// The issuer is missing, or no URL that secrets may be sent to.
+    #[error("chat.oidc.issuer must be an https URL, or an http URL of this machine")]
+    Issuer,
+    /// There is an issuer, and no client.
+    #[error("chat.oidc.client_id is missing")]
+    ClientId,
+    /// No address could have this domain.
+    #[error("chat.oidc.domains has {0:?}; write each domain alone, as in \"example.org\"")]
+    Domain(String),
+    /// There is an issuer, and nobody could log in.
+    #[error("chat.oidc admits nobody: fill groups, domains or users, or set everybody")]
+    Nobody,
+    /// The lists look like a restriction, and would be none.
+    #[error("chat.oidc.everybody admits all: leave it out, or groups, domains and users")]
+    EverybodyAndList,
+}

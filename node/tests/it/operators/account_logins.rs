@@ -1,0 +1,168 @@
+//! Accounts that log in at the identity provider which operators use too.
+
+use serde_json::{Value, json};
+
+use super::provider::Provider;
+use crate::harness::{Client, Node, simulate, until};
+
+const PATH: &str = "/v1/sessions/oidc";
+const FINISH: &str = "/v1/sessions/oidc/finish";
+const NOT_PERMITTED: u64 = 3007;
+const DISABLED: u64 = 3003;
+
+/// The configuration, with these keys that say who is admitted.
+fn admitting(provider: &Provider, mut oidc: Value) -> Value {
+    oidc["issuer"] = provider.issuer().into();
+    oidc["client_id"] = "stoa".into();
+    json!({ "chat": { "oidc": oidc } })
+}
+
+async fn visit(provider: &Provider, node: &Node, claims: Value) -> Value {
+    let mut finish = provider.visit(node, PATH, claims).await;
+    finish["device"] = "laptop".into();
+    finish
+}
+
+/// The answer to the login of somebody with these claims.
+async fn log_in(provider: &Provider, node: &Node, claims: Value) -> Value {
+    node.anonymous().post(FINISH, visit(provider, node, claims).await).await.json
+}
+
+fn user_of(node: &Node, login: &Value) -> Client {
+    node.anonymous().with_token(login["tokens"]["accessToken"].as_str().unwrap())
+}
+
+#[test]
+fn an_account_belongs_to_its_subject_whatever_the_names_and_nodes() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let [one, two, three] =
+            world.cluster(admitting(&provider, json!({ "everybody": true }))).await;
+        one.import_accounts(&["ada"]).await;
+
+        // Two tabs at once, each back at another node.
+        let claims = json!({ "sub": "7", "preferred_username": "Ada", "name": " Ada\nKing " });
+        let mut other = visit(&provider, &one, claims.clone()).await;
+        other["device"] = "phone".into();
+        let (first, second) = tokio::join!(
+            two.anonymous().post(FINISH, visit(&provider, &one, claims).await).ok(),
+            three.anonymous().post(FINISH, other).ok(),
+        );
+        assert_eq!([&first["tokens"]["user"], &second["tokens"]["user"]], ["ada2", "ada2"]);
+        let profiles = user_of(&one, &first).get("/v1/profiles?users=ada2").ok().await;
+        assert_eq!(profiles["profiles"][0]["name"], "Ada King");
+        let refresh = json!({ "refreshToken": second["tokens"]["refreshToken"] });
+        one.anonymous().post("/v1/sessions/refresh", refresh).ok().await;
+
+        for (claims, user) in [
+            (json!({ "sub": "7", "preferred_username": "ada" }), "ada2"),
+            (json!({ "sub": "8", "preferred_username": "ada2" }), "ada22"),
+            (json!({ "sub": "9", "email": "Bo.B@example.org", "email_verified": true }), "bo.b"),
+            (json!({ "sub": "10", "given_name": "Łucja", "family_name": "Groß" }), "lucja.gross"),
+            (json!({ "sub": "11", "name": "李".repeat(99) }), "user"),
+            (json!({ "sub": "12", "preferred_username": "import" }), "import2"),
+        ] {
+            assert_eq!(log_in(&provider, &two, claims).await["tokens"]["user"], user);
+        }
+    });
+}
+
+#[test]
+fn groups_domains_and_users_admit_and_a_refusal_ends_earlier_logins() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let lists = json!({ "groups": ["staff"], "domains": ["example.org"], "users": ["guest"] });
+        let node = world.node(admitting(&provider, lists)).await;
+        let address = |email: &str, is_verified: bool| json!({ "sub": email, "email": email, "email_verified": is_verified });
+        for (claims, code) in [
+            (address("ada@Example.org", true), Value::Null),
+            (json!({ "sub": "guest" }), Value::Null),
+            (address("bob@example.org", false), json!(NOT_PERMITTED)),
+            (address("bob@sub.example.org", true), json!(NOT_PERMITTED)),
+            (json!({ "sub": "7", "preferred_username": "guest" }), json!(NOT_PERMITTED)),
+        ] {
+            assert_eq!(log_in(&provider, &node, claims.clone()).await["code"], code, "{claims}");
+        }
+
+        let member = json!({ "sub": "7", "groups": ["staff"] });
+        let user = user_of(&node, &log_in(&provider, &node, member.clone()).await);
+        let withheld = json!({ "sub": "7", "hasgroups": true });
+        assert_eq!(log_in(&provider, &node, withheld).await["code"], 1023);
+        user.get("/v1/conversations").ok().await;
+
+        let stricter = admitting(&provider, json!({ "groups": ["heads"] }));
+        assert_eq!(node.reload(stricter).await["restartRequired"], json!([]));
+        assert_eq!(log_in(&provider, &node, member).await["code"], NOT_PERMITTED);
+        assert_eq!(user.get("/v1/conversations").await.status, 401);
+    });
+}
+
+#[test]
+fn the_sign_ins_of_an_operator_and_of_an_account_are_not_exchanged() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let mut config = provider.config(&json!({}), &json!({ "admin": ["7"] }));
+        config["chat"] = admitting(&provider, json!({ "users": ["7"] }))["chat"].take();
+        let node = world.node(config).await;
+        let anybody = node.anonymous();
+
+        let mut of_operator =
+            provider.visit(&node, "/v1/console/oidc", json!({ "sub": "7" })).await;
+        let of_account = provider.visit(&node, PATH, json!({ "sub": "7" })).await;
+        let refusal = anybody.post("/v1/console/oidc/finish", of_account.clone()).refused().await;
+        assert_eq!(refusal, (403, 1022));
+        of_operator["device"] = "laptop".into();
+        assert_eq!(anybody.post(FINISH, of_operator.clone()).refused().await, (403, 1022));
+
+        // With the right ticket and state, the nonce still tells them apart.
+        let mut mixed = visit(&provider, &node, json!({ "sub": "7" })).await;
+        mixed["code"] = of_operator["code"].take();
+        assert_eq!(anybody.post(FINISH, mixed).refused().await, (502, 1023));
+        let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
+        assert_eq!(user_of(&node, &login).get("/v1/operators").await.status, 401);
+    });
+}
+
+#[test]
+fn a_bound_account_gets_no_password_stays_out_when_disabled_and_is_exported_and_erased() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        let claims = json!({ "sub": "subject-7", "preferred_username": "ada" });
+        let ada = user_of(&node, &log_in(&provider, &node, claims.clone()).await);
+        let [bob] = node.enroll(["bob"]).await;
+
+        assert_eq!(ada.get("/v1/accounts/ada/oidc").ok().await["subject"], "subject-7");
+        assert_eq!(bob.get("/v1/accounts/ada/oidc").await.status, 403);
+        assert_eq!(bob.get("/v1/accounts/bob/oidc").ok().await, json!({}));
+        let password = json!({ "newPassword": "correct horse" });
+        let refusal = ada.put("/v1/accounts/ada/password", password).refused().await;
+        assert_eq!(refusal, (403, NOT_PERMITTED));
+
+        ada.post("/v1/accounts/ada/export", json!({})).await;
+        let url = until("the export", async || {
+            ada.get("/v1/accounts/ada/export").ok().await["url"].as_str().map(str::to_owned)
+        });
+        assert!(node.anonymous().get(&url.await).await.text().contains("subject-7"));
+
+        let backend = node.backend();
+        backend.patch("/v1/accounts/ada/state", json!({ "disabled": true })).ok().await;
+        let refusal = log_in(&provider, &node, claims.clone()).await;
+        assert_eq!(refusal["code"], DISABLED);
+
+        backend.delete("/v1/accounts/ada?erase=true").ok().await;
+        let again = log_in(&provider, &node, claims).await;
+        assert_eq!((&again["tokens"]["user"], &again["created"]), (&json!("ada2"), &json!(true)));
+    });
+}
+
+#[test]
+fn no_provider_is_offered_below_level_5() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let mut config = admitting(&provider, json!({ "everybody": true }));
+        config["level_max"] = 4.into();
+        let node = world.node(config).await;
+        assert_eq!(node.anonymous().get(PATH).ok().await, json!({}));
+    });
+}
