@@ -146,4 +146,10 @@ function mount(element: HTMLElement, name: "join" | "call" | "ended" | "messages
   app.replaceChildren(element);
 }
 
-void startWords().then(showLobby);
+/** The identity provider sends the browser back with `state`, and with `code` or `error`. */
+function begin(): void {
+  if (!/[?&]state=/.test(location.search) || !/[?&](code|error)=/.test(location.search)) return showLobby();
+  withWords(import("./messages/account/form")).then(({ finishAtProvider }) => finishAtProvider((page) => mount(page, "ended")), showNotLoaded);
+}
+
+void startWords().then(begin);

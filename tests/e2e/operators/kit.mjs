@@ -76,15 +76,26 @@ export class IdentityProvider {
       users.admin = ["head@example.org"]`;
   }
 
-  /** Makes the consoles of these nodes a client, which must use PKCE. */
-  register(nodes) {
+  /** The same for accounts. */
+  get accountSection() {
+    return `[chat.oidc]
+      issuer = "${this.issuer}"
+      client_id = "${CLIENT.client_id}"
+      client_secret = "${CLIENT.client_secret}"
+      label = "School"
+      scopes = ["email", "profile", "groups"]
+      groups = ["staff"]`;
+  }
+
+  /** Makes the page at `path` of these nodes a client, which must use PKCE. */
+  register(nodes, path = "/console") {
     const key = generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" });
     const provider = new Provider(this.issuer, {
-      clients: [{ ...CLIENT, redirect_uris: nodes.map((node) => `${node.http}/console`) }],
+      clients: [{ ...CLIENT, redirect_uris: nodes.map((node) => node.http + path) }],
       jwks: { keys: [key] },
       cookies: { keys: ["signs the provider's cookies"] },
       pkce: { required: () => true },
-      claims: { email: ["email", "email_verified"], groups: ["groups"] },
+      claims: { email: ["email", "email_verified"], groups: ["groups"], profile: ["name", "preferred_username"] },
       ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
       // Its own login form loads a font from the internet.
       features: { devInteractions: { enabled: false } },

@@ -43,16 +43,17 @@ export class ApiError extends Error {
   }
 }
 
-interface TokenPair {
+/** The server's answer to a login. */
+export interface TokenPair {
   user: string;
   accessToken: string;
   accessExpiresAt: Long;
   refreshToken: string;
 }
 
-/** Makes an account; refused where sign-up is closed. */
-export async function signUp(host: Host, origin: string, user: string, password: string): Promise<void> {
-  await post(host, `${origin}/v1/accounts`, { user, password });
+/** Makes an account, with a display `name` if there is one; refused where sign-up is closed. */
+export async function signUp(host: Host, origin: string, user: string, password: string, name?: string): Promise<void> {
+  await post(host, `${origin}/v1/accounts`, { user, password, profile: name ? { name } : undefined });
 }
 
 /** Logs a device in. */
@@ -146,7 +147,8 @@ export async function logOut(host: Host, origin: string, login: LogIn): Promise<
   await ask(host, "DELETE", `${origin}/v1/sessions/current`, undefined, login.accessToken);
 }
 
-function fromPair(pair: TokenPair, device: string): LogIn {
+/** The login of a device that has got these tokens. */
+export function fromPair(pair: TokenPair, device: string): LogIn {
   const { user, accessToken, refreshToken } = pair;
   return { user, device, accessToken, refreshToken, accessExpiresAt: long(pair.accessExpiresAt) * 1_000 };
 }

@@ -28,6 +28,7 @@ export { hasTerms, termsOf } from "./folding.js";
 export { jitter, platform, type Host, type SocketLike } from "./host.js";
 export { groupOf, newCmid, peerOf, privateConversation } from "./ids.js";
 export { Link, RequestError, type EndReason, type LinkFailure, type LinkState, type TokenSource } from "./link.js";
+export { logInByOidc, oidcProvider, startOidc, type OidcReturn } from "./oidc.js";
 export { Log, readMessage, words, type Message } from "./state/log.js";
 export { Profiles } from "./state/profiles.js";
 export { Roster } from "./state/roster.js";

@@ -15,6 +15,9 @@ import { ConsoleView, type Options } from "./view";
  */
 const ANSWER_MS = 8_000;
 
+/** What the address of a setup link ends with, before its secret. */
+const SETUP_HASH = "#setup=";
+
 const app = document.getElementById("app") ?? document.body;
 let view: ConsoleView | undefined;
 
@@ -68,8 +71,15 @@ async function firstToken(): Promise<string | undefined> {
   return keptToken() ?? (await devToken());
 }
 
+async function setUp(): Promise<void> {
+  await startWords();
+  const { setupView } = await withWords(import("./operators/setup"));
+  await setupView(app, open, location.hash.slice(SETUP_HASH.length));
+}
+
 async function begin(): Promise<void> {
   try {
+    if (location.hash.startsWith(SETUP_HASH)) return await setUp();
     const [token] = await Promise.all([firstToken(), startWords()]);
     await (token === undefined ? ask(undefined) : open(token));
   } catch (error) {
@@ -79,5 +89,6 @@ async function begin(): Promise<void> {
   }
 }
 
-window.addEventListener("hashchange", () => view?.route());
+// A setup link may be pasted into a tab that shows the console, which loads no page.
+window.addEventListener("hashchange", () => (location.hash.startsWith(SETUP_HASH) ? location.reload() : view?.route()));
 void begin();

@@ -3,6 +3,7 @@
 import { type ComponentChildren, type ComponentType, type JSX, render } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Api, problemOf, Refusal } from "../core/api";
+import { PREFIX } from "../core/base";
 import { brandName } from "../core/brand";
 import { h, isTyping } from "../core/dom";
 import { brand, footer } from "../core/parts";
@@ -99,6 +100,9 @@ function Console({
         <Drawn make={brand} />
         <h1>{t("console")}</h1>
         <Sums health={health} />
+        <a class="start-page-link" href={`${PREFIX}/`} target="_blank" rel="noopener">
+          {t("openStartPage")}
+        </a>
         {account}
         <button type="button" class="quiet small" onClick={() => gone(undefined)}>
           {t("logOut")}

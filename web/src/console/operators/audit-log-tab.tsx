@@ -24,6 +24,7 @@ const LOOKS: Record<Entry["outcome"], Look> = { done: "good", denied: "bad", fai
 const ACTION_WORDS = {
   "POST /v1/console/session": "actionSignIn",
   "POST /v1/console/oidc/finish": "actionSignIn",
+  "POST /v1/console/setup": "actionSetUp",
   "DELETE /v1/console/session": "actionLogOut",
   "PUT /v1/console/password": "changePassword",
   "POST /v1/operators": "add",

@@ -1,4 +1,4 @@
-// The requests of signing in, which carry no token: by password, and at the identity provider.
+// The requests of signing in, which carry no token: by password, by the setup link, and at the identity provider.
 
 import { Refusal, refusal } from "../../core/api";
 import { PREFIX } from "../../core/base";
@@ -21,14 +21,24 @@ interface Started {
   address: string;
 }
 
-/** A node that cannot tell may still take a token. */
+/** A node that cannot tell may still take a token, and is not taken for a new one. */
 export function signInMethods(): Promise<Methods> {
-  return send<Methods>("/v1/console/sign-in").catch(() => ({}));
+  return send<Methods>("/v1/console/sign-in").catch(() => ({ hadOperator: true }));
 }
 
 /** Returns the token of a new session. */
 export async function signInByPassword(name: string, password: string): Promise<string> {
   return (await send<Session>(SESSION_PATH, { name, password })).token;
+}
+
+/** Fails unless a setup link still works. */
+export async function checkSetupLink(secret: string): Promise<void> {
+  await send("/v1/console/setup/check", { secret });
+}
+
+/** Makes the first operator, and returns the token of its session. */
+export async function setUp(first: Required<Schemas["FirstOperator"]>): Promise<string> {
+  return (await send<Session>("/v1/console/setup", first)).token;
 }
 
 /** Sends the browser to the identity provider. */

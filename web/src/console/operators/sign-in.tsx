@@ -9,11 +9,11 @@ import { addStyle } from "../../core/style";
 import { t } from "../../words/signin";
 import { Field } from "../kit/controls";
 import css from "./operators.css" with { type: "text" };
-import { signInProblem } from "./problems";
+import { ADD_OPERATOR_COMMAND, SETUP_LINK_COMMAND, signInProblem } from "./problems";
 import { type Methods, signInByPassword, signInMethods, startAtProvider } from "./requests";
 
 /** Opens the console with a token, or fails. */
-type Enter = (token: string) => Promise<void>;
+export type Enter = (token: string) => Promise<void>;
 
 /** Runs the work of a form with the values of its fields. */
 type Submit = (
@@ -22,11 +22,15 @@ type Submit = (
 
 /** Shows the page in `app`. `problem` is why the operator is here. */
 export async function signInView(app: HTMLElement, enter: Enter, problem: unknown): Promise<void> {
-  const methods = await signInMethods();
+  showForm(app, <SignIn methods={await signInMethods()} enter={enter} firstProblem={problem} />);
+}
+
+/** Shows a form of signing in as the whole page. */
+export function showForm(app: HTMLElement, form: JSX.Element): void {
   addStyle(css);
 
   const main = h("main", { class: "enter-main" });
-  render(<SignIn methods={methods} enter={enter} firstProblem={problem} />, main);
+  render(form, main);
   app.replaceChildren(h("div", { class: "enter" }, h("header", { class: "join-header" }, brand()), main, footer()));
   main.querySelector<HTMLElement>("button, input, textarea")?.focus();
 }
@@ -59,8 +63,9 @@ function SignIn({
     </button>
   );
 
-  const { password, provider } = methods;
+  const { password, provider, hadOperator } = methods;
   const hasOperators = Boolean(password || provider);
+  const isNew = !hadOperator && !hasOperators;
   const tokenForm = (
     <form onSubmit={submit((value) => enter(value("token").trim()))}>
       <Field label={t("token")}>
@@ -75,7 +80,7 @@ function SignIn({
         />
       </Field>
       <Command text="stoa token --identity YOU --grants list,admin,create,record,nodes,chat">{t("tokenHow")}</Command>
-      {button(t("openConsole"), !hasOperators)}
+      {button(t("openConsole"), !hasOperators && !isNew)}
     </form>
   );
 
@@ -95,6 +100,7 @@ function SignIn({
           {button(t("signIn"), !provider)}
         </form>
       )}
+      {isNew && <Command text={SETUP_LINK_COMMAND}>{t("noOperator")}</Command>}
       {hasOperators ? (
         <details>
           <summary>{t("useToken")}</summary>
@@ -103,7 +109,7 @@ function SignIn({
       ) : (
         <>
           {tokenForm}
-          <Command text="stoa operator add NAME --role admin">{t("firstOperator")}</Command>
+          {!isNew && <Command text={ADD_OPERATOR_COMMAND}>{t("addOperator")}</Command>}
         </>
       )}
     </div>

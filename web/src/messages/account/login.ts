@@ -20,9 +20,9 @@ export function keptLogIn(): LogIn | undefined {
   }
 }
 
-/** Logs in, after making the account if it is `fresh`. */
-export async function enter(user: string, password: string, fresh: boolean): Promise<LogIn> {
-  if (fresh) await signUp(host, ownBase(), user, password);
+/** Logs in, after making the account with its display `name` if it is `fresh`. */
+export async function enter(user: string, password: string, fresh: boolean, name?: string): Promise<LogIn> {
+  if (fresh) await signUp(host, ownBase(), user, password, name);
   const login = await logIn(host, ownBase(), { user, password, device: device(), name: deviceName(navigator.userAgent) });
   keep(login);
   return login;
@@ -74,7 +74,8 @@ function inTurn<T>(work: () => Promise<T>): Promise<T> {
   return "locks" in navigator ? (navigator.locks.request("stoa.login", work) as Promise<T>) : work();
 }
 
-function keep(login: LogIn | undefined): void {
+/** Stores the login, or forgets it. */
+export function keep(login: LogIn | undefined): void {
   try {
     if (login === undefined) localStorage.removeItem(LOGIN);
     else localStorage.setItem(LOGIN, JSON.stringify(login));
@@ -84,7 +85,7 @@ function keep(login: LogIn | undefined): void {
 }
 
 /** This browser's name, chosen once. */
-function device(): string {
+export function device(): string {
   try {
     const kept = localStorage.getItem(DEVICE) ?? `web-${randomCode(12)}`;
     localStorage.setItem(DEVICE, kept);

@@ -13,7 +13,7 @@ import { NotificationsView } from "../notify/view";
 import { choosePresence, keptPresence, STATUSES } from "../presence";
 import { ExportData } from "./data_export";
 import { PhoneNumberView } from "./number";
-import { DeleteAccount, Devices, Password } from "./security";
+import { Credentials, DeleteAccount, Devices } from "./security";
 
 /** The custom field of a profile that says whether strangers find it by name. */
 const FINDABLE = "stoa.findable";
@@ -49,10 +49,9 @@ export class AccountPage {
         <Picture client={client} />
         <OwnProfile client={client} />
         <Privacy key={`privacy ${this.visits}`} client={client} />
-        <Foreign element={phoneNumber.element} />
         <Foreign element={notifications.element} />
         <Language />
-        <Password client={client} />
+        <Credentials client={client} phone={phoneNumber.element} />
         <Devices client={client} />
         <ExportData client={client} />
         <DeleteAccount client={client} />

@@ -4,8 +4,9 @@ import type { Client } from "@stoa/im";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { locale } from "../../core/words";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/account";
-import { Button, Field, Note, openSheet, Submit, useWork } from "../kit";
+import { Button, Field, Foreign, Note, openSheet, Submit, useWork } from "../kit";
 
 const PLATFORMS: Record<string, string> = {
   PLATFORM_IOS: "iOS",
@@ -24,7 +25,34 @@ interface Device {
   refreshedAt?: string;
 }
 
-export function Password({ client }: { client: Client }): JSX.Element {
+/** The ways to log in that the user can change. An account of the identity provider can add none. */
+export function Credentials({ client, phone }: { client: Client; phone: HTMLElement }): JSX.Element | null {
+  const [binding, setBinding] = useState<Schemas["OidcBinding"]>();
+  useEffect(() => {
+    // Without an answer the forms are offered, and the server decides.
+    client.rest
+      .ask<Schemas["OidcBinding"]>("GET", `${accountPath(client)}/oidc`)
+      .then(setBinding, () => setBinding({}));
+  }, [client]);
+
+  if (binding === undefined) return null;
+  const { provider, hasPassword } = binding;
+  return (
+    <>
+      {provider === undefined && <Foreign element={phone} />}
+      {provider === undefined || hasPassword ? (
+        <Password client={client} />
+      ) : (
+        <section class="account-section find">
+          <h2>{t("password")}</h2>
+          <p class="note">{t("loginByProvider", { provider })}</p>
+        </section>
+      )}
+    </>
+  );
+}
+
+function Password({ client }: { client: Client }): JSX.Element {
   const { note, submit } = useWork();
   const change = submit(async ({ oldPassword, newPassword }, form) => {
     await client.rest.ask("PUT", `${accountPath(client)}/password`, { oldPassword, newPassword });

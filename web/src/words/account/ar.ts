@@ -30,6 +30,7 @@ export const words: Translation<typeof en> = {
   password: "كلمة المرور",
   currentPassword: "كلمة المرور الحالية",
   currentPasswordHint: "إن لم تكن لديك واحدة، فسجّل الدخول برمز من جديد واترك هذا فارغًا.",
+  loginByProvider: "تسجّل الدخول عبر {provider}. غيّر كلمة مرورك هناك.",
   newPassword: "كلمة المرور الجديدة",
   newPasswordHint: "ثمانية أحرف على الأقل.",
   changePassword: "تغيير كلمة المرور",

@@ -30,6 +30,7 @@ export const words: Translation<typeof en> = {
   password: "Passwort",
   currentPassword: "Aktuelles Passwort",
   currentPasswordHint: "Wenn Sie keines haben, melden Sie sich neu per Code an und lassen dies leer.",
+  loginByProvider: "Sie melden sich mit {provider} an. Ändern Sie Ihr Passwort dort.",
   newPassword: "Neues Passwort",
   newPasswordHint: "Mindestens 8 Zeichen.",
   changePassword: "Passwort ändern",

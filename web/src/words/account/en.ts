@@ -27,6 +27,7 @@ export const en = {
   password: "Password",
   currentPassword: "Current password",
   currentPasswordHint: "If you have none, log in by code again and leave this empty.",
+  loginByProvider: "You log in with {provider}. Change your password there.",
   newPassword: "New password",
   newPasswordHint: "At least 8 characters.",
   changePassword: "Change password",

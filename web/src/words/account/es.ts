@@ -30,6 +30,7 @@ export const words: Translation<typeof en> = {
   password: "Contraseña",
   currentPassword: "Contraseña actual",
   currentPasswordHint: "Si no tienes, vuelve a entrar con un código y déjalo vacío.",
+  loginByProvider: "Inicias sesión con {provider}. Cambia allí tu contraseña.",
   newPassword: "Contraseña nueva",
   newPasswordHint: "Al menos 8 caracteres.",
   changePassword: "Cambiar contraseña",

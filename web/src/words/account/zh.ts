@@ -30,6 +30,7 @@ export const words: Translation<typeof en> = {
   password: "密码",
   currentPassword: "当前密码",
   currentPasswordHint: "如果没有密码，请重新用验证码登录并留空此项。",
+  loginByProvider: "你通过 {provider} 登录。请在那里修改密码。",
   newPassword: "新密码",
   newPasswordHint: "至少 8 个字符。",
   changePassword: "修改密码",

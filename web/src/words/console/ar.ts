@@ -6,6 +6,7 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   console: "لوحة التحكم",
   logOut: "تسجيل الخروج",
+  openStartPage: "الصفحة الرئيسية",
   tabs: "الأقسام",
   menu: "القائمة",
   menuAt: "القائمة: {title}",

@@ -6,6 +6,7 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   console: "Konsole",
   logOut: "Abmelden",
+  openStartPage: "Startseite",
   tabs: "Bereiche",
   menu: "Menü",
   menuAt: "Menü: {title}",

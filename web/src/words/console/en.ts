@@ -3,6 +3,7 @@
 export const en = {
   console: "Console",
   logOut: "Log out",
+  openStartPage: "Start page",
   tabs: "Sections",
   menu: "Menu",
   menuAt: "Menu: {title}",

@@ -6,6 +6,7 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   console: "Consola",
   logOut: "Cerrar sesión",
+  openStartPage: "Página de inicio",
   tabs: "Secciones",
   menu: "Menú",
   menuAt: "Menú: {title}",

@@ -6,6 +6,7 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   console: "控制台",
   logOut: "退出登录",
+  openStartPage: "首页",
   tabs: "栏目",
   menu: "菜单",
   menuAt: "菜单：{title}",

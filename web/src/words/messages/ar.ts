@@ -36,7 +36,6 @@ export const words: Translation<typeof en> = {
   password: "كلمة المرور",
   passwordHint: "ثمانية أحرف على الأقل. التسجيل ينشئ حسابًا جديدًا.",
   oneMoment: "لحظة…",
-  byPhone: "المتابعة برقم الهاتف",
   tryAgainIn: "حاول مجددًا بعد {time}.",
   seconds: "{count} ث",
   minutes: "{count} د",

@@ -30,7 +30,6 @@ export const words: Translation<typeof en> = {
   password: "Passwort",
   passwordHint: "Mindestens 8 Zeichen. Die Registrierung legt ein neues Konto an.",
   oneMoment: "Einen Moment…",
-  byPhone: "Mit Telefonnummer fortfahren",
   tryAgainIn: "Versuchen Sie es in {time} erneut.",
   seconds: "{count} s",
   minutes: "{count} Min.",

@@ -21,7 +21,6 @@ export const en = {
   password: "Password",
   passwordHint: "At least 8 characters. Signing up makes a new account.",
   oneMoment: "One moment…",
-  byPhone: "Continue with a phone number",
   tryAgainIn: "Try again in {time}.",
   seconds: "{count} s",
   minutes: "{count} min",

@@ -27,7 +27,6 @@ export const words: Translation<typeof en> = {
   password: "Contraseña",
   passwordHint: "Al menos 8 caracteres. Al registrarte se crea una cuenta nueva.",
   oneMoment: "Un momento…",
-  byPhone: "Continuar con un número de teléfono",
   tryAgainIn: "Vuelve a intentarlo en {time}.",
   seconds: "{count} s",
   minutes: "{count} min",

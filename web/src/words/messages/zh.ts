@@ -24,7 +24,6 @@ export const words: Translation<typeof en> = {
   password: "密码",
   passwordHint: "至少 8 个字符。注册将创建新账号。",
   oneMoment: "请稍候…",
-  byPhone: "使用手机号继续",
   tryAgainIn: "请在 {time}后重试。",
   seconds: "{count} 秒",
   minutes: "{count} 分钟",

@@ -62,6 +62,7 @@ export const words: Translation<typeof en> = {
   failed: "فشل",
   unknown: "غير معروف",
   actionSignIn: "تسجيل الدخول",
+  actionSetUp: "إنشاء المشغّل الأول",
   actionLogOut: "تسجيل الخروج",
   actionChangeOperator: "تعديل مشغّل",
   actionRemoveOperator: "إزالة مشغّل",

@@ -62,6 +62,7 @@ export const words: Translation<typeof en> = {
   failed: "Fehlgeschlagen",
   unknown: "Unbekannt",
   actionSignIn: "Anmelden",
+  actionSetUp: "Ersten Betreiber anlegen",
   actionLogOut: "Abmelden",
   actionChangeOperator: "Betreiber ändern",
   actionRemoveOperator: "Betreiber entfernen",

@@ -59,6 +59,7 @@ export const en = {
   failed: "Failed",
   unknown: "Unknown",
   actionSignIn: "Sign in",
+  actionSetUp: "Make the first operator",
   actionLogOut: "Log out",
   actionChangeOperator: "Change operator",
   actionRemoveOperator: "Remove operator",

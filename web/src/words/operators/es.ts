@@ -62,6 +62,7 @@ export const words: Translation<typeof en> = {
   failed: "Fallido",
   unknown: "Desconocido",
   actionSignIn: "Iniciar sesión",
+  actionSetUp: "Crear el primer operador",
   actionLogOut: "Cerrar sesión",
   actionChangeOperator: "Cambiar operador",
   actionRemoveOperator: "Eliminar operador",

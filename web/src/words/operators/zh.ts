@@ -61,6 +61,7 @@ export const words: Translation<typeof en> = {
   failed: "失败",
   unknown: "未知",
   actionSignIn: "登录",
+  actionSetUp: "创建第一位运维人员",
   actionLogOut: "退出登录",
   actionChangeOperator: "更改运维人员",
   actionRemoveOperator: "移除运维人员",

@@ -14,7 +14,24 @@ export const words: Translation<typeof en> = {
   tokenHow:
     "Erstellen Sie eines mit diesem Befehl, auf einem Knoten oder dort, wo sein API-Schlüssel konfiguriert ist:",
   openConsole: "Konsole öffnen",
-  firstOperator: "Legen Sie für die Anmeldung mit Passwort den ersten Betreiber an:",
+  addOperator: "Legen Sie für die Anmeldung mit Passwort einen Betreiber an:",
+  noOperator:
+    "Es gibt noch keinen Betreiber. Öffnen Sie den Link, den die Installation ausgegeben hat. Auf dem Server gibt dieser Befehl einen neuen aus:",
+  setupTitle: "Ersten Betreiber anlegen",
+  setupIntro:
+    "Sie werden Admin dieser Konsole. Legen Sie dort danach Konten für Besprechungen und Chats an, auch für sich selbst.",
+  nameHint: "Ohne Leerzeichen.",
+  passwordHint: "Mindestens 8 Zeichen.",
+  passwordLength: "Das Passwort ist zu kurz oder zu lang.",
+  setUp: "Betreiber anlegen und anmelden",
+  noHttps:
+    "Diese Adresse hat kein HTTPS: Ihr Passwort wird unverschlüsselt übertragen, und Browser erlauben hier weder Kamera noch Mikrofon.",
+  httpsHow: "HTTPS einrichten",
+  linkUsed: "Dieser Link gilt nicht mehr: Der erste Betreiber wurde schon angelegt.",
+  linkUsedAdvice: "Melden Sie sich an. Ohne Zugang führen Sie auf dem Server dies aus:",
+  linkExpired: "Dieser Link ist abgelaufen.",
+  linkWrong: "Dieser Link ist unvollständig oder gehört zu einem anderen Server.",
+  freshLinkAdvice: "Auf dem Server gibt dies einen neuen aus:",
   wrongPassword: "Name oder Passwort ist falsch.",
   wrongPasswordAdvice: "Prüfen Sie beides. Ein Admin kann Ihnen ein neues Passwort geben.",
   tooManyTries: "Zu viele Versuche.",
