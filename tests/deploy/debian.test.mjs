@@ -59,10 +59,15 @@ test("the README's commands lead from a bare Debian to a call of two browsers", 
   const [install, enable, invite, ...others] = documented("README.md", "Install it on a server");
   assert.deepEqual(others, []);
   const start = performance.now();
-  await server.sh(`cd /mnt; ${install}`);
+  const [, origin, secret] = /^(http:\S+)\/console#setup=(\S+)/m.exec(await server.sh(`cd /mnt; ${install}`));
   assert.equal(await property("ActiveState"), "inactive");
   await server.sh(enable);
   t.diagnostic(`serving after ${secondsSince(start)}`);
+
+  assert.equal(origin, node.http);
+  const first = JSON.stringify({ secret, name: "lead", password: "password of lead" });
+  const session = await fetch(`${origin}/v1/console/setup`, { method: "POST", headers: { "content-type": "application/json" }, body: first });
+  assert.equal((await session.json()).operator.role, "admin");
 
   const [browser, port, pages] = [await Browser.chromium(), await tunnel(network.host(1), 7880), {}];
   t.after(() => browser.close());
@@ -100,7 +105,9 @@ test("a package upgrade keeps process, keys and configuration, and a reload appl
   const state = async () => [await property("MainPID"), await server.sh("sha256sum /etc/stoa/*")];
   const earlier = await state();
   // dpkg takes the same steps as for a later version.
-  assert.match(await server.sh("dpkg -i /mnt/stoa_*.deb"), /still runs the previous program/);
+  const printed = await server.sh("dpkg -i /mnt/stoa_*.deb");
+  assert.match(printed, /still runs the previous program/);
+  assert.doesNotMatch(printed, /link/);
   await server.sh("systemctl reload stoa");
   await until("the reload", async () => /^stoa_config_reloads_total\{outcome="ok"\} 1/m.test(await (await fetch(`${node.http}/metrics`)).text()));
   assert.deepEqual(await state(), earlier);
