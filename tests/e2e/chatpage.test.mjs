@@ -63,7 +63,8 @@ extended("where sign-up is closed, the login form does not speak of it", shared,
   const node = await StoaNode.start({ config: "chat.sign_up = false" });
   later({ close: () => node.stop() });
   const ana = await Person.at({ node, chromium: shared.chromium }, "/#messages", "ana", later);
-  await until("sign-up to go", async () => !/Sign(ing)? up/.test(await ana.text(".enter-form")));
+  await ana.reads("Log in");
+  assert.doesNotMatch(await ana.text(".enter-form"), /[Ss]ign(ing)? up/);
 });
 
 extended("a pasted text that is too long stays whole in its field, and its writer is told", shared, async ({ later, room }) => {
