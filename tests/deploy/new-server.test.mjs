@@ -13,7 +13,9 @@ import { until } from "../harness/wait.mjs";
 const DOMAIN = "meet.example.org";
 const [INSTALL] = documented("docs/operating/install.md", "A new server with a domain name");
 
-let network, server, root;
+let network;
+let server;
+let root;
 
 before(async () => {
   ({ network, server } = await bootServer("server"));
