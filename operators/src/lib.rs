@@ -7,15 +7,16 @@
 //! roles it has only the grants of that route. The same middleware writes the audit log.
 //!
 //! Codemap: `middleware`; `access` which role a route needs; `session` tokens and their look-up;
-//! `sign_in` and `accounts` the endpoints; [`oidc`] the identity provider; `audit_log` what is
-//! recorded, its batches and its endpoint; `config`.
+//! `sign_in`, `accounts` and `first_operator` the endpoints; `oidc` the identity provider's roles;
+//! `audit_log` what is recorded, its batches and its endpoint; `config`.
 
 mod access;
 mod accounts;
 mod audit_log;
 mod config;
+mod first_operator;
 mod middleware;
-pub mod oidc;
+mod oidc;
 mod session;
 mod sign_in;
 
@@ -25,17 +26,16 @@ use axum::{Router, extract::FromRef};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
+use platform_oidc::Provider;
 use platform_password::Hasher;
 use tokio::task::AbortHandle;
 
 pub use self::{
     audit_log::AuditNote,
     config::{ConfigError, OperatorsConfig},
+    first_operator::{SETUP_LINK_LIFETIME, setup_secret},
 };
-use self::{
-    audit_log::AuditRecorder,
-    oidc::{Provider, RoleRules},
-};
+use self::{audit_log::AuditRecorder, oidc::RoleRules};
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -79,8 +79,7 @@ impl OperatorService {
     /// # Errors
     /// The system's certificates cannot be read.
     pub fn start(config: &OperatorsConfig, api: &ApiState) -> Result<Self, reqwest::Error> {
-        let has_provider = !config.oidc.issuer.is_empty();
-        let provider = has_provider.then(|| Provider::new(config.oidc.clone())).transpose()?;
+        let provider = config.oidc.registration().map(Provider::new).transpose()?;
         let role_rules = RoleRules { config: config.oidc.clone(), since: api.log.log_time() };
 
         let service = Self(Shared(Arc::new(Parts {
@@ -121,7 +120,7 @@ impl OperatorService {
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
         let all = sign_in::endpoints().merge(accounts::endpoints()).merge(audit_log::endpoints());
-        all.with_state(self.0.clone())
+        all.merge(first_operator::endpoints()).with_state(self.0.clone())
     }
 
     /// Admits operators to `routes` by their roles, and records what is done there.

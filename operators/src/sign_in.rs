@@ -8,6 +8,7 @@ use platform_http::{
     endpoint::{Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, Right, Unread},
     rate_limit::network_of,
 };
+use platform_oidc::{Provider, Purpose, Ticket};
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_operators::operators::{
@@ -19,7 +20,7 @@ use crate::{
     AuditNote, Shared,
     accounts::{hash, stored_name},
     audit_log,
-    oidc::{self, Person, Provider, Ticket},
+    oidc::{self, Person},
     session::{self, SignedIn},
 };
 
@@ -89,7 +90,8 @@ async fn methods(
 
     let password = shared.api.log.read(operators::has_any_password).await?;
     let provider = shared.provider.as_ref().map(Provider::label).unwrap_or_default();
-    Ok(ProtoJson(pb::OperatorSignInMethods { password, provider }))
+    let had_operator = shared.api.log.read(operators::check_never_had_one).await?.is_err();
+    Ok(ProtoJson(pb::OperatorSignInMethods { password, provider, had_operator }))
 }
 
 async fn sign_in(
@@ -124,8 +126,7 @@ async fn start_oidc(
     let start = request.required_body()?;
     count_attempt(&shared, &request.parts)?;
 
-    let secret = session::random_secret();
-    let ticket = Ticket::new(&secret, &start.redirect_url)?;
+    let (ticket, secret) = Ticket::issue(Purpose::Operator, &start.redirect_url)?;
     let url = provider(&shared)?.authorization_url(&ticket).await?;
     Ok(ProtoJson(pb::OidcStarted { url: url.into(), ticket: secret }))
 }
@@ -137,15 +138,12 @@ async fn finish_oidc(
     let finish = request.required_body()?;
     count_attempt(&shared, &request.parts)?;
 
-    let ticket = Ticket::new(&finish.ticket, &finish.redirect_url)?;
-    if finish.state != ticket.state {
-        let message = "the provider's answer is for a sign-in that this browser did not start";
-        return Err(NodeError::new(ErrorCode::SignInRefused, message).into());
-    }
-
+    let ticket =
+        Ticket::presented(Purpose::Operator, &finish.ticket, &finish.redirect_url, &finish.state)?;
     let now_s = shared.api.clock.now().as_secs();
     let rules = shared.role_rules.get();
-    let person = provider(&shared)?.redeem(&ticket, &finish.code, &rules.config, now_s).await?;
+    let redeemed = provider(&shared)?.redeem(&ticket, &finish.code, now_s).await?;
+    let person = Person::redeemed(redeemed, &rules.config)?;
     let name = stored_name(&person.name);
     AuditNote::set_actor(&request.parts.extensions, audit_log::anonymous_actor(name.clone()));
 
@@ -170,13 +168,7 @@ async fn check_needs_no_groups(shared: &Shared, person: &Person) -> Result<(), E
     if person.role.is_some() && person.role >= known.map(|operator| operator.role) {
         return Ok(());
     }
-
-    let message = format!(
-        "the identity provider left out the claim {:?}, as Microsoft Entra ID does for more than \
-         200 groups: have it send only the groups that are assigned to the application",
-        person.claims.groups_claim,
-    );
-    Err(NodeError::new(ErrorCode::ProviderFailed, message).into())
+    Err(platform_oidc::withheld_groups(&person.claims.groups_claim))
 }
 
 async fn show(
@@ -221,7 +213,7 @@ fn provider(shared: &Shared) -> Result<&Provider, Error> {
 }
 
 /// Counts a request against its client's network, which it returns.
-fn count_attempt(shared: &Shared, parts: &Parts) -> Result<IpAddr, Error> {
+pub(crate) fn count_attempt(shared: &Shared, parts: &Parts) -> Result<IpAddr, Error> {
     let network = network_of(client_address::address(&parts.extensions));
     let bucket = format!("network {network}");
     shared.attempts.minute(Instant::now(), bucket, ATTEMPTS_PER_NETWORK_MAX)?;

@@ -4,7 +4,8 @@
 //!
 //! Codemap: [`socket`] and [`rest`] the endpoints; [`log`] the way to the log and to other nodes;
 //! [`review`] what the back end is asked, and `hold` requests that wait for it; [`mint`] ids;
-//! [`ServiceContext`] what files, push, callbacks and SMS are started with.
+//! [`oidc`] logins at an identity provider; [`ServiceContext`] what files, push, callbacks and SMS
+//! are started with.
 
 mod announcer;
 mod attendance;
@@ -19,6 +20,7 @@ mod hold;
 mod live_moderation;
 pub mod log;
 pub mod mint;
+pub mod oidc;
 mod older_level;
 pub mod rest;
 pub mod review;

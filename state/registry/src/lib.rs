@@ -54,4 +54,5 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_chat_services::exports::Exports>(),
     Registration::of::<state_chat_services::erasures::Erasures>(),
     Registration::of::<state_streams::chat_moderation::ChatModeration>(),
+    Registration::of::<state_chat_services::oidc_bindings::OidcBindings>(),
 ];
