@@ -70,6 +70,7 @@ const VIEWER: &[(&str, Grants)] = &[
     ("GET /v1/push/status", CHAT),
     ("GET /v1/rooms/{room}/breakouts", EVERY_ROOM),
     ("GET /v1/rooms/{room}/admission", EVERY_ROOM),
+    ("GET /v1/rooms/{room}/meeting", EVERY_ROOM),
     ("GET /v1/rooms/{room}/links", EVERY_ROOM),
     ("GET /v1/rooms/{room}/notes", EVERY_ROOM),
     ("GET /v1/sms/budgets", CHAT),

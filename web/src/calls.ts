@@ -5,12 +5,13 @@ import { joinCall, roomOptions, showCall, type Call, type Ending } from "./call/
 import type { Options } from "./core/options";
 import type { Problem } from "./core/problem";
 import { retryDelay } from "./core/retry";
-import { tokenRoom } from "./core/token";
+import { homeRoom, tokenRoom } from "./core/token";
 import { endedView } from "./ended";
-import { admission, type JoinFailure, keepToken, type Patience } from "./join/admission";
+import { admission, isEndedByHost, type JoinFailure, keepToken, type Patience } from "./join/admission";
 import { newCaptures } from "./join/capture";
 import { endProblem, endsForGood, joinProblem } from "./join/problem";
 import type { JoinRequest } from "./join/view";
+import { endedByHost } from "./join/waiting";
 
 setLogLevel(LogLevel.warn);
 
@@ -26,6 +27,9 @@ export interface Page {
 
 /** The calls of this page, one after the other. */
 export class Calls {
+  /** The newest token for the main room of the current call. */
+  private token = "";
+
   constructor(private readonly page: Page) {}
 
   /** Gets a token, waits at the door if need be, and joins. */
@@ -36,7 +40,11 @@ export class Calls {
     window.stoa.room = room;
     try {
       const call = await joinCall(room, ticket, request);
-      room.engine.on("tokenRefreshed", keepToken);
+      this.token = ticket.token;
+      room.engine.on("tokenRefreshed", (token) => {
+        keepToken(token);
+        if (tokenRoom(token) === homeRoom(room.name)) this.token = token;
+      });
       // An invitation does not know its guest's name. Without the grant, the token's name stays.
       const me = room.localParticipant;
       if (me.name !== request.name && me.permissions?.canUpdateMetadata) me.setName(request.name).catch(() => {});
@@ -54,9 +62,12 @@ export class Calls {
     options.room = room;
     options.name = request.name;
     showCall(call, mount);
-    void call.ended.then((ending) => {
+    void call.ended.then(async (ending) => {
       const { wanted, kept } = ending;
-      this.showEnded(ending, { ...request, room, captures: newCaptures(), wanted, kept });
+      // The reason is the same when a back end or an operator closes the room.
+      const isByHost = ending.reason === DisconnectReason.ROOM_DELETED && (await isEndedByHost(this.token));
+      const next = { ...request, room, captures: newCaptures(), wanted, kept };
+      this.showEnded(ending, next, isByHost ? endedByHost() : undefined);
     });
   }
 

@@ -3,6 +3,7 @@
 import { h, setText, show } from "./core/dom";
 import { brand, footer } from "./core/parts";
 import type { Problem } from "./core/problem";
+import { type WaitReason, waitingWords } from "./join/waiting";
 import { t } from "./words/lobby";
 
 /** What the user wants next. */
@@ -18,8 +19,8 @@ export interface EndedView {
   focus: () => void;
   /** Says in how many seconds the page joins again by itself; undefined while it is trying. */
   setCountdown: (seconds: number | undefined) => void;
-  /** Says that a host has to let the user in. */
-  showWaiting: () => void;
+  /** Says why the user waits. */
+  showWaiting: (reason: WaitReason) => void;
 }
 
 /** Builds the page. `problem` is absent when the user left by choice. */
@@ -46,6 +47,6 @@ export function endedView(room: string, problem: Problem | undefined, actions: E
     element: h("div", { class: "ended" }, h("header", { class: "join-header" }, brand()), card, footer()),
     focus: () => rejoin.focus({ preventScroll: true }),
     setCountdown: (seconds) => say(seconds === undefined ? t("rejoining") : t("rejoiningIn", { seconds })),
-    showWaiting: () => say(t("waiting")),
+    showWaiting: (reason) => say(waitingWords(reason).title),
   };
 }

@@ -149,6 +149,7 @@ function inventLive(): LiveControls | undefined {
   };
   const token = `.${btoa(JSON.stringify({ video: { roomAdmin: query.get("host") !== "0" } }))}.`;
   const controls = new LiveControls({
+    isHost: () => false,
     name: () => model.room,
     token: () => token,
     say: (text) => view.toasts.say(text),

@@ -7,6 +7,7 @@ import { parseOptions } from "./core/options";
 import { problemBox, showProblem } from "./core/parts";
 import type { Problem } from "./core/problem";
 import { startWords, withWords } from "./core/words";
+import type { Patience } from "./join/admission";
 import { fragmentToken } from "./join/invitation";
 import type { JoinView } from "./join/view";
 import { MESSAGES_HASH } from "./messages/route";
@@ -83,7 +84,7 @@ function drawJoin(View: typeof JoinView): void {
     view.setBusy(true);
     view.showProblem(undefined);
     const wait = new AbortController();
-    const patience = { waiting: () => view.showWaiting(() => wait.abort()), signal: wait.signal };
+    const patience: Patience = { waiting: (reason) => view.showWaiting(() => wait.abort(), reason), signal: wait.signal };
     const joined = calls.then(async (loaded) => ({ loaded, result: await loaded.join(request, patience) }));
     void joined.then(
       ({ loaded, result }) => {

@@ -307,20 +307,35 @@ export interface components {
         BoardVersion: {
             version?: number;
         };
+        BreakoutHelp: {
+            cancel?: boolean;
+            room?: string;
+        };
+        BreakoutMessageSpec: {
+            text?: string;
+        };
         BreakoutMove: {
             room?: string;
         };
         BreakoutRoom: {
+            needsHelp?: boolean;
             participants?: components["schemas"]["DoorVisitor"][];
             room: string;
             title?: string;
         };
         Breakouts: {
             assigned?: string;
+            closesInMs?: number;
             main: components["schemas"]["BreakoutRoom"];
+            message?: string;
+            messageAt?: string;
             rooms?: components["schemas"]["BreakoutRoom"][];
         };
+        BreakoutsChange: {
+            closesIn?: number;
+        };
         BreakoutsSpec: {
+            closesIn?: number;
             titles?: string[];
         };
         BurntSubtitles: {
@@ -921,12 +936,19 @@ export interface components {
         };
         Done: Record<string, never>;
         DoorAnswer: {
+            awaitsHost?: boolean;
+            ended?: boolean;
             identity?: string;
             state?: string;
             token?: string;
         };
         DoorChange: {
             locked?: boolean;
+            mutedOnEntry?: boolean;
+            onlyHostsDraw?: boolean;
+            onlyHostsShare?: boolean;
+            onlyHostsWrite?: boolean;
+            waitForHost?: boolean;
             waitingRoom?: boolean;
         };
         DoorKnock: {
@@ -2264,6 +2286,15 @@ export interface components {
         MediaTemplateList: {
             templates: components["schemas"]["Template"][];
         };
+        MeetingState: {
+            coHosts?: string[];
+            hosts?: string[];
+            mutedOnEntry?: boolean;
+            onlyHostsDraw?: boolean;
+            onlyHostsShare?: boolean;
+            onlyHostsWrite?: boolean;
+            waitForHost?: boolean;
+        };
         Member: {
             card?: string;
             custom?: {
@@ -3178,6 +3209,11 @@ export interface components {
         RoomDoor: {
             denied?: components["schemas"]["DoorVisitor"][];
             locked?: boolean;
+            mutedOnEntry?: boolean;
+            onlyHostsDraw?: boolean;
+            onlyHostsShare?: boolean;
+            onlyHostsWrite?: boolean;
+            waitForHost?: boolean;
             waiting?: components["schemas"]["DoorVisitor"][];
             waitingRoom?: boolean;
         };
@@ -4057,6 +4093,9 @@ export interface components {
         };
         TrackMethod: "speech" | "picture" | "translation";
         TrackOrigin: "machine" | "file" | "person";
+        TrackStop: {
+            source?: string;
+        };
         TrailEntries: {
             entries?: components["schemas"]["TrailEntry"][];
             next?: string;
@@ -4213,6 +4252,7 @@ export interface components {
         Visibility: "VISIBILITY_PUBLIC" | "VISIBILITY_FRIENDS" | "VISIBILITY_PRIVATE";
         VisitorChange: {
             admitted?: boolean;
+            coHost?: boolean;
             muted?: boolean;
         };
         Voice: {

@@ -139,6 +139,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "admission",
         sources: &[
             "state/machine/src/standing", "state/calls/src/admissions/",
+            "state/machine/src/hosting.", "platform/http/src/caller/co_hosts.",
             "state/machine/src/admission", "rooms/routes/src/api/admission.",
             "rooms/routes/src/admissions/", "platform/auth/src/invite_link", "node/src/invite.",
             "web/src/admission/",

@@ -260,7 +260,11 @@ impl Chat {
             state.rooms.participant(room, bearer).or_else(in_meeting)
         });
         let permission = participant.map_or(&of_token, |participant| &participant.permission);
-        if permission.can_publish_data { TokenRight::Write } else { TokenRight::Read }
+        let is_closed = bearer.is_some_and(|(room, bearer)| {
+            state.rules_for(room, bearer).only_hosts_write
+                && !self.shared.authenticator.is_host(token)
+        });
+        if permission.can_publish_data && !is_closed { TokenRight::Write } else { TokenRight::Read }
     }
 
     /// Whether a live chat belongs to a call and requires its room token. A waiting room guards it

@@ -232,6 +232,14 @@ impl Claims {
         Ok(())
     }
 
+    /// Whether it has `roomAdmin` only because a host has made its bearer a co-host.
+    #[must_use]
+    pub fn is_co_host(&self) -> bool {
+        let is_signed =
+            self.token.video.as_ref().is_some_and(|video| video.room_admin == Some(true));
+        self.grant.room_admin && !is_signed
+    }
+
     /// How old the token is.
     #[must_use]
     pub fn dates(&self) -> TokenDates {

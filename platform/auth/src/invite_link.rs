@@ -116,10 +116,10 @@ impl Role {
     }
 }
 
-/// Whether a token is that of a host who came by a link, and so was signed by no back end.
+/// Whether a host came by a link or is a co-host, and so has `roomAdmin` from no back end.
 #[must_use]
 pub fn came_by_link(host: &Claims) -> bool {
-    host.token.other.contains_key(LINK_EXPIRY_CLAIM)
+    host.token.other.contains_key(LINK_EXPIRY_CLAIM) || host.is_co_host()
 }
 
 /// Until when the links that a caller makes may last. A participant's links end with its own right

@@ -21,6 +21,7 @@ mod calls;
 mod connection_quality;
 mod data_tracks;
 mod drain;
+mod entry_mute;
 mod forward_participant;
 mod history;
 mod ingress;

@@ -201,8 +201,16 @@ impl Control {
         };
         let state = self.rooms();
         let allowed = state.may_publish(&session.room, &session.identity, publication.source);
+        let is_within_rules = self.log.state().rules_allow_source(
+            &session.room,
+            &session.identity,
+            publication.source,
+        );
         let refused = match allowed {
             Err(reject) => Some(NodeError::from(reject)),
+            Ok(()) if !is_within_rules => {
+                Some(NodeError::new(ErrorCode::NotPermitted, "only hosts may share a screen"))
+            }
             Ok(()) if session.uplink.pending.len() >= PENDING_MAX => {
                 Some(NodeError::from(ErrorCode::TooManyTracks))
             }
@@ -213,6 +221,7 @@ impl Control {
             return;
         }
         publication.sid = mint::track_sid(publication.kind, publication.source);
+        self.mute_on_entry(sid, &mut publication);
         if let Some(session) = self.sessions.get_mut(sid) {
             session.uplink.pending.insert(cid.clone(), publication.clone());
         }
@@ -254,6 +263,9 @@ impl Control {
     }
 
     fn on_mute(&mut self, sid: &ParticipantSid, track: TrackSid, muted: bool) {
+        if self.holds_entry_mute(sid, &track, muted) {
+            return;
+        }
         // Muted before it was bound: the announcement is changed instead.
         if let Some(session) = self.sessions.get_mut(sid)
             && let Some(pending) = session.uplink.pending.values_mut().find(|p| p.sid == track)

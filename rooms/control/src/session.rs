@@ -12,6 +12,8 @@ use rooms_signal::node_api::SessionEvent;
 use sfu_shard::Flow;
 use tokio::sync::mpsc;
 
+use crate::entry_mute::EntryMute;
+
 /// Tracks announced but not yet found in an offer, per session.
 pub(crate) const PENDING_MAX: usize = 32;
 /// View settings remembered per session.
@@ -85,6 +87,8 @@ pub(crate) struct Uplink {
     pub(crate) flow: Option<Flow>,
     /// The number of its latest request that says who may subscribe.
     pub(crate) audience_request: u64,
+    /// Whether a rule holds its microphone muted.
+    pub(crate) entry_mute: EntryMute,
     /// Its latest connection quality and score; none before the first measurement.
     pub(crate) quality: Option<(ConnectionQuality, f32)>,
 }

@@ -13,6 +13,7 @@ impl Control {
         self.repeat_backup_requests();
         self.end_sessions_without_media(now);
         self.end_abandoned_sessions();
+        self.release_entry_mutes(now);
         self.continue_drain(now);
         self.end_simulated_speakers(now);
         self.send_due_batches();

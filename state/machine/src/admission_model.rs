@@ -123,6 +123,8 @@ pub enum AdmissionVerdict {
         /// When their place on the waiting list runs out, if they have one.
         until: Option<LogTime>,
     },
+    /// No host is in the call, and the meeting needs one.
+    AwaitHost,
     /// The room is locked.
     Locked,
     /// A host turned them away.

@@ -122,7 +122,8 @@ impl AdmissionTable {
 pub fn save(tx: &mut Transaction<'_>, admission: RoomAdmission) {
     let key = key(&[admission.room.as_str()]);
     tx.state_mut().admissions.remove(&admission.room);
-    if admission.waiting_room || admission.has_meeting() {
+    let has_rules = tx.state().hosting.has_meeting(&admission.room);
+    if admission.waiting_room || has_rules || admission.has_meeting() {
         ADMISSIONS.put(tx, &key, &admission);
         tx.state_mut().admissions.insert(admission);
     } else {

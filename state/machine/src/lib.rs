@@ -34,6 +34,7 @@ pub mod egress;
 pub mod erasure_table;
 pub mod files;
 mod growth;
+pub mod hosting;
 pub mod ingress;
 pub mod jobs;
 pub mod losses;

@@ -81,6 +81,7 @@ impl Domain for Rooms {
     fn apply(tx: &mut Transaction<'_>, command: RoomCommand) -> Result<(), Reject> {
         let (at, level) = (snapshot::advance(tx), tx.level);
         check_not_ended(tx, &command)?;
+        check_rules(tx, &command)?;
         if is_stale_expiry(tx, &command) {
             return Ok(());
         }
@@ -160,6 +161,18 @@ pub fn check_not_ended(tx: &Transaction<'_>, command: &RoomCommand) -> Result<()
         && tx.state().rooms.room(room).is_none()
     {
         return Err(Reject::RoomNotFound { room: room.clone() });
+    }
+    Ok(())
+}
+
+/// Refuses a shared screen that was announced before a rule forbade it, or that comes with a move.
+fn check_rules(tx: &Transaction<'_>, command: &RoomCommand) -> Result<(), Reject> {
+    if let RoomAction::Participant { identity, action, .. } = &command.action
+        && let ParticipantAction::Publish { publication }
+        | ParticipantAction::PublishWithTrailers { publication, .. } = action
+        && !tx.state().rules_allow_source(&command.room, identity, publication.source)
+    {
+        return Err(Reject::PublishNotPermitted { publish: publication.source });
     }
     Ok(())
 }

@@ -15,6 +15,7 @@ use crate::{
     agent_table::AgentTable,
     backup_table::{self, StoredBackup},
     callbacks::Subscriptions,
+    hosting::HostingTable,
     jobs::JobTable,
     operator_table::OperatorTable,
     standing_table::StandingTable,
@@ -54,6 +55,8 @@ pub struct State {
     pub agents: AgentTable,
     /// Locks, waiting rooms and breakout rooms.
     pub admissions: AdmissionTable,
+    /// The rules of meetings, and the timers of their breakout rooms.
+    pub hosting: HostingTable,
     /// What people may still do in meetings.
     pub standings: StandingTable,
     /// Since when each operator has had its rights.
@@ -112,6 +115,7 @@ impl State {
             callbacks,
             agents,
             admissions,
+            hosting: HostingTable::read(view),
             standings: StandingTable::read(view),
             operators: OperatorTable::read(view),
             last_backup,

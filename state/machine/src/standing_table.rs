@@ -18,7 +18,9 @@ use serde::{Deserialize, Serialize};
 use state_rooms::shared::{SharedMap, SharedSet};
 
 use crate::{
-    Table, Transaction, admission_table, key,
+    Table, Transaction, admission_table,
+    hosting::HostRoles,
+    key,
     rooms::{RoomDomainEvent, Rooms},
 };
 
@@ -58,6 +60,10 @@ pub struct Standing {
     pub breakout: Option<RoomName>,
     /// What they may do in the call, instead of what the tokens say that Stoa has signed for them.
     pub permission: Option<Permission>,
+    /// Whether they are a host or a co-host.
+    pub roles: HostRoles,
+    /// They are leaving their breakout room by their own wish, and may go back.
+    pub is_stepping_out: bool,
     kept_until: LogTime,
 }
 
@@ -92,6 +98,8 @@ impl Standing {
             is_kept_out: false,
             breakout: None,
             permission: None,
+            roles: HostRoles::default(),
+            is_stepping_out: false,
             kept_until: LogTime(0),
         }
     }
@@ -119,6 +127,14 @@ impl StandingTable {
     #[must_use]
     pub fn get(&self, meeting: &RoomName, identity: &Identity) -> Option<&Standing> {
         self.meetings.get(meeting)?.get(identity)
+    }
+
+    /// All standings in the meeting of this main room.
+    pub fn of_meeting<'a>(
+        &'a self,
+        meeting: &RoomName,
+    ) -> impl Iterator<Item = (&'a Identity, &'a Standing)> + use<'a> {
+        self.meetings.get(meeting).into_iter().flat_map(|standings| standings.iter())
     }
 
     /// The time of the last ending in any meeting. Every later one has a later time.
@@ -228,7 +244,10 @@ pub fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
     let at = tx.at.max(LogTime(tx.state().standings.last_ending.0 + 1));
     tx.state_mut().standings.last_ending = at;
     LAST_ENDING.put(tx, &[], &at);
-    change(tx, meeting, identity, Share::Removal, |standing| standing.ended_at = Some(at));
+    change(tx, meeting, identity, Share::Removal, |standing| {
+        standing.ended_at = Some(at);
+        standing.roles.is_co_host = false;
+    });
 }
 
 /// Forgets a standing sooner than usual, in a meeting in which nothing that lasts can be derived.
@@ -245,16 +264,24 @@ pub fn keep_only_for(
 
 /// Forgets what holds only until a meeting is over.
 pub fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    if tx.state().standings.of_meeting(meeting).any(|(_, own)| own.roles.is_co_host) {
+        announce_change(tx, meeting, None);
+    }
     change_all(tx, meeting, |standing| {
         standing.is_kept_out = false;
         standing.breakout = None;
         standing.permission = None;
+        standing.roles.is_co_host = false;
+        standing.is_stepping_out = false;
     });
 }
 
 /// Forgets who has been in the call, which ends the tokens that held only by that.
 pub fn forget_visits(tx: &mut Transaction<'_>, meeting: &RoomName) {
-    change_all(tx, meeting, |standing| standing.inside_until = None);
+    change_all(tx, meeting, |standing| {
+        standing.inside_until = None;
+        standing.roles.by_token = false;
+    });
     announce_change(tx, meeting, None);
 }
 

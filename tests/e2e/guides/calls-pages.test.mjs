@@ -142,6 +142,12 @@ scenario("meetings.md: the commands make links and turn the waiting room on", sh
   assert.deepEqual(door, { waitingRoom: true });
 });
 
+extended("host-tools.md: the commands set rules, and read them", shared, async () => {
+  const [requests] = blocks("host-tools", "sh", 1);
+  const [, meeting] = documents(await shell(requests, shared.node));
+  assert.deepEqual(meeting, { onlyHostsShare: true, waitForHost: true });
+});
+
 extended("ingress.md: the test video becomes a participant", shared, async ({ later }) => {
   const { node, chromium } = shared;
   const ben = later(await chromium.join(node, ROOM, "ben"));

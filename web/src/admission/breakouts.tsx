@@ -1,46 +1,21 @@
-// Breakout rooms: the hosts' dialog, and the notice that tells everybody where they are.
+// The hosts' dialog of breakout rooms.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ProblemBox } from "../core/preact";
 import { t } from "../words/admission";
+import { Countdown } from "./breakout_notices";
 import { useAction, useAdmissionState } from "./hooks";
-import { type BreakoutRoom, type AdmissionState, nameOf } from "./state";
+import { type BreakoutRoom, type AdmissionState, nameOf, titleOf } from "./state";
 
-/** The server's limit. */
+/** The server's limits. */
 const ROOMS_MAX = 50;
+const TIMER_S_MAX = 86_400;
+const MESSAGE_CHARS_MAX = 500;
+
+const EXTENSION_S = 300;
 
 type Start = (action: Promise<unknown>) => void;
-
-export function BreakoutNotice({ state }: { state: AdmissionState }): JSX.Element | null {
-  const { call, breakouts } = state;
-  if (breakouts === undefined || !state.isInBreakout()) return null;
-
-  // Somebody who was reconnecting when the rooms closed has been left behind. The address names the main room.
-  if (breakouts.main.room === call.room.name) {
-    return (
-      <div class="banner admission-banner">
-        <span role="status">{t("breakoutsOver")}</span>
-        <button type="button" class="primary" onClick={() => location.reload()}>
-          {t("backToMain")}
-        </button>
-      </div>
-    );
-  }
-
-  const own = breakouts.rooms?.find(({ room }) => room === call.room.name);
-  if (own === undefined) return null;
-  return (
-    <div class="banner admission-banner">
-      <span role="status">{t("inBreakout", { room: titleOf(own) })}</span>
-      {call.isHost() && (
-        <button type="button" class="quiet" onClick={() => state.report(state.moveSelf(breakouts.main.room))}>
-          {t("backToMain")}
-        </button>
-      )}
-    </div>
-  );
-}
 
 export function BreakoutDialog({ state, close }: { state: AdmissionState; close: () => void }): JSX.Element {
   useAdmissionState(state);
@@ -51,6 +26,8 @@ export function BreakoutDialog({ state, close }: { state: AdmissionState; close:
   return (
     <div class="admission-dialog">
       {rooms.length === 0 && <OpeningForm state={state} start={start} />}
+      {rooms.length > 0 && <TimerRow state={state} start={start} />}
+      {rooms.length > 0 && <MessageForm state={state} start={start} />}
       {rooms.map((room) => (
         <RoomSection key={room.room} state={state} room={room} rooms={rooms} start={start} close={close} />
       ))}
@@ -67,9 +44,10 @@ export function BreakoutDialog({ state, close }: { state: AdmissionState; close:
 function OpeningForm({ state, start }: { state: AdmissionState; start: Start }): JSX.Element {
   const [count, setCount] = useState("2");
   const [distribute, setDistribute] = useState(true);
+  const [minutes, setMinutes] = useState("");
   const submit = (event: Event): void => {
     event.preventDefault();
-    start(state.openBreakouts(Number(count), distribute));
+    start(state.openBreakouts(Number(count), distribute, Number(minutes) * 60 || undefined));
   };
 
   return (
@@ -86,6 +64,17 @@ function OpeningForm({ state, start }: { state: AdmissionState; start: Start }):
           onInput={({ currentTarget }) => setCount(currentTarget.value)}
         />
       </label>
+      <label class="field">
+        <span class="label">{t("minutes")}</span>
+        <input
+          type="number"
+          name="minutes"
+          min={1}
+          max={TIMER_S_MAX / 60}
+          value={minutes}
+          onInput={({ currentTarget }) => setMinutes(currentTarget.value)}
+        />
+      </label>
       <label class="admission-choice">
         <input
           type="checkbox"
@@ -97,6 +86,69 @@ function OpeningForm({ state, start }: { state: AdmissionState; start: Start }):
       <button type="submit" class="primary">
         {t("openRooms")}
       </button>
+    </form>
+  );
+}
+
+function TimerRow({ state, start }: { state: AdmissionState; start: Start }): JSX.Element {
+  const { closesAt } = state;
+  const extend = (): void => {
+    const leftS = closesAt === undefined ? 0 : Math.max(0, Math.round((closesAt - performance.now()) / 1_000));
+    start(state.setTimer(Math.min(leftS + EXTENSION_S, TIMER_S_MAX)));
+  };
+
+  return (
+    <div class="admission-row breakout-timer">
+      {closesAt === undefined ? <span class="note">{t("noTimer")}</span> : <Countdown closesAt={closesAt} />}
+      <button type="button" class="quiet" onClick={extend}>
+        {t(closesAt === undefined ? "closeInFive" : "addFive")}
+      </button>
+      {closesAt !== undefined && (
+        <button type="button" class="quiet" onClick={() => start(state.setTimer(0))}>
+          {t("stopTimer")}
+        </button>
+      )}
+    </div>
+  );
+}
+
+function MessageForm({ state, start }: { state: AdmissionState; start: Start }): JSX.Element {
+  const [text, setText] = useState("");
+  const [isSent, setSent] = useState(false);
+  const { length } = [...text.trim()];
+  const isTooLong = length > MESSAGE_CHARS_MAX;
+
+  const send = async (): Promise<void> => {
+    await state.broadcast(text);
+    setText("");
+    setSent(true);
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (length > 0 && !isTooLong) start(send());
+  };
+
+  return (
+    <form class="breakout-message" onSubmit={submit}>
+      <label class="field">
+        <span class="label">{t("messageToAll")}</span>
+        <input
+          name="message"
+          dir="auto"
+          autocomplete="off"
+          value={text}
+          onInput={({ currentTarget }) => {
+            setText(currentTarget.value);
+            setSent(false);
+          }}
+        />
+      </label>
+      <button type="submit" class="quiet">
+        {t("send")}
+      </button>
+      <p class="note" role="status">
+        {isTooLong ? t("tooLong", { length, max: MESSAGE_CHARS_MAX }) : isSent && t("sent")}
+      </p>
     </form>
   );
 }
@@ -132,6 +184,7 @@ function RoomSection({ state, room, rooms, start, close }: RoomProps): JSX.Eleme
           </button>
         )}
       </div>
+      {room.needsHelp && <p class="breakout-help">{t("needsHelp", { room: titleOf(room) })}</p>}
       {people.length === 0 && <p class="note">{t("nobody")}</p>}
       <ul>
         {people.map((person) => (
@@ -153,8 +206,4 @@ function RoomSection({ state, room, rooms, start, close }: RoomProps): JSX.Eleme
       </ul>
     </section>
   );
-}
-
-function titleOf({ title }: BreakoutRoom): string {
-  return title ?? t("mainRoom");
 }

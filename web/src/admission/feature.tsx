@@ -5,16 +5,18 @@ import { playSound } from "../call/sounds";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
 import { t } from "../words/admission";
-import { BreakoutDialog, BreakoutNotice } from "./breakouts";
+import { BreakoutNotices } from "./breakout_notices";
+import { BreakoutDialog } from "./breakouts";
 import css from "./admission.css" with { type: "text" };
 import { GuestInvite, HostInvite } from "./invite";
-import { AdmissionState } from "./state";
+import { AdmissionState, titleOf } from "./state";
 import { WaitingList, WaitingNotice } from "./waiting";
 
 export function admissionFeature(call: CallContext): Feature {
   addStyle(css);
   const state = new AdmissionState(call);
   soundKnocks(state);
+  followBreakouts(state);
 
   return {
     more: () => (call.isHost() ? hostItems(state) : []),
@@ -29,7 +31,7 @@ export function admissionFeature(call: CallContext): Feature {
     notice: () => (
       <>
         <WaitingNotice state={state} />
-        <BreakoutNotice state={state} />
+        <BreakoutNotices state={state} />
       </>
     ),
     invite: () =>
@@ -37,6 +39,9 @@ export function admissionFeature(call: CallContext): Feature {
         call.isHost() ? <HostInvite state={state} /> : <GuestInvite link={call.guestLink} />,
       ),
     title: () => {
+      const [calling] = state.roomsCalling();
+      if (calling !== undefined) return t("needsHelp", { room: titleOf(calling) });
+
       const count = state.admission.waiting?.length ?? 0;
       return count > 0 ? t("manyWait", { count }) : undefined;
     },
@@ -50,6 +55,24 @@ function soundKnocks(state: AdmissionState): void {
     const waiting = (state.admission.waiting ?? []).map(({ identity }) => identity);
     if (waiting.some((identity) => !known.has(identity))) playSound("knock");
     known = new Set(waiting);
+  });
+}
+
+/** Labels the chat, and sounds a new call for help or message. */
+function followBreakouts(state: AdmissionState): void {
+  let known: string[] = [];
+  let message: unknown;
+  state.subscribe(() => {
+    const own = state.ownRoom();
+    state.call.labelChat(own && titleOf(own));
+
+    const calling = state.roomsCalling().map(({ room }) => room);
+    if (calling.some((room) => !known.includes(room))) playSound("knock");
+    known = calling;
+
+    const messageAt = state.breakouts?.messageAt;
+    if (messageAt !== undefined && messageAt !== message) playSound("chat");
+    message = messageAt;
   });
 }
 
@@ -69,8 +92,8 @@ function hostItems(state: AdmissionState): MenuItem[] {
     call.showDialog(t("breakouts"), (close) => <BreakoutDialog state={state} close={close} />);
 
   return [
-    { label: t("waitingRoom"), icon: "door", checked: waitingRoom, run: toggleWaitingRoom },
-    { label: t("lock"), icon: "lock", checked: locked, run: toggleLock },
-    { label: t("breakouts"), icon: "rooms", run: showBreakouts },
+    { label: t("waitingRoom"), icon: "door", group: "hostTools", checked: waitingRoom, run: toggleWaitingRoom },
+    { label: t("lock"), icon: "lock", group: "hostTools", checked: locked, run: toggleLock },
+    { label: t("breakouts"), icon: "rooms", group: "hostTools", run: showBreakouts },
   ];
 }

@@ -8,7 +8,12 @@ import { tokenRoom } from "../core/token";
 const CANNOT_BLOCK = ["5011", "3031"];
 
 /** A request about the room that the newest token is for. During a move, the room's name may be ahead of it. */
-export function askRoom<T>(call: CallContext, method: string, path: string, body?: object): Promise<T> {
+export function askRoom<T>(
+  call: Pick<CallContext, "room" | "token" | "api">,
+  method: string,
+  path: string,
+  body?: object,
+): Promise<T> {
   const room = tokenRoom(call.token()) ?? call.room.name;
   return call.api().ask<T>(method, `/v1/rooms/${encodeURIComponent(room)}/${path}`, body);
 }

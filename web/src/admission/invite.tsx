@@ -64,7 +64,7 @@ export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
             onChange={({ currentTarget }) => renew(() => setRole(currentTarget.value as Role))}
           >
             <option value="guest">{t("guests")}</option>
-            <option value="host">{t("hosts")}</option>
+            {!state.call.isCoHost() && <option value="host">{t("hosts")}</option>}
           </select>
         </label>
         <label class="field">

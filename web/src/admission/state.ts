@@ -2,6 +2,8 @@
 
 import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
+import { roleOf } from "../call/host_role";
+import { MEETING_TOPIC } from "../call/meeting/roles";
 import { problemOf, Refusal } from "../core/api";
 import { homeRoom } from "../core/token";
 import type { Schemas } from "../schemas";
@@ -28,10 +30,16 @@ export function nameOf({ name, identity }: Visitor): string {
   return name ?? identity;
 }
 
+export function titleOf({ title }: BreakoutRoom): string {
+  return title ?? t("mainRoom");
+}
+
 export class AdmissionState {
   /** Only hosts learn it. */
   admission: RoomAdmission = {};
   breakouts: Breakouts | undefined;
+  /** When the breakout rooms close, by `performance.now()`. */
+  closesAt: number | undefined;
   private readonly listeners = new Set<() => void>();
   private readonly timer: ReturnType<typeof setInterval>;
   private reading: Promise<void> | undefined;
@@ -44,8 +52,15 @@ export class AdmissionState {
       .on(RoomEvent.Reconnected, this.refreshSoon)
       .on(RoomEvent.Moved, this.onMoved);
     this.timer = setInterval(() => {
-      if (call.isHost() || this.isInBreakout() || this.breakouts === undefined) this.refreshSoon();
+      const isAssigned = this.breakouts?.assigned !== undefined;
+      if (call.isHost() || this.isInBreakout() || isAssigned || this.breakouts === undefined) this.refreshSoon();
     }, ASK_EVERY_MS);
+
+    let wasHost = call.isHost();
+    call.onMeetingChange(() => {
+      if (call.isHost() !== wasHost) this.refreshSoon();
+      wasHost = call.isHost();
+    });
     this.refreshSoon();
   }
 
@@ -77,12 +92,13 @@ export class AdmissionState {
     await this.refresh();
   }
 
-  /** Opens breakout rooms. With `distribute`, all others are dealt out among them. */
-  async openBreakouts(count: number, distribute: boolean): Promise<void> {
+  /** Opens breakout rooms. With `distribute`, the guests are dealt out among them. `closesIn` is in seconds. */
+  async openBreakouts(count: number, distribute: boolean, closesIn?: number): Promise<void> {
     const titles = Array.from({ length: count }, (_, index) => t("roomTitle", { number: index + 1 }));
-    const { main, rooms = [] } = await askRoom<Breakouts>(this.call, "PUT", "breakouts", { titles });
+    const { main, rooms = [] } = await askRoom<Breakouts>(this.call, "PUT", "breakouts", { titles, closesIn });
 
-    const others = distribute ? this.others(main) : [];
+    const isGuest = ({ identity }: Visitor): boolean => roleOf(this.call.meeting(), identity) === undefined;
+    const others = distribute ? this.others(main).filter(isGuest) : [];
     for (const [index, { identity }] of others.entries()) {
       await this.assign(identity, (rooms[index % rooms.length] ?? main).room);
     }
@@ -92,6 +108,32 @@ export class AdmissionState {
   async closeBreakouts(): Promise<void> {
     await askRoom(this.call, "DELETE", "breakouts");
     await this.refresh();
+  }
+
+  /** Has the rooms close in so many seconds; 0 ends the timer. */
+  async setTimer(closesIn: number): Promise<void> {
+    await askRoom(this.call, "PATCH", "breakouts", { closesIn });
+    await this.refresh();
+  }
+
+  async broadcast(text: string): Promise<void> {
+    await askRoom(this.call, "POST", "breakouts/messages", { text });
+  }
+
+  async callForHelp(room: string, isCalling: boolean): Promise<void> {
+    await askRoom(this.call, "POST", "breakouts/help", { room, cancel: !isCalling });
+    await this.refresh();
+  }
+
+  /** The rooms that call this user, who is a host, for help. */
+  roomsCalling(): BreakoutRoom[] {
+    return this.call.isHost() ? (this.breakouts?.rooms ?? []).filter(({ needsHelp }) => needsHelp) : [];
+  }
+
+  /** The room in which the user is, while there are breakout rooms. */
+  ownRoom(): BreakoutRoom | undefined {
+    const rooms = this.breakouts?.rooms === undefined ? [] : [this.breakouts.main, ...this.breakouts.rooms];
+    return rooms.find(({ room }) => room === this.call.room.name);
   }
 
   async move(identity: string, room: string): Promise<void> {
@@ -125,7 +167,8 @@ export class AdmissionState {
     _kind?: unknown,
     topic?: string,
   ): void => {
-    if (topic === CHANGED_TOPIC && sender === undefined && this.call.isHost()) this.refreshSoon();
+    const isMeant = topic === MEETING_TOPIC || (topic === CHANGED_TOPIC && this.call.isHost());
+    if (isMeant && sender === undefined) this.refreshSoon();
   };
 
   private readonly onMoved = (): void => {
@@ -157,6 +200,8 @@ export class AdmissionState {
       admission,
       askRoom<Breakouts>(this.call, "GET", "breakouts"),
     ]);
+    const { closesInMs } = this.breakouts;
+    this.closesAt = closesInMs === undefined ? undefined : performance.now() + closesInMs;
     for (const listener of this.listeners) listener();
     this.call.redraw();
 

@@ -39,6 +39,7 @@ export class BoardClient {
   private readonly listeners = new Set<() => void>();
   private readonly timer = setInterval(() => this.check(), CHECK_MS);
   private readonly path: string;
+  private readonly unfollowMeeting: () => void;
 
   constructor(readonly call: CallContext) {
     const { room } = call;
@@ -57,6 +58,10 @@ export class BoardClient {
         void room.localParticipant.publishData(payload, { topic: DRAFT_TOPIC, reliable: false }).catch(() => {}),
     );
     room.on(RoomEvent.DataReceived, this.receive).on(RoomEvent.Reconnected, this.reload);
+    this.unfollowMeeting = call.onMeetingChange(() => {
+      this.accepted.clear();
+      this.changed();
+    });
   }
 
   get board(): Board {
@@ -144,6 +149,7 @@ export class BoardClient {
   close(): void {
     clearInterval(this.timer);
     this.call.room.off(RoomEvent.DataReceived, this.receive).off(RoomEvent.Reconnected, this.reload);
+    this.unfollowMeeting();
     this.replica.close();
     this.listeners.clear();
   }
@@ -176,8 +182,13 @@ export class BoardClient {
     if (order === announcement.version) this.accepted.add(author);
   }
 
+  /** Whether its own switch, or a rule of the meeting, leaves the board to hosts and those whom they name. */
+  get isRestricted(): boolean {
+    return this.board.restricted === true || this.call.meeting().onlyHostsDraw === true;
+  }
+
   private isAllowed(identity: string): boolean {
-    return !this.board.restricted || (this.board.drawers ?? []).includes(identity);
+    return !this.isRestricted || (this.board.drawers ?? []).includes(identity);
   }
 
   private changed(): void {

@@ -31,13 +31,14 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
           <input
             type="checkbox"
             name="restricted"
-            checked={board.restricted === true}
+            checked={client.isRestricted}
+            disabled={client.call.meeting().onlyHostsDraw === true}
             onChange={(event) => client.edit(update({ restricted: event.currentTarget.checked }))}
           />
           <span>{t("restrict")}</span>
         </label>
       )}
-      {isHost && board.restricted && <p>{t("restrictHint")}</p>}
+      {isHost && client.isRestricted && <p>{t("restrictHint")}</p>}
       {!isScreen && <Exports client={client} page={page} />}
       {isHost && <SureButton action="clear" label={t("clear")} run={() => finish(clear(page))} />}
       {isHost && !isScreen && board.pages.length > 1 && (

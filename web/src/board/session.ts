@@ -86,8 +86,8 @@ export class BoardSession {
   }
 
   personMenu({ identity, local }: Person): MenuItem[] {
-    const { restricted, drawers = [] } = this.client.board;
-    if (!this.call.isHost() || !restricted || local) return [];
+    const { drawers = [] } = this.client.board;
+    if (!this.call.isHost() || !this.client.isRestricted || local) return [];
 
     const checked = drawers.includes(identity);
     const toggled = checked ? drawers.filter((drawer) => drawer !== identity) : [...drawers, identity];

@@ -37,6 +37,7 @@ export function Bar(props: BarProps): JSX.Element {
           look="lit wide-only"
           icon="screen"
           label={t(model.sharing ? "stopSharing" : "share")}
+          hint={model.onlyHostsShare ? t("onlyHostsShare") : undefined}
           shortcut="S"
           pressed={model.sharing}
           disabled={!model.sharing && !(isConnected && model.may.screen)}
@@ -110,7 +111,7 @@ interface RoundProps {
   icon: IconName;
   label: string;
   /** Shown on hover, in place of the label. */
-  hint?: string;
+  hint?: string | undefined;
   shortcut?: string;
   pressed?: boolean;
   disabled?: boolean;

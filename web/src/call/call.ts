@@ -89,7 +89,9 @@ export function showCall({ room, view, ended }: Call, mount: (element: HTMLEleme
 /** Leaves by the user's choice. It asks first if something would be lost, or if `alwaysAsks`. */
 async function leave(room: Room, view: CallView, alwaysAsks = false): Promise<void> {
   const warning = view.leaveWarning;
-  if ((alwaysAsks || warning !== undefined) && !(await askToLeave(view.element, warning))) return;
+  const choice = view.leaveChoice;
+  const asks = alwaysAsks || warning !== undefined || choice !== undefined;
+  if (asks && !(await askToLeave(view.element, warning, choice))) return;
 
   // The next user of a shared computer must not get in by the address.
   forgetLink(homeRoom(room.name));
@@ -151,7 +153,8 @@ function startCall(room: Room, newestTicket: () => Ticket, request: JoinRequest,
   const show = (message: Message) => {
     if (view.twins.isNew("stream", message)) view.addMessage(message);
   };
-  const look = () => snapshot(room, request.room, (use) => devices.isStarting(use));
+  let meeting: Meeting | undefined;
+  const look = () => snapshot(room, request.room, (use) => devices.isStarting(use), meeting?.state());
   const redraw = coalesce(() => view.render(look()));
   for (const event of REDRAW_EVENTS) room.on(event, redraw);
   room.registerTextStreamHandler(CHAT_TOPIC, (reader, from) => void receive(room, show, reader, from.identity));
@@ -160,7 +163,6 @@ function startCall(room: Room, newestTicket: () => Ticket, request: JoinRequest,
   room.engine.on("tokenRefreshed", redraw);
 
   // Sound and pictures do not wait for the rest of a meeting.
-  let meeting: Meeting | undefined;
   withWords(import("./meeting/start")).then(
     ({ startMeeting }) => {
       if (room.state !== "disconnected") meeting = startMeeting(room, newestTicket, view, redraw);

@@ -86,7 +86,7 @@ export function controls(room: Room, devices: CallDevices<LocalVideoTrack, Local
     leave: listener.leave,
     sendChat: async (text) => {
       const info = await local.sendText(text, { topic: CHAT_TOPIC });
-      listener.sent({ id: info?.id ?? randomCode(8), identity: local.identity, name: displayName(local), local: true, text, sentAt: Date.now() });
+      listener.sent({ id: info?.id ?? randomCode(8), identity: local.identity, name: displayName(local), local: true, text, sentAt: info?.timestamp ?? Date.now() });
     },
     chooseDevice: (kind, id) => {
       remember(kind, id);

@@ -7,6 +7,7 @@ import type { Api } from "../core/api";
 import type { IconName } from "../core/icons";
 import { admissionFeature } from "../admission/feature";
 import { effectsFeature } from "../effects/feature";
+import type { MeetingState } from "./host_role";
 import type { Person, Tile } from "./model";
 
 /** What a feature gets of the call. */
@@ -19,8 +20,16 @@ export interface CallContext {
   guestLink: string | undefined;
   /** The REST API with that token. */
   api(): Api;
-  /** Whether the token has `roomAdmin`. This only decides what is shown: the server checks for itself. */
+  /** Whether the user is a host or a co-host. This only decides what is shown: the server checks for itself. */
   isHost(): boolean;
+  /** Whether the user has a host's rights only as a co-host. */
+  isCoHost(): boolean;
+  /** The meeting's hosts and rules. */
+  meeting(): MeetingState;
+  /** Calls `listener` after each change of those, until the returned function is called. */
+  onMeetingChange(listener: () => void): () => void;
+  /** Says in the chat which of several rooms it belongs to; undefined while there is only one. */
+  labelChat(room: string | undefined): void;
   /** Shows a notice for a few seconds. */
   say(text: string): void;
   /** Has the page drawn again soon, which asks every feature anew. */
@@ -45,6 +54,8 @@ export interface MenuItem {
   radio?: boolean;
   /** The key that does the same. */
   key?: string;
+  /** The heading under which it stands in the More menu; by default that of what everybody does in a call. */
+  group?: "hostTools" | "view" | "inCall" | "setup";
   /** It cannot be undone. */
   danger?: boolean;
   /** If this rejects, the error is shown as a notice. */
@@ -78,6 +89,8 @@ export interface Feature {
   aloneText?(): string;
   /** A warning of what is lost if the user leaves now. The page then asks first. */
   leaveWarning?(): string | undefined;
+  /** What the user could do in place of leaving. The page then asks first, and offers it. */
+  leaveChoice?(): MenuItem | undefined;
   /** The user leaves by choice, not by reloading or closing the tab. The call waits for it, so it must not reject. */
   leaving?(): void | Promise<void>;
   /** The call is over. */

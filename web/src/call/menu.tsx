@@ -1,8 +1,9 @@
 // A menu that opens at a button.
 
-import type { JSX } from "preact";
+import { Fragment, type JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Icon } from "../core/preact";
+import { t } from "../words/hosting";
 import type { MenuItem } from "./features";
 
 /** The space to the button, and to the edges of the window. */
@@ -75,8 +76,15 @@ export function Menu({ menu, close, choose }: MenuProps): JSX.Element {
       aria-label={menu.label}
       onKeyDown={onKey}
     >
-      {linesOf(menu.items()).map(({ id, item }) => (
-        <Line key={id} item={item} choose={choose} />
+      {linesOf(menu.items()).map(({ id, item }, index, lines) => (
+        <Fragment key={id}>
+          {item.group !== undefined && item.group !== lines[index - 1]?.item.group && (
+            <p class="call-menu-heading" role="presentation">
+              {t(item.group)}
+            </p>
+          )}
+          <Line item={item} choose={choose} />
+        </Fragment>
       ))}
     </div>
   );

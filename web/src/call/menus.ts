@@ -80,16 +80,8 @@ function moreItems(page: MenuPage): MenuItem[] {
   const { model, actions, smallWindow } = page;
   const isNarrow = matchMedia(NARROW).matches;
 
-  const items: (MenuItem | false)[] = [
-    isNarrow && model.may.react && { label: t("react"), icon: "smile", key: "R", run: () => page.openMenu("react") },
-    isNarrow &&
-      model.may.screen &&
-      canShareScreen() && {
-        label: t(model.sharing ? "stopSharing" : "share"),
-        icon: "screen",
-        key: "S",
-        run: actions.toggleScreen,
-      },
+  const added = page.features.flatMap((feature) => feature.more?.() ?? []);
+  const view: (MenuItem | false)[] = [
     { label: t("layout"), icon: "grid", run: () => page.openMenu("layout") },
     Boolean(document.fullscreenEnabled) && {
       label: t("fullScreen"),
@@ -104,12 +96,35 @@ function moreItems(page: MenuPage): MenuItem[] {
       checked: smallWindow.isOpen,
       run: () => smallWindow.toggle(),
     },
-    ...page.features.flatMap((feature) => feature.more?.() ?? []),
+  ];
+  const inCall: (MenuItem | false)[] = [
+    isNarrow && model.may.react && { label: t("react"), icon: "smile", key: "R", run: () => page.openMenu("react") },
+    isNarrow &&
+      model.may.screen &&
+      canShareScreen() && {
+        label: t(model.sharing ? "stopSharing" : "share"),
+        icon: "screen",
+        key: "S",
+        run: actions.toggleScreen,
+      },
+    ...added.filter(({ group }) => group === undefined),
+  ];
+  const setup: (MenuItem | false)[] = [
     settingsItem(page),
     { label: t("stats"), icon: "stats", run: () => page.openPanel("stats") },
     !isNarrow && { label: t("keys"), icon: "keyboard", key: "?", run: () => page.openDialog("keys") },
   ];
-  return items.filter((item) => item !== false);
+
+  return [
+    ...added.filter(({ group }) => group === "hostTools"),
+    ...grouped("inCall", inCall),
+    ...grouped("view", view),
+    ...grouped("setup", setup),
+  ];
+}
+
+function grouped(group: NonNullable<MenuItem["group"]>, items: (MenuItem | false)[]): MenuItem[] {
+  return items.filter((item) => item !== false).map((item) => ({ ...item, group }));
 }
 
 function deviceItems(kind: MediaDeviceKind, { devices, actions }: MenuPage): MenuItem[] {

@@ -1,5 +1,7 @@
 // View model of a call. `snapshot` derives it from the SDK's room; the views draw it.
 
+import type { HostRole } from "./host_role";
+
 /** Something that plays in a video element. The SDK's video tracks are such. */
 export interface Picture {
   attach(element: HTMLMediaElement): unknown;
@@ -19,6 +21,7 @@ export interface Tile {
   identity: string;
   name: string;
   local: boolean;
+  role?: HostRole | undefined;
   source: TileSource;
   /** Undefined while there is nothing to see. */
   picture: Picture | undefined;
@@ -40,6 +43,7 @@ export interface Person {
   identity: string;
   name: string;
   local: boolean;
+  role?: HostRole | undefined;
   microphoneOn: boolean;
   cameraOn: boolean;
   sharing: boolean;
@@ -69,6 +73,8 @@ export interface CallModel {
   sharing: boolean;
   /** What the server lets us do. */
   may: Record<"microphone" | "camera" | "screen" | "hand" | "react", boolean>;
+  /** A rule of the meeting, and not a permission, keeps us from sharing. */
+  onlyHostsShare?: boolean;
   /** The browser blocks audio until a user gesture. */
   audioBlocked: boolean;
 }

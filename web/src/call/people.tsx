@@ -39,6 +39,7 @@ function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openM
       <span class="person-avatar" aria-hidden="true">
         {initials(name)}
       </span>
+      {person.role !== undefined && <span class="role">{t(person.role)}</span>}
       <span class="person-name" dir="auto" title={name}>
         {person.local ? t("nameYou", { name }) : name}
       </span>

@@ -4,6 +4,7 @@ import { ConnectionState, LocalVideoTrack, Track, type Participant, type Room, t
 import { homeRoom } from "../core/token";
 import type { Use } from "./devices";
 import { HAND, handPlaces } from "./hands";
+import { type MeetingState, roleOf } from "./host_role";
 import type { CallModel, Connection, DeviceState, Person, Picture, Tile } from "./model";
 
 /** The whiteboard as a video, for recordings and streams. Pages draw the board themselves. */
@@ -21,27 +22,30 @@ const CONNECTIONS: Record<ConnectionState, Connection> = {
  * The call's current state. `roomName` is the requested name, used until the server confirms it; `isStarting` refers to
  * local devices.
  */
-export function snapshot(room: Room, roomName: string, isStarting: (use: Use) => boolean): CallModel {
+export function snapshot(room: Room, roomName: string, isStarting: (use: Use) => boolean, meeting: MeetingState = {}): CallModel {
   const local = room.localParticipant;
   const everybody: Participant[] = [local, ...[...room.remoteParticipants.values()].sort(byArrival)];
   const hands = handPlaces(everybody.map(({ identity, attributes }) => ({ identity, ticket: attributes[HAND] })));
   const cameras = everybody.map((participant) => cameraTile(participant, hands.get(participant.identity)));
   const screens = everybody.flatMap((participant) => screenTiles(participant));
+  const withRole = <Shown extends Tile | Person>(shown: Shown): Shown => ({ ...shown, role: roleOf(meeting, shown.identity) });
+  const onlyHostsShare = meeting.onlyHostsShare === true && roleOf(meeting, local.identity) === undefined;
   return {
     room: homeRoom(room.name === "" ? roomName : room.name),
     connection: CONNECTIONS[room.state],
-    tiles: [...screens, ...cameras],
-    people: everybody.map((participant) => person(participant, hands.get(participant.identity))),
+    tiles: [...screens, ...cameras].map(withRole),
+    people: everybody.map((participant) => withRole(person(participant, hands.get(participant.identity)))),
     microphone: deviceState(local.isMicrophoneEnabled, isStarting("microphone")),
     camera: deviceState(local.isCameraEnabled, isStarting("camera")),
     sharing: local.isScreenShareEnabled,
     may: {
       microphone: maySend(local, Track.Source.Microphone),
       camera: maySend(local, Track.Source.Camera),
-      screen: maySend(local, Track.Source.ScreenShare),
+      screen: maySend(local, Track.Source.ScreenShare) && !onlyHostsShare,
       hand: local.permissions?.canUpdateMetadata === true,
       react: local.permissions?.canPublishData === true,
     },
+    onlyHostsShare,
     audioBlocked: !room.canPlaybackAudio,
   };
 }

@@ -36,6 +36,7 @@ export class TileView {
   private readonly frame = h("div", { class: "tile-frame" });
   private readonly avatar = h("div", { class: "avatar", attrs: { "aria-hidden": "true" } });
   private readonly name = h("span", { class: "tile-name", attrs: { dir: "auto" } });
+  private readonly role = h("span", { class: "role" });
   private readonly microphone = h("span", { class: "tile-mic" });
   private readonly bars = h("span", { class: "bars", attrs: { role: "img" } }, h("i"), h("i"), h("i"));
   private readonly note = h("p", { class: "tile-note" });
@@ -57,7 +58,7 @@ export class TileView {
     setIcon(this.flip, "flip");
     setIcon(this.hand, "hand");
     setIcon(this.microphone, "micOff");
-    const bar = h("div", { class: "tile-bar" }, this.microphone, this.name, this.bars);
+    const bar = h("div", { class: "tile-bar" }, this.microphone, this.role, this.name, this.bars);
     this.element = h("div", { class: "tile", attrs: { role: "group" } }, this.avatar, this.frame, this.note, this.hand, bar, this.flip, this.menu);
 
     this.menu.addEventListener("click", () => events.openMenu(this.menu));
@@ -86,6 +87,8 @@ export class TileView {
     setText(this.avatar, initials(tile.name));
     this.element.style.setProperty("--hue", String(hue(tile.identity)));
     setText(this.name, tile.local ? t("you") : nameOf(tile));
+    setText(this.role, tile.role === undefined ? "" : t(tile.role));
+    show(this.role, tile.role !== undefined);
     show(this.microphone, !tile.microphoneOn);
     show(this.bars, tile.source === "camera");
     setAttr(this.bars, "data-lit", String(QUALITY_BARS[tile.quality]));
@@ -165,6 +168,7 @@ function describe(tile: Tile): string {
     t(tile.microphoneOn ? "microphoneIsOn" : "microphoneIsOff"),
     t(tile.picture === undefined ? "cameraIsOff" : "cameraIsOn"),
   ];
+  if (tile.role !== undefined) facts.unshift(t(tile.role));
   if (tile.hand !== undefined) facts.push(t("handPlace", { place: tile.hand }));
   return new Intl.ListFormat(locale(), { type: "unit", style: "short" }).format(facts);
 }

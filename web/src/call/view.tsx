@@ -106,6 +106,11 @@ export class CallView {
     return this.first((feature) => feature.leaveWarning?.());
   }
 
+  /** What the user could do in place of leaving. */
+  get leaveChoice(): MenuItem | undefined {
+    return this.first((feature) => feature.leaveChoice?.());
+  }
+
   /** Draws the call. */
   render(model: CallModel): void {
     // Browsers name their devices only once one of them is open.
@@ -348,7 +353,7 @@ export class CallView {
       shortcuts: {
         m: actions.toggleMicrophone,
         v: actions.toggleCamera,
-        s: actions.toggleScreen,
+        s: () => (this.model?.onlyHostsShare ? this.toasts.say(t("onlyHostsShare")) : actions.toggleScreen()),
         h: ifAllowed("hand", actions.toggleHand),
         r: ifAllowed("react", () => this.openBarMenu("react")),
         c: () => this.togglePanel("chat"),

@@ -5,7 +5,7 @@ import type { LiveBatch, LiveMessage } from "@stoa/im";
 import { platform } from "@stoa/im/host";
 import { Link } from "@stoa/im/link";
 import type { Message } from "./message";
-import { readDeletion, readSignal, readText, type Signal } from "./live_events";
+import { namesOneMessage, readDeletion, readSignal, readText, type Signal } from "./live_events";
 import type { Twins } from "./deduplicate";
 
 /** Events of the live chat. */
@@ -81,7 +81,8 @@ export class LiveChat {
       if (isDeleted !== undefined) {
         messages = messages.filter((message) => !isDeleted(message));
         // One that is replayed after a reconnect must spare what its sender has written since.
-        this.events.deleted((message) => message.sentAt <= Number(one.at ?? 0) && isDeleted(message));
+        const isEarlier = ({ sentAt, liveAt = sentAt }: Message) => liveAt <= Number(one.at ?? 0);
+        this.events.deleted((message) => isDeleted(message) && (namesOneMessage(one) || isEarlier(message)));
       }
 
       const message = readText(one, identity);

@@ -52,7 +52,12 @@ export function readDeletion(one: LiveMessage): ((message: Message) => boolean) 
 
   const { who, guest, at } = readData(data);
   // What came as a text stream is from a participant, who is a guest of the live chat.
-  return (message) => message.identity === who && (message.guest ?? true) === guest && (at === 0 || at === message.sentAt);
+  return (message) => message.identity === who && (message.guest ?? true) === guest && (at === 0 || at === message.sentAt || at === message.liveAt);
+}
+
+/** Whether a deletion is of one message, whose time may be that of a sender's wrong clock, and not of all. */
+export function namesOneMessage(deletion: LiveMessage): boolean {
+  return readData(deletion.content?.custom?.data).at !== 0;
 }
 
 /** The signal a message is, if it is one. Viewers speak for themselves only, and answers come from the server. */

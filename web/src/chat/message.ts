@@ -18,6 +18,8 @@ export interface Message {
   text: string;
   /** When it was sent, by the sender's clock, in milliseconds since the epoch. */
   sentAt: number;
+  /** When the live chat took it, if it came as a text stream first. A deletion names it by that time. */
+  liveAt?: number;
   /** Its sender watches the stream and is not in the call. */
   viewer?: boolean;
   /** Its sender has no account. */

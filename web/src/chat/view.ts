@@ -5,6 +5,8 @@ import { setIcon } from "../core/icons";
 import { isTouch, sends } from "../core/keys";
 import { locale } from "../core/words";
 import { t } from "../words/chat";
+import { t as callWords } from "../words/call";
+import type { HostRole } from "../call/host_role";
 import { hue } from "../call/model";
 import { splitLinks } from "./links";
 import { continues, MESSAGE_CHARS_MAX, MESSAGES_MAX, placeFor, tidyMessage, type Message } from "./message";
@@ -12,11 +14,14 @@ import { continues, MESSAGE_CHARS_MAX, MESSAGES_MAX, placeFor, tidyMessage, type
 /** How far from its end the log may be and still follow new messages, in pixels. */
 const FOLLOW_PX = 60;
 
-/** What the panel knows of the call's stream. */
+/** What the panel knows of the call. */
 export interface ChatAudience {
   /** Viewers read what is written now. */
   isOnAir: boolean;
-  /** Deletes a viewer's message for everybody. Only hosts have it. */
+  /** A rule lets only hosts write, and the user is none. */
+  isClosed?: boolean;
+  roleOf?: (identity: string) => HostRole | undefined;
+  /** Deletes a message for everybody. Only hosts have it. */
   deleteMessage: ((message: Message) => Promise<void>) | undefined;
 }
 
@@ -30,7 +35,14 @@ export class ChatView {
   private readonly input: HTMLTextAreaElement;
   private readonly failure = h("p", { class: "chat-failure", attrs: { role: "alert" } });
   private readonly onAirNote = h("p", { class: "chat-on-air", text: t("onAir"), attrs: { id: "chat-on-air", role: "status" } });
-  private readonly shown: Shown[] = [];
+  private readonly closedNote = h("p", { class: "chat-on-air", text: t("onlyHostsWrite"), attrs: { role: "status" } });
+  private readonly label = h("p", { class: "chat-room" });
+  private readonly sendButton = h("button", { class: "primary square", attrs: { type: "submit", "aria-label": t("send"), title: t("send") } });
+  private shown: Shown[] = [];
+  private room: string | undefined;
+  /** The logs of the other rooms of the meeting in which the user has been, by room. */
+  private readonly otherLogs = new Map<string, Shown[]>();
+  private roleOf: ChatAudience["roleOf"];
   private deleteMessage: ChatAudience["deleteMessage"];
   private wasTooLong = false;
 
@@ -39,20 +51,47 @@ export class ChatView {
       attrs: { rows: "1", placeholder: t("placeholder"), "aria-label": t("message"), enterkeyhint: isTouch() ? "enter" : "send", dir: "auto" },
       on: { input: () => this.onInput(), keydown: (event) => this.onKey(event) },
     });
-    const button = h("button", { class: "primary square", attrs: { type: "submit", "aria-label": t("send"), title: t("send") } });
-    setIcon(button, "send");
-    const form = h("form", { class: "chat-form" }, this.input, button);
+    setIcon(this.sendButton, "send");
+    const form = h("form", { class: "chat-form" }, this.input, this.sendButton);
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       void this.submit();
     });
     this.failure.hidden = true;
     this.onAirNote.hidden = true;
-    this.element = h("div", { class: "chat" }, this.empty, this.log, this.failure, this.onAirNote, form);
+    this.closedNote.hidden = true;
+    this.label.hidden = true;
+    this.element = h("div", { class: "chat" }, this.label, this.empty, this.log, this.failure, this.onAirNote, this.closedNote, form);
   }
 
-  /** Tells writers whether viewers read along, and lets a host delete the viewers' messages. */
-  setAudience({ isOnAir, deleteMessage }: ChatAudience): void {
+  /** Shows the log of a room, and keeps that of the last one for a return. */
+  showRoom(room: string): void {
+    if (this.room !== undefined && this.room !== room) {
+      this.otherLogs.set(this.room, this.shown);
+      this.shown = this.otherLogs.get(room) ?? [];
+      this.otherLogs.delete(room);
+      this.log.replaceChildren(...this.shown.map(({ element }) => element));
+      show(this.empty, this.shown.length === 0);
+      this.scrollToEnd();
+    }
+    this.room = room;
+  }
+
+  /** Names the room that the log belongs to, while a meeting has several. */
+  setLabel(room: string | undefined): void {
+    show(this.label, room !== undefined);
+    setText(this.label, room === undefined ? "" : t("chatOf", { room }));
+    this.input.placeholder = t(room === undefined ? "placeholder" : "placeholderRoom");
+  }
+
+  /** Tells writers whether viewers read along and whether they may write, marks hosts, and lets a host delete. */
+  setAudience({ isOnAir, isClosed = false, roleOf, deleteMessage }: ChatAudience): void {
+    show(this.closedNote, isClosed);
+    this.input.disabled = isClosed;
+    this.sendButton.disabled = isClosed;
+    this.roleOf = roleOf;
+    for (const one of this.shown) this.markRole(one);
+
     show(this.onAirNote, isOnAir);
     if (isOnAir) this.input.setAttribute("aria-describedby", this.onAirNote.id);
     else this.input.removeAttribute("aria-describedby");
@@ -93,17 +132,24 @@ export class ChatView {
   /** Called when the panel has come into sight. */
   opened(): void {
     this.scrollToEnd();
-    this.input.focus();
+    (this.input.disabled ? this.log : this.input).focus();
   }
 
   private insert(message: Message, index: number): void {
     const item = messageItem(message);
-    if (message.viewer === true) item.head.append(this.deleteButton(message));
+    item.element.append(this.deleteButton(message));
+    this.markRole(item);
     this.log.insertBefore(item.element, this.shown[index]?.element ?? null);
     this.shown.splice(index, 0, item);
     this.showHead(index);
     this.showHead(index + 1);
     show(this.empty, false);
+  }
+
+  /** The mark stays when its host has left. An account or a viewer may be called like a host's identity. */
+  private markRole({ message, head }: Shown): void {
+    const role = message.viewer === true || message.guest === false ? undefined : this.roleOf?.(message.identity);
+    if (role !== undefined && head.querySelector(".role") === null) head.prepend(h("span", { class: "role", text: callWords(role) }));
   }
 
   private showHead(index: number): void {

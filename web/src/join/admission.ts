@@ -11,6 +11,7 @@ import type { Schemas } from "../schemas";
 import { keepForTab, keptForTab } from "./invitation";
 import { forgetLink, keepLink, keptLink } from "./kept_links";
 import { problemOfCode, refusalProblem } from "./refusals";
+import type { WaitReason } from "./waiting";
 
 /** How often somebody who waits asks again. */
 const KNOCK_EVERY_MS = 1_500;
@@ -37,8 +38,8 @@ export type JoinFailure =
 
 /** How the page takes part in a wait. */
 export interface Patience {
-  /** Called when a host has to decide first. */
-  waiting: () => void;
+  /** Called when the wait begins, and when its reason changes. */
+  waiting: (reason: WaitReason) => void;
   /** Ends the wait. */
   signal: AbortSignal;
 }
@@ -125,10 +126,14 @@ async function waitForAdmission(
   let answer = await knock(token, fields);
   if (answer.state !== "waiting") return answer;
 
-  waiting();
+  let reason: WaitReason | undefined;
   window.addEventListener("pagehide", withdraw);
   // A node that restarts, or is busy, must not cost the place.
   while (!signal.aborted && (answer.state === "waiting" || isPassing(answer))) {
+    if (answer.state === "waiting" && reasonOf(answer) !== reason) {
+      reason = reasonOf(answer);
+      waiting(reason);
+    }
     await pause(KNOCK_EVERY_MS, signal);
     if (!signal.aborted) answer = await knock(token, fields);
   }
@@ -137,6 +142,17 @@ async function waitForAdmission(
   if (!signal.aborted) return answer;
   withdraw();
   return undefined;
+}
+
+function reasonOf({ awaitsHost, ended }: Schemas["DoorAnswer"]): WaitReason {
+  if (!awaitsHost) return "waiting";
+  return ended ? "hostEnded" : "noHost";
+}
+
+/** Whether a host has just ended the meeting that a token is for. A withdrawn knock changes nothing. */
+export async function isEndedByHost(token: string): Promise<boolean> {
+  const answer = await knock(token, { cancel: true });
+  return answer.state !== "failed" && answer.ended === true;
 }
 
 async function knock(token: string, fields: object): Promise<Answer> {

@@ -13,6 +13,7 @@ import { t } from "../words/lobby";
 import { invitationToken } from "./invitation";
 import { Preview, type Brought } from "./preview";
 import { withKeptSwitches } from "./switches";
+import { type WaitReason, waitingWords } from "./waiting";
 
 /** Whom and what to bring into which room. */
 export interface JoinRequest extends Brought {
@@ -64,11 +65,12 @@ export class JoinView {
     setAttr(this.parts.join, "aria-busy", String(busy));
   }
 
-  /** Shows that a host has to decide, in place of the form. Camera and microphone can still be switched. */
-  showWaiting(cancel: () => void): void {
-    const title = h("h2", { text: t("waiting"), attrs: { tabindex: "-1" } });
+  /** Shows why the user waits, in place of the form. Camera and microphone can still be switched. */
+  showWaiting(cancel: () => void, reason: WaitReason): void {
+    const words = waitingWords(reason);
+    const title = h("h2", { text: words.title, attrs: { tabindex: "-1" } });
     const button = h("button", { class: "quiet", text: common("cancel"), attrs: { type: "button" }, on: { click: cancel } });
-    this.parts.waiting.replaceChildren(title, h("p", { text: t("waitingAdvice") }), button);
+    this.parts.waiting.replaceChildren(title, h("p", { text: words.advice }), button);
     show(this.parts.form, false);
     show(this.parts.waiting, true);
     title.focus();

@@ -45,6 +45,8 @@ export class Broadcast {
     /** Whether the room itself says that it is streamed or recorded. */
     private readonly isCaptured: () => boolean,
     private readonly changed: () => void,
+    /** Whether the user is a host or a co-host, whatever the token says. */
+    private readonly isHost: () => boolean,
   ) {}
 
   /** Asks now, and from time to time as long as there is something to see. */
@@ -54,7 +56,7 @@ export class Broadcast {
     let hasFailed = false;
     try {
       const audience = await this.api().get<Audience>(this.path("audience"));
-      const needsMix = rightsOf(this.token()).direct && (this.watched || runs(this.mix) || audience.live === true || audience.onAir === true);
+      const needsMix = (this.isHost() || rightsOf(this.token()).direct) && (this.watched || runs(this.mix) || audience.live === true || audience.onAir === true);
       const mix = needsMix ? await this.find() : undefined;
       if (turn !== this.turn) return;
 

@@ -18,7 +18,7 @@ const SHOWN_MAX = 3;
 const LOOK_PAUSE_MS = 1_000;
 
 /** What the controls need of the call. */
-export interface LivePage extends Pick<CallContext, "token" | "say" | "redraw" | "showDialog"> {
+export interface LivePage extends Pick<CallContext, "token" | "isHost" | "say" | "redraw" | "showDialog"> {
   /** The room's name. */
   name(): string;
   /** Whether the room itself says that it is streamed or recorded. */
@@ -39,7 +39,7 @@ export class LiveControls implements Feature {
   private lookedAt = -Infinity;
 
   constructor(private readonly page: LivePage) {
-    this.broadcast = new Broadcast(page.name, page.token, page.isCaptured, () => this.onChange());
+    this.broadcast = new Broadcast(page.name, page.token, page.isCaptured, () => this.onChange(), page.isHost);
     void this.broadcast.look();
   }
 
@@ -86,9 +86,10 @@ export class LiveControls implements Feature {
       runs(mix) && mix.spec?.recording !== undefined
         ? { label: t("stopRecording"), icon: "record", run: () => this.setRecording(false) }
         : { label: t("record"), icon: "record", run: record };
+    const label = t(isLive(audience, mix) ? "liveStream" : "goLive");
     return [
-      recording,
-      { label: t(isLive(audience, mix) ? "liveStream" : "goLive"), icon: "live", run: () => this.openDialog() },
+      { ...recording, group: "hostTools" },
+      { label, icon: "live", group: "hostTools", run: () => this.openDialog() },
     ];
   }
 
@@ -141,7 +142,8 @@ export class LiveControls implements Feature {
   }
 
   private rights(): Rights {
-    return rightsOf(this.page.token());
+    // A co-host's token says nothing of the role.
+    return this.page.isHost() ? { direct: true, admit: true } : rightsOf(this.page.token());
   }
 
   private onChange(): void {

@@ -27,3 +27,11 @@ test("what a live room tells again is not shown again, and old words may be said
   assert.ok(!twins.isNew("live", said("hi", 1_000)));
   assert.ok(twins.isNew("stream", said("hi", 200_000)));
 });
+
+test("a message that came as a stream first learns the time by which a deletion names it", () => {
+  const twins = new Twins();
+  const shown: { identity: string; text: string; sentAt: number; liveAt?: number } = said("hi", 1_000);
+  twins.isNew("stream", shown);
+  twins.isNew("live", said("hi", 1_400));
+  assert.equal(shown.liveAt, 1_400);
+});

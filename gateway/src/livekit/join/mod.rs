@@ -140,6 +140,7 @@ async fn admit(
     visit.require_admission(shared, parts).await?;
     agents::check_job(shared, &visit.caller, &visit.room)?;
     agents::dispatch::for_token(shared, &visit.caller, &visit.room, &visit.identity).await?;
+    shared.rooms_api.note_token(&visit.caller).await;
     let arrivals = join(shared, visit).await?;
     Ok(upgrade.on_upgrade(async move |socket| {
         // Refused only if the session has ended in the meantime; dropping the socket closes it.
@@ -166,6 +167,8 @@ async fn join(
         let joined = joined.inspect_err(|refusal| span.fail(refusal.code.name()))?;
         span.set("stoa.participant", &joined.participant.sid);
         visit.check_after_join(&shared).await?;
+        // The departure of an earlier session may have ended the first note.
+        shared.rooms_api.note_token(&visit.caller).await;
         tracing::info!(room = %visit.room, identity = %visit.identity, participant = %joined.participant.sid, "participant joined");
         // The room may have closed since the first call, and lost its dispatches.
         let dispatched =

@@ -20,7 +20,9 @@ use rooms_signal::{
     livekit::{
         captions::CaptionReader,
         roster_frames,
-        signal::{DataBlobAnswer, Moment, Profile, Signal, SignalOutput, leave_request},
+        signal::{
+            DataBlobAnswer, MeetingRights, Moment, Profile, Signal, SignalOutput, leave_request,
+        },
     },
     node_api::{
         ClientState, ControlLoopRequest, Join, JoinedSession, Leave, Migration, SessionEvent,
@@ -147,6 +149,9 @@ impl Session {
                 Input::Event(None) => self.signal.handle_event(now, node_is_gone()),
                 Input::Socket(Incoming::Request(request)) => {
                     tracing::trace!(participant = %self.registered.sid, request = name_of(&*request), "received");
+                    if matches!(*request, pb::signal_request::Message::AddTrack(_)) {
+                        self.update_rights();
+                    }
                     self.signal.handle_request(now, *request);
                 }
                 Input::Socket(Incoming::Ignored) => {}
@@ -184,7 +189,18 @@ impl Session {
         }
     }
 
+    fn update_rights(&mut self) {
+        let state = self.shared.log.state();
+        self.signal.update_rights(|room, identity| MeetingRights {
+            is_co_host: state.host_roles(room, identity).is_co_host,
+            is_chat_closed: state.rules_for(room, identity).only_hosts_write,
+        });
+    }
+
     fn on_event(&mut self, now: Moment, event: SessionEvent) {
+        if matches!(event, SessionEvent::DataFromClient { .. }) {
+            self.update_rights();
+        }
         if let SessionEvent::Moved(moved) = &event {
             let authenticator = &self.shared.authenticator;
             let room = &moved.room.name;

@@ -116,6 +116,10 @@ impl Api {
         // Catching up may have brought a revocation.
         self.shared.authenticator.check_not_revoked(&caller)?;
 
+        if service == "livekit.AgentDispatchService" {
+            caller.refuse_co_host("manage agents, which would outlast the role")?;
+        }
+
         let rpc = Rpc { api: self, caller, form, headers: &parts.headers, parts: &parts };
         let answer = match service {
             "livekit.Egress" => rpc.call_egress(method, &body).await,

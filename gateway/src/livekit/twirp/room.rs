@@ -165,6 +165,7 @@ impl Rpc<'_> {
     async fn remove_participant(&self, request: pb::RoomParticipantIdentity) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
+        self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
         let revoke_before_s = match request.revoke_token_ts {
             0 => None,
             seconds @ 1..=SECONDS_MAX => u64::try_from(seconds).ok(),
@@ -205,6 +206,10 @@ impl Rpc<'_> {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
         let permission = request.permission.as_ref().map(convert::permission_from);
+        // Attributes hold the raised hands, which a co-host lowers for everybody.
+        if permission.is_some() || !request.name.is_empty() || !request.metadata.is_empty() {
+            self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
+        }
         // The other hosts could not remove somebody whom they cannot see.
         let hides = permission.as_ref().is_some_and(|new| new.hidden || new.recorder);
         if hides && came_by_link(&self.caller) {
@@ -228,6 +233,7 @@ impl Rpc<'_> {
     async fn update_subscriptions(&self, request: pb::UpdateSubscriptionsRequest) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
+        self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
         let named = request.participant_tracks.iter().flat_map(|of| &of.track_sids);
         let tracks = request.track_sids.iter().chain(named).map(|sid| track_sid(sid));
         let tracks = tracks.collect::<Result<BTreeSet<_>, _>>()?;

@@ -130,6 +130,11 @@ async fn restrict(
     request: ApiRequest<Moderator, ProtoJson<pb::LiveRestrain>>,
 ) -> Result<Decided, Error> {
     let asked = request.required_body()?;
+    if let Moderator::Host(host) = &request.caller
+        && asked.guest
+    {
+        chat.shared.authenticator.check_outranks(host, &asked.who.as_str().into())?;
+    }
     let lasts = requests::time::duration("forMs", asked.for_ms)?;
     let until = if lasts.is_zero() { LogTime(0) } else { chat.shared.clock.now() + lasts };
     let pb::LiveRestrain { who, guest, out, for_ms } = asked;

@@ -3,6 +3,7 @@
 mod admission;
 pub(crate) mod agents;
 mod breakouts;
+mod hosting;
 mod notes;
 mod shares;
 

@@ -247,8 +247,14 @@ async fn rooms(host: &Client) -> Vec<Case> {
 
     vec![
         Case::new("PATCH /v1/rooms/{room}/admission", host, "/v1/rooms/hall/admission")
-            .first(json!({ "locked": true, "waitingRoom": true }))
-            .second(json!({ "locked": false, "waitingRoom": false })),
+            .first(json!({
+                "locked": true, "waitingRoom": true, "onlyHostsShare": true, "onlyHostsWrite": true,
+                "onlyHostsDraw": true, "mutedOnEntry": true, "waitForHost": true,
+            }))
+            .second(json!({
+                "locked": false, "waitingRoom": false, "onlyHostsShare": false, "onlyHostsWrite": false,
+                "onlyHostsDraw": false, "mutedOnEntry": false, "waitForHost": false,
+            })),
         Case::new("PATCH /v1/rooms/{room}/board", host, "/v1/rooms/hall/board")
             .first(json!({ "open": true, "page": "two", "restricted": true, "drawers": ["ada"] }))
             .second(json!({ "open": false, "page": "one", "restricted": false, "drawers": [] }))

@@ -17,6 +17,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PATCH /whip/{room}/{session}",
     // It sets one value.
     "PATCH /v1/accounts/{user}/state",
+    "PATCH /v1/rooms/{room}/breakouts",
     "PUT /v1/accounts/{user}/password",
     "PUT /v1/assets/{id}/played",
     "PUT /v1/blocks/{user}",
@@ -46,6 +47,6 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/rooms/{room}/live/mutes-and-bans",
     // A body replaces all settings, as released, and no route shows them.
     "PUT /v1/streams/{stream}/recording",
-    // No route shows a visitor's two flags. `rooms::admission` tries each of them.
+    // No route shows a visitor's flags. `rooms::admission` and `rooms::hosting` try each of them.
     "PATCH /v1/rooms/{room}/visitors/{identity}",
 ];

@@ -156,6 +156,9 @@ impl Caller {
             return require(is_ingress_admin || self.grant.room_record, "ingressAdmin");
         }
         require(is_ingress_admin || self.grant.room_admin, "ingressAdmin")?;
+        if !is_ingress_admin {
+            self.refuse_co_host("manage ingresses, whose keys would outlast the role")?;
+        }
         self.require_room(room.ok_or(Error::WrongRoom)?)
     }
 }

@@ -4,6 +4,7 @@
 //! A handler takes a [`Caller`] and calls one of its `require_` methods. Endpoints that limit their
 //! rate first, or also accept chat tokens or stream keys, start from `Credentials`.
 
+mod co_hosts;
 mod grants;
 mod standing;
 
@@ -104,6 +105,7 @@ impl Authenticator {
     fn verify_at(&self, token: &str, at: LogTime) -> Result<Caller, Error> {
         let mut claims = self.keys.verify(token, at.as_secs())?;
         claims.grant.permission = self.current_permission(&claims)?;
+        claims.grant.room_admin = self.is_host(&claims);
         Ok(Caller(claims))
     }
 

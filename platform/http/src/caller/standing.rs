@@ -19,7 +19,7 @@ use state_machine::{
     standings::{Derivation, Lapse, RoomCredential},
 };
 
-use super::{Authenticator, grants};
+use super::{Authenticator, co_hosts, grants};
 use crate::Error;
 
 impl Authenticator {
@@ -60,7 +60,7 @@ impl Authenticator {
             return false;
         };
         claims.grant.room_join
-            && !claims.grant.room_admin
+            && !self.is_host(claims)
             && !self.log.state().is_in_meeting(room, bearer)
             && claims.token.lineage().is_some()
     }
@@ -133,6 +133,12 @@ impl Authenticator {
             return Ok(());
         };
 
+        // The role has ended since the request was let in. A join goes on as that of a guest.
+        let is_host = co_hosts::is_host(state, claims);
+        if claims.is_co_host() && !is_host && !self.is_for_join {
+            return Err(Error::GrantMissing("roomAdmin"));
+        }
+
         // Below that level, nothing says who has been in the call, or belongs into which room.
         let has_standings = self.log.level() >= Level::RELEASE_0_4;
         let claim = |name| claims.token.other.get(name).and_then(|claim| claim.as_str());
@@ -164,7 +170,7 @@ impl Authenticator {
             identity,
             dates: claims.dates(),
             may_join: claims.grant.room_join,
-            is_host: claims.grant.room_admin,
+            is_host,
             is_of_breakout_visit: has_standings && claims.token.is_of_breakout_visit(),
             derivation,
         };
@@ -191,7 +197,7 @@ impl Authenticator {
 /// been in its call. The hosts see that guest in no list, and so could not remove them.
 fn is_unseen(state: &State, room: &RoomName, guest: &Identity, token: &Token) -> bool {
     let Some(admission) = state.admissions.of(room) else { return false };
-    let is_guarded = admission.locked || admission.waiting_room;
+    let is_guarded = admission.locked || admission.waiting_room || state.rules(room).wait_for_host;
     // Only the visits of minted identities are remembered.
     if !is_guarded || !guest.is_minted() {
         return false;

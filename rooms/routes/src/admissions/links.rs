@@ -48,13 +48,13 @@ const CREATE: Endpoint<ApiCaller> = Endpoint::post(
     HOST,
     "Makes a link for any number of guests, or of hosts.",
 )
-.errors(&[ErrorCode::AdmissionDenied, ErrorCode::NameTooLong]);
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::NameTooLong, ErrorCode::NotPermitted]);
 const REVOKE: Endpoint<ApiCaller> = Endpoint::delete(
     "/v1/rooms/{room}/invite-links/{role}",
     HOST,
     "Revokes all guests' links of a room, or all hosts' links.",
 )
-.errors(&[ErrorCode::AdmissionDenied]);
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::NotPermitted]);
 const KNOCK: Endpoint<Knocker> = Endpoint::post(
     "/v1/rooms/{room}/knock",
     KNOCKER,
@@ -97,6 +97,9 @@ async fn create(
     check_name("the room's name", room.as_str())?;
     let pb::InviteLinkSpec { role, valid_for } = request.body()?;
     let role = if role.is_empty() { Role::Guest } else { role_named(&role)? };
+    if role == Role::Host {
+        caller.refuse_co_host("make a link for hosts")?;
+    }
     let valid_s = valid_for.map_or(VALID_S_DEFAULT, u64::from);
     if !(1..=VALID_S_MAX).contains(&valid_s) {
         return Err(Error::field("validFor", format!("1 to {VALID_S_MAX} seconds are allowed")));
@@ -136,6 +139,9 @@ async fn revoke(
 ) -> Result<ProtoJson<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
     let role = role_named(&role)?;
+    if role == Role::Host {
+        request.caller.refuse_co_host("revoke the hosts' links")?;
+    }
 
     api.log.linearizable().await?;
     let room = admission_of(&api, &room).room;
@@ -169,7 +175,12 @@ async fn knock(
     // Before admission is checked, so that a removal in between ends the new token.
     let lineage = role.map(|_| lineage_of_bearer(&api, caller, &room, &identity)).transpose()?;
     let decision = api.check_admission(&room, &identity, is_host).await?;
-    let mut answer = pb::DoorAnswer { identity: identity.to_string(), ..pb::DoorAnswer::default() };
+    let mut answer = pb::DoorAnswer {
+        identity: identity.to_string(),
+        awaits_host: decision.verdict == AdmissionVerdict::AwaitHost,
+        ended: api.log.state().is_ended_for_all(&room),
+        ..pb::DoorAnswer::default()
+    };
     if cancel {
         if matches!(decision.verdict, AdmissionVerdict::Wait { until: Some(_) }) {
             api.change_admission(&room, AdmissionAction::Withdraw(identity)).await?;
@@ -270,7 +281,7 @@ const fn check_name(what: &'static str, name: &str) -> Result<(), Error> {
 const fn state_name(verdict: AdmissionVerdict) -> &'static str {
     match verdict {
         AdmissionVerdict::Enter => "admitted",
-        AdmissionVerdict::Wait { .. } => "waiting",
+        AdmissionVerdict::Wait { .. } | AdmissionVerdict::AwaitHost => "waiting",
         AdmissionVerdict::Locked => "locked",
         AdmissionVerdict::Denied => "denied",
         AdmissionVerdict::Removed => "removed",

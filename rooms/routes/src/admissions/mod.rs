@@ -1,12 +1,14 @@
 //! Endpoints of admission to a room: its lock, its waiting room, and the hosts' decisions about
-//! people. `links` has the way in for guests, and `breakouts` the breakout rooms.
+//! people. `links` has the way in for guests, `breakouts` the breakout rooms, and `hosting` the
+//! other tools of hosts.
 
 mod breakouts;
+mod hosting;
 mod links;
 
 use axum::extract::State;
 use platform_http::{
-    Caller, Error,
+    Caller, Error, LowerRole,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use platform_protojson::{ProtoJson, pb};
@@ -21,7 +23,7 @@ use proto::{
 };
 use rooms_signal::node_api::AdminCall;
 use state_calls::admissions::{
-    self, AdmissionAction, AdmissionVerdict, RoomAdmission, VisitorStatus,
+    self, AdmissionAction, AdmissionVerdict, RoomAdmission, RulesChange, VisitorStatus,
 };
 use state_machine::rooms::RoomTransactions;
 
@@ -39,25 +41,31 @@ const HOST: Right<ApiCaller> = ApiCaller::ROOM_ADMIN.and_in_handler("not to be k
 const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     ADMISSION,
     HOST,
-    "Returns a room's lock and waiting room, who waits and who is kept out.",
+    "Returns a room's lock, waiting room and rules, who waits and who is kept out.",
 )
 .errors(&[ErrorCode::AdmissionDenied]);
 const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
     ADMISSION,
     HOST,
-    "Locks or unlocks a room, or turns its waiting room on or off.",
+    "Locks or unlocks a room, or turns its waiting room or its rules on or off.",
 )
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::TooMany]);
 const DECIDE: Endpoint<ApiCaller> = Endpoint::patch(
     VISITOR,
     HOST,
-    "Admits a person, keeps them out, or takes their right to send sound.",
+    "Admits a person, keeps them out, takes their right to send sound, or makes them a co-host.",
 )
-.errors(&[ErrorCode::AdmissionDenied, ErrorCode::ParticipantForwarded, ErrorCode::TooMany]);
+.errors(&[
+    ErrorCode::AdmissionDenied,
+    ErrorCode::NotPermitted,
+    ErrorCode::ParticipantForwarded,
+    ErrorCode::ParticipantNotFound,
+    ErrorCode::TooMany,
+]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
     let endpoints = endpoints.serve(SHOW, show).serve(CHANGE, change).serve(DECIDE, decide);
-    breakouts::endpoints(links::endpoints(endpoints))
+    hosting::endpoints(breakouts::endpoints(links::endpoints(endpoints)))
 }
 
 async fn show(
@@ -76,12 +84,29 @@ async fn change(
     request: ApiRequest<ApiCaller, ProtoJson<pb::DoorChange>>,
 ) -> Result<ProtoJson<pb::RoomDoor>, Error> {
     require_host(&api, &request.caller, &room).await?;
-    let pb::DoorChange { locked, waiting_room } = request.body()?;
-    if locked.is_none() && waiting_room.is_none() {
-        return Err(Error::Malformed("locked or waitingRoom is expected"));
+    let change: pb::DoorChange = request.body()?;
+    let pb::DoorChange { locked, waiting_room, .. } = change;
+    let rules = RulesChange {
+        only_hosts_share: change.only_hosts_share,
+        only_hosts_write: change.only_hosts_write,
+        only_hosts_draw: change.only_hosts_draw,
+        muted_on_entry: change.muted_on_entry,
+        wait_for_host: change.wait_for_host,
+    };
+    let has_rules = rules != RulesChange::default();
+    if locked.is_none() && waiting_room.is_none() && !has_rules {
+        return Err(Error::Malformed("locked or waitingRoom is expected, or a rule"));
+    }
+    if has_rules {
+        hosting::check_level(&api)?;
     }
 
-    api.change_admission(&room, AdmissionAction::Set { locked, waiting_room }).await?;
+    if locked.is_some() || waiting_room.is_some() {
+        api.change_admission(&room, AdmissionAction::Set { locked, waiting_room }).await?;
+    }
+    if has_rules {
+        hosting::set_rules(&api, &room, rules).await?;
+    }
     describe(&api, &room).await
 }
 
@@ -91,13 +116,25 @@ async fn decide(
     request: ApiRequest<ApiCaller, ProtoJson<pb::VisitorChange>>,
 ) -> Result<ProtoJson<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
-    let pb::VisitorChange { admitted, muted } = request.body()?;
-    if admitted.is_none() && muted.is_none() {
-        return Err(Error::Malformed("admitted or muted is expected"));
+    let pb::VisitorChange { admitted, muted, co_host } = request.body()?;
+    if admitted.is_none() && muted.is_none() && co_host.is_none() {
+        return Err(Error::Malformed("admitted or muted is expected, or coHost"));
     }
 
+    if admitted == Some(false) || muted == Some(true) {
+        hosting::check_outranks(&api, &request.caller, &room, &identity).await?;
+    }
     if muted == Some(true) && admitted != Some(false) {
         check_can_be_muted(&api, &room, &identity)?;
+    }
+    if let Some(is_co_host) = co_host {
+        if is_co_host && LowerRole::is_of(&request.parts) {
+            return Err(Error::GrantMissing("the role admin"));
+        }
+        hosting::set_co_host(&api, &request.caller, &room, &identity, is_co_host).await?;
+    }
+    if admitted.is_none() && muted.is_none() {
+        return Ok(ProtoJson(pb::Done {}));
     }
 
     // The decision is stored first, so that the person cannot rejoin between the two steps.
@@ -178,13 +215,19 @@ pub async fn require_host(api: &RoomsApi, caller: &Caller, room: &RoomName) -> R
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
         return Ok(());
     };
+    // A host who joined before the cluster had the level for it has no badge and no protection yet.
+    if !caller.is_co_host() && api.log.state().is_in_meeting(room, identity) {
+        api.note_token(caller).await;
+    }
+
     match api.check_admission(room, identity, true).await?.verdict {
         AdmissionVerdict::Denied | AdmissionVerdict::Removed => {
             Err(Error::Refused(ErrorCode::AdmissionDenied.into()))
         }
-        AdmissionVerdict::Enter | AdmissionVerdict::Wait { .. } | AdmissionVerdict::Locked => {
-            Ok(())
-        }
+        AdmissionVerdict::Enter
+        | AdmissionVerdict::Wait { .. }
+        | AdmissionVerdict::AwaitHost
+        | AdmissionVerdict::Locked => Ok(()),
     }
 }
 
@@ -208,6 +251,7 @@ async fn revoke_earlier_tokens(
 
 async fn describe(api: &RoomsApi, room: &RoomName) -> Result<ProtoJson<pb::RoomDoor>, Error> {
     let admission = admission_of(api, room);
+    let rules = api.log.state().rules(room);
     let now = api.log.log_time();
     let described = api.log.read(move |rows| {
         let waiting = admissions::waiting(rows, now, &admission).into_iter();
@@ -216,6 +260,11 @@ async fn describe(api: &RoomsApi, room: &RoomName) -> Result<ProtoJson<pb::RoomD
         pb::RoomDoor {
             locked: admission.locked,
             waiting_room: admission.waiting_room,
+            only_hosts_share: rules.only_hosts_share,
+            only_hosts_write: rules.only_hosts_write,
+            only_hosts_draw: rules.only_hosts_draw,
+            muted_on_entry: rules.muted_on_entry,
+            wait_for_host: rules.wait_for_host,
             waiting: waiting.map(|who| person(&who.identity, &who.name)).collect(),
             denied: denied
                 .iter()

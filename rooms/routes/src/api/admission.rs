@@ -7,11 +7,12 @@ use proto::{
     error::{ErrorCode, NodeError, Retry},
     grant::{Grant, ParticipantKind},
     id::{Identity, RoomName},
+    level::Level,
     room::model::NAME_BYTES_MAX,
 };
 use state_calls::admissions::{
-    self, AdmissionAction, AdmissionCommand, AdmissionVerdict, Admissions, KNOCK_LASTS,
-    VisitorStatus,
+    self, AdmissionAction, AdmissionCommand, AdmissionVerdict, Admissions, Hosting, HostingAction,
+    HostingCommand, KNOCK_LASTS, VisitorStatus,
 };
 use tokio::time::Instant;
 
@@ -65,6 +66,11 @@ impl RoomsApi {
             AdmissionVerdict::Wait { .. } => {
                 let retry = Retry::After(ASK_AGAIN_AFTER);
                 return Err(NodeError { retry, ..ErrorCode::AwaitingAdmission.into() }.into());
+            }
+            AdmissionVerdict::AwaitHost => {
+                let message = "no host is in the call".to_owned();
+                let retry = Retry::After(ASK_AGAIN_AFTER);
+                return Err(NodeError { code: ErrorCode::AwaitingAdmission, message, retry }.into());
             }
             AdmissionVerdict::Locked => ErrorCode::RoomLocked,
             AdmissionVerdict::Denied | AdmissionVerdict::Removed => ErrorCode::AdmissionDenied,
@@ -146,11 +152,31 @@ impl RoomsApi {
     ) -> Result<(), Error> {
         let changed =
             self.submit::<Admissions>(&AdmissionCommand { room: room.clone(), action }).await;
-        changed.inspect_err(|error| {
-            if matches!(error.code(), ErrorCode::TooMany | ErrorCode::RoomFull) {
-                metrics::counter!("stoa_doors_refused_total").increment(1);
-            }
-        })
+        changed.inspect_err(count_refusal)
+    }
+
+    /// Submits a command about the hosting of a meeting.
+    pub(crate) async fn change_hosting(
+        &self,
+        room: &RoomName,
+        action: HostingAction,
+    ) -> Result<(), Error> {
+        let command = HostingCommand { room: room.clone(), action };
+        self.submit::<Hosting>(&command).await.inspect_err(count_refusal)
+    }
+
+    /// Notes for the others whether somebody joins as a host. A guest costs no command, and a
+    /// failure costs no join.
+    pub async fn note_token(&self, caller: &Caller) {
+        let Some((room, identity)) = caller.participant_room().zip(caller.identity.as_ref()) else {
+            return;
+        };
+        let is_host = caller.grant.room_admin && !caller.is_co_host();
+        let is_noted = self.log.state().host_roles(room, identity).by_token == is_host;
+        if !is_noted && self.log.level() >= Level::RELEASE_0_4 {
+            let action = HostingAction::NoteToken { identity: identity.clone(), is_host };
+            let _without_badge = self.change_hosting(room, action).await;
+        }
     }
 
     /// Admits a viewer whom a host invites into the call, if the room has an admission record.
@@ -195,7 +221,15 @@ impl RoomsApi {
         }
         // The token was verified before the offer, which may have been slow to come.
         caller.0.grant.permission = self.authenticator.for_join().current_permission(caller)?;
-        self.require_admission(room, identity, &mut caller.0.grant, address).await
+        self.require_admission(room, identity, &mut caller.0.grant, address).await?;
+        self.note_token(caller).await;
+        Ok(())
+    }
+}
+
+fn count_refusal(error: &Error) {
+    if matches!(error.code(), ErrorCode::TooMany | ErrorCode::RoomFull) {
+        metrics::counter!("stoa_doors_refused_total").increment(1);
     }
 }
 

@@ -6,7 +6,8 @@ pub const BOARD_TRACK: &str = "stoa.board";
 pub const SERVER_TOPIC_PREFIX: &str = "stoa.";
 /// The events that the server announces. Other topics with its prefix are free: released versions
 /// forwarded them, and call pages use some.
-const SERVER_EVENTS: [&str; 4] = ["board", "door_changed", "note_pinned", "note_unpinned"];
+const SERVER_EVENTS: [&str; 6] =
+    ["board", "door_changed", "meeting_changed", "track_stopped", "note_pinned", "note_unpinned"];
 
 /// Whether no client may send on a topic. Receivers cannot tell the server from a sender who is
 /// hidden, or who has just left.
@@ -14,6 +15,11 @@ const SERVER_EVENTS: [&str; 4] = ["board", "door_changed", "note_pinned", "note_
 pub fn is_server_topic(topic: &str) -> bool {
     let event = as_browsers_read(topic).strip_prefix(SERVER_TOPIC_PREFIX);
     event.is_some_and(|event| SERVER_EVENTS.contains(&event))
+}
+
+/// Whether the SDKs and their components show what is sent on a topic as chat.
+pub(super) fn is_chat_topic(topic: &str) -> bool {
+    ["lk.chat", "lk-chat-topic", "lk-chat-update-topic"].contains(&as_browsers_read(topic))
 }
 
 /// Whether only hosts may publish a track of this name. It is large in recordings, and has no tile

@@ -16,12 +16,17 @@ use proto::{
     },
 };
 use state_machine::{
-    Domain, Transaction, egress, ingress,
+    Domain, Transaction, egress,
+    hosting::save_phase,
+    ingress,
     rooms::{RoomTransactions, Rooms},
     standing_table::{self, Share},
 };
 
-use super::{Breakout, RoomAdmission, announce_change, check_length, check_open, visitors};
+use super::{
+    Breakout, RoomAdmission, announce_change, check_length, check_open, hosting::announce_to_all,
+    visitors,
+};
 
 /// Most breakout rooms of one room.
 pub const BREAKOUTS_MAX: usize = 50;
@@ -77,6 +82,7 @@ pub(super) fn assign(
     visitors::remember(tx, admission, &visitor)?;
     standing_table::change(tx, &admission.room, identity, Share::Removal, |standing| {
         standing.breakout = visitor.breakout;
+        standing.is_stepping_out = false;
     });
     Ok(())
 }
@@ -140,6 +146,10 @@ fn next_sid(sid: &ParticipantSid) -> ParticipantSid {
 pub(super) fn close(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) -> Vec<Breakout> {
     // Afterwards, announcements no longer reach those who are still in a breakout room.
     announce_change(tx, admission);
+    // Somebody who has stepped out into the main room is not moved, and would not notice.
+    if tx.state().phase(&admission.room).is_some() {
+        announce_to_all(tx, admission);
+    }
     end(tx, admission)
 }
 
@@ -149,6 +159,7 @@ pub(super) fn end(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) -> Ve
     let rooms: Vec<&RoomName> = ended.iter().map(|breakout| &breakout.room).collect();
     ingress::end_with_breakouts(tx, &rooms);
     if !ended.is_empty() {
+        save_phase(tx, &admission.room, None);
         standing_table::announce_change(tx, &admission.room, None);
     }
     ended
@@ -183,7 +194,7 @@ const fn leave(identity: Identity, reason: LeaveReason) -> RoomAction {
     RoomAction::Participant { identity, sid: None, action: ParticipantAction::Leave { reason } }
 }
 
-fn act(tx: &mut Transaction<'_>, room: &RoomName, action: RoomAction) {
+pub(super) fn act(tx: &mut Transaction<'_>, room: &RoomName, action: RoomAction) {
     // Other domains may have yet to follow the main room's events.
     let connecting = core::mem::take(&mut tx.connecting);
     // A room that nobody has entered is not open.

@@ -5,10 +5,11 @@
 //! it lets anybody join. A breakout room has the admission record of the room that it belongs to.
 //!
 //! An admission record outlives its room by [`MEETING_KEPT_FOR`], because a room also closes when
-//! the node of all its participants dies. After that only the waiting room stays, for the next
-//! meeting.
+//! the node of all its participants dies. After that only the waiting room and the rules stay, for
+//! the next meeting.
 
 mod breakouts;
+mod hosting;
 mod room_events;
 #[cfg(test)]
 mod tests;
@@ -25,7 +26,9 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use state_machine::{
-    Domain, Growth, Tick, Transaction, admission_table, chat, outbox,
+    Domain, Growth, Tick, Transaction, admission_table, chat,
+    hosting::{MeetingRules, save_rules},
+    outbox,
     rooms::{RoomDomainEvent, Rooms},
     standing_table,
 };
@@ -39,6 +42,7 @@ pub use state_machine::{
 
 pub use self::{
     breakouts::BREAKOUTS_MAX,
+    hosting::{BREAKOUT_TIMER_MAX, Hosting, HostingAction, HostingCommand, RulesChange},
     visitors::{KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, verdict, visitor, visitors, waiting},
 };
 
@@ -131,15 +135,7 @@ impl Domain for Admissions {
         if action == AdmissionAction::CloseBreakouts {
             breakouts::vacate(tx, &room);
         }
-        let mut admission = match tx.state().admissions.of(&room) {
-            Some(admission) => admission.clone(),
-            None if tx.state().admissions.count() >= ADMISSIONS_MAX => {
-                let message =
-                    format!("{ADMISSIONS_MAX} rooms have a lock or a waiting room already");
-                return Err(NodeError::new(ErrorCode::TooMany, message));
-            }
-            None => new_admission(tx, room)?,
-        };
+        let mut admission = admission_or_new(tx, room)?;
 
         let mut ended = Vec::new();
         match action {
@@ -208,7 +204,15 @@ impl Growth for AdmissionCommand {
     }
 }
 
-fn new_admission(tx: &Transaction<'_>, room: RoomName) -> Result<RoomAdmission, NodeError> {
+fn admission_or_new(tx: &Transaction<'_>, room: RoomName) -> Result<RoomAdmission, NodeError> {
+    if let Some(admission) = tx.state().admissions.of(&room) {
+        return Ok(admission.clone());
+    }
+    if tx.state().admissions.count() >= ADMISSIONS_MAX {
+        let message = format!("{ADMISSIONS_MAX} rooms have a lock or a waiting room already");
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+
     let is_stray = room.main_room() != room.as_str();
     if is_stray
         && tx.level >= Level::RELEASE_0_4
@@ -289,6 +293,7 @@ fn expire(tx: &mut Transaction<'_>, mut admission: RoomAdmission) {
         end_meeting(tx, &mut admission);
     } else {
         admission.waiting_room = false;
+        save_rules(tx, &admission.room, MeetingRules::default());
         visitors::clear_waiting(tx, &admission.room);
     }
     admission_table::save(tx, admission);
@@ -308,7 +313,7 @@ fn end_closed_meeting(
     Ok(())
 }
 
-/// Forgets all but the waiting room.
+/// Forgets all but the waiting room and the rules.
 fn end_meeting(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) {
     admission.locked = false;
     visitors::clear(tx, admission);

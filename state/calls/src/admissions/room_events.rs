@@ -17,7 +17,7 @@ use state_machine::{
     standing_table::{self, Share},
 };
 
-use super::{RoomAdmission, VisitorStatus, breakouts::is_person, visitors};
+use super::{RoomAdmission, VisitorStatus, breakouts::is_person, hosting::forget_token, visitors};
 
 pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::RoomEvent) {
     let room = &event.room;
@@ -123,6 +123,7 @@ fn note_join(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant) {
 
     // What a guest brings from another meeting is newer than what was decided here.
     let Some(former) = tx.moving_from.take().filter(|former| *former != meeting) else { return };
+    forget_token(tx, &former, &who.identity);
     let has_changed = |meeting: &RoomName| {
         tx.state().standings.get(meeting, &who.identity).is_some_and(|own| own.permission.is_some())
     };
@@ -172,13 +173,16 @@ fn note_departure(
         return;
     }
 
-    if is_moved && meeting != *room {
+    let is_stepping_out =
+        tx.state().standing(room, identity).is_some_and(|own| own.is_stepping_out);
+    if is_moved && meeting != *room && !is_stepping_out {
         change_assignment(tx, room, identity, |assigned| {
             assigned.take_if(|assigned| assigned == room);
         });
     }
     standing_table::change(tx, &meeting, identity, Share::Visit, |standing| {
         standing.inside_until = inside_until;
+        standing.is_stepping_out = false;
     });
     // Some tokens held only while they were inside: that for a breakout room, and those from the
     // link of a former operator, which a host may have passed on.

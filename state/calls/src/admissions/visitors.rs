@@ -50,6 +50,7 @@ pub fn verdict(
         VisitorStatus::Admitted => return AdmissionVerdict::Enter,
         VisitorStatus::Undecided => {}
     }
+    let is_host = is_host || state.host_roles(&admission.room, identity).is_co_host;
     if is_host || admission.participant(state, identity).is_some() {
         return AdmissionVerdict::Enter;
     }
@@ -59,9 +60,15 @@ pub fn verdict(
         // Those who waited before the room was locked can still be admitted.
         until @ Some(_) => AdmissionVerdict::Wait { until },
         None if admission.locked => AdmissionVerdict::Locked,
+        None if lacks_host(state, &admission.room) => AdmissionVerdict::AwaitHost,
         None if admission.waiting_room => AdmissionVerdict::Wait { until: None },
         None => AdmissionVerdict::Enter,
     }
+}
+
+fn lacks_host(state: &State, meeting: &RoomName) -> bool {
+    let needs_host = state.rules(meeting).wait_for_host || state.is_ended_for_all(meeting);
+    needs_host && state.present_hosts(meeting).next().is_none()
 }
 
 /// What a room remembers about somebody, which may be nothing.
@@ -215,7 +222,9 @@ pub(super) fn note_departure(
     reason: LeaveReason,
 ) {
     let mut visitor = visitor(tx, admission, &participant.identity);
-    let is_guarded = admission.locked || admission.waiting_room;
+    let is_guarded = admission.locked
+        || admission.waiting_room
+        || tx.state().rules(&admission.room).wait_for_host;
     visitor.status = match (visitor.status, reason == LeaveReason::Removed) {
         (VisitorStatus::Admitted, true) => VisitorStatus::Undecided,
         (VisitorStatus::Undecided, false) if is_guarded => VisitorStatus::Admitted,

@@ -2,17 +2,20 @@
 
 import { h } from "../../core/dom";
 import { t } from "../../words/call";
+import type { MenuItem } from "../features";
 
 /** Asks in a dialog within `holder`. Whatever closes it, only its button to leave means yes. */
-export function askToLeave(holder: HTMLElement, warning?: string): Promise<boolean> {
+export function askToLeave(holder: HTMLElement, warning?: string, choice?: MenuItem): Promise<boolean> {
   return new Promise((resolve) => {
     const answer = (text: string, look: string, value: string) => h("button", { class: look, text, attrs: { type: "button" }, on: { click: () => dialog.close(value) } });
     const stay = answer(t("stay"), "quiet", "stay");
     const leave = answer(t("leave"), "primary leave", "leave");
+    const other = choice && answer(choice.label, "quiet", "other");
     const note = warning === undefined ? undefined : h("p", { text: warning });
-    const dialog = h("dialog", { class: "settings ask", attrs: { "aria-label": t("leaveQuestion"), "aria-description": warning } }, h("h2", { text: t("leaveQuestion") }), note, h("div", { class: "settings-actions" }, stay, leave));
+    const dialog = h("dialog", { class: "settings ask", attrs: { "aria-label": t("leaveQuestion"), "aria-description": warning } }, h("h2", { text: t("leaveQuestion") }), note, h("div", { class: "settings-actions" }, stay, other, leave));
     dialog.addEventListener("close", () => {
       dialog.remove();
+      if (dialog.returnValue === "other") void choice?.run();
       resolve(dialog.returnValue === "leave");
     });
     holder.append(dialog);

@@ -24,7 +24,14 @@ export function hosting(call: CallContext): Feature {
   };
 }
 
-function personItems(call: CallContext, { identity, name, local, microphoneOn, maySpeak, hand }: Person): MenuItem[] {
+/** A co-host does nothing that lasts to another host. */
+function outranks(call: CallContext, { local, role }: Person): boolean {
+  return !local && !(call.isCoHost() && role !== undefined);
+}
+
+function personItems(call: CallContext, person: Person): MenuItem[] {
+  const { identity, name, local, microphoneOn, maySpeak, hand } = person;
+  const isBelow = outranks(call, person);
   const remove = () =>
     ask(call, {
       title: t("removeQuestion", { name }),
@@ -36,11 +43,11 @@ function personItems(call: CallContext, { identity, name, local, microphoneOn, m
 
   const items: (MenuItem | false)[] = [
     !local && microphoneOn && { label: t("mute"), icon: "micOff", run: () => mute(call, identity) },
-    !local && maySpeak && { label: t("keepMuted"), icon: "soundOff", run: () => setMutedByHost(call, identity, true) },
+    isBelow && maySpeak && { label: t("keepMuted"), icon: "soundOff", run: () => setMutedByHost(call, identity, true) },
     // A host whom another host has muted can undo that.
     !maySpeak && { label: t("allowUnmute"), icon: "mic", run: () => setMutedByHost(call, identity, false) },
     !local && hand !== undefined && { label: t("lowerTheirHand"), icon: "hand", run: () => lowerHand(call, identity) },
-    !local && { label: t("removeFromCall"), icon: "out", danger: true, run: remove },
+    isBelow && { label: t("removeFromCall"), icon: "out", danger: true, run: remove },
   ];
   return items.filter((item) => item !== false);
 }
@@ -52,7 +59,10 @@ function ForAll({ call }: { call: CallContext }): JSX.Element | null {
   if (others().length === 0) return null;
 
   const muteAll = (isKept: boolean) =>
-    forEach(call, others(), (identity) => (isKept ? setMutedByHost(call, identity, true) : mute(call, identity)));
+    forEach(call, others(), (identity) => {
+      const isBelow = others().some((person) => person.identity === identity && outranks(call, person));
+      return isKept && isBelow ? setMutedByHost(call, identity, true) : mute(call, identity);
+    });
   const askToMute = () =>
     ask(call, {
       title: t("muteAllQuestion"),

@@ -2,6 +2,7 @@
 // the first pictures arrive.
 
 import { type Room, RoomEvent } from "livekit-client";
+import { askRoom } from "../../admission/hosts";
 import { LiveChat } from "../../chat/live";
 import type { Message } from "../../chat/message";
 import { Api } from "../../core/api";
@@ -13,13 +14,16 @@ import css from "../../style/live.css" with { type: "text" };
 import { t } from "../../words/meeting";
 import { REACTION_TOPIC } from "../actions";
 import { type CallContext, FEATURES } from "../features";
+import { type MeetingState, roleOf } from "../host_role";
 import { displayName } from "../snapshot";
 import type { CallView } from "../view";
 import { captions } from "./captions";
 import { conversationCall } from "./conversation";
+import { hostTools } from "./host_tools";
 import { hosting } from "./hosting";
 import { mutedHint } from "./muted_hint";
 import { notices } from "./notices";
+import { MeetingRoles } from "./roles";
 
 /** An empty message by which a host's page has the others ask the server whether the room is recorded. */
 const EGRESS_TOPIC = "stoa.egress";
@@ -30,24 +34,39 @@ const REACTION_BYTES_MAX = 16;
 export interface Meeting {
   /** Keeps an own chat message for those who come later. */
   sent(message: Message): void;
+  /** Its hosts and rules. */
+  state(): MeetingState;
   close(): void;
 }
 
 /** Adds the features to a call's page. `ticket` gives the newest token. */
 export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, redraw: () => void): Meeting {
   addStyle(css);
-  const call = contextOf(room, ticket, view, redraw);
+  const token = () => ticket().token;
+  const api = () => new Api(token());
+  const roles = new MeetingRoles(room, () => askRoom({ room, token, api }, "GET", "meeting"));
+  let hasBreakouts = false;
+  const call: CallContext = {
+    ...contextOf(room, ticket, view, roles, redraw),
+    labelChat: (title) => {
+      hasBreakouts = title !== undefined;
+      view.withChat((panel) => panel.setLabel(title));
+    },
+  };
 
   const announce = () =>
     void room.localParticipant.publishData(new Uint8Array(), { reliable: true, topic: EGRESS_TOPIC }).catch(() => {});
-  const deleteMessage = async ({ identity, guest, sentAt }: Message) => {
-    await call
-      .api()
-      .ask("POST", `/v1/rooms/${encodeURIComponent(room.name)}/live/deletions`, { who: identity, guest, at: sentAt });
+  const deleteMessage = async ({ identity, guest = true, sentAt, liveAt = sentAt }: Message) => {
+    await askRoom(call, "POST", "live/deletions", { who: identity, guest, at: Math.max(0, liveAt) });
   };
   const redrawWithChat = () => {
     view.withChat((panel) =>
-      panel.setAudience({ isOnAir: live.isOnAir, deleteMessage: call.isHost() ? deleteMessage : undefined }),
+      panel.setAudience({
+        isOnAir: live.isOnAir,
+        deleteMessage: call.isHost() ? deleteMessage : undefined,
+        isClosed: roles.state.onlyHostsWrite === true && !call.isHost(),
+        roleOf: (identity) => roleOf(roles.state, identity),
+      }),
     );
     redraw();
   };
@@ -61,15 +80,28 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   room.on(RoomEvent.RecordingStatusChanged, () => live.changed());
   room.on(RoomEvent.Reconnected, () => live.changed());
 
-  const token = () => ticket().token;
-  const joinChat = () =>
-    new LiveChat({ url: ticket().url, token, room: room.name, identity: room.localParticipant.identity }, view.twins, {
-      earlier: (messages) => view.addEarlier(messages),
-      message: (message) =>
-        view.addMessage(message, message.viewer === true ? t("viewerNamed", { name: message.name }) : message.name),
-      deleted: (isDeleted) => view.withChat((panel) => panel.remove(isDeleted)),
-      signal: (signal) => live.hear(signal),
-    });
+  let wasHost = call.isHost();
+  roles.subscribe(() => {
+    if (call.isHost() !== wasHost) live.changed();
+    wasHost = call.isHost();
+    redrawWithChat();
+  });
+
+  const joinChat = () => {
+    const { name } = room;
+    view.withChat((panel) => panel.showRoom(name));
+    return new LiveChat(
+      { url: ticket().url, token, room: room.name, identity: room.localParticipant.identity },
+      view.twins,
+      {
+        earlier: (messages) => view.addEarlier(messages),
+        message: (message) =>
+          view.addMessage(message, message.viewer === true ? t("viewerNamed", { name: message.name }) : message.name),
+        deleted: (isDeleted) => view.withChat((panel) => panel.remove(isDeleted)),
+        signal: (signal) => live.hear(signal),
+      },
+    );
+  };
   let chat = joinChat();
   room.on(RoomEvent.Moved, () => {
     chat.close();
@@ -87,6 +119,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
     notices(call),
     mutedHint(call),
     captions(call),
+    hostTools(call, () => hasBreakouts),
     ...FEATURES.map((start) => start(call)),
     live,
     hosting(call),
@@ -96,21 +129,33 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
 
   return {
     sent: (message) => chat.say(room.name, message.text),
+    state: () => roles.state,
     close: () => {
+      roles.close();
       chat.close();
       for (const feature of view.features) feature.close?.();
     },
   };
 }
 
-function contextOf(room: Room, ticket: () => Ticket, view: CallView, redraw: () => void): CallContext {
+function contextOf(
+  room: Room,
+  ticket: () => Ticket,
+  view: CallView,
+  roles: MeetingRoles,
+  redraw: () => void,
+): Omit<CallContext, "labelChat"> {
   const token = () => ticket().token;
+  const isCoHost = () => !rightsOf(token()).admit && roleOf(roles.state, room.localParticipant.identity) === "coHost";
   return {
     room,
     token,
     guestLink: ticket().guestLink,
     api: () => new Api(token()),
-    isHost: () => rightsOf(token()).admit,
+    isHost: () => rightsOf(token()).admit || isCoHost(),
+    isCoHost,
+    meeting: () => roles.state,
+    onMeetingChange: (listener) => roles.subscribe(listener),
     say: (text) => view.toasts.say(text),
     redraw,
     people: () => view.people,

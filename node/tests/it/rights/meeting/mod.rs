@@ -3,10 +3,11 @@
 //!
 //! Codemap: `model` what the manual promises about tokens and links; `steps` what people do with
 //! them; `probes` where they are tried. `broadcasts`, `console` and `machines` have the steps, the
-//! promises and the probes of their own credentials.
+//! promises and the probes of their own credentials, and `hosting` those of co-hosts and rules.
 
 mod broadcasts;
 mod console;
+mod hosting;
 mod machines;
 mod model;
 mod probes;
@@ -43,8 +44,12 @@ fn every_credential_of_a_meeting_opens_what_the_manual_says_and_no_more() {
             probes.extend(meeting.probe_audience().await);
             probes.extend(meeting.probe_sessions().await);
             probes.extend(meeting.probe_machines().await);
+            probes.extend(meeting.probe_hosting().await);
             assert_as_promised(&probes, &story);
         }
+
+        story.push("the meeting is ended for all".to_owned());
+        assert_as_promised(&meeting.end_for_all().await, &story);
         meeting.close().await;
     });
 }

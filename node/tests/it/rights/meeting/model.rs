@@ -56,6 +56,8 @@ pub(super) struct Model {
     pub(super) is_locked: bool,
     /// Whom the lock lets pass.
     admitted: BTreeSet<String>,
+    pub(super) co_hosts: BTreeSet<String>,
+    pub(super) only_hosts_write: bool,
 }
 
 impl Credential {
@@ -85,6 +87,12 @@ impl Credential {
         let chain = self.chain.iter().cloned().chain([name.to_owned()]).collect();
         let has_seen_ending = self.kind == Kind::Link && self.has_seen_ending;
         Self { token, kind, chain, has_seen_ending, ..self.clone() }
+    }
+
+    /// The link does not end with the offer by which its maker came.
+    pub(super) fn derive_link_of_co_host(&self, token: String) -> Self {
+        let link = self.derive(token, Kind::Link, "guest link");
+        Self { brief_link: Dependency::None, broadcast: Dependency::None, ..link }
     }
 
     pub(super) fn with_host(self, is_host: bool) -> Self {
@@ -140,7 +148,9 @@ impl Model {
     pub(super) fn holds(&self, credential: &Credential) -> bool {
         let bearer = credential.bearer();
         let is_room_open = credential.room().is_none_or(|room| {
-            room == MAIN_ROOM || credential.is_host || self.assigned.get(bearer) == Some(&room)
+            room == MAIN_ROOM
+                || self.acts_as_host(credential)
+                || self.assigned.get(bearer) == Some(&room)
         });
         let has_lost_operator = credential.operator == Dependency::Ended
             && !credential.chain.iter().any(|name| self.inside.contains_key(name));
@@ -151,13 +161,19 @@ impl Model {
         !has_ended && is_room_open && !self.kept_out.contains(bearer)
     }
 
+    /// Whether it has a host's rights while it holds.
+    pub(super) fn acts_as_host(&self, credential: &Credential) -> bool {
+        credential.is_host || self.co_hosts.contains(credential.bearer())
+    }
+
     pub(super) fn may_join(&self, credential: &Credential) -> bool {
         self.holds(credential) && self.passes_lock(credential.bearer(), credential.is_host)
     }
 
     /// Whether it gets the messages of the chat, and the notes.
     pub(super) fn may_read(&self, credential: &Credential) -> bool {
-        let is_guest = matches!(credential.kind, Kind::Derived(_)) && !credential.is_host;
+        let is_guest =
+            matches!(credential.kind, Kind::Derived(_)) && !self.acts_as_host(credential);
         self.holds(credential) && (!is_guest || self.inside.contains_key(credential.bearer()))
     }
 
@@ -172,7 +188,7 @@ impl Model {
 
     fn passes_lock(&self, person: &str, is_host: bool) -> bool {
         let is_known = self.admitted.contains(person) || self.inside.contains_key(person);
-        !self.is_locked || is_host || is_known
+        !self.is_locked || is_host || is_known || self.co_hosts.contains(person)
     }
 
     pub(super) fn switch_lock(&mut self) {
@@ -221,6 +237,7 @@ impl Model {
     /// Ends a link or a person, and all that came through it. A back end's tokens are revoked only
     /// by a removal from the call.
     pub(super) fn end(&mut self, name: &str) {
+        self.co_hosts.remove(name);
         let was_inside = self.inside.remove(name).is_some();
         for credential in &mut self.credentials {
             if was_inside || !matches!(credential.kind, Kind::Signed(_)) {

@@ -76,7 +76,7 @@ impl<'a> Meeting<'a> {
 
     /// Does one thing, and says what. `None`: it was not possible.
     pub(super) async fn step(&mut self) -> Option<String> {
-        match self.rng.random_range(0..64) {
+        match self.rng.random_range(0..74) {
             0..5 => self.make_link().await,
             5..14 => self.knock().await,
             14..23 => self.join().await,
@@ -91,6 +91,7 @@ impl<'a> Meeting<'a> {
             44 => self.take_recess().await,
             45..55 => self.step_of_egress().await,
             55..60 => self.step_of_operator().await,
+            60..70 => self.step_of_hosting().await,
             _ => self.step_of_machine().await,
         }
     }
@@ -109,13 +110,13 @@ impl<'a> Meeting<'a> {
             .await;
     }
 
-    async fn manage(&self, method: &str, path: &str, body: Value) -> Value {
+    pub(super) async fn manage(&self, method: &str, path: &str, body: Value) -> Value {
         let room = &self.rooms[MAIN_ROOM];
         let path = format!("/v1/rooms/{room}/{path}");
         self.node.room_admin(room).request(method, &path, body).ok().await
     }
 
-    fn pick_valid(&mut self, fits: impl Fn(&Credential) -> bool) -> Option<Credential> {
+    pub(super) fn pick_valid(&mut self, fits: impl Fn(&Credential) -> bool) -> Option<Credential> {
         let credentials = self.model.credentials.iter();
         credentials.filter(|one| fits(one) && self.model.holds(one)).choose(&mut self.rng).cloned()
     }
@@ -125,7 +126,7 @@ impl<'a> Meeting<'a> {
         Some(tokens.choose(&mut self.rng)?.bearer().to_owned())
     }
 
-    fn pick_inside(&mut self) -> Option<String> {
+    pub(super) fn pick_inside(&mut self) -> Option<String> {
         self.model.inside.keys().choose(&mut self.rng).cloned()
     }
 

@@ -150,6 +150,23 @@ pub fn rewrite(
     Ok(RewrittenPacket { payload: out.into(), to: to.names, to_sids: to.sids, sequence })
 }
 
+/// Whether a `DataPacket` is a chat message in any of its three forms, or begins one. Receivers
+/// ignore the rest of a stream whose header they have not got.
+#[must_use]
+pub fn is_chat(packet: &[u8]) -> bool {
+    use pb::data_packet::Value::{ChatMessage, StreamHeader, User};
+
+    // Decoders differ on which of several values in one packet counts, so each is read alone.
+    Fields(packet).map_while(Result::ok).any(|field| {
+        match pb::DataPacket::decode(field.raw).ok().and_then(|packet| packet.value) {
+            Some(ChatMessage(_)) => true,
+            Some(StreamHeader(header)) => reserved::is_chat_topic(&header.topic),
+            Some(User(user)) => user.topic.as_deref().is_some_and(reserved::is_chat_topic),
+            _ => false,
+        }
+    })
+}
+
 /// Refuses what a receiver could take for a message of the server.
 ///
 /// The whole message is decoded, because the JavaScript SDK checks neither wire types nor where a

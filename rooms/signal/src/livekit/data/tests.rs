@@ -220,3 +220,26 @@ proptest! {
         prop_assert_eq!((user.payload, user.topic), (payload, Some(topic)));
     }
 }
+
+#[test]
+fn chat_is_recognised_in_each_of_its_forms_and_other_data_is_not() {
+    use pb::data_packet::Value::{ChatMessage, StreamHeader, User};
+
+    let packet =
+        |value| pb::DataPacket { value: Some(value), ..Default::default() }.encode_to_vec();
+    let user = |topic: &str| {
+        packet(User(pb::UserPacket { topic: Some(topic.to_owned()), ..Default::default() }))
+    };
+    let stream = |topic: &str| {
+        let header = pb::data_stream::Header { topic: topic.to_owned(), ..Default::default() };
+        packet(StreamHeader(header))
+    };
+
+    assert!(is_chat(&stream("lk.chat")));
+    assert!(is_chat(&stream("\u{feff}lk.chat")));
+    assert!(is_chat(&user("lk-chat-topic")));
+    assert!(is_chat(&packet(ChatMessage(pb::ChatMessage::default()))));
+    assert!(is_chat(&[stream("lk.chat"), user("stoa.reaction")].concat()));
+    assert!(!is_chat(&user("stoa.reaction")));
+    assert!(!is_chat(&stream("lk.transcription")));
+}

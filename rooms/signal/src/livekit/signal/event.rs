@@ -290,6 +290,8 @@ impl Signal {
             Some("permission")
         } else if payload.len() > self.profile.data_bytes_max {
             Some("size")
+        } else if self.rights.is_chat_closed && data::is_chat(payload) {
+            Some("permission")
         } else {
             None
         };

@@ -32,7 +32,7 @@ use self::{
 };
 pub use self::{
     data_blobs::{DataBlobAnswer, DataBlobRequest},
-    profile::{Failover, Profile},
+    profile::{Failover, MeetingRights, Profile},
 };
 use super::{convert, negotiate::Uplink, roster_frames};
 use crate::node_api::{ClientState, JoinedSession, RosterEntry, SessionMessage};
@@ -151,6 +151,7 @@ pub enum SignalOutput {
 pub struct Signal {
     profile: Profile,
     me: SelfInfo,
+    rights: MeetingRights,
     link: SocketState,
     uplink: Uplink,
     /// Its own data tracks, by the client's handle.
@@ -226,6 +227,7 @@ impl Signal {
         let until = now.at + profile.resume_after_max;
         Self {
             me: SelfInfo::of(&joined.participant, &joined.room),
+            rights: MeetingRights::default(),
             link: SocketState::Expected { joined: Box::new(joined), opening, until },
             uplink,
             data_tracks: BTreeMap::new(),
@@ -338,6 +340,11 @@ impl Signal {
             | SocketState::Up
             | SocketState::Over => {}
         }
+    }
+
+    /// Takes the rights that the participant has now, for the request or event that follows.
+    pub fn update_rights(&mut self, rights_of: impl FnOnce(&RoomName, &Identity) -> MeetingRights) {
+        self.rights = rights_of(&self.me.room, &self.me.identity);
     }
 
     /// The participant's room and identity.

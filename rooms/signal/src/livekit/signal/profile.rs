@@ -48,6 +48,15 @@ pub struct Profile {
     pub failover: Failover,
 }
 
+/// What the hosts of its meeting allow a session, beyond its token and its permission.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MeetingRights {
+    /// A host has made its participant a co-host.
+    pub is_co_host: bool,
+    /// A rule keeps it from writing in the chat.
+    pub is_chat_closed: bool,
+}
+
 /// A session's relation to other nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Failover {

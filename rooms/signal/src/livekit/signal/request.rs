@@ -105,7 +105,8 @@ impl Signal {
     }
 
     fn on_add_track(&mut self, request: pb::AddTrackRequest) {
-        if reserved::is_host_track(&request.name) && !self.profile.token.grant().room_admin {
+        let is_host = || self.rights.is_co_host || self.profile.token.grant().room_admin;
+        if reserved::is_host_track(&request.name) && !is_host() {
             let message = "name: the whiteboard's track needs roomAdmin";
             self.respond(0, Reason::NotAllowed, message, Echo::AddTrack(request));
             return;

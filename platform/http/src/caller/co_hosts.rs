@@ -1,0 +1,59 @@
+//! Co-hosts. Their tokens stay those of guests, and get `roomAdmin` each time that they are
+//! verified. So there is nothing to take back when the role ends.
+
+use platform_auth::Claims;
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::Identity,
+};
+use state_machine::State;
+
+use super::{Authenticator, Caller};
+use crate::Error;
+
+impl Authenticator {
+    /// Whether the bearer of a token is a host or a co-host now, however long ago it was verified.
+    #[must_use]
+    pub fn is_host(&self, claims: &Claims) -> bool {
+        is_host(&self.log.state(), claims)
+    }
+
+    /// Keeps a co-host from doing anything that lasts to another host. Somebody who is absent may
+    /// be one, unless their identity is that of a guest or a viewer.
+    ///
+    /// # Errors
+    /// `NotPermitted`.
+    pub fn check_outranks(&self, caller: &Caller, other: &Identity) -> Result<(), Error> {
+        let is_limited = caller.is_co_host() && caller.identity.as_ref() != Some(other);
+        let Some(room) = caller.grant.room.as_ref().filter(|_| is_limited) else { return Ok(()) };
+
+        let state = self.log.state();
+        let is_known = state.is_in_meeting(room, other)
+            || (other.is_minted() && !state_machine::standing_table::may_have_made_links(other));
+        if is_known && !state.host_roles(room, other).is_any() {
+            return Ok(());
+        }
+        Err(not_permitted("do this to a host, or to somebody who is absent and may be one"))
+    }
+}
+
+impl Caller {
+    /// Refuses a co-host what would outlast the role. `deed` completes "a co-host cannot".
+    ///
+    /// # Errors
+    /// `NotPermitted`.
+    pub fn refuse_co_host(&self, deed: &str) -> Result<(), Error> {
+        if self.is_co_host() { Err(not_permitted(deed)) } else { Ok(()) }
+    }
+}
+
+pub(super) fn is_host(state: &State, claims: &Claims) -> bool {
+    let bearer = claims.grant.room.as_ref().zip(claims.identity.as_ref());
+    let is_made_one = |(room, identity)| state.host_roles(room, identity).is_co_host;
+    (claims.grant.room_admin && !claims.is_co_host())
+        || (claims.grant.room_join && bearer.is_some_and(is_made_one))
+}
+
+fn not_permitted(deed: &str) -> Error {
+    Error::Refused(NodeError::new(ErrorCode::NotPermitted, format!("a co-host cannot {deed}")))
+}

@@ -1,0 +1,250 @@
+//! The hosts' tools beside admission: co-hosts, rules, stopping a camera or a shared screen, and
+//! the end of a meeting for all.
+
+use axum::extract::State;
+use futures_util::future::join_all;
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
+};
+use platform_protojson::{ProtoJson, pb};
+use proto::{
+    error::{ErrorCode, NodeError},
+    grant::ParticipantKind,
+    id::{Identity, RoomName},
+    level::Level,
+    media::{Delivery, MediaKind, Source},
+    room::{
+        Participant, Publication, Reject, RoomCommand,
+        command::{ParticipantAction, RoomAction},
+    },
+};
+use rooms_signal::{livekit::data, node_api::AdminCall};
+use serde_json::json;
+use state_calls::admissions::{AdmissionVerdict, HostingAction, RulesChange};
+use state_machine::rooms::Rooms;
+
+use super::{HOST, admission_of, call_unless_gone, require_host};
+use crate::RoomsApi;
+
+/// Mutes that are under way at once. More could fill the queue of the node's requests.
+const MUTES_AT_ONCE: usize = 32;
+/// The topic on which somebody learns who has stopped their camera or screen.
+const STOPPED_TOPIC: &str = "stoa.track_stopped";
+
+const SHOW: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/rooms/{room}/meeting",
+    ApiCaller::ROOM_ACCESS,
+    "Returns the rules of a meeting, and the hosts and co-hosts in its call.",
+)
+.errors(&[ErrorCode::ParticipantNotFound]);
+const END: Endpoint<ApiCaller> = Endpoint::delete(
+    "/v1/rooms/{room}/meeting",
+    HOST,
+    "Ends a meeting for all, with its recordings, streams and breakout rooms.",
+)
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::NotPermitted]);
+const STOP: Endpoint<ApiCaller> = Endpoint::post(
+    "/v1/rooms/{room}/visitors/{identity}/stop",
+    HOST,
+    "Stops a participant's camera or shared screen, and tells them who did.",
+)
+.errors(&[ErrorCode::AdmissionDenied, ErrorCode::ParticipantNotFound]);
+
+pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
+    endpoints.serve(SHOW, show).serve(END, end).serve(STOP, stop)
+}
+
+async fn show(
+    State(api): State<RoomsApi>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::MeetingState>, Error> {
+    api.log.linearizable().await?;
+    api.authenticator.check_attendance(&request.caller)?;
+
+    let state = api.log.state();
+    let rules = state.rules(&room);
+    let mut meeting = pb::MeetingState {
+        hosts: Vec::new(),
+        co_hosts: Vec::new(),
+        only_hosts_share: rules.only_hosts_share,
+        only_hosts_write: rules.only_hosts_write,
+        only_hosts_draw: rules.only_hosts_draw,
+        muted_on_entry: rules.muted_on_entry,
+        wait_for_host: rules.wait_for_host,
+    };
+    for (identity, roles) in state.present_hosts(&room) {
+        let list = if roles.by_token { &mut meeting.hosts } else { &mut meeting.co_hosts };
+        list.push(identity.to_string());
+    }
+    Ok(ProtoJson(meeting))
+}
+
+async fn end(
+    State(api): State<RoomsApi>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    require_host(&api, &request.caller, &room).await?;
+    let has_host = api.log.state().present_hosts(&room).any(|(_, roles)| roles.by_token);
+    if has_host {
+        request.caller.refuse_co_host("end the meeting while a host is in the call")?;
+    }
+
+    api.change_hosting(&room, HostingAction::EndForAll).await?;
+    Ok(ProtoJson(pb::Done {}))
+}
+
+async fn stop(
+    State(api): State<RoomsApi>,
+    PathParameters((room, identity)): PathParameters<(RoomName, Identity)>,
+    request: ApiRequest<ApiCaller, ProtoJson<pb::TrackStop>>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    let caller = &request.caller;
+    require_host(&api, caller, &room).await?;
+    let pb::TrackStop { source } = request.body()?;
+    let is_screen = match source.as_str() {
+        "screen" => true,
+        "camera" => false,
+        _ => return Err(Error::field("source", "camera or screen is expected")),
+    };
+
+    let state = api.log.state();
+    let admission = admission_of(&api, &room);
+    let sessions: Vec<(&RoomName, &Participant)> = admission.sessions(&state, &identity).collect();
+    if sessions.is_empty() {
+        return Err(
+            NodeError::from(Reject::ParticipantNotFound { identity: identity.clone() }).into()
+        );
+    }
+
+    let host = caller.identity.as_ref().and_then(|host| admission.participant(&state, host));
+    let name = host.map(|(_, host)| host).filter(|host| host.counts()).map(|host| &host.name);
+    let notice = json!({ "source": source, "by": name }).to_string();
+    for (room, participant) in sessions {
+        let is_meant = |track: &&Publication| {
+            let is_camera = track.kind == MediaKind::Video && !track.muted;
+            if is_of_screen(track) { is_screen } else { !is_screen && is_camera }
+        };
+        let tracks: Vec<&Publication> =
+            participant.publications.values().filter(is_meant).collect();
+        for track in &tracks {
+            stop_track(&api, room, &identity, track).await?;
+        }
+
+        if !tracks.is_empty() {
+            let call = AdminCall::SendData {
+                room: room.clone(),
+                delivery: Delivery::Reliable,
+                to: vec![identity.clone()],
+                to_sids: Vec::new(),
+                payload: data::from_server(STOPPED_TOPIC, notice.as_bytes()),
+            };
+            call_unless_gone(&api, call).await?;
+        }
+    }
+    Ok(ProtoJson(pb::Done {}))
+}
+
+/// Ends a shared screen, so that its capture ends too, and mutes any other track.
+async fn stop_track(
+    api: &RoomsApi,
+    room: &RoomName,
+    identity: &Identity,
+    track: &Publication,
+) -> Result<(), Error> {
+    let room = room.clone();
+    let identity = identity.clone();
+    let stopped = if is_of_screen(track) {
+        let action = ParticipantAction::Unpublish { track: track.sid.clone() };
+        let action = RoomAction::Participant { identity, sid: None, action };
+        api.submit::<Rooms>(&RoomCommand { room, action }).await
+    } else {
+        let call = AdminCall::MuteTrack { room, identity, track: track.sid.clone(), muted: true };
+        api.rooms.call(call).await.map(drop).map_err(Error::from)
+    };
+
+    let is_gone = |code| matches!(code, ErrorCode::ParticipantNotFound | ErrorCode::TrackNotFound);
+    stopped.or_else(|error| if is_gone(error.code()) { Ok(()) } else { Err(error) })
+}
+
+const fn is_of_screen(track: &Publication) -> bool {
+    matches!(track.source, Source::ScreenShare | Source::ScreenShareAudio)
+}
+
+/// Refuses a request of two commands before the first, if the second needs a higher level.
+pub(super) fn check_level(api: &RoomsApi) -> Result<(), Error> {
+    if api.log.level() < Level::RELEASE_0_4 {
+        return Err(Error::Refused(ErrorCode::FeatureNotYet.into()));
+    }
+    Ok(())
+}
+
+/// Changes rules. Turning on the mute on entry also mutes those who are inside.
+pub(super) async fn set_rules(
+    api: &RoomsApi,
+    room: &RoomName,
+    change: RulesChange,
+) -> Result<(), Error> {
+    let begins_muting =
+        change.muted_on_entry == Some(true) && !api.log.state().rules(room).muted_on_entry;
+    api.change_hosting(room, HostingAction::SetRules(change)).await?;
+    if !begins_muting {
+        return Ok(());
+    }
+
+    let state = api.log.state();
+    let admission = admission_of(api, room);
+    let mut microphones: Vec<(&RoomName, &Identity, &Publication)> = Vec::new();
+    for room in admission.rooms() {
+        for who in state.rooms.participants(room) {
+            // An encoder could never unmute.
+            if who.kind != ParticipantKind::Standard
+                || !state.rules_for(room, &who.identity).muted_on_entry
+            {
+                continue;
+            }
+            let open = who.publications.values().filter(|track| {
+                track.kind == MediaKind::Audio && !track.muted && !is_of_screen(track)
+            });
+            microphones.extend(open.map(|track| (room, &who.identity, track)));
+        }
+    }
+
+    for batch in microphones.chunks(MUTES_AT_ONCE) {
+        let mut mutes = Vec::new();
+        for (room, identity, track) in batch {
+            mutes.push(stop_track(api, room, identity, track));
+        }
+        join_all(mutes).await.into_iter().collect::<Result<(), Error>>()?;
+    }
+    Ok(())
+}
+
+/// Makes or unmakes a co-host. A co-host can only step down.
+pub(super) async fn set_co_host(
+    api: &RoomsApi,
+    caller: &Caller,
+    room: &RoomName,
+    identity: &Identity,
+    is_co_host: bool,
+) -> Result<(), Error> {
+    if is_co_host || caller.identity.as_ref() != Some(identity) {
+        caller.refuse_co_host("make or unmake co-hosts")?;
+    }
+    let action = HostingAction::SetCoHost { identity: identity.clone(), is_co_host };
+    api.change_hosting(room, action).await
+}
+
+/// As [`platform_http::Authenticator::check_outranks`]. Somebody in the waiting room is no host.
+pub(super) async fn check_outranks(
+    api: &RoomsApi,
+    caller: &Caller,
+    room: &RoomName,
+    other: &Identity,
+) -> Result<(), Error> {
+    let Err(refusal) = api.authenticator.check_outranks(caller, other) else { return Ok(()) };
+    let verdict = api.check_admission(room, other, false).await?.verdict;
+    if matches!(verdict, AdmissionVerdict::Wait { until: Some(_) }) { Ok(()) } else { Err(refusal) }
+}

@@ -1,0 +1,386 @@
+//! The hosts' tools: co-hosts, the rules of a meeting, its end for all, and the timer, message and
+//! calls for help of its breakout rooms.
+
+use alloc::{format, string::String, vec, vec::Vec};
+use core::time::Duration;
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::{Identity, RoomName},
+    level::Level,
+    room::{
+        LeaveReason, Publication, Reject, RoomEvent,
+        command::{ParticipantAction, RoomAction},
+        event::EventKind,
+    },
+};
+use serde::{Deserialize, Serialize};
+use state_machine::{
+    Domain, Growth, Tick, Transaction, admission_table, egress,
+    hosting::{self, BreakoutSession, MeetingPhase, MeetingRules},
+    rooms::{RoomDomainEvent, Rooms},
+    standing_table::{self, Share},
+};
+
+use super::{
+    AdmissionAction, AdmissionCommand, Admissions, EXPIRIES_MAX, MEETING_KEPT_FOR, RoomAdmission,
+    admission_or_new, announce_change,
+    breakouts::{act, is_person},
+    check_length, end_meeting, visitors,
+};
+
+/// The longest timer of breakout rooms.
+pub const BREAKOUT_TIMER_MAX: Duration = Duration::from_secs(86_400);
+/// The longest message to all breakout rooms, in characters.
+const BREAKOUT_MESSAGE_CHARS_MAX: usize = 500;
+/// The name of the video track in which a host's page shows the whiteboard to recordings.
+const BOARD_TRACK: &str = "stoa.board";
+
+/// A command about the hosting of a meeting.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HostingCommand {
+    /// The room, or one of its breakout rooms.
+    pub room: RoomName,
+    /// The change.
+    pub action: HostingAction,
+}
+
+/// A change of a meeting. Whether its sender may ask for it was checked before.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HostingAction {
+    /// Notes whether the token with which somebody joins has `roomAdmin`.
+    NoteToken { identity: Identity, is_host: bool },
+    /// Makes a co-host of somebody who is in the call, or ends that role.
+    SetCoHost { identity: Identity, is_co_host: bool },
+    /// Changes rules. The room need not be open.
+    SetRules(RulesChange),
+    /// Stops the egresses, closes all rooms, and keeps guests from opening them again.
+    EndForAll,
+    /// Has the breakout rooms close after this time, or not by themselves.
+    SetTimer(Option<Duration>),
+    /// Replaces the message to all breakout rooms.
+    Broadcast(String),
+    /// Begins or ends a breakout room's call for help.
+    CallForHelp { breakout: RoomName, is_calling: bool },
+    /// Lets somebody keep their breakout room through their next move out of it.
+    StepOut(Identity),
+    /// Ends a phase whose time is over.
+    Expire,
+}
+
+/// The [`MeetingRules`] to change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RulesChange {
+    pub only_hosts_share: Option<bool>,
+    pub only_hosts_write: Option<bool>,
+    pub only_hosts_draw: Option<bool>,
+    pub muted_on_entry: Option<bool>,
+    pub wait_for_host: Option<bool>,
+}
+
+/// The hosting domain.
+pub struct Hosting;
+
+impl Domain for Hosting {
+    const TAG: u8 = hosting::TAG;
+    const TRACE_NAME: &'static str = "state::hosting::Hosting";
+    type Command = HostingCommand;
+    type Output = ();
+    type Reject = NodeError;
+    type Event = ();
+
+    fn level(_: &HostingCommand) -> Level {
+        Level::RELEASE_0_4
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: HostingCommand) -> Result<(), NodeError> {
+        let HostingCommand { room, action } = command;
+        check_length("room", room.as_str(), 1)?;
+        let meeting = tx.state().meeting_of(&room).clone();
+
+        match action {
+            HostingAction::NoteToken { identity, is_host } => {
+                check_length("identity", identity.as_str(), 1)?;
+                standing_table::change(tx, &meeting, &identity, Share::Decision, |standing| {
+                    standing.roles.by_token = is_host;
+                });
+                Ok(())
+            }
+            HostingAction::SetCoHost { identity, is_co_host: true } => {
+                make_co_host(tx, meeting, &identity)
+            }
+            HostingAction::SetCoHost { identity, is_co_host: false } => {
+                unmake_co_host(tx, &meeting, &identity);
+                Ok(())
+            }
+            HostingAction::SetRules(change) => set_rules(tx, meeting, change),
+            HostingAction::EndForAll => {
+                end_for_all(tx, meeting);
+                Ok(())
+            }
+            HostingAction::SetTimer(lasts) => {
+                let ends_at = lasts.map(|lasts| tx.at + lasts.min(BREAKOUT_TIMER_MAX));
+                tell_breakouts(tx, &meeting, |session| session.ends_at = ends_at)
+            }
+            HostingAction::Broadcast(text) => broadcast(tx, &meeting, text),
+            HostingAction::CallForHelp { breakout, is_calling } => {
+                call_for_help(tx, &meeting, &breakout, is_calling)
+            }
+            HostingAction::StepOut(identity) => {
+                standing_table::change(tx, &meeting, &identity, Share::Visit, |standing| {
+                    standing.is_stepping_out = standing.breakout.is_some();
+                });
+                Ok(())
+            }
+            HostingAction::Expire => expire(tx, meeting),
+        }
+    }
+
+    fn follow(tx: &mut Transaction<'_>, events: &[RoomEvent]) {
+        for RoomEvent { room, kind } in events {
+            match kind {
+                EventKind::ParticipantJoined(who)
+                    if who.counts() && tx.state().host_roles(room, &who.identity).is_any() =>
+                {
+                    follow_arrival_of_host(tx, room);
+                }
+                EventKind::ParticipantLeft(who, reason)
+                    if *reason != LeaveReason::Moved
+                        && tx.state().host_roles(room, &who.identity).by_token
+                        && !tx.state().is_in_meeting(room, &who.identity) =>
+                {
+                    let meeting = tx.state().meeting_of(room).clone();
+                    forget_token(tx, &meeting, &who.identity);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<HostingCommand> {
+        let due = tick.state.hosting.due(tick.now).take(EXPIRIES_MAX);
+        due.map(|room| HostingCommand { room: room.clone(), action: HostingAction::Expire })
+            .collect()
+    }
+}
+
+impl Growth for HostingCommand {
+    fn adds_data(&self) -> bool {
+        false
+    }
+}
+
+impl RulesChange {
+    fn applied_to(self, rules: MeetingRules) -> MeetingRules {
+        MeetingRules {
+            only_hosts_share: self.only_hosts_share.unwrap_or(rules.only_hosts_share),
+            only_hosts_write: self.only_hosts_write.unwrap_or(rules.only_hosts_write),
+            only_hosts_draw: self.only_hosts_draw.unwrap_or(rules.only_hosts_draw),
+            muted_on_entry: self.muted_on_entry.unwrap_or(rules.muted_on_entry),
+            wait_for_host: self.wait_for_host.unwrap_or(rules.wait_for_host),
+        }
+    }
+}
+
+/// Forgets that somebody who has left a meeting was there with a host's token.
+pub(super) fn forget_token(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+    if tx.state().host_roles(meeting, identity).by_token {
+        standing_table::change(tx, meeting, identity, Share::Visit, |standing| {
+            standing.roles.by_token = false;
+        });
+    }
+}
+
+fn make_co_host(
+    tx: &mut Transaction<'_>,
+    meeting: RoomName,
+    identity: &Identity,
+) -> Result<(), NodeError> {
+    let mut admission = admission_or_new(tx, meeting)?;
+    let found = admission.participant(tx.state(), identity);
+    if !found.is_some_and(|(_, who)| is_person(who) && who.counts()) {
+        return Err(Reject::ParticipantNotFound { identity: identity.clone() }.into());
+    }
+
+    // With a row about them, the role ends with the meeting like every other decision.
+    visitors::check_room_for_standing(tx, &admission, identity)?;
+    let visitor = visitors::visitor(tx, &admission, identity);
+    visitors::remember(tx, &mut admission, &visitor)?;
+    standing_table::change(tx, &admission.room, identity, Share::Removal, |standing| {
+        standing.roles.is_co_host = true;
+    });
+    announce_to_all(tx, &admission);
+    admission_table::save(tx, admission);
+    Ok(())
+}
+
+fn unmake_co_host(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+    let roles = tx.state().host_roles(meeting, identity);
+    let admission = tx.state().admissions.of(meeting).filter(|_| roles.is_co_host);
+    let Some(admission) = admission.cloned() else { return };
+
+    standing_table::change(tx, meeting, identity, Share::Removal, |standing| {
+        standing.roles.is_co_host = false;
+    });
+    end_forbidden_tracks(tx, &admission, (!roles.by_token).then_some(identity));
+    announce_to_all(tx, &admission);
+}
+
+fn set_rules(
+    tx: &mut Transaction<'_>,
+    meeting: RoomName,
+    change: RulesChange,
+) -> Result<(), NodeError> {
+    let mut admission = admission_or_new(tx, meeting)?;
+    let rules = change.applied_to(tx.state().rules(&admission.room));
+    hosting::save_rules(tx, &admission.room, rules);
+    // What a host does to a closed room counts as its latest use.
+    admission.closed_at = tx.state().rooms.room(&admission.room).is_none().then_some(tx.at);
+    admission_table::save(tx, admission.clone());
+
+    end_forbidden_tracks(tx, &admission, None);
+    standing_table::announce_change(tx, &admission.room, None);
+    announce_to_all(tx, &admission);
+    Ok(())
+}
+
+/// Ends the shared screens that the rules forbid, and the board's track of a former co-host.
+fn end_forbidden_tracks(
+    tx: &mut Transaction<'_>,
+    admission: &RoomAdmission,
+    former_host: Option<&Identity>,
+) {
+    let state = tx.state();
+    let mut endings = Vec::new();
+    for room in admission.rooms() {
+        for who in state.rooms.participants(room).filter(|who| !who.kind.is_forwarded()) {
+            let is_forbidden = |track: &&Publication| {
+                let is_board = track.name.trim_start_matches('\u{feff}') == BOARD_TRACK;
+                (is_board && former_host == Some(&who.identity))
+                    || !state.rules_allow_source(room, &who.identity, track.source)
+            };
+            for track in who.publications.values().filter(is_forbidden) {
+                let action = ParticipantAction::Unpublish { track: track.sid.clone() };
+                let identity = who.identity.clone();
+                endings.push((room, RoomAction::Participant { identity, sid: None, action }));
+            }
+        }
+    }
+
+    for (room, action) in endings {
+        act(tx, room, action);
+    }
+}
+
+fn end_for_all(tx: &mut Transaction<'_>, meeting: RoomName) {
+    // Egresses would otherwise wait for their room to open again.
+    egress::stop_all(tx, &meeting);
+    act(tx, &meeting, RoomAction::Close);
+
+    // A full list must not keep a meeting from ending.
+    let Ok(mut admission) = admission_or_new(tx, meeting) else { return };
+    end_meeting(tx, &mut admission);
+    admission.closed_at = Some(tx.at);
+    let phase = MeetingPhase::Ended { until: tx.at + MEETING_KEPT_FOR };
+    hosting::save_phase(tx, &admission.room, Some(phase));
+    admission_table::save(tx, admission);
+}
+
+fn expire(tx: &mut Transaction<'_>, meeting: RoomName) -> Result<(), NodeError> {
+    // The timer may have been extended since the leader found it due.
+    let is_over = |phase: &&MeetingPhase| phase.deadline().is_some_and(|at| at <= tx.at);
+    match tx.state().phase(&meeting).filter(is_over) {
+        Some(MeetingPhase::Breakouts(_)) => {
+            let action = AdmissionAction::CloseBreakouts;
+            Admissions::apply(tx, AdmissionCommand { room: meeting, action })
+        }
+        Some(MeetingPhase::Ended { .. }) => {
+            forget_end(tx, &meeting);
+            Ok(())
+        }
+        None => Ok(()),
+    }
+}
+
+fn forget_end(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    hosting::save_phase(tx, meeting, None);
+    if let Some(admission) = tx.state().admissions.of(meeting).cloned() {
+        admission_table::save(tx, admission);
+    }
+}
+
+/// A host begins the next meeting, or answers the call of the room that they enter.
+fn follow_arrival_of_host(tx: &mut Transaction<'_>, room: &RoomName) {
+    let meeting = tx.state().meeting_of(room).clone();
+    if tx.state().is_ended_for_all(room) {
+        forget_end(tx, &meeting);
+    } else if meeting != *room {
+        let _is_listed = call_for_help(tx, &meeting, room, false);
+    }
+}
+
+fn broadcast(tx: &mut Transaction<'_>, meeting: &RoomName, text: String) -> Result<(), NodeError> {
+    let length = text.chars().count();
+    if !(1..=BREAKOUT_MESSAGE_CHARS_MAX).contains(&length) {
+        let message =
+            format!("text has {length} characters, and may have 1 to {BREAKOUT_MESSAGE_CHARS_MAX}");
+        return Err(NodeError::new(ErrorCode::FieldLength, message));
+    }
+
+    let message = Some((text, tx.at));
+    tell_breakouts(tx, meeting, |session| session.message = message)
+}
+
+fn call_for_help(
+    tx: &mut Transaction<'_>,
+    meeting: &RoomName,
+    breakout: &RoomName,
+    is_calling: bool,
+) -> Result<(), NodeError> {
+    check_length("room", breakout.as_str(), 1)?;
+    let admission = with_breakouts(tx, meeting)?;
+    if admission.breakouts.iter().all(|listed| listed.room != *breakout) {
+        return Err(Reject::RoomNotFound { room: breakout.clone() }.into());
+    }
+
+    let mut session = tx.state().breakout_session(meeting);
+    if session.calling.contains(breakout) == is_calling {
+        return Ok(());
+    }
+    session.calling.retain(|room| room != breakout);
+    session.calling.extend(is_calling.then(|| breakout.clone()));
+    hosting::save_phase(tx, meeting, Some(MeetingPhase::Breakouts(session)));
+    // Only hosts read again at this, so that no guest can make everybody do so.
+    announce_change(tx, &admission);
+    Ok(())
+}
+
+/// Changes what all breakout rooms see.
+fn tell_breakouts(
+    tx: &mut Transaction<'_>,
+    meeting: &RoomName,
+    edit: impl FnOnce(&mut BreakoutSession),
+) -> Result<(), NodeError> {
+    let admission = with_breakouts(tx, meeting)?;
+    let mut session = tx.state().breakout_session(meeting);
+    edit(&mut session);
+    hosting::save_phase(tx, meeting, Some(MeetingPhase::Breakouts(session)));
+    announce_to_all(tx, &admission);
+    Ok(())
+}
+
+fn with_breakouts(tx: &Transaction<'_>, meeting: &RoomName) -> Result<RoomAdmission, NodeError> {
+    let admission = tx.state().admissions.of(meeting).filter(|own| !own.breakouts.is_empty());
+    admission
+        .cloned()
+        .ok_or_else(|| NodeError::new(ErrorCode::RoomNotFound, "the room has no breakout rooms"))
+}
+
+/// Tells everybody in a meeting to read its hosts, rules and breakout rooms again.
+pub(super) fn announce_to_all(tx: &mut Transaction<'_>, admission: &RoomAdmission) {
+    for room in admission.rooms().cloned() {
+        let event =
+            RoomDomainEvent::Announced { room, event: "meeting_changed", json: "{}".into() };
+        tx.emit::<Rooms>(vec![event]);
+    }
+}

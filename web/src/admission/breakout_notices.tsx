@@ -1,0 +1,120 @@
+// What everybody sees of breakout rooms: where they are, the timer and the hosts' message; and for hosts, who calls.
+
+import type { JSX } from "preact";
+import { useEffect, useReducer, useState } from "preact/hooks";
+import { clock } from "../core/clock";
+import { t } from "../words/admission";
+import { type AdmissionState, type BreakoutRoom, type Breakouts, titleOf } from "./state";
+
+/** More calls for help are in the dialog, so that they do not crowd out the tiles. */
+const CALLS_SHOWN_MAX = 2;
+
+export function BreakoutNotices({ state }: { state: AdmissionState }): JSX.Element | null {
+  const { call, breakouts } = state;
+  if (breakouts === undefined) return null;
+
+  // Somebody who was reconnecting when the rooms closed has been left behind. The address names the main room.
+  if (state.isInBreakout() && breakouts.main.room === call.room.name) {
+    return (
+      <div class="banner admission-banner">
+        <span role="status">{t("breakoutsOver")}</span>
+        <button type="button" class="primary" onClick={() => location.reload()}>
+          {t("backToMain")}
+        </button>
+      </div>
+    );
+  }
+
+  return (
+    <>
+      {state
+        .roomsCalling()
+        .slice(0, CALLS_SHOWN_MAX)
+        .map((room) => (
+          <CallForHelp key={room.room} state={state} room={room} />
+        ))}
+      {breakouts.message !== undefined && <HostMessage key={breakouts.messageAt} text={breakouts.message} />}
+      <Whereabouts state={state} breakouts={breakouts} />
+    </>
+  );
+}
+
+/** The time that is left. It is no live region, which would be read out every second. */
+export function Countdown({ closesAt }: { closesAt: number }): JSX.Element {
+  const [, redraw] = useReducer<number, void>((count) => count + 1, 0);
+  useEffect(() => {
+    const timer = setInterval(() => redraw(), 1_000);
+    return () => clearInterval(timer);
+  }, []);
+
+  const time = clock(Math.ceil((closesAt - performance.now()) / 1_000));
+  return <span role="timer">{t("closesIn", { time })}</span>;
+}
+
+function Whereabouts({ state, breakouts }: { state: AdmissionState; breakouts: Breakouts }): JSX.Element | null {
+  const own = state.isInBreakout() ? state.ownRoom() : undefined;
+  const assigned = state.isInBreakout() ? undefined : breakouts.rooms?.find(({ room }) => room === breakouts.assigned);
+  if (own === undefined && assigned === undefined && state.closesAt === undefined) return null;
+
+  const toggleHelp = async ({ room, needsHelp = false }: BreakoutRoom): Promise<void> => {
+    await state.callForHelp(room, !needsHelp);
+    if (!needsHelp) state.call.say(t("helpAsked"));
+  };
+
+  return (
+    <div class="banner admission-banner breakout-banner">
+      {own !== undefined && <span role="status">{t("inBreakout", { room: titleOf(own) })}</span>}
+      {state.closesAt !== undefined && <Countdown closesAt={state.closesAt} />}
+      {own !== undefined && !state.call.isHost() && (
+        <button type="button" class="quiet" onClick={() => state.report(toggleHelp(own))}>
+          {t(own.needsHelp ? "cancelHelp" : "askForHelp")}
+        </button>
+      )}
+      {own !== undefined && (
+        <button type="button" class="quiet" onClick={() => state.report(state.moveSelf(breakouts.main.room))}>
+          {t("backToMain")}
+        </button>
+      )}
+      {assigned !== undefined && (
+        <button type="button" class="primary" onClick={() => state.report(state.moveSelf(assigned.room))}>
+          {t("backToOwn", { room: titleOf(assigned) })}
+        </button>
+      )}
+    </div>
+  );
+}
+
+function HostMessage({ text }: { text: string }): JSX.Element | null {
+  const [isDismissed, setDismissed] = useState(false);
+  if (isDismissed) return null;
+
+  return (
+    <div class="banner admission-banner breakout-banner">
+      <span role="alert">{t("fromHost", { text })}</span>
+      <button type="button" class="quiet" onClick={() => setDismissed(true)}>
+        {t("dismiss")}
+      </button>
+    </div>
+  );
+}
+
+function CallForHelp({ state, room }: { state: AdmissionState; room: BreakoutRoom }): JSX.Element {
+  return (
+    <div class="banner admission-banner breakout-banner">
+      <span role="status">{t("needsHelp", { room: titleOf(room) })}</span>
+      <button type="button" class="quiet" onClick={() => state.report(state.callForHelp(room.room, false))}>
+        {t("dismiss")}
+      </button>
+      {room.room !== state.call.room.name && (
+        <button
+          type="button"
+          class="primary"
+          aria-label={t("visitNamed", { room: titleOf(room) })}
+          onClick={() => state.report(state.moveSelf(room.room))}
+        >
+          {t("visit")}
+        </button>
+      )}
+    </div>
+  );
+}

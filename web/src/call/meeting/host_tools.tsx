@@ -1,0 +1,105 @@
+// Co-hosts, rules, stopping a camera or a shared screen, and the end for all; and what the others read of these.
+
+import { type RemoteParticipant, RoomEvent } from "livekit-client";
+import { askRoom } from "../../admission/hosts";
+import { homeRoom } from "../../core/token";
+import { forgetLink } from "../../join/kept_links";
+import { t } from "../../words/hosting";
+import type { CallContext, Feature, MenuItem } from "../features";
+import type { Person } from "../model";
+import { ask } from "./question";
+import { RulesDialog } from "./rules";
+
+/** The server sends this to somebody whose camera or screen a host has stopped. */
+const STOPPED_TOPIC = "stoa.track_stopped";
+
+/** What the server says then. */
+interface Stopped {
+  source: "camera" | "screen";
+  /** The host's name, if they are in the call. */
+  by: string | null;
+}
+
+/** `hasBreakouts` says whether the meeting has other rooms, in which people may be. */
+export function hostTools(call: CallContext, hasBreakouts: () => boolean): Feature {
+  tellOfChanges(call);
+  endForbiddenShare(call);
+  call.room.on(RoomEvent.DataReceived, (payload, sender?: RemoteParticipant, _kind?: unknown, topic?: string) => {
+    if (topic !== STOPPED_TOPIC || sender !== undefined) return;
+    const { source, by } = JSON.parse(new TextDecoder().decode(payload)) as Stopped;
+    call.say(by ? t(`${source}StoppedBy`, { name: by }) : t(`${source}Stopped`));
+  });
+
+  const rules: MenuItem = {
+    label: t("rules"),
+    icon: "people",
+    group: "hostTools",
+    run: () => call.showDialog(t("rules"), () => <RulesDialog call={call} />),
+  };
+  return {
+    more: () => (call.isHost() ? [rules] : []),
+    personMenu: (person) => (call.isHost() ? personItems(call, person) : []),
+    leaveChoice: () => {
+      const goesOn = call.room.remoteParticipants.size > 0 || call.room.isRecording || hasBreakouts();
+      return goesOn && mayEnd(call) ? { label: t("endForAll"), run: () => askToEnd(call) } : undefined;
+    },
+  };
+}
+
+function tellOfChanges(call: CallContext): void {
+  let before = call.meeting();
+  let wasCoHost = false;
+  call.onMeetingChange(() => {
+    const now = call.meeting();
+    if (call.isCoHost() !== wasCoHost) call.say(t(wasCoHost ? "youAreNoCoHost" : "youAreCoHost"));
+    if (!call.isHost() && now.mutedOnEntry && !before.mutedOnEntry) call.say(t("joinedMuted"));
+    if (!call.isHost() && now.onlyHostsShare && !before.onlyHostsShare) call.say(t("sharingClosed"));
+    before = now;
+    wasCoHost = call.isCoHost();
+  });
+}
+
+/** The server has ended it already, but the SDK misses that while it is still publishing, and would go on capturing. */
+function endForbiddenShare(call: CallContext): void {
+  const local = call.room.localParticipant;
+  const check = (): void => {
+    const isForbidden = call.meeting().onlyHostsShare === true && !call.isHost();
+    if (isForbidden && local.isScreenShareEnabled) local.setScreenShareEnabled(false).catch(() => {});
+  };
+  call.onMeetingChange(check);
+  call.room.on(RoomEvent.LocalTrackPublished, check);
+}
+
+function personItems(call: CallContext, { identity, local, role, cameraOn, sharing }: Person): MenuItem[] {
+  const visitor = `visitors/${encodeURIComponent(identity)}`;
+  const stop = (source: Stopped["source"]) => () => askRoom<void>(call, "POST", `${visitor}/stop`, { source });
+  const setCoHost = (coHost: boolean) => () => askRoom<void>(call, "PATCH", visitor, { coHost });
+  const mayAppoint = !call.isCoHost() && !local && call.room.getParticipantByIdentity(identity)?.isAgent !== true;
+
+  const items: (MenuItem | false)[] = [
+    !local && cameraOn && { label: t("stopCamera"), icon: "cameraOff", run: stop("camera") },
+    !local && sharing && { label: t("stopScreen"), icon: "screen", run: stop("screen") },
+    mayAppoint && role === undefined && { label: t("makeCoHost"), icon: "people", run: setCoHost(true) },
+    (mayAppoint || local) && role === "coHost" && { label: t("unmakeCoHost"), icon: "people", run: setCoHost(false) },
+  ];
+  return items.filter((item) => item !== false);
+}
+
+/** A co-host may only while no host is in the call. The list is empty in a cluster that is being upgraded. */
+function mayEnd(call: CallContext): boolean {
+  const hasHost = call.meeting().hosts !== undefined;
+  return call.isCoHost() ? !hasHost : call.isHost() && hasHost;
+}
+
+function askToEnd(call: CallContext): void {
+  ask(call, {
+    title: t("endQuestion"),
+    text: t("endText"),
+    action: t("endForAll"),
+    danger: true,
+    run: async () => {
+      await askRoom(call, "DELETE", "meeting");
+      forgetLink(homeRoom(call.room.name));
+    },
+  });
+}

@@ -1,0 +1,35 @@
+// German, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  hostTools: "Host-Werkzeuge",
+  view: "Ansicht",
+  inCall: "In diesem Anruf",
+  setup: "Einrichtung und Hilfe",
+  rules: "Regeln für Gäste",
+  rulesNote: "Sie gelten sofort, auch in Gruppenräumen, und bleiben für das nächste Meeting in diesem Raum.",
+  rulesNotYet: "Regeln gibt es, sobald das Upgrade dieses Servers abgeschlossen ist.",
+  onlyHostsShare: "Nur Hosts teilen ihren Bildschirm",
+  onlyHostsWrite: "Nur Hosts schreiben im Chat",
+  onlyHostsDraw: "Nur Hosts und von ihnen Gewählte zeichnen",
+  mutedOnEntry: "Gäste jetzt und beim Beitritt stummschalten; sie können es aufheben",
+  waitForHost: "Gäste warten, bis ein Host da ist",
+  joinedMuted: "Gäste treten stumm bei. Sie können Ihr Mikrofon einschalten.",
+  sharingClosed: "Jetzt dürfen nur noch Hosts den Bildschirm teilen.",
+  makeCoHost: "Zum Co-Host machen",
+  unmakeCoHost: "Co-Host-Rolle entziehen",
+  youAreCoHost: "Sie sind jetzt Co-Host. Ihre Werkzeuge stehen unter „Mehr“.",
+  youAreNoCoHost: "Sie sind kein Co-Host mehr.",
+  stopCamera: "Kamera ausschalten",
+  stopScreen: "Bildschirmfreigabe beenden",
+  cameraStoppedBy: "{name} hat Ihre Kamera ausgeschaltet.",
+  screenStoppedBy: "{name} hat Ihre Bildschirmfreigabe beendet.",
+  cameraStopped: "Ein Host hat Ihre Kamera ausgeschaltet.",
+  screenStopped: "Ein Host hat Ihre Bildschirmfreigabe beendet.",
+  endForAll: "Für alle beenden",
+  endQuestion: "Das Meeting für alle beenden?",
+  endText:
+    "Alle werden getrennt. Gruppenräume schließen, ein Livestream endet, und eine Aufnahme stoppt und bleibt erhalten. Der Chat endet; sichern Sie, was Sie daraus und vom Whiteboard noch brauchen.",
+};

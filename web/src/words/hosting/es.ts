@@ -1,0 +1,36 @@
+// Spanish, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  hostTools: "Herramientas del anfitrión",
+  view: "Vista",
+  inCall: "En esta llamada",
+  setup: "Configuración y ayuda",
+  rules: "Reglas para invitados",
+  rulesNote:
+    "Se aplican al instante, también en las salas para grupos, y se mantienen para la próxima reunión en esta sala.",
+  rulesNotYet: "Las reglas estarán disponibles cuando termine la actualización de este servidor.",
+  onlyHostsShare: "Solo los anfitriones comparten pantalla",
+  onlyHostsWrite: "Solo los anfitriones escriben en el chat",
+  onlyHostsDraw: "Solo dibujan los anfitriones y quienes ellos elijan",
+  mutedOnEntry: "Silenciar a los invitados ahora y al entrar; pueden reactivar el micrófono",
+  waitForHost: "Los invitados esperan a que llegue un anfitrión",
+  joinedMuted: "Los invitados entran silenciados. Puedes activar el micrófono.",
+  sharingClosed: "Ahora solo los anfitriones pueden compartir pantalla.",
+  makeCoHost: "Nombrar coanfitrión",
+  unmakeCoHost: "Quitar el rol de coanfitrión",
+  youAreCoHost: "Ahora eres coanfitrión. Tus herramientas están en «Más».",
+  youAreNoCoHost: "Ya no eres coanfitrión.",
+  stopCamera: "Apagar la cámara",
+  stopScreen: "Detener la pantalla compartida",
+  cameraStoppedBy: "{name} ha apagado tu cámara.",
+  screenStoppedBy: "{name} ha detenido tu pantalla compartida.",
+  cameraStopped: "Un anfitrión ha apagado tu cámara.",
+  screenStopped: "Un anfitrión ha detenido tu pantalla compartida.",
+  endForAll: "Finalizar para todos",
+  endQuestion: "¿Finalizar la reunión para todos?",
+  endText:
+    "Se desconecta a todos. Las salas para grupos se cierran, la emisión en directo termina y la grabación se detiene y se conserva. El chat termina: guarda lo que aún necesites de él y de la pizarra.",
+};

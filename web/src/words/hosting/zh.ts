@@ -1,0 +1,35 @@
+// Chinese, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  hostTools: "主持人工具",
+  view: "视图",
+  inCall: "通话中",
+  setup: "设置与帮助",
+  rules: "访客规则",
+  rulesNote: "规则立即生效，也适用于分组讨论室，并保留到此房间的下一次会议。",
+  rulesNotYet: "服务器升级完成后才能使用规则。",
+  onlyHostsShare: "仅主持人可共享屏幕",
+  onlyHostsWrite: "仅主持人可在聊天中发言",
+  onlyHostsDraw: "仅主持人及其指定的人可绘图",
+  mutedOnEntry: "立即及在加入时将访客静音，访客可自行取消",
+  waitForHost: "访客需等待主持人到场",
+  joinedMuted: "访客加入时会被静音，你可以自行取消静音。",
+  sharingClosed: "现在只有主持人可以共享屏幕。",
+  makeCoHost: "设为联席主持人",
+  unmakeCoHost: "取消联席主持人",
+  youAreCoHost: "你现在是联席主持人，工具在“更多”中。",
+  youAreNoCoHost: "你不再是联席主持人。",
+  stopCamera: "关闭摄像头",
+  stopScreen: "停止屏幕共享",
+  cameraStoppedBy: "{name} 关闭了你的摄像头。",
+  screenStoppedBy: "{name} 停止了你的屏幕共享。",
+  cameraStopped: "主持人关闭了你的摄像头。",
+  screenStopped: "主持人停止了你的屏幕共享。",
+  endForAll: "为所有人结束",
+  endQuestion: "要为所有人结束会议吗？",
+  endText:
+    "所有人都将断开连接。分组讨论室将关闭，直播将结束，录制将停止并保留。聊天也会结束，请先保存聊天和白板中仍需要的内容。",
+};
