@@ -8,6 +8,7 @@ import { assertAccessible } from "../harness/accessibility.mjs";
 import { Attendee, inviteLink, manage } from "../harness/admission.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { token } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
@@ -21,9 +22,9 @@ async function attend(room, role, name, options) {
 }
 
 /** Checks what a page shows at both widths, and leaves pictures of it in `tests/out`. */
-async function inspect({ page }, view) {
+async function inspect({ page }, view, sizes = [PHONE, DESKTOP]) {
   mkdirSync(join(ROOT, "tests/out"), { recursive: true });
-  for (const size of [PHONE, DESKTOP]) {
+  for (const size of sizes) {
     await page.setViewport(size);
     await assertAccessible(page);
     await page.screenshot({ path: join(ROOT, `tests/out/hosts-${view}-${size.width}.png`) });
@@ -147,9 +148,42 @@ extended("a host stops a shared screen, and a rule ends the next one", shared, a
 
   await teacher.press("People");
   await inspect(teacher, "people");
-  await teacher.press("More");
-  await inspect(teacher, "more");
+  for (const size of [PHONE, DESKTOP]) {
+    // An open menu keeps its place when the window changes.
+    await teacher.page.setViewport(size);
+    await teacher.press("More");
+    await shows(teacher, ".call-menu-heading", ["Host tools", "In this call", "View", "Setup and help"]);
+    await inspect(teacher, "more", [size]);
+    await teacher.page.keyboard.press("Escape");
+  }
 });
+
+extended(
+  "a co-host who is left alone records, and ends the meeting with its recording kept",
+  shared,
+  async ({ room, later }) => {
+    const helper = later(await attend(room, "guest", "helper", { camera: 1 }));
+    await helper.isWith();
+    const identity = await helper.page.evaluate(() => window.stoa.room.localParticipant.identity);
+    await manage(shared.node, room, "PATCH", `visitors/${identity}`, { coHost: true });
+    await helper.reads("Go live");
+    await helper.choose("Record");
+    await helper.press("Record");
+    await helper.reads("This call is being recorded.");
+
+    const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };
+    const get = async (path) => (await fetch(`${shared.node.http}/v1/${path}`, { headers })).json();
+    await until("the egress to be live", async () => (await get(`rooms/${room}/egress`)).state === "live");
+    await helper.press("Leave");
+    await helper.press("End for all");
+    await helper.reads("End the meeting for all?");
+    await helper.press("End for all");
+    await helper.reads("The host ended the meeting.");
+
+    await until("the egress to end", async () => (await get(`rooms/${room}/egress`)).state === "ended");
+    await until("the file", async () => (await get(`recordings?prefix=${room}`)).recordings?.[0]?.bytes > 0);
+  },
+);
 
 extended(
   "breakout rooms have a timer, a message, a call for help, a way back and their own chat",

@@ -142,7 +142,7 @@ extended(
 
     await teacher.focuses("React");
     await teacher.keys("Tab", "Enter");
-    await teacher.focuses("Layout");
+    await teacher.focuses("Rules for guests");
     await teacher.inspect("more");
     await teacher.keys("ArrowUp", "Enter");
     await teacher.reads("Hold to speak", "dialog");

@@ -84,7 +84,7 @@ function drawJoin(View: typeof JoinView): void {
     view.setBusy(true);
     view.showProblem(undefined);
     const wait = new AbortController();
-    const patience: Patience = { waiting: (reason) => view.showWaiting(() => wait.abort(), reason), signal: wait.signal };
+    const patience: Patience = { waiting: (reason) => view.showWaiting(wait, reason), signal: wait.signal };
     const joined = calls.then(async (loaded) => ({ loaded, result: await loaded.join(request, patience) }));
     void joined.then(
       ({ loaded, result }) => {

@@ -62,7 +62,7 @@ function Whereabouts({ state, breakouts }: { state: AdmissionState; breakouts: B
   };
 
   return (
-    <div class="banner admission-banner breakout-banner">
+    <div class="banner admission-banner breakout-banner breakout-whereabouts">
       {own !== undefined && <span role="status">{t("inBreakout", { room: titleOf(own) })}</span>}
       {state.closesAt !== undefined && <Countdown closesAt={state.closesAt} />}
       {own !== undefined && !state.call.isHost() && (

@@ -39,9 +39,11 @@ function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openM
       <span class="person-avatar" aria-hidden="true">
         {initials(name)}
       </span>
-      {person.role !== undefined && <span class="role">{t(person.role)}</span>}
-      <span class="person-name" dir="auto" title={name}>
-        {person.local ? t("nameYou", { name }) : name}
+      <span class="person-title">
+        <span class="person-name" dir="auto" title={name}>
+          {person.local ? t("nameYou", { name }) : name}
+        </span>
+        {person.role !== undefined && <span class="role">{t(person.role)}</span>}
       </span>
       {hand !== undefined && (
         <span class="hand" role="img" aria-label={t("handPlace", { place: hand })}>

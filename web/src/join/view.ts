@@ -66,10 +66,10 @@ export class JoinView {
   }
 
   /** Shows why the user waits, in place of the form. Camera and microphone can still be switched. */
-  showWaiting(cancel: () => void, reason: WaitReason): void {
+  showWaiting(wait: AbortController, reason: WaitReason): void {
     const words = waitingWords(reason);
     const title = h("h2", { text: words.title, attrs: { tabindex: "-1" } });
-    const button = h("button", { class: "quiet", text: common("cancel"), attrs: { type: "button" }, on: { click: cancel } });
+    const button = h("button", { class: "quiet", text: common("cancel"), attrs: { type: "button" }, on: { click: () => wait.abort() } });
     this.parts.waiting.replaceChildren(title, h("p", { text: words.advice }), button);
     show(this.parts.form, false);
     show(this.parts.waiting, true);

@@ -147,6 +147,22 @@ fn a_co_host_acts_at_once_on_any_node_and_gets_nothing_that_outlasts_the_role() 
 }
 
 #[test]
+fn a_co_host_the_rules_and_the_timer_outlast_a_restart() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let helper = Attendee::guest(&node, "helper").await;
+        manage(&node, "PATCH", "visitors/helper", json!({ "coHost": true })).await;
+        manage(&node, "PATCH", "admission", json!({ "onlyHostsShare": true })).await;
+        open_breakout(&node, 600).await;
+
+        node.restart().await;
+        assert_eq!(helper.api.get(ADMISSION).ok().await["onlyHostsShare"], true);
+        let breakouts = manage(&node, "GET", "breakouts", Value::Null).await;
+        assert!(breakouts["closesInMs"].is_u64(), "{breakouts}");
+    });
+}
+
+#[test]
 fn a_co_host_denies_those_who_wait_and_the_role_ends_with_the_meeting() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

@@ -65,7 +65,7 @@ export const en = {
   fromHost: "From the host: {text}",
   dismiss: "Dismiss",
   askForHelp: "Ask for help",
-  cancelHelp: "Cancel request for help",
+  cancelHelp: "Cancel request",
   helpAsked: "The hosts have been asked to come.",
   needsHelp: "{room} asks for help",
   backToOwn: "Return to {room}",
