@@ -169,7 +169,7 @@ extended(
     await helper.reads("Go live");
     await helper.choose("Record");
     await helper.press("Record");
-    await helper.reads("This call is being recorded.");
+    await helper.page.waitForSelector(".recording-mark");
 
     const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };
     const get = async (path) => (await fetch(`${shared.node.http}/v1/${path}`, { headers })).json();
