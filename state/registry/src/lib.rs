@@ -55,4 +55,5 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_chat_services::erasures::Erasures>(),
     Registration::of::<state_streams::chat_moderation::ChatModeration>(),
     Registration::of::<state_chat_services::oidc_bindings::OidcBindings>(),
+    Registration::of::<state_calls::admissions::Hosting>(),
 ];
