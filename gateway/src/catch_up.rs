@@ -80,6 +80,7 @@ const EXEMPTIONS: &[(&str, CatchUp)] = &[
     ("/console", CatchUp::Never),
     ("/docs*", CatchUp::Never),
     ("/embed/*", CatchUp::AfterMiss),
+    ("/m/{code}", CatchUp::Never),
     ("/watch/{stream}", CatchUp::Never),
     ("/settings/regions", CatchUp::Never),
     ("/v1/nearest", CatchUp::Never),

@@ -47,6 +47,7 @@ impl ChatServices {
         let phones = sms.clone();
         let sections: Vec<im_export::Section> = vec![
             Box::new(notify_push::personal_data),
+            Box::new(meetings::personal_data),
             Box::new(move |rows, user| phones.personal_data(rows, user)),
         ];
 

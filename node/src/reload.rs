@@ -26,6 +26,7 @@ use crate::{
 pub(crate) struct SharedSettings {
     pub(crate) brand: Reloadable<gateway::Brand>,
     pub(crate) keys: Keys,
+    pub(crate) owners: Reloadable<meetings::OwnerPolicy>,
     pub(crate) rooms: Reloadable<RoomPolicy>,
     pub(crate) warnings: Reloadable<Vec<String>>,
 }
@@ -35,6 +36,7 @@ impl SharedSettings {
         Ok(Self {
             brand: Reloadable::new(config.brand.load()?),
             keys: config.key_settings().keys(),
+            owners: Reloadable::new(config.meetings.policy(config.dev)),
             rooms: Reloadable::new(config.room_policy()),
             warnings: Reloadable::new(crate::defects::warnings(config)),
         })
@@ -111,6 +113,7 @@ impl Reloader {
         self.live.reload(live);
         self.shared.keys.set(&next.key_settings().keys());
         self.shared.brand.set(brand);
+        self.shared.owners.set(next.meetings.policy(next.dev));
         self.shared.rooms.set(next.room_policy());
         self.webhooks.set_receivers(receivers);
         self.api.set_limits(next.gateway_limits());

@@ -82,6 +82,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
         start_library(&config, &gateway, &cluster, &chat, &store, &live, &shards, &shared)?;
     library.archive_events(&webhooks);
     let gateway = with_streams(gateway, &live, &library, &services, &cluster);
+    let (gateway, meetings) = with_meetings(gateway, &shared, &chat, &live, &library);
     let operators = OperatorService::start(&config.operators, gateway.state())?;
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
@@ -111,8 +112,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let parts = NodeParts { dispatcher, control: &mut control, http: &mut http, threads: &threads };
     let serving = drain(&config, &gateway, &gauges, &process, signals);
     unless_failing(&cluster, parts, exit_deadline, serving).await?;
-    reloader.abort();
-    removal.abort();
+    [reloader, removal, meetings].iter().for_each(JoinHandle::abort);
     transfer_leadership(&cluster).await;
     chat.close_all(Close::Draining);
     media.stop_sessions.send_replace(true);
@@ -156,6 +156,26 @@ fn with_streams(
         live_service::edges::endpoints(gateway.state(), &cluster.mesh(), live.edge_server());
     let endpoints = library.endpoints().merge(control).merge(edges);
     gateway.with_endpoints(endpoints).with_files(live.files())
+}
+
+/// Lets the gateway serve owned rooms, and returns the task of their upkeep.
+fn with_meetings(
+    gateway: Gateway,
+    shared: &SharedSettings,
+    chat: &Chat,
+    live: &LiveService,
+    media: &MediaService,
+) -> (Gateway, JoinHandle<()>) {
+    let (context, library, playback) = media.assets();
+    let meetings = meetings::Meetings::new(meetings::MeetingParts {
+        context,
+        chat: chat.clone(),
+        library,
+        playback,
+        files: live.recordings(),
+        policy: shared.owners.clone(),
+    });
+    (gateway.with_endpoints(meetings.endpoints()), spawn::task(meetings.run_upkeep()))
 }
 
 /// Lets the gateway document endpoints, and returns their routes. Inside its own REST API they

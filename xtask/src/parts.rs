@@ -136,6 +136,14 @@ pub(crate) const PARTS: &[Part] = &[
         scenarios: &["e2e/call-history.", "e2e/reference.", "solo/class."],
     },
     Part {
+        name: "owned rooms",
+        sources: &[
+            "meetings/", "state/calls/src/owned_rooms/", "state/machine/src/owned_room_table.",
+            "web/src/home/", "web/src/recordings/",
+        ],
+        scenarios: &["e2e/owned-rooms.", "e2e/reference.", "solo/owned-rooms."],
+    },
+    Part {
         name: "admission",
         sources: &[
             "state/machine/src/standing", "state/calls/src/admissions/",

@@ -77,6 +77,7 @@ pub(crate) fn router(shared: &GatewayState) -> Router {
     let branded = from_fn_with_state(shared.config.brand.clone(), brand::apply);
     let pages = Router::new()
         .route("/", any(index))
+        .route("/m/{code}", any(meeting))
         .route("/{*path}", any(asset))
         .merge(docs::router())
         .layer(branded.clone())
@@ -96,6 +97,11 @@ pub(crate) fn router(shared: &GatewayState) -> Router {
 
 async fn index(method: Method, headers: HeaderMap) -> Response {
     page::answer(&method, &headers, "index.html").await.unwrap_or_else(page::running)
+}
+
+/// The start page, one folder deeper. It reads the code of a short link from its own address.
+async fn meeting(method: Method, headers: HeaderMap) -> Response {
+    page::answer(&method, &headers, "meeting.html").await.unwrap_or_else(page::running)
 }
 
 async fn console(method: Method, headers: HeaderMap) -> Response {

@@ -101,6 +101,15 @@ impl Playback {
         urls::playback_urls(record, &pass, if public_url.is_empty() { origin } else { public_url })
     }
 
+    /// An asset's paths at this node, for the node's own pages, signed for `seconds`.
+    ///
+    /// # Errors
+    /// As [`Self::urls`].
+    pub fn own_urls(&self, record: &AssetRecord, seconds: u64) -> Result<PlaybackUrls, Error> {
+        let pass = self.gate().sign(&record.asset.id, self.now_s() + seconds);
+        urls::playback_urls(record, &pass, &platform_http::path_prefix::current())
+    }
+
     /// What the URLs in an answer begin with: the public URL, or else the request's path prefix.
     pub(crate) fn base_url(&self) -> String {
         match self.context.access.get().public_url.as_str() {

@@ -22,6 +22,7 @@ const RELOADABLE: &[&str] = &[
     "library.separate_keys",
     "media.review",
     "media.stream_review",
+    "meetings",
     "limit",
     "live.applications",
     "live.edge_keys",

@@ -92,6 +92,9 @@ pub(crate) struct Config {
     /// The [history of calls](../calls/history.md). The leader's values hold for the cluster, so
     /// give all nodes the same.
     pub(crate) history: super::history::History,
+    /// [Rooms that accounts own](../calls/owned-rooms.md). The leader's values hold for the
+    /// cluster, so give all nodes the same.
+    pub(crate) meetings: meetings::MeetingsConfig,
     /// [Webhooks](../calls/webhooks.md) report the events of rooms and streams.
     pub(crate) webhook: Webhook,
     /// How the node takes part in a [cluster](../operating/cluster.md). A single node needs none
@@ -456,6 +459,7 @@ impl Default for Config {
             edge: super::edge::EdgeConfig::default(),
             egress: EgressConfig::default(),
             history: super::history::History::default(),
+            meetings: meetings::MeetingsConfig::default(),
             webhook: Webhook::default(),
             cluster: cluster_join::Settings::default(),
             level_max: Level::MAX,

@@ -217,6 +217,11 @@ impl MediaService {
         viewers.merge(self.mirror.clone()).merge(self.compat.routes())
     }
 
+    /// What finds assets, and what signs their URLs.
+    pub(crate) fn assets(&self) -> (MediaContext, Library, Playback) {
+        (self.context.clone(), self.library.clone(), self.playback.clone())
+    }
+
     /// What records web pages for the server API.
     pub(crate) fn web_egresses(&self) -> Weak<dyn WebEgresses> {
         self.pages.web_egresses()

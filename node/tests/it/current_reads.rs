@@ -15,7 +15,7 @@ const LAG: Duration = SECOND;
 
 /// The routes that answer a caller without a token at once and without the header [`STALE`], when
 /// their node has no leader. A star stands for any rest.
-const EXEMPT: [&str; 31] = [
+const EXEMPT: [&str; 32] = [
     // Media and sessions. Their misses catch up.
     "/live/*",
     "/v1/edge/*",
@@ -48,6 +48,7 @@ const EXEMPT: [&str; 31] = [
     "/console",
     "/docs*",
     "/embed/*",
+    "/m/{code}",
     "/watch/{stream}",
     "/settings/regions",
     "/v1/nearest",

@@ -25,6 +25,8 @@ const TOKEN_VALID_S: u64 = 6 * 3_600;
 const ROLE_CLAIM: &str = "inviteLink";
 /// The claim of a host who came by a link: when that link expires.
 const LINK_EXPIRY_CLAIM: &str = "inviteLinkExp";
+/// The claim of a link into an owned room: its title, which pages show in place of its name.
+const TITLE_CLAIM: &str = "roomTitle";
 
 /// What a link makes of its bearers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,6 +103,17 @@ impl Role {
         revoked: RevokedTokens,
         now_s: u64,
     ) -> Token {
+        self.token(link.expires_at_s, room, identity, revoked, now_s)
+    }
+
+    fn token(
+        self,
+        link_expires_at_s: u64,
+        room: &RoomName,
+        identity: &Identity,
+        revoked: RevokedTokens,
+        now_s: u64,
+    ) -> Token {
         let mut token = Token::join(identity.as_str(), room.as_str(), now_s + TOKEN_VALID_S);
         // A removal spares the tokens of the last minute, so this one is dated back by that.
         let after_removal_s = revoked.issued_before_s.min(now_s + 1);
@@ -110,10 +123,23 @@ impl Role {
         video.can_update_own_metadata = Some(true);
         if self == Self::Host {
             video.room_admin = Some(true);
-            token.other.insert(LINK_EXPIRY_CLAIM.to_owned(), link.expires_at_s.into());
+            token.other.insert(LINK_EXPIRY_CLAIM.to_owned(), link_expires_at_s.into());
         }
         token
     }
+}
+
+/// The token of a room's owner, who counts as the bearer of a hosts' link of the longest life.
+#[must_use]
+pub fn owner_token(room: &RoomName, owner: &Identity, revoked: RevokedTokens, now_s: u64) -> Token {
+    Role::Host.token(now_s + VALID_S_MAX, room, owner, revoked, now_s)
+}
+
+/// The token of a link with the title of its room, if that has one.
+#[must_use]
+pub fn with_title(mut link: Token, title: Option<&str>) -> Token {
+    link.other.extend(title.map(|title| (TITLE_CLAIM.to_owned(), title.into())));
+    link
 }
 
 /// Whether a token is that of a host who came by a link, and so was signed by no back end.

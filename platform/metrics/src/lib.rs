@@ -177,6 +177,8 @@ metrics! {
         Counter stoa_gateway_rate_limit_evictions_total() "Evictions from a full rate limiter."
         Counter stoa_webhooks_total(result) "Webhooks sent, refused by the receiver, or dropped."
         Counter stoa_board_changes_refused_total() "Changes of whiteboards that a limit refused."
+        Counter stoa_owned_rooms_refused_total() "New owned rooms and short links that a limit refused."
+        Counter stoa_short_link_misses_total() "Codes of short links that were tried and belong to no room."
         Counter stoa_rest_requests_limited_total() "REST requests over the rate limit."
     }
     "Operators" {

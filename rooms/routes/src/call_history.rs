@@ -74,9 +74,10 @@ async fn list_calls(
         (call_history::calls(rows, &filter, after, limit), call_history::settings(rows))
     });
     let (page, settings) = read.await?;
+    let state = api.log.state();
 
     Ok(ProtoJson(pb::HistoryCalls {
-        calls: page.items.iter().map(call_to_wire).collect(),
+        calls: page.items.iter().map(|call| call_to_wire(&state, call)).collect(),
         next: cursor(page.next),
         retention_days: settings.retention_days.into(),
     }))
@@ -88,7 +89,8 @@ async fn show_call(
     request: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::HistoryCall>, Error> {
     let own_room = permitted_room(&request.caller)?;
-    read_call(&api, own_room, id, |_, call| Some(call_to_wire(call))).await
+    let state = api.log.state();
+    read_call(&api, own_room, id, move |_, call| Some(call_to_wire(&state, call))).await
 }
 
 async fn list_sessions(
@@ -196,10 +198,11 @@ fn time_to_wire(time: Option<LogTime>) -> u64 {
     time.map_or(0, |time| time.0)
 }
 
-fn call_to_wire(call: &Call) -> pb::HistoryCall {
+fn call_to_wire(state: &state_machine::State, call: &Call) -> pb::HistoryCall {
     pb::HistoryCall {
         id: call.id.to_string(),
         room: call.room.to_string(),
+        title: state.owned_rooms.title(&call.room).unwrap_or_default().to_owned(),
         started_at: call.started_at.0,
         ended_at: time_to_wire(call.ended_at),
         participant_count: call.participants,

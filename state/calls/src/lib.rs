@@ -11,4 +11,5 @@ pub mod board;
 pub mod call_history;
 pub mod data_blobs;
 pub mod notes;
+pub mod owned_rooms;
 pub mod shares;

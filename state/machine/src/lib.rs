@@ -41,6 +41,7 @@ mod machine;
 pub mod makers;
 pub mod operator_table;
 pub mod outbox;
+pub mod owned_room_table;
 pub mod rooms;
 pub mod snapshot;
 pub mod standing_table;

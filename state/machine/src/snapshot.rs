@@ -17,6 +17,7 @@ use crate::{
     callbacks::Subscriptions,
     jobs::JobTable,
     operator_table::OperatorTable,
+    owned_room_table::OwnedRoomTable,
     standing_table::StandingTable,
     table,
 };
@@ -58,6 +59,8 @@ pub struct State {
     pub standings: StandingTable,
     /// Since when each operator has had its rights.
     pub operators: OperatorTable,
+    /// The rooms that accounts own.
+    pub owned_rooms: OwnedRoomTable,
     /// The last backup that was reported as stored.
     pub last_backup: Option<StoredBackup>,
     position: Position,
@@ -114,6 +117,7 @@ impl State {
             admissions,
             standings: StandingTable::read(view),
             operators: OperatorTable::read(view),
+            owned_rooms: OwnedRoomTable::read(view),
             last_backup,
             position,
         })

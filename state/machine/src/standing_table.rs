@@ -225,10 +225,16 @@ pub fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
         return;
     }
 
+    let at = next_ending(tx);
+    change(tx, meeting, identity, Share::Removal, |standing| standing.ended_at = Some(at));
+}
+
+/// Returns the time of a new ending, which is later than what any token so far has seen.
+pub fn next_ending(tx: &mut Transaction<'_>) -> LogTime {
     let at = tx.at.max(LogTime(tx.state().standings.last_ending.0 + 1));
     tx.state_mut().standings.last_ending = at;
     LAST_ENDING.put(tx, &[], &at);
-    change(tx, meeting, identity, Share::Removal, |standing| standing.ended_at = Some(at));
+    at
 }
 
 /// Forgets a standing sooner than usual, in a meeting in which nothing that lasts can be derived.

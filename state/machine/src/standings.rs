@@ -160,7 +160,9 @@ impl State {
         if derivation.ending_of(self.standing(room, bearer)) > Some(derivation.seen) {
             return Err(Lapse::Removed);
         }
-        if self.has_source_ended(room, bearer, derivation) {
+        if self.owned_rooms.has_ended(room, derivation.seen)
+            || self.has_source_ended(room, bearer, derivation)
+        {
             return Err(Lapse::SourceEnded);
         }
         Ok(())

@@ -53,4 +53,5 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_calls::shares::ParticipantIngresses>(),
     Registration::of::<state_chat_services::exports::Exports>(),
     Registration::of::<state_chat_services::erasures::Erasures>(),
+    Registration::of::<state_calls::owned_rooms::OwnedRooms>(),
 ];

@@ -40,6 +40,8 @@ const NAMED: &[(&str, &str, &str)] = &[
     ("GET", "/v1/templates/{kind}", "listTemplates"),
     ("POST", "/v1/sms/messages", "sendSms"),
     ("POST", "/v1/sms/codes", "sendSmsCode"),
+    ("POST", "/v1/owned-rooms/{room}/link", "replaceOwnedRoomLink"),
+    ("POST", "/v1/short-links/open", "openShortLink"),
     ("POST", "/v1/token", "createDemoToken"),
     ("GET", "/healthz", "checkLiveness"),
     ("GET", "/readyz", "checkReadiness"),

@@ -160,7 +160,10 @@ impl Pieces {
     }
 
     fn creation(&self, id: String, scope: Scope, file: &RecordedFile, stream: &str) -> Change {
-        let title = file.source.room.as_ref().map_or(stream, |room| room.as_str());
+        let state = self.context.log.state();
+        let room = file.source.room.as_ref();
+        let title =
+            room.map_or(stream, |room| state.owned_rooms.title(room).unwrap_or(room.as_str()));
         let retention = self.retention;
         let asset = NewAsset {
             name: rules::asset_name(title, file.began_at.into()),

@@ -283,3 +283,18 @@ fn an_export_without_room_fails_with_its_cause_and_may_be_repeated_at_once() {
         export(&ada).await;
     });
 }
+
+#[test]
+fn an_export_has_the_rooms_that_its_person_owns_without_their_links() {
+    simulate(async |world| {
+        let node = world.node(roomy()).await;
+        let [ada] = node.enroll(["ada"]).await;
+        node.backend().put("/v1/room-owners/ada", Value::Null).ok().await;
+        let room = ada.post("/v1/owned-rooms", json!({ "title": "Maths" })).ok().await;
+
+        let account = &Entries::of(&node, &export(&ada).await).await.0["account.json"];
+        let fields: Value = serde_json::from_str(account).unwrap();
+        assert_eq!(fields["ownedRooms"][0]["title"], "Maths");
+        assert!(!account.contains(room["code"].as_str().unwrap()));
+    });
+}

@@ -4,6 +4,7 @@ mod admission;
 pub(crate) mod agents;
 mod breakouts;
 mod notes;
+mod owned;
 mod shares;
 
 use serde_json::{Value, json};

@@ -8,6 +8,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/assets/{id}/cover",
     "PUT /v1/assets/{id}/original",
     "PUT /v1/assets/{id}/subtitles/{language}",
+    "PUT /v1/room-owners/{user}",
     "PUT /v1/rooms/{room}/board/pages/{page}",
     "PUT /v1/rooms/{room}/board/pages/{page}/slide",
     // The body is a fragment of SDP.
@@ -17,6 +18,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PATCH /whip/{room}/{session}",
     // It sets one value.
     "PATCH /v1/accounts/{user}/state",
+    "PATCH /v1/owned-rooms/{room}",
     "PUT /v1/accounts/{user}/password",
     "PUT /v1/assets/{id}/played",
     "PUT /v1/blocks/{user}",
@@ -41,6 +43,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     "PUT /v1/streams/{stream}/targets",
     // Each request is a new decision, shape or subscription, and not a change of an earlier one.
     "PUT /v1/assets/{id}/review",
+    "PUT /v1/owned-rooms/{room}/schedule",
     "PUT /v1/push/reminder",
     "PUT /v1/rooms/{room}/board/pages/{page}/elements/{id}",
     "PUT /v1/rooms/{room}/live/mutes-and-bans",

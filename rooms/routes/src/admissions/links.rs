@@ -112,6 +112,7 @@ async fn create(
     let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller, is_in_call));
     let link = role.link(room.as_str(), issue_time_s(&api, &room, role), expires_at);
     let link = link.with_lineage(&api.authenticator.lineage_from(caller)?);
+    let link = invite_link::with_title(link, api.log.state().owned_rooms.title(&room));
     let token = sign(&api, &caller.key, &link)?;
 
     let page = own_url("http", &request.parts.headers);

@@ -191,7 +191,12 @@ async fn admit_reader(api: &ApiState, caller: &Caller, room: &RoomName) -> Resul
     api.log.linearizable().await?;
     // Catching up may have brought a revocation.
     api.authenticator.check_not_revoked(caller)?;
-    Ok(board::check_reader(&api.log.state(), room, &actor(caller))?)
+
+    let state = api.log.state();
+    let mut actor = actor(caller);
+    // This board has the work of earlier meetings, so hosts too read it only where they are seen.
+    actor.is_host &= !(caller.grant.room_join && state.is_owned(room));
+    Ok(board::check_reader(&state, room, &actor)?)
 }
 
 /// Submits a change for a caller whose token is for this room.

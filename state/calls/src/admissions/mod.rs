@@ -287,6 +287,10 @@ fn expire(tx: &mut Transaction<'_>, mut admission: RoomAdmission) {
 
     if admission.has_meeting() {
         end_meeting(tx, &mut admission);
+    } else if tx.state().is_owned(&admission.room) {
+        // Its settings last until it is deleted.
+        admission.closed_at = Some(tx.at);
+        visitors::clear_waiting(tx, &admission.room);
     } else {
         admission.waiting_room = false;
         visitors::clear_waiting(tx, &admission.room);

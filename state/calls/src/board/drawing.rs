@@ -13,7 +13,7 @@ use state_machine::{State, Transaction, key};
 use super::{
     Actor, Element, Shape,
     checks::{self, AUTHOR_BYTES_MAX, BOARD_BYTES_MAX, HOST_RESERVE_BYTES},
-    no_page,
+    lasting, no_page,
     rows::{self, Change, ELEMENTS},
     shares::{self, MEETING_ELEMENT_BYTES_MAX},
 };
@@ -139,5 +139,5 @@ fn check_space(
     if !actor.is_host && own_bytes + added_bytes > AUTHOR_BYTES_MAX {
         return full("one participant", AUTHOR_BYTES_MAX);
     }
-    Ok(())
+    lasting::check_elements_fit(tx.state(), tx, room, added_bytes as u64)
 }

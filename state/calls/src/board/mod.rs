@@ -1,13 +1,16 @@
-//! The whiteboard of a room: pages, slides and what is drawn on them. It ends with the room.
+//! The whiteboard of a room: pages, slides and what is drawn on them. It ends with the room,
+//! unless an account owns that.
 //!
 //! The log orders all changes, and each raises the board's version by one. Participants get every
 //! change with its version, so they notice a gap and read the board again.
 //!
 //! Codemap: `model` rows and commands; `rows` tables and announcements; `checks` rights and limits;
-//! `shares` those of a meeting; `drawing` elements; this file settings and pages.
+//! `shares` those of a meeting; `lasting` the boards of owned rooms; `drawing` elements; this file
+//! settings and pages.
 
 mod checks;
 mod drawing;
+mod lasting;
 mod model;
 mod rows;
 mod shares;
@@ -30,6 +33,7 @@ pub use self::{
         AUTHOR_BYTES_MAX, BOARD_BYTES_MAX, DRAWERS_MAX, HOST_RESERVE_BYTES, ID_BYTES_MAX,
         PAGES_MAX, POINTS_MAX, TEXT_BYTES_MAX, check_page_fits, check_reader,
     },
+    lasting::{ACCOUNT_ELEMENT_BYTES_MAX, ACCOUNT_SLIDE_BYTES_MAX},
     model::{Actor, Board, BoardAction, BoardCommand, Element, Kind, Page, Shape, Update},
     rows::{elements, of_room, version},
     shares::{
@@ -88,6 +92,9 @@ impl Domain for Boards {
 
         for event in events {
             match &event.kind {
+                EventKind::RoomClosed(..) if tx.state().is_owned(&event.room) => {
+                    lasting::end_meeting(tx, &event.room);
+                }
                 EventKind::RoomClosed(..) => delete(tx, &event.room),
                 EventKind::TrackUnpublished(..) | EventKind::ParticipantLeft(..) => {
                     drawing::forget_ended_screens(tx, &event.room);
@@ -222,7 +229,7 @@ fn save(tx: &mut Transaction<'_>, room: &RoomName, board: &Board) {
     }
 }
 
-fn delete(tx: &mut Transaction<'_>, room: &RoomName) {
+pub(crate) fn delete(tx: &mut Transaction<'_>, room: &RoomName) {
     if version(tx, room) == 0 {
         return;
     }
@@ -234,6 +241,7 @@ fn delete(tx: &mut Transaction<'_>, room: &RoomName) {
     }
     BOARDS.remove(tx, &rows::room_key(room));
     LEDGERS.remove(tx, &rows::room_key(room));
+    lasting::forget(tx, room);
 }
 
 fn no_page(page: &str) -> NodeError {

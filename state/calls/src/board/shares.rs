@@ -9,7 +9,7 @@ use proto::{
 };
 use state_machine::{State, blobs};
 
-use super::rows;
+use super::{lasting, rows};
 
 /// Most bytes of the elements of a meeting's boards.
 pub const MEETING_ELEMENT_BYTES_MAX: usize = 32 << 20;
@@ -48,7 +48,7 @@ pub fn check_slide_fits(
         );
         return Err(NodeError::new(ErrorCode::TooMany, message));
     }
-    Ok(())
+    lasting::check_slides_fit(state, rows, room, bytes)
 }
 
 /// The bytes of the elements on the other boards of a room's meeting.

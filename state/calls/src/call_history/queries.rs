@@ -7,7 +7,7 @@ use proto::{
     store::View,
 };
 use state_folding::{has_terms, terms_of};
-use state_machine::key;
+use state_machine::{key, owned_room_table};
 
 use super::{
     Call, Sample, Session, Settings,
@@ -72,14 +72,16 @@ pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: us
         if filter.room.as_ref().is_some_and(|room| *room != call.room) {
             continue;
         }
-        if terms.is_empty() || has_terms(call.room.main_room(), &terms) {
+        let title = owned_room_table::stored_title(view, &call.room);
+        let title = title.as_deref().unwrap_or_else(|| call.room.main_room());
+        if terms.is_empty() || has_terms(title, &terms) {
             items.push(call);
             continue;
         }
 
         let sessions = SESSIONS.list(view, &call.number.to_be_bytes(), usize::MAX);
         searched_sessions += sessions.len();
-        if sessions.iter().any(|session| has_terms(&searched_text(&call, session), &terms)) {
+        if sessions.iter().any(|session| has_terms(&searched_text(title, session), &terms)) {
             items.push(call);
         }
     }
@@ -87,10 +89,10 @@ pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: us
 }
 
 /// With the room, so that "maths ada" finds the lessons that Ada attended.
-fn searched_text(call: &Call, session: &Session) -> String {
+fn searched_text(title: &str, session: &Session) -> String {
     // Short names would be found among the random letters of a minted identity.
     let identity = if session.identity.is_minted() { "" } else { session.identity.as_str() };
-    format!("{} {} {identity}", call.room.main_room(), session.name)
+    format!("{title} {} {identity}", session.name)
 }
 
 /// The latest call below a number, from the index that fits the filter best.

@@ -3,12 +3,13 @@
 //!
 //! Codemap: `model` what the manual promises about tokens and links; `steps` what people do with
 //! them; `probes` where they are tried. `broadcasts`, `console` and `machines` have the steps, the
-//! promises and the probes of their own credentials.
+//! promises and the probes of their own credentials. `owned` plays a room that an account owns.
 
 mod broadcasts;
 mod console;
 mod machines;
 mod model;
+mod owned;
 mod probes;
 mod steps;
 

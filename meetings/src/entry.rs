@@ -1,0 +1,160 @@
+//! The ways into an owned room: a short link gives the token of a guests' invite link, and the
+//! owner's account gives a host's token.
+
+use axum::{Json, extract::State};
+use im_server::rest::ChatCaller;
+use media_api::LibraryJson;
+use media_model::unit::Timestamp;
+use platform_auth::{
+    Token,
+    invite_link::{self, Role, VALID_S_DEFAULT},
+    lineage::Lineage,
+};
+use platform_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters},
+    rate_limit::network_of,
+};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::RoomName,
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use state_calls::owned_rooms::{self, LinkCode, OwnedRoomAction, owner_identity};
+use tokio::time::Instant;
+
+use crate::{
+    Meetings,
+    rooms::{OWNER, display_name, next_start},
+};
+
+/// The wrong codes that one address may try in a minute, on each node. A class may share it.
+const MISSES_PER_MINUTE_MAX: u32 = 60;
+/// All codes that one address may try in a second.
+const OPENINGS_PER_SECOND_MAX: u32 = 100;
+
+// The code is in the body, which no proxy logs.
+const OPEN: Endpoint<Anonymous> = Endpoint::post(
+    "/v1/short-links/open",
+    Anonymous::proof_in_handler("the code of a short link"),
+    "Exchanges the code of a short link for the token of a guests' invite link.",
+)
+.errors(&[ErrorCode::NotFound]);
+const HOST: Endpoint<ChatCaller> = Endpoint::post(
+    "/v1/owned-rooms/{room}/token",
+    OWNER,
+    "Returns the owner's token, with which they join as a host. It ends with their login.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::RoomNotFound, ErrorCode::ChatNotPermitted]);
+
+/// A short link.
+#[derive(Deserialize, JsonSchema)]
+struct ShortLink {
+    /// Its ten letters, in any case, with or without dashes and spaces.
+    code: String,
+}
+
+/// What a short link leads to.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct OpenedShortLink {
+    /// The room's name.
+    room: String,
+    title: String,
+    /// The code as it is written.
+    code: String,
+    /// The token of an invite link, with which a guest knocks. It lasts a day.
+    token: String,
+    /// The start of the first scheduled meeting that has not ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_start: Option<Timestamp>,
+}
+
+/// The token of a room's owner.
+#[derive(Serialize, JsonSchema)]
+struct OwnerToken {
+    /// It joins the room with `roomAdmin`, under the user's id and display name.
+    token: String,
+}
+
+pub(crate) fn endpoints() -> Endpoints<Meetings> {
+    Endpoints::default().serve(OPEN, open).serve(HOST, host)
+}
+
+async fn open(
+    State(meetings): State<Meetings>,
+    request: ApiRequest<Anonymous, LibraryJson<ShortLink>>,
+) -> Result<Json<OpenedShortLink>, Error> {
+    let network = network_of(request.address());
+    meetings.guesses.second(Instant::now(), format!("all {network}"), OPENINGS_PER_SECOND_MAX)?;
+    let cause = "ten letters such as abc-defg-hjk are expected, without i, l and o";
+    let code = LinkCode::parse(&request.body()?.code).ok_or_else(|| Error::field("code", cause))?;
+
+    let is_miss: fn(&Error) -> bool = |error| error.code() == ErrorCode::NotFound;
+    let misses = format!("misses {network}");
+    let attempt = exchange(&meetings, code);
+    let opened = meetings.guesses.count_failure(misses, MISSES_PER_MINUTE_MAX, is_miss, attempt);
+    opened.await.map(Json).inspect_err(|error| {
+        if is_miss(error) {
+            metrics::counter!("stoa_short_link_misses_total").increment(1);
+        }
+    })
+}
+
+async fn exchange(meetings: &Meetings, code: LinkCode) -> Result<OpenedShortLink, Error> {
+    // Before the rows, so that a replacement in between ends the token.
+    let seen = meetings.log().state().standings.last_ending();
+    let room = meetings.log().read(move |rows| {
+        owned_rooms::of_code(rows, code).and_then(|room| owned_rooms::get(rows, &room))
+    });
+    let no_room = || NodeError::new(ErrorCode::NotFound, "no room has this link, or no longer");
+    let room = room.await?.ok_or_else(no_room)?;
+    let state = meetings.log().state();
+    let ownership = state.owned_rooms.get(room.room.as_str()).filter(|own| !own.is_suspended);
+    let ownership = ownership.ok_or_else(no_room)?;
+
+    // A revocation of the guests' links reaches into the next second.
+    let revoked = state.rooms.revoked_tokens(&room.room, &Role::Guest.link_identity());
+    let now_s = meetings.log().now().as_secs();
+    let issued_at_s = now_s.max(revoked.issued_before_s);
+    let sources = vec![owned_rooms::short_link_identity()];
+    let link = Role::Guest.link(room.room.as_str(), issued_at_s, now_s + VALID_S_DEFAULT);
+    let link = link.with_lineage(&Lineage { seen, sources, ..Lineage::default() });
+
+    // A knock signs with the key of its link, so this is one that may let people join.
+    let signer = meetings.context.keys.signer_of(&Token::join("guest", room.room.as_str(), 0));
+    Ok(OpenedShortLink {
+        room: room.room.to_string(),
+        title: ownership.title.clone(),
+        code: code.to_string(),
+        token: sign(meetings, signer.as_deref(), &link)?,
+        next_start: next_start(meetings, &room),
+    })
+}
+
+async fn host(
+    State(meetings): State<Meetings>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<Json<OwnerToken>, Error> {
+    let owner = request.caller.acting_user()?;
+    let login = request.caller.token().and_then(|token| token.login);
+    let seen = meetings.change(&request.caller, &room, OwnedRoomAction::Host(login)).await?.seen;
+
+    let identity = owner_identity(&owner);
+    let revoked = meetings.log().state().revoked_tokens(&room, &identity);
+    let now_s = meetings.log().now().as_secs();
+    let mut token = invite_link::owner_token(&room, &identity, revoked, now_s);
+    token.name = Some(meetings.log().read(move |rows| display_name(rows, &owner)).await?);
+    let token = token.with_lineage(&Lineage { seen, ..Lineage::default() });
+    Ok(Json(OwnerToken { token: sign(&meetings, None, &token)? }))
+}
+
+fn sign(meetings: &Meetings, key: Option<&str>, token: &Token) -> Result<String, Error> {
+    meetings.context.keys.sign(key, token).map_err(|error| {
+        tracing::error!(%error, "a token for an owned room cannot be signed");
+        Error::Internal
+    })
+}

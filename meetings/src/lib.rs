@@ -1,0 +1,120 @@
+//! Rooms that accounts own, and the recordings of any room for its hosts. The rules are in
+//! `state_calls::owned_rooms`; this crate joins them with accounts, tokens and the library.
+//!
+//! Codemap: `rooms` an account's routes; `owners` the mark; `entry` the tokens of short links and
+//! of owners; `schedule` and `calendar` when meetings take place; `recordings` their routes;
+//! `upkeep` the leader's task.
+
+mod calendar;
+mod entry;
+mod owners;
+mod recordings;
+mod rooms;
+mod schedule;
+mod upkeep;
+
+use std::{ops::Deref, sync::Arc};
+
+use axum::extract::FromRef;
+use im_server::Chat;
+use live_origin::record::Recordings;
+use media_api::MediaContext;
+use media_library::Library;
+use media_playback::Playback;
+use platform_auth::Reloadable;
+use platform_http::{ApiState, Error, endpoint::Endpoints, rate_limit::RequestLimits};
+use platform_log::LogClient;
+use proto::error::ErrorCode;
+use serde::{Deserialize, Serialize};
+pub use state_calls::owned_rooms::OwnerPolicy;
+use state_calls::owned_rooms::{OwnedRoomCommand, OwnedRoomOutput, OwnedRooms};
+
+pub use self::rooms::personal_data;
+
+/// The section `[meetings]`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MeetingsConfig {
+    /// Which accounts may own rooms, and so record and stream there: `marked` for those that have
+    /// the mark in the console, `all` or `none`. In development mode, all may.
+    pub owners: OwnerPolicy,
+}
+
+impl MeetingsConfig {
+    /// The policy of a node.
+    #[must_use]
+    pub const fn policy(&self, is_dev: bool) -> OwnerPolicy {
+        if is_dev { OwnerPolicy::All } else { self.owners }
+    }
+}
+
+/// The other parts of the node that the service works with.
+pub struct MeetingParts {
+    /// Has the log, the keys and the libraries of keys.
+    pub context: MediaContext,
+    /// Authenticates accounts.
+    pub chat: Chat,
+    /// Has the assets of recordings.
+    pub library: Library,
+    /// Signs their URLs.
+    pub playback: Playback,
+    /// The files that they were made of.
+    pub files: Recordings,
+    /// This node's `meetings.owners`.
+    pub policy: Reloadable<OwnerPolicy>,
+}
+
+/// The service on one node. Cheap to clone.
+#[derive(Clone)]
+pub struct Meetings {
+    parts: Arc<MeetingParts>,
+    /// Apart from the node's other limits, so that no flood of those makes it forget an address.
+    guesses: Arc<RequestLimits>,
+}
+
+impl Meetings {
+    /// Makes it. [`Self::run_upkeep`] must run beside its routes.
+    #[must_use]
+    pub fn new(parts: MeetingParts) -> Self {
+        Self { parts: Arc::new(parts), guesses: Arc::default() }
+    }
+
+    /// Its REST API.
+    #[must_use]
+    pub fn endpoints(&self) -> Endpoints<()> {
+        let others = [owners::endpoints(), entry::endpoints(), recordings::endpoints()];
+        others.into_iter().fold(rooms::endpoints(), Endpoints::merge).with_state(self.clone())
+    }
+
+    fn log(&self) -> &LogClient {
+        &self.context.log
+    }
+
+    async fn submit(&self, command: &OwnedRoomCommand) -> Result<OwnedRoomOutput, Error> {
+        self.context.submit::<OwnedRooms>(command).await.inspect_err(|error| {
+            if error.code() == ErrorCode::TooMany {
+                metrics::counter!("stoa_owned_rooms_refused_total").increment(1);
+            }
+        })
+    }
+}
+
+impl Deref for Meetings {
+    type Target = MeetingParts;
+
+    fn deref(&self) -> &MeetingParts {
+        &self.parts
+    }
+}
+
+impl FromRef<Meetings> for Chat {
+    fn from_ref(meetings: &Meetings) -> Self {
+        meetings.chat.clone()
+    }
+}
+
+impl FromRef<Meetings> for ApiState {
+    fn from_ref(meetings: &Meetings) -> Self {
+        meetings.context.api.clone()
+    }
+}

@@ -1,0 +1,321 @@
+//! The recordings that hosts have started: a room's owner gets all of them, and another host those
+//! of the meeting that they are in. They play from the library.
+
+use std::collections::BTreeSet;
+
+use axum::{Json, extract::State, http::StatusCode};
+use im_server::rest::ChatCaller;
+use media_api::invalid;
+use media_library::{Search, Term};
+use media_model::{
+    asset::{Asset, AssetSource, AssetState},
+    unit::Timestamp,
+};
+use platform_http::{
+    Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
+};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::{EgressId, RoomName},
+    room::Reject,
+};
+use schemars::JsonSchema;
+use serde::Serialize;
+use state_calls::owned_rooms::{self, HostedRecording, OwnedRoomAction, RECORDING_ARRIVES_WITHIN};
+
+use crate::{Meetings, rooms::OWNER};
+
+/// The recordings on one page: as many streams as one search of the library takes.
+const PAGE_RECORDINGS: usize = 20;
+/// The assets that one search of the library returns.
+const SEARCHED_ASSETS_MAX: usize = 200;
+/// How long URLs last beyond the recording's duration, in seconds. They cannot be taken back.
+const SIGNED_FOR_S: u64 = 10 * 60;
+
+const HOST: Right<ApiCaller> = ApiCaller::ROOM_HOST.and_in_handler("to be in its meeting");
+
+const LIST_OWN: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/owned-rooms/{room}/recordings",
+    OWNER,
+    "Lists the recordings of all meetings in an owned room, the newest first.",
+)
+.query(&["as", "after"])
+.errors(&[ErrorCode::RoomNotFound]);
+const PLAY_OWN: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/owned-rooms/{room}/recordings/{id}/play",
+    OWNER,
+    "Returns URLs of a recording, which last ten minutes more than it does.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::RoomNotFound, ErrorCode::AssetNotReady, ErrorCode::AssetWithheld]);
+const DELETE_OWN: Endpoint<ChatCaller> = Endpoint::delete(
+    "/v1/owned-rooms/{room}/recordings/{id}",
+    OWNER,
+    "Deletes a recording that has stopped, with its files and its assets.",
+)
+.query(&["as"])
+.errors(&[ErrorCode::RoomNotFound, ErrorCode::NotFound, ErrorCode::NotPermitted]);
+const LIST: Endpoint<ApiCaller> = Endpoint::get(
+    "/v1/rooms/{room}/recordings",
+    HOST,
+    "Lists what hosts have recorded since the room opened, the newest first.",
+)
+.query(&["after"])
+.errors(&[ErrorCode::ParticipantNotFound]);
+const PLAY: Endpoint<ApiCaller> =
+    Endpoint::get("/v1/rooms/{room}/recordings/{id}/play", HOST, PLAY_OWN.operation.summary)
+        .errors(&[
+            ErrorCode::ParticipantNotFound,
+            ErrorCode::AssetNotReady,
+            ErrorCode::AssetWithheld,
+        ]);
+
+/// How far a recording is.
+#[derive(Clone, Copy, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+enum RoomRecordingState {
+    /// It goes on.
+    Recording,
+    /// It has stopped, and does not play yet.
+    Preparing,
+    /// It plays.
+    Ready,
+    /// The library does not have it: it has failed, has expired or was deleted there.
+    Unavailable,
+}
+
+/// What one egress has recorded.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct RoomRecording {
+    /// The id of the egress.
+    id: String,
+    state: RoomRecordingState,
+    started_at: Timestamp,
+    /// The length of what plays, in seconds.
+    duration_seconds: u64,
+    /// When the library deletes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at: Option<Timestamp>,
+}
+
+/// A page of recordings.
+#[derive(Serialize, JsonSchema)]
+struct RoomRecordingList {
+    recordings: Vec<RoomRecording>,
+    /// The `after` of the next page, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
+/// The signed paths of a recording.
+#[derive(Serialize, JsonSchema)]
+struct RoomRecordingUrls {
+    /// One for each asset, the first one first. A very long or a resumed recording has several.
+    parts: Vec<RoomRecordingPart>,
+}
+
+/// The signed paths of one asset.
+#[derive(Serialize, JsonSchema)]
+struct RoomRecordingPart {
+    /// The asset's name.
+    name: String,
+    /// The player's page.
+    player: String,
+    /// The whole file, unless the asset is encrypted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<String>,
+}
+
+impl Meetings {
+    /// The assets of at most [`PAGE_RECORDINGS`] recordings, the oldest first. The context of each
+    /// is the id of its egress.
+    pub(crate) async fn assets_of(
+        &self,
+        recordings: &[HostedRecording],
+    ) -> Result<Vec<Asset>, Error> {
+        let keys: BTreeSet<&str> = recordings.iter().map(|one| one.api_key.as_str()).collect();
+        let mut assets = Vec::new();
+        for key in keys {
+            let of_key: Vec<&HostedRecording> =
+                recordings.iter().filter(|one| one.api_key == key).collect();
+            let streams = of_key.iter().map(|one| Term::Stream(one.stream.to_string())).collect();
+            let mut search = Search::read([]).map_err(invalid)?;
+            search.require_any(streams).map_err(invalid)?;
+            search.require_any(vec![Term::Source(AssetSource::Call)]).map_err(invalid)?;
+            search.set_page(0, SEARCHED_ASSETS_MAX).map_err(invalid)?;
+
+            // Egresses can follow each other on one stream.
+            let mut found = self.library.search(&self.context.scope(key), search).await?.assets;
+            found.retain(|asset| of_key.iter().any(|one| one.egress.as_str() == asset.context));
+            assets.extend(found);
+        }
+        assets.sort_by_key(|asset| asset.created_at);
+        Ok(assets)
+    }
+}
+
+pub(crate) fn endpoints() -> Endpoints<Meetings> {
+    Endpoints::default()
+        .serve(LIST_OWN, list_own)
+        .serve(PLAY_OWN, play_own)
+        .serve(DELETE_OWN, delete_own)
+        .serve(LIST, list)
+        .serve(PLAY, play)
+}
+
+async fn list_own(
+    State(meetings): State<Meetings>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<Json<RoomRecordingList>, Error> {
+    let recordings = of_owner(&meetings, &request.caller, room).await?;
+    page(&meetings, recordings, request.query()?.remove("after")).await
+}
+
+async fn play_own(
+    State(meetings): State<Meetings>,
+    PathParameters((room, id)): PathParameters<(RoomName, EgressId)>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<Json<RoomRecordingUrls>, Error> {
+    urls(&meetings, of_owner(&meetings, &request.caller, room).await?, &id).await
+}
+
+async fn delete_own(
+    State(meetings): State<Meetings>,
+    PathParameters((room, id)): PathParameters<(RoomName, EgressId)>,
+    request: ApiRequest<ChatCaller>,
+) -> Result<StatusCode, Error> {
+    meetings.change(&request.caller, &room, OwnedRoomAction::DiscardRecording(id)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn list(
+    State(meetings): State<Meetings>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<Json<RoomRecordingList>, Error> {
+    let recordings = of_host(&meetings, &request.caller, &room).await?;
+    page(&meetings, recordings, request.query()?.remove("after")).await
+}
+
+async fn play(
+    State(meetings): State<Meetings>,
+    PathParameters((room, id)): PathParameters<(RoomName, EgressId)>,
+    request: ApiRequest<ApiCaller>,
+) -> Result<Json<RoomRecordingUrls>, Error> {
+    urls(&meetings, of_host(&meetings, &request.caller, &room).await?, &id).await
+}
+
+/// An owner whose room is suspended still has what was recorded in it.
+async fn of_owner(
+    meetings: &Meetings,
+    caller: &ChatCaller,
+    room: RoomName,
+) -> Result<Vec<HostedRecording>, Error> {
+    meetings.find(caller, &room).await?;
+    Ok(meetings.log().read(move |rows| owned_rooms::recordings(rows, &room)).await?)
+}
+
+/// A token alone is not enough: that of last week's co-host may hold still, and nobody sees them.
+async fn of_host(
+    meetings: &Meetings,
+    host: &Caller,
+    room: &RoomName,
+) -> Result<Vec<HostedRecording>, Error> {
+    let identity = host.identity.clone().ok_or(Error::IdentityMissing)?;
+    let state = meetings.log().state();
+    let meeting = state.meeting_of(room).clone();
+    let opened_at = state.rooms.room(&meeting).map(|open| open.created_at);
+    let Some(opened_at) = opened_at.filter(|_| state.is_in_meeting(room, &identity)) else {
+        return Err(NodeError::from(Reject::ParticipantNotFound { identity }).into());
+    };
+
+    let mut all = meetings.log().read(move |rows| owned_rooms::recordings(rows, &meeting)).await?;
+    all.retain(|recording| recording.began_at >= opened_at);
+    Ok(all)
+}
+
+async fn page(
+    meetings: &Meetings,
+    mut recordings: Vec<HostedRecording>,
+    after: Option<String>,
+) -> Result<Json<RoomRecordingList>, Error> {
+    if let Some(after) = after.filter(|after| !after.is_empty()) {
+        let before_ms: u64 =
+            after.parse().map_err(|_| Error::field("after", "it must be the next of a page"))?;
+        recordings.retain(|recording| recording.began_at.0 < before_ms);
+    }
+    let has_more = recordings.len() > PAGE_RECORDINGS;
+    recordings.truncate(PAGE_RECORDINGS);
+    let next = recordings.last().filter(|_| has_more).map(|last| last.began_at.0.to_string());
+
+    let assets = meetings.assets_of(&recordings).await?;
+    let recordings = recordings.iter().map(|one| describe(meetings, one, &assets)).collect();
+    Ok(Json(RoomRecordingList { recordings, next }))
+}
+
+fn describe(meetings: &Meetings, recording: &HostedRecording, assets: &[Asset]) -> RoomRecording {
+    let id = recording.egress.as_str();
+    let own: Vec<&Asset> = assets.iter().filter(|asset| asset.context == id).collect();
+    let has = |state: AssetState| own.iter().any(|asset| asset.state == state);
+
+    let replicated = meetings.log().state();
+    let egress = replicated.egresses.egress(&recording.egress);
+    let is_running = egress.is_some_and(|egress| egress.runs() && egress.spec.recording.is_some());
+    let may_arrive = egress.is_some_and(|egress| {
+        let has_output =
+            egress.runs() || egress.outputs.waits.is_some() || !recording.files.is_empty();
+        has_output && meetings.log().log_time() < egress.since + RECORDING_ARRIVES_WITHIN
+    });
+
+    let state = if is_running {
+        RoomRecordingState::Recording
+    } else if has(AssetState::Uploading)
+        || has(AssetState::Preparing)
+        || (own.is_empty() && may_arrive)
+    {
+        RoomRecordingState::Preparing
+    } else if has(AssetState::Ready) {
+        RoomRecordingState::Ready
+    } else {
+        RoomRecordingState::Unavailable
+    };
+    RoomRecording {
+        id: id.to_owned(),
+        state,
+        started_at: recording.began_at.into(),
+        duration_seconds: own.iter().map(|asset| duration_s(asset)).sum(),
+        expires_at: own.iter().filter_map(|asset| asset.expires_at).min(),
+    }
+}
+
+async fn urls(
+    meetings: &Meetings,
+    mut recordings: Vec<HostedRecording>,
+    id: &EgressId,
+) -> Result<Json<RoomRecordingUrls>, Error> {
+    recordings.retain(|recording| recording.egress == *id);
+    if recordings.is_empty() {
+        return Err(Error::NotFound);
+    }
+    let mut assets = meetings.assets_of(&recordings).await?;
+    assets.retain(|asset| asset.state == AssetState::Ready);
+    if assets.is_empty() {
+        let message = "the library has nothing of this recording that plays";
+        return Err(NodeError::new(ErrorCode::AssetNotReady, message).into());
+    }
+
+    let mut parts = Vec::new();
+    for asset in assets {
+        let record = meetings.library.record(&asset.id).await?;
+        let urls = meetings.playback.own_urls(&record, SIGNED_FOR_S + duration_s(&asset))?;
+        parts.push(RoomRecordingPart { name: urls.name, player: urls.embed, file: urls.mp4 });
+    }
+    Ok(Json(RoomRecordingUrls { parts }))
+}
+
+fn duration_s(asset: &Asset) -> u64 {
+    asset.info.as_ref().map_or(0, |info| info.duration.duration().as_secs())
+}

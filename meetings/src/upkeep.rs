@@ -1,0 +1,99 @@
+//! The leader's task: it keeps the policy in the log, and deletes discarded recordings.
+
+use std::{collections::BTreeSet, slice};
+
+use media_library::Change;
+use platform_http::Error;
+use proto::error::{ErrorCode, NodeError};
+use state_calls::owned_rooms::{
+    self, DiscardedRecording, HostedRecording, OwnedRoomCommand, OwnedRooms,
+};
+use state_streams::recordings;
+
+use crate::Meetings;
+
+/// The discarded recordings of one round.
+const DELETIONS_MAX: usize = 64;
+
+impl Meetings {
+    /// Runs until it is aborted.
+    pub async fn run_upkeep(self) {
+        let mut discards = self.log().subscribe::<OwnedRooms>();
+        let mut ticks = self.log().idle_ticks();
+        // While this is false, an idle node reads no rows.
+        let mut may_have_discards = true;
+        loop {
+            tokio::select! {
+                _ = discards.next() => may_have_discards = true,
+                _ = ticks.tick() => {}
+            }
+            // One round takes in what any number of events have brought.
+            while discards.try_next().is_some() {
+                may_have_discards = true;
+            }
+            if !self.log().is_leader() {
+                continue;
+            }
+
+            if self.log().state().owned_rooms.count() > 0
+                && let Err(error) = self.publish_policy().await
+            {
+                tracing::info!(%error, "meetings.owners is not in force yet; will retry");
+            }
+            if may_have_discards {
+                may_have_discards = self.delete_discarded().await;
+            }
+        }
+    }
+
+    /// Deletes those that are due, and returns whether any may be left.
+    async fn delete_discarded(&self) -> bool {
+        let read = self.log().read(|rows| owned_rooms::discarded_recordings(rows, DELETIONS_MAX));
+        let Ok(discarded) = read.await else { return true };
+
+        let now = self.log().log_time();
+        for one in discarded.iter().filter(|one| one.due_at <= now) {
+            if let Err(error) = self.delete(one).await {
+                let egress = &one.recording.egress;
+                tracing::info!(%egress, %error, "a recording is not deleted yet; will retry");
+            }
+        }
+        !discarded.is_empty()
+    }
+
+    async fn delete(&self, discarded: &DiscardedRecording) -> Result<(), Error> {
+        let DiscardedRecording { due_at, recording } = discarded;
+        for asset in self.assets_of(slice::from_ref(recording)).await? {
+            self.library.commit(vec![Change::Delete { asset: asset.id }]).await?;
+        }
+        for name in self.file_names(recording).await? {
+            match self.files.delete(&name).await {
+                Err(error) if error != live_origin::Error::not_found() => {
+                    return Err(NodeError::new(ErrorCode::StorageUnavailable, error).into());
+                }
+                Ok(()) | Err(_) => {}
+            }
+        }
+
+        let egress = recording.egress.clone();
+        self.submit(&OwnedRoomCommand::RecordingDeleted { due_at: *due_at, egress }).await.map(drop)
+    }
+
+    /// The files of a recording, also those that were finished after it was discarded.
+    async fn file_names(&self, recording: &HostedRecording) -> Result<BTreeSet<String>, NodeError> {
+        let mut names: BTreeSet<String> = recording.files.iter().cloned().collect();
+        if let Some(egress) = self.log().state().egresses.egress(&recording.egress) {
+            names.extend(egress.outputs.finished_files().map(|file| file.name.clone()));
+        }
+
+        // The name of a file that has expired may be another recording's by now.
+        let own = Some(recording.egress.clone());
+        let read = self.log().read(move |rows| {
+            names.retain(|name| {
+                recordings::get(rows, name).is_none_or(|entry| entry.file.source.egress == own)
+            });
+            names
+        });
+        read.await
+    }
+}

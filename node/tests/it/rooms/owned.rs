@@ -1,0 +1,268 @@
+//! Rooms that accounts own. `rights::meeting::owned` has what ends their tokens and links.
+
+use serde_json::{Value, json};
+
+use super::string;
+use crate::harness::{
+    Client, DAY, MINUTE, Node, Request, SignalSocket, claims_of, host_token, pass, simulate, skip,
+    until,
+};
+
+const ROOMS: &str = "/v1/owned-rooms";
+
+fn owners(policy: &str) -> Value {
+    json!({ "meetings": { "owners": policy }, "egress": { "worker": "/bin/true" } })
+}
+
+fn open(client: &Client, code: &str) -> Request {
+    client.post("/v1/short-links/open", json!({ "code": code }))
+}
+
+fn path(room: &Value, rest: &str) -> String {
+    format!("{ROOMS}/{}{rest}", string(&room["room"]))
+}
+
+async fn owner_token(owner: &Client, room: &Value) -> String {
+    string(&owner.post(&path(room, "/token"), Value::Null).ok().await["token"]).to_owned()
+}
+
+/// Opens the short link and knocks, always as the same guest.
+async fn knock(node: &Node, room: &Value) -> Value {
+    let link = open(&node.anonymous(), string(&room["code"])).ok().await;
+    let guest = node.anonymous().with_token(string(&link["token"]));
+    let knock = json!({ "name": "Bob", "device": "the secret of a phone" });
+    guest.post(&format!("/v1/rooms/{}/knock", string(&link["room"])), knock).ok().await
+}
+
+async fn close(node: &Node, room: &str) {
+    node.room_admin(room).twirp("RoomService/DeleteRoom", json!({ "room": room })).ok().await;
+}
+
+async fn recordings(client: &Client, path: &str) -> Vec<String> {
+    let list = client.get(path).ok().await;
+    list["recordings"].as_array().unwrap().iter().map(|one| string(&one["id"]).into()).collect()
+}
+
+#[test]
+fn only_marked_accounts_own_rooms_until_the_operator_says_otherwise() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, bob] = node.enroll(["ada", "bob"]).await;
+        assert_eq!(ada.get(ROOMS).ok().await["mayOwn"], false);
+        assert_eq!(ada.post(ROOMS, Value::Null).refused().await, (403, 3007));
+        assert_eq!(ada.put("/v1/room-owners/ada", Value::Null).refused().await, (403, 1006));
+        assert_eq!(node.backend().put("/v1/room-owners/eve", Value::Null).refused().await.1, 3001);
+        node.backend().put("/v1/room-owners/ada", Value::Null).ok().await;
+        let of_ada = ada.post(ROOMS, Value::Null).ok().await;
+
+        let may_own = async |client: &Client, wanted: bool| {
+            let has_changed =
+                async || (client.get(ROOMS).ok().await["mayOwn"] == wanted).then_some(());
+            until("the policy to change", has_changed).await;
+        };
+        node.reload(owners("all")).await;
+        may_own(&bob, true).await;
+        let of_bob = bob.post(ROOMS, Value::Null).ok().await;
+        let socket = SignalSocket::join(&node, &owner_token(&bob, &of_bob).await).await;
+
+        node.reload(owners("marked")).await;
+        socket.told("leave", |_| true).await;
+        assert_eq!(open(&bob, string(&of_bob["code"])).await.status, 404);
+        assert_eq!(open(&bob, string(&of_ada["code"])).await.status, 200);
+
+        node.write_config(owners("none"));
+        node.restart().await;
+        may_own(&ada, false).await;
+        assert_eq!(ada.get(&path(&of_ada, "")).ok().await["suspended"], true);
+    });
+}
+
+#[test]
+fn a_room_is_made_once_and_only_its_owner_changes_it_or_sees_its_link() {
+    simulate(async |world| {
+        let [one, two, _] = world.cluster(owners("all")).await;
+        let [ada, bob] = one.enroll(["ada", "bob"]).await;
+        let create =
+            |client: &Client| client.post(ROOMS, Value::Null).header("idempotency-key", "1");
+        let room = create(&ada).ok().await;
+        assert_eq!(create(&ada.at(&two)).ok().await["room"], room["room"]);
+        assert_eq!(room["title"], "ada");
+        assert_eq!(room["url"], format!("{}/m/{}", one.url(), string(&room["code"])));
+
+        let rename = |client: &Client, title: &str| {
+            client.patch(&path(&room, ""), json!({ "title": title }))
+        };
+        assert_eq!(rename(&ada, " 四年级\r\n 数学 ").ok().await["title"], "四年级 数学");
+        assert_eq!(rename(&ada, " ").refused().await.1, 3030);
+        assert_eq!(ada.patch(&path(&room, ""), json!({ "name": "x" })).refused().await.1, 1010);
+        for request in [
+            rename(&bob, "mine"),
+            bob.get(&path(&room, "")),
+            bob.get(&path(&room, "/calendar")),
+            bob.get(&path(&room, "/recordings")),
+            bob.post(&path(&room, "/token"), Value::Null),
+            bob.post(&path(&room, "/link"), Value::Null),
+            bob.delete(&path(&room, "")),
+        ] {
+            assert_eq!(request.refused().await, (404, 2001));
+        }
+        assert_eq!(bob.get(ROOMS).ok().await["rooms"], json!([]));
+
+        let typed = string(&room["code"]).replace('-', " ").to_uppercase();
+        assert_eq!(open(&two.anonymous(), &typed).ok().await["title"], "四年级 数学");
+        let listed = two.backend().get(ROOMS).await;
+        assert_eq!(listed.json["rooms"][0]["owner"], "ada");
+        assert!(!listed.text().contains(string(&room["code"])));
+    });
+}
+
+#[test]
+fn an_address_tries_only_so_many_wrong_codes_and_none_is_logged() {
+    simulate(async |world| {
+        world.log_also("gateway=debug,meetings=debug");
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let room = ada.post(ROOMS, Value::Null).ok().await;
+        let code = string(&room["code"]);
+
+        let guest = node.anonymous();
+        for _ in 0..100 {
+            open(&guest, code).ok().await;
+        }
+        for _ in 0..60 {
+            assert_eq!(open(&guest, "aaa-aaaa-aaa").refused().await, (404, 1013));
+        }
+        assert_eq!(open(&guest, code).await.status, 429);
+        open(&guest.with_address("192.0.2.9"), code).ok().await;
+        assert_eq!(node.metric("stoa_short_link_misses_total", &[]).await, 60);
+
+        assert_eq!(guest.get(&format!("/m/{code}/more")).await.status, 404);
+        assert!(world.log().contains("request refused") && !world.log().contains(code));
+    });
+}
+
+#[test]
+fn months_later_the_same_link_leads_into_the_waiting_room_and_the_board_is_there() {
+    simulate(async |world| {
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let room = ada.post(ROOMS, json!({ "title": "Maths" })).ok().await;
+        let name = string(&room["room"]);
+        let route = |rest: &str| format!("/v1/rooms/{name}/{rest}");
+
+        let token = owner_token(&ada, &room).await;
+        let host = node.anonymous().with_token(&token);
+        let socket = SignalSocket::join(&node, &token).await;
+        let guest = knock(&node, &room).await;
+        assert_eq!(guest["state"], "waiting");
+        let visitor = route(&format!("visitors/{}", string(&guest["identity"])));
+        host.patch(&visitor, json!({ "admitted": true })).ok().await;
+        assert_eq!(knock(&node, &room).await["state"], "admitted");
+
+        host.put(&route("board/pages/2"), Value::Null).ok().await;
+        host.patch(&route("admission"), json!({ "locked": true })).ok().await;
+        let link = host.post(&route("invite-links"), json!({ "validFor": 30 * 86_400 })).ok().await;
+        let claims = claims_of(string(&link["token"]));
+        assert_eq!(claims["roomTitle"], "Maths");
+        assert!(claims["exp"].as_u64() > claims["nbf"].as_u64().map(|nbf| nbf + 29 * 86_400));
+        let found = node.operator().get("/v1/history/calls?words=maths").ok().await;
+        assert_eq!(found["calls"][0]["title"], "Maths");
+
+        socket.leave("CLIENT_INITIATED").await;
+        for time in [MINUTE, 31 * DAY, 31 * DAY, 31 * DAY] {
+            skip(time).await;
+            pass(MINUTE / 10).await;
+        }
+        node.restart().await;
+        assert_eq!(knock(&node, &room).await["state"], "waiting");
+        let token = owner_token(&ada, &room).await;
+        let _inside = SignalSocket::join(&node, &token).await;
+        let board = node.anonymous().with_token(&token).get(&route("board")).ok().await;
+        assert_eq!(board["board"]["pages"][1]["id"], "2");
+    });
+}
+
+#[test]
+fn no_co_host_keeps_an_owner_out() {
+    simulate(async |world| {
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let room = ada.post(ROOMS, Value::Null).ok().await;
+        let name = string(&room["room"]);
+        let socket = SignalSocket::join(&node, &owner_token(&ada, &room).await).await;
+
+        let co_host = node.anonymous().with_token(&host_token(name, "bob"));
+        let visitor = format!("/v1/rooms/{name}/visitors/ada");
+        co_host.patch(&visitor, json!({ "admitted": false })).ok().await;
+        socket.told("leave", |_| true).await;
+        SignalSocket::join(&node, &owner_token(&ada, &room).await).await;
+    });
+}
+
+#[test]
+fn a_calendar_file_keeps_its_id_and_counts_its_changes() {
+    simulate(async |world| {
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let room = ada.post(ROOMS, Value::Null).ok().await;
+        assert_eq!(ada.get(&path(&room, "/calendar")).refused().await, (404, 1013));
+
+        let schedule = json!({
+            "start": "2027-03-23T09:00", "durationMinutes": 45, "timeZone": "Europe/Berlin",
+            "weekly": true,
+        });
+        for _ in 0..2 {
+            let changed = ada.put(&path(&room, "/schedule"), schedule.clone()).ok().await;
+            assert_eq!(changed["schedule"], schedule);
+        }
+        let replaced = ada.post(&path(&room, "/link"), Value::Null).ok().await;
+        let file = ada.get(&path(&room, "/calendar")).await.text();
+        for (name, value) in
+            [("UID", &room["room"]), ("SEQUENCE", &json!("2")), ("URL", &replaced["url"])]
+        {
+            assert!(file.contains(&format!("\r\n{name}:{}\r\n", string(value))), "{name}: {file}");
+        }
+    });
+}
+
+#[test]
+fn a_host_gets_the_recordings_of_their_own_meeting_and_the_owner_gets_all() {
+    simulate(async |world| {
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let room = ada.post(ROOMS, Value::Null).ok().await;
+        let name = string(&room["room"]);
+        let of_meeting = format!("/v1/rooms/{name}/recordings");
+
+        let mut ids = Vec::new();
+        for host in ["bob", "cleo"] {
+            let token = host_token(name, host);
+            let client = node.anonymous().with_token(&token);
+            let _inside = SignalSocket::join(&node, &token).await;
+            let egress = format!("/v1/rooms/{name}/egress");
+            let started =
+                client.post(&egress, json!({ "recording": {}, "onAir": false })).ok().await;
+            let id = string(&started["id"]).to_owned();
+            let is_listed =
+                async || (recordings(&client, &of_meeting).await == [id.clone()]).then_some(());
+            until("only this meeting's recording to be listed", is_listed).await;
+
+            let discard = ada.delete(&path(&room, &format!("/recordings/{id}")));
+            assert_eq!(discard.refused().await.1, 2005);
+            for earlier in &ids {
+                let play = client.get(&format!("{of_meeting}/{earlier}/play"));
+                assert_eq!(play.refused().await, (404, 1013));
+            }
+            client.delete(&egress).ok().await;
+            close(&node, name).await;
+            assert_eq!(client.get(&of_meeting).refused().await.1, 2003);
+            ids.insert(0, id);
+            pass(MINUTE / 60).await;
+        }
+
+        let of_room = path(&room, "/recordings");
+        assert_eq!(recordings(&ada, &of_room).await, ids);
+        ada.delete(&format!("{of_room}/{}", ids[0])).ok().await;
+        assert_eq!(recordings(&ada, &of_room).await, ids[1..]);
+    });
+}

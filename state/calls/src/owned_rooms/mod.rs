@@ -1,0 +1,279 @@
+//! Rooms that accounts own. Such a room has a title, a short link and a schedule, and keeps its
+//! admission settings, its board and its recordings until it is deleted.
+//!
+//! Codemap: `model` rows and commands; `rows` tables and queries; `owners` who may own, and what
+//! ends with that; `recordings` those that hosts have started; this file a room's life.
+
+mod model;
+mod owners;
+mod recordings;
+mod rows;
+#[cfg(test)]
+mod tests;
+
+use alloc::{format, string::String, vec, vec::Vec};
+use core::time::Duration;
+
+use proto::{
+    egress::Egress,
+    error::{ErrorCode, NodeError},
+    id::{Identity, RoomName},
+    im::UserId,
+    level::Level,
+    room::{self, event::EventKind},
+};
+pub use state_machine::owned_room_table::{OwnerPolicy, Ownership};
+use state_machine::{
+    Domain, Growth, Tick, Transaction, chat::ChatChange, owned_room_table, standing_table,
+};
+
+pub(crate) use self::rows::names_of_owner;
+pub use self::{
+    model::{
+        LinkCode, NewRoom, OwnedRoom, OwnedRoomAction, OwnedRoomCommand, OwnedRoomOutput, Schedule,
+    },
+    owners::may_own,
+    recordings::{
+        DiscardedRecording, HostedRecording, RECORDING_ARRIVES_WITHIN, RECORDINGS_OF_ROOM_MAX,
+        discarded_recordings, recordings,
+    },
+    rows::{get, is_marked, of_code, of_owner, page},
+};
+use crate::{
+    admissions::{AdmissionAction, AdmissionCommand, Admissions},
+    board,
+};
+
+/// Most rooms of one account.
+pub const ROOMS_OF_ACCOUNT_MAX: usize = 20;
+/// Most owned rooms. Each takes one of the cluster's admission records.
+pub const OWNED_ROOMS_MAX: usize = 50_000;
+/// The longest title, in characters.
+pub const TITLE_CHARS_MAX: usize = 100;
+/// The longest text of a schedule. The routes check what it says.
+const SCHEDULE_TEXT_BYTES_MAX: usize = 64;
+
+/// The domain of owned rooms.
+pub struct OwnedRooms;
+
+impl Domain for OwnedRooms {
+    const TAG: u8 = owned_room_table::TAG;
+    const TRACE_NAME: &'static str = "state::owned_rooms::OwnedRooms";
+    type Command = OwnedRoomCommand;
+    type Output = OwnedRoomOutput;
+    type Reject = NodeError;
+    /// A recording was discarded.
+    type Event = ();
+
+    fn level(_: &OwnedRoomCommand) -> Level {
+        Level::RELEASE_0_4
+    }
+
+    fn apply(
+        tx: &mut Transaction<'_>,
+        command: OwnedRoomCommand,
+    ) -> Result<OwnedRoomOutput, NodeError> {
+        let mut concerned = None;
+        match command {
+            OwnedRoomCommand::Create(new) => concerned = Some(create(tx, new)?),
+            OwnedRoomCommand::Change { room, user, action } => {
+                change(tx, &room, user.as_ref(), action)?;
+                concerned = Some(room);
+            }
+            OwnedRoomCommand::Mark { user, is_marked } => owners::mark(tx, &user, is_marked)?,
+            OwnedRoomCommand::SetPolicy(policy) => owners::set_policy(tx, policy),
+            OwnedRoomCommand::ApplyPolicy => owners::apply_policy(tx),
+            OwnedRoomCommand::RecordingDeleted { due_at, egress } => {
+                recordings::note_deleted(tx, due_at, &egress);
+            }
+        }
+        Ok(OwnedRoomOutput { room: concerned, seen: tx.state().standings.last_ending() })
+    }
+
+    fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
+        for event in events.iter().filter(|event| matches!(event.kind, EventKind::RoomClosed(..))) {
+            if tx.level >= Level::RELEASE_0_4 && !tx.state().is_owned(&event.room) {
+                recordings::forget_all(tx, &event.room);
+            }
+        }
+    }
+
+    fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
+        if tx.level >= Level::RELEASE_0_4 {
+            owners::follow_chat(tx, change.events);
+        }
+    }
+
+    fn follow_egress(tx: &mut Transaction<'_>, egress: &Egress) {
+        if tx.level >= Level::RELEASE_0_4 {
+            recordings::follow_egress(tx, egress);
+        }
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<OwnedRoomCommand> {
+        let is_pending =
+            tick.state.owned_rooms.count() > 0 && rows::POLICY_CURSOR.get(tick.rows, &[]).is_some();
+        if is_pending { vec![OwnedRoomCommand::ApplyPolicy] } else { Vec::new() }
+    }
+}
+
+impl Growth for OwnedRoomCommand {
+    fn adds_data(&self) -> bool {
+        matches!(self, Self::Create(_))
+    }
+}
+
+/// An owner's identity in calls. As in the call of a conversation it is the user's id, by which
+/// the history is exported and erased, and shares are counted.
+#[must_use]
+pub fn owner_identity(owner: &UserId) -> Identity {
+    owner.as_str().into()
+}
+
+/// The source, in a token's lineage, that stands for a room's short link.
+#[must_use]
+pub fn short_link_identity() -> Identity {
+    "stoa:short-link".into()
+}
+
+/// The refusal of a room that does not exist, or is another account's.
+#[must_use]
+pub fn no_such_room() -> NodeError {
+    NodeError::new(ErrorCode::RoomNotFound, "there is no such owned room")
+}
+
+fn create(tx: &mut Transaction<'_>, new: NewRoom) -> Result<RoomName, NodeError> {
+    let NewRoom { owner, name_bits, code, title, request } = new;
+    let name = owned_room_table::room_name(name_bits);
+    owners::check_may_own(tx, &owner)?;
+
+    let own = of_owner(tx, &owner);
+    let is_same =
+        |own: &&OwnedRoom| own.room == name || (request.is_some() && own.request == request);
+    if let Some(earlier) = own.iter().find(is_same) {
+        return Ok(earlier.room.clone());
+    }
+    check_title(&title)?;
+    check_code_is_free(tx, code)?;
+    if own.len() >= ROOMS_OF_ACCOUNT_MAX {
+        let message = format!("the account owns {ROOMS_OF_ACCOUNT_MAX} rooms already");
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+    if tx.state().owned_rooms.count() >= OWNED_ROOMS_MAX {
+        let message = format!("the cluster has {OWNED_ROOMS_MAX} owned rooms already");
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+
+    change_admission(tx, &name, AdmissionAction::Set { locked: None, waiting_room: Some(true) })?;
+    let room = OwnedRoom {
+        room: name.clone(),
+        code,
+        schedule: None,
+        created_at: tx.at,
+        revision: 0,
+        request,
+        logins: Vec::new(),
+    };
+    rows::insert(tx, &owner, &room);
+    let ownership =
+        Ownership { room: room.room, owner, title, is_suspended: false, ended_at: None };
+    owned_room_table::save(tx, ownership);
+    Ok(name)
+}
+
+fn change(
+    tx: &mut Transaction<'_>,
+    name: &RoomName,
+    user: Option<&UserId>,
+    action: OwnedRoomAction,
+) -> Result<(), NodeError> {
+    let ownership = tx.state().owned_rooms.get(name.as_str());
+    let ownership = ownership.filter(|own| user.is_none_or(|user| *user == own.owner)).cloned();
+    let (ownership, room) = ownership.zip(get(tx, name)).ok_or_else(no_such_room)?;
+    let revision = room.revision.saturating_add(1);
+
+    match action {
+        OwnedRoomAction::Rename(title) if title != ownership.title => {
+            check_title(&title)?;
+            rows::save(tx, &OwnedRoom { revision, ..room });
+            owned_room_table::save(tx, Ownership { title, ..ownership });
+        }
+        OwnedRoomAction::Schedule(schedule) if schedule != room.schedule => {
+            schedule.as_ref().map_or(Ok(()), check_schedule)?;
+            rows::save(tx, &OwnedRoom { schedule, revision, ..room });
+        }
+        OwnedRoomAction::ReplaceLink(code) if code != room.code => {
+            check_code_is_free(tx, code)?;
+            end_short_link(tx, name)?;
+            rows::erase(tx, &ownership.owner, &room);
+            rows::insert(tx, &ownership.owner, &OwnedRoom { code, revision, ..room });
+        }
+        OwnedRoomAction::Rename(_)
+        | OwnedRoomAction::Schedule(_)
+        | OwnedRoomAction::ReplaceLink(_) => {}
+        OwnedRoomAction::Host(login) => owners::note_host(tx, &ownership.owner, room, login)?,
+        OwnedRoomAction::DiscardRecording(egress) => recordings::discard(tx, name, &egress)?,
+        OwnedRoomAction::Delete => delete(tx, &ownership.owner, &room),
+    }
+    Ok(())
+}
+
+fn end_short_link(tx: &mut Transaction<'_>, room: &RoomName) -> Result<(), NodeError> {
+    let link = short_link_identity();
+    if !tx.state().standings.has_room(room, &link, standing_table::Share::Removal) {
+        let message = "the meeting, or the cluster, remembers too many people to end the old link";
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+    standing_table::end(tx, room, &link);
+    Ok(())
+}
+
+fn delete(tx: &mut Transaction<'_>, owner: &UserId, room: &OwnedRoom) {
+    let name = &room.room;
+    recordings::discard_all(tx, name);
+    rows::erase(tx, owner, room);
+    owned_room_table::erase(tx, name);
+
+    owners::end_meeting(tx, name);
+    board::delete(tx, name);
+    let no_waiting_room = AdmissionAction::Set { locked: None, waiting_room: Some(false) };
+    let _had_no_record = change_admission(tx, name, no_waiting_room);
+    // Its tokens are void by its name. Otherwise one account could use up all standings.
+    for identity in [owner_identity(owner), short_link_identity()] {
+        standing_table::keep_only_for(tx, name, &identity, Duration::ZERO);
+    }
+}
+
+fn change_admission(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    action: AdmissionAction,
+) -> Result<(), NodeError> {
+    Admissions::apply(tx, AdmissionCommand { room: room.clone(), action })
+}
+
+fn check_title(title: &str) -> Result<(), NodeError> {
+    let characters = title.chars().count();
+    if (1..=TITLE_CHARS_MAX).contains(&characters) {
+        return Ok(());
+    }
+    let message = format!("title has {characters} characters, and may have 1 to {TITLE_CHARS_MAX}");
+    Err(NodeError::new(ErrorCode::FieldLength, message))
+}
+
+fn check_schedule(schedule: &Schedule) -> Result<(), NodeError> {
+    let is_short = |text: &String| text.len() <= SCHEDULE_TEXT_BYTES_MAX;
+    if is_short(&schedule.start) && is_short(&schedule.time_zone) {
+        return Ok(());
+    }
+    let message = format!("start and timeZone may have {SCHEDULE_TEXT_BYTES_MAX} bytes");
+    Err(NodeError::new(ErrorCode::FieldLength, message))
+}
+
+fn check_code_is_free(tx: &Transaction<'_>, code: LinkCode) -> Result<(), NodeError> {
+    if of_code(tx, code).is_some() {
+        let message = "another room has the code that was drawn; try again";
+        return Err(NodeError::new(ErrorCode::RoomExists, message));
+    }
+    Ok(())
+}

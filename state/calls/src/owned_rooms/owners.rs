@@ -1,0 +1,203 @@
+//! Who may own rooms, and what ends when an owner loses a login or that right.
+//!
+//! The end of a login puts the owner out of the meeting, as a removal does, so the others go on.
+//! The loss of the right suspends the room: its meeting ends, and nobody is spared.
+
+use alloc::vec::Vec;
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::{Identity, RoomName},
+    im::{AccountState, ChatEvent, SessionId, UserId},
+    room::{
+        LeaveReason, RoomCommand,
+        command::{ParticipantAction, RoomAction},
+    },
+    store::View,
+};
+use state_chat::ChatRows;
+use state_machine::{
+    Domain as _, Transaction, egress, ingress, owned_room_table, rooms::Rooms, standing_table,
+};
+
+use super::{
+    OwnedRoom, OwnerPolicy, Ownership, change_admission, owner_identity,
+    rows::{self, MARKS, POLICY_CURSOR, ROOMS},
+};
+use crate::admissions::{self, AdmissionAction, VisitorStatus};
+
+/// Whether an account may own rooms under a policy.
+#[must_use]
+pub fn may_own(rows: &dyn View, policy: OwnerPolicy, user: &UserId) -> bool {
+    let is_allowed = match policy {
+        OwnerPolicy::Marked => rows::is_marked(rows, user),
+        OwnerPolicy::All => true,
+        OwnerPolicy::None => false,
+    };
+    let account = ChatRows(rows).account(user);
+    is_allowed && account.is_some_and(|account| account.state == AccountState::Active)
+}
+
+pub(super) fn check_may_own(tx: &Transaction<'_>, user: &UserId) -> Result<(), NodeError> {
+    if may_own(tx, tx.state().owned_rooms.policy(), user) {
+        return Ok(());
+    }
+    let message = "this account may not own rooms; an operator decides who may";
+    Err(NodeError::new(ErrorCode::ChatNotPermitted, message))
+}
+
+pub(super) fn mark(
+    tx: &mut Transaction<'_>,
+    user: &UserId,
+    is_marked: bool,
+) -> Result<(), NodeError> {
+    let account = ChatRows(tx).account(user);
+    if account.is_none_or(|account| account.state == AccountState::Deleted) {
+        return Err(ErrorCode::AccountNotFound.into());
+    }
+
+    if is_marked {
+        MARKS.put(tx, user.as_str().as_bytes(), user);
+    } else {
+        MARKS.remove(tx, user.as_str().as_bytes());
+    }
+    review_rooms_of(tx, user);
+    Ok(())
+}
+
+pub(super) fn set_policy(tx: &mut Transaction<'_>, policy: OwnerPolicy) {
+    if tx.state().owned_rooms.policy() != policy {
+        owned_room_table::save_policy(tx, policy);
+        POLICY_CURSOR.put(tx, &[], &Vec::new());
+        apply_policy(tx);
+    }
+}
+
+pub(super) fn apply_policy(tx: &mut Transaction<'_>) {
+    let Some(from) = POLICY_CURSOR.get(tx, &[]) else { return };
+    match ROOMS.visit_page(tx, &from, |tx, _, room| review(tx, &room.room)) {
+        Some(next) => {
+            POLICY_CURSOR.put(tx, &[], &next);
+            tx.wake_leader();
+        }
+        None => POLICY_CURSOR.remove(tx, &[]),
+    }
+}
+
+/// Notes the login that gets a host's token. No co-host can keep an owner out of their own room.
+pub(super) fn note_host(
+    tx: &mut Transaction<'_>,
+    owner: &UserId,
+    mut room: OwnedRoom,
+    login: Option<SessionId>,
+) -> Result<(), NodeError> {
+    check_may_own(tx, owner)?;
+    // It may have ended since the request was checked.
+    let logins = ChatRows(tx).account(owner).map(|account| account.sessions).unwrap_or_default();
+    if login.is_some_and(|login| !logins.contains(&login)) {
+        return Err(ErrorCode::SessionEnded.into());
+    }
+
+    let identity = owner_identity(owner);
+    let admission = tx.state().admissions.of(&room.room);
+    let status = admission.map(|admission| admissions::visitor(tx, admission, &identity).status);
+    if matches!(status, Some(VisitorStatus::Denied | VisitorStatus::Removed)) {
+        let admit = AdmissionAction::Decide { identity, admitted: Some(true), muted: None };
+        change_admission(tx, &room.room, admit)?;
+    }
+
+    if !room.logins.contains(&login) {
+        room.logins.push(login);
+        rows::save(tx, &room);
+    }
+    Ok(())
+}
+
+pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
+    for event in events {
+        match event {
+            ChatEvent::AccountChanged { user, state: AccountState::Deleted, .. } => erase(tx, user),
+            // The tokens that back ends have signed for the account are revoked.
+            ChatEvent::AccountChanged { user, .. } => {
+                review_rooms_of(tx, user);
+                end_login(tx, user, None);
+            }
+            ChatEvent::SessionEnded { user, session, .. } => end_login(tx, user, Some(*session)),
+            _ => {}
+        }
+    }
+}
+
+/// Ends the meeting in a room, with what its participants have started.
+pub(super) fn end_meeting(tx: &mut Transaction<'_>, room: &RoomName) {
+    if tx.state().rooms.room(room).is_some() {
+        let close = RoomCommand { room: room.clone(), action: RoomAction::Close };
+        let _is_open = Rooms::apply(tx, close);
+    } else {
+        let _had_no_meeting = change_admission(tx, room, AdmissionAction::EndMeeting);
+    }
+    // A recording would wait for the room to open again.
+    egress::stop_all(tx, room);
+    ingress::end_with_makers(tx, room);
+    standing_table::announce_change(tx, room, None);
+}
+
+/// Removes all that a deleted account has here.
+fn erase(tx: &mut Transaction<'_>, user: &UserId) {
+    if rows::is_marked(tx, user) {
+        MARKS.remove(tx, user.as_str().as_bytes());
+    }
+    for room in rows::of_owner(tx, user) {
+        super::delete(tx, user, &room);
+    }
+}
+
+fn review_rooms_of(tx: &mut Transaction<'_>, owner: &UserId) {
+    for room in rows::names_of_owner(tx, owner) {
+        review(tx, &room);
+    }
+}
+
+/// Suspends a room, or ends its suspension, as its owner's right demands.
+fn review(tx: &mut Transaction<'_>, room: &RoomName) {
+    let table = &tx.state().owned_rooms;
+    let Some(ownership) = table.get(room.as_str()).cloned() else { return };
+    let is_suspended = !may_own(tx, table.policy(), &ownership.owner);
+    if is_suspended == ownership.is_suspended {
+        return;
+    }
+
+    // Also at its end: a link that is made meanwhile must not come to life.
+    let ended_at = Some(standing_table::next_ending(tx));
+    owned_room_table::save(tx, Ownership { is_suspended, ended_at, ..ownership });
+    if is_suspended {
+        end_meeting(tx, room);
+    }
+}
+
+/// A meeting knows only the owner, so all their tokens end with any login that has fetched one.
+fn end_login(tx: &mut Transaction<'_>, owner: &UserId, login: Option<SessionId>) {
+    for mut room in rows::of_owner(tx, owner) {
+        if room.logins.contains(&login) {
+            room.logins.clear();
+            rows::save(tx, &room);
+            put_out(tx, &room.room, &owner_identity(owner));
+        }
+    }
+}
+
+fn put_out(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+    standing_table::end(tx, meeting, identity);
+    ingress::end_with_makers(tx, meeting);
+
+    let rooms = &tx.state().rooms;
+    let is_inside = |room: &&RoomName| rooms.participant(room, identity).is_some();
+    let entered: Vec<RoomName> =
+        rooms.rooms_of_meeting(meeting).filter(is_inside).cloned().collect();
+    for room in entered {
+        let leave = ParticipantAction::Leave { reason: LeaveReason::Removed };
+        let action =
+            RoomAction::Participant { identity: identity.clone(), sid: None, action: leave };
+        let _has_left_already = Rooms::apply(tx, RoomCommand { room, action });
+    }
+}

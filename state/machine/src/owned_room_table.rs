@@ -1,0 +1,146 @@
+//! Which rooms accounts own. That is in memory, because every token that Stoa has signed for such a
+//! room is held against it. Their domain is `state_calls::owned_rooms`.
+
+use alloc::{format, string::String};
+
+use proto::{id::RoomName, im::UserId, store::View, time::LogTime};
+use serde::{Deserialize, Serialize};
+use state_rooms::shared::SharedMap;
+
+use crate::{State, Table, Transaction};
+
+/// The tag of the domain of owned rooms.
+pub const TAG: u8 = 60;
+/// What the names of owned rooms begin with.
+const NAME_PREFIX: &str = "stoa-room-";
+/// The hexadecimal digits that follow it.
+const NAME_DIGITS: usize = 32;
+
+/// By room.
+const OWNERSHIPS: Table<Ownership> = Table::with_tag(TAG, 0);
+/// One row.
+const POLICY: Table<OwnerPolicy> = Table::with_tag(TAG, 1);
+
+/// Which accounts may own rooms.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OwnerPolicy {
+    /// Those that an operator or a back end has marked.
+    #[default]
+    Marked,
+    /// Every account.
+    All,
+    /// No account.
+    None,
+}
+
+/// Whose room it is, and which of its tokens hold.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ownership {
+    pub room: RoomName,
+    pub owner: UserId,
+    /// What people call the room.
+    pub title: String,
+    /// The owner is disabled, or may own no rooms. Nothing that Stoa has signed for the room
+    /// holds.
+    pub is_suspended: bool,
+    /// The ending with which its last suspension began. What was signed before stays void.
+    pub ended_at: Option<LogTime>,
+}
+
+/// The ownerships of all rooms.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OwnedRoomTable {
+    ownerships: SharedMap<RoomName, Ownership>,
+    policy: OwnerPolicy,
+}
+
+impl State {
+    /// Whether an account owns this room. Its breakout rooms are not owned: nothing of them lasts.
+    #[must_use]
+    pub fn is_owned(&self, room: &RoomName) -> bool {
+        self.owned_rooms.get(room.as_str()).is_some()
+    }
+}
+
+impl OwnedRoomTable {
+    pub(crate) fn read(rows: &dyn View) -> Self {
+        let policy = POLICY.get(rows, &[]).unwrap_or_default();
+        let mut table = Self { policy, ..Self::default() };
+        for ownership in OWNERSHIPS.list(rows, &[], usize::MAX) {
+            table.ownerships.insert(ownership.room.clone(), ownership);
+        }
+        table
+    }
+
+    /// The ownership of the room with this name.
+    #[must_use]
+    pub fn get(&self, room: &str) -> Option<&Ownership> {
+        self.ownerships.get(room)
+    }
+
+    /// The title of a room's meeting, if an account owns that.
+    #[must_use]
+    pub fn title(&self, room: &RoomName) -> Option<&str> {
+        self.get(room.main_room()).map(|ownership| ownership.title.as_str())
+    }
+
+    /// The number of owned rooms.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.ownerships.len()
+    }
+
+    /// Which accounts may own rooms.
+    #[must_use]
+    pub const fn policy(&self) -> OwnerPolicy {
+        self.policy
+    }
+
+    /// Whether a token for a room's meeting has ended with its owner's right. `seen` is the
+    /// cluster's last ending when Stoa signed it. A deleted room is told by its name, so that it
+    /// leaves no row behind.
+    pub(crate) fn has_ended(&self, room: &RoomName, seen: LogTime) -> bool {
+        let meeting = room.main_room();
+        is_owned_name(meeting)
+            && self.get(meeting).is_none_or(|own| own.is_suspended || own.ended_at > Some(seen))
+    }
+}
+
+/// The name of an owned room, from random bits. It is never used again.
+#[must_use]
+pub fn room_name(random: u128) -> RoomName {
+    format!("{NAME_PREFIX}{random:0NAME_DIGITS$x}").into()
+}
+
+/// The title of a room's meeting, for code that has rows and no [`State`].
+#[must_use]
+pub fn stored_title(rows: &dyn View, room: &RoomName) -> Option<String> {
+    let meeting = Some(room.main_room()).filter(|name| is_owned_name(name))?;
+    OWNERSHIPS.get(rows, meeting.as_bytes()).map(|ownership| ownership.title)
+}
+
+/// Stores an ownership.
+pub fn save(tx: &mut Transaction<'_>, ownership: Ownership) {
+    OWNERSHIPS.put(tx, ownership.room.as_str().as_bytes(), &ownership);
+    tx.state_mut().owned_rooms.ownerships.insert(ownership.room.clone(), ownership);
+}
+
+/// Removes the ownership of a room.
+pub fn erase(tx: &mut Transaction<'_>, room: &RoomName) {
+    OWNERSHIPS.remove(tx, room.as_str().as_bytes());
+    tx.state_mut().owned_rooms.ownerships.remove(room);
+}
+
+/// Stores the policy.
+pub fn save_policy(tx: &mut Transaction<'_>, policy: OwnerPolicy) {
+    POLICY.put(tx, &[], &policy);
+    tx.state_mut().owned_rooms.policy = policy;
+}
+
+fn is_owned_name(name: &str) -> bool {
+    let is_number = |digits: &str| {
+        digits.len() == NAME_DIGITS && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
+    };
+    name.strip_prefix(NAME_PREFIX).is_some_and(is_number)
+}
