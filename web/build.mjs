@@ -19,7 +19,7 @@ const COMPRESSED_BYTES_MIN = 1_000;
  * template for each depth at which it is served. `guests` are scripts that share its parts, and that another page
  * loads: building the two pages together would cut what they share into small files, which compress badly.
  */
-const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style: "src/style/page.css", split: true, guests: { onair: "src/watch/onair.ts" } };
+const PAGE = { name: "page", template: "index.html", roots: { "index.html": "", "meeting.html": "../" }, entry: "src/main.ts", style: "src/style/page.css", split: true, guests: { onair: "src/watch/onair.ts" } };
 const CONSOLE = { name: "console", template: "console.html", entry: "src/console/main.ts", style: "src/style/console-page.css", split: true };
 const WATCH = { name: "watch", template: "watch.html", entry: "src/watch/main.ts", style: "src/style/watch-page.css", split: true };
 const EMBED = { name: "embed", template: "embed.html", roots: { "embed.html": "../", "embed-live.html": "../../" }, entry: "src/player/embed.ts", style: "src/style/embed-page.css" };
@@ -36,9 +36,10 @@ const OFFLINE_PARTS = /^src\/(join\/view|messages\/(view|later|contacts\/people|
  */
 const BUDGETS = [
   { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
-  { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 170_000 },
+  { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 171_500 },
+  { view: "start page", page: PAGE, parts: ["src/home/view"], bytesMax: 36_000 },
   // It includes the chat client's store and outbox, which cannot be lazy: the first screen is read from them.
-  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 79_000 },
+  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 82_000 },
   { view: "watching", page: WATCH, parts: [], bytesMax: 25_000 },
   { view: "console", page: CONSOLE, parts: [], bytesMax: 30_000 },
   { view: "embed", page: EMBED, parts: [], bytesMax: 5_000 },
@@ -237,7 +238,7 @@ function brotli(bytes, earlier) {
 
 function fill(template, values, file) {
   return template.replace(/\{\{(\w+)\}\}/g, (_, name) => {
-    if (!values[name]) throw new Error(`${file} asks for {{${name}}}, which the build does not make`);
+    if (values[name] === undefined) throw new Error(`${file} asks for {{${name}}}, which the build does not make`);
     return values[name];
   });
 }

@@ -2,6 +2,7 @@
 
 import { DisconnectReason, LogLevel, Room, setLogLevel } from "livekit-client";
 import { joinCall, roomOptions, showCall, type Call, type Ending } from "./call/call";
+import { PREFIX } from "./core/base";
 import type { Options } from "./core/options";
 import type { Problem } from "./core/problem";
 import { retryDelay } from "./core/retry";
@@ -9,6 +10,7 @@ import { tokenRoom } from "./core/token";
 import { endedView } from "./ended";
 import { admission, type JoinFailure, keepToken, type Patience } from "./join/admission";
 import { newCaptures } from "./join/capture";
+import { opened, roomTitle } from "./join/owned_room";
 import { endProblem, endsForGood, joinProblem } from "./join/problem";
 import type { JoinRequest } from "./join/view";
 
@@ -69,7 +71,8 @@ export class Calls {
       again.stop();
       then();
     };
-    const view = endedView(request.room, problem, { rejoin: () => void again.now(), home: leave(join) });
+    const home = opened.link === undefined ? join : () => location.assign(`${PREFIX}/`);
+    const view = endedView(roomTitle(request.room), problem, { rejoin: () => void again.now(), home: leave(home) });
     const again = new Rejoin((signal) => this.join(request, { waiting: view.showWaiting, signal }), view.setCountdown, (result) => {
       window.removeEventListener(moved, routed);
       if ("room" in result) this.begin(result, request);
@@ -135,7 +138,9 @@ class Rejoin {
 function rememberInAddress(room: string): void {
   const query = new URLSearchParams(location.search);
   if (query.get("room") !== room) for (const key of ["with", "chat"]) query.delete(key);
-  query.set("room", room);
+  // A short link names its room, and is handed on without the name of its last reader.
+  if (opened.link === undefined) query.set("room", room);
+  else query.delete("name");
   query.delete("join");
-  history.replaceState(history.state, "", `?${query}`);
+  history.replaceState(history.state, "", `${location.pathname}?${query}`.replace(/\?$/, ""));
 }

@@ -1,6 +1,7 @@
-// Entry point and router: join page, call, end page or messages. The larger parts are loaded lazily.
+// Entry point and router: start page, join page, call, end page or messages. The larger parts are loaded lazily.
 
 import type { Room } from "livekit-client";
+import { PREFIX } from "./core/base";
 import { brandName } from "./core/brand";
 import { h } from "./core/dom";
 import { parseOptions } from "./core/options";
@@ -8,6 +9,7 @@ import { problemBox, showProblem } from "./core/parts";
 import type { Problem } from "./core/problem";
 import { startWords, withWords } from "./core/words";
 import { fragmentToken } from "./join/invitation";
+import { codeInAddress, opened, roomTitle } from "./join/owned_room";
 import type { JoinView } from "./join/view";
 import { MESSAGES_HASH } from "./messages/route";
 import { t } from "./words/lobby";
@@ -32,8 +34,52 @@ let lobby: { close: () => void } | undefined;
 
 /** Shows what the address says, unless there is a call. */
 function showLobby(): void {
+  const code = codeInAddress();
+  const namesRoom = options.room !== undefined || options.join || location.hash === "#join" || fragmentToken(location.hash) !== undefined;
   if (isMessages()) void showMessages();
+  else if (location.hash === "#sign-in") void showPart(async () => ({ element: await (await withWords(import("./home/sign_in"))).signInView() }));
+  else if (code !== undefined) void showShortLink(code).catch(showNotLoaded);
+  else if (namesRoom && location.hash !== "#meetings") showJoin();
+  else void showStart();
+}
+
+/** A node of `--dev` lets everybody open any room, so its start page is the join form. So is that of the app offline. */
+async function showStart(): Promise<void> {
+  const hash = location.hash;
+  const body = JSON.stringify({ room: "-", identity: "-" });
+  const asked = hash === "#meetings" ? undefined : await fetch(`${PREFIX}/v1/token`, { method: "POST", body }).catch(() => Response.error());
+  if (location.hash !== hash) showLobby();
+  else if (asked === undefined || [404, 405].includes(asked.status)) await showPart(async () => (await withWords(import("./home/view"))).homeView());
   else showJoin();
+}
+
+/** Shows a lazy page, until the fragment of the address changes. */
+async function showPart(load: () => Promise<{ element: HTMLElement; close?: () => void }>): Promise<void> {
+  const hash = location.hash;
+  const part = await load().catch(() => undefined);
+  if (part === undefined) return showNotLoaded();
+  if (location.hash !== hash) {
+    part.close?.();
+    return showLobby();
+  }
+
+  lobby?.close();
+  window.addEventListener("hashchange", showLobby);
+  lobby = {
+    close: () => {
+      window.removeEventListener("hashchange", showLobby);
+      part.close?.();
+    },
+  };
+  document.title = brandName();
+  mount(part.element, "join");
+}
+
+async function showShortLink(code: string): Promise<void> {
+  const { openShortLink } = await withWords(import("./home/short_link"));
+  const problem = await openShortLink(code);
+  if (problem === undefined) showJoin();
+  else showDeadEnd(problem);
 }
 
 function isMessages(): boolean {
@@ -48,7 +94,7 @@ async function showMessages(): Promise<void> {
   if (loaded === undefined) return showNotLoaded();
   lobby?.close();
   const view = new loaded.MessagesView();
-  const route = () => (isMessages() ? view.route() : showJoin());
+  const route = () => (isMessages() ? view.route() : showLobby());
   window.addEventListener("hashchange", route);
   lobby = {
     close: () => {
@@ -111,6 +157,7 @@ function drawJoin(View: typeof JoinView): void {
   const route = () => {
     if (!joining && isMessages()) void showMessages();
     else if (!joining && fragmentToken(location.hash) !== undefined) showJoin();
+    else if (!joining && (opened.link !== undefined || options.room === undefined)) showLobby();
   };
   window.addEventListener("hashchange", route);
   lobby = {
@@ -119,8 +166,9 @@ function drawJoin(View: typeof JoinView): void {
       view.discard();
     },
   };
-  document.title = brandName();
+  document.title = [opened.link && roomTitle(opened.link.room), brandName()].filter(Boolean).join(" · ");
   mount(view.element, "join");
+  if (location.hash === "#join") view.askForToken();
   if (options.join) {
     options.join = false;
     void view.ready.then(() => view.submit());
@@ -133,12 +181,18 @@ function notLoaded(): Problem {
 }
 
 function showNotLoaded(): void {
+  showDeadEnd(notLoaded());
+}
+
+function showDeadEnd(problem: Problem): void {
   const box = problemBox();
-  showProblem(box, notLoaded());
+  showProblem(box, problem);
   const again = h("button", { class: "primary", text: t("loadAgain"), attrs: { type: "button" }, on: { click: () => location.reload() } });
   lobby?.close();
   lobby = undefined;
-  mount(h("main", { class: "ended-card" }, box, again), "ended");
+  const start = codeInAddress() && h("a", { class: "quiet", text: t("startPage"), attrs: { href: `${PREFIX}/` } });
+  const heading = h("h1", { class: "hidden", text: brandName() });
+  mount(h("main", { class: "ended-card" }, heading, box, again, start || undefined), "ended");
 }
 
 function mount(element: HTMLElement, name: "join" | "call" | "ended" | "messages"): void {

@@ -1644,6 +1644,7 @@ export interface components {
             room: string;
             sessionCount?: number;
             startedAt: string;
+            title?: string;
             troubledSessionCount?: number;
         };
         HistoryCalls: {
@@ -2594,6 +2595,13 @@ export interface components {
             ticket: string;
             url: string;
         };
+        OpenedShortLink: {
+            code: string;
+            nextStart?: string | null;
+            room: string;
+            title: string;
+            token: string;
+        };
         Operator: {
             createdAt?: string;
             disabled?: boolean;
@@ -2663,6 +2671,30 @@ export interface components {
         };
         OrchestrationList: {
             orchestrations: components["schemas"]["Orchestration"][];
+        };
+        OwnedRoom: {
+            code?: string | null;
+            createdAt: string;
+            nextStart?: string | null;
+            owner: string;
+            participants: number;
+            room: string;
+            schedule?: components["schemas"]["RoomSchedule"] | null;
+            suspended: boolean;
+            title: string;
+            url?: string | null;
+        };
+        OwnedRoomList: {
+            mayOwn: boolean;
+            next?: string | null;
+            rooms: components["schemas"]["OwnedRoom"][];
+            roomsMax: number;
+        };
+        OwnedRoomSpec: {
+            title: string | null;
+        };
+        OwnerToken: {
+            token: string;
         };
         PageActionRequest: {
             Action?: "Start" | "Pause" | "Resume" | "Refresh" | "Stop" | "Describe";
@@ -3199,6 +3231,37 @@ export interface components {
         RoomLinks: {
             links?: components["schemas"]["RoomLink"][];
         };
+        RoomOwner: {
+            marked: boolean;
+            mayOwn: boolean;
+            owners: string;
+        };
+        RoomRecording: {
+            durationSeconds: number;
+            expiresAt?: string | null;
+            id: string;
+            startedAt: string;
+            state: components["schemas"]["RoomRecordingState"];
+        };
+        RoomRecordingList: {
+            next?: string | null;
+            recordings: components["schemas"]["RoomRecording"][];
+        };
+        RoomRecordingPart: {
+            file?: string | null;
+            name: string;
+            player: string;
+        };
+        RoomRecordingState: "recording" | "preparing" | "ready" | "unavailable";
+        RoomRecordingUrls: {
+            parts: components["schemas"]["RoomRecordingPart"][];
+        };
+        RoomSchedule: {
+            durationMinutes: number;
+            start: string;
+            timeZone: string;
+            weekly: boolean;
+        };
         Scenes: {
             abridged?: boolean;
             passages: components["schemas"]["Passage"][];
@@ -3339,6 +3402,9 @@ export interface components {
             retentionMs?: string;
         };
         Severity: "info" | "notice" | "warning" | "error" | "fatal";
+        ShortLink: {
+            code: string;
+        };
         SignUp: {
             password?: string;
             passwordHash?: string;

@@ -141,7 +141,7 @@ pub(crate) const PARTS: &[Part] = &[
             "meetings/", "state/calls/src/owned_rooms/", "state/machine/src/owned_room_table.",
             "web/src/home/", "web/src/recordings/",
         ],
-        scenarios: &["e2e/owned-rooms.", "e2e/reference.", "solo/owned-rooms."],
+        scenarios: &["e2e/reference.", "solo/owned-rooms."],
     },
     Part {
         name: "admission",

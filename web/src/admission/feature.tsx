@@ -4,10 +4,12 @@ import type { CallContext, Feature, MenuItem } from "../call/features";
 import { playSound } from "../call/sounds";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
+import { opened } from "../join/owned_room";
 import { t } from "../words/admission";
 import { BreakoutDialog, BreakoutNotice } from "./breakouts";
 import css from "./admission.css" with { type: "text" };
 import { GuestInvite, HostInvite } from "./invite";
+import { ShortLinkInvite } from "./short_link";
 import { AdmissionState } from "./state";
 import { WaitingList, WaitingNotice } from "./waiting";
 
@@ -33,9 +35,11 @@ export function admissionFeature(call: CallContext): Feature {
       </>
     ),
     invite: () =>
-      call.showDialog(t("invite"), () =>
-        call.isHost() ? <HostInvite state={state} /> : <GuestInvite link={call.guestLink} />,
-      ),
+      call.showDialog(t("invite"), () => {
+        const ofHost = call.isHost() ? <HostInvite state={state} /> : undefined;
+        if (opened.link !== undefined) return <ShortLinkInvite link={opened.link} otherLinks={ofHost} />;
+        return ofHost ?? <GuestInvite link={call.guestLink} />;
+      }),
     title: () => {
       const count = state.admission.waiting?.length ?? 0;
       return count > 0 ? t("manyWait", { count }) : undefined;

@@ -118,7 +118,7 @@ function labelOf({ seconds, isRemainder }: Lifetime): string {
   return count.toLocaleString(locale(), { style: "unit", unit, unitDisplay: "long" });
 }
 
-function LinkField({ link, note }: { link: string | undefined; note?: string | undefined }): JSX.Element {
+export function LinkField({ link, note }: { link: string | undefined; note?: string | undefined }): JSX.Element {
   const [copied, setCopied] = useState<{ link: string; isDone: boolean }>();
   const text = link ?? "";
   const outcome = copied !== undefined && copied.link === link ? t(copied.isDone ? "copied" : "notCopied") : "";

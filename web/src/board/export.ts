@@ -2,6 +2,7 @@
 
 import type { Area } from "../call/layout";
 import { h } from "../core/dom";
+import { roomTitle } from "../join/owned_room";
 import type { BoardClient } from "./client";
 import { scaleToFit } from "./geometry";
 import { type BoardElement, elementsOf, type Page } from "./model";
@@ -26,7 +27,7 @@ export async function exportPng(client: BoardClient, id: string): Promise<void> 
   if (page === undefined) return;
 
   const { image } = await render(client, page, elementsOf(content, id), "image/png");
-  save(image, `${client.call.room.name}-${index + 1}.png`);
+  save(image, `${roomTitle(client.call.room.name)}-${index + 1}.png`);
 }
 
 /** Saves all pages as they are now. If one fails, nothing is saved. `progress` gets the number of each page. */
@@ -38,14 +39,14 @@ export async function exportPdf(client: BoardClient, progress: (number: number) 
     const { image, pixels, size } = await render(client, page, elementsOf(content, page.id), "image/jpeg");
     pages.push({ jpeg: image, pixels, size });
   }
-  save(pdfOf(pages), `${client.call.room.name}.pdf`);
+  save(pdfOf(pages), `${roomTitle(client.call.room.name)}.pdf`);
 }
 
 /** Saves the elements of all pages, in the form of the REST API. */
 export function exportJson(client: BoardClient): void {
   const { board, elements } = client.replica.content;
   const text = JSON.stringify({ board, elements: [...elements.values()] });
-  save(new Blob([text], { type: "application/json" }), `${client.call.room.name}.json`);
+  save(new Blob([text], { type: "application/json" }), `${roomTitle(client.call.room.name)}.json`);
 }
 
 /** The image of a page's paper and of what is drawn beside it. */

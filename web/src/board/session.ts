@@ -4,6 +4,7 @@ import type { TrackPublication } from "livekit-client";
 import type { CallContext, MenuItem } from "../call/features";
 import type { Person, Tile } from "../call/model";
 import { addStyle } from "../core/style";
+import { isOwnedRoom } from "../join/owned_room";
 import { t } from "../words/board";
 import css from "./board.css" with { type: "text" };
 import { BoardClient } from "./client";
@@ -96,6 +97,8 @@ export class BoardSession {
 
   /** The board ends with its room, which closes soon after the last person has gone. */
   leaveWarning(): string | undefined {
+    if (isOwnedRoom(this.call.room.name)) return undefined;
+
     const isLast = [...this.call.room.remoteParticipants.values()].every((other) => other.isAgent);
     return isLast && hasWork(this.client.replica.content) ? t("lostOnLeaving") : undefined;
   }

@@ -7,6 +7,7 @@ import type { Api } from "../core/api";
 import type { IconName } from "../core/icons";
 import { admissionFeature } from "../admission/feature";
 import { effectsFeature } from "../effects/feature";
+import { recordingsFeature } from "../recordings/feature";
 import type { Person, Tile } from "./model";
 
 /** What a feature gets of the call. */
@@ -88,4 +89,4 @@ export interface Feature {
 export type StartFeature = (call: CallContext) => Feature;
 
 /** All features, in the order of their lines in the menus. */
-export const FEATURES: StartFeature[] = [boardFeature, admissionFeature, effectsFeature];
+export const FEATURES: StartFeature[] = [boardFeature, admissionFeature, effectsFeature, recordingsFeature];

@@ -2,6 +2,7 @@
 
 import { ConnectionState, LocalVideoTrack, Track, type Participant, type Room, type TrackPublication } from "livekit-client";
 import { homeRoom } from "../core/token";
+import { roomTitle } from "../join/owned_room";
 import type { Use } from "./devices";
 import { HAND, handPlaces } from "./hands";
 import type { CallModel, Connection, DeviceState, Person, Picture, Tile } from "./model";
@@ -28,7 +29,7 @@ export function snapshot(room: Room, roomName: string, isStarting: (use: Use) =>
   const cameras = everybody.map((participant) => cameraTile(participant, hands.get(participant.identity)));
   const screens = everybody.flatMap((participant) => screenTiles(participant));
   return {
-    room: homeRoom(room.name === "" ? roomName : room.name),
+    room: roomTitle(homeRoom(room.name === "" ? roomName : room.name)),
     connection: CONNECTIONS[room.state],
     tiles: [...screens, ...cameras],
     people: everybody.map((participant) => person(participant, hands.get(participant.identity))),

@@ -10,6 +10,7 @@ import { CopyField, Handout } from "./kit/copy-field";
 import { limitBytes } from "./kit/fields";
 import { randomPassword } from "./kit/password";
 import type { ShowProblem } from "./kit/tab";
+import { markRoomOwner, RoomOwnerChoice } from "./owned-rooms";
 
 /** What may name a user. Phones add a space after a word, which the form trims. */
 const USER_PATTERN = " *(?!\\.\\.? *$)[A-Za-z0-9\\-_.@+=\\|~]{1,64} *";
@@ -41,7 +42,9 @@ export function NewAccountForm({ api, showProblem, onIssued }: Props): JSX.Eleme
     }
 
     form.reset();
+    // The password is shown only once, so that comes before anything else can fail.
     await onIssued(issued);
+    if (value("ownsRooms") !== "") await markRoomOwner(api, issued.user);
   };
 
   return (
@@ -61,6 +64,7 @@ export function NewAccountForm({ api, showProblem, onIssued }: Props): JSX.Eleme
       <Field label={t("displayName")}>
         <input name="displayName" dir="auto" autocomplete="off" onInput={limitBytes(DISPLAY_NAME_BYTES_MAX)} />
       </Field>
+      <RoomOwnerChoice />
     </Form>
   );
 }

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
 import type { Schemas } from "../schemas";
+import { t as owned } from "../words/console-owned";
 import { t } from "../words/console-tabs";
 import { type IssuedPassword, NewAccountForm, PasswordHandout, ResetPasswordButton } from "./account-passwords";
 import { Action } from "./kit/controls";
@@ -14,10 +15,12 @@ import { beginningWith, useSearch } from "./kit/search";
 import { stateColumn, word } from "./kit/states";
 import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
+import { RoomOwner } from "./owned-rooms";
 import { PersonalData } from "./personal-data";
 
 type Account = Schemas["Account"];
 type Device = Schemas["Device"];
+type AccountPart = "logins" | "meetings" | "data";
 
 /** The list, and one account below it. */
 export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
@@ -28,7 +31,7 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
     showProblem,
     Infinity,
   );
-  const [open, setOpen] = useState<{ user: string; part: "logins" | "data" }>();
+  const [open, setOpen] = useState<{ user: string; part: AccountPart }>();
   const [issued, setIssued] = useState<IssuedPassword>();
 
   const shared = {
@@ -39,7 +42,7 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
       return list.reload();
     },
   };
-  const opener = (text: string, user: string, part: "logins" | "data") => (
+  const opener = (text: string, user: string, part: AccountPart) => (
     <Action text={text} about={user} work={() => setOpen({ user, part })} showProblem={showProblem} />
   );
   const buttons = (account: Account) => (
@@ -47,6 +50,7 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
       {stateOf(account) !== "deleted" && (
         <>
           {opener(t("logins"), account.user, "logins")}
+          {opener(owned("meetings"), account.user, "meetings")}
           <ResetPasswordButton {...shared} user={account.user} />
           <DisableButton api={api} showProblem={showProblem} account={account} changed={list.reload} />
         </>
@@ -78,6 +82,7 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
       />
       {list.buttons}
       {open?.part === "logins" && <Logins key={open.user} api={api} showProblem={showProblem} user={open.user} />}
+      {open?.part === "meetings" && <RoomOwner key={open.user} api={api} showProblem={showProblem} user={open.user} />}
       {open?.part === "data" && shown && (
         <PersonalData
           key={shown.user}

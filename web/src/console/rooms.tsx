@@ -12,6 +12,7 @@ import { countColumn, Detail, proseColumn } from "./kit/parts";
 import { StateMark, stateColumn, word } from "./kit/states";
 import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
+import { OwnedRooms } from "./owned-rooms";
 import { roomPath } from "./room/model";
 import { RoomAccessForm, RoomAccessLink, RoomAccessView } from "./room/view";
 
@@ -92,6 +93,7 @@ function OpenRooms({ api, showProblem }: TabProps): JSX.Element {
       {open !== undefined && rooms?.some(({ name }) => name === open) && (
         <RoomDetail key={open} api={api} showProblem={showProblem} room={open} closed={reload} />
       )}
+      <OwnedRooms api={api} showProblem={showProblem} />
     </section>
   );
 }

@@ -37,6 +37,10 @@ export interface Claims {
   video?: { room?: unknown; roomAdmin?: unknown };
   /** The role, if it is the token of an invite link. */
   inviteLink?: unknown;
+  /** The title of an owned room, in the token of an invite link. */
+  roomTitle?: unknown;
+  /** The bearer's display name. */
+  name?: unknown;
   /** When it expires, in seconds since the epoch. */
   exp?: unknown;
 }

@@ -10,6 +10,7 @@ import { requestTicket, tokenClaims, tokenRoom } from "../core/token";
 import type { Schemas } from "../schemas";
 import { keepForTab, keptForTab } from "./invitation";
 import { forgetLink, keepLink, keptLink } from "./kept_links";
+import { noteTitle, opened } from "./owned_room";
 import { problemOfCode, refusalProblem } from "./refusals";
 
 /** How often somebody who waits asks again. */
@@ -57,7 +58,9 @@ export function keepToken(token: string): void {
 
 /** Gets a ticket that the room will admit. */
 export async function admission(applicant: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
-  const { token, room, name } = applicant;
+  const { room, name } = applicant;
+  const token = await (opened.link?.token().catch(() => null) ?? applicant.token);
+  if (token === null) return { kind: "problem", problem: refusalProblem("unreachable") };
   if (token !== undefined && tokenClaims(token).inviteLink !== undefined) return byLink(token, name, patience);
   if (token !== undefined) return byTicket(pastedTicket(token), name, patience);
 
@@ -82,13 +85,14 @@ async function byKeptLink({ room, name }: Applicant, patience: Patience): Promis
 
 async function byLink(link: string, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
   const room = tokenRoom(link) ?? "";
+  noteTitle(link);
   const answer = await waitForAdmission(link, { name, device: deviceSecret() }, patience);
   if (answer === undefined) return { kind: "cancelled" };
 
   if (answer.state === "admitted") {
     const token = answer.token ?? "";
     keepToken(token);
-    if (tokenClaims(link).inviteLink !== "guest") return pastedTicket(token);
+    if (tokenClaims(link).inviteLink !== "guest" || opened.link !== undefined) return pastedTicket(token);
 
     keepLink(link);
     return { ...pastedTicket(token), guestLink: `${inviteLink(ownBase(), room)}#token=${link}` };

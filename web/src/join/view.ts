@@ -1,6 +1,7 @@
 // Join page: name, room and device preview.
 
 import type { Kept } from "../call/view";
+import { PREFIX } from "../core/base";
 import { h, setAttr, setText, show } from "../core/dom";
 import { setIcon } from "../core/icons";
 import { NAME_BYTES_MAX, tidyName, type Options } from "../core/options";
@@ -11,6 +12,7 @@ import { brand, field, footer, problemBox, showProblem } from "../core/parts";
 import { t as common } from "../words/common";
 import { t } from "../words/lobby";
 import { invitationToken } from "./invitation";
+import { noteTitle, opened, titles } from "./owned_room";
 import { Preview, type Brought } from "./preview";
 import { withKeptSwitches } from "./switches";
 
@@ -124,22 +126,28 @@ function joinParts(options: Options, preview: Preview) {
   const name = h("input", {
     attrs: { type: "text", name: "name", dir: "auto", autocomplete: "name", maxlength: String(NAME_BYTES_MAX), required: "", placeholder: t("namePlaceholder") },
   });
-  name.value = options.name ?? recall("name") ?? (options.join ? t("guest") : "");
+  const { link } = opened;
+  name.value = link?.ownerName ?? options.name ?? recall("name") ?? (options.join ? t("guest") : "");
   const room = h("input", {
     attrs: { type: "text", name: "room", dir: "auto", autocomplete: "off", autocapitalize: "none", spellcheck: "false", maxlength: String(NAME_BYTES_MAX), required: "" },
   });
-  room.value = options.room ?? randomRoomName();
+  room.value = link?.room ?? options.room ?? randomRoomName();
   const token = h("textarea", { attrs: { name: "token", dir: "ltr", rows: "3", spellcheck: "false", autocomplete: "off", placeholder: "eyJ…" } });
   const tokenField = field(t("token"), token, t("tokenNote"));
   tokenField.hidden = true;
-  token.value = invitationToken(options.room) ?? "";
+  token.value = link === undefined ? (invitationToken(options.room) ?? "") : "";
+  noteTitle(token.value);
   // A token opens one room.
   room.readOnly = token.value !== "";
+
+  // The name of an owned room means nothing to people.
+  const title = titles.get(room.value);
+  const heading = title === undefined ? undefined : h("h2", { class: "join-title" }, h("bdi", { text: title }));
 
   const problem = problemBox();
   const joinLabel = h("span", { text: t("join") });
   const join = h("button", { class: "primary", attrs: { type: "submit" } }, joinLabel);
-  const fields = h("fieldset", {}, h("legend", { class: "hidden", text: t("joinRoom") }), field(t("yourName"), name), field(t("room"), room), tokenField, preview.devices, problem, join);
+  const fields = h("fieldset", {}, h("legend", { class: "hidden", text: t("joinRoom") }), heading, link?.note(), field(t("yourName"), name), heading ? undefined : field(t("room"), room), tokenField, preview.devices, problem, join);
   const form = h("form", { class: "join-form", attrs: { novalidate: undefined } }, fields);
   const waiting = h("section", { class: "join-waiting" });
   waiting.hidden = true;
@@ -155,7 +163,7 @@ function joinParts(options: Options, preview: Preview) {
 }
 
 function messagesLink(): HTMLElement {
-  const link = h("a", { class: "quiet", attrs: { href: "#messages" } }, h("span", { text: t("messages") }));
+  const link = h("a", { class: "quiet", attrs: { href: opened.link ? `${PREFIX}/#messages` : "#messages" } }, h("span", { text: t("messages") }));
   setIcon(link, "chat");
   return link;
 }

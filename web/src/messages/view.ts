@@ -26,6 +26,10 @@ import { threadRoot } from "./thread_route";
 import { forgetDrafts } from "./write/drafts";
 import { t } from "../words/messages";
 
+// For the start page. Importing them from their own modules would cut this part into files that compress worse.
+export { enterView } from "./account/enter";
+export { enter, tokenSource } from "./account/login";
+
 /** After so many tries the user may want to try by hand. */
 const AWAY_TRIES = 2;
 

@@ -39,7 +39,7 @@ interface CallProps {
 
 /** The name of a call's room. That of a breakout room means nothing to a reader. */
 export function roomTitle(call: Call): string {
-  return isBreakout(call) ? t("breakoutOf", { room: homeRoom(call.room) }) : call.room;
+  return isBreakout(call) ? t("breakoutOf", { room: call.title ?? homeRoom(call.room) }) : (call.title ?? call.room);
 }
 
 /** A meeting in the list, with its breakouts below it. */

@@ -45,10 +45,10 @@ export function meetingsOf(calls: Call[]): Meeting[] {
 }
 
 /** The query of `GET /v1/assets` that finds a call's recordings first. One may be stored after the call has ended. */
-export function recordingSearch({ room, startedAt }: Call): Record<string, string> {
+export function recordingSearch({ room, title, startedAt }: Call): Record<string, string> {
   return {
     source: "call",
-    query: titleOf(room).split(/\s+/).slice(0, SEARCH_WORDS_MAX).join(" "),
+    query: titleOf(title ?? room).split(/\s+/).slice(0, SEARCH_WORDS_MAX).join(" "),
     from: new Date(Number(startedAt)).toISOString(),
     sort: "createdAt",
     limit: "200",
@@ -61,7 +61,7 @@ export function recordingsOf<Asset extends Recording>(call: Call, assets: Asset[
     const [, title, day, minute] = /^(.*) (\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC$/s.exec(asset.name) ?? [];
     const beganAt = Date.parse(`${day}T${minute}Z`);
     const isDuring = beganAt + MINUTE_MS > Number(call.startedAt) && beganAt <= Number(call.endedAt ?? Infinity);
-    return title === titleOf(call.room) && isDuring ? [{ ...asset, beganAt }] : [];
+    return title === titleOf(call.title ?? call.room) && isDuring ? [{ ...asset, beganAt }] : [];
   });
 }
 

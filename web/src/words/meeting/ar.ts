@@ -58,7 +58,7 @@ export const words: Translation<typeof en> = {
   holdToSpeak: "اضغط مطولًا للتحدث",
   record: "تسجيل",
   recordQuestion: "هل تريد تسجيل هذه المكالمة؟",
-  recordText: "سيُبلَّغ كل من في المكالمة. يبقى التسجيل على الخادم، ويمكنك طلبه من مشغّله.",
+  recordText: "سيُبلَّغ كل من في المكالمة. وبعد توقفه يستطيع المضيفون تشغيله وتنزيله هنا.",
   recording: "جارٍ التسجيل",
   isRecorded: "يجري تسجيل هذه المكالمة.",
   stopRecording: "إيقاف التسجيل",

@@ -40,8 +40,7 @@ export const words: Translation<typeof en> = {
   holdToSpeak: "Zum Sprechen halten",
   record: "Aufzeichnen",
   recordQuestion: "Diesen Anruf aufzeichnen?",
-  recordText:
-    "Alle im Anruf werden informiert. Die Aufzeichnung bleibt auf dem Server; Sie bekommen sie von dessen Betreiber.",
+  recordText: "Alle im Anruf werden informiert. Danach können Gastgeber die Aufnahme hier abspielen und herunterladen.",
   recording: "Aufzeichnung",
   isRecorded: "Dieser Anruf wird aufgezeichnet.",
   stopRecording: "Aufzeichnung beenden",

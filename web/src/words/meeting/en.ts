@@ -37,7 +37,7 @@ export const en = {
   holdToSpeak: "Hold to speak",
   record: "Record",
   recordQuestion: "Record this call?",
-  recordText: "Everybody in the call is told. The recording stays on the server, whose operator can give it to you.",
+  recordText: "Everybody in the call is told. When it stops, hosts can play and download it here.",
   recording: "Recording",
   isRecorded: "This call is being recorded.",
   stopRecording: "Stop recording",

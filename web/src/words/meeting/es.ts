@@ -40,7 +40,7 @@ export const words: Translation<typeof en> = {
   holdToSpeak: "Mantener para hablar",
   record: "Grabar",
   recordQuestion: "¿Grabar esta llamada?",
-  recordText: "Se avisará a todos los participantes. La grabación queda en el servidor, y su operador puede dártela.",
+  recordText: "Se avisa a todos en la llamada. Al terminar, los anfitriones pueden reproducirla y descargarla aquí.",
   recording: "Grabando",
   isRecorded: "Esta llamada se está grabando.",
   stopRecording: "Detener la grabación",

@@ -40,7 +40,7 @@ export const words: Translation<typeof en> = {
   holdToSpeak: "按住发言",
   record: "录制",
   recordQuestion: "要录制此通话吗？",
-  recordText: "通话中的所有人都会收到通知。录像保存在服务器上，可向管理员索取。",
+  recordText: "通话中的所有人都会收到提示。录制停止后，主持人可在此播放和下载。",
   recording: "录制中",
   isRecorded: "此通话正在录制。",
   stopRecording: "停止录制",

@@ -1,0 +1,108 @@
+// Rooms that accounts own: their list, and an account's right to own them.
+
+import type { JSX } from "preact";
+import { type Api, Refusal } from "../core/api";
+import type { Schemas } from "../schemas";
+import { t } from "../words/console-owned";
+import { Action, Mark } from "./kit/controls";
+import { timeColumn } from "./kit/format";
+import { readPage, useLongList, withQuery } from "./kit/pages";
+import { countColumn, Detail } from "./kit/parts";
+import { type ShowProblem, usePolled } from "./kit/tab";
+import { type Column, Table } from "./kit/table";
+
+type OwnedRoom = Schemas["OwnedRoom"];
+
+const EVERY_MS = 10_000;
+const FEATURE_NOT_YET = "5011";
+
+interface Props {
+  api: Api;
+  showProblem: ShowProblem;
+}
+
+/** The owned rooms of all accounts. */
+export function OwnedRooms({ api, showProblem }: Props): JSX.Element {
+  const read = (after: string) => readPage<OwnedRoom>(api, withQuery("/v1/owned-rooms", { after }), "rooms");
+  const list = useLongList(read, [], showProblem, EVERY_MS);
+  const columns: Column<OwnedRoom>[] = [
+    { title: t("title"), value: ({ title }) => title },
+    {
+      title: t("owner"),
+      value: ({ owner }) => owner,
+      cell: ({ owner, suspended }) => (
+        <>
+          <bdi>{owner}</bdi> {suspended && <Mark look="bad">{t("suspended")}</Mark>}
+        </>
+      ),
+    },
+    { title: t("room"), value: ({ room }) => room },
+    countColumn(t("participants"), ({ participants }) => participants),
+    timeColumn(t("created"), ({ createdAt }) => Date.parse(createdAt)),
+    {
+      cell: ({ room, title }) => (
+        <Action
+          text={t("remove")}
+          question={t("reallyRemove")}
+          about={title}
+          work={() => api.ask("DELETE", `/v1/owned-rooms/${room}`).then(list.reload)}
+          showProblem={showProblem}
+          needs="admin"
+        />
+      ),
+    },
+  ];
+
+  if (list.rows === undefined || list.rows.length === 0) return <>{null}</>;
+  return (
+    <Detail title={t("ownedRooms")}>
+      <Table label={t("ownedRooms")} columns={columns} rows={list.rows} rowKey={({ room }) => room} empty="" />
+      {list.buttons}
+    </Detail>
+  );
+}
+
+/** Whether an account may own rooms, and the button that gives or takes its mark. */
+export function RoomOwner({ api, showProblem, user }: Props & { user: string }): JSX.Element {
+  const [owner, reload] = usePolled(() => api.get<Schemas["RoomOwner"]>(ownerPath(user)), [user], showProblem);
+  const button = owner && (
+    <Action
+      text={t(owner.marked ? "unmark" : "mark")}
+      question={owner.marked && owner.owners === "marked" ? t("reallyUnmark") : undefined}
+      work={() => api.ask(owner.marked ? "DELETE" : "PUT", ownerPath(user)).then(reload)}
+      showProblem={showProblem}
+      needs="admin"
+    />
+  );
+
+  return (
+    <Detail title={user} buttons={button} isChosen>
+      <p class="about">{owner && t(owner.mayOwn ? "mayOwn" : "mayNotOwn")}</p>
+      {owner && owner.owners !== "marked" && <p class="about">{t("markIgnored", { value: owner.owners })}</p>}
+    </Detail>
+  );
+}
+
+/** The box of the form for a new account. */
+export function RoomOwnerChoice(): JSX.Element {
+  return (
+    <label class="check">
+      <input type="checkbox" name="ownsRooms" defaultChecked />
+      {t("mayStartMeetings")}
+    </label>
+  );
+}
+
+/** Gives a new account its mark. */
+export async function markRoomOwner(api: Api, user: string): Promise<void> {
+  try {
+    await api.ask("PUT", ownerPath(user));
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.code !== FEATURE_NOT_YET) throw error;
+    throw new Refusal(error.status, error.code, t("notMarkedYet"), "");
+  }
+}
+
+function ownerPath(user: string): string {
+  return `/v1/room-owners/${encodeURIComponent(user)}`;
+}

@@ -1,0 +1,14 @@
+// The login form of Messages, for the start page and for the lobby of a short link.
+
+import { setText } from "../core/dom";
+import { withWords } from "../core/words";
+import { t } from "../words/short-link";
+
+/** The form. Afterwards the page shows what its address says without the fragment. */
+export async function signInView(): Promise<HTMLElement> {
+  const { enter, enterView } = await withWords(import("../messages/view"));
+  const view = enterView(enter, () => location.replace("#"));
+  const heading = view.querySelector("h1");
+  if (heading !== null) setText(heading, t("signInHeading"));
+  return view;
+}

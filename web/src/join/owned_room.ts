@@ -1,0 +1,42 @@
+// What the lobby and the call know of a room that an account owns. `home/short_link.ts` fills it in.
+
+import { PREFIX } from "../core/base";
+import { tokenClaims, tokenRoom } from "../core/token";
+
+/** The short link by which this page was opened. */
+export interface ShortLink {
+  room: string;
+  /** The owner's display name, if the user of this page is the owner. */
+  ownerName: string | undefined;
+  /** A line for the lobby about the next meeting and the user's role. */
+  note(): HTMLElement;
+  /** The owner's token, or that of a guests' invite link. */
+  token(): Promise<string>;
+  /** The room's short link now; undefined if it was replaced by one that this user is not told. */
+  currentUrl(): Promise<string | undefined>;
+}
+
+export const opened: { link?: ShortLink } = {};
+/** By the names of their rooms. */
+export const titles = new Map<string, string>();
+
+/** What follows `/m/` in this page's address. */
+export function codeInAddress(): string | undefined {
+  return /^\/m\/([^/]+)$/.exec(location.pathname.slice(PREFIX.length))?.[1];
+}
+
+/** What people call a room. */
+export function roomTitle(room: string): string {
+  return titles.get(room) ?? room;
+}
+
+/** Takes note of the title in the token of an invite link. */
+export function noteTitle(link: string): void {
+  const { roomTitle: title } = tokenClaims(link);
+  if (typeof title === "string") titles.set(tokenRoom(link) ?? "", title);
+}
+
+/** Whether an account owns the room of this name. */
+export function isOwnedRoom(room: string): boolean {
+  return /^stoa-room-[0-9a-f]{32}$/.test(room);
+}

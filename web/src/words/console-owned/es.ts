@@ -1,0 +1,25 @@
+// Spanish, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  ownedRooms: "Salas que pertenecen a cuentas",
+  meetings: "Reuniones",
+  title: "Título",
+  owner: "Propietario",
+  room: "Sala",
+  participants: "Participantes",
+  created: "Creada",
+  suspended: "suspendida",
+  remove: "Eliminar",
+  reallyRemove: "¿Eliminarla con sus grabaciones?",
+  mayStartMeetings: "Puede iniciar reuniones",
+  mark: "Permitir reuniones",
+  unmark: "Prohibir reuniones",
+  reallyUnmark: "¿Terminar sus reuniones y desactivar sus enlaces?",
+  mayOwn: "Esta cuenta puede tener salas, y grabar y emitir en ellas.",
+  mayNotOwn: "Esta cuenta no puede tener salas.",
+  markIgnored: "El botón no tiene efecto mientras meetings.owners sea «{value}».",
+  notMarkedYet: "La cuenta se ha creado. Se le podrán permitir reuniones cuando termine la actualización del clúster.",
+};

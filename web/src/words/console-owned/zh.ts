@@ -1,0 +1,25 @@
+// Chinese, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  ownedRooms: "账号拥有的房间",
+  meetings: "会议",
+  title: "标题",
+  owner: "所有者",
+  room: "房间",
+  participants: "参与者",
+  created: "创建时间",
+  suspended: "已暂停",
+  remove: "删除",
+  reallyRemove: "连同录像一起删除？",
+  mayStartMeetings: "可发起会议",
+  mark: "允许发起会议",
+  unmark: "禁止发起会议",
+  reallyUnmark: "结束其会议并停用其链接？",
+  mayOwn: "此账号可以拥有房间，并在其中录制和直播。",
+  mayNotOwn: "此账号不能拥有房间。",
+  markIgnored: "当 meetings.owners 为“{value}”时，此按钮不起作用。",
+  notMarkedYet: "账号已创建。集群升级完成后才能允许其发起会议。",
+};

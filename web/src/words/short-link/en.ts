@@ -1,0 +1,21 @@
+// Texts of short links, and the refusals of requests about owned rooms.
+
+export const en = {
+  unknownLink: "This link leads to no meeting.",
+  unknownLinkAdvice: "Check its spelling. If it is right, it was replaced: ask the host for the new one.",
+  ownerSignsIn: "Is this your room? Sign in to host it.",
+  youHost: "This is your room. You join as its host.",
+  nextMeeting: "Next meeting: {time}",
+  signInHeading: "Your meetings",
+  lastingLink: "This link is the same for every meeting in this room. The room’s owner can replace it on the start page.",
+  otherLinks: "Links for hosts, or that expire",
+  unreachable: "The server cannot be reached. Check your connection, then try again.",
+  signedOut: "Your access has ended. Load the page again.",
+  tooOften: "There were too many attempts. Wait a minute, then try again.",
+  gone: "This no longer exists. Load the page again.",
+  stillRuns: "Stop the recording and the live stream first.",
+  mayNotOwn: "Your account may not start meetings. The operator of this service can allow that. You can still join the meetings of others.",
+  tooMany: "A limit is reached. Delete a room that you no longer need, or ask the operator.",
+  notYet: "This works once the server’s upgrade is complete.",
+  failed: "That did not work.",
+} as const;
