@@ -48,92 +48,99 @@ async function enter(person) {
   await person.page.locator("form button[type=submit]").click();
 }
 
-scenario("an account holds a meeting, plays its recording, and finds link and slides again", shared, async ({ later }) => {
-  const { node, chromium } = shared;
-  await createAccount("ada");
-  await createAccount("bob");
-  await ok(node, "PUT", "/room-owners/ada", { token: backendToken() });
-  const ofAda = chatToken({ sub: "ada" });
+scenario(
+  "an account holds a meeting, plays its recording, and finds link and slides again",
+  shared,
+  async ({ later }) => {
+    const { node, chromium } = shared;
+    await createAccount("ada");
+    await createAccount("bob");
+    await ok(node, "PUT", "/room-owners/ada", { token: backendToken() });
+    const ofAda = chatToken({ sub: "ada" });
 
-  const ada = await Person.at(shared, "/", "ada", later, DESKTOP);
-  await signIn(ada);
-  await ada.press("New meeting");
-  await ada.reads("You join as its host");
-  await inspect(ada, "lobby");
-  await enter(ada);
-  await ada.page.waitForSelector(".bar");
-  const link = ada.page.url();
-  assert.match(link, /\/m\/[a-z]{3}-[a-z]{4}-[a-z]{3}$/);
-  const [{ room, title }] = (await ok(node, "GET", "/owned-rooms", { token: ofAda })).rooms;
-  assert.ok((await ada.page.title()).includes(title));
-  await ada.press("Invite");
-  await ada.reads("the same for every meeting");
-  await inspect(ada, "invite");
-  assert.equal(await ada.page.$eval("dialog[open] input", (field) => field.value), link);
-  await ada.page.keyboard.press("Escape");
+    const ada = await Person.at(shared, "/", "ada", later, DESKTOP);
+    await signIn(ada);
+    await ada.press("New meeting");
+    await ada.reads("You join as its host");
+    await inspect(ada, "lobby");
+    await enter(ada);
+    await ada.page.waitForSelector(".bar");
+    const link = ada.page.url();
+    assert.match(link, /\/m\/[a-z]{3}-[a-z]{4}-[a-z]{3}$/);
+    const [{ room, title }] = (await ok(node, "GET", "/owned-rooms", { token: ofAda })).rooms;
+    assert.ok((await ada.page.title()).includes(title));
+    await ada.press("Invite");
+    await ada.reads("the same for every meeting");
+    await inspect(ada, "invite");
+    assert.equal(await ada.page.$eval("dialog[open] input", (field) => field.value), link);
+    await ada.page.keyboard.press("Escape");
 
-  // The guest gets the link in Messages, and waits.
-  const conversation = `/conversations/${privately("ada", "bob")}/messages`;
-  await ok(node, "POST", conversation, { token: ofAda, body: { content: text(link) } });
-  const bob = await Person.at(shared, "/#messages", "bob", later, PHONE);
-  await bob.enter("Log in");
-  await bob.openChat("ada");
-  await bob.page.goto(await (await bob.page.waitForSelector('.said-log a[href*="/m/"]')).evaluate((a) => a.href));
-  await bob.reads(title);
-  await bob.page.locator("input[name=name]").fill("Bob");
-  await inspect(bob, "guest");
-  await enter(bob);
-  await ada.press("Admit");
-  await bob.page.waitForSelector(".bar");
-  assert.equal(bob.page.url(), link);
+    // The guest gets the link in Messages, and waits.
+    const conversation = `/conversations/${privately("ada", "bob")}/messages`;
+    await ok(node, "POST", conversation, { token: ofAda, body: { content: text(link) } });
+    const bob = await Person.at(shared, "/#messages", "bob", later, PHONE);
+    await bob.enter("Log in");
+    await bob.openChat("ada");
+    await bob.page.goto(await (await bob.page.waitForSelector('.said-log a[href*="/m/"]')).evaluate((a) => a.href));
+    await bob.reads(title);
+    await bob.page.locator("input[name=name]").fill("Bob");
+    await inspect(bob, "guest");
+    await enter(bob);
+    await ada.press("Admit");
+    await bob.page.waitForSelector(".bar");
+    assert.equal(bob.page.url(), link);
 
-  // Cameras would take the processor from the recording.
-  for (const { page } of [ada, bob]) await page.evaluate(() => window.stoa.room.localParticipant.setCameraEnabled(false).then(() => {}));
-  await openBoard(ada.page);
-  await addSlides(ada.page, await worksheetPdf(chromium, [YELLOW]));
-  await showsColor(bob.page, ON_THE_SHEET, YELLOW);
+    // A recording is prepared with the processor time that cameras leave.
+    for (const { page } of [ada, bob]) {
+      await until("the camera", () => page.evaluate(() => window.stoa.room.localParticipant.isCameraEnabled));
+      await page.keyboard.press("v");
+    }
+    await openBoard(ada.page);
+    await addSlides(ada.page, await worksheetPdf(chromium, [YELLOW]));
+    await showsColor(bob.page, ON_THE_SHEET, YELLOW);
 
-  await chooseFromMore(ada.page, "Record");
-  await ada.press("Record", "dialog[open]");
-  const egress = new EgressClient(node.http, KEY, SECRET);
-  const status = async () => (await egress.listEgress({ roomName: room }))[0]?.status;
-  await until("the recording to run", async () => (await status()) === EgressStatus.EGRESS_ACTIVE);
-  await chooseFromMore(ada.page, "Stop recording");
-  await ada.reads("The recording is ready.");
-  await ada.press("Play or download");
-  await ada.reads("Download", "dialog[open]");
-  await inspect(ada, "recordings-in-call");
-  assert.ok(!(await bob.text()).includes("The recording is ready."));
+    await chooseFromMore(ada.page, "Record");
+    await ada.press("Record", "dialog[open]");
+    const egress = new EgressClient(node.http, KEY, SECRET);
+    const status = async () => (await egress.listEgress({ roomName: room }))[0]?.status;
+    await until("the recording to run", async () => (await status()) === EgressStatus.EGRESS_ACTIVE);
+    await chooseFromMore(ada.page, "Stop recording");
+    await ada.reads("The recording is ready.");
+    await ada.press("Play or download");
+    await ada.reads("Download", "dialog[open]");
+    await inspect(ada, "recordings-in-call");
+    assert.ok(!(await bob.text()).includes("The recording is ready."));
 
-  // The meeting ends. The start page has the room and its recording.
-  await rooms(node).deleteRoom(room);
-  await ada.page.waitForSelector(".bar", { hidden: true });
-  await ada.page.goto(`${node.http}/`);
-  await ada.reads(title);
-  await inspect(ada, "start");
-  await ada.press("Recordings");
-  await ada.press("Play", "dialog[open]");
-  const player = await (await ada.page.waitForSelector("dialog iframe")).contentFrame();
-  await player.waitForFunction(() => document.querySelector("video")?.duration > 0);
-  await inspect(ada, "player");
+    // The meeting ends. The start page has the room and its recording.
+    await rooms(node).deleteRoom(room);
+    await ada.page.waitForSelector(".bar", { hidden: true });
+    await ada.page.goto(`${node.http}/`);
+    await ada.reads(title);
+    await inspect(ada, "start");
+    await ada.press("Recordings");
+    await ada.press("Play", "dialog[open]");
+    const player = await (await ada.page.waitForSelector("dialog iframe")).contentFrame();
+    await until("the recording to load", () => player.$eval(">>> video", (video) => video.duration > 0));
+    await inspect(ada, "player");
 
-  // Next week: the same link, the waiting room and the slides.
-  await ada.page.goto(link);
-  await ada.reads("You join as its host");
-  await enter(ada);
-  await ada.page.waitForSelector(".bar");
-  await chooseFromMore(ada.page, "Whiteboard");
-  await boardIsAt(ada.page, "Page 2 of 2");
-  await showsColor(ada.page, ON_THE_SHEET, YELLOW);
-  const carl = await Person.at(shared, "/", "carl", later, PHONE);
-  await carl.reads("Join a meeting");
-  await inspect(carl, "start-signed-out");
-  await carl.type("Link or code", link.split("/m/")[1].replaceAll("-", " ").toUpperCase());
-  await carl.page.locator("input[name=name]").fill("Carl");
-  await enter(carl);
-  await ada.reads("Admit");
-  for (const { page } of [ada, bob, carl]) assert.ok(!page.lines.some((line) => line.startsWith("page error")));
-});
+    // Next week: the same link, the waiting room and the slides.
+    await ada.page.goto(link);
+    await ada.reads("You join as its host");
+    await enter(ada);
+    await ada.page.waitForSelector(".bar");
+    await chooseFromMore(ada.page, "Whiteboard");
+    await boardIsAt(ada.page, "Page 2 of 2");
+    await showsColor(ada.page, ON_THE_SHEET, YELLOW);
+    const carl = await Person.at(shared, "/", "carl", later, PHONE);
+    await carl.reads("Join a meeting");
+    await inspect(carl, "start-signed-out");
+    await carl.type("Link or code", link.split("/m/")[1].replaceAll("-", " ").toUpperCase());
+    await carl.page.locator("input[name=name]").fill("Carl");
+    await enter(carl);
+    await ada.reads("Admit");
+    for (const { page } of [ada, bob, carl]) assert.ok(!page.lines.some((line) => line.startsWith("page error")));
+  },
+);
 
 extended("the console marks an owner, who renames, schedules and deletes a room", shared, async ({ later }) => {
   const { node, chromium } = shared;

@@ -43,7 +43,7 @@ function showLobby(): void {
   else void showStart();
 }
 
-/** A node of `--dev` lets everybody open any room, so its start page is the join form. So is that of the app offline. */
+/** A node of `--dev` lets everybody open any room, so it starts with the join form. So does the app offline. */
 async function showStart(): Promise<void> {
   const hash = location.hash;
   const body = JSON.stringify({ room: "-", identity: "-" });

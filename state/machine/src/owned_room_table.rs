@@ -1,13 +1,13 @@
 //! Which rooms accounts own. That is in memory, because every token that Stoa has signed for such a
 //! room is held against it. Their domain is `state_calls::owned_rooms`.
 
-use alloc::{format, string::String};
+use alloc::{format, string::String, vec::Vec};
 
 use proto::{id::RoomName, im::UserId, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 use state_rooms::shared::SharedMap;
 
-use crate::{State, Table, Transaction};
+use crate::{State, Table, Transaction, key};
 
 /// The tag of the domain of owned rooms.
 pub const TAG: u8 = 60;
@@ -20,6 +20,17 @@ const NAME_DIGITS: usize = 32;
 const OWNERSHIPS: Table<Ownership> = Table::with_tag(TAG, 0);
 /// One row.
 const POLICY: Table<OwnerPolicy> = Table::with_tag(TAG, 1);
+/// By owner and room. The domain writes it, and boards read it for the limits of an account.
+pub const BY_OWNER: Table<RoomName> = Table::with_tag(TAG, 3);
+
+/// Most rooms of one account.
+pub const ROOMS_OF_ACCOUNT_MAX: usize = 20;
+
+/// The names of an account's rooms.
+#[must_use]
+pub fn names_of_owner(rows: &dyn View, owner: &UserId) -> Vec<RoomName> {
+    BY_OWNER.list(rows, &key(&[owner.as_str()]), ROOMS_OF_ACCOUNT_MAX)
+}
 
 /// Which accounts may own rooms.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,7 +5,6 @@ import { type Api, Refusal } from "../core/api";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-owned";
 import { Action, Mark } from "./kit/controls";
-import { timeColumn } from "./kit/format";
 import { readPage, useLongList, withQuery } from "./kit/pages";
 import { countColumn, Detail } from "./kit/parts";
 import { type ShowProblem, usePolled } from "./kit/tab";
@@ -38,7 +37,6 @@ export function OwnedRooms({ api, showProblem }: Props): JSX.Element {
     },
     { title: t("room"), value: ({ room }) => room },
     countColumn(t("participants"), ({ participants }) => participants),
-    timeColumn(t("created"), ({ createdAt }) => Date.parse(createdAt)),
     {
       cell: ({ room, title }) => (
         <Action

@@ -105,10 +105,7 @@ function ScheduleFields({ schedule }: Pick<OwnedRoom, "schedule">): JSX.Element 
           defaultValue={String(schedule?.durationMinutes ?? MINUTES_DEFAULT)}
         />
       </label>
-      <label class="field">
-        <span class="label">{t("timeZone")}</span>
-        <ZoneSelect zones={zones} first={zone} />
-      </label>
+      <ZoneSelect zones={zones} first={zone} />
       <label class="check">
         <input type="checkbox" name="weekly" defaultChecked={schedule?.weekly === true} />
         {t("weekly")}
@@ -120,13 +117,16 @@ function ScheduleFields({ schedule }: Pick<OwnedRoom, "schedule">): JSX.Element 
 function ZoneSelect({ zones, first }: { zones: string[]; first: string }): JSX.Element {
   const [chosen, setChosen] = useState(first);
   return (
-    <select name="zone" dir="ltr" value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
-      {zones.map((name) => (
-        <option key={name} value={name}>
-          {name.replaceAll("_", " ")}
-        </option>
-      ))}
-    </select>
+    <label class="field">
+      <span class="label">{t("timeZone")}</span>
+      <select name="zone" dir="ltr" value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
+        {zones.map((name) => (
+          <option key={name} value={name}>
+            {name.replaceAll("_", " ")}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }
 

@@ -105,7 +105,12 @@ function keptLink(code: string): Opened | undefined {
 
 function noteOf({ nextStart }: Opened, role: HTMLElement | undefined): HTMLElement {
   const time = nextStart && new Date(nextStart).toLocaleString(locale(), { dateStyle: "full", timeStyle: "short" });
-  return h("div", { class: "note join-note" }, time ? h("span", { text: t("nextMeeting", { time }) }) : undefined, role);
+  return h(
+    "div",
+    { class: "note join-note" },
+    time ? h("span", { text: t("nextMeeting", { time }) }) : undefined,
+    role,
+  );
 }
 
 function urlOf(code: string): string {

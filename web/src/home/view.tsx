@@ -102,9 +102,13 @@ function NewMeeting({ account, list }: { account: Account; list: OwnedRoomList }
   if (list.rooms.length >= list.roomsMax) return <p class="hint">{t("allRoomsUsed", { max: list.roomsMax })}</p>;
 
   const create = async (): Promise<void> => {
-    const title = t("newTitle", { time: new Date().toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" }) });
+    const title = t("newTitle", {
+      time: new Date().toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" }),
+    });
     const body = new Blob([JSON.stringify({ title })], { type: "application/json" });
-    const response = await account.request((api) => api.raw("POST", ROOMS_PATH, { "idempotency-key": key.current }, body));
+    const response = await account.request((api) =>
+      api.raw("POST", ROOMS_PATH, { "idempotency-key": key.current }, body),
+    );
     const { code } = (await response.json()) as OwnedRoom;
     key.current = randomCode(20);
     location.assign(`${ownBase()}/m/${code}`);

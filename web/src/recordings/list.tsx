@@ -111,7 +111,12 @@ function RecordingRow({ recording, ask, remove }: RowProps): JSX.Element {
         <span class="note">{t("keptUntil", { date: new Date(expiresAt).toLocaleDateString(locale()) })}</span>
       )}
       {playing.map(({ player, name }) => (
-        <iframe key={player} src={player} title={name} allow="autoplay; encrypted-media; fullscreen; picture-in-picture" />
+        <iframe
+          key={player}
+          src={player}
+          title={name}
+          allow="autoplay; encrypted-media; fullscreen; picture-in-picture"
+        />
       ))}
       <div class="settings-actions">
         {state === "ready" && (

@@ -7,7 +7,13 @@ const BASE = "https://example.org/stoa";
 const LINK = `${BASE}/m/abc-defg-hjk`;
 
 test("a code or a short link is read as people type and paste it", () => {
-  const typed = ["abc-defg-hjk", " ABC DEFG HJK ", "abcdefghjk", "ａｂｃ－ｄｅｆｇ－ｈｊｋ", "example.org/stoa/M/abc–defg–hjk."];
+  const typed = [
+    "abc-defg-hjk",
+    " ABC DEFG HJK ",
+    "abcdefghjk",
+    "ａｂｃ－ｄｅｆｇ－ｈｊｋ",
+    "example.org/stoa/M/abc–defg–hjk.",
+  ];
   for (const text of [...typed, LINK, `${LINK}/?name=Bob`, `${BASE}/m/abc%20defg%20hjk`]) {
     assert.equal(addressOf(text, BASE), LINK, text);
   }

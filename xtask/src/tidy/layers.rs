@@ -21,6 +21,7 @@ pub(crate) const ORDER: &[&str] = &[
     "im",
     "notify",
     "media",
+    "meetings",
     "operators",
     "gateway",
     "manual",

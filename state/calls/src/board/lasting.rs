@@ -8,10 +8,9 @@ use proto::{
     store::View,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{State, Table, Transaction, blobs};
+use state_machine::{State, Table, Transaction, blobs, owned_room_table};
 
 use super::{Board, Boards, drawing, rows};
-use crate::owned_rooms;
 
 /// Most bytes of the elements in the rooms of one account.
 pub const ACCOUNT_ELEMENT_BYTES_MAX: u64 = 16 << 20;
@@ -80,7 +79,7 @@ pub(super) fn check_slides_fit(
 /// `None` if nobody owns the room.
 fn rooms_of_same_owner(state: &State, rows: &dyn View, room: &RoomName) -> Option<Vec<RoomName>> {
     let ownership = state.owned_rooms.get(room.as_str())?;
-    Some(owned_rooms::names_of_owner(rows, &ownership.owner))
+    Some(owned_room_table::names_of_owner(rows, &ownership.owner))
 }
 
 fn element_bytes(rows: &dyn View, room: &RoomName) -> u64 {

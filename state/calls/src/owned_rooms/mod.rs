@@ -22,12 +22,11 @@ use proto::{
     level::Level,
     room::{self, event::EventKind},
 };
-pub use state_machine::owned_room_table::{OwnerPolicy, Ownership};
+pub use state_machine::owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX};
 use state_machine::{
     Domain, Growth, Tick, Transaction, chat::ChatChange, owned_room_table, standing_table,
 };
 
-pub(crate) use self::rows::names_of_owner;
 pub use self::{
     model::{
         LinkCode, NewRoom, OwnedRoom, OwnedRoomAction, OwnedRoomCommand, OwnedRoomOutput, Schedule,
@@ -44,8 +43,6 @@ use crate::{
     board,
 };
 
-/// Most rooms of one account.
-pub const ROOMS_OF_ACCOUNT_MAX: usize = 20;
 /// Most owned rooms. Each takes one of the cluster's admission records.
 pub const OWNED_ROOMS_MAX: usize = 50_000;
 /// The longest title, in characters.

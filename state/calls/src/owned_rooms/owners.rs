@@ -153,7 +153,7 @@ fn erase(tx: &mut Transaction<'_>, user: &UserId) {
 }
 
 fn review_rooms_of(tx: &mut Transaction<'_>, owner: &UserId) {
-    for room in rows::names_of_owner(tx, owner) {
+    for room in owned_room_table::names_of_owner(tx, owner) {
         review(tx, &room);
     }
 }

@@ -3,15 +3,16 @@
 use alloc::vec::Vec;
 
 use proto::{id::RoomName, im::UserId, store::View};
-use state_machine::{Table, Transaction, key};
+use state_machine::{
+    Table, Transaction, key,
+    owned_room_table::{BY_OWNER, names_of_owner},
+};
 
-use super::{LinkCode, OwnedRoom, OwnedRooms, ROOMS_OF_ACCOUNT_MAX};
+use super::{LinkCode, OwnedRoom, OwnedRooms};
 
-// 0 and 1 are in `state_machine::owned_room_table`, 7 and 8 in `recordings`.
+// 0, 1 and 3 are in `state_machine::owned_room_table`, 7 and 8 in `recordings`.
 /// By room.
 pub(super) const ROOMS: Table<OwnedRoom> = Table::of::<OwnedRooms>(2);
-/// By owner and room.
-const BY_OWNER: Table<RoomName> = Table::of::<OwnedRooms>(3);
 /// By the code of the short link.
 const BY_CODE: Table<RoomName> = Table::of::<OwnedRooms>(4);
 /// By user: the marked accounts.
@@ -50,10 +51,6 @@ pub fn of_code(rows: &dyn View, code: LinkCode) -> Option<RoomName> {
 #[must_use]
 pub fn is_marked(rows: &dyn View, user: &UserId) -> bool {
     MARKS.get(rows, user.as_str().as_bytes()).is_some()
-}
-
-pub(crate) fn names_of_owner(rows: &dyn View, owner: &UserId) -> Vec<RoomName> {
-    BY_OWNER.list(rows, &key(&[owner.as_str()]), ROOMS_OF_ACCOUNT_MAX)
 }
 
 pub(super) fn insert(tx: &mut Transaction<'_>, owner: &UserId, room: &OwnedRoom) {

@@ -48,7 +48,10 @@ export function meetingsOf(calls: Call[]): Meeting[] {
 export function recordingSearch({ room, title, startedAt }: Call): Record<string, string> {
   return {
     source: "call",
-    query: titleOf(title ?? room).split(/\s+/).slice(0, SEARCH_WORDS_MAX).join(" "),
+    query: titleOf(title ?? room)
+      .split(/\s+/)
+      .slice(0, SEARCH_WORDS_MAX)
+      .join(" "),
     from: new Date(Number(startedAt)).toISOString(),
     sort: "createdAt",
     limit: "200",

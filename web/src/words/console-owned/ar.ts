@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   owner: "المالك",
   room: "الغرفة",
   participants: "المشاركون",
-  created: "أُنشئت",
   suspended: "معلّقة",
   remove: "حذف",
   reallyRemove: "حذفها مع تسجيلاتها؟",

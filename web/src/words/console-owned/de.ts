@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   owner: "Besitzer",
   room: "Raum",
   participants: "Teilnehmer",
-  created: "Erstellt",
   suspended: "ausgesetzt",
   remove: "Löschen",
   reallyRemove: "Samt Aufnahmen löschen?",
@@ -21,5 +20,6 @@ export const words: Translation<typeof en> = {
   mayOwn: "Dieses Konto darf Räume besitzen und darin aufnehmen und streamen.",
   mayNotOwn: "Dieses Konto darf keine Räume besitzen.",
   markIgnored: "Die Schaltfläche wirkt nicht, solange meetings.owners „{value}“ ist.",
-  notMarkedYet: "Das Konto wurde erstellt. Meetings lassen sich erlauben, sobald das Upgrade des Clusters abgeschlossen ist.",
+  notMarkedYet:
+    "Das Konto wurde erstellt. Meetings lassen sich erlauben, sobald das Upgrade des Clusters abgeschlossen ist.",
 };

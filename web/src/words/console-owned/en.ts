@@ -7,7 +7,6 @@ export const en = {
   owner: "Owner",
   room: "Room",
   participants: "Participants",
-  created: "Created",
   suspended: "suspended",
   remove: "Delete",
   reallyRemove: "Delete it with its recordings?",

@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   owner: "Propietario",
   room: "Sala",
   participants: "Participantes",
-  created: "Creada",
   suspended: "suspendida",
   remove: "Eliminar",
   reallyRemove: "¿Eliminarla con sus grabaciones?",

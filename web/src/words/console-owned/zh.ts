@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   owner: "所有者",
   room: "房间",
   participants: "参与者",
-  created: "创建时间",
   suspended: "已暂停",
   remove: "删除",
   reallyRemove: "连同录像一起删除？",

@@ -11,7 +11,8 @@ export const words: Translation<typeof en> = {
   newNote: "Sie sind als {user} angemeldet. Ein Meeting bekommt einen Raum, der Link, Folien und Aufnahmen behält.",
   newMeeting: "Neues Meeting",
   newTitle: "Meeting vom {time}",
-  allRoomsUsed: "Sie haben die Höchstzahl an Räumen: {max}. Starten Sie einen davon oder löschen Sie einen in seinen Einstellungen.",
+  allRoomsUsed:
+    "Sie haben die Höchstzahl an Räumen: {max}. Starten Sie einen davon oder löschen Sie einen in seinen Einstellungen.",
   joinHeading: "An einem Meeting teilnehmen",
   linkOrCode: "Link oder Code",
   join: "Beitreten",
@@ -38,7 +39,8 @@ export const words: Translation<typeof en> = {
   weekly: "Jede Woche wiederholen",
   save: "Speichern",
   replaceLink: "Link ersetzen",
-  replaceLinkWarning: "Der jetzige Link funktioniert dann nicht mehr, auch nicht in Kalendern. Wer im Anruf ist, bleibt.",
+  replaceLinkWarning:
+    "Der jetzige Link funktioniert dann nicht mehr, auch nicht in Kalendern. Wer im Anruf ist, bleibt.",
   deleteRoom: "Raum löschen",
   deleteRoomWarning: "Sein Anruf endet. Link, Whiteboard, Folien und Aufnahmen werden endgültig gelöscht.",
 };

@@ -8,7 +8,8 @@ export const en = {
   newNote: "You are signed in as {user}. A meeting gets a room that keeps its link, slides and recordings.",
   newMeeting: "New meeting",
   newTitle: "Meeting of {time}",
-  allRoomsUsed: "You have the most rooms that an account may have: {max}. Start one of them, or delete one in its settings.",
+  allRoomsUsed:
+    "You have the most rooms that an account may have: {max}. Start one of them, or delete one in its settings.",
   joinHeading: "Join a meeting",
   linkOrCode: "Link or code",
   join: "Join",

@@ -8,7 +8,8 @@ export const words: Translation<typeof en> = {
   startHeading: "Iniciar una reunión",
   signInNote: "Inicia sesión para empezar una reunión y ver tus salas y sus grabaciones.",
   signIn: "Iniciar sesión",
-  newNote: "Has iniciado sesión como {user}. Cada reunión tiene una sala que conserva su enlace, diapositivas y grabaciones.",
+  newNote:
+    "Has iniciado sesión como {user}. Cada reunión tiene una sala que conserva su enlace, diapositivas y grabaciones.",
   newMeeting: "Nueva reunión",
   newTitle: "Reunión del {time}",
   allRoomsUsed: "Tienes el máximo de salas por cuenta: {max}. Inicia una de ellas o elimina una en sus ajustes.",
@@ -38,7 +39,8 @@ export const words: Translation<typeof en> = {
   weekly: "Repetir cada semana",
   save: "Guardar",
   replaceLink: "Sustituir el enlace",
-  replaceLinkWarning: "El enlace actual dejará de funcionar, también en los calendarios. Quienes estén en la llamada se quedan.",
+  replaceLinkWarning:
+    "El enlace actual dejará de funcionar, también en los calendarios. Quienes estén en la llamada se quedan.",
   deleteRoom: "Eliminar la sala",
   deleteRoomWarning: "Su llamada termina. Su enlace, pizarra, diapositivas y grabaciones se eliminan para siempre.",
 };

@@ -21,6 +21,7 @@ export const words: Translation<typeof en> = {
   playOrDownload: "Abspielen oder herunterladen",
   dismiss: "Schließen",
   keptForOwner: "Nach dem Anruf findet der Besitzer des Raums die Aufnahmen auf der Startseite.",
-  onlyInCall: "Laden Sie herunter, was Sie behalten möchten. Nach dem Anruf kann es Ihnen nur der Betreiber des Servers geben.",
+  onlyInCall:
+    "Laden Sie herunter, was Sie behalten möchten. Nach dem Anruf kann es Ihnen nur der Betreiber des Servers geben.",
   notLoaded: "Die Aufnahmen konnten nicht geladen werden. Prüfen Sie die Verbindung.",
 };

@@ -5,20 +5,24 @@ import type { en } from "./en";
 
 export const words: Translation<typeof en> = {
   unknownLink: "Dieser Link führt zu keinem Meeting.",
-  unknownLinkAdvice: "Prüfen Sie die Schreibweise. Stimmt sie, wurde er ersetzt: Bitten Sie den Gastgeber um den neuen.",
+  unknownLinkAdvice:
+    "Prüfen Sie die Schreibweise. Stimmt sie, wurde er ersetzt: Bitten Sie den Gastgeber um den neuen.",
   ownerSignsIn: "Ist das Ihr Raum? Melden Sie sich als Gastgeber an.",
   youHost: "Das ist Ihr Raum. Sie treten als Gastgeber bei.",
   nextMeeting: "Nächstes Meeting: {time}",
   signInHeading: "Ihre Meetings",
-  lastingLink: "Dieser Link gilt für jedes Meeting in diesem Raum. Der Besitzer des Raums kann ihn auf der Startseite ersetzen.",
+  lastingLink:
+    "Dieser Link gilt für jedes Meeting in diesem Raum. Der Besitzer des Raums kann ihn auf der Startseite ersetzen.",
   otherLinks: "Links für Gastgeber oder mit Ablauf",
   unreachable: "Der Server ist nicht erreichbar. Prüfen Sie die Verbindung und versuchen Sie es erneut.",
   signedOut: "Ihr Zugang ist beendet. Laden Sie die Seite neu.",
   tooOften: "Es gab zu viele Versuche. Warten Sie eine Minute und versuchen Sie es erneut.",
   gone: "Das gibt es nicht mehr. Laden Sie die Seite neu.",
   stillRuns: "Beenden Sie zuerst die Aufnahme und den Livestream.",
-  mayNotOwn: "Ihr Konto darf keine Meetings starten. Der Betreiber dieses Dienstes kann das erlauben. An Meetings anderer können Sie trotzdem teilnehmen.",
-  tooMany: "Eine Grenze ist erreicht. Löschen Sie einen Raum, den Sie nicht mehr brauchen, oder fragen Sie den Betreiber.",
+  mayNotOwn:
+    "Ihr Konto darf keine Meetings starten. Der Betreiber dieses Dienstes kann das erlauben. An Meetings anderer können Sie trotzdem teilnehmen.",
+  tooMany:
+    "Eine Grenze ist erreicht. Löschen Sie einen Raum, den Sie nicht mehr brauchen, oder fragen Sie den Betreiber.",
   notYet: "Das funktioniert, sobald das Upgrade des Servers abgeschlossen ist.",
   failed: "Das hat nicht geklappt.",
 };

@@ -7,14 +7,16 @@ export const en = {
   youHost: "This is your room. You join as its host.",
   nextMeeting: "Next meeting: {time}",
   signInHeading: "Your meetings",
-  lastingLink: "This link is the same for every meeting in this room. The room’s owner can replace it on the start page.",
+  lastingLink:
+    "This link is the same for every meeting in this room. The room’s owner can replace it on the start page.",
   otherLinks: "Links for hosts, or that expire",
   unreachable: "The server cannot be reached. Check your connection, then try again.",
   signedOut: "Your access has ended. Load the page again.",
   tooOften: "There were too many attempts. Wait a minute, then try again.",
   gone: "This no longer exists. Load the page again.",
   stillRuns: "Stop the recording and the live stream first.",
-  mayNotOwn: "Your account may not start meetings. The operator of this service can allow that. You can still join the meetings of others.",
+  mayNotOwn:
+    "Your account may not start meetings. The operator of this service can allow that. You can still join the meetings of others.",
   tooMany: "A limit is reached. Delete a room that you no longer need, or ask the operator.",
   notYet: "This works once the server’s upgrade is complete.",
   failed: "That did not work.",

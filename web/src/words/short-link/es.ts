@@ -10,14 +10,16 @@ export const words: Translation<typeof en> = {
   youHost: "Esta es tu sala. Entras como anfitrión.",
   nextMeeting: "Próxima reunión: {time}",
   signInHeading: "Tus reuniones",
-  lastingLink: "Este enlace es el mismo para todas las reuniones de esta sala. Su propietario puede sustituirlo en la página de inicio.",
+  lastingLink:
+    "Este enlace es el mismo para todas las reuniones de esta sala. Su propietario puede sustituirlo en la página de inicio.",
   otherLinks: "Enlaces para anfitriones o que caducan",
   unreachable: "No se puede contactar con el servidor. Comprueba la conexión e inténtalo de nuevo.",
   signedOut: "Tu acceso ha terminado. Vuelve a cargar la página.",
   tooOften: "Ha habido demasiados intentos. Espera un minuto e inténtalo de nuevo.",
   gone: "Esto ya no existe. Vuelve a cargar la página.",
   stillRuns: "Detén primero la grabación y la emisión en directo.",
-  mayNotOwn: "Tu cuenta no puede iniciar reuniones. El operador de este servicio puede permitirlo. Aun así puedes unirte a las reuniones de otros.",
+  mayNotOwn:
+    "Tu cuenta no puede iniciar reuniones. El operador de este servicio puede permitirlo. Aun así puedes unirte a las reuniones de otros.",
   tooMany: "Se ha alcanzado un límite. Elimina una sala que ya no necesites o consulta al operador.",
   notYet: "Esto funcionará cuando termine la actualización del servidor.",
   failed: "No ha funcionado.",
