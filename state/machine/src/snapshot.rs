@@ -18,6 +18,7 @@ use crate::{
     hosting::HostingTable,
     jobs::JobTable,
     operator_table::OperatorTable,
+    owned_room_table::OwnedRoomTable,
     standing_table::StandingTable,
     table,
 };
@@ -61,6 +62,8 @@ pub struct State {
     pub standings: StandingTable,
     /// Since when each operator has had its rights.
     pub operators: OperatorTable,
+    /// The rooms that accounts own.
+    pub owned_rooms: OwnedRoomTable,
     /// The last backup that was reported as stored.
     pub last_backup: Option<StoredBackup>,
     position: Position,
@@ -118,6 +121,7 @@ impl State {
             hosting: HostingTable::read(view),
             standings: StandingTable::read(view),
             operators: OperatorTable::read(view),
+            owned_rooms: OwnedRoomTable::read(view),
             last_backup,
             position,
         })

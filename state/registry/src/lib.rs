@@ -56,4 +56,5 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_streams::chat_moderation::ChatModeration>(),
     Registration::of::<state_chat_services::oidc_bindings::OidcBindings>(),
     Registration::of::<state_calls::admissions::Hosting>(),
+    Registration::of::<state_calls::owned_rooms::OwnedRooms>(),
 ];

@@ -2,6 +2,7 @@
 
 import { ConnectionState, LocalVideoTrack, Track, type Participant, type Room, type TrackPublication } from "livekit-client";
 import { homeRoom } from "../core/token";
+import { roomTitle } from "../join/owned_room";
 import type { Use } from "./devices";
 import { HAND, handPlaces } from "./hands";
 import { type MeetingState, roleOf } from "./host_role";
@@ -31,7 +32,7 @@ export function snapshot(room: Room, roomName: string, isStarting: (use: Use) =>
   const withRole = <Shown extends Tile | Person>(shown: Shown): Shown => ({ ...shown, role: roleOf(meeting, shown.identity) });
   const onlyHostsShare = meeting.onlyHostsShare === true && roleOf(meeting, local.identity) === undefined;
   return {
-    room: homeRoom(room.name === "" ? roomName : room.name),
+    room: roomTitle(homeRoom(room.name === "" ? roomName : room.name)),
     connection: CONNECTIONS[room.state],
     tiles: [...screens, ...cameras].map(withRole),
     people: everybody.map((participant) => withRole(person(participant, hands.get(participant.identity)))),

@@ -5,6 +5,7 @@ pub(crate) mod agents;
 mod breakouts;
 mod hosting;
 mod notes;
+mod owned;
 mod shares;
 
 use serde_json::{Value, json};

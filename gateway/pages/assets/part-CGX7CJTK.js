@@ -1,0 +1,1 @@
+import"./part-PBE4OPS7.js";var n={hostEnded:"El anfitri\xF3n ha finalizado la reuni\xF3n.",hostEndedAdvice:"Ha terminado para todos. Puedes cerrar esta p\xE1gina.",noHost:"El anfitri\xF3n a\xFAn no ha llegado.",noHostAdvice:"Mant\xE9n esta p\xE1gina abierta. Entrar\xE1s en cuanto llegue un anfitri\xF3n."};export{n as words};

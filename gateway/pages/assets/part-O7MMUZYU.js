@@ -1,0 +1,1 @@
+import"./part-PBE4OPS7.js";var e={hostEnded:"Der Host hat das Meeting beendet.",hostEndedAdvice:"Es ist f\xFCr alle vorbei. Sie k\xF6nnen diese Seite schlie\xDFen.",noHost:"Der Host ist noch nicht da.",noHostAdvice:"Lassen Sie diese Seite offen. Sie treten bei, sobald ein Host da ist."};export{e as words};
