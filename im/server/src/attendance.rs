@@ -25,10 +25,6 @@ impl Chat {
                         RoomDomainEvent::Announced { room, event: "door_changed", .. } => {
                             self.follow_admission(&room);
                         }
-                        // A co-host reads from outside the call, and a former one must not.
-                        RoomDomainEvent::RightsChanged { meeting, bearer } => {
-                            self.check_attendance(Some(&meeting), bearer.as_ref());
-                        }
                         _ => {}
                     }
                 }

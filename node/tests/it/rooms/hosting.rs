@@ -150,12 +150,13 @@ fn a_co_host_acts_at_once_on_any_node_and_gets_nothing_that_outlasts_the_role() 
 fn a_co_host_the_rules_and_the_timer_outlast_a_restart() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
-        let helper = Attendee::guest(&node, "helper").await;
+        let _before = Attendee::guest(&node, "helper").await;
         manage(&node, "PATCH", "visitors/helper", json!({ "coHost": true })).await;
         manage(&node, "PATCH", "admission", json!({ "onlyHostsShare": true })).await;
         open_breakout(&node, 600).await;
 
         node.restart().await;
+        let helper = Attendee::guest(&node, "helper").await;
         assert_eq!(helper.api.get(ADMISSION).ok().await["onlyHostsShare"], true);
         let breakouts = manage(&node, "GET", "breakouts", Value::Null).await;
         assert!(breakouts["closesInMs"].is_u64(), "{breakouts}");
@@ -174,8 +175,29 @@ fn a_co_host_denies_those_who_wait_and_the_role_ends_with_the_meeting() {
 
         helper.tab.leave("CLIENT_INITIATED").await;
         pass(11 * MINUTE).await;
-        let next_day = helper.api.with_token(&join_token(HALL, "helper"));
-        assert_eq!(next_day.get(ADMISSION).await.status, 403);
+        assert_eq!(refusal(&node, &join_token(HALL, "helper")).await, "AwaitingAdmission");
+        manage(&node, "PATCH", "admission", json!({ "waitingRoom": false })).await;
+        let next_day = Attendee::guest(&node, "helper").await;
+        assert_eq!(next_day.api.get(ADMISSION).await.status, 403);
+    });
+}
+
+#[test]
+fn a_co_host_who_has_left_has_no_rights_until_they_are_back_in_the_call() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let teacher = Attendee::host(&node, "teacher").await;
+        let helper = Attendee::guest(&node, "helper").await;
+        assert_eq!(teacher.decide("helper", json!({ "coHost": true })).await, 200);
+
+        helper.tab.leave("CLIENT_INITIATED").await;
+        assert_eq!(present(&node, HALL, "identity").await, ["teacher"]);
+        assert_eq!(helper.api.get(ADMISSION).await.status, 403);
+        assert_eq!(helper.api.post("/v1/rooms/hall/egress", json!({})).await.status, 403);
+
+        teacher.api.request("PATCH", ADMISSION, json!({ "locked": true })).ok().await;
+        let helper = Attendee::guest(&node, "helper").await;
+        helper.api.get(ADMISSION).ok().await;
     });
 }
 

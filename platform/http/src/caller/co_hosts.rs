@@ -1,5 +1,5 @@
 //! Co-hosts. Their tokens stay those of guests, and get `roomAdmin` each time that they are
-//! verified. So there is nothing to take back when the role ends.
+//! verified while their bearer is in the call. So there is nothing to take back when the role ends.
 
 use platform_auth::Claims;
 use proto::{
@@ -12,10 +12,15 @@ use super::{Authenticator, Caller};
 use crate::Error;
 
 impl Authenticator {
-    /// Whether the bearer of a token is a host or a co-host now, however long ago it was verified.
+    /// Whether the bearer of a token has a host's rights now, however long ago it was verified. A
+    /// co-host has them only in the call, where the hosts can see them and end the role.
     #[must_use]
     pub fn is_host(&self, claims: &Claims) -> bool {
-        is_host(&self.log.state(), claims)
+        let state = self.log.state();
+        let bearer = claims.grant.room.as_ref().zip(claims.identity.as_ref());
+        let is_inside = |(room, identity)| state.is_in_meeting(room, identity);
+        is_signed_as_host(claims)
+            || (has_host_role(&state, claims) && bearer.is_some_and(is_inside))
     }
 
     /// Keeps a co-host from doing anything that lasts to another host. Somebody who is absent may
@@ -47,11 +52,15 @@ impl Caller {
     }
 }
 
-pub(super) fn is_host(state: &State, claims: &Claims) -> bool {
+/// Whether the bearer of a token is a host or a co-host, in the call or outside it.
+pub(super) fn has_host_role(state: &State, claims: &Claims) -> bool {
     let bearer = claims.grant.room.as_ref().zip(claims.identity.as_ref());
     let is_made_one = |(room, identity)| state.host_roles(room, identity).is_co_host;
-    (claims.grant.room_admin && !claims.is_co_host())
-        || (claims.grant.room_join && bearer.is_some_and(is_made_one))
+    is_signed_as_host(claims) || (claims.grant.room_join && bearer.is_some_and(is_made_one))
+}
+
+fn is_signed_as_host(claims: &Claims) -> bool {
+    claims.grant.room_admin && !claims.is_co_host()
 }
 
 fn not_permitted(deed: &str) -> Error {

@@ -134,7 +134,7 @@ impl Authenticator {
         };
 
         // The role has ended since the request was let in. A join goes on as that of a guest.
-        let is_host = co_hosts::is_host(state, claims);
+        let is_host = co_hosts::has_host_role(state, claims);
         if claims.is_co_host() && !is_host && !self.is_for_join {
             return Err(Error::GrantMissing("roomAdmin"));
         }

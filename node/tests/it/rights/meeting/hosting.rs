@@ -40,7 +40,8 @@ impl Meeting<'_> {
     pub(super) async fn probe_hosting(&mut self) -> Vec<Probe> {
         let mut probes = Vec::new();
         for guest in self.model.credentials.iter().filter(|one| !one.is_host) {
-            let is_co_host = self.model.holds(guest) && self.model.acts_as_host(guest);
+            let is_inside = self.model.inside.contains_key(guest.bearer());
+            let is_co_host = is_inside && self.model.holds(guest) && self.model.acts_as_host(guest);
             probes.push(self.try_route(guest, "admission", is_co_host).await);
             probes.push(self.try_route(guest, "ingress", false).await);
         }

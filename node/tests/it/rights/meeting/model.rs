@@ -161,7 +161,7 @@ impl Model {
         !has_ended && is_room_open && !self.kept_out.contains(bearer)
     }
 
-    /// Whether it has a host's rights while it holds.
+    /// Whether its bearer is a host or a co-host. A co-host opens hosts' routes only from inside.
     pub(super) fn acts_as_host(&self, credential: &Credential) -> bool {
         credential.is_host || self.co_hosts.contains(credential.bearer())
     }
@@ -172,8 +172,7 @@ impl Model {
 
     /// Whether it gets the messages of the chat, and the notes.
     pub(super) fn may_read(&self, credential: &Credential) -> bool {
-        let is_guest =
-            matches!(credential.kind, Kind::Derived(_)) && !self.acts_as_host(credential);
+        let is_guest = matches!(credential.kind, Kind::Derived(_)) && !credential.is_host;
         self.holds(credential) && (!is_guest || self.inside.contains_key(credential.bearer()))
     }
 
