@@ -35,6 +35,9 @@ const SECONDS_MAX: i64 = 100_000_000_000;
 /// Most rooms asked for by name, participants or tracks named in one call.
 const NAMES_MAX: usize = 10_000;
 
+/// The attribute in which the call page keeps a raised hand.
+const HAND_ATTRIBUTE: &str = "stoa.hand";
+
 pub(super) type Outcome = Result<Response, TwirpError>;
 
 /// One call: what it may do and how it is answered.
@@ -206,8 +209,12 @@ impl Rpc<'_> {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
         let permission = request.permission.as_ref().map(convert::permission_from);
-        // Attributes hold the raised hands, which a co-host lowers for everybody.
-        if permission.is_some() || !request.name.is_empty() || !request.metadata.is_empty() {
+        // A co-host lowers the hands of hosts too.
+        let is_only_hand = permission.is_none()
+            && request.name.is_empty()
+            && request.metadata.is_empty()
+            && request.attributes.keys().all(|key| key == HAND_ATTRIBUTE);
+        if !is_only_hand {
             self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
         }
         // The other hosts could not remove somebody whom they cannot see.

@@ -17,6 +17,7 @@ use platform_http::{
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
+    id::Identity,
     im::{
         Answer, ChatAction, ChatCommand, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
         Query, Restriction, query::QueryKind,
@@ -130,10 +131,13 @@ async fn restrict(
     request: ApiRequest<Moderator, ProtoJson<pb::LiveRestrain>>,
 ) -> Result<Decided, Error> {
     let asked = request.required_body()?;
-    if let Moderator::Host(host) = &request.caller
-        && asked.guest
-    {
-        chat.shared.authenticator.check_outranks(host, &asked.who.as_str().into())?;
+    if let Moderator::Host(host) = &request.caller {
+        let who = Identity::from(asked.who.as_str());
+        // A host whose token also has `im` is in the chat as the account of that name.
+        let is_host = chat.shared.log.state().host_roles(&name.as_str().into(), &who).is_any();
+        if asked.guest || is_host {
+            chat.shared.authenticator.check_outranks(host, &who)?;
+        }
     }
     let lasts = requests::time::duration("forMs", asked.for_ms)?;
     let until = if lasts.is_zero() { LogTime(0) } else { chat.shared.clock.now() + lasts };

@@ -109,7 +109,15 @@ fn a_co_host_acts_at_once_on_any_node_and_gets_nothing_that_outlasts_the_role() 
         let about = |identity| json!({ "room": HALL, "identity": identity, "permission": {} });
         let revocation = json!({ "room": HALL, "identity": "absent", "revokeTokenTs": 1 });
         let ban = json!({ "who": "teacher", "guest": true, "forMs": 1000 });
+        let ban_of_account = json!({ "who": "teacher", "forMs": 1000 });
+        let set = |key: &str| {
+            let change = json!({ "room": HALL, "identity": "teacher", "attributes": { key: "" } });
+            helper.api.twirp("RoomService/UpdateParticipant", change)
+        };
+        set("stoa.hand").ok().await;
         let refused = [
+            set("role"),
+            helper.api.put("/v1/rooms/hall/live/mutes-and-bans", ban_of_account),
             helper.api.post(links, json!({ "role": "host" })),
             helper.api.delete(&format!("{links}/host")),
             helper.api.get("/v1/rooms/hall/ingress"),
@@ -191,7 +199,8 @@ fn a_co_host_who_has_left_has_no_rights_until_they_are_back_in_the_call() {
         assert_eq!(teacher.decide("helper", json!({ "coHost": true })).await, 200);
 
         helper.tab.leave("CLIENT_INITIATED").await;
-        assert_eq!(present(&node, HALL, "identity").await, ["teacher"]);
+        let has_left = async || (present(&node, HALL, "identity").await.len() == 1).then_some(());
+        until("the departure", has_left).await;
         assert_eq!(helper.api.get(ADMISSION).await.status, 403);
         assert_eq!(helper.api.post("/v1/rooms/hall/egress", json!({})).await.status, 403);
 
