@@ -24,7 +24,10 @@ use proto::{
 };
 pub use state_machine::owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX};
 use state_machine::{
-    Domain, Growth, Tick, Transaction, chat::ChatChange, owned_room_table, standing_table,
+    Domain, Growth, Tick, Transaction,
+    chat::ChatChange,
+    hosting::{self, MeetingRules},
+    owned_room_table, standing_table,
 };
 
 pub use self::{
@@ -233,6 +236,9 @@ fn delete(tx: &mut Transaction<'_>, owner: &UserId, room: &OwnedRoom) {
 
     owners::end_meeting(tx, name);
     board::delete(tx, name);
+    // Rules would keep its admission record for a month, and one account could use up all of those.
+    hosting::save_rules(tx, name, MeetingRules::default());
+    hosting::save_phase(tx, name, None);
     let no_waiting_room = AdmissionAction::Set { locked: None, waiting_room: Some(false) };
     let _had_no_record = change_admission(tx, name, no_waiting_room);
     // Its tokens are void by its name. Otherwise one account could use up all standings.

@@ -84,7 +84,7 @@ pub(super) fn apply_policy(tx: &mut Transaction<'_>) {
     }
 }
 
-/// Notes the login that gets a host's token. No co-host can keep an owner out of their own room.
+/// Notes the login that gets a host's token. No other host can keep an owner out of the room.
 pub(super) fn note_host(
     tx: &mut Transaction<'_>,
     owner: &UserId,

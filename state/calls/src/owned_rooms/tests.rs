@@ -7,6 +7,7 @@ use alloc::{
     vec,
 };
 
+use proptest::prelude::*;
 use proto::{
     egress::{
         EgressCommand, EgressSpec, Recording,
@@ -33,6 +34,7 @@ use state_registry::DOMAINS;
 
 use super::*;
 use crate::{
+    admissions::{Hosting, HostingAction, HostingCommand, RulesChange},
     board::{
         ACCOUNT_ELEMENT_BYTES_MAX, ACCOUNT_SLIDE_BYTES_MAX, BoardAction, BoardCommand, Boards,
         Kind, Page, Shape, Update,
@@ -162,6 +164,47 @@ fn a_code_is_read_as_people_type_it() {
         assert_eq!(LinkCode::parse(&drawn.to_string()), Some(drawn));
     }
     assert_eq!(format!("{code:?}"), "LinkCode(..)");
+}
+
+proptest! {
+    #[test]
+    fn marks_between_the_letters_of_a_code_do_not_count(random: u128, marks in "[ ._/\u{2013}-]{0,3}") {
+        let code = LinkCode::from_random(random);
+        let typed = code.to_string().to_uppercase().replace('-', &marks);
+        prop_assert_eq!(LinkCode::parse(&typed), Some(code));
+    }
+
+    #[test]
+    fn a_text_is_no_code_or_the_code_of_its_letters(text in "[a-hA-H]{8,10}(?s:.){0,3}|(?s:.){0,20}") {
+        if let Some(code) = LinkCode::parse(&text) {
+            let letters: String = text.chars().filter(|typed| typed.is_alphanumeric()).collect();
+            prop_assert_eq!(code.to_string().replace('-', ""), letters.to_ascii_lowercase());
+        }
+    }
+}
+
+#[test]
+fn the_rules_last_without_a_waiting_room_and_end_with_the_room() {
+    let mut replica = school();
+    let room = new_room(&mut replica, "ada", 1).unwrap();
+    let host = |replica: &mut Replica, action| {
+        replica.apply::<Hosting>(&HostingCommand { room: room.clone(), action }).unwrap();
+    };
+    replica.open(room.as_str());
+    let action = AdmissionAction::Set { locked: None, waiting_room: Some(false) };
+    replica.apply::<Admissions>(&AdmissionCommand { room: room.clone(), action }).unwrap();
+    let rules = RulesChange { only_hosts_share: Some(true), ..RulesChange::default() };
+    host(&mut replica, HostingAction::SetRules(rules));
+
+    host(&mut replica, HostingAction::EndForAll);
+    (0..3).for_each(|_| pass(&mut replica, 31 * DAY));
+    assert!(replica.machine.state().rules(&room).only_hosts_share);
+    assert!(!replica.machine.state().admissions.of(&room).unwrap().waiting_room);
+
+    host(&mut replica, HostingAction::EndForAll);
+    act(&mut replica, &room, OwnedRoomAction::Delete).unwrap();
+    assert_eq!(replica.machine.state().admissions.of(&room), None);
+    assert_eq!(rows_of::<Hosting>(&replica), 0);
 }
 
 #[test]
