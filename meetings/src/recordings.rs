@@ -62,11 +62,12 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
     "Lists what hosts have recorded since the room opened, the newest first.",
 )
 .query(&["after"])
-.errors(&[ErrorCode::ParticipantNotFound]);
+.errors(&[ErrorCode::ParticipantNotFound, ErrorCode::NotPermitted]);
 const PLAY: Endpoint<ApiCaller> =
     Endpoint::get("/v1/rooms/{room}/recordings/{id}/play", HOST, PLAY_OWN.operation.summary)
         .errors(&[
             ErrorCode::ParticipantNotFound,
+            ErrorCode::NotPermitted,
             ErrorCode::AssetNotReady,
             ErrorCode::AssetWithheld,
         ]);
@@ -218,12 +219,13 @@ async fn of_owner(
     Ok(meetings.log().read(move |rows| owned_rooms::recordings(rows, &room)).await?)
 }
 
-/// A token alone is not enough: that of last week's co-host may hold still, and nobody sees them.
+/// A token alone is not enough: that of last week's host may hold still, and nobody sees them.
 async fn of_host(
     meetings: &Meetings,
     host: &Caller,
     room: &RoomName,
 ) -> Result<Vec<HostedRecording>, Error> {
+    host.refuse_co_host("get recordings, whose URLs would outlast the role")?;
     let identity = host.identity.clone().ok_or(Error::IdentityMissing)?;
     let state = meetings.log().state();
     let meeting = state.meeting_of(room).clone();

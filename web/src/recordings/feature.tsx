@@ -20,11 +20,13 @@ export function recordingsFeature(call: CallContext): Feature {
 
   const ask = <Answer,>(method: string, rest: string): Promise<Answer> =>
     call.api().ask<Answer>(method, `/v1/rooms/${encodeURIComponent(call.room.name)}/recordings${rest}`);
+  // The URLs of a recording would outlast the role of a co-host.
+  const isOffered = (): boolean => call.isHost() && !call.isCoHost();
   const has = (state: string): boolean => recordings.some((one) => awaited.has(one.id) && one.state === state);
 
   const look = async (): Promise<void> => {
     clearTimeout(timer);
-    if (isOver || !call.isHost()) return;
+    if (isOver || !isOffered()) return;
     // What fails is read again with the next change.
     recordings = (await ask<Schemas["RoomRecordingList"]>("GET", "").catch(() => ({ recordings }))).recordings;
     for (const { id, state } of recordings) if (state === "recording" || state === "preparing") awaited.add(id);
@@ -49,10 +51,10 @@ export function recordingsFeature(call: CallContext): Feature {
   };
 
   return {
-    more: () => (call.isHost() && recordings.length > 0 ? [{ label: t("recordings"), icon: "play", run: open }] : []),
+    more: () => (isOffered() && recordings.length > 0 ? [{ label: t("recordings"), icon: "play", run: open }] : []),
     notice: () => {
       const news = (["ready", "unavailable", "preparing"] as const).find(has);
-      if (!call.isHost() || news === undefined) return null;
+      if (!isOffered() || news === undefined) return null;
       return (
         <p class="banner" role="status">
           <span>{t(`${news}Notice`)}</span>

@@ -183,7 +183,7 @@ fn months_later_the_same_link_leads_into_the_waiting_room_and_the_board_is_there
 }
 
 #[test]
-fn no_co_host_keeps_an_owner_out() {
+fn no_other_host_keeps_an_owner_out() {
     simulate(async |world| {
         let node = world.node(owners("all")).await;
         let [ada] = node.enroll(["ada"]).await;
@@ -191,9 +191,9 @@ fn no_co_host_keeps_an_owner_out() {
         let name = string(&room["room"]);
         let socket = SignalSocket::join(&node, &owner_token(&ada, &room).await).await;
 
-        let co_host = node.anonymous().with_token(&host_token(name, "bob"));
+        let other_host = node.anonymous().with_token(&host_token(name, "bob"));
         let visitor = format!("/v1/rooms/{name}/visitors/ada");
-        co_host.patch(&visitor, json!({ "admitted": false })).ok().await;
+        other_host.patch(&visitor, json!({ "admitted": false })).ok().await;
         socket.told("leave", |_| true).await;
         SignalSocket::join(&node, &owner_token(&ada, &room).await).await;
     });
@@ -264,5 +264,49 @@ fn a_host_gets_the_recordings_of_their_own_meeting_and_the_owner_gets_all() {
         assert_eq!(recordings(&ada, &of_room).await, ids);
         ada.delete(&format!("{of_room}/{}", ids[0])).ok().await;
         assert_eq!(recordings(&ada, &of_room).await, ids[1..]);
+    });
+}
+
+#[test]
+fn a_co_host_gets_no_recording_and_after_the_end_for_all_the_link_leads_back() {
+    simulate(async |world| {
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let room = ada.post(ROOMS, Value::Null).ok().await;
+        let route = |rest: &str| format!("/v1/rooms/{}/{rest}", string(&room["room"]));
+        let token = owner_token(&ada, &room).await;
+        let host = node.anonymous().with_token(&token);
+        let socket = SignalSocket::join(&node, &token).await;
+
+        let visitor =
+            route(&format!("visitors/{}", string(&knock(&node, &room).await["identity"])));
+        host.patch(&visitor, json!({ "admitted": true })).ok().await;
+        let token = string(&knock(&node, &room).await["token"]).to_owned();
+        let guest = node.anonymous().with_token(&token);
+        let _of_guest = SignalSocket::join(&node, &token).await;
+        host.patch(&visitor, json!({ "coHost": true })).ok().await;
+
+        let spec = json!({ "recording": {}, "onAir": false });
+        let id = string(&guest.post(&route("egress"), spec).ok().await["id"]).to_owned();
+        let is_listed =
+            async || (recordings(&host, &route("recordings")).await == [id.clone()]).then_some(());
+        until("the recording to be listed", is_listed).await;
+        for rest in ["recordings".to_owned(), format!("recordings/{id}/play")] {
+            assert_eq!(guest.get(&route(&rest)).refused().await.1, 2005);
+        }
+        assert!(!guest.post(&path(&room, "/link"), Value::Null).await.text().contains("/m/"));
+
+        host.delete(&route("meeting")).ok().await;
+        socket.told("leave", |_| true).await;
+        assert_eq!(knock(&node, &room).await["ended"], true);
+        assert_eq!(recordings(&ada, &path(&room, "/recordings")).await, [id]);
+
+        let _back = SignalSocket::join(&node, &owner_token(&ada, &room).await).await;
+        let answer = knock(&node, &room).await;
+        assert_eq!(json!([answer["state"], answer["ended"]]), json!(["waiting", null]));
+        host.patch(&visitor, json!({ "admitted": true })).ok().await;
+        let token = string(&knock(&node, &room).await["token"]).to_owned();
+        let _of_guest = SignalSocket::join(&node, &token).await;
+        assert_eq!(host.get(&route("meeting")).ok().await, json!({ "hosts": ["ada"] }));
     });
 }

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::{ChatSeat, string};
 use crate::harness::{
-    ChatSocket, Client, HOUR, MINUTE, Node, SECOND, host_token, join_token, now_ms, pass, simulate,
-    skip, text, until,
+    ChatSocket, Client, HOUR, MINUTE, Node, SECOND, SignalSocket, host_token, join_token, now_ms,
+    pass, simulate, skip, text, until,
 };
 
 const ROOM: &str = "stoa.stream.show";
@@ -73,6 +73,24 @@ fn only_a_token_of_this_streams_host_marks_a_message_and_a_failover_keeps_the_ma
         with_pass.socket.push("live", |batch| batch["epoch"] != epoch).await;
         let late = ChatSeat::with_pass(&second, &get_pass(&second.anonymous(), "").await).await;
         assert_eq!(marked(&late), json!(["real"]));
+    });
+}
+
+#[test]
+fn a_co_host_is_marked_while_the_role_lasts() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let token = join_token("hall", "bob");
+        let _in_call = SignalSocket::join(&node, &token).await;
+        let seat = ChatSeat::join(&node, &token, "hall").await;
+        let host = node.anonymous().with_token(&host_token("hall", "ada"));
+
+        for (is_co_host, words) in [(false, "before"), (true, "meanwhile"), (false, "after")] {
+            host.patch("/v1/rooms/hall/visitors/bob", json!({ "coHost": is_co_host })).ok().await;
+            seat.say(words).await;
+            pass(SECOND).await;
+        }
+        assert_eq!(marked(&seat), json!(["meanwhile"]));
     });
 }
 
