@@ -17,7 +17,7 @@ use std::time::Duration;
 use axum::{
     Router,
     extract::State,
-    http::{HeaderMap, HeaderValue, Method, Uri, header},
+    http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header},
     middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
     routing::any,
@@ -136,8 +136,19 @@ fn with_origin(mut response: Response) -> Response {
 }
 
 async fn asset(method: Method, uri: Uri, headers: HeaderMap) -> Result<Response, Error> {
+    if let Some(location) = short_link_without_slash(&uri) {
+        return Ok((StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, location)]).into_response());
+    }
     let path = decoded(&uri).ok_or(Error::NotFound)?;
     page::answer(&method, &headers, &path).await.ok_or(Error::NotFound)
+}
+
+/// Where a short link with a final slash leads, at which the page would not find its files. It is
+/// relative, so that it holds under a path prefix.
+fn short_link_without_slash(uri: &Uri) -> Option<String> {
+    let code = uri.path().strip_prefix("/m/")?.strip_suffix('/')?;
+    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    (!code.is_empty() && !code.contains('/')).then(|| format!("../{code}{query}"))
 }
 
 /// The path without its first slash. Names of built files need no escapes, so escaped paths name
