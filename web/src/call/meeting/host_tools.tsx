@@ -4,6 +4,7 @@ import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import { askRoom } from "../../admission/hosts";
 import { homeRoom } from "../../core/token";
 import { forgetLink } from "../../join/kept_links";
+import { isOwnedRoom } from "../../join/owned_room";
 import { t } from "../../words/hosting";
 import type { CallContext, Feature, MenuItem } from "../features";
 import type { Person } from "../model";
@@ -91,10 +92,16 @@ function mayEnd(call: CallContext): boolean {
   return call.isCoHost() ? !hasHost : call.isHost() && hasHost;
 }
 
+/** Only an owned room keeps its board, and offers its recordings after the call. */
+function endText({ room }: CallContext): string {
+  if (isOwnedRoom(homeRoom(room.name))) return t("endTextOwned");
+  return room.isRecording ? `${t("endText")} ${t("downloadFirst")}` : t("endText");
+}
+
 function askToEnd(call: CallContext): void {
   ask(call, {
     title: t("endQuestion"),
-    text: t("endText"),
+    text: endText(call),
     action: t("endForAll"),
     danger: true,
     run: async () => {

@@ -32,4 +32,8 @@ export const words: Translation<typeof en> = {
   endQuestion: "Das Meeting für alle beenden?",
   endText:
     "Alle werden getrennt. Gruppenräume schließen, ein Livestream endet, und eine Aufnahme stoppt und bleibt erhalten. Der Chat endet; sichern Sie, was Sie daraus und vom Whiteboard noch brauchen.",
+  endTextOwned:
+    "Alle werden getrennt. Gruppenräume schließen, ein Livestream endet, und eine Aufnahme stoppt. Der Chat endet; sichern Sie, was Sie daraus noch brauchen. Das Whiteboard bleibt, und wem der Raum gehört, findet die Aufnahmen auf der Startseite.",
+  downloadFirst:
+    "Um die Aufnahme herunterzuladen, stoppen Sie sie zuerst und warten Sie, bis sie fertig ist. Nach dem Anruf kann nur der Betreiber des Servers sie Ihnen geben.",
 };

@@ -29,4 +29,8 @@ export const en = {
   endQuestion: "End the meeting for all?",
   endText:
     "Everybody is disconnected. Breakout rooms close, a live stream ends, and a recording stops and is kept. The chat ends, so save what you still need of it and of the whiteboard.",
+  endTextOwned:
+    "Everybody is disconnected. Breakout rooms close, a live stream ends, and a recording stops. The chat ends, so save what you still need of it. The whiteboard stays, and the room’s owner finds the recordings on the start page.",
+  downloadFirst:
+    "To download the recording, stop it first and wait until it is ready. After the call, only the server’s operator can give it to you.",
 } as const;

@@ -33,4 +33,8 @@ export const words: Translation<typeof en> = {
   endQuestion: "¿Finalizar la reunión para todos?",
   endText:
     "Se desconecta a todos. Las salas para grupos se cierran, la emisión en directo termina y la grabación se detiene y se conserva. El chat termina: guarda lo que aún necesites de él y de la pizarra.",
+  endTextOwned:
+    "Se desconecta a todos. Las salas para grupos se cierran, la emisión en directo termina y la grabación se detiene. El chat termina: guarda lo que aún necesites de él. La pizarra se conserva, y el propietario de la sala encuentra las grabaciones en la página de inicio.",
+  downloadFirst:
+    "Para descargar la grabación, detenla primero y espera a que esté lista. Después de la llamada, solo el operador del servidor puede dártela.",
 };
