@@ -47,8 +47,11 @@ export async function finishAtProvider(mount: (page: HTMLElement) => void): Prom
   history.replaceState(null, "", started?.address ?? `${PREFIX}/`);
 
   const problem = await logIn(answer, started).catch(providerProblem);
-  if (problem === undefined) location.reload();
-  else mount(refusalPage(problem));
+  if (problem !== undefined) return mount(refusalPage(problem));
+
+  // That fragment would show the form again, in place of the start page or the lobby of a short link.
+  if (location.hash === "#sign-in") history.replaceState(null, "", location.pathname + location.search);
+  location.reload();
 }
 
 /** A failed step of the login, for display. */
