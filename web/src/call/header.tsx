@@ -1,7 +1,7 @@
 // The header of a call.
 
 import type { ComponentChildren, JSX } from "preact";
-import { badge } from "../chat/message";
+import { badge } from "./model";
 import { Icon } from "../core/preact";
 import { locale } from "../core/words";
 import { t } from "../words/call";

@@ -101,3 +101,8 @@ export function hue(identity: string): number {
 export function canFlip(tile: Tile, cameras: number): boolean {
   return tile.local && tile.picture !== undefined && cameras > 1;
 }
+
+/** A number for a badge. */
+export function badge(count: number): string {
+  return count === 0 ? "" : count > 99 ? "99+" : String(count);
+}

@@ -43,8 +43,3 @@ export function tidyMessage(text: string): string | undefined {
   const tidy = text.trim().slice(0, MESSAGE_CHARS_MAX);
   return tidy === "" ? undefined : tidy;
 }
-
-/** A number for a badge. */
-export function badge(count: number): string {
-  return count === 0 ? "" : count > 99 ? "99+" : String(count);
-}

@@ -86,7 +86,7 @@ async function byKeptLink({ room, name }: Applicant, patience: Patience): Promis
 
 async function byLink(link: string, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
   const room = tokenRoom(link) ?? "";
-  noteTitle(link);
+  noteTitle(tokenClaims(link));
   const answer = await waitForAdmission(link, { name, device: deviceSecret() }, patience);
   if (answer === undefined) return { kind: "cancelled" };
 

@@ -1,7 +1,8 @@
 // What the lobby and the call know of a room that an account owns. `home/short_link.ts` fills it in.
 
 import { PREFIX } from "../core/base";
-import { tokenClaims, tokenRoom } from "../core/token";
+// Only types: every view loads this module, and `core/token.ts` would bring the texts of its errors.
+import type { Claims } from "../core/token";
 
 /** The short link by which this page was opened. */
 export interface ShortLink {
@@ -31,9 +32,8 @@ export function roomTitle(room: string): string {
 }
 
 /** Takes note of the title in the token of an invite link. */
-export function noteTitle(link: string): void {
-  const { roomTitle: title } = tokenClaims(link);
-  if (typeof title === "string") titles.set(tokenRoom(link) ?? "", title);
+export function noteTitle({ video, roomTitle: title }: Claims): void {
+  if (typeof title === "string") titles.set(String(video?.room), title);
 }
 
 /** Whether an account owns the room of this name. */

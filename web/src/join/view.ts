@@ -9,6 +9,7 @@ import type { Problem } from "../core/problem";
 import { randomRoomName } from "../core/random";
 import { recall, remember } from "../core/remember";
 import { brand, field, footer, problemBox, showProblem } from "../core/parts";
+import { tokenClaims } from "../core/token";
 import { t as common } from "../words/common";
 import { t } from "../words/lobby";
 import { invitationToken } from "./invitation";
@@ -138,7 +139,7 @@ function joinParts(options: Options, preview: Preview) {
   const tokenField = field(t("token"), token, t("tokenNote"));
   tokenField.hidden = true;
   token.value = link === undefined ? (invitationToken(options.room) ?? "") : "";
-  noteTitle(token.value);
+  noteTitle(tokenClaims(token.value));
   // A token opens one room.
   room.readOnly = token.value !== "";
 

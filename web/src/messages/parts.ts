@@ -4,8 +4,7 @@ import type { Client } from "@stoa/im";
 import { fileLink, PREFIX } from "../core/base";
 import { h, setText, show } from "../core/dom";
 import { setIcon, type IconName } from "../core/icons";
-import { badge } from "../chat/message";
-import { hue, initials } from "../call/model";
+import { badge, hue, initials } from "../call/model";
 import { isOwn } from "./media/own_file";
 
 /** The address of a user's picture. One on another server is never loaded, because its host could track readers. */

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hue, initials } from "../call/model";
+import { badge, hue, initials } from "../call/model";
 import { splitLinks } from "../chat/links";
-import { badge, continues, tidyMessage, type Message } from "../chat/message";
+import { continues, tidyMessage, type Message } from "../chat/message";
 import { fileLink } from "../core/base";
 import { groupDevices } from "../core/media/devices";
 import { inviteLink, parseOptions, tidyName } from "../core/options";
