@@ -3,20 +3,30 @@
 import { strict as assert } from "node:assert";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { after } from "node:test";
 
 import { EgressClient, EgressStatus } from "livekit-server-sdk";
 
+import { IdentityProvider } from "../e2e/operators/kit.mjs";
 import { assertAccessible } from "../harness/accessibility.mjs";
 import { addSlides, boardIsAt, chooseFromMore, openBoard, showsColor, worksheetPdf } from "../harness/board.mjs";
 import { backendToken, chatToken, ok, privately, text } from "../harness/chat.mjs";
 import { openConsole } from "../harness/console.mjs";
-import { rooms } from "../harness/join.mjs";
 import { Person } from "../harness/messages-page.mjs";
 import { KEY, ROOT, SECRET } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+let provider;
+
+const shared = stage({
+  chromium: true,
+  node: async () => {
+    provider = await IdentityProvider.start();
+    return { config: provider.accountSection };
+  },
+});
+after(() => provider?.close());
 
 const OUT = join(ROOT, "tests/out");
 const DESKTOP = { width: 1280, height: 800 };
@@ -112,8 +122,12 @@ scenario(
     assert.ok(!(await bob.text()).includes("The recording is ready."));
 
     // The meeting ends. The start page has the room and its recording.
-    await rooms(node).deleteRoom(room);
-    await ada.page.waitForSelector(".bar", { hidden: true });
+    await ada.page.keyboard.press("Escape");
+    await ada.press("Leave", ".bar");
+    await ada.press("End for all", "dialog[open]");
+    await ada.reads("The whiteboard stays", "dialog[open]");
+    await ada.press("End for all", "dialog[open]");
+    for (const { page } of [ada, bob]) await page.waitForSelector(".bar", { hidden: true });
     await ada.page.goto(`${node.http}/`);
     await ada.reads(title);
     await inspect(ada, "start");
@@ -121,10 +135,13 @@ scenario(
     await ada.press("Play", "dialog[open]");
     const player = await (await ada.page.waitForSelector("dialog iframe")).contentFrame();
     await until("the recording to load", () => player.$eval(">>> video", (video) => video.duration > 0));
+    await player.$eval(">>> video", (video) => Object.assign(video, { muted: true }).play());
+    const hasAdvanced = (video) => video.currentTime > 0 && video.getVideoPlaybackQuality().totalVideoFrames > 1;
+    await until("the recording to play", () => player.$eval(">>> video", hasAdvanced));
     await inspect(ada, "player");
 
     // Next week: the same link, the waiting room and the slides.
-    await ada.page.goto(link);
+    await ada.page.goto(`${link}/`);
     await ada.reads("You join as its host");
     await enter(ada);
     await ada.page.waitForSelector(".bar");
@@ -138,6 +155,15 @@ scenario(
     await carl.page.locator("input[name=name]").fill("Carl");
     await enter(carl);
     await ada.reads("Admit");
+
+    // Signing out leaves nothing of the account's messages in the browser.
+    await bob.page.goto(`${node.http}/`);
+    const stores = () => bob.page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name));
+    assert.ok((await stores()).some((name) => name.includes("bob")));
+    await bob.press("Sign out");
+    await bob.reads("Sign in to start a meeting");
+    await until("the messages to be erased", async () => !(await stores()).some((name) => name.includes("bob")));
+    assert.equal(await bob.page.evaluate(() => localStorage.getItem("stoa.login")), null);
     for (const { page } of [ada, bob, carl]) assert.ok(!page.lines.some((line) => line.startsWith("page error")));
   },
 );
@@ -188,4 +214,32 @@ extended("the console marks an owner, who renames, schedules and deletes a room"
   await dora.page.waitForSelector(".home-rooms", { hidden: true });
   await dora.page.goto(first);
   await dora.reads("This link leads to no meeting.");
+});
+
+extended("a sign-in at the provider leads back to the start page, or to a short link", shared, async ({ later }) => {
+  const { node } = shared;
+  provider.register([node], "/");
+  provider.people.set("1", { groups: ["staff"], name: "Erin", preferred_username: "erin" });
+
+  const erin = await Person.at(shared, "/", "erin", later, DESKTOP);
+  await erin.press("Sign in");
+  await erin.press("Continue with School");
+  await (await erin.page.waitForSelector("input[name=subject]")).type("1\n");
+  await erin.reads("Your account may not start meetings.");
+
+  await ok(node, "PUT", "/room-owners/erin", { token: backendToken() });
+  await erin.page.reload();
+  await erin.press("New meeting");
+  await erin.reads("You join as its host");
+  const link = erin.page.url();
+  await erin.page.goto(`${node.http}/`);
+  await erin.press("Sign out");
+  await erin.reads("Sign in to start a meeting");
+
+  // The provider still knows her.
+  await erin.page.goto(link);
+  await erin.press("Is this your room?");
+  await erin.press("Continue with School");
+  await erin.reads("You join as its host");
+  assert.equal(erin.page.url(), link);
 });

@@ -1,8 +1,11 @@
 // Browser storage of preferences. Storage may be forbidden or full: then nothing is kept.
 
+import type { LogIn } from "@stoa/im";
 import { randomCode } from "./random";
 
 const IDENTITY = "stoa.identity";
+/** The key of the login, which `messages/account/login.ts` writes. */
+export const LOGIN = "stoa.login";
 
 /** Choices kept between visits. */
 export type Choice = "name" | "language" | `call.${string}` | `watch.${string}` | `messages.${string}` | `console.${string}` | "videoinput" | "audioinput" | "audiooutput" | "player.volume" | "player.positions" | `notifications.${string}`;
@@ -15,6 +18,16 @@ export function recall(choice: Choice): string | undefined {
 /** Keeps a choice. */
 export function remember(choice: Choice, value: string): void {
   write(() => localStorage, `stoa.${choice}`, value);
+}
+
+/** The kept login, if any. Pages that only ask for it need not download the chat client. */
+export function keptLogIn(): LogIn | undefined {
+  try {
+    const kept = JSON.parse(localStorage.getItem(LOGIN) ?? "null") as LogIn | null;
+    return typeof kept?.refreshToken === "string" ? kept : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

@@ -1,7 +1,8 @@
 // Requests about owned rooms, with the login that this browser has kept.
 
-import type { LogIn, TokenSource } from "@stoa/im";
+import type { TokenSource } from "@stoa/im";
 import { Api, Refusal } from "../core/api";
+import { keptLogIn } from "../core/remember";
 import { withWords } from "../core/words";
 import type { Schemas } from "../schemas";
 
@@ -9,8 +10,6 @@ export type OwnedRoom = Schemas["OwnedRoom"];
 export type OwnedRoomList = Schemas["OwnedRoomList"];
 
 export const ROOMS_PATH = "/v1/owned-rooms";
-/** Where `messages/account/login.ts` keeps it. That module brings the chat client, which guests must not download. */
-const LOGIN = "stoa.login";
 /** The node's own limit for a change is shorter. */
 const ANSWER_MS = 15_000;
 
@@ -22,12 +21,14 @@ export class Account {
 
   /** The account of the kept login, if there is one. */
   static kept(): Account | undefined {
-    try {
-      const login = JSON.parse(localStorage.getItem(LOGIN) ?? "null") as LogIn | null;
-      return typeof login?.refreshToken === "string" ? new Account(login.user) : undefined;
-    } catch {
-      return undefined;
-    }
+    const login = keptLogIn();
+    return login && new Account(login.user);
+  }
+
+  /** Ends the login, and erases what Messages keeps of it. The user may decline because of unsent messages. */
+  async signOut(): Promise<void> {
+    const { logOutOf } = await withWords(import("../messages/view"));
+    await logOutOf(this.user);
   }
 
   rooms(): Promise<OwnedRoomList> {

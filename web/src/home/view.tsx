@@ -39,14 +39,18 @@ function Home(): JSX.Element {
   const [list, setList] = useState<OwnedRoomList>();
   const [problem, setProblem] = useState<Problem>();
 
+  const forget = (): void => {
+    setAccount(undefined);
+    setList(undefined);
+    setProblem(undefined);
+  };
   const reload = async (): Promise<void> => {
     try {
       setList(await account?.rooms());
       setProblem(undefined);
     } catch (error) {
       if (!isLoginOver(error)) return setProblem(problemOf(error));
-      setAccount(undefined);
-      setList(undefined);
+      forget();
     }
   };
   useEffect(() => {
@@ -71,6 +75,7 @@ function Home(): JSX.Element {
           <h2>{t("startHeading")}</h2>
           {account === undefined ? <SignIn /> : list && <NewMeeting account={account} list={list} />}
           <ProblemBox problem={problem} />
+          {account && <SignOut account={account} done={forget} />}
         </section>
         <JoinByCode />
       </div>
@@ -90,6 +95,22 @@ function SignIn(): JSX.Element {
         {t("signIn")}
       </a>
     </>
+  );
+}
+
+function SignOut({ account, done }: { account: Account; done(): void }): JSX.Element {
+  const { problem, isBusy, run } = useWork();
+  const signOut = async (): Promise<void> => {
+    await account.signOut();
+    if (Account.kept()?.user !== account.user) done();
+  };
+  return (
+    <div class="home-sign-out">
+      <button type="button" class="quiet small" aria-busy={isBusy} onClick={() => run(signOut)}>
+        {t("signOut")}
+      </button>
+      <ProblemBox problem={problem} />
+    </div>
   );
 }
 

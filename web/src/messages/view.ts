@@ -32,6 +32,8 @@ export { enter, tokenSource } from "./account/login";
 
 /** After so many tries the user may want to try by hand. */
 const AWAY_TRIES = 2;
+/** A store that does not respond holds up a logout for this long. */
+const STORE_MS = 2_000;
 
 /** The page: the form, or the messages of who is logged in. */
 export class MessagesView {
@@ -116,8 +118,7 @@ class Desk {
     user: string,
     private readonly gone: (notice?: Problem) => void,
   ) {
-    const store = new IndexedDbStore(ownBase(), user);
-    this.client = new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
+    this.client = newClient(user);
     this.list = new ListView(this.client, go, (id, anchor) => this.withLater(({ openChatMenu }) => openChatMenu(this.client, id, anchor, (error) => this.fail(error))));
     const accept = textButton(t("turnOn"), "quiet", () => void this.notifier?.turnOn());
     const decline = iconButton("close", t("noNotifications"), () => void this.notifier?.turnOff());
@@ -134,8 +135,7 @@ class Desk {
     });
     this.notice.append(this.noticeText, this.noticeButton);
     const out = iconButton("out", t("logOut"), () => {
-      const count = this.unsentCount();
-      if (count > 0 && !confirm(t("logOutUnsent", { count }))) return;
+      if (!mayErase(this.client)) return;
 
       // The next user of this browser begins at the list.
       browsing.replace(MESSAGES_HASH);
@@ -195,13 +195,9 @@ class Desk {
     if (document.activeElement === document.body && !this.list.focus(id)) this.newButton.focus();
   }
 
-  private unsentCount(): number {
-    return [...this.client.conversations.values()].reduce((sum, { outgoing }) => sum + outgoing.length, later?.Uploads.of(this.client).count ?? 0);
-  }
-
   /** The server or another tab has ended the login. The device may be a lost one, so nothing stays on it. */
   private onLoginEnded(): void {
-    const count = this.unsentCount();
+    const count = unsentCount(this.client);
     this.logOut({ title: t("loginEnded"), advice: count > 0 ? t("unsentErased", { count }) : "" });
   }
 
@@ -210,13 +206,8 @@ class Desk {
     this.isLoggingOut = true;
 
     closeDialogs();
-    forgetDrafts();
-    // The queue erases the unsent files, and may not have been loaded yet.
-    loadLater().then(({ Uploads }) => Uploads.of(this.client), () => {});
     void this.notifier?.stop();
-    void leave(this.client.user).then(() => this.gone(notice));
-    // A store that does not respond must not keep the messages on the screen.
-    this.client.erase().catch(() => {});
+    void leaveAndErase(this.client).then(() => this.gone(notice));
   }
 
   /** Shows the message that was sought, if it is in the conversation that is open. */
@@ -408,6 +399,38 @@ class Desk {
     setText(this.failure, failureText(error));
     show(this.failure, true);
   }
+}
+
+/** Logs out on the start page as the button here does. */
+export async function logOutOf(user: string): Promise<void> {
+  const client = newClient(user);
+  await Promise.race([client.restored, new Promise((done) => setTimeout(done, STORE_MS))]);
+  await (mayErase(client) ? leaveAndErase(client) : client.close());
+}
+
+function newClient(user: string): Client {
+  const store = new IndexedDbStore(ownBase(), user);
+  return new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
+}
+
+function unsentCount(client: Client): number {
+  return [...client.conversations.values()].reduce((sum, { outgoing }) => sum + outgoing.length, later?.Uploads.of(client).count ?? 0);
+}
+
+/** Asks if unsent messages would be lost. */
+function mayErase(client: Client): boolean {
+  const count = unsentCount(client);
+  return count === 0 || confirm(t("logOutUnsent", { count }));
+}
+
+function leaveAndErase(client: Client): Promise<void> {
+  forgetDrafts();
+  // The queue erases the unsent files, and may not have been loaded yet.
+  loadLater().then(({ Uploads }) => Uploads.of(client), () => {});
+  const left = leave(client.user);
+  // A store that does not respond must not keep the messages on the screen.
+  client.erase().catch(() => {});
+  return left;
 }
 
 /** Dialogs lie outside the view, and would show a user's messages to the next one. */

@@ -3,22 +3,14 @@
 import { codeInfo, logIn, logInByCode, logOut, platform, requestCode, signUp, tokensOf, type CodeInfo, type LogIn, type TokenSource } from "@stoa/im";
 import { ownBase } from "../../core/base";
 import { randomCode } from "../../core/random";
+import { keptLogIn, LOGIN } from "../../core/remember";
 import { deviceName } from "./device_name";
 
-const LOGIN = "stoa.login";
+export { keptLogIn };
+
 const DEVICE = "stoa.device";
 
 const host = platform();
-
-/** The kept login, if any. */
-export function keptLogIn(): LogIn | undefined {
-  try {
-    const kept = JSON.parse(localStorage.getItem(LOGIN) ?? "null") as LogIn | null;
-    return typeof kept?.refreshToken === "string" ? kept : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 /** Logs in, after making the account with its display `name` if it is `fresh`. */
 export async function enter(user: string, password: string, fresh: boolean, name?: string): Promise<LogIn> {
@@ -71,7 +63,7 @@ export function tokenSource(user: string): TokenSource {
 }
 
 function inTurn<T>(work: () => Promise<T>): Promise<T> {
-  return "locks" in navigator ? (navigator.locks.request("stoa.login", work) as Promise<T>) : work();
+  return "locks" in navigator ? (navigator.locks.request(LOGIN, work) as Promise<T>) : work();
 }
 
 /** Stores the login, or forgets it. */

@@ -8,6 +8,7 @@ export const words: Translation<typeof en> = {
   startHeading: "بدء اجتماع",
   signInNote: "سجّل الدخول لتبدأ اجتماعًا ولتجد غرفك وتسجيلاتها.",
   signIn: "تسجيل الدخول",
+  signOut: "تسجيل الخروج",
   newNote: "سجّلت الدخول باسم {user}. لكل اجتماع غرفة تحتفظ برابطها وشرائحها وتسجيلاتها.",
   newMeeting: "اجتماع جديد",
   newTitle: "اجتماع {time}",

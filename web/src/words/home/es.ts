@@ -8,6 +8,7 @@ export const words: Translation<typeof en> = {
   startHeading: "Iniciar una reunión",
   signInNote: "Inicia sesión para empezar una reunión y ver tus salas y sus grabaciones.",
   signIn: "Iniciar sesión",
+  signOut: "Cerrar sesión",
   newNote:
     "Has iniciado sesión como {user}. Cada reunión tiene una sala que conserva su enlace, diapositivas y grabaciones.",
   newMeeting: "Nueva reunión",

@@ -8,6 +8,7 @@ export const words: Translation<typeof en> = {
   startHeading: "发起会议",
   signInNote: "登录后可发起会议，并查看你的房间及其录像。",
   signIn: "登录",
+  signOut: "退出登录",
   newNote: "你已登录为 {user}。每个会议都有一个房间，其链接、幻灯片和录像会一直保留。",
   newMeeting: "新建会议",
   newTitle: "{time} 的会议",

@@ -1,1 +1,0 @@
-import{a,b,c,d,e,f}from"./part-F7MO7A6T.js";import"./part-FFVI2B2F.js";import"./part-DYWIHRL3.js";import"./part-EGUVEDQW.js";import"./part-UTD7SY5G.js";export{c as checkSetupLink,f as finishAtProvider,d as setUp,b as signInByPassword,a as signInMethods,e as startAtProvider};

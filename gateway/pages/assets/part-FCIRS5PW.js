@@ -1,1 +1,0 @@
-var i="lk.chat";function r(e,t){return e!==void 0&&e.identity===t.identity&&t.sentAt-e.sentAt<12e4}function s(e,t){let n=e.length;for(;n>0&&(e[n-1]?.sentAt??0)>t.sentAt;)n-=1;return n}function o(e){let t=e.trim().slice(0,2e3);return t===""?void 0:t}function a(e){return e===0?"":e>99?"99+":String(e)}export{i as a,r as b,s as c,o as d,a as e};

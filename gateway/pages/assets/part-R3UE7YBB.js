@@ -1,1 +1,0 @@
-import{a as o}from"./part-MZEP7QWI.js";import{b as n}from"./part-OCTPFBOR.js";import{l as i}from"./part-FXQVGW5Z.js";import"./part-PBE4OPS7.js";async function l(){let{enter:r,enterView:m}=await i(import("./part-BZTMR46F.js")),e=m(r,()=>location.replace("#")),t=e.querySelector("h1");return t!==null&&n(t,o("signInHeading")),e}export{l as signInView};
