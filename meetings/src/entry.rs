@@ -148,7 +148,8 @@ async fn host(
     let now_s = meetings.log().now().as_secs();
     let mut token = invite_link::owner_token(&room, &identity, revoked, now_s);
     token.name = Some(meetings.log().read(move |rows| display_name(rows, &owner)).await?);
-    let token = token.with_lineage(&Lineage { seen, ..Lineage::default() });
+    let sources = vec![owned_rooms::login_identity(login)];
+    let token = token.with_lineage(&Lineage { seen, sources, ..Lineage::default() });
     Ok(Json(OwnerToken { token: sign(&meetings, None, &token)? }))
 }
 

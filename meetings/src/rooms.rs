@@ -137,6 +137,9 @@ struct OwnedRoomBody {
 #[serde(rename_all = "camelCase")]
 struct OwnedRoomList {
     rooms: Vec<OwnedRoomBody>,
+    /// The name under which the user hosts. The list of all accounts has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    display_name: Option<String>,
     /// Whether the user may own rooms; false in the list of all accounts.
     may_own: bool,
     /// How many rooms an account may own.
@@ -219,17 +222,18 @@ async fn list(
     let policy = meetings.owner_policy();
     let found = meetings.log().read(move |rows| match user {
         Some(user) => {
-            (owned_rooms::of_owner(rows, &user), owned_rooms::may_own(rows, policy, &user))
+            let may_own = owned_rooms::may_own(rows, policy, &user);
+            (owned_rooms::of_owner(rows, &user), may_own, Some(display_name(rows, &user)))
         }
-        None => (owned_rooms::page(rows, &after, PAGE_ROOMS), false),
+        None => (owned_rooms::page(rows, &after, PAGE_ROOMS), false, None),
     });
-    let (rooms, may_own) = found.await?;
+    let (rooms, may_own, display_name) = found.await?;
 
     let next = rooms.get(PAGE_ROOMS - 1).map(|last| last.room.to_string());
     let origin = link_origin(&request);
     let body = |room: OwnedRoom| describe(&meetings, room, origin.as_deref());
     let rooms = rooms.into_iter().filter_map(body).collect();
-    Ok(Json(OwnedRoomList { rooms, may_own, rooms_max: ROOMS_OF_ACCOUNT_MAX, next }))
+    Ok(Json(OwnedRoomList { rooms, display_name, may_own, rooms_max: ROOMS_OF_ACCOUNT_MAX, next }))
 }
 
 async fn create(

@@ -3,12 +3,13 @@
 //! A meeting is a room with its breakout rooms. Most people have no record, which means that their
 //! tokens hold. The records are in memory, because every request with a room's token asks for one.
 
-use alloc::vec::Vec;
+use alloc::{format, vec::Vec};
 use core::time::Duration;
 
 use proto::{
     grant::Permission,
     id::{Identity, RoomName},
+    im::SessionId,
     level::Level,
     room::command::RevokedTokens,
     store::View,
@@ -36,6 +37,8 @@ pub const STANDINGS_OF_MEETING_MAX: usize = 32_768;
 pub const STANDINGS_MAX: usize = 524_288;
 /// A meeting has room for so many, whatever share of [`STANDINGS_MAX`] the others have taken.
 const RESERVE_OF_MEETING: usize = 64;
+/// What the identity of a login begins with.
+const LOGIN_PREFIX: &str = "stoa:login:";
 
 /// By meeting and identity.
 const STANDINGS: Table<Standing> = Table::with_tag(admission_table::TAG, 3);
@@ -64,6 +67,10 @@ pub struct Standing {
     pub roles: HostRoles,
     /// They are leaving their breakout room by their own wish, and may go back.
     pub is_stepping_out: bool,
+    /// They are a co-host, and have last left the call because their node went away.
+    pub was_cut_off: bool,
+    /// The [logins](login_identity) by which a room's owner may be in the call, the newest last.
+    pub logins: Vec<Identity>,
     kept_until: LogTime,
 }
 
@@ -100,6 +107,8 @@ impl Standing {
             permission: None,
             roles: HostRoles::default(),
             is_stepping_out: false,
+            was_cut_off: false,
+            logins: Vec::new(),
             kept_until: LogTime(0),
         }
     }
@@ -228,6 +237,19 @@ pub fn may_have_made_links(identity: &Identity) -> bool {
     identity.as_str().starts_with("host-")
 }
 
+/// The source, in a token's lineage, that stands for a login of a room's owner. `None` stands for
+/// all tokens that a back end has signed for the account.
+#[must_use]
+pub fn login_identity(login: Option<SessionId>) -> Identity {
+    login.map_or_else(|| LOGIN_PREFIX.into(), |login| format!("{LOGIN_PREFIX}{}", login.0).into())
+}
+
+/// Whether a source is a [`login_identity`].
+#[must_use]
+pub fn is_login(source: &Identity) -> bool {
+    source.as_str().starts_with(LOGIN_PREFIX)
+}
+
 /// Has every node check again what is open with the tokens of one bearer, or of all.
 pub fn announce_change(tx: &mut Transaction<'_>, meeting: &RoomName, bearer: Option<&Identity>) {
     let event =
@@ -282,11 +304,14 @@ pub fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
     });
 }
 
-/// Forgets who has been in the call, which ends the tokens that held only by that.
+/// Forgets who has been in the call, which ends the tokens that held only by that. Only the
+/// co-hosts whose node went away stay co-hosts: the meeting of the others is over.
 pub fn forget_visits(tx: &mut Transaction<'_>, meeting: &RoomName) {
     change_all(tx, meeting, |standing| {
         standing.inside_until = None;
         standing.roles.by_token = false;
+        standing.roles.is_co_host &= core::mem::take(&mut standing.was_cut_off);
+        standing.logins.clear();
     });
     announce_change(tx, meeting, None);
 }

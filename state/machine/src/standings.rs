@@ -12,6 +12,7 @@ pub use crate::standing_table::{STANDINGS_MAX, STANDINGS_OF_MEETING_MAX, Standin
 use crate::{
     State,
     agent_model::{Assignment, Job, JobKey, Outcome, Presence, REJOIN_WITHIN, Status},
+    standing_table::is_login,
 };
 
 /// What counts of a verified token that names a room and an identity.
@@ -184,9 +185,13 @@ impl State {
         }
 
         let mut harmless_until = Some(derivation.seen);
-        for identity in iter::once(bearer).chain(derivation.sources.iter().rev()) {
+        let mut chain = iter::once(bearer).chain(derivation.sources.iter().rev()).peekable();
+        while let Some(identity) = chain.next() {
             let standing = self.standing(room, identity);
-            if derivation.ending_of(standing) > harmless_until {
+            // An owner who is in the call by another login does not spare the one that has ended.
+            let login = chain.next_if(|source| is_login(source));
+            let of_login = login.and_then(|login| self.standing(room, login));
+            if derivation.ending_of(standing).max(derivation.ending_of(of_login)) > harmless_until {
                 return true;
             }
             if self.is_in_meeting(room, identity) {

@@ -31,6 +31,8 @@ pub struct Transaction<'a> {
     pub connecting: Vec<ParticipantSid>,
     /// The room command whose events are followed sets a permission, which they do not say.
     pub sets_permission: bool,
+    /// The removal whose events are followed is for the end of one login, and ends no other token.
+    pub ends_login: bool,
     /// The data blobs of a participant who is moved, between its departure and its join.
     pub moving_data_blobs: Vec<DataBlob>,
     /// The meeting that a person is moved out of, between their departure and their join.
@@ -71,6 +73,7 @@ impl<'a> Transaction<'a> {
             context: None,
             connecting: Vec::new(),
             sets_permission: false,
+            ends_login: false,
             moving_data_blobs: Vec::new(),
             moving_from: None,
             moving_ingress: None,

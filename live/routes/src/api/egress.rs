@@ -80,6 +80,11 @@ fn count<'a>(egresses: impl Iterator<Item = &'a Egress>) -> u32 {
     u32::try_from(egresses.count()).unwrap_or(u32::MAX)
 }
 
+/// Whether a token is that of a participant whom no back end has given `roomRecord`.
+fn is_bound_to_meeting(caller: &Caller) -> bool {
+    caller.participant_room().is_some() && !caller.grant.room_record
+}
+
 /// The names of recordings belong to the whole cluster too.
 fn check_recording_names(caller: &Caller, spec: &EgressSpec) -> Result<(), Error> {
     if caller.grant.room.is_some()
@@ -95,7 +100,7 @@ fn check_recording_names(caller: &Caller, spec: &EgressSpec) -> Result<(), Error
 impl LiveApi {
     /// Checks a stream name that a caller has chosen. Names belong to the whole cluster, and an
     /// egress both publishes under its name and reveals signed URLs for it. So a room's token may
-    /// choose only a name that the room has already, or one that it could publish under anyway.
+    /// choose only a name that it sees in the room, or one that it could publish under anyway.
     pub(crate) fn check_stream_name(
         &self,
         caller: &Caller,
@@ -107,7 +112,7 @@ impl LiveApi {
         };
         // The state machine says what is wrong with an invalid name.
         let is_invalid = !is_plain_name(stream.as_str());
-        let is_own = self.log.state().egresses.of_room(room).any(|one| one.stream == *stream);
+        let is_own = self.egresses_for(caller, Some(room)).iter().any(|one| one.stream == *stream);
         if is_invalid || is_own || origin.may_own(stream, client) {
             return Ok(());
         }
@@ -237,8 +242,28 @@ impl LiveApi {
         Ok(*changed.ok_or_else(missing)?)
     }
 
+    /// The egresses of a room, the newest last, or of all, as far as a caller may see them.
+    pub fn egresses_for(&self, caller: &Caller, room: Option<&RoomName>) -> Vec<Egress> {
+        let mut egresses = self.egresses(room);
+        egresses.retain(|egress| self.is_visible(caller, egress));
+        egresses
+    }
+
+    /// A participant sees an egress that has ended only in the meeting in which it ran. Its name
+    /// and its files lead to what was recorded.
+    pub(crate) fn is_visible(&self, caller: &Caller, egress: &Egress) -> bool {
+        if egress.runs() || !is_bound_to_meeting(caller) {
+            return true;
+        }
+        let state = self.log.state();
+        let meeting = state.rooms.room(state.meeting_of(&egress.room));
+        meeting.is_some_and(|open| {
+            egress.created_at >= open.created_at || egress.since > open.created_at
+        })
+    }
+
     /// The egresses of a room, the newest last, or of all.
-    pub fn egresses(&self, room: Option<&RoomName>) -> Vec<Egress> {
+    pub(crate) fn egresses(&self, room: Option<&RoomName>) -> Vec<Egress> {
         let egresses = &self.log.state().egresses;
         match room {
             Some(room) => egresses.of_room(room).cloned().collect(),
@@ -299,6 +324,19 @@ impl LiveApi {
         Host { scheme: if is_secure { "https" } else { "http" }, authority, name }
     }
 
+    /// Playback URLs of an egress. Once it has ended, they would open only its recordings.
+    pub(crate) fn playback_of(
+        &self,
+        caller: &Caller,
+        headers: &HeaderMap,
+        egress: &Egress,
+    ) -> PlaybackUrls {
+        if !egress.runs() && is_bound_to_meeting(caller) {
+            return self.playback_signed_at(headers, &egress.stream, 0);
+        }
+        self.playback(caller, headers, &egress.stream)
+    }
+
     /// Playback URLs of a stream, on the request's host.
     pub(crate) fn playback(
         &self,
@@ -306,12 +344,21 @@ impl LiveApi {
         headers: &HeaderMap,
         stream: &StreamName,
     ) -> PlaybackUrls {
-        let Host { scheme: http, authority: host, name } = self.host(headers);
-        let prefix = platform_http::path_prefix::current();
         // A URL would outlast a participant's right to be in the call. Released clients expect the
         // fields, so those of a recording are there, and expired in 1970.
         let is_withheld = is_off_air(stream.as_str()) && caller.participant_room().is_some();
         let signed_at_s = if is_withheld { 0 } else { self.clock.now().as_secs() };
+        self.playback_signed_at(headers, stream, signed_at_s)
+    }
+
+    fn playback_signed_at(
+        &self,
+        headers: &HeaderMap,
+        stream: &StreamName,
+        signed_at_s: u64,
+    ) -> PlaybackUrls {
+        let Host { scheme: http, authority: host, name } = self.host(headers);
+        let prefix = platform_http::path_prefix::current();
         let query = self.config.origin.as_ref().map(|origin| origin.sign(stream, signed_at_s));
         let query = query.filter(|query| !query.is_empty()).map(|query| format!("?{query}"));
         let query = query.unwrap_or_default();

@@ -122,13 +122,14 @@ struct EgressPath {
 
 impl EgressPath {
     /// The named egress of the room, or the newest.
-    fn egress(&self, api: &LiveApi) -> Result<Egress, Error> {
+    fn egress(&self, api: &LiveApi, caller: &Caller) -> Result<Egress, Error> {
         let is_meant = |egress: &Egress| match &self.id {
             Some(id) => egress.id.as_str() == id,
             // Not the recording of some track, which any participant may have caused.
             None => !egress.spec.ends_with_room(),
         };
-        api.egresses(Some(&self.room)).into_iter().rev().find(is_meant).ok_or(Error::NotFound)
+        let visible = api.egresses_for(caller, Some(&self.room));
+        visible.into_iter().rev().find(is_meant).ok_or(Error::NotFound)
     }
 }
 
@@ -179,7 +180,7 @@ async fn show(
     Path(path): Path<EgressPath>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<EgressReply, Error> {
-    Ok(with_etag(&api, &request.caller, &request.parts, &path.egress(&api)?))
+    Ok(with_etag(&api, &request.caller, &request.parts, &path.egress(&api, &request.caller)?))
 }
 
 async fn change(
@@ -189,7 +190,7 @@ async fn change(
 ) -> Result<EgressReply, Error> {
     let given = read_spec(&mut request)?;
     let version = version(&request.parts.headers)?;
-    let egress = path.egress(&api)?;
+    let egress = path.egress(&api, &request.caller)?;
     if given.stream.as_deref().is_some_and(|name| name != egress.stream.as_str()) {
         return Err(Error::Malformed("the stream name cannot be changed"));
     }
@@ -207,12 +208,12 @@ async fn stop(
     Path(path): Path<EgressPath>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<EgressReply, Error> {
-    let egress = api.stop_egress(path.egress(&api)?.id).await?;
+    let egress = api.stop_egress(path.egress(&api, &request.caller)?.id).await?;
     Ok(with_etag(&api, &request.caller, &request.parts, &egress))
 }
 
 fn to_wire(api: &LiveApi, caller: &Caller, parts: &Parts, egress: &Egress) -> pb::Bypass {
-    spec::to_wire(egress, api.playback(caller, &parts.headers, &egress.stream))
+    spec::to_wire(egress, api.playback_of(caller, &parts.headers, egress))
 }
 
 /// An egress, with its version as the entity tag.

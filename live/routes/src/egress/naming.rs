@@ -58,7 +58,7 @@ impl NewEgress<'_> {
             );
         }
 
-        let name = match last_broadcast.filter(|last| last.runs() || self.resumes(last)) {
+        let name = match last_broadcast.filter(|last| last.runs() || self.resumes(api, last)) {
             Some(last) => last.stream.clone(),
             None => self.name_after(api, newest)?,
         };
@@ -99,7 +99,7 @@ impl NewEgress<'_> {
     }
 
     /// Whether it goes on under the URLs of the room's last broadcast, which has ended.
-    fn resumes(&self, last: &Egress) -> bool {
+    fn resumes(&self, api: &LiveApi, last: &Egress) -> bool {
         let may_mean_recording = self.only_records() && last.spec.recording.is_none();
         if self.caller.participant_room().is_none() {
             return !may_mean_recording;
@@ -118,8 +118,18 @@ impl NewEgress<'_> {
             _ => true,
         };
         // A back end that chose the name hands out its URLs itself.
-        let keeps_audience = has_broken || !is_minted(&last.stream);
+        let keeps_audience =
+            !is_minted(&last.stream) || (has_broken && !self.opens_earlier_recording(api, last));
         keeps_audience && !may_mean_recording
+    }
+
+    /// Whether URLs for the name of `last` would play what an earlier meeting has recorded.
+    fn opens_earlier_recording(&self, api: &LiveApi, last: &Egress) -> bool {
+        api.egresses(Some(self.room)).iter().any(|egress| {
+            egress.stream == last.stream
+                && egress.spec.recording.is_some()
+                && !api.is_visible(self.caller, egress)
+        })
     }
 
     /// A name that cannot be guessed. Two hosts who start at once get the same one, so that the

@@ -22,18 +22,19 @@ use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
+    level::Level,
     room::{
         self,
         command::{RevokedTokens, RoomAction},
         model::NAME_BYTES_MAX,
     },
 };
-use state_calls::admissions::{AdmissionAction, AdmissionVerdict};
+use state_calls::admissions::{AdmissionAction, AdmissionVerdict, HostingAction, is_guest_of_link};
 use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
 use super::{HOST, admission_of, require_host};
-use crate::{RoomsApi, api::admission::passes_as_host, own_url};
+use crate::{RoomsApi, api::admission::{AdmissionDecision, passes_as_host}, own_url};
 
 /// A shorter secret could be guessed.
 const DEVICE_BYTES: RangeInclusive<usize> = 16..=256;
@@ -159,7 +160,7 @@ async fn knock(
     request: ApiRequest<Knocker, ProtoJson<pb::DoorKnock>>,
 ) -> Result<ProtoJson<pb::DoorAnswer>, Error> {
     let Knocker(caller) = &request.caller;
-    let pb::DoorKnock { name, device, cancel } = request.body()?;
+    let pb::DoorKnock { name, device, cancel, drop_role } = request.body()?;
     check_name("name", &name)?;
     let role = Role::of(caller);
     let identity = match role {
@@ -170,12 +171,18 @@ async fn knock(
         }
     };
     let may_name = role.is_some() || caller.grant.permission.can_update_metadata;
+    let typed_name = name.clone();
     let name = if may_name && !name.is_empty() { name } else { caller.grant.name.clone() };
 
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
     // Before admission is checked, so that a removal in between ends the new token.
     let lineage = role.map(|_| lineage_of_bearer(&api, caller, &room, &identity)).transpose()?;
-    let decision = api.check_admission(&room, &identity, is_host).await?;
+    let mut decision = api.check_admission(&room, &identity, is_host).await?;
+    let change = change_of_user(&api, &room, &identity, &decision, &typed_name, drop_role);
+    if let Some(action) = change.filter(|_| !cancel) {
+        api.change_hosting(&room, action).await?;
+        decision = api.check_admission(&room, &identity, role == Some(Role::Host)).await?;
+    }
     let mut answer = pb::DoorAnswer {
         identity: identity.to_string(),
         awaits_host: decision.verdict == AdmissionVerdict::AwaitHost,
@@ -205,6 +212,34 @@ async fn knock(
         answer.token = sign(&api, &caller.key, &token)?;
     }
     Ok(ProtoJson(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer }))
+}
+
+/// What a knock takes from a guest, whose identity is that of a browser: under another name it is
+/// a newcomer's, who gets nothing that hosts have given to the earlier user.
+fn change_of_user(
+    api: &RoomsApi,
+    room: &RoomName,
+    guest: &Identity,
+    decision: &AdmissionDecision,
+    name: &str,
+    drops_role: bool,
+) -> Option<HostingAction> {
+    if !is_guest_of_link(guest) || api.log.level() < Level::RELEASE_0_4 {
+        return None;
+    }
+    let state = api.log.state();
+    let admission = state.admissions.of(room)?;
+    let is_co_host = state.host_roles(room, guest).is_co_host;
+    let is_guarded = admission.locked || admission.waiting_room;
+    let is_let_in = decision.is_admitted || (is_guarded && state.is_in_meeting(room, guest));
+
+    let [name, known] = [name, &decision.known_name].map(|name| name.trim().to_lowercase());
+    let is_other_user = !name.is_empty() && !known.is_empty() && name != known;
+    if is_other_user && (is_let_in || is_co_host) {
+        return Some(HostingAction::ForgetGuest(guest.clone()));
+    }
+    (drops_role && is_co_host)
+        .then(|| HostingAction::SetCoHost { identity: guest.clone(), is_co_host: false })
 }
 
 /// The lineage of the token that a link gives. If the link holds only because its maker is spared,

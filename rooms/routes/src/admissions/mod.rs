@@ -217,7 +217,7 @@ pub async fn require_host(api: &RoomsApi, caller: &Caller, room: &RoomName) -> R
     };
     // A host who joined before the cluster had the level for it has no badge and no protection yet.
     if !caller.is_co_host() && api.log.state().is_in_meeting(room, identity) {
-        api.note_token(caller).await;
+        api.note_role(caller).await;
     }
 
     match api.check_admission(room, identity, true).await?.verdict {

@@ -14,6 +14,7 @@ use state_calls::admissions::{
     self, AdmissionAction, AdmissionCommand, AdmissionVerdict, Admissions, Hosting, HostingAction,
     HostingCommand, KNOCK_LASTS, VisitorStatus,
 };
+use state_machine::standing_table::{Standing, is_login};
 use tokio::time::Instant;
 
 use super::RoomsApi;
@@ -36,6 +37,8 @@ pub(crate) struct AdmissionDecision {
     pub(crate) is_muted: bool,
     /// The name that they had when they lost the right to change it.
     pub(crate) fixed_name: Option<String>,
+    /// Their name in the call, or else the one that the room remembers. It may be empty.
+    pub(crate) known_name: String,
 }
 
 impl RoomsApi {
@@ -97,6 +100,7 @@ impl RoomsApi {
                 is_admitted: false,
                 is_muted: false,
                 fixed_name: None,
+ known_name: String::new(),
             });
         };
 
@@ -107,7 +111,9 @@ impl RoomsApi {
             let changed =
                 state.standing(&admission.room, &identity).and_then(|own| own.permission.as_ref());
             let may_rename = changed.is_none_or(|permission| permission.can_update_metadata);
+            let inside = admission.participant(&state, &identity);
             AdmissionDecision {
+                known_name: inside.map_or(&visitor.name, |(_, who)| &who.name).clone(),
                 verdict: admissions::verdict(&state, rows, now, &admission, &identity, is_host),
                 is_admitted: visitor.status == VisitorStatus::Admitted,
                 is_muted: visitor.muted,
@@ -165,9 +171,29 @@ impl RoomsApi {
         self.submit::<Hosting>(&command).await.inspect_err(count_refusal)
     }
 
-    /// Notes for the others whether somebody joins as a host. A guest costs no command, and a
-    /// failure costs no join.
+    /// Notes what the token is with which somebody joins. A guest costs no command, and a failure
+    /// costs no join.
     pub async fn note_token(&self, caller: &Caller) {
+        self.note_role(caller).await;
+        self.note_login(caller).await;
+    }
+
+    /// Notes by which login a room's owner joins, so that the end of another leaves them inside.
+    async fn note_login(&self, caller: &Caller) {
+        let Some((room, identity)) = caller.participant_room().zip(caller.identity.as_ref()) else {
+            return;
+        };
+        let source = caller.token.lineage().and_then(|mut lineage| lineage.sources.pop());
+        let Some(login) = source.filter(is_login) else { return };
+        let is_newest = |own: &Standing| own.logins.last() == Some(&login);
+        if !self.log.state().standing(room, identity).is_some_and(is_newest) {
+            let action = HostingAction::NoteLogin { identity: identity.clone(), login };
+            let _ends_with_any_login = self.change_hosting(room, action).await;
+        }
+    }
+
+    /// Notes for the others whether somebody is in the call as a host.
+    pub(crate) async fn note_role(&self, caller: &Caller) {
         let Some((room, identity)) = caller.participant_room().zip(caller.identity.as_ref()) else {
             return;
         };

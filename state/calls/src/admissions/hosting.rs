@@ -66,6 +66,10 @@ pub enum HostingAction {
     StepOut(Identity),
     /// Ends a phase whose time is over.
     Expire,
+    /// Makes a newcomer of a guest whose browser somebody else uses now.
+    ForgetGuest(Identity),
+    /// Notes the [login](standing_table::login_identity) with whose token a room's owner joins.
+    NoteLogin { identity: Identity, login: Identity },
 }
 
 /// The [`MeetingRules`] to change.
@@ -133,6 +137,19 @@ impl Domain for Hosting {
                 Ok(())
             }
             HostingAction::Expire => expire(tx, meeting),
+            HostingAction::ForgetGuest(identity) => {
+                unmake_co_host(tx, &meeting, &identity);
+                visitors::forget_admission(tx, &meeting, &identity);
+                Ok(())
+            }
+            HostingAction::NoteLogin { identity, login } => {
+                check_length("identity", identity.as_str(), 1)?;
+                standing_table::change(tx, &meeting, &identity, Share::Decision, |standing| {
+                    standing.logins.retain(|known| *known != login);
+                    standing.logins.push(login);
+                });
+                Ok(())
+            }
         }
     }
 
@@ -143,6 +160,7 @@ impl Domain for Hosting {
                     if who.counts() && tx.state().host_roles(room, &who.identity).is_any() =>
                 {
                     follow_arrival_of_host(tx, room);
+                    forget_displaced_logins(tx, room, &who.identity);
                 }
                 EventKind::ParticipantLeft(who, reason)
                     if *reason != LeaveReason::Moved
@@ -187,6 +205,18 @@ pub(super) fn forget_token(tx: &mut Transaction<'_>, meeting: &RoomName, identit
     if tx.state().host_roles(meeting, identity).by_token {
         standing_table::change(tx, meeting, identity, Share::Visit, |standing| {
             standing.roles.by_token = false;
+            standing.logins.clear();
+        });
+    }
+}
+
+/// A join displaces the owner's earlier session, unless that can be in another room.
+fn forget_displaced_logins(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity) {
+    let state = tx.state();
+    let is_only_room = state.admissions.of(room).is_none_or(|own| own.breakouts.is_empty());
+    if is_only_room && state.standing(room, identity).is_some_and(|own| own.logins.len() > 1) {
+        standing_table::change(tx, room, identity, Share::Visit, |standing| {
+            standing.logins = standing.logins.pop().into_iter().collect();
         });
     }
 }

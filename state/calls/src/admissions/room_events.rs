@@ -19,15 +19,26 @@ use state_machine::{
 
 use super::{RoomAdmission, VisitorStatus, breakouts::is_person, hosting::forget_token, visitors};
 
+/// The identity under which the guests' links of a room are revoked.
+const GUEST_LINK: &str = "stoa:guest-link";
+
 pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::RoomEvent) {
     let room = &event.room;
     match &event.kind {
-        EventKind::TokensRevoked(identity) => put_out(tx, room, identity),
+        EventKind::TokensRevoked(identity) => {
+            put_out(tx, room, identity);
+            if identity.as_str() == GUEST_LINK {
+                visitors::withdraw_guests(tx, room);
+            }
+        }
         EventKind::ParticipantLeft(who, LeaveReason::Removed) if is_dismissal(tx, room, who) => {}
+        // What the owner's other logins have got goes on.
+        EventKind::ParticipantLeft(_, LeaveReason::Removed) if tx.ends_login => {}
         EventKind::ParticipantLeft(who, LeaveReason::Removed) if is_person(who) => {
             put_out(tx, room, &who.identity);
         }
         EventKind::ParticipantLeft(who, reason) if is_person(who) => {
+            note_cut_off(tx, room, &who.identity, *reason);
             note_departure(tx, room, &who.identity, *reason);
         }
         EventKind::ParticipantJoined(who) if is_person(who) => note_join(tx, room, who),
@@ -153,6 +164,16 @@ fn change_assignment(
     if visitor.breakout != before && visitors::remember(tx, &mut admission, &visitor).is_ok() {
         standing_table::announce_change(tx, &admission.room, Some(identity));
         admission_table::save(tx, admission);
+    }
+}
+
+/// A room also closes when the node of all its participants goes away. That ends no role.
+fn note_cut_off(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity, why: LeaveReason) {
+    if tx.state().host_roles(room, identity).is_co_host {
+        let meeting = tx.state().meeting_of(room).clone();
+        standing_table::change(tx, &meeting, identity, Share::Visit, |standing| {
+            standing.was_cut_off = matches!(why, LeaveReason::NodeLost | LeaveReason::ServerShutdown);
+        });
     }
 }
 

@@ -6,7 +6,8 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
-    room::{LeaveReason, Participant},
+    level::Level,
+    room::{LeaveReason, Participant, command::{ParticipantAction, RoomAction}},
     store::View,
     time::LogTime,
 };
@@ -18,7 +19,7 @@ use state_machine::{
 
 use super::{
     AdmissionVerdict, Admissions, RoomAdmission, Visitor, VisitorStatus, WaitingVisitor,
-    announce_change, check_length, with_sound,
+    announce_change, breakouts::act, check_length, with_sound,
 };
 
 /// Most people in one waiting room.
@@ -146,6 +147,43 @@ pub(super) fn withdraw(tx: &mut Transaction<'_>, admission: &RoomAdmission, iden
     }
 }
 
+/// Takes the guests of links off the waiting list, when a link has ended. The list does not say who
+/// came by which, so the guests of other links are back on it with their next knock.
+pub(crate) fn withdraw_guests(tx: &mut Transaction<'_>, room: &RoomName) {
+    let Some(admission) = tx.state().admissions.of(room).cloned() else { return };
+    let mut guests = waiting_rows(tx, &admission.room);
+    guests.retain(|waiting| is_guest_of_link(&waiting.identity));
+    for guest in &guests {
+        WAITING.remove(tx, &row_key(&admission.room, &guest.identity));
+    }
+    if !guests.is_empty() {
+        announce_change(tx, &admission);
+    }
+}
+
+/// Whether a guests' link has given this identity. It stands for a browser, which people may share.
+#[must_use]
+pub fn is_guest_of_link(identity: &Identity) -> bool {
+    identity.is_minted() && identity.as_str().starts_with("guest-")
+}
+
+/// Takes somebody out of the call and forgets that they were let in. A refusal and a mute stay.
+pub(super) fn forget_admission(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+    let Some(mut admission) = tx.state().admissions.of(meeting).cloned() else { return };
+    let entered = admission.appearances(tx.state(), identity).map(|(room, _)| room.clone());
+    let entered: Vec<RoomName> = entered.collect();
+    for room in &entered {
+        let action = ParticipantAction::Leave { reason: LeaveReason::DuplicateIdentity };
+        act(tx, room, RoomAction::Participant { identity: identity.clone(), sid: None, action });
+    }
+
+    let mut visitor = visitor(tx, &admission, identity);
+    if visitor.status == VisitorStatus::Admitted {
+        visitor.status = VisitorStatus::Undecided;
+        let _has_a_row_already = remember(tx, &mut admission, &visitor);
+    }
+}
+
 pub(super) fn decide(
     tx: &mut Transaction<'_>,
     admission: &mut RoomAdmission,
@@ -225,9 +263,14 @@ pub(super) fn note_departure(
     let is_guarded = admission.locked
         || admission.waiting_room
         || tx.state().rules(&admission.room).wait_for_host;
+    // Their next knock is held against the name under which they leave.
+    let is_known = visitor.status == VisitorStatus::Admitted
+        || tx.state().host_roles(&admission.room, &participant.identity).is_co_host;
+    let is_renamed = tx.level >= Level::RELEASE_0_4 && visitor.name != participant.name;
     visitor.status = match (visitor.status, reason == LeaveReason::Removed) {
         (VisitorStatus::Admitted, true) => VisitorStatus::Undecided,
         (VisitorStatus::Undecided, false) if is_guarded => VisitorStatus::Admitted,
+        (status, false) if is_known && is_renamed => status,
         _ => return,
     };
     visitor.name.clone_from(&participant.name);

@@ -22,7 +22,7 @@ use proto::{
     level::Level,
     room::{self, event::EventKind},
 };
-pub use state_machine::owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX};
+pub use state_machine::{owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX}, standing_table::login_identity};
 use state_machine::{
     Domain, Growth, Tick, Transaction,
     chat::ChatChange,
@@ -225,6 +225,7 @@ fn end_short_link(tx: &mut Transaction<'_>, room: &RoomName) -> Result<(), NodeE
         return Err(NodeError::new(ErrorCode::TooMany, message));
     }
     standing_table::end(tx, room, &link);
+    crate::admissions::withdraw_guests(tx, room);
     Ok(())
 }
 
@@ -242,7 +243,8 @@ fn delete(tx: &mut Transaction<'_>, owner: &UserId, room: &OwnedRoom) {
     let no_waiting_room = AdmissionAction::Set { locked: None, waiting_room: Some(false) };
     let _had_no_record = change_admission(tx, name, no_waiting_room);
     // Its tokens are void by its name. Otherwise one account could use up all standings.
-    for identity in [owner_identity(owner), short_link_identity()] {
+    let logins = owners::ended_logins(tx, name);
+    for identity in logins.into_iter().chain([owner_identity(owner), short_link_identity()]) {
         standing_table::keep_only_for(tx, name, &identity, Duration::ZERO);
     }
 }

@@ -1,7 +1,7 @@
 //! Who may own rooms, and what ends when an owner loses a login or that right.
 //!
-//! The end of a login puts the owner out of the meeting, as a removal does, so the others go on.
-//! The loss of the right suspends the room: its meeting ends, and nobody is spared.
+//! The end of a login ends the tokens, the links and the visit that came from it, and the others go
+//! on. The loss of the right suspends the room: its meeting ends, and nobody is spared.
 
 use alloc::vec::Vec;
 
@@ -17,7 +17,7 @@ use proto::{
 };
 use state_chat::ChatRows;
 use state_machine::{
-    Domain as _, Transaction, egress, ingress, owned_room_table, rooms::Rooms, standing_table,
+    Domain as _, Transaction, egress, ingress, owned_room_table, rooms::Rooms, standing_table::{self, Share, is_login, login_identity},
 };
 
 use super::{
@@ -25,6 +25,10 @@ use super::{
     rows::{self, MARKS, POLICY_CURSOR, ROOMS},
 };
 use crate::admissions::{self, AdmissionAction, VisitorStatus};
+
+/// The ended logins that one room tells apart. Each takes a standing for a month, and one account
+/// must not use up all of those.
+const ENDED_LOGINS_MAX: usize = 64;
 
 /// Whether an account may own rooms under a policy.
 #[must_use]
@@ -175,29 +179,50 @@ fn review(tx: &mut Transaction<'_>, room: &RoomName) {
     }
 }
 
-/// A meeting knows only the owner, so all their tokens end with any login that has fetched one.
 fn end_login(tx: &mut Transaction<'_>, owner: &UserId, login: Option<SessionId>) {
     for mut room in rows::of_owner(tx, owner) {
         if room.logins.contains(&login) {
-            room.logins.clear();
+            room.logins.retain(|other| *other != login);
             rows::save(tx, &room);
-            put_out(tx, &room.room, &owner_identity(owner));
+            end_login_in(tx, &room.room, &owner_identity(owner), &login_identity(login));
         }
     }
 }
 
-fn put_out(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
-    standing_table::end(tx, meeting, identity);
-    ingress::end_with_makers(tx, meeting);
+/// Ends what a login has got for a meeting. If the room cannot remember one more, that of all the
+/// owner's logins ends.
+fn end_login_in(tx: &mut Transaction<'_>, meeting: &RoomName, owner: &Identity, login: &Identity) {
+    let standings = &tx.state().standings;
+    let is_told_apart = ended_logins(tx, meeting).len() < ENDED_LOGINS_MAX
+        && standings.has_room(meeting, login, Share::Decision);
+    // The note of a join may have failed.
+    let inside = standings.get(meeting, owner).map(|own| own.logins.as_slice()).unwrap_or_default();
+    let may_be_inside = inside.is_empty() || inside.contains(login);
 
+    standing_table::end(tx, meeting, if is_told_apart { login } else { owner });
+    if may_be_inside || !is_told_apart {
+        put_out(tx, meeting, owner);
+    }
+    ingress::end_with_makers(tx, meeting);
+}
+
+/// The logins that have a standing in a meeting.
+pub(super) fn ended_logins(tx: &Transaction<'_>, meeting: &RoomName) -> Vec<Identity> {
+    let all = tx.state().standings.of_meeting(meeting).map(|(identity, _)| identity);
+    all.filter(|identity| is_login(identity)).cloned().collect()
+}
+
+fn put_out(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
     let rooms = &tx.state().rooms;
     let is_inside = |room: &&RoomName| rooms.participant(room, identity).is_some();
     let entered: Vec<RoomName> =
         rooms.rooms_of_meeting(meeting).filter(is_inside).cloned().collect();
+    tx.ends_login = true;
     for room in entered {
         let leave = ParticipantAction::Leave { reason: LeaveReason::Removed };
         let action =
             RoomAction::Participant { identity: identity.clone(), sid: None, action: leave };
         let _has_left_already = Rooms::apply(tx, RoomCommand { room, action });
     }
+    tx.ends_login = false;
 }

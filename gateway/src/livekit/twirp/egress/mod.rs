@@ -116,7 +116,7 @@ impl Rpc<'_> {
             None if self.caller.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
-        let egresses = self.api.shared.live_api.egresses(room.as_ref());
+        let egresses = self.api.shared.live_api.egresses_for(&self.caller, room.as_ref());
         let is_meant = |egress: &&Egress| {
             let id = &request.egress_id;
             let is_active = egress.runs() || egress.awaits_export();
@@ -143,7 +143,7 @@ impl Rpc<'_> {
         if !caller.grant.room_record && !caller.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
         }
-        let egresses = self.api.shared.live_api.egresses(caller.grant.room.as_ref());
+        let egresses = self.api.shared.live_api.egresses_for(caller, caller.grant.room.as_ref());
         let refuse = |code: ErrorCode| {
             let message = code.text().to_owned();
             TwirpError::from(NodeError { code, message, retry: Retry::Never })

@@ -8,9 +8,9 @@ use super::{
     steps::{Meeting, PORTER},
 };
 use crate::{
-    harness::{SignalSocket, host_token, text},
+    harness::{SignalSocket, host_token, pass, text},
     rights::{
-        sequences::{Probe, is_accepted, string},
+        sequences::{PAUSE_AFTER_STEP, Probe, is_accepted, string},
         validate,
     },
 };
@@ -59,7 +59,8 @@ impl Meeting<'_> {
         probes
     }
 
-    /// No guest opens the meeting again, and nobody is a co-host of the next one.
+    /// No guest opens the meeting again, and nobody is a co-host of the next one, and its host sees
+    /// no earlier egress.
     pub(super) async fn end_for_all(&self) -> Vec<Probe> {
         self.manage("DELETE", "meeting", Value::Null).await;
         let guests = || self.model.credentials.iter().filter(|one| !one.is_host);
@@ -69,11 +70,16 @@ impl Meeting<'_> {
             let joins = is_accepted(validate(self.node, &guest.token).await);
             probes.push(Probe::new(format!("a join by {:?}", guest.chain), joins, false));
         }
+        pass(PAUSE_AFTER_STEP).await;
         let token = host_token(&self.rooms[MAIN_ROOM], PORTER);
         let _next_meeting = SignalSocket::join(self.node, &token).await;
         for guest in guests() {
             probes.push(self.try_route(guest, "admission", false).await);
         }
+
+        let next_host = self.node.anonymous().with_token(&token);
+        let egress = next_host.get(&format!("/v1/rooms/{}/egress", self.rooms[MAIN_ROOM])).await;
+        probes.push(Probe::new("an egress of the last meeting", egress.status == 200, false));
         probes
     }
 

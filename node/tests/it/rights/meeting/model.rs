@@ -276,7 +276,8 @@ impl Model {
     fn spare_those_inside(&mut self) {
         for Credential { chain, lost, .. } in &mut self.credentials {
             if let Some(last) = chain.iter().rposition(|name| self.inside.contains_key(name)) {
-                lost.retain(|place| *place >= last);
+                // An owner does not spare the login before them.
+                lost.retain(|place| *place >= last || (last == 1 && chain[0].starts_with("login")));
             }
         }
     }

@@ -29,8 +29,10 @@ struct OwnedMeeting<'a> {
     model: Model,
     /// All that was signed before the room's last suspension, or its deletion.
     void: Vec<Credential>,
-    /// By device: the owner's login, and whether it has fetched a host's token.
-    logins: BTreeMap<&'static str, (Client, bool)>,
+    /// By device: the owner's login, and its name in the model.
+    logins: BTreeMap<&'static str, (Client, String)>,
+    /// The login by which the owner has joined last.
+    login_of_visit: String,
     visits: BTreeMap<String, SignalSocket>,
     is_marked: bool,
     is_disabled: bool,
@@ -72,6 +74,7 @@ impl<'a> OwnedMeeting<'a> {
             model: Model::default(),
             void: Vec::new(),
             logins: BTreeMap::new(),
+            login_of_visit: String::new(),
             visits: BTreeMap::new(),
             is_marked: true,
             is_disabled: false,
@@ -117,18 +120,19 @@ impl<'a> OwnedMeeting<'a> {
         if !self.logins.contains_key(device) {
             let login = json!({ "user": self.owner, "device": device });
             let login = self.node.backend().post("/v1/sessions", login).ok().await;
-            self.logins.insert(device, (self.client(&string(&login["accessToken"])), false));
+            let name = format!("login {} of the {device}", self.rng.random::<u32>());
+            self.logins.insert(device, (self.client(&string(&login["accessToken"])), name));
         }
 
-        let (login, has_hosted) = self.logins.get_mut(device)?;
+        let (login, name) = self.logins.get(device)?;
         let request = login.post(&format!("/v1/owned-rooms/{}/token", self.room), Value::Null);
         if !self.is_marked {
             assert_eq!(request.refused().await, (403, 3007));
             return Some(format!("the {device} gets no token"));
         }
-        *has_hosted = true;
-        let mut token = Credential::signed(string(&request.ok().await["token"]), &self.owner);
-        token.kind = Kind::Derived(MAIN_ROOM);
+        let token = string(&request.ok().await["token"]);
+        let login = Credential::signed(String::new(), name);
+        let token = login.derive(token, Kind::Derived(MAIN_ROOM), &self.owner);
         self.model.credentials.push(token.with_host(true));
         Some(format!("the {device} gets the owner's token"))
     }
@@ -174,6 +178,9 @@ impl<'a> OwnedMeeting<'a> {
         let person = token.bearer().to_owned();
         self.visits.insert(person.clone(), SignalSocket::join(self.node, &token.token).await);
         self.model.join(&person, MAIN_ROOM);
+        if person == self.owner {
+            self.login_of_visit.clone_from(&token.chain[0]);
+        }
         Some(format!("{person} joins"))
     }
 
@@ -193,11 +200,9 @@ impl<'a> OwnedMeeting<'a> {
 
     async fn log_out(&mut self) -> Option<String> {
         let device = *self.logins.keys().choose(&mut self.rng)?;
-        let (login, has_hosted) = self.logins.remove(device)?;
+        let (login, name) = self.logins.remove(device)?;
         login.delete("/v1/sessions/current").ok().await;
-        if has_hosted {
-            self.put_owner_out().await;
-        }
+        self.end_login(&name).await;
         Some(format!("the {device} logs out"))
     }
 
@@ -212,18 +217,21 @@ impl<'a> OwnedMeeting<'a> {
         };
         request.ok().await;
 
-        if mem::take(&mut self.logins).values().any(|(_, has_hosted)| *has_hosted) {
-            self.put_owner_out().await;
+        for (_, name) in mem::take(&mut self.logins).into_values() {
+            self.end_login(&name).await;
         }
         Some(format!("all logins end, by a new password: {is_reset}"))
     }
 
-    async fn put_owner_out(&mut self) {
-        if let Some(socket) = self.visits.remove(&self.owner) {
+    /// The owner stays in the call unless they have joined by this login.
+    async fn end_login(&mut self, login: &str) {
+        if self.login_of_visit == login
+            && let Some(socket) = self.visits.remove(&self.owner)
+        {
             socket.told("leave", |_| true).await;
+            self.model.leave(&self.owner);
         }
-        self.logins.values_mut().for_each(|(_, has_hosted)| *has_hosted = false);
-        self.model.end(&self.owner);
+        self.model.end(login);
     }
 
     /// Gives or takes the mark, or else enables or disables the account.

@@ -169,9 +169,15 @@ impl<'a> Meeting<'a> {
         let link = self.pick_valid(|one| one.kind == Kind::Link)?;
         let device = format!("the secret of device {}", self.rng.random_range(0..DEVICES));
         let path = format!("/v1/rooms/{}/knock", self.rooms[MAIN_ROOM]);
-        let answer = self.client(&link).post(&path, json!({ "device": device })).ok().await;
+        // In a new tab, the browser's next user may have taken over the name.
+        let is_new_tab = self.rng.random_bool(0.3);
+        let knock = json!({ "device": device, "dropRole": is_new_tab });
+        let answer = self.client(&link).post(&path, knock).ok().await;
 
         let person = string(&answer["identity"]);
+        if is_new_tab && !link.is_host {
+            self.model.co_hosts.remove(&person);
+        }
         let has_token = answer["token"].is_string();
         assert_eq!(has_token, self.model.gets_token_from_link(&person, &link), "{answer}");
         let what = format!("{person} knocks with {:?}", link.chain);
