@@ -178,7 +178,8 @@ extended(
     await helper.press("End for all");
     await helper.reads("End the meeting for all?");
     await helper.press("End for all");
-    await helper.reads("The host ended the meeting.");
+    await helper.reads("You ended the meeting.");
+    await helper.reads("The recording is kept.");
 
     await until("the egress to end", async () => (await get(`rooms/${room}/egress`)).state === "ended");
     await until("the file", async () => (await get(`recordings?prefix=${room}`)).recordings?.[0]?.bytes > 0);

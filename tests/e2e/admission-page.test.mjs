@@ -155,6 +155,8 @@ extended(
 
     await teacher.choose("Breakout rooms");
     await teacher.press("Close all rooms");
+    await teacher.reads("whiteboards are discarded");
+    await teacher.press("Close all rooms");
     for (const { page } of [teacher, pupil])
       await until("the main room", () => page.evaluate((room) => window.stoa.room.name === room, room));
     await teacher.isWith("pupil-1");

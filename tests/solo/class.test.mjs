@@ -199,6 +199,8 @@ scenario(
     for (const pupil of pupils) await pupil.reads("You are in Room");
     await teacher.isWith();
     await teacher.press("Close all rooms");
+    await teacher.reads("whiteboards are discarded");
+    await teacher.press("Close all rooms");
     await teacher.isWith(...PUPILS);
     await boardShows(pupils[0].page, 2);
 

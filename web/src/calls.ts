@@ -5,6 +5,7 @@ import { joinCall, roomOptions, showCall, type Call, type Ending } from "./call/
 import { PREFIX } from "./core/base";
 import type { Options } from "./core/options";
 import type { Problem } from "./core/problem";
+import { remember } from "./core/remember";
 import { retryDelay } from "./core/retry";
 import { homeRoom, tokenRoom } from "./core/token";
 import { endedView } from "./ended";
@@ -50,6 +51,11 @@ export class Calls {
       // An invitation does not know its guest's name. Without the grant, the token's name stays.
       const me = room.localParticipant;
       if (me.name !== request.name && me.permissions?.canUpdateMetadata) me.setName(request.name).catch(() => {});
+      // The server takes a knock under another name than the last one for a newcomer's.
+      me.on("participantNameChanged", (name) => {
+        request.name = name;
+        remember("name", name);
+      });
       return call;
     } catch (error) {
       return { kind: "problem", problem: joinProblem(error) };
@@ -66,10 +72,14 @@ export class Calls {
     showCall(call, mount);
     void call.ended.then(async (ending) => {
       const { wanted, kept } = ending;
+      // It may have been changed in the call.
+      options.name = request.name;
       // The reason is the same when a back end or an operator closes the room.
       const isByHost = ending.reason === DisconnectReason.ROOM_DELETED && (await isEndedByHost(this.token));
       const next = { ...request, room, captures: newCaptures(), wanted, kept };
-      this.showEnded(ending, next, isByHost ? endedByHost() : undefined);
+      const isRemoved = ending.reason === DisconnectReason.PARTICIPANT_REMOVED;
+      const ofLogin = isRemoved ? await opened.link?.endOfLogin?.() : undefined;
+      this.showEnded(ending, next, isByHost ? endedByHost() : ofLogin);
     });
   }
 

@@ -954,6 +954,7 @@ export interface components {
         DoorKnock: {
             cancel?: boolean;
             device?: string;
+            dropRole?: boolean;
             name?: string;
         };
         DoorVisitor: {
@@ -2763,6 +2764,7 @@ export interface components {
             url?: string | null;
         };
         OwnedRoomList: {
+            displayName?: string | null;
             mayOwn: boolean;
             next?: string | null;
             rooms: components["schemas"]["OwnedRoom"][];

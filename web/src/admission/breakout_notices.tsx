@@ -33,7 +33,9 @@ export function BreakoutNotices({ state }: { state: AdmissionState }): JSX.Eleme
         .map((room) => (
           <CallForHelp key={room.room} state={state} room={room} />
         ))}
-      {breakouts.message !== undefined && <HostMessage key={breakouts.messageAt} text={breakouts.message} />}
+      {breakouts.message !== undefined && !state.isOwnMessage() && (
+        <HostMessage key={breakouts.messageAt} text={breakouts.message} />
+      )}
       <Whereabouts state={state} breakouts={breakouts} />
     </>
   );
@@ -65,6 +67,7 @@ function Whereabouts({ state, breakouts }: { state: AdmissionState; breakouts: B
     <div class="banner admission-banner breakout-banner breakout-whereabouts">
       {own !== undefined && <span role="status">{t("inBreakout", { room: titleOf(own) })}</span>}
       {state.closesAt !== undefined && <Countdown closesAt={state.closesAt} />}
+      {state.closesAt !== undefined && own !== undefined && <span>{t("saveBoard")}</span>}
       {own !== undefined && !state.call.isHost() && (
         <button type="button" class="quiet" onClick={() => state.report(toggleHelp(own))}>
           {t(own.needsHelp ? "cancelHelp" : "askForHelp")}

@@ -2,6 +2,8 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { forHosts } from "../call/meeting/host_dialog";
+import { ask } from "../call/meeting/question";
 import { ProblemBox } from "../core/preact";
 import { t } from "../words/admission";
 import { Countdown } from "./breakout_notices";
@@ -33,12 +35,22 @@ export function BreakoutDialog({ state, close }: { state: AdmissionState; close:
       ))}
       <ProblemBox problem={problem} />
       {rooms.length > 0 && (
-        <button type="button" class="primary" onClick={() => start(state.closeBreakouts().then(close))}>
+        <button type="button" class="primary" onClick={() => askToClose(state)}>
           {t("closeRooms")}
         </button>
       )}
     </div>
   );
+}
+
+function askToClose(state: AdmissionState): void {
+  ask(forHosts(state.call), {
+    title: t("closeQuestion"),
+    text: t("closeText"),
+    action: t("closeRooms"),
+    danger: true,
+    run: () => state.closeBreakouts(),
+  });
 }
 
 function OpeningForm({ state, start }: { state: AdmissionState; start: Start }): JSX.Element {

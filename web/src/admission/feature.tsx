@@ -1,6 +1,7 @@
 // Invitations, the lock, the waiting room and breakout rooms, as a feature of the call.
 
 import type { CallContext, Feature, MenuItem } from "../call/features";
+import { forHosts } from "../call/meeting/host_dialog";
 import { playSound } from "../call/sounds";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
@@ -37,7 +38,7 @@ export function admissionFeature(call: CallContext): Feature {
       </>
     ),
     invite: () =>
-      call.showDialog(t("invite"), () => {
+      (call.isHost() ? forHosts(call) : call).showDialog(t("invite"), () => {
         const ofHost = call.isHost() ? <HostInvite state={state} /> : undefined;
         if (opened.link !== undefined) return <ShortLinkInvite link={opened.link} otherLinks={ofHost} />;
         return ofHost ?? <GuestInvite link={call.guestLink} />;
@@ -75,7 +76,7 @@ function followBreakouts(state: AdmissionState): void {
     known = calling;
 
     const messageAt = state.breakouts?.messageAt;
-    if (messageAt !== undefined && messageAt !== message) playSound("chat");
+    if (messageAt !== undefined && messageAt !== message && !state.isOwnMessage()) playSound("chat");
     message = messageAt;
   });
 }
@@ -93,7 +94,7 @@ function hostItems(state: AdmissionState): MenuItem[] {
     call.say(t(waitingRoom ? "waitingRoomOff" : "waitingRoomOn"));
   };
   const showBreakouts = (): void =>
-    call.showDialog(t("breakouts"), (close) => <BreakoutDialog state={state} close={close} />);
+    forHosts(call).showDialog(t("breakouts"), (close) => <BreakoutDialog state={state} close={close} />);
 
   return [
     { label: t("waitingRoom"), icon: "door", group: "hostTools", checked: waitingRoom, run: toggleWaitingRoom },

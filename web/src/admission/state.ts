@@ -6,6 +6,7 @@ import { roleOf } from "../call/host_role";
 import { MEETING_TOPIC } from "../call/meeting/roles";
 import { problemOf, Refusal } from "../core/api";
 import { homeRoom } from "../core/token";
+import { keepForTab, keptForTab } from "../join/invitation";
 import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
 import { askRoom, decide } from "./hosts";
@@ -14,6 +15,7 @@ import { askRoom, decide } from "./hosts";
 const CHANGED_TOPIC = "stoa.door_changed";
 /** The released name of `admission`, which the older nodes of a cluster that is being upgraded know too. */
 const ADMISSION_ROUTE = "door";
+const OWN_MESSAGE = "breakout-message";
 /** Hosts also ask this often: no message tells that somebody gave up waiting, or that one was lost. */
 const ASK_EVERY_MS = 5_000;
 /** The pause after a request that was over the rate limit. */
@@ -117,7 +119,13 @@ export class AdmissionState {
   }
 
   async broadcast(text: string): Promise<void> {
+    keepForTab(OWN_MESSAGE, text.trim());
     await askRoom(this.call, "POST", "breakouts/messages", { text });
+  }
+
+  /** Whether the message to all rooms was sent from this tab. */
+  isOwnMessage(): boolean {
+    return this.breakouts?.message?.trim() === keptForTab(OWN_MESSAGE);
   }
 
   async callForHelp(room: string, isCalling: boolean): Promise<void> {

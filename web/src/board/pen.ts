@@ -41,6 +41,8 @@ interface Gesture {
 
 export class Pen implements Instrument {
   tool: Tool = "pen";
+  /** Until the user has chosen a tool or a colour, the tool follows the page. */
+  isChosen = false;
   color = "#1b1b1b";
   /** 1 to 3. */
   thickness = 2;

@@ -96,6 +96,15 @@ export class Sheet {
     this.page = page;
 
     const scene = client.scene(page);
+    if (!pen.isChosen && !pen.isDown) {
+      // A guest's finger on a slide means to move it, not to draw on it for everybody.
+      const drags = scene.slide !== undefined && !client.call.isHost() && matchMedia("(pointer: coarse)").matches;
+      const tool = drags ? "hand" : "pen";
+      if (pen.tool !== tool) {
+        pen.tool = tool;
+        this.changed();
+      }
+    }
     surface.show(scene);
     viewport.paper = surface.paper;
     // The view holds still under a pointer that is down.

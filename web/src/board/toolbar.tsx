@@ -80,7 +80,9 @@ export function ToolBar({ client, page, pen, changed }: BarProps & { pen: Pen; c
   if (!client.mayDraw) return <p class="board-bar">{t("viewOnly")}</p>;
 
   const choose = (choice: Partial<Pick<Pen, "tool" | "color" | "thickness">>): void => {
-    Object.assign(pen, choice);
+    // Somebody who picks a colour before any tool wants to draw.
+    if (!pen.isChosen) pen.tool = "pen";
+    Object.assign(pen, choice, { isChosen: true });
     changed();
   };
   return (

@@ -4,7 +4,6 @@ import { Api, Refusal } from "../core/api";
 import { ownBase, PREFIX } from "../core/base";
 import { h } from "../core/dom";
 import type { Problem } from "../core/problem";
-import { tokenClaims } from "../core/token";
 import { locale } from "../core/words";
 import { keepForTab, keptForTab } from "../join/invitation";
 import { opened, titles } from "../join/owned_room";
@@ -15,6 +14,12 @@ import { tidyCode } from "./code";
 import { problemOf } from "./problems";
 
 type Opened = Schemas["OpenedShortLink"];
+
+/** A room's owner, with their display name. */
+interface Owner {
+  owner: Account;
+  name: string;
+}
 
 const ANSWER_MS = 10_000;
 
@@ -32,7 +37,7 @@ export async function openShortLink(typed: string): Promise<Problem | undefined>
     titles.set(link.room, link.title);
 
     const owner = await ownerOf(link.room);
-    opened.link = owner === undefined ? asGuest(link) : await asOwner(link, owner);
+    opened.link = owner === undefined ? asGuest(link) : asOwner(link, owner);
     return undefined;
   } catch (error) {
     return problemOf(error);
@@ -51,12 +56,18 @@ function asGuest(link: Opened): NonNullable<typeof opened.link> {
   };
 }
 
-async function asOwner(link: Opened, owner: Account): Promise<NonNullable<typeof opened.link>> {
+function asOwner(link: Opened, { owner, name }: Owner): NonNullable<typeof opened.link> {
   const hostToken = async () => (await owner.ask<Schemas["OwnerToken"]>("POST", link.room, "/token")).token;
   const guest = asGuest(link);
   return {
     room: link.room,
-    ownerName: String(tokenClaims(await hostToken()).name ?? owner.user),
+    ownerName: name,
+    endOfLogin: () =>
+      owner.rooms().then(
+        () => undefined,
+        (error: unknown) =>
+          isLoginOver(error) ? { title: t("loginEnded"), advice: t("loginEndedAdvice") } : undefined,
+      ),
     note: () => noteOf(link, h("span", { text: t("youHost") })),
     token: () =>
       hostToken().catch((error: unknown) => {
@@ -74,11 +85,13 @@ async function asOwner(link: Opened, owner: Account): Promise<NonNullable<typeof
 }
 
 /** The signed-in user, if that is the room's owner. */
-async function ownerOf(room: string): Promise<Account | undefined> {
-  const account = Account.kept();
+async function ownerOf(room: string): Promise<Owner | undefined> {
+  const owner = Account.kept();
+  if (owner === undefined) return undefined;
   try {
-    const list = await account?.rooms();
-    return list?.rooms.some((own) => own.room === room && !own.suspended) ? account : undefined;
+    const { rooms, displayName } = await owner.rooms();
+    const isOwn = rooms.some((own) => own.room === room && !own.suspended);
+    return isOwn ? { owner, name: displayName ?? owner.user } : undefined;
   } catch (error) {
     if (isLoginOver(error)) return undefined;
     throw error;

@@ -136,7 +136,7 @@ function NewMeeting({ account, list }: { account: Account; list: OwnedRoomList }
   };
   return (
     <>
-      <p class="note">{t("newNote", { user: account.user })}</p>
+      <p class="note">{t("newNote", { user: list.displayName ?? account.user })}</p>
       <button type="button" class="primary" aria-busy={isBusy} onClick={() => run(create)}>
         <Icon name="camera" />
         {t("newMeeting")}

@@ -87,7 +87,9 @@ async function byKeptLink({ room, name }: Applicant, patience: Patience): Promis
 async function byLink(link: string, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
   const room = tokenRoom(link) ?? "";
   noteTitle(tokenClaims(link));
-  const answer = await waitForAdmission(link, { name, device: deviceSecret() }, patience);
+  // A co-host's role stays with the tab that was in the call: this one may be that of the browser's next user.
+  const dropRole = keptForTab(`token.${room}`) === undefined;
+  const answer = await waitForAdmission(link, { name, device: deviceSecret(), dropRole }, patience);
   if (answer === undefined) return { kind: "cancelled" };
 
   if (answer.state === "admitted") {

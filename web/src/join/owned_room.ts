@@ -1,6 +1,7 @@
 // What the lobby and the call know of a room that an account owns. `home/short_link.ts` fills it in.
 
 import { PREFIX } from "../core/base";
+import type { Problem } from "../core/problem";
 // Only types: every view loads this module, and `core/token.ts` would bring the texts of its errors.
 import type { Claims } from "../core/token";
 
@@ -13,6 +14,8 @@ export interface ShortLink {
   note(): HTMLElement;
   /** The owner's token, or that of a guests' invite link. */
   token(): Promise<string>;
+  /** For an owner who was put out of the call: the words for that, if their login has ended. */
+  endOfLogin?(): Promise<Problem | undefined>;
   /** The room's short link now; undefined if it was replaced by one that this user is not told. */
   currentUrl(): Promise<string | undefined>;
 }

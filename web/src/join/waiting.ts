@@ -13,7 +13,12 @@ export function waitingWords(reason: WaitReason): Problem {
   return { title: t(reason), advice: t("noHostAdvice") };
 }
 
+/** What the user of this page is to read, from when they end the meeting for all until the call is over. */
+export const ownEnd: { words: Problem | undefined } = { words: undefined };
+
 /** What somebody reads whose call a host has ended for all. */
 export function endedByHost(): Problem {
-  return { title: t("hostEnded"), advice: t("hostEndedAdvice") };
+  const { words } = ownEnd;
+  ownEnd.words = undefined;
+  return words ?? { title: t("hostEnded"), advice: t("hostEndedAdvice") };
 }

@@ -66,7 +66,7 @@ fn config() -> Value {
     json!({
         "meetings": { "owners": "all" },
         "egress": { "worker": "/bin/true" },
-        "live": { "play_key": "the key of all playback URLs" },
+        "live": { "play": { "keys": ["a key for viewers, long enough to be one"] } },
     })
 }
 
@@ -145,7 +145,7 @@ fn a_logout_on_the_phone_leaves_the_laptop_its_call_and_its_links() {
     simulate(async |world| {
         let node = world.node(config()).await;
         let (lesson, _laptop) = Lesson::begin(&node).await;
-        let login = json!({ "user": "ada", "device": "a phone" });
+        let login = json!({ "user": "ada", "device": "phone" });
         let login = node.backend().post("/v1/sessions", login).ok().await;
         let phone = node.anonymous().with_token(string(&login["accessToken"]));
         let of_phone = node.anonymous().with_token(&owner_token(&phone, &lesson.room).await);

@@ -34,7 +34,11 @@ use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
 use super::{HOST, admission_of, require_host};
-use crate::{RoomsApi, api::admission::{AdmissionDecision, passes_as_host}, own_url};
+use crate::{
+    RoomsApi,
+    api::admission::{AdmissionDecision, passes_as_host},
+    own_url,
+};
 
 /// A shorter secret could be guessed.
 const DEVICE_BYTES: RangeInclusive<usize> = 16..=256;

@@ -100,7 +100,7 @@ impl RoomsApi {
                 is_admitted: false,
                 is_muted: false,
                 fixed_name: None,
- known_name: String::new(),
+                known_name: String::new(),
             });
         };
 

@@ -44,7 +44,10 @@ pub(crate) use self::visitors::withdraw_guests;
 pub use self::{
     breakouts::BREAKOUTS_MAX,
     hosting::{BREAKOUT_TIMER_MAX, Hosting, HostingAction, HostingCommand, RulesChange},
-    visitors::{KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, is_guest_of_link, verdict, visitor, visitors, waiting},
+    visitors::{
+        KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, is_guest_of_link, verdict, visitor, visitors,
+        waiting,
+    },
 };
 
 /// Most admission records of all rooms.

@@ -172,7 +172,8 @@ fn note_cut_off(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity, 
     if tx.state().host_roles(room, identity).is_co_host {
         let meeting = tx.state().meeting_of(room).clone();
         standing_table::change(tx, &meeting, identity, Share::Visit, |standing| {
-            standing.was_cut_off = matches!(why, LeaveReason::NodeLost | LeaveReason::ServerShutdown);
+            standing.was_cut_off =
+                matches!(why, LeaveReason::NodeLost | LeaveReason::ServerShutdown);
         });
     }
 }

@@ -7,7 +7,10 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
     level::Level,
-    room::{LeaveReason, Participant, command::{ParticipantAction, RoomAction}},
+    room::{
+        LeaveReason, Participant,
+        command::{ParticipantAction, RoomAction},
+    },
     store::View,
     time::LogTime,
 };
@@ -180,6 +183,11 @@ pub(super) fn forget_admission(tx: &mut Transaction<'_>, meeting: &RoomName, ide
     let mut visitor = visitor(tx, &admission, identity);
     if visitor.status == VisitorStatus::Admitted {
         visitor.status = VisitorStatus::Undecided;
+        // The newcomer's knocks must not be held against it. A name that a host has fixed stays.
+        let kept = tx.state().standing(meeting, identity).and_then(|own| own.permission.as_ref());
+        if kept.is_none_or(|permission| permission.can_update_metadata) {
+            visitor.name.clear();
+        }
         let _has_a_row_already = remember(tx, &mut admission, &visitor);
     }
 }

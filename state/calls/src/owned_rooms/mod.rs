@@ -22,12 +22,15 @@ use proto::{
     level::Level,
     room::{self, event::EventKind},
 };
-pub use state_machine::{owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX}, standing_table::login_identity};
 use state_machine::{
     Domain, Growth, Tick, Transaction,
     chat::ChatChange,
     hosting::{self, MeetingRules},
     owned_room_table, standing_table,
+};
+pub use state_machine::{
+    owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX},
+    standing_table::login_identity,
 };
 
 pub use self::{

@@ -17,7 +17,9 @@ use proto::{
 };
 use state_chat::ChatRows;
 use state_machine::{
-    Domain as _, Transaction, egress, ingress, owned_room_table, rooms::Rooms, standing_table::{self, Share, is_login, login_identity},
+    Domain as _, Transaction, egress, ingress, owned_room_table,
+    rooms::Rooms,
+    standing_table::{self, Share, is_login, login_identity},
 };
 
 use super::{

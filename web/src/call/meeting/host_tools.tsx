@@ -5,9 +5,11 @@ import { askRoom } from "../../admission/hosts";
 import { homeRoom } from "../../core/token";
 import { forgetLink } from "../../join/kept_links";
 import { isOwnedRoom } from "../../join/owned_room";
+import { ownEnd } from "../../join/waiting";
 import { t } from "../../words/hosting";
 import type { CallContext, Feature, MenuItem } from "../features";
 import type { Person } from "../model";
+import { forHosts } from "./host_dialog";
 import { ask } from "./question";
 import { RulesDialog } from "./rules";
 
@@ -35,7 +37,7 @@ export function hostTools(call: CallContext, hasBreakouts: () => boolean): Featu
     label: t("rules"),
     icon: "people",
     group: "hostTools",
-    run: () => call.showDialog(t("rules"), () => <RulesDialog call={call} />),
+    run: () => forHosts(call).showDialog(t("rules"), () => <RulesDialog call={call} />),
   };
   return {
     more: () => (call.isHost() ? [rules] : []),
@@ -98,14 +100,24 @@ function endText({ room }: CallContext): string {
   return room.isRecording ? `${t("endText")} ${t("downloadFirst")}` : t("endText");
 }
 
+function adviceAfterEnd({ room }: CallContext): string {
+  if (!room.isRecording) return t("youEndedAdvice");
+  return t(isOwnedRoom(homeRoom(room.name)) ? "recordingAtOwner" : "recordingAtOperator");
+}
+
 function askToEnd(call: CallContext): void {
-  ask(call, {
+  ask(forHosts(call), {
     title: t("endQuestion"),
     text: endText(call),
     action: t("endForAll"),
     danger: true,
     run: async () => {
-      await askRoom(call, "DELETE", "meeting");
+      // The call may end before the answer comes.
+      ownEnd.words = { title: t("youEnded"), advice: adviceAfterEnd(call) };
+      await askRoom(call, "DELETE", "meeting").catch((error: unknown) => {
+        ownEnd.words = undefined;
+        throw error;
+      });
       forgetLink(homeRoom(call.room.name));
     },
   });

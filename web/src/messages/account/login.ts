@@ -69,11 +69,18 @@ function inTurn<T>(work: () => Promise<T>): Promise<T> {
 /** Stores the login, or forgets it. */
 export function keep(login: LogIn | undefined): void {
   try {
-    if (login === undefined) localStorage.removeItem(LOGIN);
+    if (login === undefined) forgetUser();
     else localStorage.setItem(LOGIN, JSON.stringify(login));
   } catch {
     // Without storage a reload asks for the password again.
   }
+}
+
+/** Forgets what would make the browser's next user pass for this one. `call.device` stays, and with it a removal. */
+function forgetUser(): void {
+  for (const key of [LOGIN, "stoa.name", "stoa.call.links"]) localStorage.removeItem(key);
+  for (const key of Object.keys(sessionStorage))
+    if (/^stoa\.(token|invitation)\./.test(key)) sessionStorage.removeItem(key);
 }
 
 /** This browser's name, chosen once. */

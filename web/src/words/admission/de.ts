@@ -46,6 +46,10 @@ export const words: Translation<typeof en> = {
   roomCount: "Anzahl der Räume",
   distribute: "Personen automatisch zuteilen",
   openRooms: "Räume öffnen",
+  closeQuestion: "Alle Räume schließen?",
+  closeText:
+    "Alle kehren in den Hauptraum zurück. Die Whiteboards der Gruppen werden verworfen; lassen Sie sie vorher sichern.",
+  saveBoard: "Sichern Sie vorher Ihr Whiteboard.",
   closeRooms: "Alle Räume schließen",
   roomTitle: "Raum {number}",
   mainRoom: "Hauptraum",

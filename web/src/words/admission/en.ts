@@ -42,6 +42,10 @@ export const en = {
   roomCount: "Number of rooms",
   distribute: "Assign people automatically",
   openRooms: "Open rooms",
+  closeQuestion: "Close all rooms?",
+  closeText:
+    "Everybody returns to the main room. The groups’ whiteboards are discarded, so let them save theirs first.",
+  saveBoard: "Save your whiteboard before then.",
   closeRooms: "Close all rooms",
   roomTitle: "Room {number}",
   mainRoom: "Main room",

@@ -32,6 +32,10 @@ export const words: Translation<typeof en> = {
   endQuestion: "Das Meeting für alle beenden?",
   endText:
     "Alle werden getrennt. Gruppenräume schließen, ein Livestream endet, und eine Aufnahme stoppt und bleibt erhalten. Der Chat endet; sichern Sie, was Sie daraus und vom Whiteboard noch brauchen.",
+  youEnded: "Sie haben das Meeting beendet.",
+  youEndedAdvice: "Es ist für alle vorbei.",
+  recordingAtOwner: "Wem der Raum gehört, findet die Aufnahme auf der Startseite unter „Aufnahmen“.",
+  recordingAtOperator: "Die Aufnahme bleibt erhalten. Der Betreiber dieses Servers kann sie Ihnen geben.",
   endTextOwned:
     "Alle werden getrennt. Gruppenräume schließen, ein Livestream endet, und eine Aufnahme stoppt. Der Chat endet; sichern Sie, was Sie daraus noch brauchen. Das Whiteboard bleibt, und wem der Raum gehört, findet die Aufnahmen auf der Startseite.",
   downloadFirst:

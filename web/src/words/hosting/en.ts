@@ -29,6 +29,10 @@ export const en = {
   endQuestion: "End the meeting for all?",
   endText:
     "Everybody is disconnected. Breakout rooms close, a live stream ends, and a recording stops and is kept. The chat ends, so save what you still need of it and of the whiteboard.",
+  youEnded: "You ended the meeting.",
+  youEndedAdvice: "It is over for everybody.",
+  recordingAtOwner: "The room’s owner finds the recording on the start page, under Recordings.",
+  recordingAtOperator: "The recording is kept. The operator of this server can give it to you.",
   endTextOwned:
     "Everybody is disconnected. Breakout rooms close, a live stream ends, and a recording stops. The chat ends, so save what you still need of it. The whiteboard stays, and the room’s owner finds the recordings on the start page.",
   downloadFirst:

@@ -33,6 +33,10 @@ export const words: Translation<typeof en> = {
   endQuestion: "¿Finalizar la reunión para todos?",
   endText:
     "Se desconecta a todos. Las salas para grupos se cierran, la emisión en directo termina y la grabación se detiene y se conserva. El chat termina: guarda lo que aún necesites de él y de la pizarra.",
+  youEnded: "Has finalizado la reunión.",
+  youEndedAdvice: "Ha terminado para todos.",
+  recordingAtOwner: "El propietario de la sala encuentra la grabación en la página de inicio, en Grabaciones.",
+  recordingAtOperator: "La grabación se conserva. El operador de este servidor puede dártela.",
   endTextOwned:
     "Se desconecta a todos. Las salas para grupos se cierran, la emisión en directo termina y la grabación se detiene. El chat termina: guarda lo que aún necesites de él. La pizarra se conserva, y el propietario de la sala encuentra las grabaciones en la página de inicio.",
   downloadFirst:

@@ -32,6 +32,10 @@ export const words: Translation<typeof en> = {
   endQuestion: "要为所有人结束会议吗？",
   endText:
     "所有人都将断开连接。分组讨论室将关闭，直播将结束，录制将停止并保留。聊天也会结束，请先保存聊天和白板中仍需要的内容。",
+  youEnded: "你已结束会议。",
+  youEndedAdvice: "会议已对所有人结束。",
+  recordingAtOwner: "房间所有者可在首页的“录像”中找到录像。",
+  recordingAtOperator: "录像已保留，服务器的运营者可以提供给你。",
   endTextOwned:
     "所有人都将断开连接。分组讨论室将关闭，直播将结束，录制将停止。聊天也会结束，请先保存仍需要的内容。白板会保留，房间所有者可在首页找到录像。",
   downloadFirst: "如需下载录像，请先停止录制并等待其就绪。通话结束后，只有服务器的运营者才能提供录像。",

@@ -9,6 +9,8 @@ export const words: Translation<typeof en> = {
     "Prüfen Sie die Schreibweise. Stimmt sie, wurde er ersetzt: Bitten Sie den Gastgeber um den neuen.",
   ownerSignsIn: "Ist das Ihr Raum? Melden Sie sich als Gastgeber an.",
   youHost: "Das ist Ihr Raum. Sie treten als Gastgeber bei.",
+  loginEnded: "Sie wurden abgemeldet.",
+  loginEndedAdvice: "Das Meeting geht weiter. Melden Sie sich auf der Startseite an, um es wieder zu leiten.",
   nextMeeting: "Nächstes Meeting: {time}",
   signInHeading: "Ihre Meetings",
   lastingLink:

@@ -5,6 +5,8 @@ export const en = {
   unknownLinkAdvice: "Check its spelling. If it is right, it was replaced: ask the host for the new one.",
   ownerSignsIn: "Is this your room? Sign in to host it.",
   youHost: "This is your room. You join as its host.",
+  loginEnded: "You were signed out.",
+  loginEndedAdvice: "The meeting goes on. Sign in on the start page to host it again.",
   nextMeeting: "Next meeting: {time}",
   signInHeading: "Your meetings",
   lastingLink:

@@ -8,6 +8,8 @@ export const words: Translation<typeof en> = {
   unknownLinkAdvice: "Comprueba cómo está escrito. Si es correcto, se ha sustituido: pide el nuevo al anfitrión.",
   ownerSignsIn: "¿Es tu sala? Inicia sesión para ser el anfitrión.",
   youHost: "Esta es tu sala. Entras como anfitrión.",
+  loginEnded: "Se ha cerrado tu sesión.",
+  loginEndedAdvice: "La reunión continúa. Inicia sesión en la página de inicio para volver a dirigirla.",
   nextMeeting: "Próxima reunión: {time}",
   signInHeading: "Tus reuniones",
   lastingLink:

@@ -8,6 +8,8 @@ export const words: Translation<typeof en> = {
   unknownLinkAdvice: "请检查拼写。如果拼写无误，说明链接已被更换，请向主持人索取新链接。",
   ownerSignsIn: "这是你的房间吗？登录即可主持。",
   youHost: "这是你的房间，你将以主持人身份加入。",
+  loginEnded: "你已退出登录。",
+  loginEndedAdvice: "会议仍在进行。请在首页登录以继续主持。",
   nextMeeting: "下次会议：{time}",
   signInHeading: "你的会议",
   lastingLink: "此房间的每次会议都使用这个链接。房间所有者可以在首页更换它。",

@@ -1,1 +1,0 @@
-import{a as n}from"./part-JCGCRTYA.js";var i={},o=new Map;function s(){return/^\/m\/([^/]+)$/.exec(location.pathname.slice(n.length))?.[1]}function m(t){return o.get(t)??t}function g({video:t,roomTitle:e}){typeof e=="string"&&o.set(String(t?.room),e)}function p(t){return/^stoa-room-[0-9a-f]{32}$/.test(t)}export{i as a,o as b,s as c,m as d,g as e,p as f};
