@@ -202,6 +202,7 @@ extended("a message is answered, changed, withdrawn and reacted to", shared, asy
   await ana.say("much better");
   await ben.reads(`${ben.name}: a better try`, ".quote");
   await ben.tap(".said.own .said-more");
+  ben.page.once("dialog", (question) => question.accept());
   await ben.press("Delete for everyone", ".messages-menu");
   await ana.hears("Message deleted");
 });
@@ -379,6 +380,7 @@ extended("what is done without a connection shows in every tab, can be taken bac
   await otherTab.tap(".said.own .said-more");
   await otherTab.press("React with", ".messages-menu");
   await otherTab.tap(".said.own .said-more");
+  otherTab.page.once("dialog", (question) => question.accept());
   await otherTab.press("Delete for everyone", ".messages-menu");
   await otherTab.hears("Message deleted");
   await otherTab.say("angry words");

@@ -2,6 +2,7 @@
 
 import { DisconnectReason, LogLevel, Room, setLogLevel } from "livekit-client";
 import { joinCall, roomOptions, showCall, type Call, type Ending } from "./call/call";
+import { isChatCall } from "./call/snapshot";
 import { PREFIX } from "./core/base";
 import type { Options } from "./core/options";
 import type { Problem } from "./core/problem";
@@ -37,7 +38,10 @@ export class Calls {
   /** Gets a token, waits at the door if need be, and joins. */
   async join(request: JoinRequest, patience: Patience): Promise<Call | JoinFailure> {
     const ticket = await admission(request, patience);
-    if ("kind" in ticket) return ticket;
+    if ("kind" in ticket) {
+      await returnIfOver(request.room, ticket);
+      return ticket;
+    }
     const room = new Room(roomOptions(request, this.page.options.single));
     window.stoa.room = room;
     try {
@@ -52,6 +56,7 @@ export class Calls {
       if (me.name !== request.name && me.permissions?.canUpdateMetadata) me.setName(request.name).catch(() => {});
       return call;
     } catch (error) {
+      await returnIfOver(request.room, error);
       return { kind: "problem", problem: joinProblem(error) };
     }
   }
@@ -65,6 +70,7 @@ export class Calls {
     options.name = request.name;
     showCall(call, mount);
     void call.ended.then(async (ending) => {
+      await returnIfOver(room, ending.reason);
       const { wanted, kept } = ending;
       // The reason is the same when a back end or an operator closes the room.
       const isByHost = ending.reason === DisconnectReason.ROOM_DELETED && (await isEndedByHost(this.token));
@@ -145,6 +151,11 @@ class Rejoin {
   }
 }
 
+/** A conversation's call has no end page. If `cause` ends it for good, the conversation takes this page's place. */
+async function returnIfOver(room: string, cause: unknown): Promise<void> {
+  if (isChatCall()) await import("./call/meeting/conversation_return").then((part) => part.returnIfOver(room, cause), () => {});
+}
+
 /** Puts the room into the address, so that a reload finds it and the address can be handed on. */
 function rememberInAddress(room: string): void {
   const query = new URLSearchParams(location.search);
@@ -152,6 +163,7 @@ function rememberInAddress(room: string): void {
   // A short link names its room, and is handed on without the name of its last reader.
   if (opened.link === undefined) query.set("room", room);
   else query.delete("name");
-  query.delete("join");
+  // A conversation's call has no lobby, so a reload joins again.
+  if (!query.has("chat")) query.delete("join");
   history.replaceState(history.state, "", `${location.pathname}?${query}`.replace(/\?$/, ""));
 }

@@ -104,6 +104,7 @@ async function showMessages(): Promise<void> {
     },
   };
   mount(view.element, "messages");
+  if (location.search.startsWith("?ended=")) withWords(import("./messages/calls/end_notice")).then((part) => part.sayWhyCallEnded(), () => {});
 }
 
 /** The form is a part of its own, so that the messages view does not load it. */

@@ -346,6 +346,90 @@ scenario(
   },
 );
 
+extended(
+  "a call outlasts a reload, ends with the next call, and says why when it is over",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil, chat } = await accounts();
+    const { pupil: other } = await accounts();
+    const desk = await visit(teacher, later, DESKTOP, `/#messages/${chat}`);
+    const phone = await visit(pupil, later, PHONE);
+    const caller = await enterCall(desk, "Call", ".thread-head");
+    const callee = await enterCall(phone, "Answer", ".ringing");
+    const isInCall = ({ page }) =>
+      until("the call to count as this browser's", () =>
+        page
+          .evaluate(
+            async () =>
+              window.stoa?.room?.localParticipant.isMicrophoneEnabled &&
+              (await navigator.locks.query()).held.some(({ name }) => name === "stoa.call.chat"),
+          )
+          .catch(() => false),
+      );
+    await isInCall(callee);
+    await callee.page.$eval(".bar-more", (button) => button.click());
+    assert.equal(await callee.page.$(".bar-react"), null);
+    const address = callee.page.url();
+    const token = await callee.page.evaluate(() => sessionStorage.getItem(`stoa.invitation.${window.stoa.room.name}`));
+
+    callee.page.on("dialog", (question) => question.accept());
+    await callee.page.reload();
+    await isInCall(callee);
+    await until("the caller to be there still", () =>
+      callee.page.evaluate(() => window.stoa.room.remoteParticipants.size === 1),
+    );
+
+    await as(other, "POST", `/conversations/${privately(other, pupil)}/call`, {});
+    await phone.page.bringToFront();
+    await phone.reads("This ends your other call.", ".ringing");
+    await inspect(phone, "ringing-again");
+    const second = await enterCall(phone, "Answer", ".ringing");
+    await until("the first call to end for both", () => caller.page.isClosed() && callee.page.isClosed());
+
+    await isInCall(second);
+    await ok(shared.node, "PUT", `/accounts/${pupil}/password`, {
+      token: backendToken(),
+      body: { newPassword: "another password" },
+    });
+    await second.reads("You were taken out of the call.", "dialog");
+    await assertAccessible(second.page);
+    assert.equal(new URL(second.page.url()).search, "");
+
+    await second.page.goto(`${address}#token=${token}`);
+    await second.reads("The call is over", "dialog");
+  },
+);
+
+extended("a draft keeps its reply, and a translated page names limits and refusals", shared, async ({ later }) => {
+  const { teacher, pupil, chat } = await accounts();
+  await say(pupil, chat, "Is there homework?");
+  const desk = await visit(teacher, later, DESKTOP, `/#messages/${chat}`);
+  await desk.messageMenu(1, "Reply");
+  await desk.page.keyboard.type("Page 12");
+  await desk.page.reload();
+  await desk.reads("Is there homework?", ".compose .aside");
+  await desk.page.focus(".compose textarea");
+  await desk.key("Enter");
+  const sent = await until(
+    "the reply",
+    async () => (await as(pupil, "GET", `/conversations/${chat}/messages`)).messages[1],
+  );
+  assert.deepEqual([sent.content.text.text, sent.options.replyTo], ["Page 12", "1"]);
+
+  await as(teacher, "POST", "/groups", { id: teacher, name: "Class" });
+  await desk.page.goto(`${shared.node.http}/?lang=zh#messages/g:${teacher}`);
+  await desk.press("成员", ".thread-head");
+  const name = await desk.page.waitForSelector(".invite [name=name]");
+  await name.type("棋".repeat(60));
+  const [length, objection] = await name.evaluate((field) => [field.value.length, field.validationMessage]);
+  assert.equal(length, 65);
+  assert.match(objection, /最多 128 字节/);
+
+  await name.evaluate((field) => field.setCustomValidity(""));
+  await desk.key("Enter");
+  await desk.reads("输入的内容为空或过长。");
+});
+
 extended("a conversation is marked as unread and archived, on all devices", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();
   await say(teacher, chat, "See you tomorrow.");

@@ -249,6 +249,7 @@ extended("a caption waits with its file, and is a draft again if that is not sen
 
   await desk.openChat("Team");
   await desk.hears("You made the group");
+  desk.page.once("dialog", (question) => question.accept());
   await desk.messageMenu(photo.seq, "Delete for everyone");
   await until("both to go", async () => (await history(bob, group)).slice(-2).every(({ gone }) => gone));
 });

@@ -4,6 +4,7 @@
 import type { Rect } from "../call/layout";
 import { h, setAttr, setText, show } from "../core/dom";
 import { isComposing } from "../core/keys";
+import { checkBytes } from "../core/length";
 import { recall, remember } from "../core/remember";
 import { t } from "../words/board";
 import { Arrivals } from "./arrivals";
@@ -17,8 +18,8 @@ import { SelectTool } from "./selection";
 import { Surface } from "./surface";
 import { FITS, type Fit, Viewport, ZOOM_STEP } from "./viewport";
 
-/** At up to three bytes each, this fits the server's limit. */
-const TEXT_CHARS_MAX = 300;
+/** The longest text that the server takes, in UTF-8. */
+const TEXT_BYTES_MAX = 1_024;
 /** How far an arrow key moves the cursor, in units of the page or in pixels, whichever is less. */
 const KEY_STEP = 20;
 const KEY_SCROLL_PX = 60;
@@ -156,11 +157,10 @@ export class Sheet {
       attrs: {
         "aria-label": t("text"),
         dir: "auto",
-        maxlength: String(TEXT_CHARS_MAX),
         enterkeyhint: "done",
         hidden: "",
       },
-      on: { keydown: (event) => this.onFieldKey(event), blur: () => this.endText() },
+      on: { input: () => this.checkText(), keydown: (event) => this.onFieldKey(event), blur: () => this.endText() },
     });
   }
 
@@ -279,7 +279,12 @@ export class Sheet {
     if (event.key === "Escape") this.field.value = "";
     event.stopPropagation();
     // The field loses the focus, which ends the text.
-    this.focus();
+    if (this.checkText()) this.focus();
+  }
+
+  /** Whether the text fits. Says so if not. */
+  private checkText(): boolean {
+    return checkBytes(this.field, TEXT_BYTES_MAX) || this.field.reportValidity();
   }
 
   private beginText(at: Point): void {
@@ -293,6 +298,9 @@ export class Sheet {
   }
 
   private endText(): void {
+    // A text that is too long stays in its field, to be shortened.
+    if (!checkBytes(this.field, TEXT_BYTES_MAX)) return;
+
     const { writing } = this;
     const text = this.field.value.trim();
     this.writing = undefined;

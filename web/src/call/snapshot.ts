@@ -43,8 +43,8 @@ export function snapshot(room: Room, roomName: string, isStarting: (use: Use) =>
       microphone: maySend(local, Track.Source.Microphone),
       camera: maySend(local, Track.Source.Camera),
       screen: maySend(local, Track.Source.ScreenShare) && !onlyHostsShare,
-      hand: local.permissions?.canUpdateMetadata === true,
-      react: local.permissions?.canPublishData === true,
+      hand: local.permissions?.canUpdateMetadata === true && !isChatCall(),
+      react: local.permissions?.canPublishData === true && !isChatCall(),
     },
     onlyHostsShare,
     audioBlocked: !room.canPlaybackAudio,
@@ -58,6 +58,11 @@ function deviceState(isOn: boolean, isStarting: boolean): DeviceState {
 /** What to call a participant. */
 export function displayName(participant: Participant): string {
   return participant.name === undefined || participant.name === "" ? participant.identity : participant.name;
+}
+
+/** Whether the page's address is that of a conversation's call. */
+export function isChatCall(): boolean {
+  return location.search.includes("&chat=");
 }
 
 function cameraTile(participant: Participant, hand: number | undefined): Tile {

@@ -3,11 +3,11 @@
 import type { JSX } from "preact";
 import { type Api, Refusal } from "../core/api";
 import { ownBase } from "../core/base";
+import { limitBytes } from "../core/length";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-share";
 import { Action, Field, Form } from "./kit/controls";
 import { CopyField, Handout } from "./kit/copy-field";
-import { limitBytes } from "./kit/fields";
 import { randomPassword } from "./kit/password";
 import type { ShowProblem } from "./kit/tab";
 import { markRoomOwner, RoomOwnerChoice } from "./owned-rooms";

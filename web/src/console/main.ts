@@ -1,13 +1,15 @@
 // Entry point of the operators' console, at /console.
 
 import { h as element } from "preact";
-import { Api, Refusal } from "../core/api";
+import { Api, keepServerWords, Refusal } from "../core/api";
 import { startWords, withWords } from "../core/words";
 import { devToken, isSession, keepToken, keptToken } from "./login";
 import { AccountButton } from "./operators/account-button";
 import { isOffered, SESSION_PATH, type Session } from "./operators/model";
 import { setOwnRole } from "./operators/rights";
 import { ConsoleView, type Options } from "./view";
+
+keepServerWords();
 
 /**
  * While the leader is frozen, a sound node waits two seconds for it to confirm the session, and then up to four for

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
+import { limitCharacters } from "../core/length";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Field, Form, options } from "./kit/controls";
@@ -13,6 +14,8 @@ import { stateColumn, word, wordChoices } from "./kit/states";
 import { type ShowProblem, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { causeOf, channelChoices, channelOf, money, type PaneProps, PhoneInput } from "./sms-parts";
+
+const TEXT_CHARS_MAX = 500;
 
 const PATH = "/v1/sms/messages";
 const STATUSES = ["failed", "delivered", "accepted", "unconfirmed", "claimed", "waiting", "scheduled"];
@@ -61,7 +64,13 @@ export function MessagesPane({ api, showProblem, status: { carriers = [] } }: Pa
           <PhoneInput name="to" required />
         </Field>
         <Field label={t("text")}>
-          <input name="text" dir="auto" maxLength={500} placeholder={t("optional")} autocomplete="off" />
+          <input
+            name="text"
+            dir="auto"
+            onInput={limitCharacters(TEXT_CHARS_MAX)}
+            placeholder={t("optional")}
+            autocomplete="off"
+          />
         </Field>
         <Field label={t("carrier")}>
           <select name="carrier">

@@ -53,5 +53,5 @@ export function percent(part: number, whole: number): string {
 }
 
 export function PhoneInput({ name, required }: { name: string; required?: boolean }): JSX.Element {
-  return <input type="tel" name={name} autocomplete="off" maxLength={32} placeholder="+49 151 …" required={required} />;
+  return <input type="tel" name={name} autocomplete="off" placeholder="+49 151 …" required={required} />;
 }

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { limitBytes } from "../core/length";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Field, Form, options } from "./kit/controls";
@@ -12,6 +13,9 @@ import { stateColumn, word, wordChoices } from "./kit/states";
 import { type ShowProblem, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { channelChoices, channelOf, type PaneProps } from "./sms-parts";
+
+const ID_BYTES_MAX = 64;
+const LANGUAGE_BYTES_MAX = 35;
 
 const KINDS = ["notice", "code", "marketing"];
 
@@ -106,7 +110,7 @@ function ReviewList({ api, showProblem, name }: PaneProps & { name: "signatures"
           <input
             name="item"
             required
-            maxLength={64}
+            onInput={limitBytes(ID_BYTES_MAX)}
             placeholder={hasKinds ? "parcel" : "default"}
             autocapitalize="none"
             autocomplete="off"
@@ -127,7 +131,7 @@ function ReviewList({ api, showProblem, name }: PaneProps & { name: "signatures"
           <Field label={t("spokenLanguage")}>
             <input
               name="language"
-              maxLength={35}
+              onInput={limitBytes(LANGUAGE_BYTES_MAX)}
               placeholder="en-US"
               autocapitalize="none"
               autocomplete="off"

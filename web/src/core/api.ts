@@ -3,9 +3,18 @@
 import { t } from "../words/common";
 import { PREFIX } from "./base";
 import type { Problem } from "./problem";
+import { translatedRefusal } from "./refusal_text";
+import { language } from "./words";
 
 /** No answer within this: the node counts as not reachable. */
 const ANSWER_MS = 4_000;
+
+let showsServerWords = language() === "en";
+
+/** Has refusals keep the server's English on a translated page. Operators need its details. */
+export function keepServerWords(): void {
+  showsServerWords = true;
+}
 
 /** A failed request, with a user-facing message. */
 export class Refusal extends Error {
@@ -112,6 +121,8 @@ function unreachable(): Refusal {
 export function refusal(status: number, text: string): Refusal {
   const told = parse(text) as { title?: string; detail?: string; action?: string; code?: number | string; msg?: string; meta?: { code?: string } };
   const code = told.meta?.code ?? (told.code === undefined ? undefined : String(told.code));
+  if (!showsServerWords) return new Refusal(status, code, code === undefined ? t("httpAnswer", { status }) : translatedRefusal(code), "");
+
   const title = sentence(told.detail ?? told.msg ?? told.title ?? t("httpAnswer", { status }));
   return new Refusal(status, code, title, told.action ?? advice(status));
 }

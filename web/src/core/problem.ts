@@ -2,6 +2,7 @@
 
 import { t as common } from "../words/common";
 import { t } from "../words/devices";
+import { language } from "./words";
 
 /** Something that went wrong: what, and what to do about it. */
 export interface Problem {
@@ -51,7 +52,7 @@ export function tokenProblem(status: number, body: string): Problem {
   const error = parseBody(body);
   const problem: Problem = {
     title: t("tokenRefused"),
-    advice: sentence(error.detail ?? error.message ?? error.title ?? t("httpStatus", { status })),
+    advice: serverSentence(error.detail ?? error.message ?? error.title ?? t("httpStatus", { status })),
   };
   const code = codeText(error);
   return code === undefined ? problem : { ...problem, code };
@@ -76,6 +77,11 @@ export function codeText(error: ErrorBody): string | undefined {
 /** The words of an error, as a sentence. */
 export function reason(error: unknown): string {
   return sentence(error instanceof Error && error.message !== "" ? error.message : common("unexpected"));
+}
+
+/** What the server or the SDK says in English. A translated page has only the code beside a general sentence. */
+export function serverSentence(english: string): string {
+  return language() === "en" ? sentence(english) : common("unexpected");
 }
 
 /** `text` with a capital in front and a full stop behind. */

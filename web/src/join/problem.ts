@@ -1,7 +1,7 @@
 // User-facing messages for the SDK's connection errors and disconnect reasons.
 
 import { ConnectionError, ConnectionErrorReason, DisconnectReason } from "livekit-client";
-import { codeText, parseBody, reason, sentence, type Problem } from "../core/problem";
+import { codeText, parseBody, reason, serverSentence, type Problem } from "../core/problem";
 import { t } from "../words/lobby";
 import { problemOfCode, refusalProblem } from "./refusals";
 
@@ -10,7 +10,7 @@ const SDK_PREFIX = /^could not establish signal connection:\s*/i;
 
 /** Why the room could not be joined. */
 export function joinProblem(error: unknown): Problem {
-  if (!(error instanceof ConnectionError)) return { title: t("notJoined"), advice: reason(error) };
+  if (!(error instanceof ConnectionError)) return { title: t("notJoined"), advice: serverSentence(reason(error)) };
   switch (error.reason) {
     case ConnectionErrorReason.NotAllowed:
       return refused(error);
@@ -25,7 +25,7 @@ export function joinProblem(error: unknown): Problem {
       if (/pc|peer ?connection/i.test(error.message)) {
         return { title: t("mediaFailed"), advice: t("mediaFailedAdvice") };
       }
-      return { title: t("notJoined"), advice: reason(error) };
+      return { title: t("notJoined"), advice: serverSentence(reason(error)) };
   }
 }
 
@@ -67,8 +67,8 @@ function refused(error: ConnectionError): Problem {
   if (translated !== undefined) return translated;
 
   const body = parseBody(text);
-  const problem: Problem = { title: t("refused"), advice: sentence(body.detail ?? body.message ?? body.title ?? text) };
   const known = code ?? codeText(body) ?? (error.status === undefined ? undefined : `HTTP ${error.status}`);
+  const problem: Problem = { title: t("refused"), advice: serverSentence(body.detail ?? body.message ?? body.title ?? text) };
   return known === undefined ? problem : { ...problem, code: known };
 }
 

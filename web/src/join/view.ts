@@ -10,6 +10,7 @@ import { randomRoomName } from "../core/random";
 import { recall, remember } from "../core/remember";
 import { brand, field, footer, problemBox, showProblem } from "../core/parts";
 import { tokenClaims } from "../core/token";
+import { withWords } from "../core/words";
 import { t as common } from "../words/common";
 import { t } from "../words/lobby";
 import { invitationToken } from "./invitation";
@@ -127,12 +128,14 @@ export class JoinView {
 
 function joinParts(options: Options, preview: Preview) {
   const name = h("input", {
-    attrs: { type: "text", name: "name", dir: "auto", autocomplete: "name", maxlength: String(NAME_BYTES_MAX), required: "", placeholder: t("namePlaceholder") },
+    attrs: { type: "text", name: "name", dir: "auto", autocomplete: "name", required: "", placeholder: t("namePlaceholder") },
+    on: { input: () => checkLength(name) },
   });
   const { link } = opened;
   name.value = link?.ownerName ?? options.name ?? recall("name") ?? (options.join ? t("guest") : "");
   const room = h("input", {
-    attrs: { type: "text", name: "room", dir: "auto", autocomplete: "off", autocapitalize: "none", spellcheck: "false", maxlength: String(NAME_BYTES_MAX), required: "" },
+    attrs: { type: "text", name: "room", dir: "auto", autocomplete: "off", autocapitalize: "none", spellcheck: "false", required: "" },
+    on: { input: () => checkLength(room) },
   });
   room.value = link?.room ?? options.room ?? randomRoomName();
   const token = h("textarea", { attrs: { name: "token", dir: "ltr", rows: "3", spellcheck: "false", autocomplete: "off", placeholder: "eyJ…" } });
@@ -163,6 +166,11 @@ function joinParts(options: Options, preview: Preview) {
     footer(),
   );
   return { element, name, room, token, tokenField, problem, join, joinLabel, fields, form, waiting };
+}
+
+/** The check loads with the first letter, because the first screen does not need it. */
+function checkLength(input: HTMLInputElement): void {
+  withWords(import("../core/length")).then(({ checkBytes }) => checkBytes(input, NAME_BYTES_MAX), () => {});
 }
 
 function messagesLink(): HTMLElement {

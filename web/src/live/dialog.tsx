@@ -5,12 +5,13 @@ import { useEffect, useState } from "preact/hooks";
 import { problemOf, Refusal } from "../core/api";
 import { ownBase } from "../core/base";
 import { copy } from "../core/copy";
+import { checkBytes } from "../core/length";
 import { Icon, ProblemBox } from "../core/preact";
 import type { Problem } from "../core/problem";
 import { watchLink } from "../watch/place";
 import { t } from "../words/meeting";
 import type { Broadcast } from "./broadcast";
-import { LAYOUTS, type Mix, onlyRecords, readTargets, runs, TITLE_CHARS_MAX, type Wish } from "./model";
+import { LAYOUTS, type Mix, onlyRecords, readTargets, runs, TITLE_BYTES_MAX, type Wish } from "./model";
 
 /** How long the button to end it waits for its second press. */
 const SURE_MS = 4_000;
@@ -135,10 +136,14 @@ function LookFields({
           type="text"
           dir="auto"
           autocomplete="off"
-          maxLength={TITLE_CHARS_MAX}
           value={look.watermark}
-          onInput={({ currentTarget }) => edit({ watermark: currentTarget.value })}
-          onChange={({ currentTarget }) => commit({ watermark: currentTarget.value.trim() })}
+          onInput={({ currentTarget }) => {
+            checkBytes(currentTarget, TITLE_BYTES_MAX);
+            edit({ watermark: currentTarget.value });
+          }}
+          onChange={({ currentTarget }) => {
+            if (currentTarget.reportValidity()) commit({ watermark: currentTarget.value.trim() });
+          }}
         />
       </label>
     </div>

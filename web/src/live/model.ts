@@ -8,8 +8,8 @@ export type Layout = (typeof LAYOUTS)[number];
 
 /** Most addresses that one live is sent to. */
 export const TARGETS_MAX = 10;
-/** Longest title in the video, in characters; the server takes 128 bytes. */
-export const TITLE_CHARS_MAX = 40;
+/** The longest title that the server draws into the video, in UTF-8. */
+export const TITLE_BYTES_MAX = 128;
 
 /**
  * The file names of a recording that is made without going live. One beside a stream keeps the default names, by which

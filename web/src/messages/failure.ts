@@ -1,5 +1,7 @@
 // What went wrong, in the user's language where the error's code is known.
 
+import { language } from "../core/words";
+import { t as common } from "../words/common";
 import { t } from "../words/messages";
 
 /** By the codes of docs/reference/errors.md. */
@@ -18,10 +20,21 @@ const KNOWN = {
   3041: "errorSignUp",
 } as const;
 
-/** The words for a refusal with this code, or else the server's own. */
+/** With this code, the message is the application's own. */
+const CALLBACK_REFUSED = 3060;
+
+let translate = (code: string): string => `${common("wentWrong")} (${code})`;
+
+/** Adds the words for more codes, which the first screen does not wait for. */
+export function translateRefusalsBy(better: typeof translate): void {
+  translate = better;
+}
+
+/** The words for a refusal with this code. Only an English page falls back on the server's. */
 export function refusalText(code: unknown, message: string): string {
   const key = KNOWN[Number(code) as keyof typeof KNOWN];
   if (key !== undefined) return t(key);
+  if (code && code !== CALLBACK_REFUSED && language() !== "en") return translate(`${code}`);
   return message.charAt(0).toUpperCase() + message.slice(1).replace(/(?<![.!?。؟])$/, ".");
 }
 

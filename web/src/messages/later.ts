@@ -1,11 +1,15 @@
 // What the first screen does not wait for: files, menus, bars, the search and notifications. It loads right after.
 
+import { translatedRefusal } from "../core/refusal_text";
 import { addStyle } from "../core/style";
 import filesCss from "../style/files.css" with { type: "text" };
+import { translateRefusalsBy } from "./failure";
 import css from "./later.css" with { type: "text" };
 
 addStyle(filesCss + css);
+translateRefusalsBy(translatedRefusal);
 
+export { explainCallButton } from "./calls/other_calls";
 export { ChangesBar } from "./changes_bar";
 export { media } from "./media/media";
 export { openChatMenu } from "./menus/chat_menu";

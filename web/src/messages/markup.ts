@@ -34,6 +34,9 @@ const OPENS = /(?<=(?:^|[\s\p{Ps}\p{Pi}\p{ExtPict}¿¡—，。：；！？、])
 const CLOSES = /(?<![\s(\\])[*_]{1,4}(?:$|[\s\p{Pe}\p{Pf}\p{ExtPict}"',;:!?…—，。：；！？、،؛؟]|\.(?![\w*]))/uy;
 /** These scripts have no spaces. A single asterisk between their words is a product, so only two make bold there. */
 const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}]/u;
+/** The line breaks at a block's fences, and a language's name at the first. Any other word there may be content. */
+const FENCE_LINES =
+  /^(?:c|cpp|css|go|html|java|javascript|js|json|py|python|rust|sh|bash|sql|ts|typescript|yaml)?\n(?!$)|\n$/g;
 const WORD = /[\p{L}\p{N}\p{ExtPict}]/u;
 
 /** Parses a text. Only those whom `options` name are mentions: the same letters otherwise notify nobody. */
@@ -60,7 +63,7 @@ export function parseMarkup(text: string, options: Options = {}): Span[] {
 
       if (mark.text === "```") {
         // A block stands on lines of its own, so the line breaks at its fences would show as empty lines.
-        parts.push([{ kind: "block", text: inner.replace(/^\n|\n$/g, "") }]);
+        parts.push([{ kind: "block", text: inner.replace(FENCE_LINES, "") }]);
         if (text[at] === "\n") at += 1;
       } else if (mark.text.startsWith("`")) parts.push([{ kind: "code", text: inner }]);
       else parts.push([{ kind: mark.text === "_" ? "italic" : "bold", spans: spansOf(start, mark.closer.at) }]);

@@ -232,6 +232,7 @@ export class ThreadView {
     leave.classList.add("narrow-only");
     const call = (video: boolean) => void this.carry(openCall(this.client, () => this.client.calls.start(this.id, video)));
     const calls = [iconButton("phone", t("call"), () => call(false)), iconButton("camera", t("videoCall"), () => call(true))];
+    for (const button of calls) button.onfocus = button.onpointerenter = () => later?.explainCallButton(button);
 
     const about = iconButton("people", t(this.conversation.group === undefined ? "about" : "members"), () => {
       show(this.details, this.details.hidden);

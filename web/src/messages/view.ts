@@ -10,6 +10,7 @@ import { withWords } from "../core/words";
 import listCss from "../style/messages.css" with { type: "text" };
 import threadCss from "../style/thread.css" with { type: "text" };
 import { enterView } from "./account/enter";
+import { openCall } from "./calls/tab";
 import { ListView } from "./list";
 import type { AccountPage } from "./account/page";
 import { failureText, refusalText } from "./failure";
@@ -81,7 +82,7 @@ class Desk {
   private readonly client: Client;
   private readonly list: ListView;
   private readonly people = h("div", { class: "pane people-pane" });
-  private readonly searchField = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", maxlength: "680", autocomplete: "off", enterkeyhint: "search" } });
+  private readonly searchField = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", autocomplete: "off", enterkeyhint: "search" } });
   private readonly searchPane = h("div", { class: "search-pane" });
   private readonly me = h("div", { class: "pane people-pane" });
   private readonly offer: HTMLElement;
@@ -364,7 +365,7 @@ class Desk {
 
   private onCall(): void {
     if (this.client.calls.ringing().length === 0) return;
-    this.load(import("./calls/ringing"), ({ showRinging }) => (this.closeRinging ??= showRinging(this.ringing, this.client, go)));
+    this.load(import("./calls/ringing"), ({ showRinging }) => (this.closeRinging ??= showRinging(this.ringing, this.client, go, openCall)));
   }
 
   /** Uses a part that is loaded when it is needed, or says that it could not be loaded. */

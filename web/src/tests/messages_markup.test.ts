@@ -24,9 +24,11 @@ test("marks make bold, italic and code, also within each other", () => {
   assert.equal(parsed("*مرحبا*، يا"), "<bold مرحبا>، يا");
 });
 
-test("a block keeps its lines, its marks and its first word", () => {
+test("a block keeps its lines, its marks and a first word that names no language", () => {
   assert.equal(parsed("see\n```\n  a *b*\n\n`c`\n```\nend"), "see\n<block   a *b*\n\n`c`>end");
-  assert.equal(parsed("```sh\nls```"), "<block sh\nls>");
+  assert.equal(parsed("```make\nls```"), "<block make\nls>");
+  assert.equal(parsed("```sh\nls```"), "<block ls>");
+  assert.equal(parsed("```sh\n```"), "<block sh>");
 });
 
 test("formulas, names, globs, faces and unmatched marks stay as typed", () => {

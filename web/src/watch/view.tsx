@@ -95,7 +95,7 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
             <button
               type="button"
               class="quiet"
-              hidden={hostToken === undefined || details?.call !== false}
+              hidden={hostToken === undefined || chat?.isHost === false || details?.call !== false}
               onClick={() => setDialog("edit")}
             >
               {t("edit")}

@@ -1,9 +1,10 @@
 // A call that was started from a conversation. Leaving returns there, and a private call ends for both.
 
 import { type Room, RoomEvent } from "livekit-client";
-import { ownBase } from "../../core/base";
+import { keepForTab } from "../../join/invitation";
 import { t } from "../../words/meeting";
 import type { CallContext, Feature } from "../features";
+import { conversationOf, showConversation } from "./conversation_return";
 
 /** The RPC by which a page says that it leaves for good. To the server, a reload looks the same. */
 const HANG_UP_METHOD = "stoa.hang_up";
@@ -16,16 +17,19 @@ const UNANSWERED_MS = 60_000;
 
 /** Adds nothing to a call whose address names no conversation. */
 export function conversationCall(call: CallContext): Feature {
-  const query = new URLSearchParams(location.search);
-  const conversation = query.get("chat");
-  if (conversation === null || query.get("room") !== call.room.name) return {};
+  const { name, engine } = call.room;
+  const conversation = conversationOf(name);
+  if (conversation === undefined) return {};
+
+  // A reload joins again, and the first token does not last as long as a call may.
+  engine.on("tokenRefreshed", (token) => keepForTab(`invitation.${name}`, token));
 
   const feature = conversation.startsWith("c:") ? privateCall(call) : {};
   return {
     ...feature,
     leaving: () => {
       // Once the call is over, its guard steps back in the history. That would cancel an earlier navigation.
-      window.addEventListener("popstate", () => returnTo(conversation), { once: true });
+      window.addEventListener("popstate", () => returnTo(name, conversation), { once: true });
       return feature.leaving?.();
     },
   };
@@ -72,7 +76,7 @@ async function announceHangUp({ localParticipant, remoteParticipants }: Room): P
 }
 
 /** Closes this tab if the one that opened it is still there, and else shows the conversation here. */
-function returnTo(conversation: string): void {
+function returnTo(room: string, conversation: string): void {
   if (window.opener?.closed === false) window.close();
-  if (!window.closed) location.replace(`${ownBase()}/#messages/${encodeURIComponent(conversation)}`);
+  if (!window.closed) showConversation(room, conversation);
 }

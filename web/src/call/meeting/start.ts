@@ -23,6 +23,7 @@ import { hostTools } from "./host_tools";
 import { hosting } from "./hosting";
 import { mutedHint } from "./muted_hint";
 import { notices } from "./notices";
+import { oneMicrophone } from "./one_microphone";
 import { MeetingRoles } from "./roles";
 
 /** An empty message by which a host's page has the others ask the server whether the room is recorded. */
@@ -124,6 +125,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
     live,
     hosting(call),
     conversationCall(call),
+    oneMicrophone(call, () => view.actions.setMicrophone(false)),
   ];
   redraw();
 

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { addStyle } from "../../core/style";
+import { keepForTab, keptForTab } from "../../join/invitation";
 import type { Schemas } from "../../schemas";
 import { t } from "../../words/history";
 import { Field, Form, Mark } from "../kit/controls";
@@ -23,7 +24,9 @@ type CallPage = Schemas["HistoryCalls"];
 /** A search may read the whole history, so it is repeated seldom. */
 const SEARCH_EVERY_MS = 60_000;
 
-/** What the list shows. It outlasts a look at one of its calls. */
+const SEARCH_KEY = "console.history";
+
+/** What the list shows. It outlasts a look at one of its calls, and a reload. */
 interface Search {
   words: string;
   identity: string;
@@ -32,12 +35,20 @@ interface Search {
 }
 
 export function HistoryTab(props: TabProps): JSX.Element {
-  const [search, setSearch] = useState<Search>({ words: "", identity: "", cursors: [] });
+  const [search, showSearch] = useState(keptSearch);
+  const setSearch = (next: Search): void => {
+    keepForTab(SEARCH_KEY, JSON.stringify(next));
+    showSearch(next);
+  };
   return props.path === "" ? (
     <CallList {...props} search={search} setSearch={setSearch} />
   ) : (
     <CallView key={props.path} {...props} />
   );
+}
+
+function keptSearch(): Search {
+  return { words: "", identity: "", cursors: [], ...JSON.parse(keptForTab(SEARCH_KEY) ?? "{}") };
 }
 
 /** The next page that has calls, or else the last. A search ends its page after a bounded amount of work. */

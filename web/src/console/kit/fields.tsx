@@ -1,6 +1,6 @@
 // Fields that several of the tabs' forms have.
 
-import type { JSX, TargetedEvent } from "preact";
+import type { JSX } from "preact";
 import { locale } from "../../core/words";
 import { t } from "../../words/console-share";
 import { Field, options } from "./controls";
@@ -22,12 +22,4 @@ export function LifetimeField({ days }: { days: number[] }): JSX.Element {
       <select name="seconds">{options(lifetimes, String(DAY_S))}</select>
     </Field>
   );
-}
-
-/** An `onInput` that keeps a form from being sent with more than `bytesMax` of UTF-8. `maxLength` cuts silently. */
-export function limitBytes(bytesMax: number): (event: TargetedEvent<HTMLInputElement>) => void {
-  return ({ currentTarget: field }) => {
-    const isTooLong = new TextEncoder().encode(field.value.trim()).length > bytesMax;
-    field.setCustomValidity(isTooLong ? t("tooLong", { count: bytesMax }) : "");
-  };
 }

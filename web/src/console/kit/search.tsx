@@ -41,7 +41,6 @@ export function useSearch(
           autocapitalize="none"
           autocomplete="off"
           spellcheck={false}
-          maxLength={64}
         />
         <button type="submit" class="quiet small">
           {button}

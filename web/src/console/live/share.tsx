@@ -63,7 +63,7 @@ export function ShareStream({
         <Field label={t("whatToCreate")}>
           <select name="kind">{options(kinds.map((kind) => [kind, t(kind)]))}</select>
         </Field>
-        <LifetimeField days={[1, 7, 30]} />
+        <LifetimeField days={[1, 7, 30, 365]} />
       </Form>
       {kinds.map((kind) => {
         const { fields, note = "" } = made[kind] ?? {};

@@ -1,6 +1,7 @@
 // The platforms that a stream is forwarded to.
 
 import type { JSX } from "preact";
+import { limitBytes } from "../../core/length";
 import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form } from "../kit/controls";
@@ -11,6 +12,8 @@ import { usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import { streamPath } from "./model";
 import type { StreamProps } from "./parts";
+
+const LABEL_BYTES_MAX = 64;
 
 type Target = Schemas["StreamTarget"];
 
@@ -68,7 +71,7 @@ export function Targets({ api, showProblem, stream }: StreamProps): JSX.Element 
           <input name="url" type="url" required placeholder="rtmps://…/KEY" autocomplete="off" dir="auto" />
         </Field>
         <Field label={t("name")}>
-          <input name="label" maxLength={64} />
+          <input name="label" onInput={limitBytes(LABEL_BYTES_MAX)} />
         </Field>
       </Form>
     </Detail>

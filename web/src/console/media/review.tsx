@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { clock } from "../../core/clock";
+import { limitCharacters } from "../../core/length";
 import { t } from "../../words/console-review";
 import { Action, Field, Form, type Look, Mark, options, Prose } from "../kit/controls";
 import { submitOnChange } from "../kit/parts";
@@ -9,6 +10,8 @@ import { type Column, Table } from "../kit/table";
 import type { AssetProps } from "./asset_forms";
 import type { Asset, AssetFile, AssetReview, PlaybackUrls, ReviewFinding, Verdict } from "./model";
 import { when } from "./parts";
+
+const NOTE_CHARS_MAX = 500;
 
 type State = AssetReview["state"];
 
@@ -98,7 +101,7 @@ export function ReviewView(props: ReviewProps): JSX.Element {
           <select name="verdict">{options(verdicts)}</select>
         </Field>
         <Field label={t("note")}>
-          <input name="note" maxLength={500} dir="auto" />
+          <input name="note" onInput={limitCharacters(NOTE_CHARS_MAX)} dir="auto" />
         </Field>
       </Form>
     </section>

@@ -3,6 +3,7 @@
 import type { JSX, TargetedSubmitEvent } from "preact";
 import { useState } from "preact/hooks";
 import { PREFIX } from "../../core/base";
+import { limitBytes } from "../../core/length";
 import { ProblemBox } from "../../core/preact";
 import { t } from "../../words/signin";
 import { Field } from "../kit/controls";
@@ -75,7 +76,7 @@ function Setup({ make, firstProblem }: SetupProps): JSX.Element {
           <input
             name="name"
             required
-            maxLength={NAME_MAX}
+            onInput={limitBytes(NAME_MAX)}
             pattern="\s*\S+\s*"
             title={t("nameHint")}
             dir="auto"
@@ -91,7 +92,7 @@ function Setup({ make, firstProblem }: SetupProps): JSX.Element {
             type="password"
             required
             minLength={8}
-            maxLength={PASSWORD_MAX}
+            onInput={limitBytes(PASSWORD_MAX)}
             autocomplete="new-password"
           />
           <span class="note">{t("passwordHint")}</span>

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { limitBytes } from "../../core/length";
 import { addStyle } from "../../core/style";
 import { t } from "../../words/operators";
 import { Action, Field, Form, Mark, options } from "../kit/controls";
@@ -12,6 +13,8 @@ import { type Column, Table } from "../kit/table";
 import { isSession } from "../login";
 import { type Operator, ROLES, SESSION_PATH, type Session } from "./model";
 import css from "./operators.css" with { type: "text" };
+
+const NAME_BYTES_MAX = 254;
 
 const PATH = "/v1/operators";
 
@@ -113,7 +116,7 @@ export function OperatorsTab({ api, showProblem }: TabProps): JSX.Element {
           <input
             name="name"
             required
-            maxLength={254}
+            onInput={limitBytes(NAME_BYTES_MAX)}
             dir="auto"
             autocomplete="off"
             spellcheck={false}

@@ -3,12 +3,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../../core/api";
+import { limitBytes } from "../../core/length";
 import { NAME_BYTES_MAX } from "../../core/options";
 import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-share";
 import { Action, Field, Form } from "../kit/controls";
 import { CopyField, Handout } from "../kit/copy-field";
-import { limitBytes } from "../kit/fields";
 import { timeColumn } from "../kit/format";
 import { Detail } from "../kit/parts";
 import { stateColumn } from "../kit/states";

@@ -1,10 +1,10 @@
 // The ways into one room, open or not: `#rooms/NAME` has its invite links and its stream keys.
 
 import type { JSX } from "preact";
+import { limitBytes } from "../../core/length";
 import { NAME_BYTES_MAX } from "../../core/options";
 import { t } from "../../words/console-share";
 import { Field, Form } from "../kit/controls";
-import { limitBytes } from "../kit/fields";
 import type { ShowProblem, TabProps } from "../kit/tab";
 import { hasRole } from "../operators/rights";
 import { InviteLinks } from "./invite-links";

@@ -2,11 +2,13 @@
 
 import type { LogIn } from "@stoa/im";
 import { h, setText } from "../../core/dom";
+import { limitBytes } from "../../core/length";
 import { field, problemBox, showProblem } from "../../core/parts";
 import type { Problem } from "../../core/problem";
 import { withWords } from "../../core/words";
 import { t } from "../../words/login";
 import { t as messages } from "../../words/messages";
+import { NAME_BYTES_MAX, PASSWORD_BYTES_MAX } from "../limits";
 import type { Enter } from "./enter";
 import { problemOf, userInput } from "./fields";
 import { type Codes, keptLogIn, offeredCodes } from "./login";
@@ -14,9 +16,6 @@ import { offeredProvider, providerProblem, startAtProvider } from "./provider";
 
 // The page loads this one part for both ends of a login at the provider.
 export { finishAtProvider } from "./provider";
-
-/** The longest name of a profile, in UTF-8. */
-const NAME_BYTES_MAX = 128;
 
 type Done = (login: LogIn) => void;
 
@@ -34,9 +33,9 @@ export async function fillForm(form: HTMLFormElement, enter: Enter, done: Done, 
       name: "password",
       autocomplete: "current-password",
       minlength: "8",
-      maxlength: "256",
       required: "",
     },
+    on: { input: limitBytes(PASSWORD_BYTES_MAX) },
   });
   const displayName = displayNameInput();
   const problem = problemBox();

@@ -33,7 +33,7 @@ export class PhoneNumberView {
   }
 
   private askNumber(present: string | undefined): void {
-    const input = h("input", { attrs: { type: "tel", autocomplete: "tel", maxlength: "32", required: "", dir: "ltr" } });
+    const input = h("input", { attrs: { type: "tel", autocomplete: "tel", required: "", dir: "ltr" } });
     const [label, note] = present === undefined ? [t("yourNumber"), t("firstNumberHint")] : [t("newNumber"), t("newNumberHint", { number: present })];
     this.draw([field(label, input, note)], t("sendCode"), async () => {
       const [number, language] = [input.value.trim(), navigator.language];

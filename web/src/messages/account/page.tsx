@@ -3,11 +3,13 @@
 import type { Client, Profile, Status } from "@stoa/im";
 import { type JSX, render } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { limitBytes } from "../../core/length";
 import { languagePicker } from "../../core/parts";
 import { language } from "../../core/words";
 import { t } from "../../words/account";
 import { t as common } from "../../words/common";
 import { Avatar, Button, Field, Foreign, Note, Submit, useClient, useWork } from "../kit";
+import { NAME_BYTES_MAX, STATUS_BYTES_MAX } from "../limits";
 import type { Notifier } from "../notify/notifier";
 import { NotificationsView } from "../notify/view";
 import { choosePresence, keptPresence, STATUSES } from "../presence";
@@ -124,7 +126,7 @@ function OwnProfile({ client }: { client: Client }): JSX.Element {
           name="name"
           type="text"
           dir="auto"
-          maxLength={64}
+          onInput={limitBytes(NAME_BYTES_MAX)}
           autocomplete="nickname"
           placeholder={client.user}
           defaultValue={present}
@@ -143,7 +145,14 @@ function OwnProfile({ client }: { client: Client }): JSX.Element {
         </select>
       </Field>
       <Field label={t("statusMessage")}>
-        <input name="text" type="text" dir="auto" maxLength={40} autocomplete="off" defaultValue={presence.text} />
+        <input
+          name="text"
+          type="text"
+          dir="auto"
+          onInput={limitBytes(STATUS_BYTES_MAX)}
+          autocomplete="off"
+          defaultValue={presence.text}
+        />
       </Field>
       <Submit text={t("save")} look="primary" />
       <Note text={note} />

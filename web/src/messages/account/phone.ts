@@ -33,7 +33,7 @@ export class PhoneLogin {
 
   askNumber(): void {
     const { defaultCallingCode, signUp } = this.codes;
-    const input = h("input", { attrs: { type: "tel", name: "phone", autocomplete: "tel", maxlength: "32", required: "", dir: "ltr" } });
+    const input = h("input", { attrs: { type: "tel", name: "phone", autocomplete: "tel", required: "", dir: "ltr" } });
     input.value = this.number;
     const format = defaultCallingCode === "" ? t("numberFormat") : t("numberFormatOutside", { prefix: defaultCallingCode });
     const note = `${format} ${t(signUp ? "codeOrAccount" : "codeComes")}`;

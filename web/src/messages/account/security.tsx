@@ -3,10 +3,12 @@
 import type { Client } from "@stoa/im";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { limitBytes } from "../../core/length";
 import { locale } from "../../core/words";
 import type { Schemas } from "../../schemas";
 import { t } from "../../words/account";
 import { Button, Field, Foreign, Note, openSheet, Submit, useWork } from "../kit";
+import { PASSWORD_BYTES_MAX } from "../limits";
 
 const PLATFORMS: Record<string, string> = {
   PLATFORM_IOS: "iOS",
@@ -66,10 +68,22 @@ function Password({ client }: { client: Client }): JSX.Element {
       {/* Password managers need to know whose password it is. */}
       <input type="text" autocomplete="username" value={client.user} readOnly hidden />
       <Field label={t("currentPassword")} note={t("currentPasswordHint")}>
-        <input name="oldPassword" type="password" autocomplete="current-password" maxLength={256} />
+        <input
+          name="oldPassword"
+          type="password"
+          autocomplete="current-password"
+          onInput={limitBytes(PASSWORD_BYTES_MAX)}
+        />
       </Field>
       <Field label={t("newPassword")} note={t("newPasswordHint")}>
-        <input name="newPassword" type="password" autocomplete="new-password" minLength={8} maxLength={256} required />
+        <input
+          name="newPassword"
+          type="password"
+          autocomplete="new-password"
+          minLength={8}
+          onInput={limitBytes(PASSWORD_BYTES_MAX)}
+          required
+        />
       </Field>
       <Submit text={t("changePassword")} />
       <Note text={note} />

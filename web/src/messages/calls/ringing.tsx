@@ -7,41 +7,50 @@ import { Icon } from "../../core/preact";
 import { t } from "../../words/contacts";
 import { failureText } from "../failure";
 import { Avatar, Note, useClient } from "../kit";
+import { effectOnOtherCalls } from "./other_calls";
 import { ring } from "./ringtone";
-import { openCall } from "./tab";
+import type { openCall } from "./tab";
 
 /** The call is over, or another device was first. */
 const TOO_LATE = [1013, 3010];
 
 /** Shows in `parent` whatever rings from now on. What is returned ends that. */
-export function showRinging(parent: HTMLElement, client: Client, open: (id: string) => void): () => void {
-  render(<Ringing client={client} open={open} />, parent);
+export function showRinging(
+  parent: HTMLElement,
+  client: Client,
+  open: (id: string) => void,
+  enterCall: typeof openCall,
+): () => void {
+  render(<Ringing client={client} open={open} enterCall={enterCall} />, parent);
   return () => render(null, parent);
 }
 
 interface Props {
   client: Client;
   open: (id: string) => void;
+  /** An import would make its module one more file of the first screen. */
+  enterCall: typeof openCall;
 }
 
-function Ringing({ client, open }: Props): JSX.Element | null {
+function Ringing(props: Props): JSX.Element | null {
+  const { client } = props;
   useClient(client, "calls", "people", "group");
   const [call] = client.calls.ringing();
-  return call === undefined ? null : (
-    <RingingCall key={`${call.conversation} ${call.seq}`} client={client} open={open} call={call} />
-  );
+  return call === undefined ? null : <RingingCall key={`${call.conversation} ${call.seq}`} {...props} call={call} />;
 }
 
-function RingingCall({ client, open, call }: Props & { call: Call }): JSX.Element {
+function RingingCall({ client, open, enterCall, call }: Props & { call: Call }): JSX.Element {
   const [failure, setFailure] = useState("");
   useEffect(ring, []);
+  const [effect, setEffect] = useState("");
+  useEffect(() => void effectOnOtherCalls().then(setEffect));
 
   const { conversation, caller, video } = call;
   const { group } = client.conversation(conversation);
   const answer = (): void => {
     const fail = (error: { code?: number }) =>
       setFailure(TOO_LATE.includes(error.code ?? 0) ? t("answeredElsewhere") : failureText(error));
-    openCall(client, () => client.calls.answer(conversation)).then(() => open(conversation), fail);
+    enterCall(client, () => client.calls.answer(conversation)).then(() => open(conversation), fail);
   };
   // If the server does not hear of it, the call is missed instead.
   const decline = (): void => void client.calls.decline(conversation).catch(() => {});
@@ -59,11 +68,14 @@ function RingingCall({ client, open, call }: Props & { call: Call }): JSX.Elemen
           <Icon name="leave" />
           {t("decline")}
         </button>
-        <button type="button" class="primary" onClick={answer}>
+        <button type="button" class="primary" aria-describedby="answer-effect" title={effect} onClick={answer}>
           <Icon name={video === true ? "camera" : "phone"} />
           {t("answer")}
         </button>
       </div>
+      <p id="answer-effect" class="note ringing-effect" hidden={effect === ""}>
+        {effect}
+      </p>
       <Note text={failure} />
     </section>
   );

@@ -2,9 +2,11 @@
 
 import type { Client, Conversation } from "@stoa/im";
 import { type JSX, render } from "preact";
+import { limitBytes } from "../../core/length";
 import { t } from "../../words/contacts";
 import { statusLine } from "../format";
 import { Button, Note, Submit, SureButton, useClient, useWork, type Work } from "../kit";
+import { REMARK_BYTES_MAX } from "../limits";
 import { GroupDetails } from "./group";
 import { openReport } from "./report";
 
@@ -60,7 +62,7 @@ function PersonDetails({ client, user, work }: { client: Client; user: string; w
             placeholder={t("remark")}
             defaultValue={friend.remark ?? ""}
             dir="auto"
-            maxLength={40}
+            onInput={limitBytes(REMARK_BYTES_MAX)}
             autocomplete="off"
           />
           <Submit text={t("save")} />

@@ -3,9 +3,11 @@
 import type { Body, Client, Group, JoinRequest, Member } from "@stoa/im";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { limitBytes } from "../../core/length";
 import { t } from "../../words/contacts";
 import { refusalText } from "../failure";
 import { Avatar, Button, Fold, Person, Submit, SureButton, type Work } from "../kit";
+import { NAME_BYTES_MAX, NOTICE_BYTES_MAX } from "../limits";
 import { openInviteLink } from "./invitation";
 import { PeopleSearch } from "./search";
 
@@ -101,7 +103,7 @@ export function GroupDetails({
               aria-label={t("groupName")}
               defaultValue={info?.name ?? ""}
               dir="auto"
-              maxLength={64}
+              onInput={limitBytes(NAME_BYTES_MAX)}
               required
             />
             <Submit text={t("rename")} />
@@ -117,7 +119,7 @@ export function GroupDetails({
               placeholder={t("notice")}
               defaultValue={info?.notice ?? ""}
               dir="auto"
-              maxLength={300}
+              onInput={limitBytes(NOTICE_BYTES_MAX)}
               autocomplete="off"
             />
             <Submit text={t("setNotice")} />

@@ -3,8 +3,10 @@
 import type { Client } from "@stoa/im";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { limitBytes } from "../../core/length";
 import { t } from "../../words/contacts";
 import { Avatar, Button, Field, Note, openSheet, Person, Submit, useWork } from "../kit";
+import { NAME_BYTES_MAX } from "../limits";
 import { PeopleSearch } from "./search";
 
 /** As many first members as the server takes. */
@@ -72,7 +74,7 @@ function NewGroup({ client, open }: Props): JSX.Element {
   return (
     <form class="find" onSubmit={create}>
       <Field label={t("groupName")}>
-        <input name="name" type="text" dir="auto" maxLength={64} autocomplete="off" required />
+        <input name="name" type="text" dir="auto" onInput={limitBytes(NAME_BYTES_MAX)} autocomplete="off" required />
       </Field>
       <PeopleSearch client={client} row={row} choose={toggle} chosen={members} />
       <select name="kind" aria-label={t("groupKind")}>

@@ -2,17 +2,19 @@
 
 import type { Client } from "@stoa/im";
 import { type ComponentChildren, type JSX, render } from "preact";
+import { limitBytes } from "../../core/length";
 import { locale } from "../../core/words";
 import { t } from "../../words/contacts";
 import { statusLine } from "../format";
 import { Avatar, Button, Fold, Note, Person, Submit, SureButton, useClient, useWork } from "../kit";
+import { ID_BYTES_MAX } from "../limits";
 
 const ID_FIELD = {
   type: "text",
   autocapitalize: "none",
   autocomplete: "off",
   spellcheck: false,
-  maxLength: 64,
+  onInput: limitBytes(ID_BYTES_MAX),
   required: true,
 } as const;
 

@@ -3,10 +3,12 @@
 import type { Client, Message, ReportReason } from "@stoa/im";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { limitBytes } from "../../core/length";
 import { t as common } from "../../words/common";
 import { t } from "../../words/contacts";
 import { messageText } from "../format";
 import { Button, Field, Note, openSheet, Submit, useWork } from "../kit";
+import { REPORT_COMMENT_BYTES_MAX } from "../limits";
 
 const REASONS = [
   ["REPORT_REASON_SPAM", "reasonSpam"],
@@ -14,8 +16,6 @@ const REASONS = [
   ["REPORT_REASON_ILLEGAL", "reasonIllegal"],
   ["REPORT_REASON_OTHER", "reasonOther"],
 ] as const;
-/** So many characters fit the server's 1024 bytes in any script. */
-const COMMENT_CHARS_MAX = 300;
 
 type Props = { client: Client } & ({ conversation: string; message: Message } | { user: string });
 
@@ -53,7 +53,7 @@ function Report(props: Props & { close: () => void }): JSX.Element {
           ))}
         </fieldset>
         <Field label={t("reportComment")} note={t("user" in props ? "reportUserHint" : "reportHint")}>
-          <textarea name="comment" rows={2} dir="auto" maxLength={COMMENT_CHARS_MAX} />
+          <textarea name="comment" rows={2} dir="auto" onInput={limitBytes(REPORT_COMMENT_BYTES_MAX)} />
         </Field>
         <label class="switch">
           <input type="checkbox" name="block" />

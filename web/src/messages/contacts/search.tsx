@@ -63,7 +63,6 @@ export function PeopleSearch({ client, row, choose, chosen = [], isQuiet = false
         aria-label={t("findPeople")}
         placeholder={t("findPeople")}
         dir="auto"
-        maxLength={64}
         autocomplete="off"
         onInput={onInput}
         onKeyDown={onKeyDown}

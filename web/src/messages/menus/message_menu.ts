@@ -78,6 +78,9 @@ function actionItems(menu: MessageMenu): HTMLElement[] {
   const report = async (reported: Message): Promise<void> =>
     (await withWords(import("../contacts/report"))).openReport({ client, conversation: id, message: reported });
   const pin = (): Promise<void> => client.pin(id, message.seq, !message.pinned).then(menu.pinned);
+  const recall = (): void => {
+    if (confirm(t("reallyDeleteForEveryone"))) carry(Promise.all(seqs.map((seq) => client.recall(id, seq))));
+  };
 
   const offered: [text: string, isOffered: boolean, choose: () => void][] = [
     [messages("reply"), true, menu.reply],
@@ -87,7 +90,7 @@ function actionItems(menu: MessageMenu): HTMLElement[] {
     [t(message.pinned ? "unpin" : "pin"), true, () => carry(pin())],
     [t("edit"), isOwn && text !== undefined, () => menu.edit(written)],
     [t("deleteForMe"), true, () => carry(Promise.all(seqs.map((seq) => client.hide(id, seq))))],
-    [t("deleteForEveryone"), isOwn, () => carry(Promise.all(seqs.map((seq) => client.recall(id, seq))))],
+    [t("deleteForEveryone"), isOwn, recall],
     [t("report"), !isOwn, () => carry(report(message))],
     [t("reportCaption"), !isOwn && caption !== undefined, () => carry(report(written))],
   ];

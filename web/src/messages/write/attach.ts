@@ -51,7 +51,7 @@ function picker(attrs: Record<string, string>, { choose }: AttachActions): HTMLI
 }
 
 function addressForm({ send, fail }: AttachActions): HTMLElement {
-  const address = h("input", { attrs: { type: "text", "aria-label": t("addressOrPlace"), placeholder: t("addressExample"), autocomplete: "off", spellcheck: "false", maxlength: "2000", required: "" } });
+  const address = h("input", { attrs: { type: "text", "aria-label": t("addressOrPlace"), placeholder: t("addressExample"), autocomplete: "off", spellcheck: "false", required: "" } });
   const form = h("form", { class: "invite" }, address, h("button", { class: "quiet small", text: messages("send"), attrs: { type: "submit" } }));
   form.addEventListener("submit", (event) => {
     event.preventDefault();

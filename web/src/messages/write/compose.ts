@@ -10,7 +10,7 @@ import { lineText, messageText } from "../format";
 import type { Chosen } from "./chosen";
 import type { Caption } from "../captions";
 import { later, loadLater } from "../load_later";
-import { Drafts, type Edit } from "./drafts";
+import { Drafts, type Edit, type Reply } from "./drafts";
 import { changedMentions, mentionsIn } from "./mention";
 import type { MentionList } from "./mention_list";
 import { CHARS_MAX } from "./limits";
@@ -45,7 +45,7 @@ export class Compose {
   private readonly scheduleButton = pathButton(CLOCK_ICON, t("schedule"), () => this.carry(this.schedule()));
   private recorder: Recorder | undefined;
   private readonly form: HTMLFormElement;
-  private replying: Message | undefined;
+  private replying: Reply | undefined;
   private editing: Edit | undefined;
   /** What was being written when a change of an earlier message began. */
   private begun = "";
@@ -69,6 +69,7 @@ export class Compose {
     this.input.value = this.drafts.text;
     this.drafts.watch((change) => this.rewrite(change));
     if (this.drafts.edit !== undefined) this.resume(this.drafts.edit);
+    else if (this.drafts.reply !== undefined) this.replyTo(this.drafts.reply);
     if (later !== undefined) this.showTray(later.Tray);
     // The field has no height to measure before it is on the page.
     queueMicrotask(() => this.grow());
@@ -101,8 +102,7 @@ export class Compose {
   /** Answers a message. */
   answer(message: Message): void {
     this.plain();
-    this.replying = message;
-    this.note(t("replyingTo", { name: this.client.name(message.sender), text: lineText(message, (user) => this.client.name(user)).slice(0, 80) }));
+    this.replyTo({ seq: message.seq, note: t("replyingTo", { name: this.client.name(message.sender), text: lineText(message, (user) => this.client.name(user)).slice(0, 80) }) });
     this.focus();
   }
 
@@ -112,6 +112,11 @@ export class Compose {
     const { mentions, mentionAll } = message.options;
     this.resume({ seq: message.seq, text: messageText(message), mentions, mentionAll });
     this.focus();
+  }
+
+  private replyTo(reply: Reply): void {
+    this.replying = this.drafts.reply = reply;
+    this.note(reply.note);
   }
 
   private resume(edit: Edit): void {
@@ -273,7 +278,7 @@ export class Compose {
     }
     this.editing = undefined;
     this.begun = "";
-    this.replying = undefined;
+    this.replying = this.drafts.reply = undefined;
     show(this.aside, false);
     this.matches?.close();
     this.grow();

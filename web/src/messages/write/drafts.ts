@@ -1,5 +1,5 @@
-// What is written and not sent yet. The server has one draft for each conversation; the drafts of threads and unsaved
-// edits stay in this browser, until the user logs out.
+// What is written and not sent yet. The server has one draft for each conversation; the drafts of threads, unsaved
+// edits and what a draft replies to stay in this browser, until the user logs out.
 
 import type { Client, Options } from "@stoa/im";
 import { recall, remember } from "../../core/remember";
@@ -10,10 +10,23 @@ export interface Edit extends Pick<Options, "mentions" | "mentionAll"> {
   text: string;
 }
 
+/** The message that a draft answers, and the line that says so. */
+export interface Reply {
+  seq: number;
+  note: string;
+}
+
 type Change = (text: string) => string;
 
 /** By `Drafts.key`. */
-type Kept = Record<string, { text?: string | undefined; edit?: Edit | undefined }>;
+type Kept = Record<
+  string,
+  { text?: string | undefined; typedAt?: number; edit?: Edit | undefined; reply?: Reply | undefined }
+>;
+
+const LOADED_AT = Date.now();
+/** The client stores a draft asynchronously, so it may lack what was typed this shortly before the page was loaded. */
+const UNSTORED_MS = 10_000;
 
 /** The composers on the page, by `Drafts.key`. */
 const watchers = new Map<string, (change: Change) => void>();
@@ -28,6 +41,8 @@ export class Drafts {
     private readonly root: number | undefined,
   ) {
     this.key = `${client.user} ${id} ${root ?? ""}`;
+    const { text, typedAt = 0 } = read()[this.key] ?? {};
+    if (text && typedAt < LOADED_AT && typedAt > LOADED_AT - UNSTORED_MS) this.text = text;
   }
 
   get text(): string {
@@ -36,7 +51,15 @@ export class Drafts {
 
   set text(text: string) {
     if (this.root === undefined) this.client.settings.draft(this.id, text);
-    else this.keep({ text: text || undefined });
+    this.keep({ text: text || undefined, typedAt: Date.now() });
+  }
+
+  get reply(): Reply | undefined {
+    return read()[this.key]?.reply;
+  }
+
+  set reply(reply: Reply | undefined) {
+    this.keep({ reply });
   }
 
   get edit(): Edit | undefined {
@@ -71,7 +94,7 @@ export class Drafts {
   private keep(part: Kept[string]): void {
     const kept = read();
     const entry = { ...kept[this.key], ...part };
-    const isEmpty = entry.text === undefined && entry.edit === undefined;
+    const isEmpty = !(entry.text || entry.edit || entry.reply);
     remember("messages.drafts", JSON.stringify({ ...kept, [this.key]: isEmpty ? undefined : entry }));
   }
 }

@@ -7,6 +7,7 @@ import { isTouch, sends } from "../../core/keys";
 import { tidyName } from "../../core/options";
 import { Icon } from "../../core/preact";
 import { addStyle } from "../../core/style";
+import { keepForTab, keptForTab } from "../../join/invitation";
 import { t } from "../../words/watch-chat";
 import { usePart, useRedraw } from "../parts";
 import type { Chat } from "./chat";
@@ -189,7 +190,19 @@ function MessageForm({
   // `maxLength` would cut a pasted text silently.
   const [length, setLength] = useState(0);
   const notice = length > MESSAGE_CHARS_MAX ? t("tooLong", { length, max: MESSAGE_CHARS_MAX }) : problem;
+
+  // What is not sent yet, such as a text that slow mode holds back, outlasts a reload.
+  const draftKey = `watch.draft.${location.pathname}`;
+  const keep = (text: string): void => {
+    keepForTab(draftKey, text);
+    setLength(text.trim().length);
+  };
+  const write = (text: string): void => {
+    if (field.current !== null) field.current.value = text;
+    keep(text);
+  };
   useLayoutEffect(() => {
+    write(keptForTab(draftKey) ?? "");
     if (takesFocus) field.current?.focus();
   }, []);
 
@@ -200,13 +213,13 @@ function MessageForm({
     if (area === null || text === undefined || area.value.trim().length > MESSAGE_CHARS_MAX) return;
     if (chat.waitS > 0) return setProblem(t("tooSoon"));
 
-    area.value = "";
+    write("");
     try {
       await chat.sendText(text);
       setProblem("");
     } catch (error) {
       // Give the words back, before any that were begun meanwhile.
-      area.value = area.value === "" ? text : `${text} ${area.value}`;
+      write(area.value === "" ? text : `${text} ${area.value}`);
       setProblem(whyNotSent(error));
     }
   };
@@ -228,7 +241,7 @@ function MessageForm({
           placeholder={t("message")}
           aria-label={t("message")}
           dir="auto"
-          onInput={(event) => setLength(event.currentTarget.value.trim().length)}
+          onInput={(event) => keep(event.currentTarget.value)}
           onKeyDown={onKeyDown}
         />
         <button type="submit" class="primary square" data-icon="send" aria-label={t("send")} title={t("send")}>

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Api, problemOf } from "../../core/api";
+import { checkBytes } from "../../core/length";
 import { ProblemBox } from "../../core/preact";
 import type { Problem } from "../../core/problem";
 import { t } from "../../words/watch-dialogs";
@@ -12,6 +13,10 @@ import { posterPath, posterUrl } from "../poster";
 import { awaitsUpgrade } from "../upgrade";
 import { Dialog, Field, Switch } from "./dialog";
 import { type PosterChoice, PosterField } from "./poster_field";
+
+const TITLE_BYTES_MAX = 256;
+const DESCRIPTION_BYTES_MAX = 2_048;
+const GIFT_URL_BYTES_MAX = 1_024;
 
 interface Props {
   place: Place;
@@ -63,7 +68,10 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
             type="text"
             dir="auto"
             value={title}
-            onInput={({ currentTarget }) => setTitle(currentTarget.value)}
+            onInput={({ currentTarget }) => {
+              checkBytes(currentTarget, TITLE_BYTES_MAX);
+              setTitle(currentTarget.value);
+            }}
           />
         </Field>
         <Field label={t("description")}>
@@ -72,7 +80,10 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
             rows={3}
             dir="auto"
             value={description}
-            onInput={({ currentTarget }) => setDescription(currentTarget.value)}
+            onInput={({ currentTarget }) => {
+              checkBytes(currentTarget, DESCRIPTION_BYTES_MAX);
+              setDescription(currentTarget.value);
+            }}
           />
         </Field>
         <Field label={t("startsAt")}>
@@ -98,7 +109,10 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
             placeholder="https://"
             title={t("giftUrlNote")}
             value={giftUrl}
-            onInput={({ currentTarget }) => setGiftUrl(currentTarget.value)}
+            onInput={({ currentTarget }) => {
+              checkBytes(currentTarget, GIFT_URL_BYTES_MAX);
+              setGiftUrl(currentTarget.value);
+            }}
           />
           <span class="note">{t("giftUrlNote")}</span>
         </Field>

@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   open: "فتح",
   createLink: "إنشاء رابط",
   validFor: "صالح لمدة",
-  tooLong: "النص طويل جدًا. الحد الأقصى {count} بايت، وبعض الحروف تشغل أكثر من بايت.",
 
   createAccount: "إنشاء حساب",
   userName: "اسم المستخدم",

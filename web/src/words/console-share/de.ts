@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   open: "Öffnen",
   createLink: "Link erstellen",
   validFor: "Gültig für",
-  tooLong: "Das ist zu lang. Es passen höchstens {count} Bytes, und manche Zeichen brauchen mehrere.",
 
   createAccount: "Konto erstellen",
   userName: "Benutzername",

@@ -7,7 +7,6 @@ export const en = {
   open: "Open",
   createLink: "Create link",
   validFor: "Valid for",
-  tooLong: "This is too long. At most {count} bytes fit, and some letters take several.",
 
   createAccount: "Create account",
   userName: "User name",

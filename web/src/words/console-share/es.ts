@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   open: "Abrir",
   createLink: "Crear enlace",
   validFor: "Válido durante",
-  tooLong: "Es demasiado largo. Caben {count} bytes como máximo, y algunas letras ocupan varios.",
 
   createAccount: "Crear cuenta",
   userName: "Nombre de usuario",

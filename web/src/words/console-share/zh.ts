@@ -10,7 +10,6 @@ export const words: Translation<typeof en> = {
   open: "打开",
   createLink: "创建链接",
   validFor: "有效期",
-  tooLong: "内容过长。最多 {count} 字节，一个汉字占 3 字节。",
 
   createAccount: "创建账号",
   userName: "用户名",

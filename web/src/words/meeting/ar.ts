@@ -125,4 +125,5 @@ export const words: Translation<typeof en> = {
   calling: "جارٍ الاتصال…",
   partnerGone: "غادر الطرف الآخر المكالمة.",
   sounds: "أصوات لغرفة الانتظار ورفع الأيدي والدردشة",
+  mutedForCall: "أُوقف الميكروفون هنا لأنك في مكالمة أخرى.",
 };

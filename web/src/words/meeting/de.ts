@@ -108,4 +108,5 @@ export const words: Translation<typeof en> = {
   calling: "Es klingelt…",
   partnerGone: "Die andere Person hat den Anruf verlassen.",
   sounds: "Töne für Warteraum, Meldungen und Chat",
+  mutedForCall: "Ihr Mikrofon wurde hier ausgeschaltet, weil Sie in einem anderen Anruf sind.",
 };

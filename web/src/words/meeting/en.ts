@@ -105,4 +105,5 @@ export const en = {
   calling: "Calling…",
   partnerGone: "The other person has left the call.",
   sounds: "Sounds for the waiting room, hands and chat",
+  mutedForCall: "Your microphone was turned off here, because you are in another call.",
 } as const;

@@ -108,4 +108,5 @@ export const words: Translation<typeof en> = {
   calling: "Llamando…",
   partnerGone: "La otra persona ha salido de la llamada.",
   sounds: "Sonidos de sala de espera, manos y chat",
+  mutedForCall: "Su micrófono se apagó aquí porque está en otra llamada.",
 };

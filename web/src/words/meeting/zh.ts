@@ -106,4 +106,5 @@ export const words: Translation<typeof en> = {
   calling: "正在呼叫…",
   partnerGone: "对方已离开通话。",
   sounds: "等候室、举手和聊天提示音",
+  mutedForCall: "您正在进行另一个通话，此处的麦克风已关闭。",
 };

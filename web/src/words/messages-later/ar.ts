@@ -73,4 +73,7 @@ export const words: Translation<typeof en> = {
   changesWait: "تغييراتك بانتظار الاتصال.",
   takeBackChange: "التراجع عن آخر تغيير",
   changeRefused: "لم يُنفَّذ أحد التغييرات.",
+  endsOtherCall: "سيؤدي هذا إلى إنهاء مكالمتك الأخرى.",
+  mutesMeeting: "سيؤدي هذا إلى كتم صوتك في اجتماعك.",
+  reallyDeleteForEveryone: "هل تريد حذف هذه الرسالة لدى الجميع؟",
 };

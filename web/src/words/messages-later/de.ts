@@ -68,4 +68,7 @@ export const words: Translation<typeof en> = {
   changesWait: "Die Änderungen warten auf eine Verbindung.",
   takeBackChange: "Letzte zurücknehmen",
   changeRefused: "Eine Änderung wurde nicht übernommen.",
+  endsOtherCall: "Das beendet Ihren anderen Anruf.",
+  mutesMeeting: "Das schaltet Sie in Ihrem Meeting stumm.",
+  reallyDeleteForEveryone: "Diese Nachricht für alle löschen?",
 };

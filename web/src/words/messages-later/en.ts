@@ -65,4 +65,7 @@ export const en = {
   changesWait: "Your changes wait for a connection.",
   takeBackChange: "Take the last one back",
   changeRefused: "A change was not made.",
+  endsOtherCall: "This ends your other call.",
+  mutesMeeting: "This mutes you in your meeting.",
+  reallyDeleteForEveryone: "Delete this message for everyone?",
 } as const;

@@ -68,4 +68,7 @@ export const words: Translation<typeof en> = {
   changesWait: "Los cambios esperan una conexión.",
   takeBackChange: "Deshacer el último",
   changeRefused: "No se pudo hacer un cambio.",
+  endsOtherCall: "Esto finaliza su otra llamada.",
+  mutesMeeting: "Esto silencia su micrófono en la reunión.",
+  reallyDeleteForEveryone: "¿Eliminar este mensaje para todos?",
 };

@@ -68,4 +68,7 @@ export const words: Translation<typeof en> = {
   changesWait: "更改正在等待连接。",
   takeBackChange: "撤销上一项",
   changeRefused: "有一项更改未能生效。",
+  endsOtherCall: "这将结束您的另一个通话。",
+  mutesMeeting: "这将使您在会议中静音。",
+  reallyDeleteForEveryone: "要为所有人删除这条消息吗？",
 };

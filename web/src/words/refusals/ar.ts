@@ -1,0 +1,19 @@
+// Arabic, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  accessEnded: "لم يعد هذا الرابط أو تسجيل الدخول صالحًا.",
+  notAllowed: "ليست لديك صلاحية للقيام بذلك.",
+  badInput: "أحد المدخلات طويل جدًا أو غير صالح.",
+  badLength: "أحد المدخلات فارغ أو طويل جدًا.",
+  tooLarge: "الحجم كبير جدًا.",
+  tooOften: "الطلبات كثيرة جدًا. انتظر قليلًا.",
+  gone: "هذا غير موجود أو لم يعد موجودًا.",
+  tooMany: "تم بلوغ الحد الأقصى.",
+  notMember: "هذا الحساب ليس عضوًا في المجموعة.",
+  alreadyMember: "هذا الحساب عضو بالفعل.",
+  notYet: "سيعمل هذا بعد اكتمال ترقية الخادم.",
+  other: "ردّ الخادم بالخطأ {code}.",
+};

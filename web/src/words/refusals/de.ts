@@ -1,0 +1,19 @@
+// German, translated by a model.
+
+import type { Translation } from "../../core/words";
+import type { en } from "./en";
+
+export const words: Translation<typeof en> = {
+  accessEnded: "Dieser Link oder diese Anmeldung gilt nicht mehr.",
+  notAllowed: "Dazu fehlt Ihnen die Berechtigung.",
+  badInput: "Eine Eingabe ist zu lang oder ungültig.",
+  badLength: "Eine Eingabe ist leer oder zu lang.",
+  tooLarge: "Das ist zu groß.",
+  tooOften: "Zu viele Anfragen. Warten Sie einen Moment.",
+  gone: "Das gibt es nicht oder nicht mehr.",
+  tooMany: "Die Höchstzahl ist erreicht.",
+  notMember: "Dieses Konto ist kein Mitglied der Gruppe.",
+  alreadyMember: "Dieses Konto ist bereits Mitglied.",
+  notYet: "Das geht erst, wenn die Aktualisierung des Servers abgeschlossen ist.",
+  other: "Der Server hat mit Fehler {code} geantwortet.",
+};

@@ -1,0 +1,16 @@
+// The server's common refusals.
+
+export const en = {
+  accessEnded: "This link or login is no longer valid.",
+  notAllowed: "You are not allowed to do this.",
+  badInput: "Something that you entered is too long or not valid.",
+  badLength: "Something that you entered is empty or too long.",
+  tooLarge: "This is too large.",
+  tooOften: "Too many requests. Wait a moment.",
+  gone: "This does not exist, or no longer.",
+  tooMany: "The limit for these is reached.",
+  notMember: "This account is not a member of the group.",
+  alreadyMember: "This account is a member already.",
+  notYet: "This works once the server's upgrade is complete.",
+  other: "The server answered with error {code}.",
+} as const;
