@@ -114,7 +114,7 @@ pub fn job_with_room(state: &State, job: &Job) -> pb::Job {
     let person = job.participant.as_ref().and_then(|who| state.rooms.participant(room, who));
     let person = person.map(convert::participant_info).map(unknown_enums::participant);
     pb::Job {
-        room: state.rooms.room(room).as_ref().map(convert::room),
+        room: state.shown_room(room).as_ref().map(convert::room),
         participant: person.or(info.participant),
         metadata,
         attributes: attributes.into_iter().collect(),
@@ -211,7 +211,7 @@ fn job_info(job: &Job) -> pb::Job {
         id: job.key.id.clone(),
         dispatch_id: job.dispatch.clone(),
         r#type: job_type.into(),
-        room: Some(pb::Room { name: job.key.room.to_string(), ..pb::Room::default() }),
+        room: Some(convert::room_of_name(&job.key.room)),
         participant,
         namespace: job.pool.namespace.clone(),
         agent_name: job.pool.agent_name.clone(),

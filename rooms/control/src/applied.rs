@@ -183,7 +183,7 @@ impl Control {
             let _ = reply.send(Err(refusal));
             return;
         }
-        let room = self.room_for_clients(room);
+        let room = self.updates.state().show_room(room);
         let others = self.visible_others(&room, &join.identity);
         let shard = self.least_loaded_shard();
         let config = feeds.is_none().then(|| media::peer_config(&join, self.log.level()));

@@ -50,7 +50,8 @@ impl Control {
                 let state = self.log.state();
                 let rooms = state.rooms.rooms();
                 let listed = rooms.filter(|room| names.is_empty() || names.contains(&room.name));
-                let _ = reply.send(Ok(AdminAnswer::Rooms(listed.collect())));
+                let shown = listed.map(|room| state.show_room(room));
+                let _ = reply.send(Ok(AdminAnswer::Rooms(shown.collect())));
             }
             AdminCall::ListParticipants { room } => {
                 let _ = reply.send(Ok(self.participants_of(&room)));
@@ -234,8 +235,9 @@ impl Control {
                 self.check_revoked(&room, &identity, tokens).map(|()| AdminAnswer::Done)
             }
             PendingAnswer::Room(room) => self
-                .rooms()
-                .room(&room)
+                .updates
+                .state()
+                .shown_room(&room)
                 .map(AdminAnswer::Room)
                 .ok_or_else(|| NodeError::from(Reject::RoomNotFound { room })),
             PendingAnswer::Participant(room, identity)

@@ -209,7 +209,7 @@ impl Control {
         let state = self.rooms();
         let found = state.participant(&moving.to, &moving.participant.identity).cloned();
         if let (Some(participant), Some(room)) = (found, state.room(&moving.to)) {
-            let room = self.room_for_clients(room);
+            let room = self.updates.state().show_room(room);
             let others = self.visible_others(&room, &participant.identity);
             let moved = Moved { room, participant, others };
             self.notify(sid, SessionEvent::Moved(Box::new(moved)));

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use proto::{
-    egress::{Egress, EgressState},
     grant::Permission,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     room::{LeaveReason, Participant, Room},
@@ -108,7 +107,7 @@ impl Control {
         }
 
         for (name, room) in std::mem::take(&mut self.notifications.rooms) {
-            let room = self.room_for_clients(room);
+            let room = self.updates.state().show_room(room);
             if let Some(feed) = self.notifications.feeds.get_mut(&name) {
                 feed.set_room(room);
                 self.notifications.changed_feeds.insert(name);
@@ -210,7 +209,7 @@ impl Control {
         let session = self.sessions.get(sid)?;
         let participant = self.rooms().participant(&session.room, &session.identity);
         let participant = participant.filter(|participant| participant.sid == *sid)?.clone();
-        let room = self.room_for_clients(self.rooms().room(&session.room)?);
+        let room = self.updates.state().shown_room(&session.room)?;
         let others = self.visible_others(&room, &participant.identity);
         Some(JoinedSession { participant, room, others })
     }
@@ -242,14 +241,6 @@ impl Control {
         if !speakers.is_empty() {
             self.notify(sid, SessionEvent::Speakers(speakers));
         }
-    }
-
-    /// A room as its participants see it: it counts as recorded while outside viewers can watch.
-    pub(super) fn room_for_clients(&self, room: Room) -> Room {
-        let is_out =
-            |egress: &Egress| matches!(egress.state, EgressState::Live | EgressState::Interrupted);
-        let is_watched = self.updates.state().egresses.of_room(&room.name).any(is_out);
-        Room { recording: room.recording || is_watched, ..room }
     }
 
     /// Makes every participant in a room seem to speak until a time (a fault for demonstrations).

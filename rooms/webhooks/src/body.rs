@@ -3,12 +3,16 @@
 
 use livekit_protocol as pb;
 use proto::{
+    egress::Egress,
     id::StreamName,
     recorded_file::{RecordedFile, RecordingSource},
 };
 use rooms_signal::livekit::{convert, egress, ingress, unknown_enums};
 use serde_json::{Value, json};
 use state_machine::outbox::{Payload, Subject, Webhook, WebhookKind};
+
+/// The further field in which the event of a file says what it knows of its egress.
+const EGRESS_FIELD: &str = "egressInfo";
 
 /// The body of a webhook before which `dropped` others were lost.
 pub(crate) fn encode(webhook: &Webhook, dropped: u32) -> serde_json::Result<Vec<u8>> {
@@ -18,7 +22,7 @@ pub(crate) fn encode(webhook: &Webhook, dropped: u32) -> serde_json::Result<Vec<
         id: format!("EV_{:016x}", webhook.id),
         created_at: i64::try_from(webhook.created_at.as_secs()).unwrap_or(i64::MAX),
         num_dropped: i32::try_from(dropped).unwrap_or(i32::MAX),
-        ..describe(&webhook.payload.subject)
+        ..describe(&webhook.payload)?
     })?;
     if let Value::Object(fields) = &mut json {
         for (name, value) in &webhook.payload.fields {
@@ -29,9 +33,9 @@ pub(crate) fn encode(webhook: &Webhook, dropped: u32) -> serde_json::Result<Vec<
     serde_json::to_vec(&json)
 }
 
-fn describe(subject: &Subject) -> pb::WebhookEvent {
+fn describe(payload: &Payload) -> serde_json::Result<pb::WebhookEvent> {
     let mut event = pb::WebhookEvent::default();
-    match subject {
+    match &payload.subject {
         Subject::None => {}
         Subject::Room { room, participant, reason, track } => {
             let participant = participant.as_deref().map(|participant| match reason {
@@ -42,17 +46,25 @@ fn describe(subject: &Subject) -> pb::WebhookEvent {
             event.participant = participant.map(unknown_enums::participant);
             event.track = track.as_deref().map(convert::track_info).map(unknown_enums::track);
         }
-        Subject::RoomName(name) => {
-            event.room = Some(pb::Room { name: name.to_string(), ..pb::Room::default() });
+        Subject::RoomName(name) => event.room = Some(convert::room_of_name(name)),
+        Subject::Egress(subject) => {
+            let of_file = payload.fields.iter().find(|(name, _)| name == EGRESS_FIELD);
+            event.egress_info = Some(match of_file {
+                Some((_, json)) => egress::info_with_file(subject, serde_json::from_str(json)?),
+                None => egress::info(subject),
+            });
         }
-        Subject::Egress(subject) => event.egress_info = Some(egress::info(subject)),
         Subject::Ingress(subject) => event.ingress_info = Some(ingress::info(subject)),
     }
-    event
+    Ok(event)
 }
 
 /// The payload about a file, with LiveKit's egress info if it belongs to an egress.
-pub(crate) fn recording(kind: WebhookKind, file: &RecordedFile) -> Payload {
+pub(crate) fn recording(
+    kind: WebhookKind,
+    file: &RecordedFile,
+    of_egress: Option<&Egress>,
+) -> Payload {
     let RecordingSource { stream, egress, room } = &file.source;
     let mut recording = json!({
         "stream": stream,
@@ -67,23 +79,12 @@ pub(crate) fn recording(kind: WebhookKind, file: &RecordedFile) -> Payload {
     if let (Value::Object(fields), Some(fault)) = (&mut recording, &file.fault) {
         fields.insert("fault".to_owned(), fault.as_str().into());
     }
-    let info = egress_info(file).and_then(|info| serde_json::to_string(&info).ok());
+    let info = egress::info_of_file(file, of_egress);
+    let info = info.and_then(|info| serde_json::to_string(&info).ok());
     let mut fields = vec![("recording".to_owned(), recording.to_string())];
-    fields.extend(info.map(|info| ("egressInfo".to_owned(), info)));
+    fields.extend(info.map(|info| (EGRESS_FIELD.to_owned(), info)));
     let stream = || stream.as_ref().map_or("", StreamName::as_str).into();
     Payload { fields, ..Payload::new(kind, room.clone().unwrap_or_else(stream), Subject::None) }
-}
-
-fn egress_info(file: &RecordedFile) -> Option<pb::EgressInfo> {
-    let info = || egress::file_info(&file.to_egress_file(false));
-    Some(pb::EgressInfo {
-        egress_id: file.source.egress.as_ref()?.to_string(),
-        room_name: file.source.room.as_ref().map(ToString::to_string).unwrap_or_default(),
-        status: pb::EgressStatus::EgressActive.into(),
-        file_results: (!file.name.is_empty()).then(info).into_iter().collect(),
-        error: file.fault.clone().unwrap_or_default(),
-        ..pb::EgressInfo::default()
-    })
 }
 
 /// The payload about viewers who have left a stream.

@@ -131,7 +131,16 @@ impl Webhooks {
 
     /// Reports an event of a recording. Never blocks.
     pub fn notify_recording(&self, kind: WebhookKind, file: &RecordedFile) {
-        self.report(|| body::recording(kind, file));
+        self.report(|| {
+            let state = self.log.state();
+            let egress = file.source.egress.as_ref().and_then(|id| state.egresses.egress(id));
+            let mut payload = body::recording(kind, file, egress);
+            // A node of 0.3.0 would send the subject in place of the file.
+            if let Some(egress) = egress.filter(|_| self.log.level() >= Level::RELEASE_0_4) {
+                payload.subject = Subject::egress(egress);
+            }
+            payload
+        });
     }
 
     /// Reports a stream's fault. Never blocks.

@@ -10,10 +10,11 @@
 //! `state-registry` lists them all.
 //!
 //! Codemap: `domain` the trait and the command encoding; `machine` dispatch by tag; `transaction`;
-//! `table` typed rows; `snapshot` the state kept in memory; `growth` what a full disk refuses;
-//! `testing` a replica for tests. The domains are `rooms`, `chat`, `egress`, `ingress`, `jobs`,
-//! `outbox`, `callbacks`, `blobs` and `files`. The other modules have rows and types of domains
-//! elsewhere, which the state in memory or a second crate needs.
+//! `table` typed rows; `snapshot` the state kept in memory; `shown_room` a room as others see it;
+//! `growth` what a full disk refuses; `testing` a replica for tests. The domains are `rooms`,
+//! `chat`, `egress`, `ingress`, `jobs`, `outbox`, `callbacks`, `blobs` and `files`. The other
+//! modules have rows and types of domains elsewhere, which the state in memory or a second crate
+//! needs.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
@@ -42,6 +43,7 @@ pub mod makers;
 pub mod operator_table;
 pub mod outbox;
 pub mod rooms;
+mod shown_room;
 pub mod snapshot;
 pub mod standing_table;
 pub mod standings;

@@ -101,7 +101,7 @@ fn hosted_elsewhere(
 ) -> Option<JoinedSession> {
     let state = shared.log.state();
     let participant = state.rooms.participant(&visit.room, &visit.identity)?;
-    let room = state.rooms.room(&visit.room)?;
+    let room = state.shown_room(&visit.room)?;
     (participant.sid == *sid && participant.node != shared.log.node()).then(|| JoinedSession {
         participant: participant.clone(),
         room,

@@ -1,10 +1,14 @@
 //! Conversion between domain types and LiveKit protocol messages.
+//!
+//! Clients, the server API, webhooks and agents all get their `Room`, `ParticipantInfo` and
+//! `TrackInfo` from here, so a field that is added here reaches each of them.
 
 use std::time::Duration;
 
 use livekit_protocol as pb;
 use proto::{
     grant::{ParticipantKind, Permission},
+    id::RoomName,
     media::{
         Codec, ConnectionQuality, Delivery, Encoding, MediaKind, PlayoutDelay, Quality, Source,
     },
@@ -12,7 +16,7 @@ use proto::{
     unit::Bitrate,
 };
 
-/// A room. `enabled_codecs` is left empty.
+/// A room, as `State::show_room` gives it. `enabled_codecs` is left empty.
 pub fn room(room: &Room) -> pb::Room {
     pb::Room {
         sid: room.sid.to_string(),
@@ -30,8 +34,19 @@ pub fn room(room: &Room) -> pb::Room {
     }
 }
 
+/// A room of which only the name is told.
+pub fn room_of_name(name: &RoomName) -> pb::Room {
+    pb::Room { name: name.to_string(), ..pb::Room::default() }
+}
+
 /// A participant with its tracks.
 pub fn participant_info(participant: &Participant) -> pb::ParticipantInfo {
+    let kind = participant_kind(participant.kind);
+    #[expect(deprecated, reason = "older SDKs know an agent by this field")]
+    let rights = pb::ParticipantPermission {
+        agent: kind == pb::participant_info::Kind::Agent,
+        ..permission(&participant.permission)
+    };
     pb::ParticipantInfo {
         sid: participant.sid.to_string(),
         identity: participant.identity.to_string(),
@@ -42,10 +57,10 @@ pub fn participant_info(participant: &Participant) -> pb::ParticipantInfo {
         joined_at_ms: signed(participant.joined_at.0),
         name: participant.name.clone(),
         version: participant.version,
-        permission: Some(permission(&participant.permission)),
+        permission: Some(rights),
         is_publisher: participant.is_publisher(),
         data_tracks: participant.data_tracks.values().map(super::data_track::info).collect(),
-        kind: participant_kind(participant.kind).into(),
+        kind: kind.into(),
         kind_details: kind_details(participant.kind),
         attributes: participant.attributes.clone().into_iter().collect(),
         client_protocol: participant.client.protocol,
@@ -88,10 +103,11 @@ pub fn track_info(publication: &Publication) -> pb::TrackInfo {
     let layers = video_layers(&publication.encodings);
     let largest = publication.encodings.iter().max_by_key(|e| e.width.max(e.height));
     let backup = publication.backup_codec.filter(|_| !publication.uses_backup_codec());
-    let codecs = publication.codec.into_iter().chain(backup);
     // Audio can only become Opus. A client that subscribes before the first packet needs the type:
     // without it, it never decrypts the track.
     let expected = (publication.kind == MediaKind::Audio).then_some(Codec::Opus);
+    let codec = publication.codec.or(expected);
+    let codecs = codec.into_iter().chain(backup);
     pb::TrackInfo {
         sid: publication.sid.to_string(),
         r#type: track_type(publication.kind).into(),
@@ -102,7 +118,7 @@ pub fn track_info(publication: &Publication) -> pb::TrackInfo {
         simulcast: publication.encodings.len() > 1,
         disable_dtx: publication.disable_dtx,
         source: track_source(publication.source).into(),
-        mime_type: publication.codec.or(expected).map(Codec::mime).unwrap_or_default().to_owned(),
+        mime_type: codec.map(Codec::mime).unwrap_or_default().to_owned(),
         codecs: codecs
             .map(|codec| pb::SimulcastCodecInfo {
                 mime_type: codec.mime().to_owned(),
@@ -114,11 +130,36 @@ pub fn track_info(publication: &Publication) -> pb::TrackInfo {
         stereo: publication.stereo,
         disable_red: publication.disable_red,
         encryption: publication.encryption,
-        stream: publication.stream.clone(),
-        audio_features: publication.audio_features.clone(),
+        stream: stream_name(publication).to_owned(),
+        audio_features: audio_features(publication),
         packet_trailer_features: publication.trailer_features.clone(),
         ..pb::TrackInfo::default()
     }
+}
+
+/// The stream that a track's publisher has named, or else the one of its source.
+fn stream_name(publication: &Publication) -> &str {
+    match publication.source {
+        _ if !publication.stream.is_empty() => &publication.stream,
+        Source::Camera | Source::Microphone => "camera",
+        Source::ScreenShare | Source::ScreenShareAudio => "screen",
+        Source::Unknown => "unknown",
+    }
+}
+
+/// The features of a track, with those that an older client has announced as flags.
+fn audio_features(publication: &Publication) -> Vec<i32> {
+    let flags = [
+        (publication.stereo, pb::AudioTrackFeature::TfStereo),
+        (publication.disable_dtx, pb::AudioTrackFeature::TfNoDtx),
+    ];
+    let mut features = publication.audio_features.clone();
+    for (is_set, feature) in flags {
+        if is_set && !features.contains(&feature.into()) {
+            features.push(feature.into());
+        }
+    }
+    features
 }
 
 /// Encodings as video layers. The only one of a track without simulcast is called HIGH and has no
@@ -355,11 +396,23 @@ fn signed(number: u64) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{MediaKind, Publication, Source, track_info};
+    use super::{MediaKind, Publication, Source, pb, track_info};
 
     #[test]
     fn audio_has_its_media_type_before_its_first_packet() {
         let audio = Publication::new("TR_1".into(), MediaKind::Audio, Source::Microphone);
         assert_eq!(track_info(&audio).mime_type, "audio/opus");
+        assert_eq!(track_info(&audio).codecs[0].mime_type, "audio/opus");
+    }
+
+    #[test]
+    fn a_track_has_the_stream_of_its_source_and_the_features_of_its_flags() {
+        let audio = Publication::new("TR_1".into(), MediaKind::Audio, Source::ScreenShareAudio);
+        let stereo = i32::from(pb::AudioTrackFeature::TfStereo);
+        for audio_features in [vec![], vec![stereo]] {
+            let info = track_info(&Publication { stereo: true, audio_features, ..audio.clone() });
+            assert_eq!((info.stream.as_str(), info.audio_features), ("screen", vec![stereo]));
+        }
+        assert_eq!(track_info(&Publication { stream: "demo".into(), ..audio }).stream, "demo");
     }
 }

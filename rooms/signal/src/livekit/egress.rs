@@ -9,6 +9,7 @@ use proto::{
     },
     error::ErrorCode,
     id::TrackSid,
+    recorded_file::RecordedFile,
     time::LogTime,
 };
 
@@ -23,6 +24,7 @@ pub fn info(egress: &Egress) -> pb::EgressInfo {
     pb::EgressInfo {
         egress_id: egress.id.to_string(),
         room_name: egress.room.to_string(),
+        source_type: source_type(&egress.spec).into(),
         status: status(egress).into(),
         started_at: nanoseconds(egress.created_at),
         ended_at: nanoseconds(ended_at),
@@ -36,6 +38,46 @@ pub fn info(egress: &Egress) -> pb::EgressInfo {
         request: Some(request(egress)),
         result: result.filter(|_| egress.spec.exports.file.is_some()),
         ..pb::EgressInfo::default()
+    }
+}
+
+/// What the event of a recorded file says of its egress, if it has one: the file, or the fault.
+/// `egress` is `None` once the cluster has forgotten it, which is long after its end.
+#[must_use]
+pub fn info_of_file(file: &RecordedFile, egress: Option<&Egress>) -> Option<pb::EgressInfo> {
+    let result = || file_info(&file.to_egress_file(false));
+    Some(pb::EgressInfo {
+        egress_id: file.source.egress.as_ref()?.to_string(),
+        room_name: file.source.room.as_ref().map(ToString::to_string).unwrap_or_default(),
+        status: egress.map_or(pb::EgressStatus::EgressComplete, status).into(),
+        file_results: (!file.name.is_empty()).then(result).into_iter().collect(),
+        error: file.fault.clone().unwrap_or_default(),
+        ..pb::EgressInfo::default()
+    })
+}
+
+/// All of an egress with [what the event of a file says](info_of_file). That file comes first. The
+/// other results follow once the egress is over, because a back end may keep only the last event.
+#[must_use]
+pub fn info_with_file(egress: &Egress, of_file: pb::EgressInfo) -> pb::EgressInfo {
+    let whole = info(egress);
+    let is_over = !egress.runs() && egress.outputs.waits.is_none();
+
+    let mut file_results = of_file.file_results;
+    let name = file_results.first().map(|file| file.filename.clone());
+    let is_other = |file: &pb::FileInfo| is_over && Some(&file.filename) != name.as_ref();
+    file_results.extend(whole.file_results.into_iter().filter(is_other));
+
+    let error = if of_file.error.is_empty() { whole.error } else { of_file.error };
+    pb::EgressInfo { file_results, error, ..whole }
+}
+
+/// How LiveKit would take the media: a picture of a whole room comes from a browser there.
+const fn source_type(spec: &EgressSpec) -> pb::EgressSourceType {
+    if spec.selection.is_none() && spec.video.is_some() {
+        pb::EgressSourceType::Web
+    } else {
+        pb::EgressSourceType::Sdk
     }
 }
 
@@ -120,8 +162,7 @@ fn segments(egress: &Egress) -> Option<pb::SegmentsInfo> {
 }
 
 /// A finished file.
-#[must_use]
-pub fn file_info(file: &File) -> pb::FileInfo {
+fn file_info(file: &File) -> pb::FileInfo {
     let File { name, bytes, began_at, duration_ms, location, is_uploading: _ } = file;
     let lasts = std::time::Duration::from_millis((*duration_ms).into());
     pb::FileInfo {

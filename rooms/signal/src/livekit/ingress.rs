@@ -3,8 +3,11 @@
 use livekit_protocol as pb;
 use proto::{
     ingress::{Ingress, Input, State},
+    room::{Participant, Room},
     time::LogTime,
 };
+
+use super::{convert, unknown_enums};
 
 /// An ingress as the server API and webhooks report it, without its stream key, which only its
 /// managers may see.
@@ -52,6 +55,23 @@ pub fn info(ingress: &Ingress) -> pb::IngressInfo {
         state: Some(state),
         ..pb::IngressInfo::default()
     }
+}
+
+/// The same with what is known only while it publishes: its room, and the tracks of its
+/// participant.
+#[must_use]
+pub fn info_in_room(
+    ingress: &Ingress,
+    room: Option<&Room>,
+    participant: Option<&Participant>,
+) -> pb::IngressInfo {
+    let mut info = info(ingress);
+    if let (State::Live { .. }, Some(state)) = (&ingress.state, &mut info.state) {
+        state.room_id = room.map(|room| room.sid.to_string()).unwrap_or_default();
+        let tracks = participant.into_iter().flat_map(|it| it.publications.values());
+        state.tracks = tracks.map(convert::track_info).map(unknown_enums::track).collect();
+    }
+    info
 }
 
 fn nanoseconds(at: LogTime) -> i64 {

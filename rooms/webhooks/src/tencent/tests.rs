@@ -43,7 +43,7 @@ fn of_session(kind: WebhookKind, session: &Value) -> Webhook {
 fn screenshot(taken_s: u64) -> Webhook {
     let source = RecordingSource { stream: Some("show".into()), ..RecordingSource::default() };
     let file = RecordedFile { source, ..RecordedFile::new("a.jpg".to_owned(), 9, taken_s, 0) };
-    let payload = crate::body::recording(WebhookKind::ScreenshotTaken, &file);
+    let payload = crate::body::recording(WebhookKind::ScreenshotTaken, &file, None);
     Webhook { id: 1, created_at: NOW, payload }
 }
 

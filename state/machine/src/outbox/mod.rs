@@ -67,7 +67,12 @@ impl Domain for Outbox {
                 receivers.into_iter().for_each(|id| register(tx, &mut head, id));
             }
             OutboxCommand::Append { webhooks, except } => {
-                webhooks.iter().for_each(|webhook| append(tx, &mut head, webhook, &except));
+                for mut webhook in webhooks {
+                    if tx.level >= Level::RELEASE_0_4 {
+                        webhook.payload.update_egress(tx.state());
+                    }
+                    append(tx, &mut head, webhook, &except);
+                }
             }
             OutboxCommand::Import { receiver, entries } => {
                 import(tx, &mut head, receiver, &entries);
@@ -159,7 +164,7 @@ fn record(tx: &mut Transaction<'_>, cause: Option<Cause>) {
         cause.for_each_payload(&tx.state().clone(), |payload| {
             // The time keeps apart two clusters that were restored from one backup.
             let id = mix(mix(head.seed ^ at.0).wrapping_add(head.count));
-            append(tx, &mut head, &Webhook { id, created_at: at, payload }, &[]);
+            append(tx, &mut head, Webhook { id, created_at: at, payload }, &[]);
         });
         head.write(tx);
     }
@@ -185,10 +190,13 @@ fn register(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId) {
     create_job(tx, id);
 }
 
-fn append(tx: &mut Transaction<'_>, head: &mut Head, webhook: &Webhook, except: &[ReceiverId]) {
+fn append(tx: &mut Transaction<'_>, head: &mut Head, mut webhook: Webhook, except: &[ReceiverId]) {
+    if tx.level >= Level::RELEASE_0_4 {
+        webhook.payload.complete_room(tx.state());
+    }
     head.count += 1;
     for receiver in head.receivers.iter_mut().filter(|receiver| !except.contains(&receiver.id)) {
-        receiver.push(tx, APPENDED_FROM + head.count, 0, webhook);
+        receiver.push(tx, APPENDED_FROM + head.count, 0, &webhook);
     }
 }
 

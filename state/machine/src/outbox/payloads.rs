@@ -21,6 +21,26 @@ impl Payload {
     pub fn new(kind: WebhookKind, queue: RoomName, subject: Subject) -> Self {
         Self { event: kind.event().into(), queue, subject, fields: Vec::new() }
     }
+
+    /// Adds to a room what only the egresses know: that it is recorded.
+    pub(super) fn complete_room(&mut self, state: &State) {
+        if let Subject::Room { room, .. } = &mut self.subject
+            && state.has_live_egress(&room.name)
+        {
+            // An egress may outlast its room.
+            room.recording |= state.rooms.room(&room.name).is_some();
+        }
+    }
+
+    /// Replaces an egress as a node saw it by the egress as it is now. The node's event may have
+    /// been overtaken by the end of the egress, and must not take that back.
+    pub(super) fn update_egress(&mut self, state: &State) {
+        if let Subject::Egress(seen) = &self.subject
+            && let Some(egress) = state.egresses.egress(&seen.id)
+        {
+            self.subject = Subject::egress(egress);
+        }
+    }
 }
 
 impl Subject {
@@ -36,6 +56,16 @@ impl Subject {
         let participant =
             participant.map(|who| Box::new(Participant { audience: Audience::All, ..who.clone() }));
         Self::Room { room: room.clone(), participant, reason, track: track.cloned().map(Box::new) }
+    }
+
+    /// An egress, without the stream keys of its targets.
+    #[must_use]
+    pub fn egress(egress: &egress::Egress) -> Self {
+        let mut egress = Box::new(egress.clone());
+        for target in &mut egress.spec.targets {
+            target.url = target.masked();
+        }
+        Self::Egress(egress)
     }
 }
 
@@ -78,12 +108,8 @@ impl Cause {
             EventKind::Ended | EventKind::Finalized => WebhookKind::EgressEnded,
             EventKind::Forgotten => return None,
         };
-        let mut egress = Box::new(event.egress.clone());
-        for target in &mut egress.spec.targets {
-            target.url = target.masked();
-        }
-        let room = egress.room.clone();
-        Some(Self::Other(Box::new(Payload::new(kind, room, Subject::Egress(egress)))))
+        let (room, subject) = (event.egress.room.clone(), Subject::egress(&event.egress));
+        Some(Self::Other(Box::new(Payload::new(kind, room, subject))))
     }
 
     pub(super) fn of_ingress(event: &ingress::IngressEvent) -> Option<Self> {

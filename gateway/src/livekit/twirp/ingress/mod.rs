@@ -7,9 +7,9 @@ use live_routes::{IngestUrl, ingress_id, stream_key};
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,
-    ingress::{Ingress, IngressAction, IngressParticipant, Input, State},
+    ingress::{Ingress, IngressAction, IngressParticipant, Input},
 };
-use rooms_signal::livekit::{convert, ingress, unknown_enums};
+use rooms_signal::livekit::ingress;
 
 use super::{
     error::TwirpError,
@@ -113,16 +113,10 @@ impl Rpc<'_> {
     fn info(&self, ingress: &Ingress) -> pb::IngressInfo {
         let IngestUrl { url, key: stream_key } =
             self.api.shared.live_api.ingest_url(self.headers, ingress);
-        let mut info = pb::IngressInfo { url, stream_key, ..ingress::info(ingress) };
-
-        if let (State::Live { .. }, Some(shown)) = (&ingress.state, &mut info.state) {
-            let state = self.api.shared.log.state();
-            let IngressParticipant { room, identity, .. } = &ingress.guest;
-            shown.room_id = state.rooms.room(room).map(|it| it.sid.to_string()).unwrap_or_default();
-            let participant = state.rooms.participant(room, identity);
-            let tracks = participant.into_iter().flat_map(|it| it.publications.values());
-            shown.tracks = tracks.map(convert::track_info).map(unknown_enums::track).collect();
-        }
-        info
+        let state = self.api.shared.log.state();
+        let IngressParticipant { room, identity, .. } = &ingress.guest;
+        let participant = state.rooms.participant(room, identity);
+        let info = ingress::info_in_room(ingress, state.rooms.room(room).as_ref(), participant);
+        pb::IngressInfo { url, stream_key, ..info }
     }
 }

@@ -1,5 +1,7 @@
 //! Tests of webhook delivery.
 
+mod egresses;
+
 use std::sync::{
     Mutex,
     atomic::{AtomicU64, Ordering},
