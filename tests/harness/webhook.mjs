@@ -8,11 +8,11 @@ import { WebhookReceiver } from "livekit-server-sdk";
 import { KEY, SECRET } from "./node.mjs";
 
 export class Webhooks {
-  /** An event for which `fails` is true gets a 503, and its body goes to `failed` only. */
+  /** An event for which `fails` is true gets `failureStatus`, and its body goes to `failed` only. */
   static async listen() {
     const hooks = new Webhooks();
     const receiver = new WebhookReceiver(KEY, SECRET);
-    Object.assign(hooks, { events: [], refused: [], raw: [], failed: [], fails: () => false });
+    Object.assign(hooks, { events: [], refused: [], raw: [], failed: [], fails: () => false, failureStatus: 503 });
     hooks.server = createServer(async (request, response) => {
       const parts = [];
       try {
@@ -24,7 +24,7 @@ export class Webhooks {
       const authorization = request.headers.authorization ?? "";
       if (hooks.fails(JSON.parse(body))) {
         hooks.failed.push(body);
-        return void response.writeHead(503).end();
+        return void response.writeHead(hooks.failureStatus).end();
       }
       hooks.raw.push({ body, authorization, type: request.headers["content-type"] });
       try {

@@ -3330,6 +3330,21 @@ export interface components {
             unread?: components["schemas"]["Unread"];
             users?: components["schemas"]["Users"];
         };
+        SetAsideWebhook: {
+            createdAt: number;
+            event: string;
+            eventId: string;
+            expiresAt: number;
+            id: string;
+            receiver: string;
+            room: string;
+            setAsideAt: number;
+            status: number;
+        };
+        SetAsideWebhooks: {
+            events: components["schemas"]["SetAsideWebhook"][];
+            next?: string | null;
+        };
         Settings: {
             deleteWithinMs?: string;
             devices?: components["schemas"]["DevicePolicy"];

@@ -16,7 +16,10 @@ use platform_http::{
 use proto::error::NodeError;
 use serde_json::{Map, Value};
 
-use crate::{Admin, backup_routes, monitor_routes, regions, routes, storage_routes, upkeep_routes};
+use crate::{
+    Admin, backup_routes, monitor_routes, regions, routes, storage_routes, upkeep_routes,
+    webhook_routes,
+};
 
 /// The state of the endpoints.
 #[derive(Clone)]
@@ -48,6 +51,7 @@ pub fn endpoints(admin: Admin) -> Endpoints<()> {
         .merge(monitor_routes::endpoints())
         .merge(backup_routes::endpoints())
         .merge(storage_routes::endpoints())
+        .merge(webhook_routes::endpoints())
         .with_state(AdminApi { admin: Arc::new(admin), authenticator })
         .merge(public)
 }

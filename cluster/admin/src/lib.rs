@@ -7,7 +7,8 @@
 //! `upgrade` rolling upgrades; `process` status and restart of a node's process; `monitor` and
 //! `monitor_routes` its health and figures; `build_info` the version line; `site` where a node is;
 //! `regions` the nearest nodes, which anybody may ask for; `faults` what is wrong with a node's
-//! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`.
+//! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`;
+//! `webhook_routes` the events that are set aside.
 
 mod api;
 pub mod backup;
@@ -31,6 +32,7 @@ mod upgrade;
 mod upkeep;
 mod upkeep_commands;
 mod upkeep_routes;
+mod webhook_routes;
 
 pub use self::{
     api::{Refusal, endpoints},

@@ -132,7 +132,7 @@ pub(crate) fn endpoints() -> Endpoints<AdminApi> {
 }
 
 impl Admin {
-    /// That the archive of events fails.
+    /// That the archive of events fails, or that webhook events are set aside.
     pub(crate) fn outbox_warnings(&self) -> Vec<String> {
         let failures = state_machine::outbox::failures(&self.log.state()).into_iter();
         failures.map(|failure| format!("The {failure}. They wait for up to 24 hours.")).collect()

@@ -78,6 +78,7 @@ impl Config {
             api_key: self.webhook.api_key.clone(),
             tencent: self.webhook.tencent.clone(),
             archive: self.webhook.archive.clone(),
+            strict_order: self.webhook.strict_order,
         }
     }
 

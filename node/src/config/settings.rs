@@ -376,6 +376,9 @@ pub(crate) struct Webhook {
     pub(crate) urls: Vec<String>,
     /// The name of the API key whose secret signs the events. It is required if there are URLs.
     pub(crate) api_key: String,
+    /// Whether a room's events wait behind one that the receiver fails at, for up to 24 hours.
+    /// Otherwise that event is [set aside](../calls/webhooks.md#events-that-are-set-aside).
+    pub(crate) strict_order: bool,
     /// The receivers of [callbacks in Tencent Cloud's
     /// format](../streaming/tencent-live.md#callbacks). They count towards the 64 URLs.
     pub(crate) tencent: Vec<rooms_webhooks::TencentReceiver>,

@@ -275,8 +275,10 @@ fn collect_streams(scrape: &mut Exposition, streams: &StreamRegistry) {
 }
 
 fn collect_webhooks(scrape: &mut Exposition, counts: WebhookCounts) {
-    let WebhookCounts { sent, refused, dropped } = counts;
-    for (result, count) in [("sent", sent), ("refused", refused), ("dropped", dropped)] {
+    let WebhookCounts { sent, refused, dropped, set_aside } = counts;
+    let results =
+        [("sent", sent), ("refused", refused), ("dropped", dropped), ("set_aside", set_aside)];
+    for (result, count) in results {
         scrape.count("stoa_webhooks_total", &[("result", result)], count);
     }
 }

@@ -175,7 +175,7 @@ metrics! {
         Counter stoa_gateway_data_blobs_refused_total() "Requests for data blobs beyond a limit."
         Counter stoa_data_tracks_refused_total(why) "Data tracks and their subscriptions refused."
         Counter stoa_gateway_rate_limit_evictions_total() "Evictions from a full rate limiter."
-        Counter stoa_webhooks_total(result) "Webhooks sent, refused by the receiver, or dropped."
+        Counter stoa_webhooks_total(result) "Webhooks sent, refused, dropped, or set aside."
         Counter stoa_board_changes_refused_total() "Changes of whiteboards that a limit refused."
         Counter stoa_rest_requests_limited_total() "REST requests over the rate limit."
     }

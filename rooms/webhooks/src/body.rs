@@ -19,7 +19,7 @@ pub(crate) fn encode(webhook: &Webhook, dropped: u32) -> serde_json::Result<Vec<
     #[expect(deprecated, reason = "receivers still read num_dropped to learn of losses")]
     let mut json = serde_json::to_value(pb::WebhookEvent {
         event: webhook.payload.event.clone(),
-        id: format!("EV_{:016x}", webhook.id),
+        id: webhook.event_id(),
         created_at: i64::try_from(webhook.created_at.as_secs()).unwrap_or(i64::MAX),
         num_dropped: i32::try_from(dropped).unwrap_or(i32::MAX),
         ..describe(&webhook.payload)?

@@ -11,6 +11,8 @@ pub struct WebhookCounts {
     pub refused: u64,
     /// Dropped: a queue was full, or the event grew too old. The leader counts for the outbox.
     pub dropped: u64,
+    /// Set aside, because their receiver fails at them. Each is counted again by its final result.
+    pub set_aside: u64,
 }
 
 #[derive(Default)]
@@ -18,6 +20,7 @@ pub(crate) struct Counters {
     sent: AtomicU64,
     refused: AtomicU64,
     dropped: AtomicU64,
+    set_aside: AtomicU64,
 }
 
 impl Counters {
@@ -30,9 +33,13 @@ impl Counters {
         self.dropped.fetch_add(count, Ordering::Relaxed);
     }
 
+    pub(crate) fn add_set_aside(&self) {
+        self.set_aside.fetch_add(1, Ordering::Relaxed);
+    }
+
     pub(crate) fn read(&self) -> WebhookCounts {
-        let [sent, refused, dropped] =
-            [&self.sent, &self.refused, &self.dropped].map(|count| count.load(Ordering::Relaxed));
-        WebhookCounts { sent, refused, dropped }
+        let counts = [&self.sent, &self.refused, &self.dropped, &self.set_aside];
+        let [sent, refused, dropped, set_aside] = counts.map(|count| count.load(Ordering::Relaxed));
+        WebhookCounts { sent, refused, dropped, set_aside }
     }
 }

@@ -93,7 +93,7 @@ impl EgressWebhookWorker {
     async fn deliver(&self, log: &LogClient, to: &EgressWebhook, index: usize, webhook: &Webhook) {
         for retries in 0..TRIES_MAX {
             match self.send(log, to, index, webhook).await {
-                Ok(Answer::Failed) => sleep(RETRIES.delay(retries)).await,
+                Ok(Answer::Error(_) | Answer::Failed) => sleep(RETRIES.delay(retries)).await,
                 Ok(answer) => return self.counters.add_answer(answer == Answer::Accepted),
                 Err(cause) => return self.on_dropped(to, cause),
             }

@@ -37,6 +37,8 @@ pub struct Config {
     pub tencent: Vec<TencentReceiver>,
     /// The bucket or folder that gets them too.
     pub archive: ArchiveConfig,
+    /// Whether no event is ever set aside.
+    pub strict_order: bool,
 }
 
 /// Why webhooks could not be set up.
@@ -76,6 +78,9 @@ pub(crate) enum Answer {
     Accepted,
     /// Sending it again would not help.
     Refused,
+    /// The receiver runs and fails with this status, perhaps only at this event.
+    Error(u16),
+    /// The receiver is away or busy, or the request could not be made.
     Failed,
 }
 
@@ -85,6 +90,7 @@ pub struct Receivers {
     urls: BTreeMap<ReceiverId, Receiver>,
     archive: Option<(ReceiverId, ArchiveConfig)>,
     api_key: String,
+    pub(crate) strict_order: bool,
 }
 
 #[derive(PartialEq, Eq)]
@@ -133,7 +139,7 @@ impl Receivers {
                 return Err(invalid("an earlier one has the same url"));
             }
         }
-        Ok(Self { urls, archive, api_key: config.api_key })
+        Ok(Self { urls, archive, api_key: config.api_key, strict_order: config.strict_order })
     }
 }
 
@@ -254,17 +260,20 @@ pub(crate) async fn post(
 async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
     let mut span = platform_traces::Span::client("webhook");
     span.set("stoa.webhook.event", event);
-    let error = match span.send(request).await.map(|response| response.status()) {
+    let (answer, error) = match span.send(request).await.map(|response| response.status()) {
         Ok(status) if status.is_success() => return Answer::Accepted,
-        Ok(status) if is_transient(status) => status.to_string(),
+        Ok(status) if means_busy(status) => (Answer::Failed, status.to_string()),
+        Ok(status) if status.is_server_error() => {
+            (Answer::Error(status.as_u16()), status.to_string())
+        }
         Ok(status) => {
             tracing::warn!(url, event, %status, "a webhook event was refused");
             return Answer::Refused;
         }
-        Err(error) => error.without_url().to_string(),
+        Err(error) => (Answer::Failed, error.without_url().to_string()),
     };
     tracing::debug!(url, error, "a webhook attempt failed");
-    Answer::Failed
+    answer
 }
 
 /// A client with the time limits of webhooks.
@@ -282,7 +291,9 @@ fn receiver_id(name: &str) -> ReceiverId {
     ReceiverId(u64::from_be_bytes(hash.as_ref().first_chunk().copied().unwrap_or_default()))
 }
 
-fn is_transient(status: StatusCode) -> bool {
-    status.is_server_error()
-        || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT)
+fn means_busy(status: StatusCode) -> bool {
+    matches!(
+        status,
+        StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT
+    )
 }

@@ -61,7 +61,7 @@ impl Intake {
         let (updates, reloads) = (log.subscribe(), endpoints.receivers.subscribe());
         let local = endpoints.ids().next().map(|_| log.node_local());
         let (endpoints, counters) = (Arc::clone(endpoints), Arc::clone(counters));
-        let worker = DeliveryWorker { log: log.clone(), endpoints, counters };
+        let worker = DeliveryWorker { log: log.clone(), is_replicated: true, endpoints, counters };
         let runner = start_runner(&worker, local.as_ref());
         Self { worker, updates, reloads, messages, unsubmitted: VecDeque::new(), local, runner }
     }
@@ -246,7 +246,7 @@ impl Intake {
 fn start_runner(worker: &DeliveryWorker, local: Option<&LogClient>) -> Runner {
     let Some(log) = local.cloned() else { return worker.start() };
     drop(log.submit::<Outbox>(&mint::registration(worker.endpoints.ids())));
-    DeliveryWorker { log, ..worker.clone() }.start()
+    DeliveryWorker { log, is_replicated: false, ..worker.clone() }.start()
 }
 
 /// How many of the first webhooks go into one command: at least one.

@@ -6,7 +6,7 @@
 //! runs over an outbox in this node's memory.
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
-//! job of one receiver; `endpoint` sending; `body` the
+//! job of one receiver; `set_aside` events that it fails at; `endpoint` sending; `body` the
 //! JSON; `tencent` callbacks in that format; `egress` the receivers that an egress names;
 //! `archive` a bucket or folder as a receiver; `counters`; `mint` ids.
 
@@ -17,6 +17,7 @@ mod egress;
 mod endpoint;
 mod intake;
 mod mint;
+mod set_aside;
 mod tencent;
 #[cfg(test)]
 mod tests;

@@ -10,17 +10,18 @@ use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
 use proto::{error::NodeError, id::RoomName};
 use state_machine::{
     jobs::Job,
-    outbox::{self, Ack, Delivery, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId},
+    outbox::{self, Ack, Delivery, Outbox, OutboxCommand, OutboxEvent, ReceiverId},
 };
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     counters::Counters,
     endpoint::{Answer, Endpoints},
+    set_aside::SetAsideSender,
 };
 
 /// Most entries of one turn, and so the most of a room that a takeover repeats.
-const TURN_ENTRIES_MAX: usize = 64;
+pub(crate) const TURN_ENTRIES_MAX: usize = 64;
 /// How long followers leave a new receiver to the leader, which may have older events to import.
 const LEADERS_HEAD_START: Duration = Duration::from_secs(3);
 /// The failure of a room that is logged as a warning, about half a minute after its first.
@@ -30,6 +31,8 @@ const WARN_AT_FAILURES: u32 = 10;
 #[derive(Clone)]
 pub(crate) struct DeliveryWorker {
     pub(crate) log: LogClient,
+    /// Whether the log is the cluster's, and not the one in this node's memory.
+    pub(crate) is_replicated: bool,
     pub(crate) endpoints: Arc<Endpoints>,
     pub(crate) counters: Arc<Counters>,
 }
@@ -62,9 +65,13 @@ impl Worker for DeliveryWorker {
             return failure.map_or(AttemptEnd::Release, AttemptEnd::Retry);
         }
 
-        let Attempt { spec: receiver, cancel, .. } = attempt;
+        let (receiver, cancel) = (attempt.spec, &attempt.cancel);
         let sender = Sender { worker: self.clone(), receiver, cancel: cancel.clone() };
-        let ended = delivery::deliver(sender, self.log.subscribe(), &cancel).await;
+        let set_aside = SetAsideSender { worker: self, receiver };
+        let ended = tokio::select! {
+            ended = delivery::deliver(sender, self.log.subscribe(), cancel) => ended,
+            never = set_aside.keep_trying(&attempt) => match never {},
+        };
         ended.map_or_else(AttemptEnd::Retry, |()| AttemptEnd::Release)
     }
 }
@@ -103,7 +110,7 @@ impl delivery::Outbox for Sender {
     }
 
     async fn take_turn(&self, turn: &Turn<RoomName>, acks: &Acks<Ack>) -> TurnEnd {
-        let DeliveryWorker { log, endpoints, counters } = &self.worker;
+        let DeliveryWorker { log, endpoints, counters, .. } = &self.worker;
         let (receiver, room) = (self.receiver, turn.queue.clone());
         if turn.failures == WARN_AT_FAILURES {
             tracing::warn!(job = receiver.job().name, %room, "a webhook keeps failing; retrying");
@@ -114,22 +121,30 @@ impl delivery::Outbox for Sender {
             return TurnEnd::Failed;
         };
         let (mut end, mut dropped, mut last_ack) = (TurnEnd::Empty, 0_u32, None);
-        for Entry { sequence, dropped_before, webhook } in entries {
+        for entry in entries {
             if self.cancel.is_cancelled() {
                 break;
             }
-            dropped = dropped.saturating_add(dropped_before);
-            let answer = endpoints.send(log, receiver, &webhook, dropped).await;
-            if answer == Some(Answer::Failed) {
-                end = TurnEnd::Failed;
-                break;
-            }
-            let is_accepted = answer != Some(Answer::Refused);
-            if answer.is_some() {
-                counters.add_answer(is_accepted);
-            }
-            dropped = if is_accepted { 0 } else { dropped.saturating_add(1) };
-            last_ack = Some(acks.push(Ack { sequence, is_accepted }).await);
+            dropped = dropped.saturating_add(entry.dropped_before);
+            let is_accepted = match endpoints.send(log, receiver, &entry.webhook, dropped).await {
+                None => true,
+                Some(answer @ (Answer::Accepted | Answer::Refused)) => {
+                    let is_accepted = answer == Answer::Accepted;
+                    counters.add_answer(is_accepted);
+                    dropped = if is_accepted { 0 } else { dropped.saturating_add(1) };
+                    is_accepted
+                }
+                Some(Answer::Error(_)) => {
+                    let set_aside = SetAsideSender { worker: &self.worker, receiver };
+                    end = set_aside.look_past(entry, turn.failures).await;
+                    break;
+                }
+                Some(Answer::Failed) => {
+                    end = TurnEnd::Failed;
+                    break;
+                }
+            };
+            last_ack = Some(acks.push(Ack { sequence: entry.sequence, is_accepted }).await);
             end = TurnEnd::Answered;
         }
         match last_ack {

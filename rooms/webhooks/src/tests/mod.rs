@@ -1,6 +1,7 @@
 //! Tests of webhook delivery.
 
 mod egresses;
+mod set_aside;
 
 use std::sync::{
     Mutex,
@@ -190,7 +191,7 @@ async fn an_event_is_sent_again_until_the_receiver_recovers_and_order_is_kept() 
     assert_eq!(names[2..], expected);
     assert_eq!(seen[0].id, seen[2].id, "a repetition can be recognised");
     webhooks.drain(PATIENCE).await;
-    assert_eq!(webhooks.counts(), WebhookCounts { sent: 4, refused: 0, dropped: 0 });
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 4, refused: 0, dropped: 0, set_aside: 0 });
 }
 
 #[tokio::test]
@@ -206,7 +207,7 @@ async fn what_the_receiver_refuses_is_not_sent_again_and_told_in_the_next() {
     let dropped = second.num_dropped;
     assert_eq!(dropped, 1);
     webhooks.drain(PATIENCE).await;
-    assert_eq!(webhooks.counts(), WebhookCounts { sent: 1, refused: 1, dropped: 0 });
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 1, refused: 1, dropped: 0, set_aside: 0 });
 }
 
 #[tokio::test]
@@ -245,7 +246,7 @@ async fn an_event_that_cannot_be_delivered_grows_too_old() {
         back_end.next().await;
         now.store((LogTime(0) + outbox::AGE_MAX).0, Ordering::Relaxed);
         webhooks.drain(PATIENCE).await;
-        assert_eq!(webhooks.counts(), WebhookCounts { sent: 0, refused: 0, dropped: 1 });
+        assert_eq!(webhooks.counts(), WebhookCounts { sent: 0, refused: 0, dropped: 1, set_aside: 0 });
     }
 }
 
@@ -295,7 +296,7 @@ async fn nothing_is_lost_or_reordered_when_the_level_rises() {
     assert_eq!(back_end.names(300).await, ["track_resumed"; 300]);
     assert_eq!(back_end.names(2).await, ["room_finished", "room_started"]);
     webhooks.drain(PATIENCE).await;
-    assert_eq!(webhooks.counts(), WebhookCounts { sent: 303, refused: 0, dropped: 0 });
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 303, refused: 0, dropped: 0, set_aside: 0 });
 }
 
 #[tokio::test]

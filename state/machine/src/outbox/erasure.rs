@@ -1,20 +1,44 @@
 //! What waiting webhooks keep of an erased person.
 
-use alloc::{collections::BTreeSet, string::ToString as _};
+use alloc::{collections::BTreeSet, string::ToString as _, vec::Vec};
 
 use proto::im::UserId;
 use serde_json::Value;
 
-use super::{Payload, Subject};
+use super::{Payload, Subject, queues, set_aside};
+use crate::Transaction;
 
 /// The fields that name whom an object is about, or who wrote it.
 const AUTHORS: [&str; 2] = ["identity", "author"];
 /// The fields of such an object that describe the person, or have their words.
 const PERSONAL: [&str; 5] = ["attributes", "device", "metadata", "name", "text"];
+/// The first byte of a position among the entries of queues.
+const IN_QUEUES: u8 = 0;
+/// The first byte of a position among the webhooks that are set aside.
+const IN_SET_ASIDE: u8 = 1;
+
+/// Erases the `people` in a page of webhooks, and returns the position of the next. The queues come
+/// first, so that a webhook which is set aside meanwhile is not missed.
+pub(super) fn erase(
+    tx: &mut Transaction<'_>,
+    people: &BTreeSet<UserId>,
+    from: &[u8],
+) -> Option<Vec<u8>> {
+    let rewrite = |payload: &mut Payload| payload.erase(people);
+    let (table, mut key) = from.split_first().unwrap_or((&IN_QUEUES, &[]));
+    if *table == IN_QUEUES {
+        if let Some(next) = queues::rewrite_payloads(tx, key, rewrite) {
+            return Some([[IN_QUEUES].as_slice(), &next].concat());
+        }
+        key = &[];
+    }
+    let next = set_aside::rewrite_payloads(tx, key, rewrite)?;
+    Some([[IN_SET_ASIDE].as_slice(), &next].concat())
+}
 
 impl Payload {
     /// Leaves only the identities of the `people`.
-    pub(super) fn erase(&mut self, people: &BTreeSet<UserId>) {
+    fn erase(&mut self, people: &BTreeSet<UserId>) {
         if let Subject::Room { participant: Some(who), .. } = &mut self.subject
             && is_among(who.identity.as_str(), people)
         {

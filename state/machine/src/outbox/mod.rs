@@ -5,14 +5,16 @@
 //! `rooms-webhooks` runs. Registration needs [`Level::JOBS`], so no row is written below it.
 //!
 //! Codemap: `model` types; `kind` event names; `payloads` which event gives which webhook; `queues`
-//! rows and their limits; `erasure` what webhooks keep of an erased person. Its tests are in
-//! `state-registry`, because any domain may add a webhook.
+//! rows and their limits; [`set_aside`] webhooks that left their queues undelivered; `erasure` what
+//! webhooks keep of an erased person. Its tests are in `state-registry`, because any domain may add
+//! a webhook.
 
 mod erasure;
 mod kind;
 mod model;
 mod payloads;
 mod queues;
+pub mod set_aside;
 
 use alloc::{boxed::Box, collections::BTreeSet, string::String, sync::Arc, vec, vec::Vec};
 use core::time::Duration;
@@ -55,8 +57,17 @@ impl Domain for Outbox {
     type Reject = NodeError;
     type Event = OutboxEvent;
 
-    fn level(_: &OutboxCommand) -> Level {
-        Level::JOBS
+    fn level(command: &OutboxCommand) -> Level {
+        match command {
+            OutboxCommand::Register { .. }
+            | OutboxCommand::Append { .. }
+            | OutboxCommand::Import { .. }
+            | OutboxCommand::Acknowledge { .. }
+            | OutboxCommand::Expire(_) => Level::JOBS,
+            OutboxCommand::SetAside { .. }
+            | OutboxCommand::RemoveSetAside { .. }
+            | OutboxCommand::ResendSetAside => Level::RELEASE_0_4,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: OutboxCommand) -> Result<(), NodeError> {
@@ -83,6 +94,15 @@ impl Domain for Outbox {
                 }
             }
             OutboxCommand::Expire(receiver) => expire(tx, &mut head, receiver),
+            OutboxCommand::SetAside { receiver, sequence, status } => {
+                if let Some(receiver) = head.receiver(receiver) {
+                    set_aside::add(tx, receiver, sequence, status);
+                }
+            }
+            OutboxCommand::RemoveSetAside { receiver, sequence } => {
+                set_aside::remove(tx, receiver, sequence);
+            }
+            OutboxCommand::ResendSetAside => tx.emit::<Self>(vec![OutboxEvent::ResendAsked]),
         }
         head.write(tx);
         Ok(())
@@ -94,7 +114,7 @@ impl Domain for Outbox {
     }
 
     fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
-        queues::rewrite_payloads(tx, from, |payload| payload.erase(people))
+        erasure::erase(tx, people, from)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<OutboxCommand> {
@@ -103,7 +123,11 @@ impl Domain for Outbox {
             receiver.backlog.entries > 0
                 && oldest().is_some_and(|oldest| oldest.stored_at + AGE_MAX <= tick.now)
         };
-        let is_due = |it: &Receiver| is_abandoned(tick.state, it, tick.now) || has_expired(it);
+        let is_due = |it: &Receiver| {
+            is_abandoned(tick.state, it, tick.now)
+                || has_expired(it)
+                || set_aside::has_expired(tick.rows, it.id, tick.now)
+        };
         let due = Head::read(tick.rows).receivers.into_iter().filter(is_due);
         due.map(|receiver| OutboxCommand::Expire(receiver.id)).collect()
     }
@@ -115,7 +139,7 @@ impl Growth for OutboxCommand {
     }
 }
 
-/// Why receivers get nothing at the moment, as far as their jobs say.
+/// Which events receivers do not get at the moment, as far as their jobs say.
 #[must_use]
 pub fn failures(state: &State) -> Vec<String> {
     let deliveries = state.jobs.of_kind(Delivery::KIND);
@@ -224,10 +248,11 @@ fn expire(tx: &mut Transaction<'_>, head: &mut Head, id: ReceiverId) {
     for entry in &expired {
         receiver.remove(tx, Ack { sequence: entry.sequence, is_accepted: false });
     }
-    if !expired.is_empty() {
-        tx.emit::<Outbox>(vec![OutboxEvent::Dropped(expired.len() as u64)]);
+    let dropped = expired.len() + set_aside::expire(tx, id, is_abandoned);
+    if dropped > 0 {
+        tx.emit::<Outbox>(vec![OutboxEvent::Dropped(dropped as u64)]);
     }
-    if is_abandoned && receiver.backlog.entries == 0 {
+    if is_abandoned && receiver.backlog.entries == 0 && set_aside::size(tx, id).entries == 0 {
         head.receivers.retain(|receiver| receiver.id != id);
         remove_job(tx, id);
     }

@@ -31,7 +31,8 @@ pub struct Delivery;
 impl JobKind for Delivery {
     const KIND: &'static str = "webhook";
     type Spec = ReceiverId;
-    /// Why the receiver gets nothing at the moment. Only an archive says so.
+    /// Which events the receiver does not get at the moment: an archive that fails says so, and a
+    /// URL with events that are set aside.
     type Checkpoint = Option<String>;
     type Output = ();
 }
@@ -48,6 +49,12 @@ pub struct Webhook {
 }
 
 impl Webhook {
+    /// Its id as its receivers see it.
+    #[must_use]
+    pub fn event_id(&self) -> String {
+        format!("EV_{:016x}", self.id)
+    }
+
     /// The length of its encoding.
     #[must_use]
     pub fn bytes(&self) -> usize {
@@ -140,6 +147,17 @@ pub enum OutboxCommand {
     },
     /// Drops a receiver's entries that are too old, and forgets it if no node serves it.
     Expire(ReceiverId),
+    /// [Sets an entry aside](super::set_aside), as far as there is room.
+    SetAside {
+        receiver: ReceiverId,
+        sequence: u64,
+        /// The HTTP status with which the receiver failed at it.
+        status: u16,
+    },
+    /// Removes a webhook that was set aside: it is answered, or an operator gives it up.
+    RemoveSetAside { receiver: ReceiverId, sequence: u64 },
+    /// Has all webhooks that are set aside tried again now.
+    ResendSetAside,
 }
 
 /// What the nodes that deliver act on.
@@ -157,6 +175,10 @@ pub enum OutboxEvent {
     Queued(ReceiverId, RoomName),
     /// So many entries were over a limit.
     Dropped(u64),
+    /// A receiver has more or fewer webhooks that are set aside.
+    SetAsideChanged(ReceiverId),
+    /// See [`OutboxCommand::ResendSetAside`].
+    ResendAsked,
 }
 
 /// The cause of webhooks, which is cheaper to make than their payloads.

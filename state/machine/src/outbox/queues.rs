@@ -38,12 +38,12 @@ pub struct Backlog {
 
 impl Backlog {
     /// With one more entry, unless that is over the limit.
-    fn with(self, bytes: u64, limit: Self) -> Option<Self> {
+    pub(super) fn with(self, bytes: u64, limit: Self) -> Option<Self> {
         let grown = Self { entries: self.entries + 1, bytes: self.bytes + bytes };
         (grown.entries <= limit.entries && grown.bytes <= limit.bytes).then_some(grown)
     }
 
-    const fn without(self, bytes: u64) -> Self {
+    pub(super) const fn without(self, bytes: u64) -> Self {
         Self { entries: self.entries.saturating_sub(1), bytes: self.bytes.saturating_sub(bytes) }
     }
 }
@@ -201,6 +201,17 @@ pub fn oldest(rows: &dyn View, receiver: ReceiverId, limit: usize) -> Vec<Entry>
     with_losses(rows, receiver, index(rows, receiver, limit).iter().filter_map(entry).collect())
 }
 
+/// The webhook of an entry, and when it was stored.
+pub(super) fn webhook(
+    rows: &dyn View,
+    receiver: ReceiverId,
+    sequence: u64,
+) -> Option<(LogTime, Webhook)> {
+    let index = INDEX.get(rows, &index_key(receiver, sequence))?;
+    let entry = ENTRIES.get(rows, &entry_key(receiver, &index.room, sequence))?;
+    Some((index.stored_at, entry.webhook))
+}
+
 pub(super) fn index(rows: &dyn View, receiver: ReceiverId, limit: usize) -> Vec<IndexEntry> {
     INDEX.list(rows, &receiver.0.to_be_bytes(), limit)
 }
@@ -243,6 +254,6 @@ fn entry_key(receiver: ReceiverId, room: &RoomName, sequence: u64) -> Vec<u8> {
     [queue_key(receiver, room).as_slice(), &sequence.to_be_bytes()].concat()
 }
 
-fn index_key(receiver: ReceiverId, sequence: u64) -> Vec<u8> {
+pub(super) fn index_key(receiver: ReceiverId, sequence: u64) -> Vec<u8> {
     [receiver.0.to_be_bytes(), sequence.to_be_bytes()].concat()
 }

@@ -317,6 +317,76 @@ fn a_receiver_that_nobody_serves_or_registers_is_forgotten() {
     assert_eq!(backlog(&replica.rows, B).entries, EXPIRIES_MAX as u64 + 2);
 }
 
+/// A replica whose receiver is served, and has the first `count` entries set aside.
+fn with_set_aside(ids: core::ops::Range<u64>, bytes: usize, count: usize) -> Replica {
+    let mut replica = Replica { level: Level::RELEASE_0_4, ..Replica::with(&[A]) };
+    replica.apply::<Jobs>(&Jobs::claim(A.job(), NodeId(1), None));
+    replica.append("hall", ids, bytes);
+    set_first_aside(&mut replica, count);
+    replica
+}
+
+fn set_first_aside(replica: &mut Replica, count: usize) {
+    for Entry { sequence, .. } in oldest(&replica.rows, A, count) {
+        let command = OutboxCommand::SetAside { receiver: A, sequence, status: 500 };
+        replica.apply::<Outbox>(&command);
+        replica.apply::<Outbox>(&command);
+    }
+}
+
+fn ids_set_aside(replica: &Replica) -> Vec<u64> {
+    set_aside::page(&replica.rows, A, 0, usize::MAX).iter().map(|it| it.webhook.id).collect()
+}
+
+#[test]
+fn what_is_set_aside_is_not_lost_until_it_would_have_expired_in_its_queue() {
+    let mut replica = with_set_aside(0..3, 1, 1).restored();
+    assert_eq!(replica.pass(AGE_MAX / 2), 0);
+    set_first_aside(&mut replica, 1);
+    assert_eq!((replica.ids(), ids_set_aside(&replica)), (vec![(2, 0)], vec![0, 1]));
+    replica.answer(1, true);
+
+    let sequence = set_aside::first_from(&replica.rows, A, 0).unwrap().sequence;
+    replica.apply::<Outbox>(&OutboxCommand::RemoveSetAside { receiver: A, sequence });
+    assert_eq!((ids_set_aside(&replica), replica.dropped()), (vec![1], 0));
+    assert_eq!(replica.pass(AGE_MAX / 2), 1);
+    assert_eq!((ids_set_aside(&replica), replica.dropped()), (vec![], 1));
+    assert_eq!(replica.own_rows().count(), 1, "only the head");
+}
+
+#[test]
+fn an_entry_stays_in_its_queue_when_too_much_is_set_aside() {
+    let bytes = usize::try_from(set_aside::SET_ASIDE_MAX.bytes / 2).unwrap();
+    let mut replica = with_set_aside(0..1, bytes, 1);
+    replica.append("hall", 1..2, bytes);
+    set_first_aside(&mut replica, 1);
+    assert_eq!((replica.ids(), ids_set_aside(&replica)), (vec![(1, 0)], vec![0]));
+}
+
+#[test]
+fn an_erasure_reaches_what_is_set_aside() {
+    let mut replica = with_set_aside(0..0, 1, 0);
+    let mut of_ada = webhook("hall", 0, 1);
+    of_ada.payload.fields = vec![("note".into(), r#"{"author":"ada","text":"hi"}"#.into())];
+    let webhooks = vec![of_ada; 600];
+    replica.apply::<Outbox>(&OutboxCommand::Append { webhooks, except: Vec::new() });
+    set_first_aside(&mut replica, 300);
+
+    let people = BTreeSet::from([proto::im::UserId::try_from("ada").unwrap()]);
+    let mut next = Some(Vec::new());
+    while let Some(from) = next {
+        let (mut state, mut batch) = (Arc::clone(replica.machine.state()), Batch::new());
+        let (rows, now, level) = (&replica.rows, replica.now, replica.level);
+        let mut tx = Transaction::new(DOMAINS, rows, now, level, &mut state, &mut batch);
+        next = Outbox::erase(&mut tx, &people, &from);
+        replica.rows.write(batch);
+    }
+    let set_aside = set_aside::page(&replica.rows, A, 0, usize::MAX).into_iter();
+    let queued = replica.entries().into_iter().map(|entry| entry.webhook);
+    let notes = set_aside.map(|it| it.webhook).chain(queued).map(|it| it.payload.fields);
+    assert_eq!(Vec::from_iter(notes), vec![[("note".into(), r#"{"author":"ada"}"#.into())]; 600]);
+}
+
 #[test]
 fn receivers_are_bounded() {
     let replica = Replica::with(&(0..100).map(ReceiverId).collect::<Vec<_>>());
