@@ -79,6 +79,8 @@ impl Config {
             tencent: self.webhook.tencent.clone(),
             archive: self.webhook.archive.clone(),
             strict_order: self.webhook.strict_order,
+            include_events: self.webhook.include_events.clone(),
+            exclude_events: self.webhook.exclude_events.clone(),
         }
     }
 

@@ -376,6 +376,10 @@ pub(crate) struct Webhook {
     pub(crate) urls: Vec<String>,
     /// The name of the API key whose secret signs the events. It is required if there are URLs.
     pub(crate) api_key: String,
+    /// The only [events](../calls/webhooks.md#choosing-events) that the URLs get. Empty means all.
+    pub(crate) include_events: Vec<String>,
+    /// The events that the URLs do not get. Only one of the two lists may be set.
+    pub(crate) exclude_events: Vec<String>,
     /// Whether a room's events wait behind one that the receiver fails at, for up to 24 hours.
     /// Otherwise that event is [set aside](../calls/webhooks.md#events-that-are-set-aside).
     pub(crate) strict_order: bool,

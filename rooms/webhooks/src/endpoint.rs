@@ -16,6 +16,7 @@ use state_machine::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
 use crate::{
     archive::{Archive, ArchiveConfig},
     body,
+    filter::Filter,
     tencent::{self, Template, TencentReceiver},
 };
 
@@ -39,6 +40,10 @@ pub struct Config {
     pub archive: ArchiveConfig,
     /// Whether no event is ever set aside.
     pub strict_order: bool,
+    /// The only events that the `urls` get. Empty: all.
+    pub include_events: Vec<String>,
+    /// The events that the `urls` do not get.
+    pub exclude_events: Vec<String>,
 }
 
 /// Why webhooks could not be set up.
@@ -61,6 +66,17 @@ pub enum WebhookError {
         /// What is wrong with it.
         cause: &'static str,
     },
+    /// A filter names an event that does not exist.
+    #[error("webhook.{key} names {name:?}, which is not an event")]
+    UnknownEvent {
+        /// Which of the two lists.
+        key: &'static str,
+        /// The name in it.
+        name: String,
+    },
+    /// Events are both included and excluded.
+    #[error("webhook.include_events and webhook.exclude_events are both set; keep one of them")]
+    TwoFilters,
     /// The archive cannot work.
     #[error("webhook.archive is invalid: {0}")]
     Archive(&'static str),
@@ -90,6 +106,7 @@ pub struct Receivers {
     urls: BTreeMap<ReceiverId, Receiver>,
     archive: Option<(ReceiverId, ArchiveConfig)>,
     api_key: String,
+    filter: Filter,
     pub(crate) strict_order: bool,
 }
 
@@ -108,12 +125,12 @@ enum Format {
 }
 
 impl Receivers {
-    /// Checks the addresses.
+    /// Checks the addresses and the filter.
     ///
     /// # Errors
-    /// [`WebhookError::TooMany`], [`WebhookError::Address`], [`WebhookError::Tencent`] or
-    /// [`WebhookError::Archive`].
+    /// The [`WebhookError`] that names the setting.
     pub fn parse(config: Config) -> Result<Self, WebhookError> {
+        let filter = Filter::parse(config.include_events, config.exclude_events)?;
         let archive = config.archive.parse().map_err(WebhookError::Archive)?;
         let archive = archive.map(|it| (receiver_id(&format!("archive {}", it.location)), it));
         if config.urls.len() + config.tencent.len() + archive.iter().len() > RECEIVERS_MAX {
@@ -139,7 +156,13 @@ impl Receivers {
                 return Err(invalid("an earlier one has the same url"));
             }
         }
-        Ok(Self { urls, archive, api_key: config.api_key, strict_order: config.strict_order })
+        Ok(Self {
+            urls,
+            archive,
+            api_key: config.api_key,
+            filter,
+            strict_order: config.strict_order,
+        })
     }
 }
 
@@ -186,8 +209,8 @@ impl Endpoints {
         self.ids().all(|receiver| state.jobs.get(&receiver.job()).is_some())
     }
 
-    /// Sends a webhook before which `dropped` others were lost. `None`: the receiver's format has
-    /// no such event.
+    /// Sends a webhook before which `dropped` others were lost. `None`: the filter holds it back,
+    /// or the receiver's format has no such event.
     pub(crate) async fn send(
         &self,
         log: &LogClient,
@@ -198,6 +221,7 @@ impl Endpoints {
         let receivers = self.receivers.get();
         let Some(receiver) = receivers.urls.get(&receiver) else { return Some(Answer::Failed) };
         match &receiver.format {
+            Format::LiveKit if !receivers.filter.lets_pass(&webhook.payload.event) => None,
             Format::LiveKit => Some(self.send_event(receiver, webhook, dropped, log.now()).await),
             Format::Tencent(template) => match tencent::body(log, template, webhook).await {
                 Ok(body) => {
@@ -294,6 +318,8 @@ fn receiver_id(name: &str) -> ReceiverId {
 fn means_busy(status: StatusCode) -> bool {
     matches!(
         status,
-        StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT
+        StatusCode::SERVICE_UNAVAILABLE
+            | StatusCode::TOO_MANY_REQUESTS
+            | StatusCode::REQUEST_TIMEOUT
     )
 }

@@ -6,15 +6,16 @@
 //! runs over an outbox in this node's memory.
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
-//! job of one receiver; `set_aside` events that it fails at; `endpoint` sending; `body` the
-//! JSON; `tencent` callbacks in that format; `egress` the receivers that an egress names;
-//! `archive` a bucket or folder as a receiver; `counters`; `mint` ids.
+//! job of one receiver; `set_aside` events that it fails at; `endpoint` sending; `filter` which
+//! events; `body` the JSON; `tencent` callbacks in that format; `egress` the receivers that an
+//! egress names; `archive` a bucket or folder as a receiver; `counters`; `mint` ids.
 
 mod archive;
 mod body;
 mod counters;
 mod egress;
 mod endpoint;
+mod filter;
 mod intake;
 mod mint;
 mod set_aside;

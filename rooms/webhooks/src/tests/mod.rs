@@ -211,6 +211,26 @@ async fn what_the_receiver_refuses_is_not_sent_again_and_told_in_the_next() {
 }
 
 #[tokio::test]
+async fn a_filter_holds_events_back_without_calling_them_lost() {
+    let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+    let only = Config { include_events: names(&["room_finished"]), ..Config::default() };
+    let except = Config { exclude_events: names(&["track_resumed"]), ..Config::default() };
+    for filter in [only, except] {
+        let mut back_end = BackEnd::new(&[]).await;
+        let config = Config { urls: vec![back_end.url.clone()], api_key: KEY.to_owned(), ..filter };
+        let keys = platform_auth::fixtures::keys();
+        let webhooks = Webhooks::start(config, keys, &log_at(Level::JOBS).1).unwrap();
+        webhooks.notify(WebhookKind::TrackResumed, &fixtures::room("a"), None, None);
+        webhooks.notify(WebhookKind::RoomFinished, &fixtures::room("a"), None, None);
+
+        let body = back_end.json().await;
+        assert_eq!((&body["event"], body.get("numDropped")), (&json!("room_finished"), None));
+        webhooks.drain(PATIENCE).await;
+        assert_eq!(webhooks.counts(), WebhookCounts { sent: 1, ..WebhookCounts::default() });
+    }
+}
+
+#[tokio::test]
 async fn a_receiver_that_hangs_delays_neither_other_receivers_nor_other_rooms() {
     let mut slow = BackEnd::new(&[]).await;
     let mut good = BackEnd::new(&[]).await;
@@ -246,7 +266,10 @@ async fn an_event_that_cannot_be_delivered_grows_too_old() {
         back_end.next().await;
         now.store((LogTime(0) + outbox::AGE_MAX).0, Ordering::Relaxed);
         webhooks.drain(PATIENCE).await;
-        assert_eq!(webhooks.counts(), WebhookCounts { sent: 0, refused: 0, dropped: 1, set_aside: 0 });
+        assert_eq!(
+            webhooks.counts(),
+            WebhookCounts { sent: 0, refused: 0, dropped: 1, set_aside: 0 }
+        );
     }
 }
 
@@ -296,7 +319,10 @@ async fn nothing_is_lost_or_reordered_when_the_level_rises() {
     assert_eq!(back_end.names(300).await, ["track_resumed"; 300]);
     assert_eq!(back_end.names(2).await, ["room_finished", "room_started"]);
     webhooks.drain(PATIENCE).await;
-    assert_eq!(webhooks.counts(), WebhookCounts { sent: 303, refused: 0, dropped: 0, set_aside: 0 });
+    assert_eq!(
+        webhooks.counts(),
+        WebhookCounts { sent: 303, refused: 0, dropped: 0, set_aside: 0 }
+    );
 }
 
 #[tokio::test]
