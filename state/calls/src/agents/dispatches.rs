@@ -19,8 +19,8 @@ use state_machine::{
 
 use super::{
     AgentEvent, AgentTable, Agents, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCH_BYTES_OF_ROOM_MAX,
-    DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec, Opening, check_agent, check_length, creation,
-    lifecycle, select_jobs,
+    DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec, Job, Opening, Outcome, Status, check_agent,
+    check_length, creation, lifecycle, remove_job, select_jobs,
 };
 
 /// The agent of a deleted dispatch has this long to leave by itself.
@@ -54,7 +54,7 @@ pub(super) fn create(
     }
     let open = check_opening(tx, room, opening)?;
     let mut row = tx.state().agents.row(room);
-    check_additions(tx, &row, core::slice::from_ref(&spec))?;
+    make_room(tx, &mut row, core::slice::from_ref(&spec))?;
 
     row.dispatches.push(Dispatch { id, created_at: tx.at, spec: Arc::new(spec) });
     commit(tx, row, open)
@@ -72,7 +72,7 @@ pub(super) fn ensure(
         return Ok(());
     }
     let mut row = tx.state().agents.row(room);
-    check_additions(tx, &row, &specs)?;
+    make_room(tx, &mut row, &specs)?;
 
     let has_default = specs.iter().any(|spec| spec.has_agent_of(&DispatchSpec::default()));
     if !open.is_empty() || has_default {
@@ -86,17 +86,58 @@ pub(super) fn ensure(
 
 pub(super) fn delete(tx: &mut Transaction<'_>, room: &RoomName, id: &str) -> Result<(), NodeError> {
     let dispatch = tx.state().agents.dispatch(room, id).ok_or(ErrorCode::DispatchNotFound)?;
-    let agent = agent_of(&dispatch.spec);
+    let mut row = tx.state().agents.row(room);
+    forget(&mut row, dispatch);
 
     for job in select_jobs(tx, room, |job| job.dispatch == id) {
         lifecycle::stop(tx, job, STOP_WITHIN);
     }
-    let mut row = tx.state().agents.row(room);
-    row.dispatches.retain(|dispatch| dispatch.id != id);
+    commit(tx, row, Vec::new())
+}
+
+/// Takes a dispatch out of its room's row, so that no token brings its agent back.
+fn forget(row: &mut RoomDispatches, dispatch: &Dispatch) {
+    let agent = agent_of(&dispatch.spec);
+    row.dispatches.retain(|other| other.id != dispatch.id);
     row.deleted.retain(|other| *other != agent);
     row.deleted.insert(0, agent);
     row.deleted.truncate(DISPATCHES_OF_ROOM_MAX);
-    commit(tx, row, Vec::new())
+}
+
+/// Checks that a room may have more dispatches. As far as its limits need that, the oldest that
+/// are spent give way, with their jobs. Nothing is written if the check fails.
+fn make_room(
+    tx: &mut Transaction<'_>,
+    row: &mut RoomDispatches,
+    added: &[DispatchSpec],
+) -> Result<(), NodeError> {
+    let (agents, room, level) = (tx.state().agents.clone(), row.room.clone(), tx.level);
+    let may_go = |it: &&Dispatch| level >= Level::RELEASE_0_4 && is_spent(&agents, &room, it);
+    let mut spent = agents.dispatches(&room).iter().filter(may_go);
+    let mut gone = Vec::new();
+    while let Err(refusal) = check_additions(tx, row, added) {
+        let oldest = spent.next().ok_or(refusal)?;
+        forget(row, oldest);
+        gone.push(&oldest.id);
+    }
+
+    for job in agents.jobs_of(&room).filter(|job| gone.contains(&&job.dispatch)) {
+        remove_job(tx, &job.key);
+    }
+    Ok(())
+}
+
+/// Whether a dispatch has had its jobs, and no other follows. One for each person may always have
+/// another, and so may one whose agent left because its people had.
+fn is_spent(agents: &AgentTable, room: &RoomName, dispatch: &Dispatch) -> bool {
+    let is_over = |job: &Job| match &job.status {
+        _ if job.participant.is_some() => false,
+        Status::Ended { outcome: Outcome::Cancelled(_), .. } => true,
+        Status::Ended { .. } => job.deserted_at.is_none(),
+        Status::Waiting { .. } | Status::Running(_) | Status::Stopping { .. } => false,
+    };
+    let mut jobs = agents.jobs_of(room).filter(|job| job.dispatch == dispatch.id).peekable();
+    jobs.peek().is_some() && jobs.all(is_over)
 }
 
 fn agent_of(spec: &DispatchSpec) -> (String, String) {

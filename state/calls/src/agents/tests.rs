@@ -474,3 +474,33 @@ fn dispatches_and_jobs_end_with_their_room() {
     assert_eq!(hall.jobs(), []);
     assert!(hall.replica.machine.state().agents.is_empty());
 }
+
+#[test]
+fn a_dispatch_whose_job_was_rejected_gives_way_to_a_new_one() {
+    let mut hall = Hall::default();
+    hall.add_pool("subtitles", JobType::Room);
+    hall.join("ada");
+    let dispatch = |hall: &mut Hall, number: usize| {
+        let (id, spec) = (format!("AD_{number}"), named("subtitles"));
+        hall.apply(&AgentCommand::CreateDispatch { room: ROOM.into(), opening: None, id, spec })
+    };
+    dispatch(&mut hall, 0).unwrap();
+    hall.assign();
+
+    for number in 1..DISPATCHES_OF_ROOM_MAX + 8 {
+        dispatch(&mut hall, number).unwrap();
+        let waiting = hall.jobs().into_iter().find(Job::is_waiting).unwrap();
+        let outcome = Outcome::Cancelled("rejected".into());
+        let reject = JobAction::Finish { worker: WORKER.into(), outcome };
+        hall.apply(&AgentCommand::Job(waiting.key, reject)).unwrap();
+    }
+    let dispatches = hall.replica.machine.state().agents.dispatches(&ROOM.into()).to_vec();
+    assert_eq!([&dispatches[0].id, &dispatches[1].id], ["AD_0", "AD_9"]);
+    assert_eq!([dispatches.len(), hall.jobs().len()], [DISPATCHES_OF_ROOM_MAX; 2]);
+
+    for number in 1..DISPATCHES_OF_ROOM_MAX {
+        dispatch(&mut hall, 100 + number).unwrap();
+    }
+    let refusal = dispatch(&mut hall, 200).unwrap_err();
+    assert_eq!(refusal.code, ErrorCode::TooMany, "those that wait or run keep their places");
+}
