@@ -32,6 +32,7 @@ import { contrastAtEnd, inspect, tones } from "../../e2e/live/kit/media-file.mjs
 import { Store } from "../../e2e/live/kit/store.mjs";
 import { passOn } from "../../e2e/live/kit/stream.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
+import { LibraryClient } from "../../harness/library.mjs";
 import { KEY, OPEN_STREAMS, ROOT, SDK_ENV, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PYTHON, PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -186,6 +187,30 @@ scenario(
     await assert.rejects(run("grep", ["-rqsF", secret, join(node.data, "data")]));
   },
 );
+
+extended("an operator can have an exported recording leave no asset", shared, async ({ room, later }) => {
+  const node = await StoaNode.start({ config: `${STORES}[library.recordings]\nexported = false\n` });
+  later({ close: () => node.stop() });
+  later(await speaker(node, room, "ada", LOW));
+
+  const ids = [];
+  for (const output of [file(`${room}.ogg`), new EncodedFileOutput({ filepath: `kept-${room}.mp4` })]) {
+    const { egressId } = await egresses(node).startRoomCompositeEgress(room, { file: output }, { audioOnly: true });
+    // Only the pieces of an export are named after their egress.
+    await recorded(node, output.output.case === "s3" ? egressId : "kept", 2);
+    await egresses(node).stopEgress(egressId);
+    await completed(node, egressId);
+    ids.push(egressId);
+  }
+
+  const [exported, kept] = ids;
+  const assets = async () => (await new LibraryClient(node).ask("GET", "/v1/assets")).assets;
+  await until("the asset of the later recording", async () => (await assets()).some(({ context }) => context === kept));
+  const waiting = join(node.data, "data/recorded");
+  await until("no file to wait for the library", async () => (await readdir(waiting)).length === 0);
+  assert.equal((await assets()).length, 1);
+  assert.deepEqual(await recordings(node, exported), []);
+});
 
 extended("a participant and tracks are recorded alone, until they leave", shared, async ({ room, later }) => {
   const { node } = shared;

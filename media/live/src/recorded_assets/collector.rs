@@ -92,6 +92,10 @@ impl Collector {
         let mut failure = None;
         for handover in &mut handovers {
             let Some(path) = handover.path.clone().filter(|_| is_enabled) else { continue };
+            if !self.pieces.takes(&handover.file.source) {
+                handover.mark_taken().await?;
+                continue;
+            }
             match self.pieces.add_finished(&handover.file, &path).await {
                 Ok(()) => count("stored", 1),
                 Err(fault) if handover.file.began_at + WAITING_MAX < log.now() => {

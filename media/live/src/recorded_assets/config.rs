@@ -11,6 +11,9 @@ const HOURS_MAX: u32 = 24;
 pub struct Config {
     /// Whether recordings become assets.
     pub enabled: bool,
+    /// Whether those that an egress [exports to a bucket](../calls/egress-api.md#buckets) do too.
+    /// If not, nothing of such a recording stays on the nodes once it is in the bucket.
+    pub exported: bool,
     /// The id of the orchestration that starts when such an asset is ready. 0 means none.
     pub orchestration: u32,
     /// The hours after which a recording goes on in another asset, from its next file. It is from
@@ -33,6 +36,6 @@ impl Config {
 
 impl Default for Config {
     fn default() -> Self {
-        Self { enabled: true, orchestration: 0, hours: 12 }
+        Self { enabled: true, exported: true, orchestration: 0, hours: 12 }
     }
 }

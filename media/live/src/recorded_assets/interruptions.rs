@@ -46,7 +46,7 @@ impl Interruptions {
         let mut running = JoinSet::new();
         loop {
             match all.recv().await {
-                Ok(one) if self.pieces.is_enabled() => {
+                Ok(one) if self.pieces.takes(&one.file.source) => {
                     running.spawn(spawn::boxed(Arc::clone(&self).handle(one)));
                 }
                 Ok(_) => {}

@@ -50,6 +50,15 @@ impl Pieces {
         self.config.enabled && self.context.log.level() >= Level::LIBRARY
     }
 
+    /// Whether the files of a source become an asset. Those of an egress that the cluster has
+    /// forgotten do, because it is not known that a bucket has them.
+    pub(crate) fn takes(&self, source: &RecordingSource) -> bool {
+        let state = self.context.log.state();
+        let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
+        let is_exported = egress.is_some_and(|it| it.spec.exports.buckets().next().is_some());
+        self.is_enabled() && (self.config.exported || !is_exported)
+    }
+
     /// Makes a file a piece of its stream's open asset, or of a new one. A repetition adds nothing,
     /// and neither does a file that has not grown since its provisional piece.
     pub(crate) async fn add_finished(&self, file: &RecordedFile, path: &Path) -> Result<(), Fault> {
