@@ -187,7 +187,7 @@ impl Control {
         let others = self.visible_others(&room, &join.identity);
         let shard = self.least_loaded_shard();
         let config = feeds.is_none().then(|| media::peer_config(&join, self.log.level()));
-        let (peer, is_fed) = (self.open_peer(shard, config), feeds.is_some());
+        let (peer, is_fed) = (self.open_peer(shard, config, &join.device), feeds.is_some());
         let session = LocalParticipant {
             room: join.room.clone(),
             identity: join.identity.clone(),

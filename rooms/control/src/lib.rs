@@ -13,11 +13,13 @@
 //! `ingress` sessions without a peer; `mint` new ids; `screening` senders of commands;
 //! `backup_codec` tracks that change their codec; `relay` media between nodes; `data_tracks` their
 //! routes; `migration` and `drain` sessions that change their node; `history` reports for the
-//! history of calls; `connection_quality` that of publishers, for new subscribers.
+//! history of calls; `connection_quality` that of publishers, for new subscribers; `client_rules`
+//! what single SDKs and browsers need.
 
 mod applied;
 mod backup_codec;
 mod calls;
+mod client_rules;
 mod connection_quality;
 mod data_tracks;
 mod drain;

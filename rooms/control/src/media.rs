@@ -6,14 +6,14 @@ use proto::{
     id::{ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     level::Level,
     media::{Codec, MediaKind, Mid, Source},
-    room::Publication,
+    room::{Device, Publication},
 };
 use sfu_shard::{
     api::{PeerConfig, PeerMode, ShardCommand, TrackNames, TrackSpec},
     sdp,
 };
 
-use super::{Control, Track};
+use super::{Control, Track, client_rules};
 
 /// Bytes of a stream's name beside its publisher's in `a=msid`, which takes 64 (RFC 8830 section
 /// 2).
@@ -48,11 +48,19 @@ impl Control {
     }
 
     /// Opens a peer; without a configuration it is one in name only.
-    pub(super) fn open_peer(&mut self, shard: ShardId, config: Option<PeerConfig>) -> PeerId {
+    pub(super) fn open_peer(
+        &mut self,
+        shard: ShardId,
+        config: Option<PeerConfig>,
+        device: &Device,
+    ) -> PeerId {
         let peer = PeerId(self.ids.peer);
         self.ids.peer += 1;
         if let Some(config) = config {
             self.shard(shard, ShardCommand::Open { peer, config });
+            if client_rules::needs_unused_sections(device) {
+                self.shard(shard, ShardCommand::AvoidUsedSections { peer });
+            }
         }
         peer
     }
@@ -145,7 +153,7 @@ impl Control {
             return;
         }
         let (peer, shard, room) = (session.peer, session.shard, session.room.clone());
-        let is_dual = session.dual;
+        let shares_streams = !session.dual && client_rules::takes_shared_streams(&session.device);
         let Some(key) = self.track_key(&room, track) else {
             return;
         };
@@ -164,7 +172,7 @@ impl Control {
         };
         // Browsers play tracks of one stream in step. With two connections Firefox learns a track's
         // name from its stream alone.
-        let stream = if is_dual { track.as_str() } else { sync_group(publication) };
+        let stream = if shares_streams { sync_group(publication) } else { track.as_str() };
         let stream = Arc::from(format!("{}|{stream}", owner.sid));
         let msid = TrackNames { stream, track: Arc::from(track.as_str()) };
         let spec = spec_of(publication);
@@ -191,11 +199,39 @@ impl Control {
         let Some(track) = self.index.tracks.get_mut(&key) else {
             return;
         };
-        if track.codec.replace(codec) != Some(codec) {
-            for handle in &self.shards {
-                self.shard(handle.shard, ShardCommand::Codec { track: key, codec });
+        let before = track.codec.replace(codec);
+        if before == Some(codec) {
+            return;
+        }
+
+        // Audio changes only between Opus and its redundant form.
+        let is_changed = before.is_some() && codec.kind() == MediaKind::Video;
+        let sid = track.sid.clone();
+        let renewed = if is_changed { self.withdraw_for_codec(key, &sid) } else { Vec::new() };
+        for handle in &self.shards {
+            self.shard(handle.shard, ShardCommand::Codec { track: key, codec });
+        }
+        for subscriber in renewed {
+            self.reconcile_subscription(&subscriber, &sid);
+        }
+    }
+
+    /// Takes a track from the subscribers that cannot follow a change of its codec. Returns them.
+    fn withdraw_for_codec(&mut self, key: TrackKey, track: &TrackSid) -> Vec<ParticipantSid> {
+        let mut withdrawn = Vec::new();
+        for session in self.sessions.values() {
+            if client_rules::needs_new_track_for_codec(&session.device)
+                && session.downlink.tracks.contains(track)
+            {
+                let unsubscribe = ShardCommand::Unsubscribe { peer: session.peer, track: key };
+                self.shard(session.shard, unsubscribe);
+                withdrawn.push(session.sid.clone());
             }
         }
+        for subscriber in &withdrawn {
+            self.forget_subscription(subscriber, track);
+        }
+        withdrawn
     }
 
     fn forget_subscription(&mut self, subscriber: &ParticipantSid, track: &TrackSid) {

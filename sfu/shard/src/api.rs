@@ -220,6 +220,8 @@ pub enum ShardCommand {
     },
     /// The peer reads packet trailers, so they stay on the video that it receives.
     KeepPacketTrailers { peer: PeerId },
+    /// The peer gets each encrypted track in a section that has carried no other.
+    AvoidUsedSections { peer: PeerId },
     /// Opens a tap: a consumer outside the shards that receives unmodified packets. One id may be
     /// opened on every shard, with clones of one queue; a full queue loses packets, which are
     /// counted. It ends when its receiver is dropped.

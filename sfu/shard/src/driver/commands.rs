@@ -72,6 +72,7 @@ impl Shard {
                 self.negotiate_channels(peer, &channels);
             }
             ShardCommand::KeepPacketTrailers { peer } => self.keep_packet_trailers(peer),
+            ShardCommand::AvoidUsedSections { peer } => self.avoid_used_sections(peer),
             ShardCommand::Tap { tap, out } => self.open_tap(tap, out),
             ShardCommand::TapTrack { tap, track, quality_max } => {
                 self.tap_track(tap, track, quality_max);
@@ -115,10 +116,20 @@ impl Shard {
         }
     }
 
+    fn downlink_connection(&mut self, peer: PeerId) -> Option<&mut Connection> {
+        let slot = self.peers.get(self.peer_index(peer)?)?.downlink();
+        self.connections.get_mut(slot)
+    }
+
     fn keep_packet_trailers(&mut self, peer: PeerId) {
-        let peer = self.peer_index(peer).and_then(|index| self.peers.get(index));
-        if let Some(connection) = peer.and_then(|peer| self.connections.get_mut(peer.downlink())) {
+        if let Some(connection) = self.downlink_connection(peer) {
             connection.keep_packet_trailers();
+        }
+    }
+
+    fn avoid_used_sections(&mut self, peer: PeerId) {
+        if let Some(connection) = self.downlink_connection(peer) {
+            connection.avoid_used_sections();
         }
     }
 

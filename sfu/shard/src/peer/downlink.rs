@@ -28,6 +28,10 @@ use crate::{api::TrackNames, metrics::DropReason, sdp};
 /// others end.
 const SECTIONS_MAX: usize = 512;
 
+/// Used sections of one kind that may stay empty for a client that avoids them. Beyond that they
+/// are used again, because a description that is too large would end the session.
+const AVOIDED_SECTIONS_MAX: usize = 32;
+
 /// 20 ms of silence in Opus.
 const OPUS_SILENCE: [u8; 3] = [0xf8, 0xff, 0xfe];
 
@@ -55,6 +59,8 @@ pub(super) struct Section {
     pub(super) occupant: Option<SectionTrack>,
     /// The track that the last description named here.
     pub(super) signalled: Option<TrackKey>,
+    /// Any description has named a track here.
+    is_used: bool,
     /// The client has taken the description that named it.
     live: bool,
     /// The client has closed it; the entry stays, because packets refer to sections by index.
@@ -86,6 +92,8 @@ pub(super) struct Downlink {
     pub(super) keeps_active: bool,
     /// The client reads packet trailers.
     pub(super) keeps_trailers: bool,
+    /// The client cannot decrypt a track in a section that has carried another.
+    pub(super) avoids_used: bool,
     /// Tracks that get a new section with the shard's next offer.
     pub(super) fresh: Vec<(MediaKind, SectionTrack)>,
     /// The name of the track that each section carried before a migration.
@@ -119,8 +127,12 @@ impl Downlink {
             return false;
         }
 
-        let free = |s: &&mut Section| s.kind == kind && s.occupant.is_none() && !s.closed;
-        if let Some(section) = self.sections.iter_mut().find(free) {
+        let is_free = |s: &Section| s.kind == kind && s.occupant.is_none() && !s.closed;
+        let avoided = || self.sections.iter().filter(|s| s.is_used && is_free(s)).count();
+        let needs_unused =
+            self.avoids_used && occupant.is_encrypted && avoided() <= AVOIDED_SECTIONS_MAX;
+        let fits = |s: &&mut Section| is_free(s) && !(needs_unused && s.is_used);
+        if let Some(section) = self.sections.iter_mut().find(fits) {
             section.occupant = Some(occupant);
             return true;
         }
@@ -210,6 +222,7 @@ impl Downlink {
             fec: None,
             occupant,
             signalled: None,
+            is_used: false,
             live: false,
             closed: false,
             wire: None,
@@ -230,6 +243,7 @@ impl Downlink {
             let named = section.occupant.as_ref().map(|occupant| occupant.track);
             section.live &= section.signalled == named;
             section.signalled = named;
+            section.is_used |= named.is_some();
         }
     }
 
@@ -477,5 +491,30 @@ mod tests {
         downlink.mark_signalled();
         assert!(downlink.assign(MediaKind::Audio, occupant, false));
         assert!(downlink.is_stale());
+    }
+
+    #[test]
+    fn an_encrypted_track_avoids_used_sections_until_they_are_too_many() {
+        let occupant = |track: TrackKey, is_encrypted: bool| {
+            let msid = TrackNames { stream: "PA_1|camera".into(), track: "TR_1".into() };
+            SectionTrack { track, msid, stereo: false, is_encrypted }
+        };
+        let (earlier, next, video) = (TrackKey(1), TrackKey(2), MediaKind::Video);
+        for (avoids_used, is_encrypted, used, is_assigned) in [
+            (true, true, AVOIDED_SECTIONS_MAX, false),
+            (true, true, AVOIDED_SECTIONS_MAX + 1, true),
+            (true, false, 1, true),
+            (false, true, 1, true),
+        ] {
+            let mut downlink = Downlink { avoids_used, ..Downlink::default() };
+            for mid in (0..used).map(|number| number.to_string()) {
+                let name = Mid::new(&mid).unwrap();
+                downlink.add(mid.as_str().into(), name, video, Some(occupant(earlier, true)));
+            }
+            downlink.mark_signalled();
+            downlink.release(earlier);
+            downlink.mark_signalled();
+            assert_eq!(downlink.assign(video, occupant(next, is_encrypted), false), is_assigned);
+        }
     }
 }

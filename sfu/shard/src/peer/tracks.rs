@@ -59,6 +59,11 @@ impl Connection {
         self.downlink.keeps_trailers = true;
     }
 
+    /// Puts encrypted tracks only into sections that have carried no other.
+    pub(crate) const fn avoid_used_sections(&mut self) {
+        self.downlink.avoids_used = true;
+    }
+
     /// Whether the client is known to lack the codec of a track.
     pub(crate) fn lacks(&self, track: TrackKey, codec: Codec) -> bool {
         self.downlink.lacks(track, codec)

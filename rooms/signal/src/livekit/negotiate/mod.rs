@@ -1,8 +1,9 @@
 //! Matching of an SDP offer's sending media sections to announced tracks. Pure.
 //!
 //! Announcements and offers come in any order, and browsers change track ids; the rules are those
-//! of LiveKit's server: the id in the section decides, then an id of one of the codecs, then what
-//! the section carried before, then the first announced track of that kind that no section names.
+//! of LiveKit's server: the id in the section decides, then the id of the first codec, then
+//! what the section carried before, then the first announced track of that kind that no section
+//! names. `backup` has what is particular to the second stream of a track.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -13,12 +14,14 @@ use proto::{
     room::{Publication, model::NAME_BYTES_MAX},
 };
 
+use self::backup::UnusedStream;
 use super::{
     convert,
     sdp::{self, SendingSection},
 };
 use crate::node_api::PublishIntent;
 
+mod backup;
 #[cfg(test)]
 mod tests;
 
@@ -34,6 +37,8 @@ const CODECS_MAX: usize = 8;
 pub enum AnnounceOutcome {
     /// It goes to the node.
     Publish(Box<PublishIntent>),
+    /// The node need not hear of it, and this is the answer.
+    Confirmed(Box<pb::TrackPublishedResponse>),
     /// It waits until the earlier track of the same id has ended.
     Queued,
     /// Too many are waiting.
@@ -61,8 +66,9 @@ struct Track {
     order: u64,
     request: pb::AddTrackRequest,
     kind: MediaKind,
-    /// Ids of its codecs, where they differ from its own.
-    aliases: Vec<String>,
+    /// The id of the codec that carries it, where that differs from its own.
+    alias: Option<String>,
+    unused: Option<UnusedStream>,
     sid: Option<TrackSid>,
     codec: Option<Codec>,
     offered: bool,
@@ -89,7 +95,8 @@ impl Uplink {
     }
 
     /// Takes an announcement.
-    pub fn announce(&mut self, request: pb::AddTrackRequest) -> AnnounceOutcome {
+    pub fn announce(&mut self, mut request: pb::AddTrackRequest) -> AnnounceOutcome {
+        self.complete_backup(&mut request);
         let Some(kind) = convert::media_kind(request.r#type) else {
             return AnnounceOutcome::Unsupported;
         };
@@ -99,7 +106,12 @@ impl Uplink {
         if !is_valid(&request) {
             return AnnounceOutcome::Invalid;
         }
-        if let Some(track) = self.tracks.get_mut(&request.cid) {
+        if let Some(answer) = self.replace_unused(&request) {
+            return AnnounceOutcome::Confirmed(Box::new(answer));
+        }
+
+        let cid = self.id_of(&request);
+        if let Some(track) = self.tracks.get_mut(&cid) {
             if track.queue.len() >= QUEUED_MAX {
                 return AnnounceOutcome::LimitExceeded;
             }
@@ -109,15 +121,16 @@ impl Uplink {
         if self.tracks.values().filter(|track| !track.offered).count() >= PENDING_MAX {
             return AnnounceOutcome::LimitExceeded;
         }
-        AnnounceOutcome::Publish(Box::new(self.insert(request, kind, VecDeque::new())))
+        AnnounceOutcome::Publish(Box::new(self.insert(cid, request, kind, VecDeque::new())))
     }
 
     /// Takes the sending sections of an offer. Returns their mapping for the node, and
     /// announcements whose turn has come because an earlier track of their id is no longer sent.
     pub fn offered(
         &mut self,
-        sections: Vec<SendingSection>,
+        mut sections: Vec<SendingSection>,
     ) -> (Vec<(Mid, String, MediaKind)>, Vec<PublishIntent>) {
+        self.skip_unused(&mut sections);
         let named: BTreeSet<String> =
             sections.iter().filter_map(|section| self.canonical(section.cid.as_deref()?)).collect();
         let mut taken = BTreeSet::new();
@@ -170,7 +183,7 @@ impl Uplink {
             {
                 return None;
             }
-            self.insert(request, publication.kind, VecDeque::new());
+            self.insert((*cid).to_owned(), request, publication.kind, VecDeque::new());
             self.published(cid, publication);
         }
         let (sending, _) = self.offered(sections);
@@ -248,9 +261,7 @@ impl Uplink {
     /// Learns the codec of an own track.
     pub fn learn(&mut self, publication: &Publication) {
         let of_sid = |track: &&mut Track| track.sid.as_ref() == Some(&publication.sid);
-        if let Some(track) = self.tracks.values_mut().find(of_sid) {
-            track.learn(publication);
-        }
+        self.tracks.values_mut().filter(of_sid).for_each(|track| track.learn(publication));
     }
 
     /// Notes whether a codec of an own track is wanted. Returns its other codecs that are stopped.
@@ -290,7 +301,7 @@ impl Uplink {
         }
         self.tracks
             .iter()
-            .find(|(_, track)| track.aliases.iter().any(|alias| alias == raw))
+            .find(|(_, track)| track.alias.as_deref() == Some(raw))
             .map(|(cid, _)| cid.clone())
     }
 
@@ -324,30 +335,35 @@ impl Uplink {
 
     fn insert(
         &mut self,
+        cid: String,
         request: pb::AddTrackRequest,
         kind: MediaKind,
         queue: VecDeque<pb::AddTrackRequest>,
     ) -> PublishIntent {
-        let intent = intent(&request, kind, &self.codecs);
-        let aliases = request
-            .simulcast_codecs
-            .iter()
-            .map(|codec| codec.cid.clone())
-            .filter(|cid| !cid.is_empty() && *cid != request.cid)
-            .collect();
+        let mut intent = PublishIntent { cid: cid.clone(), ..intent(&request, kind, &self.codecs) };
+        let unused = UnusedStream::of(&request, kind);
+        if unused.is_some() {
+            intent.publication.codec = intent.publication.backup_codec.take();
+        }
+        // The id of any other codec is that of a backup, whose section is its own.
+        let carrier = request.simulcast_codecs.get(usize::from(unused.is_some()));
+        let alias =
+            carrier.map(|codec| codec.cid.clone()).filter(|id| !id.is_empty() && *id != cid);
         let codec = intent.publication.codec;
-        let cid = request.cid.clone();
         self.announced += 1;
         let order = self.announced;
         let stopped = BTreeSet::new();
+        // The Android SDK announces and offers at the same time.
+        let offered = self.sections.values().any(|id| *id == cid);
         let track = Track {
             order,
             request,
             kind,
-            aliases,
+            alias,
+            unused,
             sid: None,
             codec,
-            offered: false,
+            offered,
             stopped,
             queue,
         };
@@ -360,12 +376,13 @@ impl Uplink {
         let mut queue = self.tracks.remove(cid)?.queue;
         let request = queue.pop_front()?;
         let kind = convert::media_kind(request.r#type)?;
-        Some(self.insert(request, kind, queue))
+        Some(self.insert(cid.to_owned(), request, kind, queue))
     }
 }
 
 fn is_valid(request: &pb::AddTrackRequest) -> bool {
-    let id_fits = (1..=NAME_BYTES_MAX).contains(&request.cid.len());
+    let id_fits = (1..=NAME_BYTES_MAX).contains(&request.cid.len())
+        && request.simulcast_codecs.iter().all(|codec| codec.cid.len() <= NAME_BYTES_MAX);
     let texts_fit = request.name.len() <= NAME_BYTES_MAX && request.stream.len() <= NAME_BYTES_MAX;
     id_fits && texts_fit && request.simulcast_codecs.len() <= CODECS_MAX
 }

@@ -103,6 +103,15 @@ fn an_offer_ahead_of_its_announcement_is_told_as_it_is() {
 }
 
 #[test]
+fn a_track_that_was_offered_ahead_of_its_announcement_ends_with_its_section() {
+    let mut uplink = uplink();
+    offer(&mut uplink, &[("0", "cam")]);
+    publish(&mut uplink, "cam", "TR_cam");
+    offer(&mut uplink, &[]);
+    assert_eq!(offer(&mut uplink, &[("1", "screen")]).0, pairs(&[("1", "screen")]));
+}
+
+#[test]
 fn a_section_whose_id_changes_keeps_its_track() {
     let mut uplink = uplink();
     publish(&mut uplink, "cam", "TR_cam");
@@ -207,4 +216,79 @@ fn audio_features_and_old_flags_mean_the_same() {
         vec![pb::AudioTrackFeature::TfStereo.into(), pb::AudioTrackFeature::TfNoDtx.into()];
     let publication = intent(&request, MediaKind::Audio, &[]).publication;
     assert!(publication.stereo && publication.disable_dtx && publication.encodings.is_empty());
+}
+
+fn codec(codec: &str, cid: &str) -> pb::SimulcastCodec {
+    pb::SimulcastCodec { codec: codec.into(), cid: cid.into(), ..Default::default() }
+}
+
+/// Announces the track `TR_1` as `first`, with these codecs, and has the node accept it.
+fn publish_with(kind: pb::TrackType, codecs: [pb::SimulcastCodec; 2]) -> (Uplink, Publication) {
+    let mut uplink = uplink();
+    let layers = vec![pb::VideoLayer { width: 640, height: 360, ..Default::default() }];
+    let simulcast_codecs = codecs.into();
+    let request = pb::AddTrackRequest { layers, simulcast_codecs, ..add("first", kind) };
+    let AnnounceOutcome::Publish(intent) = uplink.announce(request) else { panic!("refused") };
+    let publication = Publication { sid: "TR_1".into(), ..intent.publication };
+    uplink.published("first", &publication);
+    (uplink, publication)
+}
+
+fn backup(cid: &str, kind: pb::TrackType, codec: pb::SimulcastCodec) -> pb::AddTrackRequest {
+    pb::AddTrackRequest { sid: "TR_1".into(), simulcast_codecs: vec![codec], ..add(cid, kind) }
+}
+
+#[test]
+fn a_backup_gets_its_own_section_and_its_answer_however_its_sdk_announces_it() {
+    let (video, unset) = (pb::TrackType::Video, pb::TrackType::default());
+    // The backup's id in the first announcement, the second one, and the id in its section.
+    for (sdk, foretold, request, in_section) in [
+        ("Swift", "", backup("second", video, codec("h264", "second")), "second"),
+        ("Android", "", backup("first", video, codec("h264", "second")), "second"),
+        ("Go", "second", backup("second", unset, codec("h264", "second")), "second"),
+        ("one id for both", "", backup("first", video, codec("h264", "first")), "first"),
+    ] {
+        let codecs = [codec("video/VP8", "first"), codec("video/H264", foretold)];
+        let (mut uplink, publication) = publish_with(video, codecs);
+        offer(&mut uplink, &[("0", "first")]);
+
+        let cid = request.cid.clone();
+        let AnnounceOutcome::Publish(intent) = uplink.announce(request) else { panic!("{sdk}") };
+        let Publication { kind, codec, encodings, .. } = &intent.publication;
+        assert_eq!((*kind, *codec, encodings[0].width), (MediaKind::Video, Some(Codec::H264), 640));
+        assert_eq!(intent.backup_of, Some("TR_1".into()), "{sdk}");
+
+        let answer = uplink.confirm(intent.cid.clone(), convert::track_info(&publication));
+        assert_eq!(answer.cid, cid, "{sdk}");
+        let (reported, _) = offer(&mut uplink, &[("0", "first"), ("1", in_section)]);
+        assert_eq!(reported, pairs(&[("0", "first"), ("1", &intent.cid)]), "{sdk}");
+        assert_ne!(intent.cid, "first", "{sdk}");
+    }
+}
+
+#[test]
+fn the_opus_backup_of_a_telephone_codec_is_asked_for_and_carries_the_track() {
+    let audio = pb::TrackType::Audio;
+    let codecs = [codec("audio/PCMU", "first"), codec("audio/opus", "second")];
+    let (mut uplink, publication) = publish_with(audio, codecs);
+    assert_eq!((publication.codec, publication.backup_codec), (Some(Codec::Opus), None));
+    let answer = uplink.confirm("first".into(), convert::track_info(&publication));
+    assert_eq!(answer.track.unwrap().mime_type, "audio/PCMU");
+
+    let first = section("1", MediaKind::Audio, "first");
+    assert_eq!(uplink.offered(vec![first.clone()]).0, []);
+    let answer = |types: &str, map: &str| {
+        format!(
+            "v=0\r\nm=audio 9 RTP 111{types}\r\na=mid:1\r\n{map}m=audio 9 RTP 111\r\na=mid:10\r\n"
+        )
+    };
+    assert_eq!(uplink.accept_unused(answer("", "")), answer(" 0", "a=rtpmap:0 PCMU/8000\r\n"));
+    assert_eq!(uplink.backup_requests()[0].track_sid, "TR_1");
+
+    let outcome = uplink.announce(backup("second", audio, codec("opus", "second")));
+    assert!(matches!(outcome, AnnounceOutcome::Confirmed(answer) if answer.cid == "second"));
+    assert_eq!(uplink.backup_requests(), []);
+    let second = section("2", MediaKind::Audio, "second");
+    let carried = (second.mid, "first".to_owned(), MediaKind::Audio);
+    assert_eq!(uplink.offered(vec![first, second]).0, [carried]);
 }

@@ -78,6 +78,21 @@ pub fn without_codecs(sdp: String, codecs: &[Codec]) -> String {
     out
 }
 
+/// Adds an audio codec of 8 kHz to the section `mid`, as its last.
+#[must_use]
+pub fn with_telephone_codec(sdp: &str, mid: Mid, codec: &str, payload_type: u8) -> String {
+    let mid_line = format!("a=mid:{mid}");
+    let own = sections(sdp).find(|section| section.lines().any(|line| line == mid_line));
+    let Some(section) = own.filter(|section| kind_of(section) == Some(MediaKind::Audio)) else {
+        return sdp.to_owned();
+    };
+    let (media, rest) = section.split_once('\n').unwrap_or((section, ""));
+    let (media, rest) = (media.trim_end(), rest.trim_end());
+    let extended =
+        format!("{media} {payload_type}\r\n{rest}\r\na=rtpmap:{payload_type} {codec}/8000\r\n");
+    sdp.replacen(section, &extended, 1)
+}
+
 /// The payload types of codecs with their RTX types, unless the section has no others.
 fn types_of<'a>(section: &'a str, codecs: &[Codec]) -> BTreeSet<&'a str> {
     let named = payload_types(section);

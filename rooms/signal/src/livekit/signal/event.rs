@@ -101,8 +101,10 @@ impl Signal {
 
     fn send_answer(&mut self, request: u32, sdp: String, sections: &[Section]) {
         let candidates = self.candidates(pb::SignalTarget::Publisher, &sdp);
+        let sdp = self.uplink.accept_unused(sdp);
         self.send(Response::Answer(description("answer", request, sdp, sections)));
         candidates.into_iter().for_each(|candidate| self.send(candidate));
+        self.request_backups();
         let refused = sections.iter().filter(|section| !section.inbound);
         // The client hears of it when the node has ended them.
         for track in self.uplink.answered(refused.map(|section| section.mid).collect()) {
@@ -136,8 +138,8 @@ impl Signal {
 
     fn on_published(&mut self, cid: String, publication: &Publication) {
         let is_possible = self.uplink.published(&cid, publication);
-        let track = Some(convert::track_info(publication));
-        self.send(Response::TrackPublished(pb::TrackPublishedResponse { cid, track }));
+        let answer = self.uplink.confirm(cid, convert::track_info(publication));
+        self.send(Response::TrackPublished(answer));
         if !is_possible {
             self.send_to_node(SessionMessage::Unpublish { track: publication.sid.clone() });
         }

@@ -53,10 +53,7 @@ impl Signal {
             Request::SyncState(state) => self.on_sync_state(&state),
             Request::Simulate(scenario) => self.on_simulate(scenario),
             Request::Ping(_) => self.send(Response::Pong(wall_ms(now))),
-            Request::PingReq(ping) => self.send(Response::PongResp(pb::Pong {
-                last_ping_timestamp: ping.timestamp,
-                timestamp: wall_ms(now),
-            })),
+            Request::PingReq(ping) => self.on_ping(now, &ping),
             Request::UpdateMetadata(update) => self.on_update_metadata(update),
             Request::UpdateAudioTrack(update) => self.on_update_audio_track(update),
             Request::PublishDataTrackRequest(request) => self.on_publish_data_track(request),
@@ -66,6 +63,19 @@ impl Signal {
             Request::GetDataBlobRequest(request) => self.on_get_data_blob(request),
             // Published video dimensions are read from key frames, not taken from the client.
             Request::UpdateLayers(_) | Request::UpdateVideoTrack(_) => {}
+        }
+    }
+
+    fn on_ping(&mut self, now: Moment, ping: &pb::Ping) {
+        let pong = pb::Pong { last_ping_timestamp: ping.timestamp, timestamp: wall_ms(now) };
+        self.send(Response::PongResp(pong));
+        // A client ignores a request that comes while it is still publishing the track.
+        self.request_backups();
+    }
+
+    pub(super) fn request_backups(&mut self) {
+        for request in self.uplink.backup_requests() {
+            self.send(Response::SubscribedAudioCodecUpdate(request));
         }
     }
 
@@ -113,6 +123,9 @@ impl Signal {
 
         let (reason, message) = match self.uplink.announce(request.clone()) {
             AnnounceOutcome::Publish(intent) => return self.publish([*intent]),
+            AnnounceOutcome::Confirmed(answer) => {
+                return self.send(Response::TrackPublished(*answer));
+            }
             AnnounceOutcome::Queued => (Reason::Queued, ""),
             AnnounceOutcome::LimitExceeded => {
                 (Reason::LimitExceeded, "too many tracks are announced")
