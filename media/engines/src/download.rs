@@ -6,7 +6,11 @@ use std::{
     time::Duration,
 };
 
-use reqwest::{Client, Response, StatusCode, Url, header::RANGE, redirect::Policy};
+use reqwest::{
+    Client, Response, StatusCode, Url,
+    header::{HeaderMap, RANGE, RETRY_AFTER},
+    redirect::Policy,
+};
 use tokio::{
     fs::{self, File},
     io::AsyncWriteExt as _,
@@ -20,6 +24,10 @@ const SILENCE_MAX: Duration = Duration::from_secs(120);
 const FRUITLESS_ATTEMPTS_MAX: u32 = 3;
 /// The wait before the next attempt; it doubles with each fruitless one.
 const BACK_OFF: Duration = Duration::from_millis(500);
+/// The longest wait that a server may ask for. Hugging Face counts in windows of five minutes.
+const WAIT_MAX: Duration = Duration::from_mins(6);
+/// How often in a row it may ask for one.
+const WAITS_MAX: u32 = 3;
 
 /// Where the first bytes of `target` are until it is whole.
 pub(crate) fn partial(target: &Path) -> PathBuf {
@@ -30,6 +38,8 @@ pub(crate) fn partial(target: &Path) -> PathBuf {
 pub(crate) struct Download<'a> {
     client: Client,
     url: Url,
+    /// For this server alone: the client leaves it out when it is redirected to another.
+    token: Option<String>,
     pin: &'a Pin,
     report: Report<'a>,
 }
@@ -45,7 +55,14 @@ impl<'a> Download<'a> {
             .read_timeout(SILENCE_MAX)
             .build()
             .map_err(|error| Error::Refused(cause(error)))?;
-        Ok(Self { client, url, pin, report })
+        Ok(Self { client, url, token: None, pin, report })
+    }
+
+    /// Signs in with the value of `HF_TOKEN`, unless the server's URL has credentials of its own.
+    pub(crate) fn with_token(self, token: Option<&str>) -> Self {
+        let has_own = !self.url.username().is_empty() || self.url.password().is_some();
+        let token = token.map(str::trim).filter(|token| !token.is_empty() && !has_own);
+        Self { token: token.map(str::to_owned), ..self }
     }
 
     /// Goes on where an earlier download to `target` ended.
@@ -117,23 +134,49 @@ impl<'a> Download<'a> {
         ended.map_err(|why| Error::Interrupted(format!("the download of {name} broke off ({why})")))
     }
 
+    /// A successful response. It waits for as long as a busy server asks it to.
     async fn request(&self, offset: u64) -> Result<Response, Error> {
-        let server = self.server();
+        let mut waits = 0;
+        loop {
+            let response = self.send(offset).await?;
+            let status = response.status();
+            if status.is_success() {
+                return Ok(response);
+            }
+
+            let mut answer = format!("{} answers {status} for {}", self.server(), self.pin.path);
+            if status == StatusCode::UNAUTHORIZED && self.token.is_some() {
+                answer.push_str(", with the token in HF_TOKEN");
+            }
+            if !status.is_server_error() && status != StatusCode::TOO_MANY_REQUESTS {
+                return Err(Error::Refused(answer));
+            }
+            let Some(wait) = wait_asked_for(status, response.headers()) else {
+                return Err(Error::Unavailable(answer));
+            };
+
+            let answer = format!("{answer}, and asks to wait {} s", wait.as_secs());
+            if wait > WAIT_MAX || waits == WAITS_MAX {
+                return Err(Error::Refused(answer));
+            }
+            waits += 1;
+            (self.report)(Event::Retrying(&Error::Unavailable(answer)));
+            // The server may have rounded its seconds down.
+            tokio::time::sleep(wait + BACK_OFF).await;
+        }
+    }
+
+    async fn send(&self, offset: u64) -> Result<Response, Error> {
         let mut request = self.client.get(self.url.clone());
         if offset > 0 {
             request = request.header(RANGE, format!("bytes={offset}-"));
         }
-        let response = request.send().await.map_err(|error| {
-            Error::Unavailable(format!("{server} cannot be reached ({})", cause(error)))
-        })?;
-
-        let status = response.status();
-        if status.is_success() {
-            return Ok(response);
+        if let Some(token) = &self.token {
+            request = request.bearer_auth(token);
         }
-        let answer = format!("{server} answers {status} for {}", self.pin.path);
-        let is_busy = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
-        Err(if is_busy { Error::Unavailable(answer) } else { Error::Refused(answer) })
+        request.send().await.map_err(|error| {
+            Error::Unavailable(format!("{} cannot be reached ({})", self.server(), cause(error)))
+        })
     }
 
     /// Without the password or token that a mirror's URL may hold.
@@ -142,9 +185,101 @@ impl<'a> Download<'a> {
     }
 }
 
+/// The seconds of `Retry-After`, or else those until the limits of `RateLimit` that are used up
+/// begin again, as in `"resolvers";r=0;t=55`.
+fn wait_asked_for(status: StatusCode, headers: &HeaderMap) -> Option<Duration> {
+    let text = |name: &str| headers.get(name)?.to_str().ok();
+    let retry_after = text(RETRY_AFTER.as_str()).and_then(|seconds| seconds.trim().parse().ok());
+
+    let limits = text("ratelimit").filter(|_| status == StatusCode::TOO_MANY_REQUESTS);
+    let resets = limits.unwrap_or_default().split(',').filter_map(|limit| {
+        let parameter = |name: &str| -> Option<u64> {
+            limit.split(';').find_map(|part| part.trim().strip_prefix(name)?.parse().ok())
+        };
+        parameter("t=").filter(|_| parameter("r=").is_none_or(|remaining| remaining == 0))
+    });
+    retry_after.or(resets.max()).map(Duration::from_secs)
+}
+
 /// The innermost cause, without the URL.
 fn cause(error: reqwest::Error) -> String {
     let error = error.without_url();
     let causes = iter::successors(Some(&error as &dyn std::error::Error), |&error| error.source());
     causes.last().map(ToString::to_string).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::{
+        io::{AsyncBufReadExt as _, BufReader},
+        net::TcpListener,
+        task::JoinHandle,
+    };
+
+    use super::*;
+    use crate::Origin;
+
+    const LIMITED: &str = "429 Too Many Requests\r\nratelimit: \"resolvers\";r=0;t=0";
+
+    /// A server that gives each request the next status line and headers. Its task returns the
+    /// `Authorization` of each.
+    async fn serve(answers: Vec<String>) -> (String, JoinHandle<Vec<Option<String>>>) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let task = tokio::spawn(async move {
+            let mut tokens = Vec::new();
+            for answer in answers {
+                let mut lines = BufReader::new(listener.accept().await.unwrap().0).lines();
+                let mut token = None;
+                while let Some(line) = lines.next_line().await.unwrap().filter(|it| !it.is_empty())
+                {
+                    token = token.or(line.strip_prefix("authorization: ").map(str::to_owned));
+                }
+                tokens.push(token);
+                let answer = format!("HTTP/1.1 {answer}\r\nconnection: close\r\n\r\n");
+                lines.into_inner().write_all(answer.as_bytes()).await.unwrap();
+            }
+            tokens
+        });
+        (url, task)
+    }
+
+    async fn request(server: &str) -> Result<Response, Error> {
+        let [name, path, sha256, license] = ["model", "model", "", "MIT"].map(str::to_owned);
+        let pin = Pin { name, origin: Origin::Hub, path, bytes: 0, sha256, license };
+        Download::new(server, &pin, &|_| {})?.with_token(Some("hf_1\n")).request(0).await
+    }
+
+    #[tokio::test]
+    async fn a_rate_limit_is_waited_out_and_only_the_hub_sees_the_token() {
+        let (network, at_network) = serve(vec!["200 OK".to_owned()]).await;
+        let redirect = format!("302 Found\r\nlocation: {network}/model");
+        let (hub, at_hub) = serve(vec![LIMITED.to_owned(), redirect]).await;
+
+        request(&hub).await.unwrap();
+        assert_eq!(at_hub.await.unwrap(), vec![Some("Bearer hf_1".to_owned()); 2]);
+        assert_eq!(at_network.await.unwrap(), [None]);
+    }
+
+    #[tokio::test]
+    async fn a_wait_that_is_too_long_or_asked_for_too_often_ends_the_download() {
+        let long = vec!["503 Service Unavailable\r\nretry-after: 3600".to_owned()];
+        for (answers, cause) in [(long, "wait 3600 s"), (vec![LIMITED.to_owned(); 4], "wait 0 s")] {
+            let error = request(&serve(answers).await.0).await.unwrap_err();
+            assert!(matches!(&error, Error::Refused(text) if text.ends_with(cause)), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_wait_is_that_of_the_limits_that_are_used_up() {
+        let wait = |status: StatusCode, limits: &str| {
+            let headers =
+                HeaderMap::from_iter([("ratelimit".parse().unwrap(), limits.parse().unwrap())]);
+            wait_asked_for(status, &headers).map(|wait| wait.as_secs())
+        };
+        let limited = StatusCode::TOO_MANY_REQUESTS;
+        assert_eq!(wait(limited, r#""api";r=7;t=290, "resolvers"; r=0; t=55"#), Some(55));
+        assert_eq!(wait(limited, r#""api";r=0;t=soon"#), None);
+        assert_eq!(wait(StatusCode::BAD_GATEWAY, r#""api";r=0;t=55"#), None);
+    }
 }

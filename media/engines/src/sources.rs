@@ -1,7 +1,7 @@
 //! Where pinned files come from: the operator's folders first, then the servers.
 
 use std::{
-    fs,
+    env, fs,
     path::{Path, PathBuf},
 };
 
@@ -80,13 +80,13 @@ impl Sources {
             return Err(Error::Checksum(wrong.display().to_string()));
         }
 
-        let server = match pin.origin {
-            Origin::Channel => &self.channel,
-            Origin::Hub => &self.hub,
+        let (server, token) = match pin.origin {
+            Origin::Channel => (&self.channel, None),
+            Origin::Hub => (&self.hub, env::var("HF_TOKEN").ok()),
         };
         let server = server.as_deref().ok_or_else(|| Error::Missing(pin.name.clone()))?;
         fs::create_dir_all(downloads).at(downloads)?;
-        Download::new(server, pin, report)?.save(&target).await?;
+        Download::new(server, pin, report)?.with_token(token.as_deref()).save(&target).await?;
         Ok(target)
     }
 
