@@ -11,10 +11,11 @@ import { until } from "../harness/wait.mjs";
 export const LIVEKIT_KEY = { key: "bench", secret: "a-secret-that-is-long-enough-for-livekit" };
 
 /**
- * Starts LiveKit's server as `stoa-loadgen bench-peers` does.
- * @type {(program: string, folder: string) => Promise<{pid: number, ws: string, end: () => Promise<unknown>}>}
+ * Starts LiveKit's server as `stoa-loadgen bench-peers` does. `settings` replace keys of its configuration.
+ * @type {(program: string, folder: string, settings?: object) =>
+ *   Promise<{pid: number, ws: string, end: () => Promise<unknown>}>}
  */
-export async function startLiveKit(program, folder) {
+export async function startLiveKit(program, folder, settings = {}) {
   const port = await freeBase();
   const rtc = {
     udp_port: port + 2,
@@ -26,8 +27,9 @@ export async function startLiveKit(program, folder) {
   };
   const keys = { [LIVEKIT_KEY.key]: LIVEKIT_KEY.secret };
   const file = join(folder, "livekit.yaml");
+  const config = { port, bind_addresses: ["127.0.0.1"], keys, logging: { level: "error" }, rtc, ...settings };
   // JSON is YAML.
-  writeFileSync(file, JSON.stringify({ port, bind_addresses: ["127.0.0.1"], keys, logging: { level: "error" }, rtc }));
+  writeFileSync(file, JSON.stringify(config));
 
   const child = spawn(program, ["--config", file], { stdio: ["ignore", "ignore", "inherit"] });
   await once(child, "spawn");

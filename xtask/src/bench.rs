@@ -25,6 +25,9 @@ pub(crate) enum What {
     /// Time from join to the first decoded frame in Chromium. Takes the number of joins, `single`
     /// or `dual`, and `--livekit` for LiveKit's server in turns.
     Join,
+    /// The rooms, participants and tracks of one call, field by field beside those of LiveKit's
+    /// server. It fails at a difference that is not known.
+    Messages,
     /// Chat on one node and three: throughput, latencies, memory, fail-over, catching up, restart.
     Im,
     /// A node with a long history: its start, the cost of a message, and a backup and a new node
@@ -96,8 +99,8 @@ struct Live {
 pub(crate) fn bench(what: What, is_release: bool, args: &[String]) -> Result<()> {
     let profile = if is_release { Profile::Release } else { Profile::Tune };
     let compiled = match what {
-        // It measures in virtual time, whatever the profile.
-        What::Media => Profile::Dev,
+        // The one measures in virtual time, whatever the profile, and the other no time at all.
+        What::Media | What::Messages => Profile::Dev,
         _ => profile,
     };
     say(&format!("{}; profile {}", machine(), compiled.name()));
@@ -105,6 +108,7 @@ pub(crate) fn bench(what: What, is_release: bool, args: &[String]) -> Result<()>
         What::Sfu => sfu(profile, args),
         What::Peers => peers(profile, args),
         What::Join => join(profile, args),
+        What::Messages => messages(compiled),
         What::Media => media(args),
         What::Links => links(profile, args),
         What::Im => by_loadgen(profile, "bench-im", args),
@@ -133,6 +137,11 @@ fn sfu(profile: Profile, args: &[String]) -> Result<()> {
 fn peers(profile: Profile, args: &[String]) -> Result<()> {
     let livekit = format!("--livekit={}", needs::livekit_server()?.display());
     by_loadgen(profile, "bench-peers", &[&[livekit], args].concat())
+}
+
+fn messages(profile: Profile) -> Result<()> {
+    let livekit = format!("--livekit-server={}", needs::livekit_server()?.display());
+    by_browser(profile, "bench:messages", &[livekit])
 }
 
 fn join(profile: Profile, args: &[String]) -> Result<()> {
