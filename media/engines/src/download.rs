@@ -8,8 +8,7 @@ use std::{
 
 use reqwest::{
     Client, Response, StatusCode, Url,
-    header::{HeaderMap, RANGE, RETRY_AFTER},
-    redirect::Policy,
+    header::{HeaderMap, LOCATION, RANGE, RETRY_AFTER},
 };
 use tokio::{
     fs::{self, File},
@@ -28,6 +27,8 @@ const BACK_OFF: Duration = Duration::from_millis(500);
 const WAIT_MAX: Duration = Duration::from_mins(6);
 /// How often in a row it may ask for one.
 const WAITS_MAX: u32 = 3;
+/// The redirects that one request follows.
+const REDIRECTS_MAX: u32 = 10;
 
 /// Where the first bytes of `target` are until it is whole.
 pub(crate) fn partial(target: &Path) -> PathBuf {
@@ -38,7 +39,7 @@ pub(crate) fn partial(target: &Path) -> PathBuf {
 pub(crate) struct Download<'a> {
     client: Client,
     url: Url,
-    /// For this server alone: the client leaves it out when it is redirected to another.
+    /// For this server alone, and not for one that it redirects to.
     token: Option<String>,
     pin: &'a Pin,
     report: Report<'a>,
@@ -48,9 +49,7 @@ impl<'a> Download<'a> {
     pub(crate) fn new(server: &str, pin: &'a Pin, report: Report<'a>) -> Result<Self, Error> {
         let url = Url::parse(&format!("{}/{}", server.trim_end_matches('/'), pin.path))
             .map_err(|error| Error::Refused(format!("the server's URL is invalid: {error}")))?;
-        // Hubs redirect to their content delivery networks.
         let client = platform_outbound::client_builder()
-            .redirect(Policy::default())
             .connect_timeout(CONNECT_WITHIN)
             .read_timeout(SILENCE_MAX)
             .build()
@@ -166,12 +165,35 @@ impl<'a> Download<'a> {
         }
     }
 
+    /// Hubs redirect to their content delivery networks. The client is not left to follow, because
+    /// it sends the credentials again when such a network redirects to itself.
     async fn send(&self, offset: u64) -> Result<Response, Error> {
-        let mut request = self.client.get(self.url.clone());
+        let mut url = self.url.clone();
+        for _ in 0..=REDIRECTS_MAX {
+            let response = self.send_to(url.clone(), offset).await?;
+            let location = response.headers().get(LOCATION);
+            let next = location
+                .filter(|_| response.status().is_redirection())
+                .and_then(|location| url.join(&String::from_utf8_lossy(location.as_bytes())).ok());
+            let Some(next) = next else { return Ok(response) };
+            url = next;
+        }
+        Err(Error::Refused(format!("{} redirects too often for {}", self.server(), self.pin.path)))
+    }
+
+    async fn send_to(&self, mut url: Url, offset: u64) -> Result<Response, Error> {
+        let is_own = url.origin() == self.url.origin();
+        if is_own {
+            // These fail only for a URL without a host.
+            let _ = url.set_username(self.url.username());
+            let _ = url.set_password(self.url.password());
+        }
+
+        let mut request = self.client.get(url);
         if offset > 0 {
             request = request.header(RANGE, format!("bytes={offset}-"));
         }
-        if let Some(token) = &self.token {
+        if let Some(token) = self.token.as_ref().filter(|_| is_own) {
             request = request.bearer_auth(token);
         }
         request.send().await.map_err(|error| {
@@ -252,13 +274,14 @@ mod tests {
 
     #[tokio::test]
     async fn a_rate_limit_is_waited_out_and_only_the_hub_sees_the_token() {
-        let (network, at_network) = serve(vec!["200 OK".to_owned()]).await;
+        let to_itself = "307 Temporary Redirect\r\nlocation: /moved".to_owned();
+        let (network, at_network) = serve(vec![to_itself.clone(), "200 OK".to_owned()]).await;
         let redirect = format!("302 Found\r\nlocation: {network}/model");
-        let (hub, at_hub) = serve(vec![LIMITED.to_owned(), redirect]).await;
+        let (hub, at_hub) = serve(vec![LIMITED.to_owned(), to_itself, redirect]).await;
 
         request(&hub).await.unwrap();
-        assert_eq!(at_hub.await.unwrap(), vec![Some("Bearer hf_1".to_owned()); 2]);
-        assert_eq!(at_network.await.unwrap(), [None]);
+        assert_eq!(at_hub.await.unwrap(), vec![Some("Bearer hf_1".to_owned()); 3]);
+        assert_eq!(at_network.await.unwrap(), [None, None]);
     }
 
     #[tokio::test]
