@@ -67,28 +67,43 @@ impl SetAsideSender<'_> {
     /// it that were not.
     async fn find_accepted(&self, first: Entry) -> Option<(Entry, Vec<Entry>)> {
         let (receiver, webhook) = (self.receiver, first.webhook.clone());
+        let (mut dropped, mut seen) = (first.dropped_before, first.sequence);
+        let mut passed = vec![first];
+        loop {
+            let mut entries = self.front(webhook.clone()).await?;
+            let has_more = entries.len() == TURN_ENTRIES_MAX;
+            entries.retain(|entry| entry.sequence > seen);
+
+            let mut unwanted = Vec::new();
+            for entry in entries {
+                seen = entry.sequence;
+                dropped = dropped.saturating_add(entry.dropped_before);
+                match self.send(&entry.webhook, dropped).await {
+                    Some(Answer::Accepted) => return Some((entry, passed)),
+                    // A refusal may be due to the event that is missing before it.
+                    Some(Answer::Error(_) | Answer::Refused) if passed.len() < LOOKED_PAST_MAX => {
+                        passed.push(entry);
+                    }
+                    Some(Answer::Error(_) | Answer::Refused | Answer::Failed) => return None,
+                    None => unwanted.push(Ack { sequence: entry.sequence, is_accepted: true }),
+                }
+            }
+            if !has_more || unwanted.is_empty() {
+                return None;
+            }
+            // Events that the receiver does not get would hide the next one that it does.
+            self.submit(OutboxCommand::Acknowledge { receiver, acks: unwanted }).await;
+        }
+    }
+
+    /// The first entries of a webhook's queue, if there is room to set it aside.
+    async fn front(&self, webhook: Webhook) -> Option<Vec<Entry>> {
+        let receiver = self.receiver;
         let entries = self.worker.log.read(move |rows| {
             let front = || outbox::front(rows, receiver, &webhook.payload.queue, TURN_ENTRIES_MAX);
             set_aside::has_room_for(rows, receiver, &webhook).then(front)
         });
-        let mut entries = entries.await.ok()??;
-        entries.retain(|entry| entry.sequence > first.sequence);
-
-        let mut dropped = first.dropped_before;
-        let mut passed = vec![first];
-        for entry in entries {
-            dropped = dropped.saturating_add(entry.dropped_before);
-            match self.send(&entry.webhook, dropped).await {
-                Some(Answer::Accepted) => return Some((entry, passed)),
-                // A refusal may be due to the event that is missing before it.
-                Some(Answer::Error(_) | Answer::Refused) if passed.len() < LOOKED_PAST_MAX => {
-                    passed.push(entry);
-                }
-                Some(Answer::Error(_) | Answer::Refused | Answer::Failed) => return None,
-                None => {}
-            }
-        }
-        None
+        entries.await.ok()?
     }
 
     /// Tries the events that are set aside again, and keeps the job's warning true.

@@ -46,6 +46,26 @@ async fn events_that_fail_while_a_later_one_is_taken_are_set_aside_and_can_be_se
 }
 
 #[tokio::test]
+async fn a_later_event_is_found_behind_many_that_the_filter_holds_back() {
+    let answers = [[BROKEN, StatusCode::OK].as_slice(), &[BROKEN; 5]].concat();
+    let mut back_end = BackEnd::new(&answers).await;
+    let (urls, api_key) = (vec![back_end.url.clone()], KEY.to_owned());
+    let exclude_events = vec![JOINED.to_owned()];
+    let config = Config { urls, api_key, exclude_events, ..Config::default() };
+    let keys = platform_auth::fixtures::keys();
+    let webhooks = Webhooks::start(config, keys, &log_at(Level::RELEASE_0_4).1).unwrap();
+    let notify = |kind| webhooks.notify(kind, &fixtures::room("a"), None, None);
+    notify(WebhookKind::RoomStarted);
+    for _ in 0..2 * crate::worker::TURN_ENTRIES_MAX {
+        notify(WebhookKind::ParticipantJoined);
+    }
+    notify(WebhookKind::RoomFinished);
+
+    assert_eq!(back_end.names(7).await[4..], [STARTED, FINISHED, STARTED]);
+    until(|| webhooks.counts().set_aside == 1).await;
+}
+
+#[tokio::test]
 async fn a_receiver_that_fails_at_everything_gets_all_in_order_when_it_recovers() {
     let (mut back_end, webhooks) = call(&[BROKEN; 7], Level::RELEASE_0_4, false).await;
     assert_eq!(back_end.names(7).await[4..], [STARTED, JOINED, FINISHED]);
