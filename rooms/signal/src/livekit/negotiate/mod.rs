@@ -57,6 +57,8 @@ pub struct Uplink {
     sections: BTreeMap<Mid, String>,
     /// Sections of the last offer that the answer refused: none of their codecs can be used.
     refused: BTreeSet<Mid>,
+    /// Ids in the last offer whose announcement is still to come.
+    unannounced: BTreeSet<String>,
     announced: u64,
 }
 
@@ -142,9 +144,12 @@ impl Uplink {
         }
         self.sections = resolved.iter().map(|(mid, cid, _)| (*mid, cid.clone())).collect();
         self.refused.clear();
+        self.unannounced.clear();
         for cid in &taken {
             if let Some(track) = self.tracks.get_mut(cid) {
                 track.offered = true;
+            } else {
+                self.unannounced.insert(cid.clone());
             }
         }
         let ended: Vec<String> = self
@@ -354,7 +359,7 @@ impl Uplink {
         let order = self.announced;
         let stopped = BTreeSet::new();
         // The Android SDK announces and offers at the same time.
-        let offered = self.sections.values().any(|id| *id == cid);
+        let offered = self.unannounced.remove(&cid);
         let track = Track {
             order,
             request,

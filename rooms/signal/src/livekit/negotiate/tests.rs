@@ -112,6 +112,18 @@ fn a_track_that_was_offered_ahead_of_its_announcement_ends_with_its_section() {
 }
 
 #[test]
+fn a_track_that_is_announced_again_does_not_end_with_the_section_of_the_earlier_one() {
+    let mut uplink = uplink();
+    publish(&mut uplink, "cam", "TR_1");
+    offer(&mut uplink, &[("0", "cam")]);
+    uplink.unpublished(&"TR_1".into());
+    publish(&mut uplink, "cam", "TR_2");
+    offer(&mut uplink, &[]);
+    assert_eq!(offer(&mut uplink, &[("1", "{changed}")]).0, pairs(&[("1", "cam")]));
+    assert!(uplink.owns("TR_2"));
+}
+
+#[test]
 fn a_section_whose_id_changes_keeps_its_track() {
     let mut uplink = uplink();
     publish(&mut uplink, "cam", "TR_cam");
