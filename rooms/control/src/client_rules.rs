@@ -16,9 +16,12 @@ pub(super) fn takes_shared_streams(device: &Device) -> bool {
 }
 
 /// Whether an encrypted track needs a section that has carried no other. Safari does not pass the
-/// frames of a receiver that is used again to the decryption.
+/// frames of a receiver that is used again to the decryption. All browsers of iOS have its engine.
 pub(super) fn needs_unused_sections(device: &Device) -> bool {
-    device.browser.to_ascii_lowercase().contains("safari")
+    let browser = device.browser.to_ascii_lowercase();
+    let is_browser_of_ios =
+        device.sdk == "js" && !browser.is_empty() && device.os.eq_ignore_ascii_case("ios");
+    browser.contains("safari") || browser == "webkit" || is_browser_of_ios
 }
 
 /// Whether a track that changes its codec must come as a new one. The Go SDK tells its application
@@ -45,6 +48,22 @@ mod tests {
         ] {
             let device = Device { sdk: sdk.into(), browser: browser.into(), ..Device::default() };
             assert_eq!(takes_shared_streams(&device), expected, "{sdk} in {browser:?}");
+        }
+    }
+
+    #[test]
+    fn each_browser_with_the_engine_of_safari_needs_unused_sections() {
+        for (sdk, browser, os, expected) in [
+            ("js", "safari", "mac", true),
+            ("js", "webkit", "mac", true),
+            ("js", "chrome", "ios", true),
+            ("js", "chrome", "mac", false),
+            ("js", "", "ios", false),
+            ("swift", "", "ios", false),
+        ] {
+            let [sdk, browser, os] = [sdk, browser, os].map(str::to_owned);
+            let device = Device { sdk, browser, os, ..Device::default() };
+            assert_eq!(needs_unused_sections(&device), expected, "{device:?}");
         }
     }
 }

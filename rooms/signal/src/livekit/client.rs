@@ -92,6 +92,8 @@ fn browser_of(user_agent: &str) -> (&'static str, &str) {
         ("Chrome/", "chrome"),
         ("CriOS/", "chrome"),
         ("Version/", "safari"),
+        // Web views of iOS, and browsers that are built on them.
+        ("AppleWebKit/", "webkit"),
     ];
     for (mark, name) in names {
         let Some((_, rest)) = user_agent.split_once(mark) else { continue };
@@ -146,6 +148,8 @@ mod tests {
         check(chrome, ("chrome", "156.0.0.0", "linux"), &[], &[]);
         let safari = "Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.4 Safari/605.1.15";
         check(safari, ("safari", "18.4", "mac"), &[Codec::Av1], &[Codec::Vp9]);
+        let web_view = "Mozilla/5.0 (iPhone; CPU iPhone OS 18_4 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) Mobile/15E148";
+        check(web_view, ("webkit", "605.1.15", "ios"), &[], &[]);
         check("", ("", "", ""), &[], &[]);
     }
 }
