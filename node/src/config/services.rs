@@ -78,6 +78,9 @@ impl Config {
             api_key: self.webhook.api_key.clone(),
             tencent: self.webhook.tencent.clone(),
             archive: self.webhook.archive.clone(),
+            strict_order: self.webhook.strict_order,
+            include_events: self.webhook.include_events.clone(),
+            exclude_events: self.webhook.exclude_events.clone(),
         }
     }
 

@@ -183,11 +183,11 @@ impl Control {
             let _ = reply.send(Err(refusal));
             return;
         }
-        let room = self.room_for_clients(room);
+        let room = self.updates.state().show_room(room);
         let others = self.visible_others(&room, &join.identity);
         let shard = self.least_loaded_shard();
         let config = feeds.is_none().then(|| media::peer_config(&join, self.log.level()));
-        let (peer, is_fed) = (self.open_peer(shard, config), feeds.is_some());
+        let (peer, is_fed) = (self.open_peer(shard, config, &join.device), feeds.is_some());
         let session = LocalParticipant {
             room: join.room.clone(),
             identity: join.identity.clone(),

@@ -16,6 +16,7 @@ use state_machine::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
 use crate::{
     archive::{Archive, ArchiveConfig},
     body,
+    filter::Filter,
     tencent::{self, Template, TencentReceiver},
 };
 
@@ -37,6 +38,12 @@ pub struct Config {
     pub tencent: Vec<TencentReceiver>,
     /// The bucket or folder that gets them too.
     pub archive: ArchiveConfig,
+    /// Whether no event is ever set aside.
+    pub strict_order: bool,
+    /// The only events that the `urls` get. Empty: all.
+    pub include_events: Vec<String>,
+    /// The events that the `urls` do not get.
+    pub exclude_events: Vec<String>,
 }
 
 /// Why webhooks could not be set up.
@@ -59,6 +66,17 @@ pub enum WebhookError {
         /// What is wrong with it.
         cause: &'static str,
     },
+    /// A filter names an event that does not exist.
+    #[error("webhook.{key} names {name:?}, which is not an event")]
+    UnknownEvent {
+        /// Which of the two lists.
+        key: &'static str,
+        /// The name in it.
+        name: String,
+    },
+    /// Events are both included and excluded.
+    #[error("webhook.include_events and webhook.exclude_events are both set; keep one of them")]
+    TwoFilters,
     /// The archive cannot work.
     #[error("webhook.archive is invalid: {0}")]
     Archive(&'static str),
@@ -76,6 +94,9 @@ pub(crate) enum Answer {
     Accepted,
     /// Sending it again would not help.
     Refused,
+    /// The receiver runs and fails with this status, perhaps only at this event.
+    Error(u16),
+    /// The receiver is away or busy, or the request could not be made.
     Failed,
 }
 
@@ -85,6 +106,8 @@ pub struct Receivers {
     urls: BTreeMap<ReceiverId, Receiver>,
     archive: Option<(ReceiverId, ArchiveConfig)>,
     api_key: String,
+    filter: Filter,
+    pub(crate) strict_order: bool,
 }
 
 #[derive(PartialEq, Eq)]
@@ -102,12 +125,12 @@ enum Format {
 }
 
 impl Receivers {
-    /// Checks the addresses.
+    /// Checks the addresses and the filter.
     ///
     /// # Errors
-    /// [`WebhookError::TooMany`], [`WebhookError::Address`], [`WebhookError::Tencent`] or
-    /// [`WebhookError::Archive`].
+    /// The [`WebhookError`] that names the setting.
     pub fn parse(config: Config) -> Result<Self, WebhookError> {
+        let filter = Filter::parse(config.include_events, config.exclude_events)?;
         let archive = config.archive.parse().map_err(WebhookError::Archive)?;
         let archive = archive.map(|it| (receiver_id(&format!("archive {}", it.location)), it));
         if config.urls.len() + config.tencent.len() + archive.iter().len() > RECEIVERS_MAX {
@@ -133,7 +156,13 @@ impl Receivers {
                 return Err(invalid("an earlier one has the same url"));
             }
         }
-        Ok(Self { urls, archive, api_key: config.api_key })
+        Ok(Self {
+            urls,
+            archive,
+            api_key: config.api_key,
+            filter,
+            strict_order: config.strict_order,
+        })
     }
 }
 
@@ -180,8 +209,8 @@ impl Endpoints {
         self.ids().all(|receiver| state.jobs.get(&receiver.job()).is_some())
     }
 
-    /// Sends a webhook before which `dropped` others were lost. `None`: the receiver's format has
-    /// no such event.
+    /// Sends a webhook before which `dropped` others were lost. `None`: the filter holds it back,
+    /// or the receiver's format has no such event.
     pub(crate) async fn send(
         &self,
         log: &LogClient,
@@ -192,6 +221,7 @@ impl Endpoints {
         let receivers = self.receivers.get();
         let Some(receiver) = receivers.urls.get(&receiver) else { return Some(Answer::Failed) };
         match &receiver.format {
+            Format::LiveKit if !receivers.filter.lets_pass(&webhook.payload.event) => None,
             Format::LiveKit => Some(self.send_event(receiver, webhook, dropped, log.now()).await),
             Format::Tencent(template) => match tencent::body(log, template, webhook).await {
                 Ok(body) => {
@@ -254,17 +284,20 @@ pub(crate) async fn post(
 async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
     let mut span = platform_traces::Span::client("webhook");
     span.set("stoa.webhook.event", event);
-    let error = match span.send(request).await.map(|response| response.status()) {
+    let (answer, error) = match span.send(request).await.map(|response| response.status()) {
         Ok(status) if status.is_success() => return Answer::Accepted,
-        Ok(status) if is_transient(status) => status.to_string(),
+        Ok(status) if means_busy(status) => (Answer::Failed, status.to_string()),
+        Ok(status) if status.is_server_error() => {
+            (Answer::Error(status.as_u16()), status.to_string())
+        }
         Ok(status) => {
             tracing::warn!(url, event, %status, "a webhook event was refused");
             return Answer::Refused;
         }
-        Err(error) => error.without_url().to_string(),
+        Err(error) => (Answer::Failed, error.without_url().to_string()),
     };
     tracing::debug!(url, error, "a webhook attempt failed");
-    Answer::Failed
+    answer
 }
 
 /// A client with the time limits of webhooks.
@@ -282,7 +315,11 @@ fn receiver_id(name: &str) -> ReceiverId {
     ReceiverId(u64::from_be_bytes(hash.as_ref().first_chunk().copied().unwrap_or_default()))
 }
 
-fn is_transient(status: StatusCode) -> bool {
-    status.is_server_error()
-        || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT)
+fn means_busy(status: StatusCode) -> bool {
+    matches!(
+        status,
+        StatusCode::SERVICE_UNAVAILABLE
+            | StatusCode::TOO_MANY_REQUESTS
+            | StatusCode::REQUEST_TIMEOUT
+    )
 }

@@ -6,17 +6,19 @@
 //! runs over an outbox in this node's memory.
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
-//! job of one receiver; `endpoint` sending; `body` the
-//! JSON; `tencent` callbacks in that format; `egress` the receivers that an egress names;
-//! `archive` a bucket or folder as a receiver; `counters`; `mint` ids.
+//! job of one receiver; `set_aside` events that it fails at; `endpoint` sending; `filter` which
+//! events; `body` the JSON; `tencent` callbacks in that format; `egress` the receivers that an
+//! egress names; `archive` a bucket or folder as a receiver; `counters`; `mint` ids.
 
 mod archive;
 mod body;
 mod counters;
 mod egress;
 mod endpoint;
+mod filter;
 mod intake;
 mod mint;
+mod set_aside;
 mod tencent;
 #[cfg(test)]
 mod tests;
@@ -131,7 +133,16 @@ impl Webhooks {
 
     /// Reports an event of a recording. Never blocks.
     pub fn notify_recording(&self, kind: WebhookKind, file: &RecordedFile) {
-        self.report(|| body::recording(kind, file));
+        self.report(|| {
+            let state = self.log.state();
+            let egress = file.source.egress.as_ref().and_then(|id| state.egresses.egress(id));
+            let mut payload = body::recording(kind, file, egress);
+            // A node of 0.3.0 would send the subject in place of the file.
+            if let Some(egress) = egress.filter(|_| self.log.level() >= Level::RELEASE_0_4) {
+                payload.subject = Subject::egress(egress);
+            }
+            payload
+        });
     }
 
     /// Reports a stream's fault. Never blocks.
