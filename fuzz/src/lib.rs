@@ -17,7 +17,8 @@
 //! names; [`subtitle_upload`] subtitles; [`inspection`] what ffmpeg reports; [`dash`] fetched DASH;
 //! [`mps`] the compatibility endpoint; [`pages`] recorded pages; [`mirror`] paths at an old server;
 //! [`review`] a classifier's answers; [`vision`] text found in the picture;
-//! [`oidc`] ID tokens; [`chat_client`] what a chat client reads; [`mutate`] seeded mutations.
+//! [`oidc`] ID tokens; [`chat_client`] what a chat client reads; [`sip`] telephones;
+//! [`mutate`] seeded mutations.
 
 pub mod agents;
 pub mod callbacks;
@@ -50,6 +51,7 @@ pub mod review;
 pub mod rtp;
 pub mod rtsp;
 pub mod signalling;
+pub mod sip;
 pub mod sms;
 pub mod sources;
 pub mod srt;
@@ -119,6 +121,8 @@ pub const TARGETS: &[Target] = &[
     Target { name: "rtmp_server", run: live::rtmp_server },
     Target { name: "rtmp_client", run: live::rtmp_client },
     Target { name: "srt_caller", run: srt::caller },
+    Target { name: "sip_call", run: sip::call },
+    Target { name: "sip_rtp", run: sip::rtp },
     Target { name: "password_hash", run: passwords::hash },
     Target { name: "push_registration", run: push_targets::registration },
     Target { name: "callback_answer", run: callbacks::answer },

@@ -340,14 +340,15 @@ async fn resolve_alias(request: Request) -> Request {
 }
 
 /// Gives up on a request whose body or answer does not come. Uploads take as long as they take,
-/// and so does a backup, which is written whole before it is answered.
+/// and so does a backup, which is written whole before it is answered, and a ringing telephone.
 async fn enforce_timeout(
     State((after_max, uploads)): State<(Duration, Arc<[UploadPath]>)>,
     request: Request,
     next: Next,
 ) -> Response {
     let path = request.uri().path();
-    if path == "/v1/backup" || uploads.iter().any(|upload| upload.covers(path)) {
+    let waits_for_phone = livekit::twirp::sip::RINGING_PATHS.contains(&path);
+    if path == "/v1/backup" || waits_for_phone || uploads.iter().any(|upload| upload.covers(path)) {
         return next.run(request).await;
     }
     match timeout(after_max, next.run(request)).await {

@@ -61,6 +61,8 @@ pub enum Channel {
     Reactions = 33,
     /// Questions about the health and the viewers of one live stream.
     StreamInspection = 34,
+    /// Whether a node takes telephone calls, and which it has refused.
+    Telephone = 65,
 }
 
 impl Channel {
@@ -84,6 +86,7 @@ impl Channel {
             | Self::Agents
             | Self::Encoders
             | Self::StreamInspection
+            | Self::Telephone
             | Self::Renditions => ConnectionClass::Main,
             Self::ChatSoftState
             | Self::RoomData

@@ -34,6 +34,7 @@ mod log;
 mod media;
 mod models;
 mod operator;
+mod phone;
 mod preflight;
 mod public_address;
 mod reload;

@@ -18,7 +18,7 @@ use tokio::{
     task::JoinHandle,
 };
 
-use crate::{config::Config, reload::SharedSettings};
+use crate::{config::Config, phone::RoomLinks, reload::SharedSettings};
 
 /// Requests of the gateway that may wait for the control loop.
 const REQUESTS_MAX: usize = 16_384;
@@ -39,6 +39,7 @@ pub(crate) struct Media {
     pub(crate) calls: rooms_signal::open_rooms::OpenRooms,
     pub(crate) gauges: watch::Receiver<NodeGauges>,
     pub(crate) stop_sessions: watch::Sender<bool>,
+    pub(crate) phone_links: RoomLinks,
 }
 
 impl Media {
@@ -56,6 +57,13 @@ impl Media {
         let (gauges_out, gauges) = watch::channel(NodeGauges::default());
         let (taps, tap_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
         let (sessions, ingress_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
+        let phone_links = RoomLinks {
+            shards: shards.clone(),
+            taps: taps.clone(),
+            sessions: sessions.clone(),
+            addresses: addresses.to_vec(),
+            mesh: cluster.mesh(),
+        };
         let parts = live_service::Parts {
             log: log.clone(),
             api_keys: shared.keys.clone(),
@@ -109,6 +117,7 @@ impl Media {
             calls,
             gauges,
             stop_sessions,
+            phone_links,
         })
     }
 }

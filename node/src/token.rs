@@ -23,7 +23,7 @@ pub(crate) struct Args {
     /// Rights, separated by commas: join, create, list, admin, record, hidden, update-metadata,
     /// no-publish, no-subscribe, no-data; nodes (cluster and backup; with admin and no room:
     /// every room), chat (accounts and groups as a back end), library-read, library-write,
-    /// library (all of the media library).
+    /// library (all of the media library), sip (trunks, rules and telephone calls).
     #[arg(long, value_delimiter = ',', default_value = "join")]
     grants: Vec<String>,
     /// Seconds until it expires.
@@ -72,7 +72,9 @@ const CLAIMS: &[(&str, &str, Option<&str>)] = &[
 fn claims(names: &[String]) -> BTreeMap<String, serde_json::Value> {
     let wanted = CLAIMS.iter().filter(|(name, ..)| names.iter().any(|named| named == name));
     let json = |value: Option<&str>| value.map_or(serde_json::Value::Bool(true), Into::into);
-    wanted.map(|(_, claim, value)| ((*claim).to_owned(), json(*value))).collect()
+    let sip = names.iter().any(|name| name == "sip");
+    let sip = sip.then(|| ("sip".to_owned(), serde_json::json!({ "admin": true, "call": true })));
+    wanted.map(|(_, claim, value)| ((*claim).to_owned(), json(*value))).chain(sip).collect()
 }
 
 fn grants(names: &[String], room: Option<String>) -> anyhow::Result<VideoGrant> {
@@ -89,6 +91,7 @@ fn grants(names: &[String], room: Option<String>) -> anyhow::Result<VideoGrant> 
             "no-publish" => grant.can_publish = Some(false),
             "no-subscribe" => grant.can_subscribe = Some(false),
             "no-data" => grant.can_publish_data = Some(false),
+            "sip" => {}
             name if CLAIMS.iter().any(|(known, ..)| *known == name) => {}
             other => bail!("unknown right {other:?}; see stoa token --help"),
         }

@@ -98,6 +98,13 @@ codes! {
     2090 IdentityTaken "the destination room has another participant with this identity" "Remove that participant first.";
     2091 ParticipantForwarded "the participant is forwarded from another room" "Make the call for the room that it is connected to.";
     2092 TooManyForwards "the participant is forwarded to too many rooms" "Remove it from one of them first.";
+    2100 SipDisabled "the telephone is not turned on" "Set sip.secret on every node, and install stoa-mixer beside stoa.";
+    2101 SipEntryNotFound "there is no such SIP trunk or dispatch rule" "List them and use one of their ids.";
+    2102 SipOverlap "another SIP trunk or dispatch rule takes the same calls" "Give them different numbers, addresses or PINs; the message names the other one.";
+    2103 SipCallFailed "the telephone call or its transfer failed" "Look at `sip_status_code` in the error's `meta`.";
+    2104 SipLimitReached "a limit of telephone calls is reached" "Wait for calls to end, or raise the key that the message names.";
+    2105 SipDestinationRefused "calls to this number or address are not allowed" "Use another one, or change the key that the message names.";
+    2106 SipCallExists "this telephone call or transfer is under way already" "Wait for its end.";
     3001 AccountNotFound "the account does not exist" "Check the id; a deleted account does not come back.";
     3002 AccountExists "the account id is taken" "Use another id, or log in.";
     3003 AccountDisabled "the account is disabled" "Ask an administrator.";

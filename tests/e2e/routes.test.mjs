@@ -70,11 +70,11 @@ async function routes() {
 /** The server API has one route, and finds its methods by `match`. */
 function twirpRoutes() {
   const folder = join(ROOT, "gateway/src/livekit/twirp");
-  const sources = { RoomService: "room.rs", Egress: "egress/mod.rs", Ingress: "ingress/mod.rs", AgentDispatchService: "agent_dispatch.rs" };
+  const sources = { RoomService: "room.rs", Egress: "egress/mod.rs", Ingress: "ingress/mod.rs", AgentDispatchService: "agent_dispatch.rs", SIP: "sip.rs" };
   const dispatches = (file) => file.endsWith(".rs") && readFileSync(join(folder, file), "utf8").includes("match method {");
   assert.deepEqual(readdirSync(folder, { recursive: true }).filter(dispatches).sort(), Object.values(sources).sort());
   return Object.entries(sources).flatMap(([service, file]) => {
-    const arms = readFileSync(join(folder, file), "utf8").matchAll(/"([A-Z]\w+)" => self\./g);
+    const arms = readFileSync(join(folder, file), "utf8").matchAll(/"([A-Z]\w+)" => \{?\s*self\./g);
     return [...arms].map(([, method]) => `POST /twirp/livekit.${service}/${method}`);
   });
 }

@@ -46,6 +46,7 @@ class Participant:
         on("track_muted", lambda p, pub: self.told("trackMuted", identity=p.identity, sid=pub.sid))
         on("track_unmuted", lambda p, pub: self.told("trackUnmuted", identity=p.identity, sid=pub.sid))
         on("data_received", self._data)
+        on("sip_dtmf_received", lambda key: self.told("sipDtmfReceived", identity=key.participant.identity, digit=key.digit))
         on("participant_metadata_changed", lambda p, was, now: self.told("participantMetadataChanged", identity=p.identity, metadata=now))
         on("participant_attributes_changed", lambda changed, p: self.told("participantAttributesChanged", identity=p.identity, changed=dict(changed)))
         on("room_metadata_changed", lambda was, now: self.told("roomMetadataChanged", metadata=now))
@@ -163,6 +164,9 @@ class Participant:
         await local.publish_data(ask["text"], reliable=ask.get("reliable", True), topic=ask.get("topic", ""),
                                  destination_identities=ask.get("to", []))
 
+    async def press(self, ask):
+        await self.room.local_participant.publish_dtmf(code=ask["code"], digit=ask["digit"])
+
     async def text(self, ask):
         await self.room.local_participant.send_text(ask["text"], topic="stream")
 
@@ -221,7 +225,7 @@ async def main():
     await lines.serve({
         "join": it.join, "publish": it.publish, "mute": it.mute, "send": it.send, "text": it.text, "call": it.call,
         "update": it.update, "people": it.people, "received": it.seen, "events": it.told_of, "state": it.state, "stats": it.stats,
-        "leave": it.leave,
+        "leave": it.leave, "press": it.press,
     })
 
 

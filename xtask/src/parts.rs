@@ -83,6 +83,14 @@ pub(crate) const PARTS: &[Part] = &[
         ],
     },
     Part {
+        name: "telephone",
+        sources: &[
+            "phone/", "state/telephony/", "live/mixer/src/phone/", "live/core/src/phone_protocol.",
+            "gateway/src/livekit/twirp/sip.", "node/src/phone.",
+        ],
+        scenarios: &["e2e/phone/", "e2e/guides/telephone."],
+    },
+    Part {
         name: "forwarding",
         sources: &["sfu/", "node/src/media.", "loadgen/", "web/src/stats/"],
         scenarios: &[

@@ -10,6 +10,7 @@ use std::{
 use axum::extract::FromRef;
 use im_server::Chat;
 use live_routes::LiveApi;
+use phone_service::PhoneService;
 use platform_http::{ApiState, Authenticator, Clock};
 use platform_log::LogClient;
 use rooms_routes::RoomsApi;
@@ -35,7 +36,7 @@ pub struct GatewayParts {
     /// The way to this node's rooms.
     pub rooms: RoomsClient,
     /// Admission, and what else signalling shares with the routes of calls.
-    pub(crate) rooms_api: RoomsApi,
+    pub rooms_api: RoomsApi,
     /// Egress and ingress, which the server API shares with the routes of streams.
     pub live_api: LiveApi,
     pub(crate) config: Config,
@@ -45,6 +46,8 @@ pub struct GatewayParts {
     pub(crate) forwarder: Forwarder,
     /// Chat, whose reviewer also sees the captions of calls.
     pub(crate) chat: OnceLock<Chat>,
+    /// The telephone, if the node has one.
+    pub(crate) phone: OnceLock<PhoneService>,
     /// Records web pages for the server API.
     web_egresses: OnceLock<Weak<dyn WebEgresses>>,
     /// The zero of the sessions' timers.
@@ -95,6 +98,7 @@ impl GatewayState {
             sessions: Registry::default(),
             forwarder: Forwarder::default(),
             chat: OnceLock::new(),
+            phone: OnceLock::new(),
             web_egresses: OnceLock::new(),
             started: Instant::now(),
             config,
@@ -105,6 +109,11 @@ impl GatewayState {
     /// Serves web egress by this for as long as it exists. Only the first call counts.
     pub fn set_web_egresses(&self, egresses: Weak<dyn WebEgresses>) {
         self.web_egresses.get_or_init(|| egresses);
+    }
+
+    /// Serves the SIP API by this. Only the first call counts.
+    pub fn set_phone(&self, phone: PhoneService) {
+        self.phone.get_or_init(|| phone);
     }
 
     pub(crate) fn web_egresses(&self) -> Option<Arc<dyn WebEgresses>> {

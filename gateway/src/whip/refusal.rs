@@ -53,6 +53,9 @@ pub(super) fn left(leave: &Leave) -> Error {
         | LeaveReason::Removed
         | LeaveReason::RoomDeleted
         | LeaveReason::RoomClosed
+        | LeaveReason::UserRejected
+        | LeaveReason::UserUnavailable
+        | LeaveReason::SipTrunkFailure
         | LeaveReason::Moved => {
             (ErrorCode::StaleSession, "the session ended before it was established")
         }

@@ -16,7 +16,7 @@
 //! slates; [`aspect`] the shape of pixels; [`silence`] audio for pushes without any; [`name_rules`]
 //! applications and automatic outputs; [`rates`] what a publisher sends; [`utc`] dates; `nal` and
 //! [`parameter_sets`] what H.264 and HEVC share; [`dropped`] what outputs leave out;
-//! [`back_end`] who may publish and play.
+//! [`back_end`] who may publish and play; [`phone_protocol`] the audio of telephone calls.
 
 pub mod aac;
 pub mod amf;
@@ -38,6 +38,7 @@ mod nal;
 pub mod name_rules;
 pub mod parameter_sets;
 pub mod passthrough;
+pub mod phone_protocol;
 mod player_audio;
 pub mod rates;
 pub mod record;

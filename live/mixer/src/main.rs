@@ -10,7 +10,7 @@
 //! JPEG of one key frame; as `stoa-mixer thumb` thumbnails of an uploaded file, see [`thumbnail`];
 //! as `stoa-mixer aac` AAC of a camera's audio, see [`aac_transcoder`]; as `stoa-mixer mp3` the MP3
 //! file of a recording, see [`mp3_transcoder`]; as `stoa-mixer opus-to-aac` AAC of a stream's Opus,
-//! see [`opus_to_aac`].
+//! see [`opus_to_aac`]; as `stoa-mixer phone` the audio of telephone calls, see [`phone`].
 //!
 //! Before it reads a byte it drops all privileges that it does not need, see [`sandbox`].
 //!
@@ -30,6 +30,7 @@ mod mp3_transcoder;
 mod opus_decoder;
 mod opus_to_aac;
 mod overlays;
+mod phone;
 mod pipe;
 mod resample;
 mod sandbox;
@@ -70,6 +71,10 @@ fn main() -> anyhow::Result<()> {
     if mode == "aac" {
         enter_sandbox()?;
         return aac_transcoder::run(io::stdin().lock(), io::stdout().lock());
+    }
+    if mode == "phone" {
+        enter_sandbox()?;
+        return phone::run(io::stdin().lock(), io::stdout().lock());
     }
     if mode == "opus-to-aac" {
         enter_sandbox()?;

@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 const CONNECTS_WITHIN: Duration = Duration::from_secs(10);
 
 /// A connection of either kind.
-pub(crate) trait TcpOrTls: AsyncRead + AsyncWrite + Unpin + Send {}
+pub trait TcpOrTls: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<P: AsyncRead + AsyncWrite + Unpin + Send> TcpOrTls for P {}
 
 /// Connects to other servers. By default, one that is reached by TLS must have a certificate that
@@ -36,7 +36,10 @@ impl Dialer {
 
     /// Connects to a server at one of some addresses; `secured`: by TLS, if the server can show
     /// that it is `host`. It resolves no name, so that nothing bypasses the caller's address guard.
-    pub(crate) async fn dial(
+    ///
+    /// # Errors
+    /// The server cannot be reached in time, or its certificate is not trusted.
+    pub async fn dial(
         &self,
         host: &str,
         at: &[SocketAddr],

@@ -26,7 +26,7 @@ pub mod supervisor;
 mod ts_monitor;
 mod ts_publisher;
 
-pub use connect::Dialer;
+pub use connect::{Dialer, TcpOrTls};
 pub use error::Error;
 pub use hls::Hls;
 pub use registry::StreamRegistry;

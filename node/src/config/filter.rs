@@ -29,10 +29,10 @@ const OTHER_NAMES: [(&str, &str); 12] = [
 
 /// Crates whose bare name asks for everything that they say, and for nothing else. Ours are named
 /// after their folder, such as `sfu_shard`.
-const CRATE_PREFIXES: [&str; 27] = [
+const CRATE_PREFIXES: [&str; 28] = [
     "axum", "cluster", "figment", "gateway", "h2", "hyper", "im", "is", "live", "media", "mesh",
-    "node", "notify", "openraft", "platform", "proto", "quinn", "reqwest", "rooms", "rustls",
-    "sfu", "sled", "state", "stoa", "storage", "str0m", "tantivy",
+    "node", "notify", "openraft", "phone", "platform", "proto", "quinn", "reqwest", "rooms",
+    "rustls", "sfu", "sled", "state", "stoa", "storage", "str0m", "tantivy",
 ];
 
 /// What is logged.

@@ -242,6 +242,7 @@ impl Config {
         self.turn.check()?;
         stun_servers::check(&self.rtc.stun_servers)?;
         self.otlp.check()?;
+        self.sip.check()?;
         self.operators.check()?;
         for (key, value, most) in [
             ("streams_max", self.live.streams_max, 100_000),
@@ -261,6 +262,9 @@ impl Config {
         }
         if self.live.rtmps_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
             bail!("live.rtmps_port needs a certificate: set tls.domains or tls.certificate");
+        }
+        if self.sip.tls_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
+            bail!("sip.tls_port needs a certificate: set tls.domains or tls.certificate");
         }
         let passphrase = &self.live.srt_passphrase.0;
         if !passphrase.is_empty() && !PASSPHRASE_BYTES.contains(&passphrase.len()) {
@@ -292,7 +296,7 @@ impl Config {
     }
 
     /// The port at this distance from `port_base`.
-    const fn port(&self, distance: u16) -> u16 {
+    pub(crate) const fn port(&self, distance: u16) -> u16 {
         if self.source.flags.free_ports { 0 } else { self.port_base + distance }
     }
 

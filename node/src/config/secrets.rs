@@ -43,6 +43,7 @@ fn secrets(config: &Config) -> Vec<Secret<'_>> {
     let optional = [
         ("chat.secret", &*config.chat.secret),
         ("sms.secret", &*config.sms.secret.0),
+        ("sip.secret", &*config.sip.secret),
         ("edge.key", &*config.edge.key),
     ];
     let given = optional.into_iter().filter(|(_, secret)| !secret.is_empty());

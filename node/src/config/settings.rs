@@ -89,6 +89,9 @@ pub(crate) struct Config {
     pub(crate) edge: super::edge::EdgeConfig,
     /// [Egress](../calls/egress.md) sends a room out as a live stream.
     pub(crate) egress: EgressConfig,
+    /// The [telephone](../calls/telephone.md) is on if `sip.secret` is set. Give all nodes the
+    /// same section.
+    pub(crate) sip: phone_service::SipConfig,
     /// The [history of calls](../calls/history.md). The leader's values hold for the cluster, so
     /// give all nodes the same.
     pub(crate) history: super::history::History,
@@ -455,6 +458,7 @@ impl Default for Config {
             live: Live::default(),
             edge: super::edge::EdgeConfig::default(),
             egress: EgressConfig::default(),
+            sip: phone_service::SipConfig::default(),
             history: super::history::History::default(),
             webhook: Webhook::default(),
             cluster: cluster_join::Settings::default(),

@@ -47,11 +47,15 @@ pub enum KeyGrant {
     LibraryWrite,
     /// Also changes categories, templates and orchestrations.
     LibraryAdmin,
+    /// Manages SIP trunks and dispatch rules, and lists telephone calls.
+    SipAdmin,
+    /// Makes and transfers telephone calls.
+    SipCall,
 }
 
 impl KeyGrant {
     /// Every grant.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 15] = [
         Self::RoomJoin,
         Self::RoomCreate,
         Self::RoomList,
@@ -65,6 +69,8 @@ impl KeyGrant {
         Self::LibraryRead,
         Self::LibraryWrite,
         Self::LibraryAdmin,
+        Self::SipAdmin,
+        Self::SipCall,
     ];
 
     /// Its name in the configuration, which is that of its claim.
@@ -84,6 +90,8 @@ impl KeyGrant {
             Self::LibraryRead => "library:read",
             Self::LibraryWrite => "library:write",
             Self::LibraryAdmin => "library:admin",
+            Self::SipAdmin => "sipAdmin",
+            Self::SipCall => "sipCall",
         }
     }
 
@@ -110,6 +118,8 @@ impl KeyGrant {
             Self::LibraryRead | Self::LibraryWrite | Self::LibraryAdmin => {
                 library_grant(token) == Some(self)
             }
+            Self::SipAdmin => has_sip_grant(token, "admin"),
+            Self::SipCall => has_sip_grant(token, "call"),
         }
     }
 
@@ -129,6 +139,11 @@ impl fmt::Display for KeyGrant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
+}
+
+/// LiveKit has these grants in the claim `sip`, beside `video`.
+fn has_sip_grant(token: &Token, name: &str) -> bool {
+    token.other.get("sip").and_then(|sip| sip.get(name)) == Some(&Value::Bool(true))
 }
 
 /// The library reads its claim leniently, so every other spelling counts as the highest grant.

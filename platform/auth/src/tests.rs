@@ -316,6 +316,8 @@ fn a_token_that_claims_more_than_its_key_may_sign_is_refused() {
         (json!({ "library": "read" }), KeyGrant::LibraryRead),
         (json!({ "library": "WRITE" }), KeyGrant::LibraryWrite),
         (json!({ "library": "ad_min" }), KeyGrant::LibraryAdmin),
+        (json!({ "sip": { "admin": true } }), KeyGrant::SipAdmin),
+        (json!({ "sip": { "call": true } }), KeyGrant::SipCall),
     ] {
         let token = token(given);
         let verify = |allowed: &[KeyGrant]| {

@@ -33,6 +33,13 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::TrackNotFound
         | ErrorCode::DispatchNotFound
         | ErrorCode::StaleSession => StatusCode::NOT_FOUND,
+        ErrorCode::SipDisabled => StatusCode::NOT_IMPLEMENTED,
+        ErrorCode::SipEntryNotFound => StatusCode::NOT_FOUND,
+        ErrorCode::SipOverlap => StatusCode::BAD_REQUEST,
+        ErrorCode::SipCallFailed => StatusCode::BAD_GATEWAY,
+        ErrorCode::SipLimitReached => StatusCode::TOO_MANY_REQUESTS,
+        ErrorCode::SipDestinationRefused => StatusCode::FORBIDDEN,
+        ErrorCode::SipCallExists => StatusCode::CONFLICT,
         ErrorCode::RpcFailed => StatusCode::BAD_GATEWAY,
         ErrorCode::IdentityTaken | ErrorCode::ParticipantForwarded | ErrorCode::TooManyForwards => {
             StatusCode::CONFLICT

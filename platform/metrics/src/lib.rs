@@ -379,6 +379,13 @@ metrics! {
         Counter stoa_files_copy_failures_total() "Failed copies to another node or to S3."
         Counter stoa_files_thumbnail_failures_total() "Images and videos left without thumbnails."
     }
+    "Telephone" {
+        Gauge stoa_sip_calls() "Telephone calls on this node."
+        Counter stoa_sip_calls_total(direction, outcome) "Calls that have ended, by whether they were answered."
+        Counter stoa_sip_calls_refused_total(reason) "Incoming calls that were refused before they began."
+        Counter stoa_sip_registration_failures_total() "Registrations that a carrier refused or did not answer."
+        Counter stoa_sip_dropped_total(what) "Messages, connections and audio that were malformed, over a limit or not expected."
+    }
     "SMS" {
         Counter stoa_sms_messages_total(outcome) "Messages by what became of them."
         Counter stoa_sms_refused_total(reason) "Requests over a limit or budget."

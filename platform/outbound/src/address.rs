@@ -123,7 +123,8 @@ pub(crate) fn has_private_host(url: &reqwest::Url) -> bool {
 }
 
 /// Whether an address is of this machine, a private network, or no single machine's.
-fn is_private(address: IpAddr) -> bool {
+#[must_use]
+pub fn is_private(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(v4) => PRIVATE_V4
             .iter()

@@ -11,7 +11,7 @@ mod schedule;
 mod signature;
 
 pub use self::{
-    address::{PrivateAddress, ResolveError, resolve},
+    address::{PrivateAddress, ResolveError, is_private, resolve},
     client::{GuardedClient, LazyClient, Reach, client_builder},
     signature::sign,
 };

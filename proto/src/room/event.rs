@@ -30,6 +30,13 @@ pub enum LeaveReason {
     Moved,
     /// The node that carried it is gone, or was out of reach for too long.
     NodeLost,
+    /// The telephone that was dialled is busy or has declined. This and the next two need
+    /// feature level 5, as every telephone call does.
+    UserRejected,
+    /// The telephone that was dialled does not exist, or has not answered.
+    UserUnavailable,
+    /// The carrier could not put the call through.
+    SipTrunkFailure,
 }
 
 /// What happened, in the order it happened.

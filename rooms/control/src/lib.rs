@@ -74,7 +74,7 @@ pub use self::{
     ingress::{IngressRequest, InjectedTrack, track_name},
     other_nodes::{NodeChannels, data_streams::connect},
     relay::{MediaAddresses, RelayChannels, register_relay_metrics},
-    taps::{Scene, TapRequest},
+    taps::{Listener, Scene, TapRequest},
 };
 use self::{other_nodes::OtherNodes, relay::Relay, session::LocalParticipant, taps::Taps};
 

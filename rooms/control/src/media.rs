@@ -137,7 +137,8 @@ impl Control {
 
     /// Makes what a session receives equal to what the state says it should, for one track.
     pub(super) fn reconcile_subscription(&mut self, subscriber: &ParticipantSid, track: &TrackSid) {
-        let Some(session) = self.sessions.get(subscriber) else {
+        // A session without a peer receives through a tap, if at all.
+        let Some(session) = self.sessions.get(subscriber).filter(|own| own.feeds.is_none()) else {
             return;
         };
         let wanted = self.rooms().is_subscribed(&session.room, &session.identity, track);

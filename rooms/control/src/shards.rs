@@ -242,7 +242,7 @@ impl Control {
         self.notify(&track.publisher, event);
     }
 
-    fn on_subscribed(&mut self, track: TrackKey) {
+    pub(super) fn on_subscribed(&mut self, track: TrackKey) {
         self.report_subscription(track);
         if let Some(track) = self.index.tracks.get(&track).cloned() {
             self.notify_first_subscriber(&track.publisher, track.sid);
@@ -348,7 +348,11 @@ impl Control {
     fn send_to(&self, receivers: &[ParticipantSid], data: &DataMessage) {
         let mut shards: BTreeMap<ShardId, Vec<PeerId>> = BTreeMap::new();
         for session in receivers.iter().filter_map(|sid| self.sessions.get(sid)) {
-            shards.entry(session.shard).or_default().push(session.peer);
+            if session.feeds.is_some() {
+                self.taps.deliver(&session.room, &session.identity, &data.payload);
+            } else {
+                shards.entry(session.shard).or_default().push(session.peer);
+            }
         }
         for (shard, peers) in shards {
             let (delivery, payload) = (data.delivery, data.payload.clone());

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use proto::{
     egress::selection::is_recordable,
     grant::ParticipantKind,
@@ -30,6 +31,15 @@ pub enum TapRequest {
         /// Where packets go.
         packets: mpsc::Sender<TapBurst>,
     },
+    /// As [`Self::Attach`], for a participant without a peer, such as a telephone. Its scene has
+    /// the audio that it is subscribed to.
+    Listen {
+        tap: TapId,
+        room: RoomName,
+        listener: Listener,
+        scene: watch::Sender<Scene>,
+        packets: mpsc::Sender<TapBurst>,
+    },
     /// Which encodings of a track are of use.
     View {
         /// The requesting tap.
@@ -44,6 +54,14 @@ pub enum TapRequest {
         /// Of which encoding.
         quality: Quality,
     },
+}
+
+/// A participant who hears its room through a tap.
+#[derive(Debug)]
+pub struct Listener {
+    pub identity: Identity,
+    /// Receives the data messages that are for it. It misses those that find the queue full.
+    pub data: mpsc::Sender<Bytes>,
 }
 
 /// The participants and tracks that an egress sees.
@@ -73,11 +91,22 @@ struct Watcher {
     scene: watch::Sender<Scene>,
     /// Tracks its tap has, each with the largest encoding it takes.
     tracks: BTreeMap<TrackKey, Option<Quality>>,
+    listener: Option<Listener>,
 }
 
 impl Taps {
     pub(super) fn watches(&self, room: &RoomName) -> bool {
         self.watchers.values().any(|watcher| watcher.room == *room)
+    }
+
+    /// Hands a data message to the listener of a session without a peer, if it has one.
+    pub(super) fn deliver(&self, room: &RoomName, identity: &Identity, payload: &Bytes) {
+        let in_room = self.watchers.values().filter(|watcher| watcher.room == *room);
+        for listener in in_room.filter_map(|watcher| watcher.listener.as_ref()) {
+            if listener.identity == *identity && listener.data.try_send(payload.clone()).is_err() {
+                metrics::counter!("stoa_sip_dropped_total", "what" => "data").increment(1);
+            }
+        }
     }
 
     /// Has every scene built again.
@@ -97,12 +126,13 @@ impl Control {
     pub(super) fn on_tap_request(&mut self, request: TapRequest) {
         match request {
             TapRequest::Attach { tap, room, scene, packets } => {
-                for handle in &self.shards {
-                    self.shard(handle.shard, ShardCommand::Tap { tap, out: packets.clone() });
-                }
-                self.taps.changed.insert(room.clone());
-                let watcher = Watcher { room, scene, tracks: BTreeMap::new() };
-                self.taps.watchers.insert(tap, watcher);
+                let watcher = Watcher { room, scene, tracks: BTreeMap::new(), listener: None };
+                self.attach(tap, watcher, &packets);
+            }
+            TapRequest::Listen { tap, room, listener, scene, packets } => {
+                let listener = Some(listener);
+                let watcher = Watcher { room, scene, tracks: BTreeMap::new(), listener };
+                self.attach(tap, watcher, &packets);
             }
             TapRequest::View { tap, track, quality_max } => {
                 self.tap_track(tap, track, quality_max);
@@ -115,16 +145,26 @@ impl Control {
         }
     }
 
+    fn attach(&mut self, tap: TapId, watcher: Watcher, packets: &mpsc::Sender<TapBurst>) {
+        for handle in &self.shards {
+            self.shard(handle.shard, ShardCommand::Tap { tap, out: packets.clone() });
+        }
+        self.taps.changed.insert(watcher.room.clone());
+        self.taps.watchers.insert(tap, watcher);
+    }
+
     /// Shows watchers what changed in their rooms since the last time.
     pub(super) fn update_scenes(&mut self) {
         for room in std::mem::take(&mut self.taps.changed) {
+            self.update_listeners(&room);
             let shown = self.rooms().tracks(&room).filter(is_shown);
             for sid in shown.map(|(_, track)| track.sid.clone()).collect::<Vec<_>>() {
                 self.track_key(&room, &sid);
             }
             let scene = self.scene(&room);
             let mut fresh = Vec::new();
-            for (tap, watcher) in self.taps.watchers.iter_mut().filter(|(_, w)| w.room == room) {
+            let is_egress = |watcher: &Watcher| watcher.room == room && watcher.listener.is_none();
+            for (tap, watcher) in self.taps.watchers.iter_mut().filter(|(_, w)| is_egress(w)) {
                 let is_new = |track: &&TrackInfo| !watcher.tracks.contains_key(&track.track);
                 let new = scene.tracks.values().filter(is_new);
                 fresh.extend(new.map(|track| (*tap, track.track, first_view(track.kind))));
@@ -137,6 +177,40 @@ impl Control {
             }
             for (tap, track, quality) in fresh {
                 self.tap_track(tap, track, Some(quality));
+            }
+        }
+    }
+
+    /// Makes the taps of a room's listeners equal to their subscriptions.
+    fn update_listeners(&mut self, room: &RoomName) {
+        let in_room = self.taps.watchers.iter().filter(|(_, watcher)| watcher.room == *room);
+        let listeners: Vec<(TapId, Identity)> = in_room
+            .filter_map(|(tap, watcher)| Some((*tap, watcher.listener.as_ref()?.identity.clone())))
+            .collect();
+
+        for (tap, identity) in listeners {
+            let mut sids = BTreeMap::new();
+            for (_, publication) in self.rooms().subscriptions(room, &identity) {
+                if publication.kind == MediaKind::Audio && publication.encryption == 0 {
+                    let key = self.track_key(room, &publication.sid);
+                    sids.extend(key.map(|key| (key, publication.sid)));
+                }
+            }
+
+            let Some(watcher) = self.taps.watchers.get_mut(&tap) else { continue };
+            let before = std::mem::take(&mut watcher.tracks);
+            watcher.tracks = sids.keys().map(|track| (*track, Some(Quality::High))).collect();
+            watcher.scene.send_replace(Scene { sids: sids.clone(), ..Scene::default() });
+            for track in before.keys().filter(|track| !sids.contains_key(track)) {
+                if let Some(home) = self.index.tracks.get(track).map(|track| track.home) {
+                    let untap = ShardCommand::TapTrack { tap, track: *track, quality_max: None };
+                    self.shard(home, untap);
+                }
+            }
+            for track in sids.into_keys().filter(|track| !before.contains_key(track)) {
+                self.tap_track(tap, track, Some(Quality::High));
+                // Agents begin to speak when their track has a subscriber.
+                self.on_subscribed(track);
             }
         }
     }

@@ -55,6 +55,9 @@ pub struct InjectedPacket {
     /// When this was live, by the machine's clock; not in the future. Audio and video are
     /// synchronised by it, so tracks of one source count it from one moment.
     pub live_at: StdInstant,
+    /// How loud audio is (RFC 6464), 0..=127 in -dBov. Without it the track never counts as
+    /// speaking.
+    pub audio_level: Option<u8>,
     /// The payload, at most 1200 bytes so that it fits into a datagram everywhere.
     pub payload: Arc<[u8]>,
 }

@@ -53,4 +53,6 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_calls::shares::ParticipantIngresses>(),
     Registration::of::<state_chat_services::exports::Exports>(),
     Registration::of::<state_chat_services::erasures::Erasures>(),
+    Registration::of::<state_telephony::trunks::SipTrunks>(),
+    Registration::of::<state_telephony::sip_calls::SipCalls>(),
 ];

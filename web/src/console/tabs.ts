@@ -44,6 +44,12 @@ export const TABS: Tab[] = [
     load: async () => (await import("./agents")).AgentsTab,
   },
   {
+    name: "telephone",
+    group: "groupCalls",
+    title: () => t("tabTelephone"),
+    load: async () => (await import("./telephone")).TelephoneTab,
+  },
+  {
     name: "live",
     group: "groupMedia",
     title: () => t("tabLive"),

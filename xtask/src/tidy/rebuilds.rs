@@ -21,6 +21,7 @@ pub(crate) const BUDGETS: &[(&str, usize)] = &[
     ("state/operators", 18),
     ("state/storage", 18),
     ("state/streams", 18),
+    ("state/telephony", 18),
     // Itself and the program. Whatever else linked it would be recompiled with every domain.
     ("state/registry", 2),
 ];

@@ -81,6 +81,23 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         "DeleteDispatch" => {
             note!(DeleteAgentDispatchRequest, "room" = room, "dispatch" = dispatch_id);
         }
+        "UpdateSIPInboundTrunk" => note!(UpdateSipInboundTrunkRequest, "trunk" = sip_trunk_id),
+        "UpdateSIPOutboundTrunk" => note!(UpdateSipOutboundTrunkRequest, "trunk" = sip_trunk_id),
+        "DeleteSIPTrunk" => note!(DeleteSipTrunkRequest, "trunk" = sip_trunk_id),
+        "UpdateSIPDispatchRule" => {
+            note!(UpdateSipDispatchRuleRequest, "rule" = sip_dispatch_rule_id)
+        }
+        "DeleteSIPDispatchRule" => {
+            note!(DeleteSipDispatchRuleRequest, "rule" = sip_dispatch_rule_id)
+        }
+        "CreateSIPParticipant" => {
+            note!(CreateSipParticipantRequest, "room" = room_name, "trunk" = sip_trunk_id)
+        }
+        "TransferSIPParticipant" => note!(
+            TransferSipParticipantRequest,
+            "room" = room_name,
+            "identity" = participant_identity
+        ),
         _ => {}
     }
     Ok(())

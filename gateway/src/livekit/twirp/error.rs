@@ -107,7 +107,9 @@ impl TwirpCode {
             | ErrorCode::ParticipantForwarded
             | ErrorCode::MixEnded
             | ErrorCode::MixChanged => Self::FailedPrecondition,
-            ErrorCode::RoomExists | ErrorCode::IdentityTaken => Self::AlreadyExists,
+            ErrorCode::RoomExists | ErrorCode::IdentityTaken | ErrorCode::SipCallExists => {
+                Self::AlreadyExists
+            }
             ErrorCode::MediaTimeout | ErrorCode::PushTimedOut => Self::DeadlineExceeded,
             ErrorCode::NodeOverloaded | ErrorCode::NodeDraining | ErrorCode::StreamNotReady => {
                 Self::Unavailable

@@ -1,10 +1,10 @@
 //! LiveKit server API (Twirp): `POST /twirp/livekit.RoomService/<Method>`, `livekit.Egress`,
-//! `livekit.Ingress` and `livekit.AgentDispatchService`, in JSON and protobuf.
+//! `livekit.Ingress`, `livekit.AgentDispatchService` and `livekit.SIP`, in JSON and protobuf.
 //!
-//! Grants are checked here, before a call reaches the node. [`room`], [`egress`], [`ingress`] and
-//! [`agent_dispatch`] hold the methods, [`body`] the two encodings, `spelling` the extra JSON
-//! fields, [`error`] the error format, [`deduplicate`] idempotency for `SendData`, [`audit_log`]
-//! what a call is about.
+//! Grants are checked here, before a call reaches the node. [`room`], [`egress`], [`ingress`],
+//! [`agent_dispatch`] and [`sip`] hold the methods, [`body`] the two encodings, `spelling` the
+//! extra JSON fields, [`error`] the error format, [`deduplicate`] idempotency for `SendData`,
+//! [`audit_log`] what a call is about.
 
 mod agent_dispatch;
 mod audit_log;
@@ -16,6 +16,7 @@ mod ingress;
 pub(crate) mod openapi;
 mod perform_rpc;
 mod room;
+pub(crate) mod sip;
 mod spelling;
 #[cfg(test)]
 mod tests;
@@ -31,16 +32,21 @@ use axum::{
 };
 use platform_http::{Caller, Error};
 use platform_log::Freshness;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Rpc};
 use crate::{GatewayState, catch_up};
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
-const SERVICES_ABSENT: [&str; 2] = ["livekit.SIP", "livekit.Connector"];
-const SERVICES: [&str; 4] =
-    ["livekit.RoomService", "livekit.Egress", "livekit.Ingress", "livekit.AgentDispatchService"];
+const SERVICES_ABSENT: [&str; 1] = ["livekit.Connector"];
+const SERVICES: [&str; 5] = [
+    "livekit.RoomService",
+    "livekit.Egress",
+    "livekit.Ingress",
+    "livekit.AgentDispatchService",
+    "livekit.SIP",
+];
 
 /// A participant may make this many calls for each REST request: a host mutes a room one by one.
 const CALLS_PER_REST_REQUEST: u32 = 10;
@@ -102,7 +108,10 @@ impl Api {
         let caller = self.shared.authenticator.authenticate(&parts)?;
         let form = Form::of(&parts.headers)?;
         let limit = self.shared.config.limits.body_bytes_max;
-        let body = platform_http::body::read(body, limit).await;
+        // The methods that wait for a telephone have no other timeout than this of their body.
+        let patience = self.shared.config.limits.request_after_max;
+        let body = timeout(patience, platform_http::body::read(body, limit)).await;
+        let body = body.map_err(|_| Error::Overloaded)?;
         let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
         audit_log::note_targets(&parts.extensions, method, form, &body);
         self.count_call(&caller)?;
@@ -121,6 +130,7 @@ impl Api {
             "livekit.Egress" => rpc.call_egress(method, &body).await,
             "livekit.Ingress" => rpc.call_ingress(method, &body).await,
             "livekit.AgentDispatchService" => rpc.call_agent_dispatch(method, &body).await,
+            "livekit.SIP" => rpc.call_sip(method, &body).await,
             _ => rpc.call(method, &body).await,
         };
         Ok(catch_up::mark(answer.unwrap_or_else(|error| refuse(path, error)), freshness))

@@ -84,7 +84,7 @@ impl Rpc<'_> {
         Ok(participant.node)
     }
 
-    async fn forward(&self, host: NodeId, body: &[u8]) -> Outcome {
+    pub(super) async fn forward(&self, host: NodeId, body: &[u8]) -> Outcome {
         let forwarder = &self.api.shared.forwarder;
         let upstream = forwarder.connect_within(host, &self.parts.extensions, NODE_WITHIN).await;
         let upstream = upstream.map_err(|error| match error {

@@ -299,7 +299,7 @@ async fn routes_services_and_bodies_that_are_not_ours_are_refused_in_json() {
     let api = Api::new().await;
     let token = testing::administrator("a");
     let table = [
-        ("livekit.SIP/ListSIPTrunk", "application/json", 501, "unimplemented"),
+        ("livekit.SIP/ListSIPTrunk", "application/json", 401, "unauthenticated"),
         ("livekit.Connector/DialWhatsAppCall", "application/protobuf", 501, "unimplemented"),
         ("livekit.Coffee/Make", "application/json", 404, "bad_route"),
         ("livekit.RoomService", "application/json", 404, "bad_route"),

@@ -260,7 +260,15 @@ impl RtpSource {
         let began_at = self.began_at.map_or(began_at, |before| before.min(began_at));
         self.began_at = Some(began_at);
         let PacketizedPayload { seq, time, marker, codec, payload, .. } = packed;
-        InjectedPacket { seq, time, marker, codec, live_at: began_at + since, payload }
+        InjectedPacket {
+            seq,
+            time,
+            marker,
+            codec,
+            live_at: began_at + since,
+            audio_level: None,
+            payload,
+        }
     }
 }
 

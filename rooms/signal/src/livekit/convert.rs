@@ -212,6 +212,9 @@ pub(crate) const fn disconnect_reason(reason: LeaveReason) -> pb::DisconnectReas
         LeaveReason::SignalLost | LeaveReason::NodeLost => pb::DisconnectReason::SignalClose,
         LeaveReason::MediaFailed => pb::DisconnectReason::MediaFailure,
         LeaveReason::Moved => pb::DisconnectReason::Migration,
+        LeaveReason::UserRejected => pb::DisconnectReason::UserRejected,
+        LeaveReason::UserUnavailable => pb::DisconnectReason::UserUnavailable,
+        LeaveReason::SipTrunkFailure => pb::DisconnectReason::SipTrunkFailure,
     }
 }
 

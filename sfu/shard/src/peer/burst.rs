@@ -106,7 +106,7 @@ impl BurstPacket {
             codec: fed.codec,
             payload_len: u16::try_from(fed.payload.len()).unwrap_or(u16::MAX),
             frame,
-            audio_level: None,
+            audio_level: fed.audio_level,
             sender_clock: Some(SenderClock { wallclock_us: live_at.0, time: fed.time }),
         };
         let content = Arc::new(SharedContent {

@@ -45,6 +45,7 @@ impl Feeder {
                 marker: part == 1,
                 codec: Codec::Vp8,
                 live_at: now(),
+                audio_level: None,
                 payload: Arc::from(payload),
             }
         };

@@ -225,6 +225,7 @@ fn a_node_starts_from_the_gop_cache_of_the_origin() {
         marker: true,
         codec: proto::media::Codec::Vp8,
         live_at: now(),
+        audio_level: None,
         payload: [0x10, u8::from(n > 1)].into(),
     };
     // The demand crosses with the next step, after these frames, and no others follow.

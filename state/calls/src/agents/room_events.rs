@@ -102,6 +102,9 @@ fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant,
             | LeaveReason::ServerShutdown
             | LeaveReason::SignalLost
             | LeaveReason::MediaFailed
+            | LeaveReason::UserRejected
+            | LeaveReason::UserUnavailable
+            | LeaveReason::SipTrunkFailure
             | LeaveReason::NodeLost => {
                 lifecycle::change_assignment(tx, job, |run| run.presence = Presence::Lost(now));
                 continue;

@@ -127,6 +127,9 @@ impl Session {
             LeaveReason::MediaFailed => "media_failed",
             LeaveReason::Moved => "moved",
             LeaveReason::NodeLost => "node_lost",
+            LeaveReason::UserRejected => "call_rejected",
+            LeaveReason::UserUnavailable => "call_unanswered",
+            LeaveReason::SipTrunkFailure => "trunk_failed",
         })
     }
 

@@ -20,6 +20,9 @@ const REASONS = {
   media_failed: "reasonMediaFailed",
   node_stopped: "reasonNodeStopped",
   node_lost: "reasonNodeLost",
+  call_rejected: "reasonCallRejected",
+  call_unanswered: "reasonCallUnanswered",
+  trunk_failed: "reasonTrunkFailed",
 } as const;
 
 /** The time of day, with seconds. */

@@ -18,6 +18,7 @@ export const words: Translation<typeof en> = {
   tabRooms: "الغرف",
   tabHistory: "السجل",
   tabAgents: "الوكلاء",
+  tabTelephone: "الهاتف",
   tabLive: "البث",
   tabLibrary: "المكتبة",
   tabTasks: "المهام",

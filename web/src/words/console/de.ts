@@ -18,6 +18,7 @@ export const words: Translation<typeof en> = {
   tabRooms: "Räume",
   tabHistory: "Verlauf",
   tabAgents: "Agenten",
+  tabTelephone: "Telefon",
   tabLive: "Live",
   tabLibrary: "Mediathek",
   tabTasks: "Aufgaben",

@@ -15,6 +15,7 @@ export const en = {
   tabRooms: "Rooms",
   tabHistory: "History",
   tabAgents: "Agents",
+  tabTelephone: "Telephone",
   tabLive: "Live",
   tabLibrary: "Library",
   tabTasks: "Tasks",

@@ -18,6 +18,7 @@ export const words: Translation<typeof en> = {
   tabRooms: "Salas",
   tabHistory: "Historial",
   tabAgents: "Agentes",
+  tabTelephone: "Teléfono",
   tabLive: "En directo",
   tabLibrary: "Biblioteca",
   tabTasks: "Tareas",

@@ -18,6 +18,7 @@ export const words: Translation<typeof en> = {
   tabRooms: "房间",
   tabHistory: "历史",
   tabAgents: "智能体",
+  tabTelephone: "电话",
   tabLive: "直播",
   tabLibrary: "媒体库",
   tabTasks: "任务",

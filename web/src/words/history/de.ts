@@ -65,6 +65,9 @@ export const words: Translation<typeof en> = {
   reasonMediaFailed: "Medienverbindung gescheitert",
   reasonNodeStopped: "Knoten wurde beendet",
   reasonNodeLost: "Knoten ausgefallen",
+  reasonCallRejected: "Anruf abgelehnt",
+  reasonCallUnanswered: "Nicht angenommen",
+  reasonTrunkFailed: "Netzbetreiber gestört",
   noSamples:
     "Es gibt keine Messwerte. Der erste kommt fünf bis fünfzehn Sekunden nach dem Aufbau der Medienverbindung.",
   sent: "Gesendet",

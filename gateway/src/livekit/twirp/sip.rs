@@ -1,0 +1,158 @@
+//! Twirp `SIP` service: trunks, dispatch rules, and telephone calls.
+
+use livekit_protocol as pb;
+use phone_service::{Described, PhoneService, SipError};
+use platform_auth::KeyGrant;
+use platform_http::Error;
+use prost::Message;
+use proto::{error::NodeError, room::Reject};
+use serde::Serialize;
+
+use super::{
+    error::{TwirpCode, TwirpError},
+    room::{Outcome, Rpc, identity, room_name},
+};
+
+/// The methods that wait while a telephone rings, which has a limit of its own.
+pub(crate) const RINGING_PATHS: [&str; 2] =
+    ["/twirp/livekit.SIP/CreateSIPParticipant", "/twirp/livekit.SIP/TransferSIPParticipant"];
+
+impl Rpc<'_> {
+    /// Reads the body for `method` and does it.
+    pub(super) async fn call_sip(&self, method: &str, body: &[u8]) -> Outcome {
+        let form = self.form;
+        match method {
+            "CreateSIPInboundTrunk" => {
+                self.create_trunk(form.read::<pb::CreateSipInboundTrunkRequest>(body)?.trunk).await
+            }
+            "CreateSIPOutboundTrunk" => {
+                self.create_trunk(form.read::<pb::CreateSipOutboundTrunkRequest>(body)?.trunk).await
+            }
+            "CreateSIPDispatchRule" => {
+                self.write(self.sip_admin()?.create_rule(form.read(body)?).await)
+            }
+            "UpdateSIPInboundTrunk" => {
+                self.write(self.sip_admin()?.update_inbound_trunk(form.read(body)?).await)
+            }
+            "UpdateSIPOutboundTrunk" => {
+                self.write(self.sip_admin()?.update_outbound_trunk(form.read(body)?).await)
+            }
+            "UpdateSIPDispatchRule" => {
+                self.write(self.sip_admin()?.update_rule(form.read(body)?).await)
+            }
+            "GetSIPInboundTrunk" => self.inbound_trunk(form.read(body)?).await,
+            "GetSIPOutboundTrunk" => self.outbound_trunk(form.read(body)?).await,
+            "ListSIPInboundTrunk" => self.inbound_trunks(form.read(body)?).await,
+            "ListSIPOutboundTrunk" => self.outbound_trunks(form.read(body)?).await,
+            "ListSIPTrunk" => self.trunks(form.read(body)?).await,
+            "ListSIPDispatchRule" => self.dispatch_rules(form.read(body)?).await,
+            "DeleteSIPTrunk" => self.delete_trunk(form.read(body)?).await,
+            "DeleteSIPDispatchRule" => self.delete_dispatch_rule(form.read(body)?).await,
+            "CreateSIPParticipant" => self.dial(form.read(body)?).await,
+            "TransferSIPParticipant" => self.transfer(form.read(body)?, body).await,
+            _ => Err(TwirpError::bad_route("there is no such method")),
+        }
+    }
+
+    async fn create_trunk<T: Described + Serialize>(&self, trunk: Option<T>) -> Outcome {
+        let phone = self.sip_admin()?;
+        self.write(phone.create(trunk.ok_or_else(|| Error::field("trunk", "is missing"))?).await)
+    }
+
+    async fn inbound_trunk(&self, request: pb::GetSipInboundTrunkRequest) -> Outcome {
+        let trunk = Some(self.sip_admin()?.get(&request.sip_trunk_id).await?);
+        self.form.write(&pb::GetSipInboundTrunkResponse { trunk })
+    }
+
+    async fn outbound_trunk(&self, request: pb::GetSipOutboundTrunkRequest) -> Outcome {
+        let trunk = Some(self.sip_admin()?.get(&request.sip_trunk_id).await?);
+        self.form.write(&pb::GetSipOutboundTrunkResponse { trunk })
+    }
+
+    async fn inbound_trunks(&self, request: pb::ListSipInboundTrunkRequest) -> Outcome {
+        let items = self.sip_admin()?.inbound_trunks(request).await?;
+        self.form.write(&pb::ListSipInboundTrunkResponse { items })
+    }
+
+    async fn outbound_trunks(&self, request: pb::ListSipOutboundTrunkRequest) -> Outcome {
+        let items = self.sip_admin()?.outbound_trunks(request).await?;
+        self.form.write(&pb::ListSipOutboundTrunkResponse { items })
+    }
+
+    async fn trunks(&self, request: pb::ListSipTrunkRequest) -> Outcome {
+        let items = self.sip_admin()?.trunks(request.page).await?;
+        self.form.write(&pb::ListSipTrunkResponse { items })
+    }
+
+    async fn dispatch_rules(&self, request: pb::ListSipDispatchRuleRequest) -> Outcome {
+        let items = self.sip_admin()?.rules(request).await?;
+        self.form.write(&pb::ListSipDispatchRuleResponse { items })
+    }
+
+    async fn delete_trunk(&self, request: pb::DeleteSipTrunkRequest) -> Outcome {
+        self.write(self.sip_admin()?.delete_trunk(&request.sip_trunk_id).await)
+    }
+
+    async fn delete_dispatch_rule(&self, request: pb::DeleteSipDispatchRuleRequest) -> Outcome {
+        let id = &request.sip_dispatch_rule_id;
+        self.write(self.sip_admin()?.delete::<pb::SipDispatchRuleInfo>(id).await)
+    }
+
+    async fn dial(&self, request: pb::CreateSipParticipantRequest) -> Outcome {
+        let phone = self.phone(KeyGrant::SipCall, "sip.call")?;
+        self.caller.require_reach(&room_name(&request.room_name)?)?;
+        self.form.write(&phone.dial(request).await.map_err(failure)?)
+    }
+
+    /// `body` is the request as it came, for the node that has the call.
+    async fn transfer(&self, request: pb::TransferSipParticipantRequest, body: &[u8]) -> Outcome {
+        let phone = self.phone(KeyGrant::SipCall, "sip.call")?;
+        let room = self.administered(&request.room_name)?;
+        let identity = identity(&request.participant_identity)?;
+        let log = &self.api.shared.log;
+        let host =
+            log.state().rooms.participant(&room, &identity).map(|participant| participant.node);
+        let host = host.ok_or_else(|| NodeError::from(Reject::ParticipantNotFound { identity }))?;
+        if host != log.node() {
+            return self.forward(host, body).await;
+        }
+        self.form.write(&phone.transfer(request).await.map_err(failure)?)
+    }
+
+    fn sip_admin(&self) -> Result<&PhoneService, Error> {
+        self.phone(KeyGrant::SipAdmin, "sip.admin")
+    }
+
+    fn phone(&self, grant: KeyGrant, claim: &'static str) -> Result<&PhoneService, Error> {
+        if !grant.is_claimed_by(&self.caller.token) {
+            return Err(Error::GrantMissing(claim));
+        }
+        self.api.shared.phone.get().ok_or_else(phone_service::disabled)
+    }
+
+    fn write<M: Message + Serialize>(&self, result: Result<M, Error>) -> Outcome {
+        self.form.write(&result?)
+    }
+}
+
+/// The SDKs raise their `SipCallError` for these entries of `meta`.
+fn failure(SipError { error, status, transfer }: SipError) -> TwirpError {
+    let mut failure = TwirpError::from(error);
+    if let Some(status) = status {
+        failure.code = match status.code {
+            480 | 486 | 600 => TwirpCode::ResourceExhausted,
+            404 | 410 | 604 => TwirpCode::NotFound,
+            401 | 403 | 407 | 603 => TwirpCode::PermissionDenied,
+            408 | 504 => TwirpCode::DeadlineExceeded,
+            400 | 484 => TwirpCode::InvalidArgument,
+            _ => TwirpCode::FailedPrecondition,
+        };
+        failure.meta.insert("sip_status_code", status.code.to_string());
+        failure.meta.insert("sip_status", status.reason);
+    }
+    if let Some((id, reason)) = transfer {
+        failure.meta.insert("sip_transfer_id", id);
+        failure.meta.insert("sip_transfer_reason", reason.to_owned());
+    }
+    failure
+}

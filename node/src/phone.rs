@@ -1,0 +1,86 @@
+//! The start of the telephone.
+
+use std::net::{IpAddr, SocketAddr};
+
+use anyhow::Context as _;
+use gateway::Gateway;
+use mesh::Mesh;
+use phone_service::{PhoneParts, PhoneService, SipConfig};
+use platform_tls::Tls;
+use rooms_control::{IngressRequest, TapRequest};
+use sfu_shard::ShardHandle;
+use tokio::sync::mpsc;
+
+use crate::{config::Config, reload::SharedSettings};
+
+const USUAL_PORT: u16 = 5060;
+const USUAL_TLS_PORT: u16 = 5061;
+
+/// How the telephone reaches the rooms and their media.
+pub(crate) struct RoomLinks {
+    pub(crate) shards: Vec<ShardHandle>,
+    pub(crate) taps: mpsc::Sender<TapRequest>,
+    pub(crate) sessions: mpsc::Sender<IngressRequest>,
+    pub(crate) addresses: Vec<IpAddr>,
+    pub(crate) mesh: Mesh,
+}
+
+/// Starts the telephone if `[sip]` is there, and lets the gateway serve its API.
+///
+/// # Errors
+/// The worker is missing, or a port is taken.
+pub(crate) async fn start(
+    config: &Config,
+    shared: &SharedSettings,
+    tls: &Tls,
+    links: RoomLinks,
+    gateway: &Gateway,
+) -> anyhow::Result<Option<PhoneService>> {
+    if !config.sip.is_enabled() {
+        return Ok(None);
+    }
+    let worker = live_service::worker(&config.egress.worker)
+        .context("[sip] needs the program stoa-mixer, beside stoa or as egress.worker")?;
+    let port_or =
+        |usual, distance| if config.has_usual_ports() { usual } else { config.port(distance) };
+    let listen =
+        SocketAddr::new(config.bind, config.sip.port.unwrap_or_else(|| port_or(USUAL_PORT, 12)));
+    let tls_port = config.sip.tls_port.unwrap_or_else(|| port_or(USUAL_TLS_PORT, 13));
+    let server = tls.server_config().filter(|_| config.sip.tls_port != Some(0));
+
+    let RoomLinks { shards, taps, sessions, addresses, mesh } = links;
+    let parts = PhoneParts {
+        api: gateway.state().rooms_api.clone(),
+        rooms: gateway.state().rooms.clone(),
+        room_policy: shared.rooms.clone(),
+        mesh,
+        shards,
+        taps,
+        sessions,
+        worker,
+        listen,
+        listen_tls: server
+            .map(|server| (SocketAddr::new(crate::tls::bind(config), tls_port), server)),
+        media_bind: config.media_bind(),
+        addresses,
+    };
+    let private_networks = config.sip.private_networks || config.dev;
+    let phone = PhoneService::start(SipConfig { private_networks, ..config.sip.clone() }, parts).await;
+    let phone =
+        phone.with_context(|| format!("listening on {listen} (sip.port), or on sip.tls_port"))?;
+    gateway.state().set_phone(phone.clone());
+    Ok(Some(phone))
+}
+
+/// Adds the REST API, which a node without a telephone serves too.
+pub(crate) fn with_endpoints(gateway: Gateway, phone: Option<PhoneService>) -> Gateway {
+    let endpoints = phone_service::endpoints(gateway.state().api.clone(), phone);
+    gateway.with_endpoints(endpoints)
+}
+
+/// Hangs up the calls that have outlasted the drain.
+pub(crate) async fn stop(phone: Option<PhoneService>) {
+    if let Some(phone) = phone {
+        phone.stop().await;
+    }
+}

@@ -1,0 +1,466 @@
+//! One call, from its INVITE until its last transaction is over.
+//!
+//! Change it with one `handle_*` method or one action, then drain [`Call::poll_output`].
+
+mod requests;
+mod responses;
+mod session_timer;
+#[cfg(test)]
+mod tests;
+
+use std::{collections::VecDeque, time::Duration};
+
+use self::session_timer::SessionTimer;
+pub use crate::dialog::LocalEnd;
+use crate::{
+    dialog::Dialog,
+    digest::Credentials,
+    flow::Flow,
+    message::{ALLOW, Headers, Message, SDP, Status},
+    rtp::Key,
+    sdp::{MediaPlan, Negotiator, SdpError},
+    transaction::{Due, Pending, companion},
+};
+
+/// Routers forget an idle flow after 30 s.
+const KEEP_ALIVE_EVERY: Duration = Duration::from_secs(25);
+/// Some carriers hang up a transferred call before they report the transfer.
+const NOTIFY_AFTER_BYE: Duration = Duration::from_secs(2);
+/// A stored BYE must have a higher number than all requests that may follow its making.
+const STORED_SEQUENCE_LEAD: u32 = 10_000;
+
+/// What a call asks of its caller, or tells it.
+#[derive(Debug, PartialEq, Eq)]
+pub enum CallOutput {
+    Transmit(Flow, Vec<u8>),
+    /// Audio flows by this plan from now on.
+    Media(MediaPlan),
+    /// The far end of an outgoing call rings.
+    Ringing,
+    /// Both sides know that it is answered. An outgoing call has the headers of the 2xx.
+    Answered(Headers),
+    /// [`Call::stored_hang_up`] has changed.
+    DialogChanged,
+    /// A key that came by INFO.
+    Key(Key),
+    Transferred(Result<(), TransferFailure>),
+    /// It comes once. Transactions may outlast it.
+    Ended(CallEnd),
+}
+
+/// Why a call has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CallEnd {
+    /// By [`Call::hang_up`].
+    Local,
+    /// The peer has hung up.
+    Bye,
+    /// The caller has given up before the answer.
+    Cancelled,
+    /// The final response to our INVITE.
+    Refused(Status),
+    /// Our INVITE got no response, or our answer no ACK.
+    NoResponse,
+    /// The session was not refreshed, or the peer no longer knows it.
+    Expired,
+    /// The peer's answer cannot be used.
+    Media(SdpError),
+    Transferred,
+}
+
+/// Why a call was not transferred.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TransferFailure {
+    /// The carrier has refused the REFER, or the destination the call.
+    Refused(Status),
+    TimedOut,
+    /// The carrier has stopped reporting, without a result.
+    Unreported,
+    CallEnded,
+    /// The call is not answered, or another transfer is under way.
+    NotNow,
+}
+
+/// Why an INVITE begins no call.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InviteRefusal {
+    pub status: u16,
+    /// For the response.
+    pub headers: Headers,
+    /// For the operator.
+    pub cause: String,
+}
+
+/// The first INVITE of an outgoing call.
+#[derive(Clone, Debug)]
+pub struct Invitation {
+    pub call_id: String,
+    pub uri: String,
+    /// The values of the headers, without tags.
+    pub from: String,
+    pub to: String,
+    pub headers: Headers,
+    pub credentials: Option<Credentials>,
+}
+
+#[derive(Debug)]
+enum Phase {
+    /// The peer's INVITE has no final response.
+    Incoming {
+        invite: Message,
+    },
+    /// Ours has none. Before a provisional one it cannot be cancelled.
+    Outgoing {
+        is_proceeding: bool,
+    },
+    /// Our 2xx awaits its ACK, before which we may send no BYE.
+    Answering,
+    Established,
+    /// It was refused, or a BYE was sent or received.
+    Closed,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Transfer {
+    /// The number of its REFER.
+    sequence: u32,
+    gives_up_at: Duration,
+}
+
+/// A call.
+#[derive(Debug)]
+pub struct Call {
+    dialog: Dialog,
+    phase: Phase,
+    has_ended: bool,
+    negotiator: Negotiator,
+    /// Our last 2xx had an offer, which the ACK answers.
+    awaits_answer: bool,
+    credentials: Option<Credentials>,
+    /// Our requests, and our final responses to INVITEs.
+    pending: Vec<Pending>,
+    /// Our last responses, for requests that come again.
+    responses: VecDeque<(Flow, Message)>,
+    /// Our last ACKs, for responses that come again.
+    acks: VecDeque<(Flow, Message)>,
+    remote_sequence: Option<u32>,
+    timer: Option<SessionTimer>,
+    transfer: Option<Transfer>,
+    bye_headers: Headers,
+    keep_alive_at: Option<Duration>,
+    outputs: VecDeque<CallOutput>,
+}
+
+impl Call {
+    const fn new(dialog: Dialog, phase: Phase, negotiator: Negotiator) -> Self {
+        Self {
+            dialog,
+            phase,
+            has_ended: false,
+            negotiator,
+            awaits_answer: false,
+            credentials: None,
+            pending: Vec::new(),
+            responses: VecDeque::new(),
+            acks: VecDeque::new(),
+            remote_sequence: None,
+            timer: None,
+            transfer: None,
+            bye_headers: Vec::new(),
+            keep_alive_at: None,
+            outputs: VecDeque::new(),
+        }
+    }
+
+    /// Takes a peer's INVITE, and says that it is being tried.
+    ///
+    /// # Errors
+    /// It asks for what we do not have, or its offer cannot be used.
+    pub fn incoming(
+        end: LocalEnd,
+        mut negotiator: Negotiator,
+        invite: &Message,
+        flow: &Flow,
+        now: Duration,
+    ) -> Result<Self, InviteRefusal> {
+        requests::check_extensions(invite)?;
+        if let Some(offer) = invite.sdp() {
+            negotiator.answer(offer).map_err(requests::refusal_of)?;
+        }
+
+        let dialog = Dialog::incoming(end, flow.clone(), invite);
+        let mut call = Self::new(dialog, Phase::Incoming { invite: invite.clone() }, negotiator);
+        call.remote_sequence = Some(invite.sequence().0);
+        call.reply(invite, 100, flow, now);
+        Ok(call)
+    }
+
+    /// Sends an INVITE.
+    #[must_use]
+    pub fn outgoing(
+        end: LocalEnd,
+        mut negotiator: Negotiator,
+        invitation: Invitation,
+        flow: Flow,
+        now: Duration,
+    ) -> Self {
+        let Invitation { call_id, uri, from, to, headers, credentials } = invitation;
+        let offer = negotiator.offer();
+        let dialog = Dialog::outgoing(end, flow, call_id, uri, &from, to);
+        let mut call = Self::new(dialog, Phase::Outgoing { is_proceeding: false }, negotiator);
+        call.credentials = credentials;
+
+        let invite = call.dialog.request("INVITE");
+        let invite = call.with_capabilities(invite).with_all(&headers).with_body(SDP, offer);
+        call.send(invite, 0, now);
+        call
+    }
+
+    /// Takes a message that has our tag, or a repetition or a CANCEL of the first INVITE.
+    pub fn handle_message(&mut self, message: &Message, flow: &Flow, now: Duration) {
+        if message.call_id() != self.dialog.call_id {
+            return;
+        }
+        match message.status() {
+            Some(status) => self.on_response(message, status, now),
+            None => self.on_request(message, flow, now),
+        }
+    }
+
+    /// Does what is due.
+    pub fn handle_timeout(&mut self, now: Duration) {
+        let mut timed_out = Vec::new();
+        for mut pending in std::mem::take(&mut self.pending) {
+            match pending.poll(now) {
+                Due::Timeout => {
+                    timed_out.push(pending.message);
+                    continue;
+                }
+                Due::Resend => self.transmit(&pending.flow, &pending.message),
+                Due::Nothing => {}
+            }
+            self.pending.push(pending);
+        }
+        for message in timed_out {
+            self.on_timed_out(&message, now);
+        }
+
+        if self.transfer.is_some_and(|transfer| transfer.gives_up_at <= now) {
+            let failure =
+                if self.has_ended { TransferFailure::CallEnded } else { TransferFailure::TimedOut };
+            self.end_transfer(Err(failure), now);
+        }
+        self.check_session_timer(now);
+        if self.keep_alive_at.is_some_and(|at| at <= now) {
+            self.keep_alive_at = Some(now + KEEP_ALIVE_EVERY);
+            self.outputs
+                .push_back(CallOutput::Transmit(self.dialog.next_hop(), b"\r\n\r\n".to_vec()));
+        }
+    }
+
+    /// Lets an incoming call ring. Proxies give up after three minutes unless it is repeated.
+    pub fn ring(&mut self, now: Duration) {
+        if let Phase::Incoming { invite } = &self.phase {
+            let flow = self.dialog.flow.clone();
+            let invite = invite.clone();
+            let response = self.dialog_response(&invite, 180, &flow);
+            self.respond(&invite, response, &flow, now);
+        }
+    }
+
+    /// Answers an incoming call.
+    pub fn answer(&mut self, headers: &[(String, String)], now: Duration) {
+        let Phase::Incoming { invite } = &self.phase else { return };
+        let invite = invite.clone();
+        let flow = self.dialog.flow.clone();
+        self.phase = Phase::Answering;
+        self.awaits_answer = invite.sdp().is_none();
+        let sdp =
+            if self.awaits_answer { self.negotiator.offer() } else { self.negotiator.repeat() };
+
+        let response = self.accepting_response(&invite, &flow, now).with_all(headers);
+        self.respond(&invite, response.with_body(SDP, sdp), &flow, now);
+        self.announce_media();
+        self.outputs.push_back(CallOutput::DialogChanged);
+    }
+
+    /// Ends the call in any phase. One that has not been answered yet is refused with `status`.
+    pub fn hang_up(&mut self, status: u16, headers: Headers, now: Duration) {
+        if !self.has_ended {
+            self.bye_headers = headers;
+            self.close(CallEnd::Local, status, now);
+        }
+    }
+
+    /// Asks the peer to call `target` instead (RFC 3515), and hangs up if it has got through.
+    pub fn transfer(
+        &mut self,
+        target: &str,
+        headers: &[(String, String)],
+        gives_up_at: Duration,
+        now: Duration,
+    ) {
+        if !matches!(self.phase, Phase::Established) || self.transfer.is_some() {
+            return self.outputs.push_back(CallOutput::Transferred(Err(TransferFailure::NotNow)));
+        }
+        let contact = self.dialog.contact();
+        let refer =
+            self.dialog.request("REFER").with("Contact", &contact).with("Referred-By", &contact);
+        self.transfer = Some(Transfer { sequence: self.dialog.sequence, gives_up_at });
+        self.send(refer.with("Refer-To", &format!("<{target}>")).with_all(headers), 0, now);
+    }
+
+    /// The next thing to do.
+    pub fn poll_output(&mut self) -> Option<CallOutput> {
+        self.outputs.pop_front()
+    }
+
+    /// When [`Self::handle_timeout`] is due.
+    #[must_use]
+    pub fn next_timeout(&self) -> Option<Duration> {
+        let transfer = self.transfer.map(|transfer| transfer.gives_up_at);
+        let others = [transfer, self.timer.map(SessionTimer::next_timeout), self.keep_alive_at];
+        self.pending.iter().map(Pending::next_timeout).chain(others).flatten().min()
+    }
+
+    /// Whether it has ended, and awaits nothing.
+    #[must_use]
+    pub const fn is_finished(&self) -> bool {
+        self.has_ended && self.pending.is_empty() && self.transfer.is_none()
+    }
+
+    /// A message that ends the call as it is now, even if another node sends it much later.
+    #[must_use]
+    pub fn stored_hang_up(&self) -> Option<(Flow, Vec<u8>)> {
+        let flow = &self.dialog.flow;
+        let (flow, message) = match &self.phase {
+            Phase::Incoming { invite } => {
+                (invite.response_flow(flow), invite.response(503, &self.dialog.end.tag, flow))
+            }
+            Phase::Outgoing { .. } => {
+                (flow.clone(), companion(&self.own_invite()?.message, "CANCEL"))
+            }
+            Phase::Answering | Phase::Established => {
+                let mut later = self.dialog.fork("lost");
+                later.sequence += STORED_SEQUENCE_LEAD;
+                (later.next_hop(), later.request("BYE"))
+            }
+            Phase::Closed => return None,
+        };
+        Some((flow, message.to_bytes()))
+    }
+
+    /// Reports the end, and tells the peer as soon as the phase allows it.
+    fn close(&mut self, end: CallEnd, status: u16, now: Duration) {
+        match &self.phase {
+            Phase::Incoming { invite } => {
+                let invite = invite.clone();
+                self.phase = Phase::Closed;
+                self.reply(&invite, status, &self.dialog.flow.clone(), now);
+            }
+            Phase::Outgoing { is_proceeding } => {
+                let is_proceeding = *is_proceeding;
+                self.pending.iter_mut().for_each(|invite| invite.abandon(now));
+                if is_proceeding {
+                    self.cancel(now);
+                }
+            }
+            Phase::Established => self.bye(now),
+            Phase::Answering | Phase::Closed => {}
+        }
+        self.report_end(end, now);
+    }
+
+    fn report_end(&mut self, end: CallEnd, now: Duration) {
+        if !std::mem::replace(&mut self.has_ended, true) {
+            self.timer = None;
+            self.keep_alive_at = None;
+            if let Some(transfer) = &mut self.transfer {
+                transfer.gives_up_at = transfer.gives_up_at.min(now + NOTIFY_AFTER_BYE);
+            }
+            self.outputs.push_back(CallOutput::Ended(end));
+        }
+    }
+
+    fn establish(&mut self, headers: Headers, now: Duration) {
+        self.phase = Phase::Established;
+        if self.has_ended {
+            return self.bye(now);
+        }
+        self.keep_alive_at = Some(now + KEEP_ALIVE_EVERY);
+        self.outputs.extend([CallOutput::Answered(headers), CallOutput::DialogChanged]);
+    }
+
+    fn cancel(&mut self, now: Duration) {
+        if let Some(cancel) = self.own_invite().map(|invite| companion(&invite.message, "CANCEL")) {
+            self.send(cancel, 0, now);
+        }
+    }
+
+    fn bye(&mut self, now: Duration) {
+        self.phase = Phase::Closed;
+        let bye = self.dialog.request("BYE").with_all(&self.bye_headers);
+        self.send(bye, 0, now);
+    }
+
+    fn end_transfer(&mut self, result: Result<(), TransferFailure>, now: Duration) {
+        if self.transfer.take().is_some() {
+            let is_transferred = result.is_ok();
+            self.outputs.push_back(CallOutput::Transferred(result));
+            if is_transferred {
+                self.close(CallEnd::Transferred, 0, now);
+            }
+        }
+    }
+
+    fn on_timed_out(&mut self, message: &Message, now: Duration) {
+        let is_success = message.status().is_some_and(|status| status.code < 300);
+        match (message.request_method(), &self.phase) {
+            (None, Phase::Answering | Phase::Established) if is_success => {
+                self.bye(now);
+                self.report_end(CallEnd::NoResponse, now);
+            }
+            (Some("INVITE"), Phase::Outgoing { .. }) => {
+                self.phase = Phase::Closed;
+                self.report_end(CallEnd::NoResponse, now);
+            }
+            (Some("INVITE"), _) => self.close(CallEnd::Expired, 0, now),
+            (Some("REFER"), _) if self.is_current_transfer(message.sequence().0) => {
+                self.end_transfer(Err(TransferFailure::TimedOut), now);
+            }
+            _ => {}
+        }
+    }
+
+    fn is_current_transfer(&self, sequence: u32) -> bool {
+        self.transfer.is_some_and(|transfer| transfer.sequence == sequence)
+    }
+
+    fn own_invite(&self) -> Option<&Pending> {
+        self.pending.iter().find(|pending| pending.message.request_method() == Some("INVITE"))
+    }
+
+    fn announce_media(&mut self) {
+        if let Some(plan) = self.negotiator.plan().filter(|_| !self.has_ended) {
+            self.outputs.push_back(CallOutput::Media(plan.clone()));
+        }
+    }
+
+    fn with_capabilities(&self, message: Message) -> Message {
+        message
+            .with("Contact", &self.dialog.contact())
+            .with("Allow", ALLOW)
+            .with("Supported", "timer")
+    }
+
+    fn send(&mut self, request: Message, challenges: u8, now: Duration) {
+        let mut pending = Pending::new(request, self.dialog.next_hop(), now);
+        pending.challenges = challenges;
+        self.transmit(&pending.flow, &pending.message);
+        self.pending.push(pending);
+    }
+
+    fn transmit(&mut self, flow: &Flow, message: &Message) {
+        self.outputs.push_back(CallOutput::Transmit(flow.clone(), message.to_bytes()));
+    }
+}

@@ -1,0 +1,359 @@
+use live_core::phone_protocol::PhoneCodec;
+
+use super::*;
+use crate::{
+    digest::DigestHeader,
+    flow::{AddressGuard, Transport},
+    sdp::{Encryption, MasterKey, MediaPolicy},
+};
+
+const OFFER: &str = "v=0\r\no=- 1 1 IN IP4 192.0.2.2\r\ns=-\r\nc=IN IP4 192.0.2.2\r\nt=0 0\r\nm=audio 4000 RTP/AVP 0\r\n";
+
+/// A call with its clock, and the carrier's side as far as a test plays it.
+struct Line {
+    call: Call,
+    now: Duration,
+    sent: VecDeque<(Flow, Message)>,
+    events: Vec<CallOutput>,
+}
+
+fn flow() -> Flow {
+    Flow { transport: Transport::Udp, peer: "192.0.2.2:5060".parse().unwrap(), listener: None }
+}
+
+fn end() -> LocalEnd {
+    let is_reachable = |ip: std::net::IpAddr| !ip.to_string().starts_with("10.");
+    let guard = AddressGuard { peer: flow().peer.ip(), is_reachable };
+    LocalEnd { address: "192.0.2.1:5060".parse().unwrap(), tag: "ours".into(), guard }
+}
+
+fn negotiator() -> Negotiator {
+    let policy = MediaPolicy { codecs: PhoneCodec::ALL.to_vec(), encryption: Encryption::Disabled };
+    Negotiator::new("192.0.2.1:10000".parse().unwrap(), policy, 1, MasterKey([0; 30]))
+}
+
+/// A request of the carrier.
+fn request(method: &str, number: u32) -> Message {
+    let tag = if number == 1 && method != "ACK" { "" } else { ";tag=ours" };
+    Message::request(method, "sip:100@192.0.2.1")
+        .with("Via", &format!("SIP/2.0/UDP 192.0.2.2;branch=z9hG4bK{number}"))
+        .with("From", "<sip:200@example.com>;tag=theirs")
+        .with("To", &format!("<sip:100@example.com>{tag}"))
+        .with("Call-ID", "call")
+        .with("CSeq", &format!("{number} {method}"))
+}
+
+fn invite(number: u32) -> Message {
+    request("INVITE", number).with_body(SDP, OFFER.into())
+}
+
+fn accept(request: &Message, tag: &str) -> Message {
+    request
+        .response(200, tag, &flow())
+        .with("Contact", "<sip:200@192.0.2.3>")
+        .with_body(SDP, OFFER.into())
+}
+
+impl Line {
+    fn of(call: Call) -> Self {
+        let mut line =
+            Self { call, now: Duration::ZERO, sent: VecDeque::new(), events: Vec::new() };
+        line.drain();
+        line
+    }
+
+    fn ringing(invite: &Message) -> Self {
+        let mut line =
+            Self::of(Call::incoming(end(), negotiator(), invite, &flow(), Duration::ZERO).unwrap());
+        line.act(Call::ring);
+        assert_eq!(line.lines(), ["100", "180"]);
+        line
+    }
+
+    /// With the 200 that was sent.
+    fn answered(invite: &Message) -> (Self, Message) {
+        let mut line = Self::ringing(invite);
+        line.act(|call, now| call.answer(&[], now));
+        let response = line.next();
+        line.receive(&request("ACK", 1));
+        line.events.clear();
+        (line, response)
+    }
+
+    /// With its INVITE.
+    fn dialling() -> (Self, Message) {
+        let invitation = Invitation {
+            call_id: "call".into(),
+            uri: "sip:200@example.com".into(),
+            from: "<sip:100@example.com>".into(),
+            to: "<sip:200@example.com>".into(),
+            headers: Vec::new(),
+            credentials: Some(Credentials {
+                username: "account".into(),
+                password: "secret".into(),
+            }),
+        };
+        let mut line =
+            Self::of(Call::outgoing(end(), negotiator(), invitation, flow(), Duration::ZERO));
+        let invite = line.next();
+        (line, invite)
+    }
+
+    fn drain(&mut self) {
+        while let Some(output) = self.call.poll_output() {
+            match output {
+                CallOutput::Transmit(_, bytes) if bytes == b"\r\n\r\n" => {}
+                CallOutput::Transmit(to, bytes) => {
+                    self.sent.push_back((to, Message::parse(&bytes).unwrap()))
+                }
+                CallOutput::DialogChanged => {}
+                event => self.events.push(event),
+            }
+        }
+    }
+
+    fn act(&mut self, action: impl FnOnce(&mut Call, Duration)) {
+        action(&mut self.call, self.now);
+        self.drain();
+    }
+
+    fn receive(&mut self, message: &Message) {
+        self.act(|call, now| call.handle_message(message, &flow(), now));
+    }
+
+    fn hang_up(&mut self) {
+        self.act(|call, now| call.hang_up(480, Vec::new(), now));
+    }
+
+    fn pass(&mut self, seconds: u64) {
+        let until = self.now + Duration::from_secs(seconds);
+        while let Some(at) = self.call.next_timeout().filter(|at| *at <= until) {
+            self.now = at;
+            self.act(Call::handle_timeout);
+        }
+        self.now = until;
+    }
+
+    fn next(&mut self) -> Message {
+        self.sent.pop_front().unwrap().1
+    }
+
+    /// The methods and status codes that were sent since the last look.
+    fn lines(&mut self) -> Vec<String> {
+        let line = |message: &Message| match message.status() {
+            Some(status) => status.code.to_string(),
+            None => message.sequence().1.to_owned(),
+        };
+        self.sent.drain(..).map(|(_, message)| line(&message)).collect()
+    }
+
+    fn end(&self) -> Option<&CallEnd> {
+        self.events
+            .iter()
+            .find_map(|event| if let CallOutput::Ended(end) = event { Some(end) } else { None })
+    }
+}
+
+#[test]
+fn a_repeated_invite_is_the_same_call_and_a_cancel_ends_it() {
+    let mut line = Line::ringing(&invite(1));
+    line.receive(&invite(1));
+    line.receive(&request("CANCEL", 1));
+    assert_eq!(line.lines(), ["180", "200", "487"]);
+    assert_eq!(line.end(), Some(&CallEnd::Cancelled));
+
+    line.receive(&request("ACK", 1));
+    assert!(line.call.is_finished());
+}
+
+#[test]
+fn an_answer_is_repeated_until_its_ack_and_a_bye_waits_for_that() {
+    let mut line = Line::ringing(&invite(1));
+    line.act(|call, now| call.answer(&[], now));
+    line.hang_up();
+    line.pass(2);
+    assert_eq!(line.lines(), ["200"; 3]);
+
+    line.receive(&request("ACK", 1));
+    assert_eq!(line.lines(), ["BYE"]);
+}
+
+#[test]
+fn an_answer_without_an_ack_ends_the_call() {
+    let mut line = Line::ringing(&invite(1));
+    line.act(|call, now| call.answer(&[], now));
+    line.pass(32);
+    assert_eq!(line.lines().last().unwrap(), "BYE");
+    assert_eq!(line.end(), Some(&CallEnd::NoResponse));
+    line.pass(32);
+    assert!(line.call.is_finished());
+}
+
+#[test]
+fn an_invite_without_an_offer_gets_ours_and_answers_in_its_ack() {
+    let mut line = Line::ringing(&request("INVITE", 1));
+    line.act(|call, now| call.answer(&[], now));
+    assert!(line.next().sdp().is_some() && line.events.is_empty());
+
+    line.receive(&request("ACK", 1).with_body(SDP, OFFER.into()));
+    let [CallOutput::Media(plan), CallOutput::Answered(_)] = &line.events[..] else {
+        panic!("{:?}", line.events)
+    };
+    assert_eq!(plan.codec, PhoneCodec::Pcmu);
+}
+
+#[test]
+fn requests_follow_the_route_unless_it_leads_into_a_private_network() {
+    for (route, expected) in [("192.0.2.9:5070", "192.0.2.9:5070"), ("10.0.0.1", "192.0.2.2:5060")]
+    {
+        let routes = format!("<sip:{route};lr>, <sip:far.example.com;lr>");
+        let routed = invite(1).with("Record-Route", &routes).with("Contact", "<sip:200@10.0.0.7>");
+        let (mut line, response) = Line::answered(&routed);
+        assert_eq!(response.header("Record-Route"), Some(routes.as_str()));
+
+        line.hang_up();
+        let (to, bye) = line.sent.pop_front().unwrap();
+        assert_eq!(
+            (to.peer.to_string().as_str(), bye.request_uri()),
+            (expected, "sip:200@10.0.0.7")
+        );
+        assert_eq!(bye.values("Route").collect::<Vec<_>>().join(", "), routes);
+    }
+}
+
+#[test]
+fn a_session_lasts_while_the_peer_refreshes_it() {
+    let timed = |request: Message| request.with("Supported", "timer").with("Session-Expires", "90");
+    let (mut line, response) = Line::answered(&timed(invite(1)));
+    assert_eq!(response.header("Session-Expires"), Some("90;refresher=uac"));
+
+    line.pass(45);
+    line.receive(&timed(invite(2)));
+    line.receive(&request("ACK", 2));
+    line.pass(45);
+    line.receive(&timed(request("UPDATE", 3)));
+    line.pass(59);
+    assert_eq!(line.lines(), ["200", "200"]);
+
+    line.pass(1);
+    assert_eq!(line.lines(), ["BYE"]);
+    assert_eq!(line.end(), Some(&CallEnd::Expired));
+}
+
+#[test]
+fn we_refresh_for_a_peer_that_cannot_and_yield_to_its_offer() {
+    let (mut line, response) = Line::answered(&invite(1).with("Session-Expires", "90"));
+    line.pass(45);
+    let refresh = line.next();
+    assert_eq!(refresh.sdp(), response.sdp());
+
+    line.receive(&invite(2));
+    line.receive(&request("ACK", 2));
+    line.receive(&refresh.response(491, "", &flow()));
+    assert_eq!(line.lines(), ["491", "ACK"]);
+
+    line.pass(3);
+    let refresh = line.next();
+    line.receive(&accept(&refresh, "").with("Session-Expires", "90;refresher=uac"));
+    line.pass(45);
+    assert_eq!(line.lines(), ["ACK", "INVITE"]);
+    assert_eq!(line.end(), None);
+}
+
+#[test]
+fn what_cannot_be_served_is_refused_with_its_status() {
+    let status = |invite: Message| {
+        Call::incoming(end(), negotiator(), &invite, &flow(), Duration::ZERO).unwrap_err().status
+    };
+    assert_eq!(status(invite(1).with("Require", "100rel")), 420);
+    assert_eq!(status(invite(1).with("Supported", "timer").with("Session-Expires", "30")), 422);
+    assert_eq!(
+        status(request("INVITE", 1).with_body(SDP, OFFER.replace("AVP 0", "AVP 18").into())),
+        488
+    );
+}
+
+#[test]
+fn a_repeated_info_presses_its_key_once() {
+    let (mut line, _) = Line::answered(&invite(1));
+    for (number, signal) in [(2, "1"), (2, "1"), (3, "1"), (4, "11"), (5, "*")] {
+        let body = format!("Signal= {signal}\r\nDuration=100\r\n");
+        line.receive(&request("INFO", number).with_body("application/dtmf-relay", body.into()));
+    }
+    let expected =
+        ['1', '1', '#', '*'].map(|label| CallOutput::Key(Key::from_label(label).unwrap()));
+    assert_eq!(line.events, expected);
+}
+
+#[test]
+fn a_challenge_is_answered_once() {
+    let (mut line, first) = Line::dialling();
+    let challenge = |invite: &Message| {
+        let value = crate::digest::challenge("carrier", "n", false);
+        invite.response(407, "proxy", &flow()).with("Proxy-Authenticate", &value)
+    };
+    line.receive(&challenge(&first));
+    assert_eq!(line.next().branch(), first.branch());
+    let second = line.next();
+    let credentials = Credentials { username: "account".into(), password: "secret".into() };
+    assert!(DigestHeader::of_request(&second).next().unwrap().proves(&credentials, "INVITE"));
+    let cancel = Message::parse(&line.call.stored_hang_up().unwrap().1).unwrap();
+    assert_eq!((cancel.branch(), cancel.sequence()), (second.branch(), (2, "CANCEL")));
+
+    line.receive(&challenge(&second));
+    assert_eq!(line.lines(), ["ACK"]);
+    assert_eq!(line.end(), Some(&CallEnd::Refused(Status::new(407))));
+}
+
+#[test]
+fn a_cancel_waits_for_a_provisional_response_and_a_late_answer_is_hung_up() {
+    let (mut line, invite) = Line::dialling();
+    line.hang_up();
+    line.pass(5);
+    assert!(line.lines().is_empty());
+
+    line.receive(&invite.response(180, "theirs", &flow()));
+    line.receive(&accept(&invite, "theirs"));
+    assert_eq!(line.lines(), ["CANCEL", "ACK", "BYE"]);
+    assert_eq!(line.events, [CallOutput::Ended(CallEnd::Local)]);
+}
+
+#[test]
+fn a_call_rings_beyond_the_timeout_of_transactions_and_a_second_answer_is_hung_up() {
+    let (mut line, invite) = Line::dialling();
+    line.receive(&invite.response(180, "theirs", &flow()));
+    line.pass(100);
+    for tag in ["theirs", "theirs", "fork"] {
+        line.receive(&accept(&invite, tag));
+    }
+    assert_eq!(line.sent.back().unwrap().1.tag("To"), Some("fork"));
+    assert_eq!(line.lines(), ["ACK", "ACK", "ACK", "BYE"]);
+    assert_eq!(line.end(), None);
+}
+
+#[test]
+fn a_transfer_is_reported_even_after_the_peer_has_hung_up() {
+    let notify = |number, status: &str| {
+        request("NOTIFY", number).with("Event", "refer").with_body("message/sipfrag", status.into())
+    };
+    let (mut line, _) = Line::answered(&invite(1));
+    let refer = |line: &mut Line| {
+        line.act(|call, now| call.transfer("tel:+300", &[], now + Duration::from_secs(30), now));
+        let refer = line.sent.pop_back().unwrap().1;
+        line.receive(&refer.response(202, "", &flow()));
+    };
+    refer(&mut line);
+    line.receive(&notify(2, "SIP/2.0 486 Busy Here\r\n"));
+    refer(&mut line);
+    line.receive(&notify(3, "SIP/2.0 100 Trying\r\n"));
+    line.receive(&request("BYE", 4));
+    line.receive(&notify(5, "SIP/2.0 200 OK\r\n"));
+
+    let busy = CallOutput::Transferred(Err(TransferFailure::Refused(Status::new(486))));
+    assert_eq!(
+        line.events,
+        [busy, CallOutput::Ended(CallEnd::Bye), CallOutput::Transferred(Ok(()))]
+    );
+    assert_eq!(line.lines(), ["200"; 4]);
+    assert!(line.call.is_finished());
+}

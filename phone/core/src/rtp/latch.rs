@@ -1,0 +1,66 @@
+//! Where a call's RTP goes, and from where it is taken (RFC 7362).
+//!
+//! Packets go to the address of the SDP until the peer's own show another, as behind NAT. A source
+//! that the call has not named is followed only until one that it has named sends.
+
+use std::net::{IpAddr, SocketAddr};
+
+use crate::flow::AddressGuard;
+
+/// Frames of silence after which another port of the peer may take the place of its last one.
+const GIVES_WAY_AFTER: u64 = 25;
+
+#[derive(Debug)]
+pub(super) struct Latch {
+    guard: AddressGuard,
+    described: Option<SocketAddr>,
+    /// The source, and the frame of its last packet.
+    source: Option<(SocketAddr, u64)>,
+    /// The source before the SDP's address changed. Its last packets must not win the call back.
+    former: Option<SocketAddr>,
+}
+
+impl Latch {
+    pub(super) const fn new(guard: AddressGuard) -> Self {
+        Self { guard, described: None, source: None, former: None }
+    }
+
+    pub(super) fn describe(&mut self, address: Option<SocketAddr>) {
+        if let Some(address) = address.filter(|address| Some(*address) != self.described) {
+            // Behind NAT a new port of the SDP may come out at the old one.
+            let is_translated =
+                self.source.is_some_and(|(source, _)| Some(source) != self.described);
+            self.former = self.source.take().map(|(source, _)| source).filter(|_| !is_translated);
+            self.described = Some(address);
+        }
+    }
+
+    pub(super) fn destination(&self) -> Option<SocketAddr> {
+        let described = self.described.filter(|address| self.guard.allows(address.ip()));
+        self.source.map(|(source, _)| source).or(described)
+    }
+
+    pub(super) fn accepts(&self, from: SocketAddr, frame: u64) -> bool {
+        if !self.guard.allows(from.ip()) {
+            return false;
+        }
+        match self.source {
+            _ if Some(from) == self.described => true,
+            None => Some(from) != self.former,
+            Some((source, _)) if source == from => true,
+            Some((source, heard)) => {
+                self.is_named(from.ip())
+                    && (!self.is_named(source.ip()) || frame - heard >= GIVES_WAY_AFTER)
+            }
+        }
+    }
+
+    /// A valid packet has come from an accepted address.
+    pub(super) const fn follow(&mut self, from: SocketAddr, frame: u64) {
+        self.source = Some((from, frame));
+    }
+
+    fn is_named(&self, ip: IpAddr) -> bool {
+        ip == self.guard.peer || self.described.is_some_and(|address| address.ip() == ip)
+    }
+}

@@ -1,0 +1,132 @@
+use super::*;
+
+const PEER: &str = "192.0.2.2:4000";
+const AUDIO: [u8; 160] = [7; 160];
+
+fn at(address: &str) -> SocketAddr {
+    address.parse().unwrap()
+}
+
+fn plan(remote: &str) -> MediaPlan {
+    let format = |payload, number| Format { payload, local_type: number, remote_type: number };
+    let events = format(Payload::Events { clock_hz: 8_000 }, 101);
+    MediaPlan {
+        codec: PhoneCodec::Pcmu,
+        formats: vec![format(Payload::Audio(PhoneCodec::Pcmu), 0), events],
+        remote: Some(at(remote)),
+        sends: true,
+        receives: true,
+        keys: None,
+    }
+}
+
+fn session(plan: MediaPlan) -> RtpSession {
+    let is_reachable = |ip: std::net::IpAddr| !ip.to_string().starts_with("10.");
+    RtpSession::new(plan, AddressGuard { peer: at(PEER).ip(), is_reachable }, [1, 0x7FF0, 0])
+}
+
+fn packet(session: &mut RtpSession) -> Vec<u8> {
+    session.send(&AUDIO).unwrap().1
+}
+
+fn destination(session: &mut RtpSession) -> Option<SocketAddr> {
+    session.send(&AUDIO).map(|(destination, _)| destination)
+}
+
+#[test]
+fn keys_arrive_once_and_in_order_without_markers_and_with_loss() {
+    let mut sender = session(plan(PEER));
+    let mut receiver = session(plan(PEER));
+    assert!(sender.press(&Keystroke::parse_all("11w22#").unwrap()));
+
+    let mut labels = String::new();
+    for index in 0..100 {
+        let mut packet = packet(&mut sender);
+        packet[1] &= 0x7F;
+        if index % 3 > 0
+            && let Some(Received::Key(key)) = receiver.receive(at(PEER), &mut packet)
+        {
+            labels.push(key.label());
+        }
+        receiver.send(&AUDIO);
+    }
+    assert_eq!(labels, "1122#");
+    assert!(!sender.is_pressing());
+    assert_eq!(receiver.received_and_lost(), (66, 32));
+}
+
+#[test]
+fn a_peer_without_events_gets_tones() {
+    let mut plan = plan(PEER);
+    plan.formats.pop();
+    let mut sender = session(plan);
+    sender.press(&Keystroke::parse_all("0").unwrap());
+    assert_eq!(sender.key_tone(), Some(Tone([941, 1336])));
+    assert_eq!(packet(&mut sender)[1] & 0x7F, 0);
+}
+
+#[test]
+fn a_private_address_of_the_sdp_gets_nothing_and_the_source_behind_nat_does() {
+    let mut ours = session(plan("10.0.0.5:4000"));
+    assert_eq!(destination(&mut ours), None);
+
+    let mut packet = packet(&mut session(plan(PEER)));
+    assert_eq!(ours.receive(at("10.0.0.5:4000"), &mut packet), None);
+    ours.receive(at("192.0.2.2:61000"), &mut packet).unwrap();
+    assert_eq!(destination(&mut ours), Some(at("192.0.2.2:61000")));
+}
+
+#[test]
+fn a_third_party_cannot_keep_or_take_the_audio() {
+    let mut ours = session(plan(PEER));
+    let mut packet = packet(&mut session(plan(PEER)));
+    let third = at("198.51.100.9:4000");
+
+    ours.receive(third, &mut packet).unwrap();
+    ours.receive(at(PEER), &mut packet).unwrap();
+    for _ in 0..100 {
+        assert_eq!(ours.receive(third, &mut packet), None);
+        assert_eq!(destination(&mut ours), Some(at(PEER)));
+    }
+}
+
+#[test]
+fn a_late_packet_of_the_old_port_does_not_undo_a_change() {
+    let mut ours = session(plan(PEER));
+    let mut packet = packet(&mut session(plan(PEER)));
+    ours.receive(at(PEER), &mut packet).unwrap();
+
+    ours.change(plan("192.0.2.2:4002"));
+    assert_eq!(ours.receive(at(PEER), &mut packet), None);
+    assert_eq!(destination(&mut ours), Some(at("192.0.2.2:4002")));
+}
+
+#[test]
+fn hold_stops_packets_and_the_timeout() {
+    let mut ours = session(MediaPlan { sends: false, ..plan(PEER) });
+    assert!((0..10).all(|_| ours.send(&AUDIO).is_none()));
+    assert_eq!(ours.silent_frames(), 0);
+
+    ours.change(plan(PEER));
+    assert_eq!(packet(&mut ours)[1], 0x80);
+    assert_eq!(ours.silent_frames(), 1);
+}
+
+#[test]
+fn srtp_outlasts_a_rollover_and_refuses_plain_and_replayed_packets() {
+    let keys = (MasterKey([1; 30]), MasterKey([2; 30]));
+    let mut sender = session(MediaPlan { keys: Some(keys), ..plan(PEER) });
+    let mut receiver = session(MediaPlan { keys: Some((keys.1, keys.0)), ..plan(PEER) });
+    let mut replayed = Vec::new();
+    for index in 0..0x8100 {
+        let mut packet = packet(&mut sender);
+        if index == 0x8020 {
+            replayed.clone_from(&packet);
+        }
+        let received = receiver.receive(at(PEER), &mut packet);
+        assert!(matches!(received, Some(Received::Audio { payload, .. }) if payload == AUDIO));
+    }
+
+    assert_eq!(receiver.receive(at(PEER), &mut replayed), None);
+    assert_eq!(receiver.receive(at(PEER), &mut packet(&mut session(plan(PEER)))), None);
+}

@@ -1,0 +1,83 @@
+use super::*;
+
+const KEY_LINE: &str =
+    "a=crypto:7 AES_CM_128_HMAC_SHA1_80 inline:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB|2^31";
+
+fn negotiator(encryption: Encryption) -> Negotiator {
+    let policy = MediaPolicy { codecs: PhoneCodec::ALL.to_vec(), encryption };
+    Negotiator::new("192.0.2.1:10000".parse().unwrap(), policy, 5, MasterKey([9; 30]))
+}
+
+fn description(address: &str, lines: &[&str]) -> Vec<u8> {
+    let head = format!("v=0\r\no=- 1 1 IN IP4 {address}\r\ns=-\r\nc=IN IP4 {address}\r\nt=0 0");
+    format!("{head}\r\n{}\r\n", lines.join("\r\n")).into_bytes()
+}
+
+fn answer(negotiator: &mut Negotiator, lines: &[&str]) -> Result<String, SdpError> {
+    negotiator.answer(&description("192.0.2.2", lines)).map(|text| String::from_utf8(text).unwrap())
+}
+
+#[test]
+fn an_answer_keeps_the_peers_numbers_and_refuses_video() {
+    let offer = [
+        "m=video 5000 RTP/AVP 96 97",
+        "m=audio 4000 RTP/AVP 18 98 0 99 100",
+        "a=rtpmap:98 OPUS/48000/2",
+        "a=rtpmap:99 telephone-event/8000",
+        "a=rtpmap:100 telephone-event/48000",
+    ];
+    let text = answer(&mut negotiator(Encryption::Disabled), &offer).unwrap();
+    assert!(text.contains("m=video 0 RTP/AVP 96\r\nm=audio 10000 RTP/AVP 98 100\r\n"), "{text}");
+}
+
+#[test]
+fn each_way_to_hold_is_answered_and_only_a_change_raises_the_version() {
+    let mut negotiator = negotiator(Encryption::Disabled);
+    let audio = "m=audio 4000 RTP/AVP 8";
+    let first = answer(&mut negotiator, &[audio]).unwrap();
+    assert_eq!(answer(&mut negotiator, &[audio]).unwrap(), first);
+
+    for (direction, expected) in [("a=sendonly", "a=recvonly"), ("a=inactive", "a=inactive")] {
+        assert!(answer(&mut negotiator, &[audio, direction]).unwrap().contains(expected));
+        assert!(!negotiator.plan().unwrap().sends);
+    }
+    negotiator.answer(&description("0.0.0.0", &[audio])).unwrap();
+    assert!(!negotiator.plan().unwrap().sends);
+    assert!(answer(&mut negotiator, &[audio]).unwrap().contains("o=- 5 5 "));
+}
+
+#[test]
+fn an_offer_of_fax_changes_nothing() {
+    let mut negotiator = negotiator(Encryption::Disabled);
+    answer(&mut negotiator, &["m=audio 4000 RTP/AVP 8"]).unwrap();
+    let plan = negotiator.plan().cloned();
+
+    assert_eq!(answer(&mut negotiator, &["m=image 4002 udptl t38"]), Err(SdpError::NoAudio));
+    assert_eq!(answer(&mut negotiator, &["m=audio 4002 RTP/AVP 18"]), Err(SdpError::NoCodec));
+    assert_eq!(negotiator.plan().cloned(), plan);
+}
+
+#[test]
+fn the_policy_decides_about_srtp() {
+    let plain = ["m=audio 4000 RTP/AVP 0"];
+    let secure = ["m=audio 4000 RTP/SAVP 0", KEY_LINE];
+    let uses_keys = |encryption, offer: &[&str]| {
+        answer(&mut negotiator(encryption), offer).map(|text| text.contains("a=crypto:7 "))
+    };
+    assert_eq!(uses_keys(Encryption::Disabled, &secure), Err(SdpError::EncryptionDisabled));
+    assert_eq!(uses_keys(Encryption::Allowed, &plain), Ok(false));
+    assert_eq!(uses_keys(Encryption::Allowed, &secure), Ok(true));
+    assert_eq!(uses_keys(Encryption::Required, &plain), Err(SdpError::NoKey));
+}
+
+#[test]
+fn an_answer_may_number_a_codec_otherwise_than_the_offer() {
+    let mut negotiator = negotiator(Encryption::Disabled);
+    negotiator.offer();
+    let lines = ["m=audio 4000 RTP/AVP 96", "a=rtpmap:96 opus/48000/2"];
+    negotiator.accept(&description("192.0.2.2", &lines)).unwrap();
+
+    let opus =
+        Format { payload: Payload::Audio(PhoneCodec::Opus), local_type: 111, remote_type: 96 };
+    assert_eq!(negotiator.plan().unwrap().formats, [opus]);
+}

@@ -1,0 +1,99 @@
+//! Why a call ends, in the terms of each who is told: the operator, the far end and the room.
+
+use phone_core::{call::CallEnd, message::Status};
+use platform_http::Error;
+use proto::{error::ErrorCode, room::LeaveReason};
+
+/// The end of a call.
+#[derive(Clone, Debug)]
+pub(crate) struct Ending {
+    pub(crate) cause: String,
+    /// The final response to its INVITE, if it has not been answered.
+    pub(crate) status: Status,
+    pub(crate) reason: LeaveReason,
+}
+
+impl Ending {
+    fn new(code: u16, reason: LeaveReason, cause: impl Into<String>) -> Self {
+        Self { cause: cause.into(), status: Status::new(code), reason }
+    }
+
+    pub(super) fn of_line(end: CallEnd) -> Self {
+        let left = LeaveReason::ClientInitiated;
+        match end {
+            CallEnd::Bye | CallEnd::Local => Self::new(487, left, "the far end hung up"),
+            CallEnd::Cancelled => Self::new(487, left, "the caller gave up"),
+            CallEnd::Transferred => Self::new(487, left, "the call was transferred"),
+            CallEnd::NoResponse => {
+                Self::new(408, LeaveReason::SipTrunkFailure, "the far end did not respond")
+            }
+            CallEnd::Expired => {
+                Self::new(408, LeaveReason::SignalLost, "the session was not refreshed")
+            }
+            CallEnd::Media(error) => Self::new(488, LeaveReason::MediaFailed, error.to_string()),
+            CallEnd::Refused(status) => {
+                let reason = match status.code {
+                    403 | 486 | 600 | 603 => LeaveReason::UserRejected,
+                    404 | 408 | 410 | 480 | 484 | 487 | 604 => LeaveReason::UserUnavailable,
+                    _ => LeaveReason::SipTrunkFailure,
+                };
+                let cause = format!("the far end responded with {} {}", status.code, status.reason);
+                Self { cause, status, reason }
+            }
+        }
+    }
+
+    /// The participant is out of the room.
+    pub(super) fn of_room(reason: LeaveReason) -> Self {
+        let (code, cause) = match reason {
+            LeaveReason::Removed => (603, "the participant was removed"),
+            LeaveReason::RoomDeleted | LeaveReason::RoomClosed => (486, "the room was closed"),
+            LeaveReason::DuplicateIdentity => (486, "another participant took its identity"),
+            LeaveReason::ServerShutdown => return Self::node_stops(),
+            _ => (503, "the participant lost its session"),
+        };
+        Self::new(code, reason, cause)
+    }
+
+    /// The log or the room has refused the call.
+    pub(super) fn refused(error: &Error) -> Self {
+        let code = match error.code() {
+            ErrorCode::RoomLocked => 403,
+            ErrorCode::AdmissionDenied => 603,
+            ErrorCode::RoomNotFound => 404,
+            ErrorCode::RoomFull
+            | ErrorCode::SipLimitReached
+            | ErrorCode::TooMany
+            | ErrorCode::RateLimited => 486,
+            ErrorCode::SipCallExists => 482,
+            _ => 503,
+        };
+        Self::new(code, LeaveReason::Removed, error.to_string())
+    }
+
+    pub(super) fn not_taken(code: u16) -> Self {
+        let cause = "the ringing timeout passed without a PIN, an admission, or audio in the room";
+        Self::new(code, LeaveReason::ClientInitiated, cause)
+    }
+
+    pub(super) fn unanswered() -> Self {
+        Self::new(408, LeaveReason::UserUnavailable, "nobody answered within the ringing timeout")
+    }
+
+    pub(super) fn wrong_pin() -> Self {
+        Self::new(403, LeaveReason::Removed, "the PIN was wrong too often")
+    }
+
+    pub(super) fn media_timeout() -> Self {
+        let cause = "no audio came within the media timeout; check that the ports for RTP are open";
+        Self::new(408, LeaveReason::MediaFailed, cause)
+    }
+
+    pub(super) fn too_long() -> Self {
+        Self::new(487, LeaveReason::ClientInitiated, "the call reached its longest duration")
+    }
+
+    pub(super) fn node_stops() -> Self {
+        Self::new(503, LeaveReason::ServerShutdown, "the node stopped")
+    }
+}

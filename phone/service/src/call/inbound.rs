@@ -1,0 +1,330 @@
+//! An incoming call, from its INVITE into its room: the PIN, admission, and the rule's agents.
+
+use std::{convert::Infallible, net::IpAddr, sync::Arc, time::Duration};
+
+use livekit_protocol::{self as pb, sip_dispatch_rule::Rule};
+use phone_core::{address::Uri, call::Call, flow::Flow, message::Message};
+use platform_http::Error;
+use proto::{
+    error::{ErrorCode, NodeError},
+    grant::{Grant, ParticipantKind},
+    room::{Participant, RoomSettings},
+};
+use rooms_agents::livekit::dispatch_spec;
+use rooms_signal::livekit::convert;
+use state_calls::agents::{AgentCommand, Agents, Opening, id_from, missing_specs};
+use state_telephony::{
+    sip_calls::{Direction, Placement, SipCall},
+    trunks::{PinDigest, SipEntry},
+};
+use tokio::time::{Instant, sleep};
+
+use super::{CHECK_EVERY, Ending, MediaPort, PhoneCall, until_ended};
+use crate::{
+    api::PIN_KEYS_MAX,
+    audio::{CallEvent, Signal},
+    line::LineCommand,
+    options::CallOptions,
+    refusals::Refusal,
+    screening::Screened,
+    service::Phone,
+};
+
+/// PINs that one call may try.
+const PIN_ATTEMPTS_MAX: u32 = 3;
+/// How often a caller in a waiting room asks again.
+const KNOCK_EVERY: Duration = Duration::from_secs(1);
+
+/// Begins a call that has passed the screening.
+pub(crate) fn begin(
+    phone: &Arc<Phone>,
+    screened: Screened,
+    invite: &Message,
+    flow: &Flow,
+    tag: String,
+) -> Result<(), Refusal> {
+    let unavailable = |cause: String| Refusal::new(503, "unavailable", cause);
+    let first =
+        screened.rules.first().map(|(_, entry)| phone.describe(entry).0).unwrap_or_default();
+    let options =
+        CallOptions::of_inbound_trunk(&screened.trunk).and_then(|it| it.with_rule(&first));
+    let options = options.map_err(|error| unavailable(error.to_string()))?;
+    let busy = || Refusal::new(486, "limit", "the node has too many calls, or this one already");
+    let inbox = phone.open_inbox(&tag).ok_or_else(busy)?;
+
+    let mac = phone.secret.mac("sip call", &[tag.as_bytes()]);
+    let bits = mac.first_chunk().copied().unwrap_or_default();
+    let record = SipCall {
+        id: id_from("SCL_", u128::from_be_bytes(bits)),
+        node: phone.log.node(),
+        direction: Direction::Inbound,
+        trunk: screened.trunk.sip_trunk_id.clone(),
+        from: screened.parties.from.clone(),
+        to: screened.parties.to.clone(),
+        placement: None,
+        began_at: phone.log.log_time(),
+        answered_at: None,
+        hang_up: None,
+    };
+    let end = phone.local_end(flow, tag);
+    let (port, negotiator) =
+        MediaPort::bind(phone, &end, &options).map_err(|error| unavailable(error.to_string()))?;
+    let dialog = Call::incoming(end, negotiator, invite, flow, Duration::ZERO)?;
+    let (mut call, line) =
+        PhoneCall::new(phone, record, options, dialog, inbox, port).ok_or_else(busy)?;
+    call.record.hang_up = line.stored_hang_up();
+    line.start();
+
+    let phone = Arc::clone(phone);
+    let invite = invite.clone();
+    Arc::clone(&phone).spawn_dialog(async move {
+        let ending = until_ended(&phone, call.take_incoming(&screened, &invite)).await;
+        call.finish(ending).await;
+    });
+    Ok(())
+}
+
+impl PhoneCall {
+    async fn take_incoming(
+        &mut self,
+        screened: &Screened,
+        invite: &Message,
+    ) -> Result<Infallible, Ending> {
+        if let Err(error) = self.record().await {
+            let ending = Ending::refused(&error);
+            let reason = match error.code() {
+                ErrorCode::SipLimitReached => "limit",
+                ErrorCode::SipCallExists => "duplicate",
+                _ => "unavailable",
+            };
+            let refusal = Refusal::new(ending.status.code, reason, ending.cause.clone());
+            self.phone.note_refusal(screened.parties.clone(), refusal);
+            return Err(ending);
+        }
+        self.line.command(LineCommand::Ring).await;
+        self.status = "ringing";
+
+        let entry = match screened.rules.first() {
+            Some((None, entry)) => entry,
+            _ => self.ask_for_pin(&screened.rules).await?,
+        };
+        let (rule, _) = self.phone.describe::<pb::SipDispatchRuleInfo>(entry);
+        let (placement, grant) = self.place(&rule, invite);
+        let grant = self.await_admission(&placement, grant, screened.parties.source).await?;
+        // A caller who has given up meanwhile must not start an agent.
+        self.wait_for_key(Duration::ZERO).await?;
+
+        let entered = self.enter(&rule, &placement, grant).await;
+        entered.map_err(|error| Ending::refused(&error))?;
+        self.attend().await
+    }
+
+    /// Answers the call, and reads PINs until one is that of a rule. `#` ends a PIN, and `*` begins
+    /// it again.
+    async fn ask_for_pin<'r>(
+        &mut self,
+        rules: &'r [(Option<PinDigest>, SipEntry)],
+    ) -> Result<&'r SipEntry, Ending> {
+        self.answer().await;
+        let mut signal = Signal::PIN;
+        for _ in 0..PIN_ATTEMPTS_MAX {
+            self.audio.send_modify(|audio| audio.to_phone = Some(signal));
+            let mut pin = String::new();
+            loop {
+                let Some(label) = self.wait_for_key(CHECK_EVERY).await? else { continue };
+                self.audio.send_modify(|audio| audio.to_phone = None);
+                match label {
+                    '#' => break,
+                    '*' => pin.clear(),
+                    _ if pin.len() > PIN_KEYS_MAX => {}
+                    _ => pin.push(label),
+                }
+            }
+
+            // Calls at the same time share the limit.
+            if !self.phone.may_try_pin(&self.record.trunk, &self.record.from) {
+                break;
+            }
+            let entered = self.phone.pin_digest(&pin);
+            if let Some((_, entry)) = rules.iter().find(|(pin, _)| *pin == entered) {
+                self.waiting_since = Instant::now();
+                return Ok(entry);
+            }
+            self.phone.count_wrong_pin(&self.record.trunk, &self.record.from);
+            signal = Signal::WRONG_PIN;
+        }
+        Err(Ending::wrong_pin())
+    }
+
+    /// Serves a call that is in no room yet, for this long or until a key comes.
+    async fn wait_for_key(&mut self, patience: Duration) -> Result<Option<char>, Ending> {
+        let event = tokio::select! {
+            biased;
+            Some(event) = self.events.recv() => Some(event),
+            () = sleep(patience) => None,
+        };
+        let progress = self.line.progress.borrow().clone();
+        if let Some(end) = progress.end {
+            return Err(Ending::of_line(end));
+        }
+        if progress.answered.is_some() {
+            self.note_answer();
+        }
+        self.check_deadlines().await?;
+        match event {
+            Some(CallEvent::Key(key)) => Ok(Some(key.label())),
+            Some(CallEvent::MediaTimeout) => Err(Ending::media_timeout()),
+            Some(CallEvent::KeysSent) | None => Ok(None),
+        }
+    }
+
+    /// The room and the participant that a rule gives the caller.
+    fn place(&mut self, rule: &pb::SipDispatchRuleInfo, invite: &Message) -> (Placement, Grant) {
+        let SipCall { id, from, to, .. } = self.record.clone();
+        let is_anonymous = ["", "anonymous", "restricted", "unavailable", "unknown"]
+            .contains(&&*from.to_ascii_lowercase());
+        let (caller, shown) = if is_anonymous {
+            // They must not replace each other, nor share an admission.
+            (format!("anonymous_{}", id.trim_start_matches("SCL_")), "anonymous")
+        } else if rule.hide_phone_number {
+            (
+                self.phone.hidden_number(&from),
+                from.get(from.len().saturating_sub(4)..).unwrap_or_default(),
+            )
+        } else {
+            (from.clone(), from.as_str())
+        };
+        if rule.hide_phone_number {
+            self.hidden_numbers = vec![from.clone(), to.clone()];
+        }
+
+        let placement = Placement {
+            rule: rule.sip_dispatch_rule_id.clone(),
+            room: room_name(rule, &caller, &to).into(),
+            identity: format!("sip_{caller}").into(),
+        };
+        self.record.placement = Some(placement.clone());
+        self.store_placement();
+
+        let host =
+            invite.header("From").and_then(Uri::in_header).map(|uri| uri.host).unwrap_or_default();
+        let mut attributes = self.attributes_of(&invite.headers);
+        attributes.extend(rule.attributes.clone());
+        attributes.extend(self.own_attributes(invite.call_id(), &host));
+        let grant = Grant {
+            room_join: true,
+            // The author of the rule expects its room to exist.
+            room_create: true,
+            kind: ParticipantKind::Sip,
+            name: format!("Phone {shown}"),
+            metadata: rule.metadata.clone(),
+            attributes,
+            ..Grant::default()
+        };
+        (placement, grant)
+    }
+
+    /// Waits in the meeting's waiting room, and returns the grant without what a host has taken.
+    async fn await_admission(
+        &mut self,
+        placement: &Placement,
+        grant: Grant,
+        source: IpAddr,
+    ) -> Result<Grant, Ending> {
+        let Placement { room, identity, .. } = placement;
+        loop {
+            let mut granted = grant.clone();
+            let changed = self
+                .phone
+                .log
+                .state()
+                .standing(room, identity)
+                .and_then(|it| it.permission.clone());
+            granted.permission = changed.unwrap_or(granted.permission);
+            match self.phone.node.api.require_admission(room, identity, &mut granted, source).await
+            {
+                Ok(()) => return Ok(granted),
+                Err(error) if error.code() == ErrorCode::AwaitingAdmission => {}
+                Err(error) => return Err(Ending::refused(&error)),
+            }
+
+            if self.is_answering {
+                self.audio.send_modify(|audio| audio.to_phone = Some(Signal::RINGBACK));
+            }
+            let knocked_at = Instant::now();
+            while knocked_at.elapsed() < KNOCK_EVERY {
+                self.wait_for_key(CHECK_EVERY).await?;
+            }
+        }
+    }
+
+    async fn enter(
+        &mut self,
+        rule: &pb::SipDispatchRuleInfo,
+        placement: &Placement,
+        grant: Grant,
+    ) -> Result<(), Error> {
+        let Placement { room, identity, .. } = placement;
+        let config = rule.room_config.clone().unwrap_or_default();
+        let settings = room_settings(&config, &self.phone.node.room_policy.get().defaults);
+        let specs = config.agents.into_iter().filter_map(dispatch_spec).collect();
+        let specs = missing_specs(&self.phone.log.state().agents, room, specs);
+        if !specs.is_empty() {
+            // A join that will be refused must not start an agent.
+            let newcomer =
+                Participant { kind: grant.kind, ..Participant::new("".into(), identity.clone()) };
+            self.phone
+                .log
+                .state()
+                .rooms
+                .may_join(room, &newcomer, true)
+                .map_err(NodeError::from)?;
+
+            // This opens the room, so that the unnamed agent does not come in their place.
+            let sid = id_from("RM_", rand::random()).into();
+            let opening = Some(Opening {
+                sid,
+                playout_delay: settings.playout_delay,
+                settings: settings.clone(),
+            });
+            let command = AgentCommand::EnsureDispatches { room: room.clone(), opening, specs };
+            self.phone.node.api.submit::<Agents>(&command).await?;
+        }
+
+        self.join(placement, grant, Some(settings)).await?;
+        // A removal that reached the log just before the join has found nobody to remove.
+        if self.phone.log.state().is_kept_out(room, identity) {
+            return Err(ErrorCode::AdmissionDenied.into());
+        }
+        Ok(())
+    }
+}
+
+fn room_name(rule: &pb::SipDispatchRuleInfo, caller: &str, called: &str) -> String {
+    let suffix =
+        |is_random: bool| if is_random { id_from("_", rand::random()) } else { String::new() };
+    match rule.rule.as_ref().and_then(|rule| rule.rule.as_ref()) {
+        Some(Rule::DispatchRuleDirect(direct)) => direct.room_name.clone(),
+        Some(Rule::DispatchRuleIndividual(own)) => {
+            format!("{}_{caller}{}", own.room_prefix, suffix(!own.no_randomness))
+        }
+        Some(Rule::DispatchRuleCallee(callee)) => {
+            let separator = if callee.room_prefix.is_empty() { "" } else { "_" };
+            format!("{}{separator}{called}{}", callee.room_prefix, suffix(callee.randomize))
+        }
+        None => String::new(),
+    }
+}
+
+fn room_settings(config: &pb::RoomConfiguration, defaults: &RoomSettings) -> RoomSettings {
+    let request = pb::CreateRoomRequest {
+        empty_timeout: config.empty_timeout,
+        departure_timeout: config.departure_timeout,
+        max_participants: config.max_participants,
+        metadata: config.metadata.clone(),
+        min_playout_delay: config.min_playout_delay,
+        max_playout_delay: config.max_playout_delay,
+        ..pb::CreateRoomRequest::default()
+    };
+    convert::room_settings(&request, defaults)
+}

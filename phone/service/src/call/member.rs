@@ -1,0 +1,390 @@
+//! A call's participant. It publishes like an ingress, and hears its subscriptions through a tap.
+
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicU64, Ordering},
+};
+
+use bytes::Bytes;
+use livekit_protocol::{self as pb, data_packet::Value};
+use phone_core::rtp::{Key, Keystroke};
+use platform_http::Error;
+use prost::Message as _;
+use proto::{
+    grant::{Grant, ParticipantKind},
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
+    media::{Codec, Delivery, MediaKind, Source},
+    room::{Device, LeaveReason, Participant, Publication, RoomSettings},
+};
+use rooms_control::{IngressRequest, InjectedTrack, Listener, Scene, TapRequest, track_name};
+use rooms_signal::{
+    livekit::data::{self, Sender},
+    node_api::{AdminCall, Join, PublishIntent, SessionEvent, SessionMessage},
+};
+use sfu_shard::api::TapId;
+use state_telephony::sip_calls::{Placement, SipCallCommand, SipCalls};
+use tokio::sync::{mpsc, oneshot, watch};
+
+use super::{Ending, PhoneCall, STATUS};
+use crate::service::count_dropped;
+
+const EVENTS_MAX: usize = 1_024;
+const FEEDS_MAX: usize = 8;
+const DATA_MAX: usize = 256;
+/// The code of LiveKit's `RpcError` for a method that a participant does not have.
+const UNSUPPORTED_METHOD: u32 = 1_400;
+
+/// Egresses count their taps from 0, and WHIP from 2^48.
+static NEXT_TAP: AtomicU64 = AtomicU64::new(1 << 56);
+
+/// The session of a call.
+pub(super) struct Member {
+    sid: ParticipantSid,
+    room: RoomName,
+    identity: Identity,
+    /// As they were last seen. A BYE needs them when the participant is gone.
+    pub(super) attributes: BTreeMap<String, String>,
+    has_left: bool,
+    events: mpsc::Receiver<SessionEvent>,
+    feeds: mpsc::Receiver<InjectedTrack>,
+    /// `None` until it listens.
+    data: Option<mpsc::Receiver<Bytes>>,
+    is_publishing: bool,
+    is_on_hold: bool,
+    /// The track that was muted for a hold, and by nobody else.
+    muted_for_hold: Option<TrackSid>,
+}
+
+/// What the room has for a call.
+pub(super) enum RoomWake {
+    Event(Box<SessionEvent>),
+    Feed(InjectedTrack),
+    Data(Bytes),
+    Gone,
+}
+
+impl Member {
+    /// Cancel safe.
+    pub(super) async fn next(member: &mut Option<Self>) -> RoomWake {
+        let Some(Self { events, feeds, data, .. }) = member else {
+            return std::future::pending().await;
+        };
+        tokio::select! {
+            event = events.recv() => event.map_or(RoomWake::Gone, |event| RoomWake::Event(Box::new(event))),
+            Some(feed) = feeds.recv() => RoomWake::Feed(feed),
+            Some(payload) = async { data.as_mut()?.recv().await } => RoomWake::Data(payload),
+        }
+    }
+}
+
+impl PhoneCall {
+    /// Joins the room of its placement, publishes its microphone, and returns its sid.
+    pub(super) async fn join(
+        &mut self,
+        placement: &Placement,
+        grant: Grant,
+        create: Option<RoomSettings>,
+    ) -> Result<ParticipantSid, Error> {
+        let Placement { room, identity, .. } = placement.clone();
+        let (event_sender, events) = mpsc::channel(EVENTS_MAX);
+        let (feed_sender, feeds) = mpsc::channel(FEEDS_MAX);
+        let join = Box::new(Join {
+            room: room.clone(),
+            identity: identity.clone(),
+            grant: Grant { room_join: true, kind: ParticipantKind::Sip, ..grant },
+            token: None,
+            single_pc: true,
+            auto_subscribe: true,
+            client_protocol: 0,
+            capabilities: Vec::new(),
+            device: Device { sdk: "sip".to_owned(), ..Device::default() },
+            codecs: Vec::new(),
+            create,
+            events: event_sender,
+        });
+        let (reply, joined) = oneshot::channel();
+        let _ = self
+            .phone
+            .node
+            .sessions
+            .send(IngressRequest::Join { join, feeds: feed_sender, reply })
+            .await;
+        let Participant { sid, attributes, .. } =
+            joined.await.map_err(|_| Error::Draining)??.participant;
+
+        self.member = Some(Member {
+            sid: sid.clone(),
+            room,
+            identity,
+            attributes,
+            has_left: false,
+            events,
+            feeds,
+            data: None,
+            is_publishing: false,
+            is_on_hold: false,
+            muted_for_hold: None,
+        });
+        self.note_placement();
+        self.publish().await;
+        Ok(sid)
+    }
+
+    /// Tells the API and the log where the participant is.
+    fn note_placement(&mut self) {
+        let Some(Member { room, identity, .. }) = &self.member else { return };
+        if let Some(handle) = self.phone.calls.lock().get_mut(&self.record.id) {
+            handle.seat = Some((room.clone(), identity.clone()));
+        }
+        if let Some(placement) = self.record.placement.as_mut().filter(|it| it.room != *room) {
+            placement.room = room.clone();
+            self.store_placement();
+        }
+    }
+
+    /// Dropping the future does not withdraw the command.
+    pub(super) fn store_placement(&self) {
+        if let Some(placement) = self.record.placement.clone() {
+            drop(self.phone.log.submit::<SipCalls>(&SipCallCommand::Place {
+                id: self.record.id.clone(),
+                placement,
+            }));
+        }
+    }
+
+    async fn publish(&mut self) {
+        let Some(member) = self.member.as_mut().filter(|member| !member.is_publishing) else {
+            return;
+        };
+        member.is_publishing = true;
+        let microphone = Publication::new("".into(), MediaKind::Audio, Source::Microphone);
+        let publication = Publication { codec: Some(Codec::Opus), disable_red: true, ..microphone };
+        let intent = PublishIntent {
+            cid: track_name(MediaKind::Audio).to_owned(),
+            publication,
+            backup_of: None,
+        };
+        self.tell_room(SessionMessage::Publish(Box::new(intent))).await;
+    }
+
+    pub(super) fn is_listening(&self) -> bool {
+        self.member.as_ref().is_some_and(|member| member.data.is_some())
+    }
+
+    /// Hears the room from now on, and no longer one that it was in before.
+    pub(super) async fn listen(&mut self) {
+        let Some(member) = &mut self.member else { return };
+        let (scene, shown) = watch::channel(Scene::default());
+        let (data, received) = mpsc::channel(DATA_MAX);
+        member.data = Some(received);
+        self.audio.send_modify(|audio| {
+            audio.scene = Some(shown);
+            audio.to_phone = None;
+        });
+        let request = TapRequest::Listen {
+            tap: TapId(NEXT_TAP.fetch_add(1, Ordering::Relaxed)),
+            room: member.room.clone(),
+            listener: Listener { identity: member.identity.clone(), data },
+            scene,
+            packets: self.packets.clone(),
+        };
+        let _ = self.phone.node.taps.send(request).await;
+    }
+
+    pub(super) fn has_audio_to_hear(&self) -> bool {
+        let Some(Member { room, identity, .. }) = &self.member else { return false };
+        let subscriptions = self.phone.log.state().rooms.subscriptions(room, identity);
+        subscriptions
+            .iter()
+            .any(|(_, track)| track.kind == MediaKind::Audio && track.encryption == 0)
+    }
+
+    pub(super) async fn on_room(&mut self, wake: RoomWake) -> Result<(), Ending> {
+        let Some(member) = &mut self.member else { return Ok(()) };
+        let event = match wake {
+            RoomWake::Event(event) => *event,
+            RoomWake::Feed(feed) => {
+                self.audio.send_modify(|audio| audio.feed = Some(feed));
+                return Ok(());
+            }
+            RoomWake::Data(payload) => {
+                self.on_data(payload).await;
+                return Ok(());
+            }
+            RoomWake::Gone => {
+                member.has_left = true;
+                return Err(Ending::of_room(LeaveReason::SignalLost));
+            }
+        };
+
+        match event {
+            SessionEvent::Leave(leave) => {
+                member.has_left = true;
+                return Err(Ending::of_room(leave.reason));
+            }
+            SessionEvent::OwnParticipant(own) => member.attributes = own.attributes,
+            SessionEvent::Moved(moved) => {
+                member.sid = moved.participant.sid;
+                member.room = moved.room.name;
+                self.note_placement();
+                if self.is_listening() {
+                    self.listen().await;
+                }
+            }
+            SessionEvent::Unpublished { .. } | SessionEvent::PublishRefused { .. } => {
+                member.is_publishing = false
+            }
+            // A host may let it speak again, and a telephone has no button for that.
+            SessionEvent::Permission(_) => self.publish().await,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    async fn on_data(&mut self, payload: Bytes) {
+        let Ok(packet) = pb::DataPacket::decode(payload) else { return };
+        match packet.value {
+            Some(Value::SipDtmf(pb::SipDtmf { code, digit })) => {
+                let by_code = || Key::from_code(code).map(|key| vec![Keystroke::Key(key)]);
+                let strokes =
+                    Keystroke::parse_all(&digit).ok().filter(|it| !it.is_empty()).or_else(by_code);
+                if strokes.is_none_or(|strokes| self.keystrokes.try_send(strokes).is_err()) {
+                    count_dropped("key");
+                }
+            }
+            Some(Value::RpcRequest(pb::RpcRequest { id: request_id, .. })) => {
+                let to = vec![packet.participant_identity];
+                let message = "a telephone has no methods".to_owned();
+                let error = pb::RpcError { code: UNSUPPORTED_METHOD, message, data: String::new() };
+                let value = Some(pb::rpc_response::Value::Error(error));
+                self.send_data(
+                    Value::RpcAck(pb::RpcAck { request_id: request_id.clone() }),
+                    to.clone(),
+                )
+                .await;
+                self.send_data(Value::RpcResponse(pb::RpcResponse { request_id, value }), to).await;
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) async fn publish_key(&self, key: Key) {
+        let dtmf = pb::SipDtmf { code: key.code().into(), digit: key.label().to_string() };
+        self.send_data(Value::SipDtmf(dtmf), Vec::new()).await;
+    }
+
+    async fn send_data(&self, value: Value, destination_identities: Vec<String>) {
+        let Some(own) = self.participant().filter(|own| own.permission.can_publish_data) else {
+            return;
+        };
+        let packet = pb::DataPacket {
+            value: Some(value),
+            destination_identities,
+            ..pb::DataPacket::default()
+        };
+        let sender = Sender {
+            sid: &own.sid,
+            identity: &own.identity,
+            hidden: own.permission.hidden,
+            agent: false,
+        };
+        let delivery = Delivery::Reliable;
+        if let Ok(sent) = data::rewrite(&packet.encode_to_vec(), delivery, sender) {
+            self.tell_room(SessionMessage::Data {
+                delivery,
+                to: sent.to,
+                to_sids: sent.to_sids,
+                payload: sent.payload,
+            })
+            .await;
+        }
+    }
+
+    /// Shows a call on hold as muted. Its end leaves a track muted that was so before.
+    pub(super) async fn follow_hold(&mut self) {
+        let is_on_hold = self.audio.borrow().plan.as_ref().is_some_and(|plan| !plan.sends);
+        if self.member.as_ref().is_none_or(|member| member.is_on_hold == is_on_hold) {
+            return;
+        }
+        let tracks = self.participant().map(|own| own.publications).unwrap_or_default();
+        let Some(member) = &mut self.member else { return };
+        member.is_on_hold = is_on_hold;
+        let track = if is_on_hold {
+            member.muted_for_hold = tracks.into_values().find(|it| !it.muted).map(|it| it.sid);
+            member.muted_for_hold.clone()
+        } else {
+            member.muted_for_hold.take()
+        };
+        if let Some(track) = track {
+            self.tell_room(SessionMessage::Mute { track, muted: is_on_hold }).await;
+        }
+    }
+
+    /// Sets `sip.callStatus`, together with other attributes.
+    pub(super) async fn set_status(
+        &mut self,
+        status: &'static str,
+        mut attributes: BTreeMap<String, String>,
+    ) {
+        let is_new = std::mem::replace(&mut self.status, status) != status;
+        let Some(Member { room, identity, .. }) = self.member.as_ref().filter(|_| is_new) else {
+            return;
+        };
+        // The identity may be that of a later call by now.
+        if self.participant().is_none() {
+            return;
+        }
+        attributes.insert(STATUS.to_owned(), status.to_owned());
+        let (room, identity) = (room.clone(), identity.clone());
+        let update = AdminCall::UpdateParticipant {
+            room,
+            identity,
+            name: None,
+            metadata: None,
+            attributes,
+            permission: None,
+        };
+        if let Err(error) = self.phone.node.rooms.call(update).await {
+            tracing::info!(call = self.record.id, code = %error.code, "the status of a call is not shown");
+        }
+    }
+
+    pub(super) async fn leave(&mut self, reason: LeaveReason) {
+        if self.member.as_ref().is_none_or(|member| member.has_left) {
+            return;
+        }
+        self.set_status("hangup", BTreeMap::new()).await;
+        // A move meanwhile has given the session another sid.
+        while let Some(member) = &mut self.member
+            && let Ok(event) = member.events.try_recv()
+        {
+            if let SessionEvent::Moved(moved) = event {
+                member.sid = moved.participant.sid;
+            }
+        }
+        self.tell_room(SessionMessage::Leave { reason }).await;
+    }
+
+    fn participant(&self) -> Option<Participant> {
+        let Member { sid, room, identity, .. } = self.member.as_ref()?;
+        self.phone
+            .log
+            .state()
+            .rooms
+            .participant(room, identity)
+            .filter(|own| own.sid == *sid)
+            .cloned()
+    }
+
+    /// It is lost only when the node stops.
+    async fn tell_room(&self, message: SessionMessage) {
+        if let Some(member) = &self.member {
+            let _ = self
+                .phone
+                .node
+                .sessions
+                .send(IngressRequest::Message { session: member.sid.clone(), message })
+                .await;
+        }
+    }
+}

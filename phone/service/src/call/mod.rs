@@ -1,0 +1,396 @@
+//! The task of one call: its row in the log, its participant, and its end.
+//!
+//! [`inbound`] and [`outbound`] bring a call into its room, and then [`PhoneCall::attend`] serves
+//! both alike.
+
+mod ending;
+pub(crate) mod inbound;
+mod member;
+pub(crate) mod outbound;
+
+use std::{
+    collections::{BTreeMap, hash_map::Entry},
+    convert::Infallible,
+    net::SocketAddr,
+    sync::Arc,
+    time::Duration,
+};
+
+use phone_core::{
+    call::{Call, LocalEnd},
+    flow::AddressGuard,
+    message::Headers,
+    rtp::Keystroke,
+    sdp::{MasterKey, Negotiator},
+};
+use platform_http::{Error, rate_limit::TokenBucket};
+use proto::id::{Identity, RoomName};
+use sfu_shard::api::TapBurst;
+use state_telephony::sip_calls::{CallOutcome, Direction, SipCall, SipCallCommand, SipCalls};
+use tokio::{
+    net::UdpSocket,
+    sync::{mpsc, oneshot, watch},
+    task::JoinHandle,
+    time::{Instant, interval},
+};
+
+pub(crate) use self::ending::Ending;
+use self::member::Member;
+use crate::{
+    audio::{AudioChannels, AudioSettings, AudioTask, CallEvent, bind_port},
+    dispatch::Inbox,
+    line::{Line, LineCommand, LineTask, TransferOrder},
+    options::CallOptions,
+    service::{Phone, count_dropped},
+};
+
+const EVENTS_MAX: usize = 64;
+/// Bursts of the room's packets that wait for the audio.
+const BURSTS_MAX: usize = 256;
+/// Keys that a telephone may send into its room.
+const KEYS_PER_SECOND: u32 = 20;
+/// How often a ringing call says so again (RFC 3261 section 13.3.1.1).
+const RING_EVERY: Duration = Duration::from_mins(1);
+/// The resolution of a call's deadlines.
+const CHECK_EVERY: Duration = Duration::from_millis(250);
+const STATUS: &str = "sip.callStatus";
+
+/// How the API reaches a call of this node.
+pub(crate) struct CallHandle {
+    /// Its participant.
+    pub(crate) seat: Option<(RoomName, Identity)>,
+    pub(crate) transfers: mpsc::Sender<TransferOrder>,
+}
+
+/// The port of a call that is about to begin.
+pub(crate) struct MediaPort {
+    socket: UdpSocket,
+    guard: AddressGuard,
+}
+
+impl MediaPort {
+    fn bind(
+        phone: &Phone,
+        end: &LocalEnd,
+        options: &CallOptions,
+    ) -> std::io::Result<(Self, Negotiator)> {
+        let socket = bind_port(phone)?;
+        let address = SocketAddr::new(end.address.ip(), socket.local_addr()?.port());
+        let session_id = rand::random::<u32>() >> 1;
+        let negotiator =
+            Negotiator::new(address, options.media.clone(), session_id, MasterKey(rand::random()));
+        Ok((Self { socket, guard: end.guard }, negotiator))
+    }
+}
+
+/// A call of this node.
+pub(crate) struct PhoneCall {
+    phone: Arc<Phone>,
+    record: SipCall,
+    /// Its row exists, so its end must be stored.
+    is_recorded: bool,
+    options: CallOptions,
+    line: Line,
+    audio: watch::Sender<AudioSettings>,
+    audio_task: JoinHandle<CallOutcome>,
+    packets: mpsc::Sender<TapBurst>,
+    keystrokes: mpsc::Sender<Vec<Keystroke>>,
+    events: mpsc::Receiver<CallEvent>,
+    transfers: mpsc::Receiver<TransferOrder>,
+    member: Option<Member>,
+    key_budget: TokenBucket,
+    /// Since when it rings, or waits for a PIN or for a host.
+    waiting_since: Instant,
+    rang_at: Instant,
+    /// We have sent the answer to an incoming call.
+    is_answering: bool,
+    answered_at: Option<Instant>,
+    /// The keys to send when an outgoing call is answered.
+    extension: Vec<Keystroke>,
+    /// The request that waits for the answer to an outgoing call.
+    awaiting_answer: Option<oneshot::Sender<Result<(), Ending>>>,
+    /// What the attributes must not show.
+    hidden_numbers: Vec<String>,
+    status: &'static str,
+}
+
+/// What wakes a call.
+enum Wake {
+    Line,
+    Audio,
+    Event(CallEvent),
+    Transfer(TransferOrder),
+    Room(member::RoomWake),
+    Check,
+}
+
+impl PhoneCall {
+    /// Starts its audio. `None`: this node has a call with the record's id.
+    fn new(
+        phone: &Arc<Phone>,
+        record: SipCall,
+        options: CallOptions,
+        call: Call,
+        inbox: Inbox,
+        port: MediaPort,
+    ) -> Option<(Self, LineTask)> {
+        let (transfer_sender, transfers) = mpsc::channel(1);
+        match phone.calls.lock().entry(record.id.clone()) {
+            Entry::Occupied(_) => return None,
+            Entry::Vacant(place) => {
+                place.insert(CallHandle { seat: None, transfers: transfer_sender })
+            }
+        };
+        metrics::gauge!("stoa_sip_calls").increment(1);
+
+        let (audio, settings) = watch::channel(AudioSettings::default());
+        let (event_sender, events) = mpsc::channel(EVENTS_MAX);
+        let (packets, tapped) = mpsc::channel(BURSTS_MAX);
+        let (keystrokes, pressed) = mpsc::channel(EVENTS_MAX);
+        let (line, task) =
+            Line::new(phone, &record.id, call, inbox, audio.clone(), event_sender.clone());
+        let channels =
+            AudioChannels { settings, packets: tapped, keystrokes: pressed, events: event_sender };
+        let audio_task =
+            spawn::task(AudioTask::new(Arc::clone(phone), port.socket, port.guard, channels).run());
+
+        let now = Instant::now();
+        let call = Self {
+            phone: Arc::clone(phone),
+            record,
+            is_recorded: false,
+            options,
+            line,
+            audio,
+            audio_task,
+            packets,
+            keystrokes,
+            events,
+            transfers,
+            member: None,
+            key_budget: TokenBucket::full(now, KEYS_PER_SECOND),
+            waiting_since: now,
+            rang_at: now,
+            is_answering: false,
+            answered_at: None,
+            extension: Vec::new(),
+            awaiting_answer: None,
+            hidden_numbers: Vec::new(),
+            status: "",
+        };
+        Some((call, task))
+    }
+
+    /// Stores its row, within the cluster's limits. If the outcome is unknown, the call does not
+    /// begin, and [`crate::orphans`] removes the row.
+    async fn record(&mut self) -> Result<(), Error> {
+        let call = Box::new(self.record.clone());
+        let command = SipCallCommand::Begin { call, limits: self.phone.config.limits() };
+        self.phone.node.api.submit::<SipCalls>(&command).await?;
+        self.is_recorded = true;
+        tracing::info!(call = self.record.id, direction = ?self.record.direction, trunk = self.record.trunk, "call began");
+        Ok(())
+    }
+
+    /// Serves a call whose participant is in its room, until it ends.
+    async fn attend(&mut self) -> Result<Infallible, Ending> {
+        let mut settings = self.audio.subscribe();
+        let mut checks = interval(CHECK_EVERY);
+        self.line.progress.mark_changed();
+        settings.mark_changed();
+        loop {
+            let wake = tokio::select! {
+                Ok(()) = self.line.progress.changed() => Wake::Line,
+                Ok(()) = settings.changed() => Wake::Audio,
+                Some(event) = self.events.recv() => Wake::Event(event),
+                Some(order) = self.transfers.recv() => Wake::Transfer(order),
+                wake = Member::next(&mut self.member) => Wake::Room(wake),
+                _ = checks.tick() => Wake::Check,
+            };
+            match wake {
+                Wake::Line => self.on_progress().await?,
+                Wake::Audio => self.follow_hold().await,
+                Wake::Event(event) => self.on_event(event).await?,
+                Wake::Transfer(mut order) => {
+                    order.headers.extend(self.mapped_headers());
+                    self.line.command(LineCommand::Transfer(order)).await;
+                }
+                Wake::Room(wake) => self.on_room(wake).await?,
+                Wake::Check => self.check_deadlines().await?,
+            }
+            self.answer_if_audible().await;
+        }
+    }
+
+    async fn on_progress(&mut self) -> Result<(), Ending> {
+        let progress = self.line.progress.borrow_and_update().clone();
+        if progress.answered.is_some() {
+            self.note_answer();
+        }
+        if let Some(end) = progress.end {
+            return Err(Ending::of_line(end));
+        }
+
+        match progress.answered {
+            Some(headers) if !self.is_listening() => {
+                self.listen().await;
+                let extension = std::mem::take(&mut self.extension);
+                let status = if extension.is_empty() { "active" } else { "automation" };
+                self.set_status(status, self.attributes_of(&headers)).await;
+                if !extension.is_empty() {
+                    let _ = self.keystrokes.send(extension).await;
+                }
+                if let Some(waiting) = self.awaiting_answer.take() {
+                    let _ = waiting.send(Ok(()));
+                }
+            }
+            None if progress.is_ringing => self.set_status("ringing", BTreeMap::new()).await,
+            Some(_) | None => {}
+        }
+        Ok(())
+    }
+
+    fn note_answer(&mut self) {
+        if self.answered_at.is_none() {
+            self.answered_at = Some(Instant::now());
+            self.audio.send_modify(|audio| audio.media_timeout = Some(self.options.media_timeout));
+        }
+    }
+
+    async fn on_event(&mut self, event: CallEvent) -> Result<(), Ending> {
+        match event {
+            CallEvent::Key(key) => {
+                match self.key_budget.take(Instant::now(), KEYS_PER_SECOND, KEYS_PER_SECOND) {
+                    Ok(()) => self.publish_key(key).await,
+                    Err(_) => count_dropped("key"),
+                }
+            }
+            CallEvent::KeysSent => self.set_status("active", BTreeMap::new()).await,
+            CallEvent::MediaTimeout => return Err(Ending::media_timeout()),
+        }
+        Ok(())
+    }
+
+    /// An incoming call rings until there is something to hear, so that no greeting is lost.
+    async fn answer_if_audible(&mut self) {
+        if self.record.direction == Direction::Inbound
+            && !self.is_answering
+            && self.has_audio_to_hear()
+        {
+            self.answer().await;
+        }
+    }
+
+    async fn answer(&mut self) {
+        self.is_answering = true;
+        let headers = [self.options.headers.clone(), self.mapped_headers()].concat();
+        self.line.command(LineCommand::Answer(headers)).await;
+    }
+
+    async fn check_deadlines(&mut self) -> Result<(), Ending> {
+        let ceiling = Duration::from_secs(self.phone.config.call_max_s.into());
+        let lasts_max = self.options.lasts_max.map_or(ceiling, |own| own.min(ceiling));
+        if self.answered_at.is_some_and(|at| at.elapsed() >= lasts_max) {
+            return Err(Ending::too_long());
+        }
+        let is_waiting =
+            self.member.is_none() || (self.answered_at.is_none() && !self.is_answering);
+        if is_waiting && self.waiting_since.elapsed() >= self.options.rings_for {
+            return Err(match self.record.direction {
+                Direction::Inbound => Ending::not_taken(self.options.unanswered_status),
+                Direction::Outbound => Ending::unanswered(),
+            });
+        }
+        if self.rang_at.elapsed() >= RING_EVERY {
+            self.rang_at = Instant::now();
+            self.line.command(LineCommand::Ring).await;
+        }
+        Ok(())
+    }
+
+    /// The attributes for the headers of the far end, without those that show a hidden number.
+    fn attributes_of(&self, headers: &[(String, String)]) -> BTreeMap<String, String> {
+        let mut attributes = self.options.attributes_of(headers);
+        let numbers = self.hidden_numbers.iter().map(|number| number.trim_start_matches('+'));
+        for number in numbers.filter(|number| !number.is_empty()) {
+            attributes.retain(|_, value| !value.contains(number));
+        }
+        attributes
+    }
+
+    /// The attributes that every call has.
+    fn own_attributes(&self, full_id: &str, host: &str) -> BTreeMap<String, String> {
+        let SipCall { id, trunk, from, to, direction, placement, .. } = &self.record;
+        let (theirs, ours) = if *direction == Direction::Inbound { (from, to) } else { (to, from) };
+        let rule = placement.as_ref().map_or("", |placement| &placement.rule);
+        let mut pairs: Vec<(&str, &str)> = vec![
+            ("sip.callID", id),
+            ("sip.callIDFull", full_id),
+            ("sip.trunkID", trunk),
+            ("sip.ruleID", rule),
+            (STATUS, self.status),
+        ];
+        if self.hidden_numbers.is_empty() {
+            pairs.extend([
+                ("sip.phoneNumber", theirs.as_str()),
+                ("sip.trunkPhoneNumber", ours),
+                ("sip.hostname", host),
+            ]);
+        }
+        let given = pairs.into_iter().filter(|(_, value)| !value.is_empty());
+        given.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+    }
+
+    fn mapped_headers(&self) -> Headers {
+        self.member
+            .as_ref()
+            .map(|member| self.options.headers_of(&member.attributes))
+            .unwrap_or_default()
+    }
+
+    /// Hangs up, leaves the room and stores the outcome.
+    async fn finish(mut self, ending: Ending) {
+        self.line.command(LineCommand::HangUp(ending.status.code, self.mapped_headers())).await;
+        // It must not hear or be heard while the log is slow.
+        drop(std::mem::replace(&mut self.keystrokes, mpsc::channel(1).0));
+        let audio = (&mut self.audio_task).await.unwrap_or_default();
+        self.leave(ending.reason).await;
+
+        let is_answered = self.line.progress.borrow().answered.is_some();
+        let status = if is_answered || self.is_answering { 200 } else { ending.status.code };
+        if self.is_recorded {
+            let SipCall { id, direction, .. } = &self.record;
+            tracing::info!(call = id, status, cause = ending.cause, "call ended");
+            let direction = if *direction == Direction::Inbound { "inbound" } else { "outbound" };
+            let outcome = if is_answered { "answered" } else { "unanswered" };
+            metrics::counter!("stoa_sip_calls_total", "direction" => direction, "outcome" => outcome).increment(1);
+
+            let outcome = CallOutcome { cause: ending.cause.clone(), status, ..audio };
+            let end = SipCallCommand::End { id: id.clone(), outcome };
+            // Another node may have ended it, if this one was out of reach.
+            let _ = self.phone.log.submit_until_applied::<SipCalls>(&end).await;
+        }
+        // Only now, so that the back end can dial the same number again at once.
+        if let Some(waiting) = self.awaiting_answer.take() {
+            let _ = waiting.send(if is_answered { Ok(()) } else { Err(ending) });
+        }
+    }
+}
+
+impl Drop for PhoneCall {
+    fn drop(&mut self) {
+        self.phone.calls.lock().remove(&self.record.id);
+        metrics::gauge!("stoa_sip_calls").decrement(1);
+    }
+}
+
+/// Runs `steps` unless the node stops first.
+async fn until_ended(
+    phone: &Phone,
+    steps: impl Future<Output = Result<Infallible, Ending>>,
+) -> Ending {
+    tokio::select! {
+        Err(ending) = steps => ending,
+        () = phone.hang_up.cancelled() => Ending::node_stops(),
+    }
+}

@@ -1,0 +1,181 @@
+//! An outgoing call. Its row and its participant exist before its INVITE leaves, and nothing ever
+//! sends that INVITE again.
+
+use std::{convert::Infallible, sync::Arc, time::Duration};
+
+use livekit_protocol as pb;
+use phone_core::{
+    address::{Uri, quoted},
+    call::{Call, Invitation},
+    digest::Credentials,
+    flow::Flow,
+    rtp::Keystroke,
+};
+use platform_http::Error;
+use proto::{
+    error::{ErrorCode, NodeError},
+    grant::Grant,
+    id::ParticipantSid,
+};
+use state_calls::agents::id_from;
+use state_telephony::sip_calls::{Direction, Placement, SipCall};
+use tokio::{sync::oneshot, time::Instant};
+
+use super::{Ending, MediaPort, PhoneCall, until_ended};
+use crate::{
+    SipError,
+    audio::Signal,
+    line::LineTask,
+    options::CallOptions,
+    service::{Phone, random_token},
+};
+
+/// A request to dial that has been checked.
+pub(crate) struct DialOrder {
+    pub(crate) request: pb::CreateSipParticipantRequest,
+    pub(crate) trunk: pb::SipOutboundTrunkInfo,
+    pub(crate) options: CallOptions,
+    pub(crate) placement: Placement,
+    /// Our number.
+    pub(crate) from: String,
+    /// The number at the trunk's host.
+    pub(crate) callee: Uri,
+    pub(crate) flow: Flow,
+    pub(crate) extension: Vec<Keystroke>,
+}
+
+/// Dials. The call goes on if this future is dropped.
+pub(crate) async fn dial(
+    phone: &Arc<Phone>,
+    order: DialOrder,
+) -> Result<pb::SipParticipantInfo, SipError> {
+    let (mut call, line, grant) = prepare(phone, &order)?;
+    let DialOrder { request, placement, .. } = order;
+    let sip_call_id = call.record.id.clone();
+    let (join_sender, joined) = oneshot::channel();
+    let (answer_sender, answered) = oneshot::channel();
+    call.awaiting_answer = Some(answer_sender);
+
+    let shared = Arc::clone(phone);
+    let seat = placement.clone();
+    phone.spawn_dialog(async move {
+        let ending =
+            until_ended(&shared, call.make_outgoing(line, &seat, grant, join_sender)).await;
+        call.finish(ending).await;
+    });
+
+    let sid = joined.await.map_err(|_| Error::Draining)??;
+    if request.wait_until_answered {
+        answered.await.map_err(|_| Error::Draining)?.map_err(SipError::from)?;
+    }
+    Ok(pb::SipParticipantInfo {
+        participant_id: sid.to_string(),
+        participant_identity: placement.identity.to_string(),
+        room_name: placement.room.to_string(),
+        sip_call_id,
+    })
+}
+
+fn prepare(phone: &Arc<Phone>, order: &DialOrder) -> Result<(PhoneCall, LineTask, Grant), Error> {
+    let DialOrder { request, trunk, options, flow, callee, .. } = order;
+    let tag = random_token();
+    let inbox = phone.open_inbox(&tag).ok_or(Error::Overloaded)?;
+    let end = phone.local_end(flow, tag);
+    let (port, negotiator) = MediaPort::bind(phone, &end, options)
+        .map_err(|error| NodeError::new(ErrorCode::SipLimitReached, error))?;
+    let invitation = invitation(order, end.address.ip().to_string());
+    let full_id = invitation.call_id.clone();
+    let dialog = Call::outgoing(end, negotiator, invitation, flow.clone(), Duration::ZERO);
+
+    let record = SipCall {
+        id: id_from("SCL_", rand::random()),
+        node: phone.log.node(),
+        direction: Direction::Outbound,
+        trunk: trunk.sip_trunk_id.clone(),
+        from: order.from.clone(),
+        to: callee.user.clone(),
+        placement: Some(order.placement.clone()),
+        began_at: phone.log.log_time(),
+        answered_at: None,
+        hang_up: None,
+    };
+    let (mut call, line) = PhoneCall::new(phone, record, options.clone(), dialog, inbox, port)
+        .ok_or(Error::Internal)?;
+    call.record.hang_up = line.stored_hang_up();
+    call.extension.clone_from(&order.extension);
+    call.status = "dialing";
+    if request.hide_phone_number {
+        call.hidden_numbers = vec![order.from.clone(), callee.user.clone()];
+    }
+    #[expect(deprecated, reason = "the SDKs still send it")]
+    let plays_ringback = request.play_dialtone || request.play_ringtone;
+    call.audio.send_modify(|audio| audio.to_room = plays_ringback.then_some(Signal::RINGBACK));
+
+    let name = match request.participant_name.as_str() {
+        "" if request.hide_phone_number => "Phone".to_owned(),
+        "" => format!("Phone {}", callee.user),
+        given => given.to_owned(),
+    };
+    let attributes = request
+        .participant_attributes
+        .clone()
+        .into_iter()
+        .chain(call.own_attributes(&full_id, &callee.host));
+    let grant = Grant {
+        name,
+        metadata: request.participant_metadata.clone(),
+        attributes: attributes.collect(),
+        ..Grant::default()
+    };
+    Ok((call, line, grant))
+}
+
+fn invitation(order: &DialOrder, own_host: String) -> Invitation {
+    let DialOrder { request, trunk, callee, from, options, .. } = order;
+    let host = if trunk.from_host.is_empty() { own_host } else { trunk.from_host.clone() };
+    let caller = Uri { user: from.clone(), host, port: None, transport: None };
+    let name = match request.display_name.as_ref().unwrap_or(from).as_str() {
+        "" => String::new(),
+        name => format!("{} ", quoted(name)),
+    };
+    let user =
+        if request.to_user_override.is_empty() { &callee.user } else { &request.to_user_override };
+    let to = Uri { user: user.clone(), transport: None, ..callee.clone() };
+    let credentials = Credentials {
+        username: trunk.auth_username.clone(),
+        password: trunk.auth_password.clone(),
+    };
+
+    Invitation {
+        call_id: random_token(),
+        uri: callee.to_sip(),
+        from: format!("{name}<{}>", caller.to_sip()),
+        to: format!("<{}>", to.to_sip()),
+        headers: options.headers.clone(),
+        credentials: Some(credentials).filter(|it| !it.username.is_empty()),
+    }
+}
+
+impl PhoneCall {
+    async fn make_outgoing(
+        &mut self,
+        line: LineTask,
+        placement: &Placement,
+        grant: Grant,
+        joined: oneshot::Sender<Result<ParticipantSid, Error>>,
+    ) -> Result<Infallible, Ending> {
+        let entered = match self.record().await {
+            Ok(()) => self.join(placement, grant, None).await,
+            Err(error) => Err(error),
+        };
+        let refusal = entered.as_ref().err().map(Ending::refused);
+        let _ = joined.send(entered);
+        if let Some(ending) = refusal {
+            return Err(ending);
+        }
+
+        self.waiting_since = Instant::now();
+        line.start();
+        self.attend().await
+    }
+}

@@ -1,0 +1,154 @@
+//! The `[sip]` section of the configuration.
+
+use std::fmt;
+
+use phone_core::address::Uri;
+use serde::{Deserialize, Serialize};
+use state_telephony::{
+    sip_calls::{CALLS_MAX, CallLimits},
+    trunks::PhoneNumber,
+};
+
+/// The telephone's settings.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SipConfig {
+    /// Turns the telephone on, and encrypts the passwords of trunks and the PINs of rules. After a
+    /// change, those must be set again.
+    pub secret: String,
+    /// The port for SIP over UDP and TCP. Unset means 5060, or `port_base` plus 12 if that was
+    /// moved.
+    pub port: Option<u16>,
+    /// The port for SIP over TLS, which needs the certificate of `[tls]`; 0 turns it off. Unset
+    /// means 5061, or `port_base` plus 13 if that was moved.
+    pub tls_port: Option<u16>,
+    /// The first UDP port for audio. Each call takes an even one.
+    pub rtp_port_min: u16,
+    /// The last UDP port for audio.
+    pub rtp_port_max: u16,
+    /// Whether an inbound trunk may have neither `allowed_addresses` nor a password. Anybody who
+    /// reaches the port can then call it.
+    pub open_trunks: bool,
+    /// Whether outbound trunks, and the addresses that peers name, may be on this machine or on a
+    /// private network.
+    pub private_networks: bool,
+    /// The most calls of the cluster at a time, from 1 to 2000.
+    pub calls_max: u32,
+    /// The most of them that are outbound; 0 forbids dialling.
+    pub outbound_calls_max: u32,
+    /// The most outbound calls and transfers of the cluster within an hour.
+    pub outbound_per_hour: u32,
+    /// How the numbers of outbound calls and transfers must begin, such as `["+1", "+4930"]`.
+    /// Empty allows all.
+    pub outbound_prefixes: Vec<String>,
+    /// The seconds after which any call is hung up.
+    pub call_max_s: u32,
+    /// Accounts at carriers that send calls only to a registered address.
+    pub registrations: Vec<SipRegistration>,
+}
+
+/// An account at a carrier.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SipRegistration {
+    /// The account and its registrar, such as `sip:1000@sip.example.com;transport=tcp`.
+    pub uri: String,
+    /// The name to authenticate with. Empty means the user of `uri`.
+    #[serde(default)]
+    pub username: String,
+    /// The account's password.
+    pub password: String,
+}
+
+impl Default for SipConfig {
+    fn default() -> Self {
+        Self {
+            secret: String::new(),
+            port: None,
+            tls_port: None,
+            rtp_port_min: 10_000,
+            rtp_port_max: 10_999,
+            open_trunks: false,
+            private_networks: false,
+            calls_max: 200,
+            outbound_calls_max: 20,
+            outbound_per_hour: 200,
+            outbound_prefixes: Vec::new(),
+            call_max_s: 4 * 3_600,
+            registrations: Vec::new(),
+        }
+    }
+}
+
+impl fmt::Debug for SipConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SipConfig").finish_non_exhaustive()
+    }
+}
+
+/// What is wrong with a [`SipConfig`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SipConfigError {
+    #[error(
+        "[sip] needs sip.secret, which turns the telephone on; `openssl rand -hex 32` makes one"
+    )]
+    NoSecret,
+    #[error("sip.rtp_port_min must be at least 1024, and sip.rtp_port_max larger")]
+    RtpPorts,
+    #[error("sip.calls_max must be 1 to {CALLS_MAX}")]
+    CallsMax,
+    #[error("sip.call_max_s must be at least 1")]
+    CallMax,
+    #[error("sip.outbound_prefixes has an entry without a digit, which would allow every number")]
+    Prefix,
+    #[error("sip.registrations[{0}].uri must be like sip:ACCOUNT@HOST")]
+    Registration(usize),
+}
+
+impl SipConfig {
+    /// Whether the telephone is on.
+    #[must_use]
+    pub const fn is_enabled(&self) -> bool {
+        !self.secret.is_empty()
+    }
+
+    /// Checks the values.
+    ///
+    /// # Errors
+    /// [`SipConfigError`].
+    pub fn check(&self) -> Result<(), SipConfigError> {
+        let has_digit = |prefix: &String| prefix.bytes().any(|byte| byte.is_ascii_digit());
+        if !self.is_enabled() && *self != Self::default() {
+            Err(SipConfigError::NoSecret)
+        } else if self.rtp_port_min < 1_024 || self.rtp_port_max <= self.rtp_port_min {
+            Err(SipConfigError::RtpPorts)
+        } else if !(1..=CALLS_MAX).contains(&(self.calls_max as usize)) {
+            Err(SipConfigError::CallsMax)
+        } else if self.call_max_s == 0 {
+            Err(SipConfigError::CallMax)
+        } else if !self.outbound_prefixes.iter().all(has_digit) {
+            Err(SipConfigError::Prefix)
+        } else {
+            let wrong = self.registrations.iter().position(|it| it.account().is_none());
+            wrong.map_or(Ok(()), |index| Err(SipConfigError::Registration(index)))
+        }
+    }
+
+    pub(crate) const fn limits(&self) -> CallLimits {
+        let Self { calls_max, outbound_calls_max, outbound_per_hour, .. } = *self;
+        CallLimits { calls_max, outbound_calls_max, outbound_per_hour }
+    }
+
+    pub(crate) fn allows_number(&self, number: &str) -> bool {
+        let number = PhoneNumber::new(number);
+        let begins_with =
+            |prefix: &String| number.as_str().starts_with(PhoneNumber::new(prefix).as_str());
+        self.outbound_prefixes.is_empty() || self.outbound_prefixes.iter().any(begins_with)
+    }
+}
+
+impl SipRegistration {
+    pub(crate) fn account(&self) -> Option<Uri> {
+        Uri::parse(&self.uri).filter(|uri| !uri.user.is_empty() && !uri.host.is_empty())
+    }
+}

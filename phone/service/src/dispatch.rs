@@ -1,0 +1,104 @@
+//! Hands each message to its call, and answers those of no call without keeping anything.
+
+use std::sync::Arc;
+
+use phone_core::{
+    flow::Flow,
+    message::{ALLOW, Message},
+};
+use platform_http::rate_limit::network_of;
+use tokio::sync::mpsc;
+
+use crate::service::{Phone, count_dropped};
+
+/// Messages that wait for one call.
+const INBOX_MAX: usize = 32;
+/// Calls, with those that have ended and still await a response.
+const INBOXES_MAX: usize = 2 * state_telephony::sip_calls::CALLS_MAX;
+
+/// The messages with one of our tags, until it is dropped.
+pub(crate) struct Inbox {
+    phone: Arc<Phone>,
+    tag: String,
+    pub(crate) messages: mpsc::Receiver<(Message, Flow)>,
+}
+
+impl Drop for Inbox {
+    fn drop(&mut self) {
+        self.phone.inboxes.lock().remove(&self.tag);
+    }
+}
+
+impl Phone {
+    /// `None`: the tag is taken, or there are too many.
+    pub(crate) fn open_inbox(self: &Arc<Self>, tag: &str) -> Option<Inbox> {
+        let mut inboxes = self.inboxes.lock();
+        if inboxes.len() >= INBOXES_MAX || inboxes.contains_key(tag) {
+            return None;
+        }
+        let (sender, messages) = mpsc::channel(INBOX_MAX);
+        inboxes.insert(tag.to_owned(), sender);
+        Some(Inbox { phone: Arc::clone(self), tag: tag.to_owned(), messages })
+    }
+
+    /// Takes a message, and returns whether it belongs to a call or a registration.
+    pub(crate) fn dispatch(self: &Arc<Self>, bytes: &[u8], flow: &Flow) -> bool {
+        let Ok(message) = Message::parse(bytes) else {
+            count_dropped("malformed");
+            return false;
+        };
+        let named = message.tag(if message.status().is_some() { "From" } else { "To" });
+        let is_in_dialog = named.is_some();
+        let tag = named.map_or_else(|| self.tag_for(&message), str::to_owned);
+        let inbox = self.inboxes.lock().get(&tag).cloned();
+        if let Some(inbox) = inbox {
+            if inbox.try_send((message, flow.clone())).is_err() {
+                count_dropped("inbox");
+            }
+            return true;
+        }
+
+        let status = match message.request_method() {
+            None | Some("ACK") => return false,
+            Some("INVITE") if !is_in_dialog => return self.on_invite(&message, flow, tag),
+            Some("OPTIONS") if !is_in_dialog && self.is_serving() => 200,
+            Some("OPTIONS") if !is_in_dialog => 503,
+            Some(method) if is_in_dialog || matches!(method, "CANCEL" | "BYE") => 481,
+            Some(_) => 405,
+        };
+        if self.may_respond(flow) {
+            self.respond(&message, flow, status, &[("Allow".to_owned(), ALLOW.to_owned())]);
+        }
+        false
+    }
+
+    /// Our tag for the call that a request without one begins or cancels. Every node derives the
+    /// same, and so the same id of the call.
+    fn tag_for(&self, request: &Message) -> String {
+        let from = request.tag("From").unwrap_or_default();
+        let number = request.sequence().0.to_be_bytes();
+        let mac =
+            self.secret.mac("sip tag", &[request.call_id().as_bytes(), from.as_bytes(), &number]);
+        hex::encode(mac.get(..12).unwrap_or_default())
+    }
+
+    /// Counts a response outside any call against the limit of its address.
+    pub(crate) fn may_respond(&self, flow: &Flow) -> bool {
+        let may = self.attempts.responses.count(network_of(flow.peer.ip()).to_string());
+        if !may {
+            count_dropped("flood");
+        }
+        may
+    }
+
+    pub(crate) fn respond(
+        self: &Arc<Self>,
+        request: &Message,
+        flow: &Flow,
+        status: u16,
+        headers: &[(String, String)],
+    ) {
+        let response = request.response(status, "stateless", flow).with_all(headers);
+        self.send(&request.response_flow(flow), response.to_bytes());
+    }
+}

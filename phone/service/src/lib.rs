@@ -1,0 +1,31 @@
+//! The telephone. Each call is three tasks, so that none waits for what another needs: its `line`
+//! speaks SIP, its `audio` carries RTP, and the `call` itself waits for the log and the room.
+//!
+//! Codemap: `transport` sockets; `dispatch` a message to its call; `screening` which INVITEs begin
+//! one; `refusals` and `attempts` those that do not; `api` trunks, rules, dialling and transfer;
+//! `options` what they say about a call; `routes` the list of calls; `orphans` the calls of lost
+//! nodes; `registrations` at carriers; `peers` questions to other nodes.
+
+mod api;
+mod attempts;
+mod audio;
+mod call;
+mod config;
+mod dispatch;
+mod line;
+mod options;
+mod orphans;
+mod peers;
+mod refusals;
+mod registrations;
+mod routes;
+mod screening;
+mod service;
+mod transport;
+
+pub use self::{
+    api::{Described, SipError},
+    config::{SipConfig, SipConfigError},
+    routes::endpoints,
+    service::{PhoneParts, PhoneService, disabled},
+};

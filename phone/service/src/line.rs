@@ -1,0 +1,208 @@
+//! The task that speaks SIP for one call. It waits for nothing but its peer, and outlasts the call
+//! until the last transaction is over.
+
+use std::{sync::Arc, time::Duration};
+
+use phone_core::{
+    call::{Call, CallEnd, CallOutput, TransferFailure},
+    flow::Flow,
+    message::Headers,
+};
+use state_telephony::sip_calls::{SipCallCommand, SipCalls, StoredMessage};
+use tokio::{
+    sync::{mpsc, oneshot, watch},
+    time::{Instant, sleep_until},
+};
+
+use crate::{
+    audio::{AudioSettings, CallEvent, Signal},
+    dispatch::Inbox,
+    service::{Phone, count_dropped},
+};
+
+const COMMANDS_MAX: usize = 8;
+
+/// What a call asks of its line.
+pub(crate) enum LineCommand {
+    Ring,
+    Answer(Headers),
+    /// The status is for a call that has not been answered.
+    HangUp(u16, Headers),
+    Transfer(TransferOrder),
+}
+
+/// A transfer by REFER.
+pub(crate) struct TransferOrder {
+    pub(crate) target: String,
+    pub(crate) headers: Headers,
+    pub(crate) within: Duration,
+    /// The caller hears ringing meanwhile, in place of the room.
+    pub(crate) plays_ringback: bool,
+    pub(crate) result: oneshot::Sender<Result<(), TransferFailure>>,
+}
+
+/// How far a call has come.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Progress {
+    pub(crate) is_ringing: bool,
+    /// With the headers of the far end's answer.
+    pub(crate) answered: Option<Headers>,
+    pub(crate) end: Option<CallEnd>,
+}
+
+/// A call's side of its line. Dropping it hangs up.
+pub(crate) struct Line {
+    commands: mpsc::Sender<LineCommand>,
+    pub(crate) progress: watch::Receiver<Progress>,
+}
+
+/// The other side. Nothing is sent before [`Self::start`].
+pub(crate) struct LineTask {
+    phone: Arc<Phone>,
+    id: String,
+    call: Call,
+    inbox: Inbox,
+    commands: mpsc::Receiver<LineCommand>,
+    progress: watch::Sender<Progress>,
+    audio: watch::Sender<AudioSettings>,
+    events: mpsc::Sender<CallEvent>,
+    transfer: Option<oneshot::Sender<Result<(), TransferFailure>>>,
+}
+
+impl Line {
+    pub(crate) fn new(
+        phone: &Arc<Phone>,
+        id: &str,
+        call: Call,
+        inbox: Inbox,
+        audio: watch::Sender<AudioSettings>,
+        events: mpsc::Sender<CallEvent>,
+    ) -> (Self, LineTask) {
+        let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
+        let progress = watch::Sender::default();
+        let line = Self { commands: command_sender, progress: progress.subscribe() };
+        let phone = Arc::clone(phone);
+        (
+            line,
+            LineTask {
+                phone,
+                id: id.to_owned(),
+                call,
+                inbox,
+                commands,
+                progress,
+                audio,
+                events,
+                transfer: None,
+            },
+        )
+    }
+
+    /// A line that has ended takes none.
+    pub(crate) async fn command(&self, command: LineCommand) {
+        let _ = self.commands.send(command).await;
+    }
+}
+
+impl LineTask {
+    pub(crate) fn stored_hang_up(&self) -> Option<StoredMessage> {
+        let (Flow { transport, peer, listener }, bytes) = self.call.stored_hang_up()?;
+        let (address, host) = listener.map_or((peer, String::new()), |it| (it.address, it.host));
+        Some(StoredMessage {
+            transport: transport.name().to_owned(),
+            address: address.to_string(),
+            host,
+            bytes,
+        })
+    }
+
+    pub(crate) fn start(self) {
+        Arc::clone(&self.phone).spawn_dialog(self.run());
+    }
+
+    async fn run(mut self) {
+        let began = Instant::now();
+        let mut is_attended = true;
+        loop {
+            while let Some(output) = self.call.poll_output() {
+                self.on_output(output);
+            }
+            if self.call.is_finished() {
+                return;
+            }
+
+            let timeout = self.call.next_timeout();
+            tokio::select! {
+                Some((message, flow)) = self.inbox.messages.recv() => {
+                    self.call.handle_message(&message, &flow, began.elapsed());
+                }
+                command = self.commands.recv(), if is_attended => {
+                    is_attended = command.is_some();
+                    let command = command.unwrap_or_else(|| LineCommand::HangUp(500, Vec::new()));
+                    self.on_command(command, began.elapsed());
+                }
+                () = sleep_until(began + timeout.unwrap_or_default()), if timeout.is_some() => {
+                    self.call.handle_timeout(began.elapsed());
+                }
+                else => return,
+            }
+        }
+    }
+
+    fn on_command(&mut self, command: LineCommand, now: Duration) {
+        match command {
+            LineCommand::Ring => self.call.ring(now),
+            LineCommand::Answer(headers) => self.call.answer(&headers, now),
+            LineCommand::HangUp(status, headers) => self.call.hang_up(status, headers, now),
+            LineCommand::Transfer(order) if self.transfer.is_some() => {
+                let _ = order.result.send(Err(TransferFailure::NotNow));
+            }
+            LineCommand::Transfer(order) => {
+                self.transfer = Some(order.result);
+                if order.plays_ringback {
+                    self.audio.send_modify(|audio| audio.to_phone = Some(Signal::RINGBACK));
+                }
+                self.call.transfer(&order.target, &order.headers, now + order.within, now);
+            }
+        }
+    }
+
+    fn on_output(&mut self, output: CallOutput) {
+        match output {
+            CallOutput::Transmit(flow, bytes) => self.phone.send(&flow, bytes),
+            CallOutput::Media(plan) => self.audio.send_modify(|audio| {
+                audio.plan = Some(plan);
+                // The far end's own ringing and announcements replace ours.
+                audio.to_room = None;
+            }),
+            CallOutput::Ringing => self.progress.send_modify(|it| it.is_ringing = true),
+            CallOutput::Answered(headers) => {
+                self.progress.send_modify(|it| it.answered = Some(headers))
+            }
+            CallOutput::Ended(end) => self.progress.send_modify(|it| it.end = Some(end)),
+            CallOutput::DialogChanged => self.store_dialog(),
+            CallOutput::Key(key) => {
+                if self.events.try_send(CallEvent::Key(key)).is_err() {
+                    count_dropped("key");
+                }
+            }
+            CallOutput::Transferred(result) => {
+                self.audio.send_modify(|audio| audio.to_phone = None);
+                if let Some(waiting) = self.transfer.take() {
+                    let _ = waiting.send(result);
+                }
+            }
+        }
+    }
+
+    /// Dropping the future does not withdraw the command.
+    fn store_dialog(&self) {
+        let is_answered = self.progress.borrow().answered.is_some();
+        let command = SipCallCommand::Dialog {
+            id: self.id.clone(),
+            is_answered,
+            hang_up: self.stored_hang_up(),
+        };
+        drop(self.phone.log.submit::<SipCalls>(&command));
+    }
+}

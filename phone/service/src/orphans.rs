@@ -1,0 +1,88 @@
+//! Ends the calls that no node serves any more, so that the carrier stops charging for them.
+//!
+//! Every node looks. The one whose command removes the row sends the message that was stored in it.
+
+use std::{collections::HashMap, sync::Arc, time::Duration};
+
+use phone_core::flow::{Flow, Listener, Transport};
+use state_telephony::sip_calls::{
+    self, CallOutcome, SipCall, SipCallCommand, SipCalls, StoredMessage,
+};
+use tokio::time::sleep;
+
+use crate::service::Phone;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Counted, not timed: a node that was paused must not end the calls of all others.
+const LOOKS_MAX: u32 = 4;
+/// No dialog awaits the response, so a datagram is simply sent after each of these pauses.
+const PAUSES_MS: [u64; 4] = [0, 500, 1_000, 2_000];
+
+pub(crate) async fn watch(phone: Arc<Phone>) {
+    let mut looks: HashMap<String, u32> = HashMap::new();
+    loop {
+        let active = phone.log.until_active();
+        let calls = phone.log.read(sip_calls::current).await;
+        let is_idle = calls.as_ref().is_ok_and(Vec::is_empty);
+        // A node that is cut off reaches nobody, and has no leader either.
+        let calls = calls.ok().filter(|_| phone.log.has_leader()).unwrap_or_default();
+        let reachable = phone.log.reachable();
+        let is_orphan = |call: &SipCall| {
+            if call.node == phone.log.node() {
+                !phone.calls.lock().contains_key(&call.id)
+            } else {
+                !reachable.contains(&call.node)
+            }
+        };
+
+        let mut counted = HashMap::new();
+        for call in calls.into_iter().filter(is_orphan) {
+            match looks.get(&call.id).map_or(1, |count| count + 1) {
+                LOOKS_MAX => phone.spawn(end(Arc::clone(&phone), call)),
+                count => _ = counted.insert(call.id, count),
+            }
+        }
+        looks = counted;
+
+        if is_idle {
+            active.await;
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+async fn end(phone: Arc<Phone>, call: SipCall) {
+    // If only our link to its node is down, the leader still has the participant.
+    let is_present = call.placement.as_ref().is_some_and(|placement| {
+        let state = phone.log.state();
+        state
+            .rooms
+            .participant(&placement.room, &placement.identity)
+            .is_some_and(|it| it.node == call.node)
+    });
+    if is_present && call.node != phone.log.node() && !phone.log.is_leader() {
+        return;
+    }
+
+    let status = if call.answered_at.is_some() { 200 } else { 503 };
+    let outcome =
+        CallOutcome { cause: "its node was lost".to_owned(), status, ..CallOutcome::default() };
+    let Ok(call) =
+        phone.log.submit::<SipCalls>(&SipCallCommand::End { id: call.id, outcome }).await
+    else {
+        return;
+    };
+    tracing::warn!(call = call.id, node = call.node.0, "hanging up the call of a lost node");
+
+    let Some(StoredMessage { transport, address, host, bytes }) = call.hang_up else { return };
+    let (Some(transport), Ok(address)) = (Transport::from_name(&transport), address.parse()) else {
+        return;
+    };
+    let flow = Flow { transport, peer: address, listener: Some(Listener { address, host }) };
+    for pause in
+        PAUSES_MS.into_iter().take(if transport == Transport::Udp { usize::MAX } else { 1 })
+    {
+        sleep(Duration::from_millis(pause)).await;
+        phone.send(&flow, bytes.clone());
+    }
+}

@@ -1,0 +1,123 @@
+//! The incoming calls that this node has refused last. They stay in its memory, so that anybody who
+//! can reach the port cannot write to the log.
+
+use std::{collections::VecDeque, net::IpAddr};
+
+use parking_lot::Mutex;
+use phone_core::{call::InviteRefusal, message::Headers};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::service::Phone;
+
+/// Refusals that are kept, and those of one address: a scanner must not push out the carrier's.
+pub(crate) const REFUSALS_MAX: usize = 100;
+const REFUSALS_OF_SOURCE_MAX: usize = 10;
+
+/// Why an INVITE begins no call.
+#[derive(Clone, Debug)]
+pub(crate) struct Refusal {
+    pub(crate) status: u16,
+    /// A label of the metric.
+    pub(crate) reason: &'static str,
+    pub(crate) cause: String,
+    pub(crate) headers: Headers,
+}
+
+impl Refusal {
+    pub(crate) fn new(status: u16, reason: &'static str, cause: impl Into<String>) -> Self {
+        Self { status, reason, cause: cause.into(), headers: Vec::new() }
+    }
+}
+
+impl From<InviteRefusal> for Refusal {
+    fn from(InviteRefusal { status, headers, cause }: InviteRefusal) -> Self {
+        Self { status, reason: "invite", cause, headers }
+    }
+}
+
+/// Who calls whom.
+#[derive(Clone, Debug)]
+pub(crate) struct Parties {
+    pub(crate) from: String,
+    pub(crate) to: String,
+    pub(crate) source: IpAddr,
+}
+
+/// An incoming call that was refused before it began.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct RefusedSipCall {
+    /// When it last came, in milliseconds since 1970.
+    pub(crate) at: u64,
+    /// The node that refused it.
+    node: u16,
+    /// The address that it came from.
+    source: String,
+    /// The calling number.
+    from: String,
+    /// The called number.
+    to: String,
+    /// The status of the response.
+    status: u16,
+    /// `no_trunk`, `open_trunk`, `password`, `no_rule`, `pin`, `invite`, `limit`, `duplicate` or
+    /// `unavailable`.
+    reason: String,
+    /// What failed, as a sentence.
+    cause: String,
+    /// How often it came.
+    count: u64,
+}
+
+/// The oldest first.
+#[derive(Default)]
+pub(crate) struct Refusals(Mutex<VecDeque<RefusedSipCall>>);
+
+impl Refusals {
+    pub(crate) fn list(&self) -> Vec<RefusedSipCall> {
+        self.0.lock().iter().cloned().collect()
+    }
+
+    fn add(&self, mut new: RefusedSipCall) {
+        let mut kept = self.0.lock();
+        let is_of_source = |old: &RefusedSipCall| old.source == new.source;
+        let same = kept.iter().position(|old| {
+            is_of_source(old) && old.from == new.from && old.to == new.to && old.cause == new.cause
+        });
+        let is_source_full =
+            kept.iter().filter(|old| is_of_source(old)).count() >= REFUSALS_OF_SOURCE_MAX;
+        let oldest = if is_source_full {
+            kept.iter().position(is_of_source)
+        } else {
+            (kept.len() >= REFUSALS_MAX).then_some(0)
+        };
+
+        if let Some(old) = same.and_then(|index| kept.remove(index)) {
+            new.count += old.count;
+        } else if let Some(index) = oldest {
+            kept.remove(index);
+        }
+        kept.push_back(new);
+    }
+}
+
+impl Phone {
+    pub(crate) fn note_refusal(&self, Parties { from, to, source }: Parties, refusal: Refusal) {
+        let Refusal { status, reason, cause, .. } = refusal;
+        metrics::counter!("stoa_sip_calls_refused_total", "reason" => reason).increment(1);
+        if self.attempts.log_lines.count(reason.to_owned()) {
+            tracing::info!(%source, status, reason, cause, "call refused");
+        }
+        self.refusals.add(RefusedSipCall {
+            at: self.log.now().0,
+            node: self.log.node().0,
+            source: source.to_string(),
+            from,
+            to,
+            status,
+            reason: reason.to_owned(),
+            cause,
+            count: 1,
+        });
+    }
+}

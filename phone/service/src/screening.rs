@@ -1,0 +1,212 @@
+//! Which INVITEs begin a call. Until one has a trunk, its password and a rule, it costs no entry of
+//! the log, no port and no task.
+
+use std::{net::IpAddr, sync::Arc};
+
+use livekit_protocol as pb;
+use phone_core::{
+    address::Uri,
+    digest::{self, Credentials, DigestHeader},
+    flow::Flow,
+    message::Message,
+};
+use platform_http::rate_limit::network_of;
+use state_telephony::trunks::{
+    IncomingCall, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch, best_trunk,
+    matching_rules,
+};
+
+use crate::{
+    api::is_open,
+    call::inbound,
+    refusals::{Parties, Refusal},
+    service::Phone,
+};
+
+/// Of a number or user name, as it goes into the names of participants and rooms.
+const USER_CHARS_MAX: usize = 64;
+/// The trunks that a refusal explains.
+const EXPLAINED_MAX: usize = 3;
+const NONCE_LASTS_S: u64 = 60;
+const DEFAULT_REALM: &str = "stoa";
+
+/// A call that may begin.
+pub(crate) struct Screened {
+    pub(crate) parties: Parties,
+    pub(crate) trunk: pb::SipInboundTrunkInfo,
+    /// The rules that fit, the best first. If that has a PIN, the caller's PIN chooses.
+    pub(crate) rules: Vec<(Option<PinDigest>, SipEntry)>,
+}
+
+impl Phone {
+    /// Returns whether a call has begun.
+    pub(crate) fn on_invite(self: &Arc<Self>, invite: &Message, flow: &Flow, tag: String) -> bool {
+        let user_in = |header| user_of(invite.header(header).and_then(Uri::in_header));
+        let parties = Parties { from: user_in("From"), to: user_in("To"), source: flow.peer.ip() };
+        let screened = self.screen(invite, parties.clone());
+        let Err(refusal) = screened.and_then(|it| inbound::begin(self, it, invite, flow, tag))
+        else {
+            return true;
+        };
+
+        if self.may_respond(flow) {
+            self.respond(invite, flow, refusal.status, &refusal.headers);
+            // A challenge is the first step of a call.
+            if refusal.status != 407 {
+                self.note_refusal(parties, refusal);
+            }
+        }
+        false
+    }
+
+    fn screen(&self, invite: &Message, mut parties: Parties) -> Result<Screened, Refusal> {
+        let entries =
+            self.entries.lock().clone().filter(|_| self.is_serving() && self.log.has_leader());
+        let entries = entries.ok_or_else(|| {
+            Refusal::new(503, "unavailable", "the node is starting or stopping, or has no leader")
+        })?;
+
+        // A forwarded call has the number that was dialled in `To`, and ours in its first line.
+        let forwarded =
+            Parties { to: user_of(Uri::parse(invite.request_uri())), ..parties.clone() };
+        if best_trunk(&entries, &incoming(&parties)).is_none()
+            && best_trunk(&entries, &incoming(&forwarded)).is_some()
+        {
+            parties = forwarded;
+        }
+        let call = incoming(&parties);
+        let entry = best_trunk(&entries, &call)
+            .ok_or_else(|| Refusal::new(403, "no_trunk", explain(&entries, &call)))?;
+        let id = &entry.id;
+        let (trunk, is_readable) = self.describe::<pb::SipInboundTrunkInfo>(entry);
+        if !is_readable {
+            let cause =
+                format!("the password of {id} was set under another sip.secret; set it again");
+            return Err(Refusal::new(503, "password", cause));
+        }
+        if is_open(&trunk) && !self.config.open_trunks {
+            let cause = format!(
+                "{id} has neither allowed_addresses nor a password, and sip.open_trunks is off"
+            );
+            return Err(Refusal::new(403, "open_trunk", cause));
+        }
+        if !trunk.auth_password.is_empty() {
+            self.authenticate(invite, &trunk, parties.source)?;
+        }
+
+        let rules: Vec<_> = matching_rules(&entries, id, &call)
+            .into_iter()
+            .map(|(entry, rule)| (rule.pin, entry.clone()))
+            .collect();
+        match rules.first() {
+            None => Err(Refusal::new(
+                404,
+                "no_rule",
+                format!("{id} takes the call, but no dispatch rule does"),
+            )),
+            Some((Some(_), _)) if !self.may_try_pin(id, &parties.from) => {
+                Err(Refusal::new(403, "pin", format!("too many wrong PINs were entered at {id}")))
+            }
+            Some(_) => Ok(Screened { parties, trunk, rules }),
+        }
+    }
+
+    fn authenticate(
+        &self,
+        invite: &Message,
+        trunk: &pb::SipInboundTrunkInfo,
+        source: IpAddr,
+    ) -> Result<(), Refusal> {
+        let now_s = self.log.now().as_secs();
+        let challenge = |is_stale| {
+            let realm = if trunk.auth_realm.is_empty() { DEFAULT_REALM } else { &trunk.auth_realm };
+            let value = digest::challenge(realm, &self.nonce(invite, source, now_s), is_stale);
+            Refusal {
+                headers: vec![("Proxy-Authenticate".to_owned(), value)],
+                ..Refusal::new(407, "password", "")
+            }
+        };
+        let ours = DigestHeader::of_request(invite).find_map(|response| {
+            let nonce = response.get("nonce")?;
+            let made_s: u64 = nonce.split_once('.')?.0.parse().ok()?;
+            (nonce == self.nonce(invite, source, made_s)).then_some((response, made_s))
+        });
+        let (response, made_s) = ours.ok_or_else(|| challenge(false))?;
+        if now_s.abs_diff(made_s) > NONCE_LASTS_S {
+            return Err(challenge(true));
+        }
+
+        // The nonce proves the address, so nobody can use up another's attempts.
+        let id = &trunk.sip_trunk_id;
+        let key = format!("{} {id}", network_of(source));
+        if self.attempts.wrong_passwords.is_exhausted(&key) {
+            return Err(Refusal::new(
+                403,
+                "password",
+                format!("this address has sent {id} too many wrong passwords"),
+            ));
+        }
+        let credentials = Credentials {
+            username: trunk.auth_username.clone(),
+            password: trunk.auth_password.clone(),
+        };
+        if response.proves(&credentials, "INVITE") {
+            return Ok(());
+        }
+        self.attempts.wrong_passwords.count(key);
+        let field = if response.get("username") == Some(&credentials.username) {
+            "auth_password"
+        } else {
+            "auth_username"
+        };
+        Err(Refusal::new(403, "password", format!("the caller does not have the {field} of {id}")))
+    }
+
+    /// Holds for one call from one address, so a response that was overheard begins no other.
+    fn nonce(&self, invite: &Message, source: IpAddr, made_s: u64) -> String {
+        let bound = format!("{made_s} {source} {}", invite.call_id());
+        let mac = self.secret.mac("sip nonce", &[bound.as_bytes()]);
+        format!("{made_s}.{}", hex::encode(mac.get(..16).unwrap_or_default()))
+    }
+
+    pub(crate) fn may_try_pin(&self, trunk: &str, caller: &str) -> bool {
+        !self.attempts.wrong_pins_of_trunk.is_exhausted(trunk)
+            && !self.attempts.wrong_pins_of_caller.is_exhausted(&format!("{trunk} {caller}"))
+    }
+
+    pub(crate) fn count_wrong_pin(&self, trunk: &str, caller: &str) {
+        self.attempts.wrong_pins_of_trunk.count(trunk.to_owned());
+        self.attempts.wrong_pins_of_caller.count(format!("{trunk} {caller}"));
+    }
+}
+
+/// The user of a URI, with only such characters as mean nothing special in the name of a room.
+fn user_of(uri: Option<Uri>) -> String {
+    let user = uri.map(|uri| uri.user).unwrap_or_default();
+    let plain = user.chars().filter(|c| c.is_ascii_alphanumeric() || "+-_.*#".contains(*c));
+    plain.take(USER_CHARS_MAX).collect()
+}
+
+fn incoming(Parties { from, to, source }: &Parties) -> IncomingCall {
+    IncomingCall { called: PhoneNumber::new(to), caller: PhoneNumber::new(from), source: *source }
+}
+
+/// Says for the trunks that come nearest which of their conditions a call fails.
+fn explain(entries: &[SipEntry], call: &IncomingCall) -> String {
+    let mismatches = entries.iter().filter_map(|entry| match &entry.scope {
+        Scope::InboundTrunk(scope) => Some((scope.mismatch(call)?, &entry.id)),
+        Scope::OutboundTrunk | Scope::Rule(_) => None,
+    });
+    let mut mismatches: Vec<_> = mismatches.collect();
+    mismatches.sort_by_key(|(mismatch, _)| std::cmp::Reverse(*mismatch));
+
+    let sentence = |(mismatch, id): &(TrunkMismatch, &String)| match mismatch {
+        TrunkMismatch::Source => format!("the source is not in the allowed_addresses of {id}"),
+        TrunkMismatch::Caller => {
+            format!("the calling number is not in the allowed_numbers of {id}")
+        }
+        TrunkMismatch::Called => format!("the called number is not in the numbers of {id}"),
+    };
+    let sentences: Vec<String> = mismatches.iter().take(EXPLAINED_MAX).map(sentence).collect();
+    if sentences.is_empty() { "there is no inbound trunk".to_owned() } else { sentences.join("; ") }
+}

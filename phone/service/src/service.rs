@@ -1,0 +1,209 @@
+//! The start and the stop of the telephone, and what its tasks share.
+
+use std::{
+    collections::HashMap,
+    fmt, io,
+    net::{IpAddr, SocketAddr},
+    path::PathBuf,
+    sync::Arc,
+    time::Duration,
+};
+
+use mesh::Mesh;
+use parking_lot::Mutex;
+use phone_core::{
+    call::LocalEnd,
+    flow::{AddressGuard, Flow},
+    message::Message,
+};
+use platform_auth::{Reloadable, secret::Secret};
+use platform_http::Error;
+use platform_log::LogClient;
+use platform_outbound::is_private;
+use proto::error::{ErrorCode, NodeError};
+use rooms_control::{IngressRequest, TapRequest};
+use rooms_routes::RoomsApi;
+use rooms_signal::node_api::{RoomPolicy, RoomsClient};
+use sfu_shard::ShardHandle;
+use state_telephony::trunks::{self, PhoneNumber, SipEntry, SipTrunks};
+use tokio::{sync::mpsc, time::timeout};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+use crate::{
+    SipConfig, attempts::Attempts, audio::Workers, call::CallHandle, orphans, peers,
+    refusals::Refusals, registrations, transport::Sockets,
+};
+
+/// How long a stopping node waits for the responses to its BYEs.
+const STOPS_WITHIN: Duration = Duration::from_secs(2);
+/// The wait after a read of the rows was refused.
+const READ_AGAIN_AFTER: Duration = Duration::from_millis(200);
+
+/// What the telephone needs of its node.
+pub struct PhoneParts {
+    /// Admission, and the state of all routes.
+    pub api: RoomsApi,
+    pub rooms: RoomsClient,
+    pub room_policy: Reloadable<RoomPolicy>,
+    pub mesh: Mesh,
+    pub shards: Vec<ShardHandle>,
+    pub taps: mpsc::Sender<TapRequest>,
+    pub sessions: mpsc::Sender<IngressRequest>,
+    /// The program `stoa-mixer`.
+    pub worker: PathBuf,
+    /// Where SIP listens over UDP and TCP.
+    pub listen: SocketAddr,
+    pub listen_tls: Option<(SocketAddr, rustls::ServerConfig)>,
+    /// The address that the ports for audio listen on.
+    pub media_bind: IpAddr,
+    /// By which peers reach the node.
+    pub addresses: Vec<IpAddr>,
+}
+
+/// The telephone of a node. Cheap to clone.
+#[derive(Clone)]
+pub struct PhoneService(pub(crate) Arc<Phone>);
+
+/// What the tasks of the telephone share.
+pub(crate) struct Phone {
+    pub(crate) config: SipConfig,
+    pub(crate) node: PhoneParts,
+    pub(crate) log: LogClient,
+    pub(crate) secret: Secret,
+    pub(crate) sockets: Sockets,
+    pub(crate) workers: Workers,
+    /// Trunks and rules, so that an INVITE costs no read; `None` until they are read.
+    pub(crate) entries: Mutex<Option<Arc<[SipEntry]>>>,
+    /// The inboxes of calls and registrations, by our tag.
+    pub(crate) inboxes: Mutex<HashMap<String, mpsc::Sender<(Message, Flow)>>>,
+    /// By id.
+    pub(crate) calls: Mutex<HashMap<String, CallHandle>>,
+    pub(crate) refusals: Refusals,
+    pub(crate) attempts: Attempts,
+    /// Calls and registrations end with the first token, and all other tasks with the second.
+    pub(crate) hang_up: CancellationToken,
+    stopped: CancellationToken,
+    dialogs: TaskTracker,
+}
+
+impl PhoneService {
+    /// Opens the listeners.
+    ///
+    /// # Errors
+    /// A port cannot be bound.
+    pub async fn start(config: SipConfig, node: PhoneParts) -> io::Result<Self> {
+        let (sockets, listeners) = Sockets::bind(&node).await?;
+        let phone = Arc::new(Phone {
+            log: node.api.log.clone(),
+            secret: Secret::from(&config.secret),
+            workers: Workers::new(node.worker.clone()),
+            config,
+            node,
+            sockets,
+            entries: Mutex::default(),
+            inboxes: Mutex::default(),
+            calls: Mutex::default(),
+            refusals: Refusals::default(),
+            attempts: Attempts::default(),
+            hang_up: CancellationToken::new(),
+            stopped: CancellationToken::new(),
+            dialogs: TaskTracker::new(),
+        });
+
+        listeners.serve(&phone);
+        phone.spawn(follow_entries(Arc::clone(&phone)));
+        phone.spawn(peers::answer(Arc::clone(&phone)));
+        phone.spawn(orphans::watch(Arc::clone(&phone)));
+        registrations::start(&phone);
+        Ok(Self(phone))
+    }
+
+    /// Hangs up every call, and closes the listeners.
+    pub async fn stop(&self) {
+        self.0.hang_up.cancel();
+        self.0.dialogs.close();
+        let _ = timeout(STOPS_WITHIN, self.0.dialogs.wait()).await;
+        self.0.stopped.cancel();
+    }
+}
+
+impl fmt::Debug for PhoneService {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PhoneService").finish_non_exhaustive()
+    }
+}
+
+/// The refusal of a node without `[sip]`.
+#[must_use]
+pub fn disabled() -> Error {
+    NodeError::new(
+        ErrorCode::SipDisabled,
+        "the telephone is off on this node; sip.secret turns it on",
+    )
+    .into()
+}
+
+impl Phone {
+    /// Runs a task until the telephone has stopped.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        spawn::task(self.stopped.clone().run_until_cancelled_owned(spawn::boxed(task)));
+    }
+
+    /// As [`Self::spawn`], for a task that the stop waits for.
+    pub(crate) fn spawn_dialog(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn(self.dialogs.track_future(spawn::boxed(task)));
+    }
+
+    /// Whether this node takes new calls.
+    pub(crate) fn is_serving(&self) -> bool {
+        !self.node.api.draining() && !self.hang_up.is_cancelled()
+    }
+
+    /// What stands for a number in an identity. It is keyed, because numbers are easy to try.
+    pub(crate) fn hidden_number(&self, number: &str) -> String {
+        let mac = self.secret.mac("sip caller", &[PhoneNumber::new(number).as_str().as_bytes()]);
+        hex::encode(mac.get(..8).unwrap_or_default())
+    }
+
+    /// Our end of a dialog with the peer of `flow`.
+    pub(crate) fn local_end(&self, flow: &Flow, tag: String) -> LocalEnd {
+        let peer = flow.peer.ip();
+        let is_reachable: fn(IpAddr) -> bool =
+            if self.config.private_networks { |_| true } else { |address| !is_private(address) };
+        let address = SocketAddr::new(self.own_address(peer), self.sockets.port(flow.transport));
+        LocalEnd { address, tag, guard: AddressGuard { peer, is_reachable } }
+    }
+
+    /// Of the node's addresses, the one that is most like the peer's.
+    fn own_address(&self, peer: IpAddr) -> IpAddr {
+        let differences = |own: &IpAddr| {
+            [IpAddr::is_ipv4, IpAddr::is_loopback, |address: &IpAddr| is_private(*address)]
+                .map(|property| property(own) != property(&peer))
+        };
+        self.node.addresses.iter().copied().min_by_key(differences).unwrap_or(self.node.media_bind)
+    }
+}
+
+/// A tag or an id that nobody can guess.
+pub(crate) fn random_token() -> String {
+    hex::encode(rand::random::<[u8; 12]>())
+}
+
+/// Counts something that was malformed, over a limit or not expected.
+pub(crate) fn count_dropped(what: &'static str) {
+    metrics::counter!("stoa_sip_dropped_total", "what" => what).increment(1);
+}
+
+async fn follow_entries(phone: Arc<Phone>) {
+    let mut updates = phone.log.subscribe::<SipTrunks>();
+    loop {
+        while updates.try_next().is_some() {}
+        match phone.log.read(trunks::entries).await {
+            Ok(entries) => {
+                *phone.entries.lock() = Some(entries.into());
+                updates.next().await;
+            }
+            Err(_) => tokio::time::sleep(READ_AGAIN_AFTER).await,
+        }
+    }
+}

@@ -1,0 +1,300 @@
+//! The sockets of SIP: one for UDP, and connections over TCP and TLS.
+
+use std::{
+    collections::HashMap,
+    io,
+    net::{IpAddr, SocketAddr},
+    sync::Arc,
+    time::Duration,
+};
+
+use live_origin::{Dialer, TcpOrTls};
+use parking_lot::Mutex;
+use phone_core::{
+    address::Uri,
+    flow::{Flow, Listener, Transport},
+    message::{MESSAGE_BYTES_MAX, Malformed, Message},
+};
+use platform_http::rate_limit::network_of;
+use platform_outbound::ResolveError;
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::{TcpListener, TcpStream, UdpSocket},
+    sync::mpsc,
+    time::{Instant, sleep_until, timeout},
+};
+use tokio_rustls::TlsAcceptor;
+
+use crate::{
+    PhoneParts,
+    service::{Phone, count_dropped},
+};
+
+/// Accepted connections, and those of one address. A carrier may open one for each call.
+const CONNECTIONS_MAX: usize = 4_096;
+const CONNECTIONS_OF_ADDRESS_MAX: usize = 256;
+/// Messages that wait for one connection.
+const QUEUE_MAX: usize = 512;
+/// How long a connection lasts after its start, and after its last message of a call.
+const UNUSED_LASTS: Duration = Duration::from_secs(120);
+const USED_LASTS: Duration = Duration::from_hours(1);
+/// For a handshake, and for a peer to take a message.
+const PEER_WITHIN: Duration = Duration::from_secs(10);
+/// A client's keep-alive, and the response to it (RFC 5626 section 4.4.1).
+pub(crate) const PING: &[u8] = b"\r\n\r\n";
+const PONG: &[u8] = b"\r\n";
+
+/// What sends.
+pub(crate) struct Sockets {
+    udp: UdpSocket,
+    port: u16,
+    tls_port: Option<u16>,
+    connections: Mutex<HashMap<(Transport, SocketAddr), mpsc::Sender<Vec<u8>>>>,
+    /// The accepted connections of each address.
+    accepted: Mutex<HashMap<IpAddr, usize>>,
+    dialer: Dialer,
+}
+
+/// What accepts connections.
+pub(crate) struct Listeners(Vec<(TcpListener, Option<TlsAcceptor>)>);
+
+impl Sockets {
+    pub(crate) async fn bind(node: &PhoneParts) -> io::Result<(Self, Listeners)> {
+        let tcp = TcpListener::bind(node.listen).await?;
+        let address = tcp.local_addr()?;
+        let udp = UdpSocket::bind(address).await?;
+        let mut listeners = vec![(tcp, None)];
+        let mut tls_port = None;
+        if let Some((address, config)) = &node.listen_tls {
+            let listener = TcpListener::bind(address).await?;
+            tls_port = Some(listener.local_addr()?.port());
+            listeners.push((listener, Some(TlsAcceptor::from(Arc::new(config.clone())))));
+        }
+
+        tracing::info!(%address, tls_port, "listening for SIP");
+        let sockets = Self {
+            udp,
+            port: address.port(),
+            tls_port,
+            connections: Mutex::default(),
+            accepted: Mutex::default(),
+            dialer: Dialer::default(),
+        };
+        Ok((sockets, Listeners(listeners)))
+    }
+
+    /// Without a listener for TLS, a peer reaches us only by the connection that we have opened.
+    pub(crate) fn port(&self, transport: Transport) -> u16 {
+        self.tls_port.filter(|_| transport == Transport::Tls).unwrap_or(self.port)
+    }
+
+    fn connection(&self, flow: &Flow) -> Option<mpsc::Sender<Vec<u8>>> {
+        let connections = self.connections.lock();
+        let to = |address| connections.get(&(flow.transport, address));
+        to(flow.peer).or_else(|| to(flow.listener.as_ref()?.address)).cloned()
+    }
+
+    fn admit(&self, address: IpAddr) -> bool {
+        let mut accepted = self.accepted.lock();
+        let network = network_of(address);
+        let has_room = accepted.values().sum::<usize>() < CONNECTIONS_MAX
+            && accepted.get(&network).is_none_or(|count| *count < CONNECTIONS_OF_ADDRESS_MAX);
+        if has_room {
+            *accepted.entry(network).or_default() += 1;
+        }
+        has_room
+    }
+
+    fn release(&self, address: IpAddr) {
+        let mut accepted = self.accepted.lock();
+        match accepted.get_mut(&network_of(address)) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => _ = accepted.remove(&network_of(address)),
+        }
+    }
+}
+
+impl Listeners {
+    pub(crate) fn serve(self, phone: &Arc<Phone>) {
+        phone.spawn(receive_datagrams(Arc::clone(phone)));
+        for (listener, tls) in self.0 {
+            phone.spawn(accept(Arc::clone(phone), listener, tls));
+        }
+    }
+}
+
+impl Phone {
+    /// Sends a message, and connects first if it must. SIP notices by itself what is lost.
+    pub(crate) fn send(self: &Arc<Self>, flow: &Flow, bytes: Vec<u8>) {
+        let is_sent = if flow.transport == Transport::Udp {
+            self.sockets.udp.try_send_to(&bytes, flow.peer).is_ok()
+        } else if let Some(connection) = self.sockets.connection(flow) {
+            connection.try_send(bytes).is_ok()
+        } else if flow.listener.is_some() && bytes != PING {
+            let phone = Arc::clone(self);
+            let flow = flow.clone();
+            self.spawn(async move {
+                let connection =
+                    phone.connect(&flow).await.ok().and_then(|()| phone.sockets.connection(&flow));
+                if connection.is_none_or(|connection| connection.try_send(bytes).is_err()) {
+                    count_dropped("unsent");
+                }
+            });
+            true
+        } else {
+            false
+        };
+        if !is_sent {
+            count_dropped("unsent");
+        }
+    }
+
+    /// The way to the host of a URI, past the address guard.
+    pub(crate) async fn resolve(&self, uri: &Uri) -> Result<Flow, ResolveError> {
+        let transport = uri.transport.unwrap_or(Transport::Udp);
+        let port = uri.port.unwrap_or_else(|| transport.default_port());
+        let found =
+            platform_outbound::resolve(&uri.host, port, |_| self.config.private_networks).await?;
+        let is_foreign = |peer: &SocketAddr| {
+            self.node.addresses.iter().all(|own| own.is_ipv4() != peer.is_ipv4())
+        };
+        let peer = found.into_iter().min_by_key(|peer| (is_foreign(peer), peer.is_ipv6()));
+        let peer =
+            canonical(peer.ok_or_else(|| ResolveError::Unknown(io::ErrorKind::NotFound.into()))?);
+        Ok(Flow {
+            transport,
+            peer,
+            listener: Some(Listener { address: peer, host: uri.host.clone() }),
+        })
+    }
+
+    /// Opens the connection of a flow, unless it is open or needs none.
+    pub(crate) async fn connect(self: &Arc<Self>, flow: &Flow) -> io::Result<()> {
+        let is_needed = flow.transport != Transport::Udp && self.sockets.connection(flow).is_none();
+        let Some(Listener { address, host }) = flow.listener.as_ref().filter(|_| is_needed) else {
+            return Ok(());
+        };
+        let stream =
+            self.sockets.dialer.dial(host, &[*address], flow.transport == Transport::Tls).await?;
+        // Another call may have connected meanwhile.
+        if self.sockets.connection(flow).is_none() {
+            self.spawn(self.attach(stream, Flow { peer: *address, ..flow.clone() }));
+        }
+        Ok(())
+    }
+
+    /// Makes a connection known at once, and returns the task that serves it.
+    fn attach(
+        self: &Arc<Self>,
+        stream: Box<dyn TcpOrTls>,
+        flow: Flow,
+    ) -> std::pin::Pin<Box<dyn Future<Output = ()> + Send>> {
+        let (sender, queue) = mpsc::channel(QUEUE_MAX);
+        let key = (flow.transport, flow.peer);
+        self.sockets.connections.lock().insert(key, sender);
+        let phone = Arc::clone(self);
+        spawn::boxed(async move {
+            if let Err(error) = converse(&phone, stream, &flow, queue).await {
+                tracing::debug!(peer = %flow.peer, %error, "SIP connection failed");
+            }
+            let mut connections = phone.sockets.connections.lock();
+            if connections.get(&key).is_some_and(mpsc::Sender::is_closed) {
+                connections.remove(&key);
+            }
+        })
+    }
+}
+
+/// A socket for both families reports IPv4 as mapped into IPv6.
+pub(crate) const fn canonical(address: SocketAddr) -> SocketAddr {
+    SocketAddr::new(address.ip().to_canonical(), address.port())
+}
+
+async fn receive_datagrams(phone: Arc<Phone>) {
+    let mut buffer = vec![0; MESSAGE_BYTES_MAX];
+    loop {
+        let Ok((len, peer)) = phone.sockets.udp.recv_from(&mut buffer).await else { continue };
+        let datagram = buffer.get(..len).unwrap_or_default().trim_ascii_start();
+        if !datagram.is_empty() {
+            phone.dispatch(
+                datagram,
+                &Flow { transport: Transport::Udp, peer: canonical(peer), listener: None },
+            );
+        }
+    }
+}
+
+async fn accept(phone: Arc<Phone>, listener: TcpListener, tls: Option<TlsAcceptor>) {
+    loop {
+        let (socket, peer) = descriptors::accept(&listener, "SIP").await;
+        let peer = canonical(peer);
+        if phone.sockets.admit(peer.ip()) {
+            phone.spawn(serve_accepted(Arc::clone(&phone), socket, peer, tls.clone()));
+        } else {
+            count_dropped("connection");
+        }
+    }
+}
+
+async fn serve_accepted(
+    phone: Arc<Phone>,
+    socket: TcpStream,
+    peer: SocketAddr,
+    tls: Option<TlsAcceptor>,
+) {
+    let _ = socket.set_nodelay(true);
+    let flow = |transport| Flow { transport, peer, listener: None };
+    match tls {
+        None => phone.attach(Box::new(socket), flow(Transport::Tcp)).await,
+        Some(tls) => match timeout(PEER_WITHIN, tls.accept(socket)).await {
+            Ok(Ok(stream)) => phone.attach(Box::new(stream), flow(Transport::Tls)).await,
+            Ok(Err(_)) | Err(_) => count_dropped("handshake"),
+        },
+    }
+    phone.sockets.release(peer.ip());
+}
+
+async fn converse(
+    phone: &Arc<Phone>,
+    mut stream: Box<dyn TcpOrTls>,
+    flow: &Flow,
+    mut queue: mpsc::Receiver<Vec<u8>>,
+) -> io::Result<()> {
+    let mut buffer = Vec::new();
+    let mut closes_at = Instant::now() + UNUSED_LASTS;
+    loop {
+        tokio::select! {
+            read = stream.read_buf(&mut buffer) => {
+                if read? == 0 {
+                    return Ok(());
+                }
+                let taken = take_messages(phone, &mut buffer, flow);
+                if taken.inspect_err(|_| count_dropped("malformed")).map_err(io::Error::other)? {
+                    closes_at = Instant::now() + USED_LASTS;
+                }
+            }
+            Some(bytes) = queue.recv() => {
+                // Only calls and registrations send it.
+                if bytes == PING {
+                    closes_at = Instant::now() + USED_LASTS;
+                }
+                timeout(PEER_WITHIN, stream.write_all(&bytes)).await??;
+                timeout(PEER_WITHIN, stream.flush()).await??;
+            }
+            () = sleep_until(closes_at) => return Ok(()),
+        }
+    }
+}
+
+/// Dispatches the whole messages of a connection, and returns whether one was of a call.
+fn take_messages(phone: &Arc<Phone>, buffer: &mut Vec<u8>, flow: &Flow) -> Result<bool, Malformed> {
+    let mut is_used = false;
+    loop {
+        if buffer.starts_with(PING) {
+            phone.send(flow, PONG.to_vec());
+        }
+        buffer.drain(..buffer.len() - buffer.trim_ascii_start().len());
+        let Some(len) = Message::length_in_stream(buffer)? else { return Ok(is_used) };
+        is_used |= phone.dispatch(buffer.drain(..len).as_slice(), flow);
+    }
+}

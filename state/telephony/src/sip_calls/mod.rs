@@ -1,0 +1,275 @@
+//! Telephone calls: those under way, and the last that have ended.
+//!
+//! A call has its row before anything is dialled or answered, so the limits hold for the whole
+//! cluster. No node ever takes a call over. One that finds the row of a lost node ends the call.
+
+#[cfg(test)]
+mod tests;
+
+use alloc::{boxed::Box, format, string::String, vec::Vec};
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::{Identity, NodeId, RoomName},
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+use state_machine::{Domain, Growth, Table, Transaction, key};
+
+/// Most calls of a cluster, whatever its configuration says.
+pub const CALLS_MAX: usize = 2_000;
+/// The ended calls that are kept.
+pub const ENDED_MAX: u64 = 100;
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MINUTES: u64 = 60;
+
+/// By id.
+const CALLS: Table<SipCall> = Table::of::<SipCalls>(0);
+/// By the count of calls that ended before.
+const ENDED: Table<EndedCall> = Table::of::<SipCalls>(1);
+/// One row.
+const COUNTS: Table<CallCounts> = Table::of::<SipCalls>(2);
+
+/// Who called whom.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Direction {
+    Inbound,
+    Outbound,
+}
+
+/// A call under way.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SipCall {
+    /// Begins with `SCL_`.
+    pub id: String,
+    /// The node that has its dialog and its audio.
+    pub node: NodeId,
+    pub direction: Direction,
+    /// Empty for a trunk that came with the request.
+    pub trunk: String,
+    pub from: String,
+    pub to: String,
+    /// `None` until a PIN has chosen the rule.
+    pub placement: Option<Placement>,
+    pub began_at: LogTime,
+    pub answered_at: Option<LogTime>,
+    /// What ends the call at the far end, for a node that has nothing but this row.
+    pub hang_up: Option<StoredMessage>,
+}
+
+/// The participant of a call.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    /// Empty for an outbound call.
+    pub rule: String,
+    pub room: RoomName,
+    pub identity: Identity,
+}
+
+/// A SIP message that is ready to be sent.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredMessage {
+    /// `UDP`, `TCP` or `TLS`.
+    pub transport: String,
+    /// The IP address with its port.
+    pub address: String,
+    /// The name in the peer's certificate.
+    pub host: String,
+    pub bytes: Vec<u8>,
+}
+
+/// How a call went.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CallOutcome {
+    /// Why it ended, as a sentence.
+    pub cause: String,
+    /// The final response to its INVITE; 0 without one.
+    pub status: u16,
+    pub codec: String,
+    pub is_encrypted: bool,
+    pub packets_received: u64,
+    pub packets_lost: u64,
+}
+
+/// A call that is over.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndedCall {
+    pub call: SipCall,
+    pub ended_at: LogTime,
+    pub outcome: CallOutcome,
+}
+
+/// The limits of the node that begins a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CallLimits {
+    pub calls_max: u32,
+    pub outbound_calls_max: u32,
+    pub outbound_per_hour: u32,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct CallCounts {
+    ended: u64,
+    /// The calls that were dialled in each minute of the last hour, by minutes since 1970.
+    dialled: Vec<(u64, u32)>,
+}
+
+/// A change of a call.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SipCallCommand {
+    Begin {
+        call: Box<SipCall>,
+        limits: CallLimits,
+    },
+    /// Its participant has joined a room, or was moved.
+    Place {
+        id: String,
+        placement: Placement,
+    },
+    /// Its dialog has changed.
+    Dialog {
+        id: String,
+        is_answered: bool,
+        hang_up: Option<StoredMessage>,
+    },
+    /// It is about to be transferred, which may cost as much as a call.
+    Transfer {
+        id: String,
+        limits: CallLimits,
+    },
+    End {
+        id: String,
+        outcome: CallOutcome,
+    },
+}
+
+/// The domain of telephone calls.
+pub struct SipCalls;
+
+impl Domain for SipCalls {
+    const TAG: u8 = 66;
+    const TRACE_NAME: &'static str = "state::sip_calls::SipCalls";
+    type Command = SipCallCommand;
+    /// The call after the command, or as it was when it ended.
+    type Output = SipCall;
+    type Reject = NodeError;
+    type Event = ();
+
+    fn level(_: &SipCallCommand) -> Level {
+        Level::RELEASE_0_4
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: SipCallCommand) -> Result<SipCall, NodeError> {
+        let call = match command {
+            SipCallCommand::Begin { call, limits } => begin(tx, *call, limits)?,
+            SipCallCommand::Place { id, placement } => {
+                SipCall { placement: Some(placement), ..find(tx, &id)? }
+            }
+            SipCallCommand::Dialog { id, is_answered, hang_up } => {
+                let call = find(tx, &id)?;
+                let answered_at = call.answered_at.or_else(|| is_answered.then_some(tx.at));
+                SipCall { answered_at, hang_up, ..call }
+            }
+            SipCallCommand::Transfer { id, limits } => {
+                let call = find(tx, &id)?;
+                count_dialled(tx, limits)?;
+                call
+            }
+            SipCallCommand::End { id, outcome } => return end(tx, &id, outcome),
+        };
+        CALLS.put(tx, &key(&[&call.id]), &call);
+        Ok(call)
+    }
+}
+
+impl Growth for SipCallCommand {
+    /// Rows of calls are few and replace each other, so the telephone works on a full disk.
+    fn adds_data(&self) -> bool {
+        false
+    }
+}
+
+/// The calls under way, by id.
+#[must_use]
+pub fn current(rows: &dyn View) -> Vec<SipCall> {
+    CALLS.list(rows, &[], CALLS_MAX)
+}
+
+/// The last calls that have ended, the oldest first.
+#[must_use]
+pub fn ended(rows: &dyn View) -> Vec<EndedCall> {
+    ENDED.list(rows, &[], usize::MAX)
+}
+
+fn find(rows: &dyn View, id: &str) -> Result<SipCall, NodeError> {
+    let missing = || NodeError::new(ErrorCode::ParticipantNotFound, "the call has ended");
+    CALLS.get(rows, &key(&[id])).ok_or_else(missing)
+}
+
+fn begin(
+    tx: &mut Transaction<'_>,
+    call: SipCall,
+    limits: CallLimits,
+) -> Result<SipCall, NodeError> {
+    let others = current(tx);
+    let is_outbound = |call: &SipCall| call.direction == Direction::Outbound;
+    // A back end that got no response asks again, perhaps at another node.
+    let is_same = |other: &&SipCall| {
+        other.id == call.id
+            || (is_outbound(&call) && other.to == call.to && other.placement == call.placement)
+    };
+    if let Some(same) = others.iter().find(is_same) {
+        let message = format!("this call is under way already, as {}", same.id);
+        return Err(NodeError::new(ErrorCode::SipCallExists, message));
+    }
+
+    if others.len() >= CALLS_MAX.min(limits.calls_max as usize) {
+        return Err(limit_reached("sip.calls_max", limits.calls_max));
+    }
+    if is_outbound(&call) {
+        let outbound = others.iter().filter(|other| is_outbound(other)).count();
+        if outbound >= limits.outbound_calls_max as usize {
+            return Err(limit_reached("sip.outbound_calls_max", limits.outbound_calls_max));
+        }
+        count_dialled(tx, limits)?;
+    }
+    Ok(SipCall { began_at: tx.at, ..call })
+}
+
+fn count_dialled(tx: &mut Transaction<'_>, limits: CallLimits) -> Result<(), NodeError> {
+    let now = tx.at.0 / MINUTE_MS;
+    let mut counts = COUNTS.get(tx, &[]).unwrap_or_default();
+    counts.dialled.retain(|(minute, _)| minute + HOUR_MINUTES > now);
+    if counts.dialled.iter().map(|(_, calls)| calls).sum::<u32>() >= limits.outbound_per_hour {
+        return Err(limit_reached("sip.outbound_per_hour", limits.outbound_per_hour));
+    }
+
+    match counts.dialled.last_mut() {
+        Some((minute, calls)) if *minute == now => *calls += 1,
+        _ => counts.dialled.push((now, 1)),
+    }
+    COUNTS.put(tx, &[], &counts);
+    Ok(())
+}
+
+fn limit_reached(key: &str, limit: u32) -> NodeError {
+    NodeError::new(ErrorCode::SipLimitReached, format!("{key} is reached, which is {limit}"))
+}
+
+fn end(tx: &mut Transaction<'_>, id: &str, outcome: CallOutcome) -> Result<SipCall, NodeError> {
+    let call = find(tx, id)?;
+    CALLS.remove(tx, &key(&[id]));
+
+    let mut counts = COUNTS.get(tx, &[]).unwrap_or_default();
+    let kept = SipCall { hang_up: None, ..call.clone() };
+    let ended = EndedCall { call: kept, ended_at: tx.at, outcome };
+    ENDED.put(tx, &counts.ended.to_be_bytes(), &ended);
+    if let Some(oldest) = counts.ended.checked_sub(ENDED_MAX) {
+        ENDED.remove(tx, &oldest.to_be_bytes());
+    }
+    counts.ended += 1;
+    COUNTS.put(tx, &[], &counts);
+    Ok(call)
+}

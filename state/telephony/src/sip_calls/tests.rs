@@ -1,0 +1,88 @@
+use alloc::string::ToString as _;
+use core::time::Duration;
+
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
+
+use super::*;
+
+const LIMITS: CallLimits = CallLimits { calls_max: 3, outbound_calls_max: 2, outbound_per_hour: 3 };
+
+fn begin(replica: &mut Replica, id: &str, direction: Direction, to: &str) -> Result<(), String> {
+    let placement =
+        Placement { rule: String::new(), room: "hall".into(), identity: "phone".into() };
+    let call = Box::new(SipCall {
+        id: id.into(),
+        node: NodeId(1),
+        direction,
+        trunk: "ST_a".into(),
+        from: "+100".into(),
+        to: to.into(),
+        placement: Some(placement),
+        began_at: LogTime::default(),
+        answered_at: None,
+        hang_up: None,
+    });
+    let begun = replica.apply::<SipCalls>(&SipCallCommand::Begin { call, limits: LIMITS });
+    begun.map(drop).map_err(|error| error.message)
+}
+
+fn end(replica: &mut Replica, id: &str) -> Result<SipCall, NodeError> {
+    replica
+        .apply::<SipCalls>(&SipCallCommand::End { id: id.into(), outcome: CallOutcome::default() })
+}
+
+#[test]
+fn a_repeated_request_dials_nobody_twice() {
+    let mut replica = Replica::new(DOMAINS);
+    begin(&mut replica, "a", Direction::Outbound, "+200").unwrap();
+    let repeated = begin(&mut replica, "b", Direction::Outbound, "+200");
+    assert_eq!(repeated.unwrap_err(), "this call is under way already, as a");
+
+    end(&mut replica, "a").unwrap();
+    begin(&mut replica, "b", Direction::Outbound, "+200").unwrap();
+}
+
+#[test]
+fn outbound_calls_leave_room_for_inbound_ones() {
+    let mut replica = Replica::new(DOMAINS);
+    begin(&mut replica, "a", Direction::Outbound, "1").unwrap();
+    begin(&mut replica, "b", Direction::Outbound, "2").unwrap();
+    let third = begin(&mut replica, "c", Direction::Outbound, "3");
+    assert!(third.unwrap_err().starts_with("sip.outbound_calls_max"));
+
+    begin(&mut replica, "c", Direction::Inbound, "3").unwrap();
+    let fourth = begin(&mut replica, "d", Direction::Inbound, "4");
+    assert!(fourth.unwrap_err().starts_with("sip.calls_max"));
+}
+
+#[test]
+fn calls_and_transfers_count_against_the_hour() {
+    let mut replica = Replica::new(DOMAINS);
+    for id in ["a", "b"] {
+        begin(&mut replica, id, Direction::Outbound, id).unwrap();
+    }
+    let transfer = SipCallCommand::Transfer { id: "a".into(), limits: LIMITS };
+    replica.apply::<SipCalls>(&transfer).unwrap();
+    end(&mut replica, "a").unwrap();
+
+    replica.at = replica.at + Duration::from_mins(59);
+    let early = begin(&mut replica, "c", Direction::Outbound, "c");
+    assert!(early.unwrap_err().starts_with("sip.outbound_per_hour"));
+    replica.at = replica.at + Duration::from_mins(1);
+    begin(&mut replica, "c", Direction::Outbound, "c").unwrap();
+}
+
+#[test]
+fn a_call_ends_once_and_only_the_last_ones_are_kept() {
+    let mut replica = Replica::new(DOMAINS);
+    for number in 0..=ENDED_MAX {
+        begin(&mut replica, &number.to_string(), Direction::Inbound, "1").unwrap();
+        end(&mut replica, &number.to_string()).unwrap();
+    }
+    assert!(end(&mut replica, "1").is_err());
+
+    let kept = ended(&replica.rows);
+    assert_eq!((kept.len(), kept[0].call.id.as_str()), (100, "1"));
+    assert!(current(&replica.rows).is_empty());
+}

@@ -1,0 +1,269 @@
+// Calls that come in: trunks, rules, audio, keys, PINs and a meeting's admission.
+
+import { strict as assert } from "node:assert";
+
+import { RoomConfiguration } from "livekit-server-sdk";
+
+import { manage } from "../../harness/admission.mjs";
+import { Worker } from "../../harness/agents.mjs";
+import {
+  callerIn,
+  callList,
+  endOfCallTo,
+  newNumber,
+  numberOfRoom,
+  roomsOf,
+  SIP_SECTION,
+  sipOf,
+  sipPort,
+} from "../../harness/phone/api.mjs";
+import { Carrier } from "../../harness/phone/carrier.mjs";
+import { Softphone } from "../../harness/phone/softphone.mjs";
+import { PythonParticipant } from "../../harness/puppet.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { until } from "../../harness/wait.mjs";
+
+const ADA = "+15550111";
+const BOB = "+15550122";
+
+const shared = stage({ node: { config: SIP_SECTION } });
+
+/** Two callers of one number, who hear each other's tones. */
+async function twoCallers(carrier, number) {
+  const ada = Object.assign(await carrier.call(shared.node, ADA, number), { hertz: 500 });
+  const bob = Object.assign(await carrier.call(shared.node, BOB, number), { hertz: 700 });
+  await Promise.all([ada.response(), bob.response()]);
+  await Promise.all([ada.hears(700), bob.hears(500)]);
+  return [ada, bob];
+}
+
+async function appliedIndex(node) {
+  return /^stoa_raft_applied_index\S* (\d+)$/m.exec(await (await fetch(`${node.http}/metrics`)).text())[1];
+}
+
+scenario("a softphone with the password reaches the rule's agent, and hangs up", shared, async ({ later }) => {
+  const { node } = shared;
+  const number = newNumber();
+  const login = { authUsername: "desk", authPassword: "the-trunks-password" };
+  const { sipTrunkId } = await sipOf(node).createSipInboundTrunk("support", [number], login);
+  const roomConfig = new RoomConfiguration({ agents: [{ agentName: "support", metadata: "by telephone" }] });
+  const rule = await sipOf(node).createSipDispatchRule(
+    { type: "individual", roomPrefix: "call" },
+    { trunkIds: [sipTrunkId], roomConfig },
+  );
+  const worker = later(await Worker.register(node, { agentName: "support" }));
+  const account = ["auth_user=desk", `auth_pass=${login.authPassword}`];
+  const phone = later(await Softphone.start({ user: ADA, account }));
+
+  phone.do("dial", `sip:${number}@127.0.0.1:${sipPort(node)}`);
+  const { job, token } = await worker.told("assignment");
+  const room = job.room.name;
+  assert.match(room, /^call_\+15550111_\w+$/);
+  assert.equal(job.metadata, "by telephone");
+  await phone.told("CALL_RINGING");
+  await callerIn(node, room, `sip_${ADA}`, "ringing");
+
+  const agent = later(await PythonParticipant.join(node, room, "agent", { token, publish: ["microphone"] }));
+  const caller = await callerIn(node, room, `sip_${ADA}`);
+  await Promise.all([phone.hears(440), agent.hears(caller.identity)]);
+  await agent.event("activeSpeakersChanged", ({ identities }) => identities.includes(caller.identity));
+  assert.ok(phone.level(1000) < 0.05, "the caller hears their own tone");
+  const { "sip.callID": id, "sip.callIDFull": fullId, ...attributes } = caller.attributes;
+  assert.deepEqual([caller.kind, caller.name, id.slice(0, 4), fullId.length > 0], [3, `Phone ${ADA}`, "SCL_", true]);
+  assert.deepEqual(attributes, {
+    "sip.callStatus": "active",
+    "sip.hostname": "127.0.0.1",
+    "sip.phoneNumber": ADA,
+    "sip.ruleID": rule.sipDispatchRuleId,
+    "sip.trunkID": sipTrunkId,
+    "sip.trunkPhoneNumber": number,
+  });
+
+  await agent.ask("press", { code: 11, digit: "#" });
+  await until("the agent's key", () => phone.events.some(({ type, param }) => /DTMF/.test(type) && param === "#"));
+  phone.do("sndcode", "7");
+  await agent.event("sipDtmfReceived", ({ digit, identity }) => digit === "7" && identity === caller.identity);
+
+  phone.do("hangup");
+  await agent.event("participantDisconnected", ({ identity }) => identity === caller.identity);
+  const { cause, codec, status } = await endOfCallTo(node, number);
+  assert.deepEqual([cause, codec, status], ["the far end hung up", "PCMU", 200]);
+  assert.ok(!node.tail(20_000).includes(login.authPassword));
+});
+
+scenario("each codec is heard both ways, and closing the room hangs up", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const number = await numberOfRoom(node, room);
+  const phones = [];
+  for (const [codec, hertz, transport] of [
+    ["PCMA", 500, "udp"],
+    ["G722", 700, "tcp"],
+    ["opus", 900, "tcp"],
+  ]) {
+    const phone = later(await Softphone.start({ user: codec, codec, hertz }));
+    phone.do("dial", `sip:${number}@127.0.0.1:${sipPort(node)};transport=${transport}`);
+    phones.push({ phone, hertz });
+  }
+
+  for (const { phone, hertz } of phones) {
+    for (const other of phones.filter((one) => one.phone !== phone)) await phone.hears(other.hertz);
+    assert.ok(phone.level(hertz) < 0.1, `the telephone of ${hertz} Hz hears itself`);
+  }
+  await roomsOf(node).deleteRoom(room);
+  await Promise.all(phones.map(({ phone }) => phone.told("CALL_CLOSED")));
+  await endOfCallTo(node, number);
+  const ended = (await callList(node)).ended.filter(({ to }) => to === number);
+  assert.deepEqual(ended.map(({ end }) => end.codec).sort(), ["G722", "PCMA", "opus"]);
+});
+
+scenario("calls of no trunk write nothing, and the list says what they lack", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const elsewhere = await numberOfRoom(node, room, { trunk: { allowedAddresses: ["203.0.113.0/24"] } });
+  const guarded = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "right" } });
+  const ruleless = newNumber();
+  await sipOf(node).createSipInboundTrunk("no rule", [ruleless], { allowedAddresses: ["127.0.0.1"] });
+  await assert.rejects(sipOf(node).createSipInboundTrunk("open", [newNumber()]), /sip\.open_trunks/);
+  const carrier = later(await Carrier.listen());
+  const before = await appliedIndex(node);
+
+  const statusOf = async (number) => (await (await carrier.call(node, ADA, number)).response()).status;
+  assert.deepEqual([await statusOf(elsewhere), await statusOf(guarded), await statusOf(ruleless)], [403, 407, 404]);
+  const phone = later(await Softphone.start({ user: ADA, account: ["auth_user=desk", "auth_pass=wrong"] }));
+  phone.do("dial", `sip:${guarded}@127.0.0.1:${sipPort(node)}`);
+  assert.match((await phone.told("CALL_CLOSED")).param, /403/);
+
+  const scan = await carrier.call(node, "100", "9000");
+  const counted = async () =>
+    (await node.counted("stoa_sip_calls_refused_total", "reason", "no_trunk")) +
+    (await node.counted("stoa_sip_dropped_total", "what", "flood"));
+  for (let sent = 50; sent <= 1000; sent += 50) {
+    for (let more = 0; more < 50; more += 1) scan.request("INVITE");
+    await until(`${sent} INVITEs to be refused`, async () => (await counted()) >= sent + 2);
+  }
+
+  assert.equal(await appliedIndex(node), before);
+  const { refused, calls } = await callList(node);
+  const causeOf = (number) => refused.find(({ to }) => to === number).cause;
+  assert.match(causeOf(elsewhere), /^the source is not in the allowed_addresses of ST_/);
+  assert.match(causeOf(guarded), /^the caller does not have the auth_password of ST_/);
+  assert.match(causeOf(ruleless), /no dispatch rule/);
+  assert.match(causeOf("9000"), /^the called number is not in the numbers of ST_/);
+  assert.deepEqual(calls, []);
+});
+
+scenario("keys arrive once, and a call outlasts a hold and a new port", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const [ada, bob] = await twoCallers(later(await Carrier.listen()), await numberOfRoom(node, room));
+  ada.press("1122#");
+  await until("the keys by RTP", () => bob.keys.length >= 5);
+  for (const key of "33*") {
+    await ada.response(ada.request("INFO", { "Content-Type": "application/dtmf-relay" }, `Signal=${key}\r\n`));
+  }
+  await until("the keys by INFO", () => bob.keys.length >= 8);
+  assert.equal(bob.keys, "1122#33*");
+
+  const isMuted = async () => (await callerIn(node, room, `sip_${ADA}`)).tracks[0].muted;
+  assert.match((await ada.offer("sendonly")).body, /a=recvonly/);
+  await until("the held caller to be muted", isMuted);
+  await until("the music on hold to end", () => bob.level(500) < 0.05);
+
+  await ada.openMedia();
+  ada.frames = [];
+  assert.match((await ada.offer("sendrecv")).body, /a=sendrecv/);
+  await Promise.all([ada.hears(700), bob.hears(500)]);
+  assert.equal(await isMuted(), false);
+});
+
+scenario("the right PIN enters its room, and wrong ones do not", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const number = await numberOfRoom(node, room, { pin: "4711" });
+  const carrier = later(await Carrier.listen());
+  const wrong = await carrier.call(node, BOB, number);
+  const right = await carrier.call(node, ADA, number);
+  await Promise.all([wrong.response(), right.response()]);
+  await until("the prompt", () => right.frames.some(({ samples }) => samples.some((sample) => sample > 3000)));
+
+  wrong.press("1#47110##");
+  right.press("9#12*4711#");
+  await wrong.gets("BYE");
+  await callerIn(node, room, `sip_${ADA}`);
+  assert.equal((await roomsOf(node).listParticipants(room)).length, 1);
+});
+
+scenario("a meeting's waiting room, removal and lock hold for callers", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const number = await numberOfRoom(node, room);
+  const carrier = later(await Carrier.listen());
+  const first = Object.assign(await carrier.call(node, BOB, number), { hertz: 700 });
+  await callerIn(node, room, `sip_${BOB}`, "ringing");
+  await manage(node, room, "PATCH", "admission", { waitingRoom: true });
+
+  const ada = await carrier.call(node, ADA, number);
+  const waiting = async () => JSON.stringify(await manage(node, room, "GET", "admission")).includes(`sip_${ADA}`);
+  await until("the caller to wait", waiting);
+  assert.equal((await roomsOf(node).listParticipants(room)).length, 1);
+  await manage(node, room, "PATCH", `visitors/${encodeURIComponent(`sip_${ADA}`)}`, { admitted: true });
+  await Promise.all([ada.response(), first.response()]);
+  await ada.hears(700);
+
+  await roomsOf(node).removeParticipant(room, `sip_${ADA}`);
+  await ada.gets("BYE");
+  assert.equal((await (await carrier.call(node, ADA, number)).response()).status, 603);
+  await manage(node, room, "PATCH", "admission", { locked: true });
+  assert.equal((await (await carrier.call(node, "+15550133", number)).response()).status, 403);
+});
+
+scenario("a caller hears only what their permission and their room allow", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const carrier = later(await Carrier.listen());
+  const [ada, bob] = await twoCallers(carrier, await numberOfRoom(node, room));
+  const allow = (permission) => roomsOf(node).updateParticipant(room, `sip_${ADA}`, { permission });
+  await allow({ canSubscribe: false, canPublish: false });
+  await until("both to be cut off", () => ada.level(700) < 0.05 && bob.level(500) < 0.05);
+  await allow({ canSubscribe: true, canPublish: true });
+  await Promise.all([ada.hears(700), bob.hears(500)]);
+
+  const other = `${room}-office`;
+  const clerk = Object.assign(await carrier.call(node, "clerk", await numberOfRoom(node, other)), { hertz: 900 });
+  await callerIn(node, other, "sip_clerk", "ringing");
+  await roomsOf(node).moveParticipant(room, `sip_${ADA}`, other);
+  await clerk.response();
+  await Promise.all([ada.hears(900), clerk.hears(500)]);
+  await until("the old room to fall silent", () => ada.level(700) < 0.05 && bob.level(500) < 0.05);
+});
+
+extended("a hidden number is nowhere in the room, and headers become attributes", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const trunk = { includeHeaders: 2, headersToAttributes: { "X-Account": "account" } };
+  const number = await numberOfRoom(node, room, { trunk, rule: { hidePhoneNumber: true } });
+  await later(await Carrier.listen()).call(node, ADA, number, { "X-Account": "42" });
+
+  const caller = await until("the caller", async () => (await roomsOf(node).listParticipants(room))[0]);
+  assert.deepEqual([caller.name, caller.attributes.account, caller.attributes["sip.h.x-account"]], ["Phone 0111", "42", "42"]);
+  assert.ok(!JSON.stringify(caller.toJson()).includes(ADA.slice(1)));
+});
+
+extended("a call outlasts a minute on hold and the refreshes of both sides", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const number = await numberOfRoom(node, room);
+  const carrier = later(await Carrier.listen());
+  const timer = { Supported: "timer", "Session-Expires": "90" };
+  const ada = await carrier.call(node, ADA, number, timer);
+  const bob = Object.assign(await carrier.call(node, BOB, number, { "Session-Expires": "90" }), { hertz: 700 });
+  assert.equal((await ada.response()).headers["Session-Expires"], "90;refresher=uac");
+  await bob.response();
+  await ada.offer("inactive", timer);
+  ada.hertz = undefined;
+
+  for (const [refresh, direction] of ["inactive", "sendrecv"].entries()) {
+    bob.answer(await bob.gets("INVITE", refresh), { "Session-Expires": "90;refresher=uac" });
+    assert.equal((await ada.offer(direction, timer)).status, 200);
+  }
+  ada.hertz = 500;
+  await Promise.all([ada.hears(700), bob.hears(500)]);
+
+  ada.hertz = undefined;
+  await ada.gets("BYE");
+  const ended = await until("the silent call to end", async () => (await callList(node)).ended.find(({ to }) => to === number));
+  assert.match(ended.end.cause, /media timeout/);
+});

@@ -1,0 +1,147 @@
+// Calls that go out, their limits, and transfers.
+
+import { strict as assert } from "node:assert";
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+import { DisconnectReason } from "@livekit/protocol";
+
+import { enter } from "../../harness/agents.mjs";
+import { ROOT, SDK_ENV } from "../../harness/node.mjs";
+import { callerIn, endOfCallTo, newNumber, roomsOf, SIP_SECTION, sipOf, trunkTo } from "../../harness/phone/api.mjs";
+import { Carrier } from "../../harness/phone/carrier.mjs";
+import { Softphone } from "../../harness/phone/softphone.mjs";
+import { PYTHON } from "../../harness/puppet.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { joinToken } from "../../harness/token.mjs";
+import { protocolTimer, until } from "../../harness/wait.mjs";
+
+const shared = stage({ node: { config: `${SIP_SECTION}outbound_prefixes = ["+1 555"]\noutbound_calls_max = 2\n` } });
+
+/** Dials a new number at a scripted carrier, and returns its call there before it is answered. */
+async function dial(room, later, options = {}) {
+  const { node } = shared;
+  const carrier = later(await Carrier.listen());
+  later({ close: () => roomsOf(node).deleteRoom(room) });
+  const trunk = await trunkTo(node, carrier.port);
+  const number = newNumber();
+  const again = () => sipOf(node).createSipParticipant(trunk, number, room, { participantIdentity: "callee", ...options });
+  const result = again();
+  result.catch(() => {});
+  return { carrier, call: await carrier.incoming(number), trunk, number, result, again };
+}
+
+scenario("a softphone is dialled, and hears another that is", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const phones = [];
+  for (const [codec, hertz, transport] of [
+    ["G722", 500, 1],
+    ["opus", 700, 2],
+  ]) {
+    const number = newNumber();
+    const phone = later(await Softphone.start({ user: number, codec, hertz }));
+    const trunk = await trunkTo(node, phone.port, { transport });
+    const options = { participantIdentity: codec, waitUntilAnswered: true };
+    await sipOf(node).createSipParticipant(trunk, number, room, options);
+    phones.push(Object.assign(phone, { number }));
+  }
+  await Promise.all([phones[0].hears(700), phones[1].hears(500)]);
+  assert.equal((await callerIn(node, room, "opus")).attributes["sip.ruleID"], undefined);
+
+  phones[0].do("hangup");
+  await roomsOf(node).removeParticipant(room, "opus");
+  await phones[1].told("CALL_CLOSED");
+  assert.equal((await endOfCallTo(node, phones[0].number)).cause, "the far end hung up");
+  assert.equal((await endOfCallTo(node, phones[1].number)).cause, "the participant was removed");
+});
+
+scenario("a call is dialled once, within the limits, and sends its extension", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const { carrier, call, trunk, number, again } = await dial(room, later, { dtmf: "1w2#", headers: { "X-Case": "7" } });
+  assert.equal(call.invite.headers["X-Case"], "7");
+  carrier.respond(call.invite, 180);
+  await callerIn(node, room, "callee", "ringing");
+  await assert.rejects(again(), { code: "already_exists" });
+
+  const other = (to, options) => sipOf(node).createSipParticipant(trunk, to, room, { participantIdentity: to, ...options });
+  await assert.rejects(other("+19005550100"), /sip\.outbound_prefixes/);
+  await assert.rejects(other(newNumber(), { headers: { "X-Case": "7\r\nVia: x" } }), /line break/);
+  await assert.rejects(other(newNumber(), { headers: { From: "x" } }), /belongs to the dialog/);
+  const second = newNumber();
+  await other(second);
+  carrier.respond((await carrier.incoming(second)).invite, 100);
+  await assert.rejects(other(newNumber()), /sip\.outbound_calls_max/);
+
+  call.answer();
+  await until("the extension", () => call.keys === "12#");
+  await callerIn(node, room, "callee");
+  const invites = carrier.messages.filter(({ method }) => method === "INVITE");
+  assert.equal(new Set(invites.map(({ headers }) => headers["Call-ID"])).size, 2);
+  await roomsOf(node).deleteRoom(room);
+  await Promise.all([endOfCallTo(node, number), endOfCallTo(node, second)]);
+});
+
+scenario("a failed call gives the back end its status, and the room its reason", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const watcher = later(await enter(node, await joinToken(room, "watcher")));
+  for (const [status, code, reason] of [
+    [486, "resource_exhausted", DisconnectReason.USER_REJECTED],
+    [404, "not_found", DisconnectReason.USER_UNAVAILABLE],
+    [503, "failed_precondition", DisconnectReason.SIP_TRUNK_FAILURE],
+    [408, "deadline_exceeded", DisconnectReason.USER_UNAVAILABLE],
+  ]) {
+    const participantIdentity = `callee-${status}`;
+    const isUnanswered = status === 408;
+    const options = { participantIdentity, waitUntilAnswered: true, ringingTimeout: isUnanswered ? 1 : 60 };
+    const { carrier, call, result } = await dial(room, later, options);
+    carrier.respond(call.invite, isUnanswered ? 180 : status);
+
+    await assert.rejects(result, (error) => {
+      assert.deepEqual([error.code, error.metadata.sip_status_code], [code, `${status}`]);
+      return true;
+    });
+    await call.gets(isUnanswered ? "CANCEL" : "ACK");
+    const hasLeft = (one) => one.identity === participantIdentity && one.disconnectReason === reason;
+    await watcher.told("update", ({ participants }) => participants.some(hasLeft));
+  }
+});
+
+scenario("a transfer reports its refusal and its success", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const { carrier, call, number } = await dial(room, later);
+  call.answer();
+  await callerIn(node, room, "callee");
+  await assert.rejects(sipOf(node).transferSipParticipant(room, "callee", "tel:+19005550100"), /outbound_prefixes/);
+
+  const transfer = async (attempt, status) => {
+    const result = sipOf(node).transferSipParticipant(room, "callee", "+1 555 0177");
+    result.catch(() => {});
+    const refer = await call.gets("REFER", attempt);
+    assert.equal(refer.headers["Refer-To"], "<tel:+15550177>");
+    carrier.respond(refer, 202);
+    call.request("NOTIFY", { Event: "refer", "Content-Type": "message/sipfrag" }, `SIP/2.0 ${status}\r\n`);
+    return result;
+  };
+  await assert.rejects(transfer(0, "486 Busy Here"), ({ metadata }) => metadata.sip_transfer_reason === "STR_REJECTED");
+  await transfer(1, "200 OK");
+  await call.gets("BYE");
+  assert.equal((await endOfCallTo(node, number)).cause, "the call was transferred");
+});
+
+extended("Python's SDK raises its own error for a busy number", shared, async ({ later }) => {
+  const { node } = shared;
+  const carrier = later(await Carrier.listen());
+  const number = newNumber();
+  const command = [join(ROOT, "tests/python/sip_api.py"), "dial", node.http, await trunkTo(node, carrier.port), number];
+  const printed = promisify(execFile)(PYTHON, command, { env: SDK_ENV });
+  carrier.respond((await carrier.incoming(number)).invite, 486);
+  assert.deepEqual(JSON.parse((await printed).stdout), { code: "resource_exhausted", status: 486 });
+});
+
+extended("a request waits for a telephone that rings for 45 seconds", shared, async ({ room, later }) => {
+  const { carrier, call, result } = await dial(room, later, { waitUntilAnswered: true, ringingTimeout: 90 });
+  carrier.respond(call.invite, 180);
+  protocolTimer(45_000, () => call.answer());
+  assert.equal((await result).participantIdentity, "callee");
+});

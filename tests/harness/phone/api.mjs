@@ -1,0 +1,66 @@
+// A node's telephone, as a back end sees it through LiveKit's server SDK.
+
+import { AccessToken, RoomServiceClient, SipClient } from "livekit-server-sdk";
+
+import { ok } from "../chat.mjs";
+import { KEY, SECRET } from "../node.mjs";
+import { until } from "../wait.mjs";
+
+/** The section `[sip]` for peers on the loopback interface. Further keys may follow it. */
+export const SIP_SECTION = '[sip]\nsecret = "7d1f4c9be2a85036c47e19b0f5d3a68e"\nprivate_networks = true\n';
+
+export const sipPort = (node) => node.base + 12;
+export const sipTlsPort = (node) => node.base + 13;
+export const sipOf = (node) => new SipClient(node.http, KEY, SECRET);
+export const roomsOf = (node) => new RoomServiceClient(node.http, KEY, SECRET);
+
+/** A token with these grants of the claim `sip`, and of `video`. */
+export function sipToken(sip, video = {}) {
+  const access = new AccessToken(KEY, SECRET, { identity: "backend" });
+  access.addGrant(video);
+  access.addSIPGrant(sip);
+  return access.toJwt();
+}
+
+/** `GET /v1/sip/calls`. */
+export async function callList(node) {
+  return ok(node, "GET", "/sip/calls", { token: await sipToken({ admin: true }) });
+}
+
+/** Waits for the end of the last call to `number`, and returns how it went. */
+export function endOfCallTo(node, number) {
+  return until(`the call to ${number} to end`, async () => {
+    const { calls, ended } = await callList(node);
+    return calls.every(({ to }) => to !== number) && ended.find(({ to }) => to === number)?.end;
+  });
+}
+
+let numbersMade = 0;
+
+/** A telephone number that no other scenario of the file has. */
+export function newNumber() {
+  numbersMade += 1;
+  return `+1555010${String(numbersMade).padStart(4, "0")}`;
+}
+
+/** A new number whose callers, from this machine, get into `room`. */
+export async function numberOfRoom(node, room, { pin, trunk = {}, rule = {} } = {}) {
+  const number = newNumber();
+  const access = trunk.authPassword ? {} : { allowedAddresses: ["127.0.0.0/8"] };
+  const { sipTrunkId } = await sipOf(node).createSipInboundTrunk(room, [number], { ...access, ...trunk });
+  await sipOf(node).createSipDispatchRule({ type: "direct", roomName: room, pin }, { trunkIds: [sipTrunkId], ...rule });
+  return number;
+}
+
+/** The id of a new outbound trunk to a port of this machine. */
+export async function trunkTo(node, port, options = {}) {
+  return (await sipOf(node).createSipOutboundTrunk("carrier", `127.0.0.1:${port}`, ["+15550199"], options)).sipTrunkId;
+}
+
+/** Waits for a participant whose `sip.callStatus` is `status`. */
+export function callerIn(node, room, identity, status = "active") {
+  return until(`${identity} to be ${status} in ${room}`, async () => {
+    const found = (await roomsOf(node).listParticipants(room)).find((one) => one.identity === identity);
+    return found?.attributes["sip.callStatus"] === status && found.tracks.length > 0 && found;
+  });
+}

@@ -1,0 +1,85 @@
+// Telephone: the calls under way, why calls were refused, and how the last ones went.
+
+import type { JSX } from "preact";
+import type { Schemas } from "../schemas";
+import { t } from "../words/console-phone";
+import { timeColumn } from "./kit/format";
+import { countColumn, facts, listed, numbered, proseColumn } from "./kit/parts";
+import { type TabProps, usePolled } from "./kit/tab";
+import { type Column, Table } from "./kit/table";
+
+type Call = Schemas["SipCallSummary"];
+type Refusal = Schemas["RefusedSipCall"] & { place: string };
+
+export function TelephoneTab({ api, showProblem }: TabProps): JSX.Element {
+  const [list] = usePolled(() => api.get<Schemas["SipCallList"]>("/v1/sip/calls"), [], showProblem);
+  if (list?.enabled === false) return <p>{t("off")}</p>;
+  const unreached = list?.unreachedNodes ?? [];
+
+  return (
+    <section>
+      <h2>{t("current")}</h2>
+      <Table
+        label={t("current")}
+        columns={[...callColumns(), timeColumn(t("answered"), ({ answeredAt }) => answeredAt ?? undefined)]}
+        rows={list?.calls}
+        rowKey={({ id }) => id}
+        empty={t("noCurrent")}
+      />
+      <h2>{t("refused")}</h2>
+      {unreached.length > 0 && <p>{t("unreached", { nodes: listed(unreached) })}</p>}
+      <Table
+        label={t("refused")}
+        columns={refusalColumns()}
+        rows={numbered(list?.refused)}
+        rowKey={({ place }) => place}
+        empty={t("noRefused")}
+      />
+      <h2>{t("ended")}</h2>
+      <Table
+        label={t("ended")}
+        columns={[...callColumns(), ...endColumns()]}
+        rows={list?.ended}
+        rowKey={({ id, beganAt }) => `${id} ${beganAt}`}
+        empty={t("noEnded")}
+      />
+    </section>
+  );
+}
+
+/** A number keeps its plus in front on a page that runs from right to left. */
+function numberColumn<Row>(title: string, number: (row: Row) => string): Column<Row> {
+  return { title, value: number, cell: (row) => <bdi dir="ltr">{number(row)}</bdi> };
+}
+
+function callColumns(): Column<Call>[] {
+  return [
+    timeColumn(t("time"), ({ beganAt }) => beganAt),
+    { title: t("direction"), value: ({ direction }) => t(direction === "inbound" ? "inbound" : "outbound") },
+    numberColumn(t("from"), ({ from }) => from),
+    numberColumn(t("to"), ({ to }) => to),
+    { title: t("room"), value: ({ room }) => room },
+    countColumn(t("node"), ({ node }) => node),
+  ];
+}
+
+function endColumns(): Column<Call>[] {
+  return [
+    countColumn(t("status"), ({ end }) => end?.status),
+    { title: t("codec"), value: ({ end }) => facts(end?.codec, end?.encrypted && "SRTP") },
+    countColumn(t("lost"), ({ end }) => end?.packetsLost),
+    proseColumn(t("cause"), ({ end }) => end?.cause),
+  ];
+}
+
+function refusalColumns(): Column<Refusal>[] {
+  return [
+    timeColumn(t("time"), ({ at }) => at),
+    { title: t("source"), value: ({ source }) => source },
+    numberColumn(t("from"), ({ from }) => from),
+    numberColumn(t("to"), ({ to }) => to),
+    countColumn(t("status"), ({ status }) => status),
+    countColumn(t("count"), ({ count }) => count),
+    proseColumn(t("cause"), ({ cause }) => cause),
+  ];
+}

@@ -1,0 +1,27 @@
+// Texts of the console's tab of telephone calls.
+
+export const en = {
+  off: "The telephone is off. The key sip.secret turns it on.",
+  current: "Calls under way",
+  noCurrent: "No call is under way.",
+  refused: "Refused calls",
+  noRefused: "No call was refused.",
+  unreached: "The refusals of these nodes are missing: {nodes}",
+  ended: "Last calls",
+  noEnded: "No call has ended yet.",
+  time: "Time",
+  direction: "Direction",
+  inbound: "Inbound",
+  outbound: "Outbound",
+  from: "From",
+  to: "To",
+  room: "Room",
+  node: "Node",
+  answered: "Answered",
+  source: "Source address",
+  count: "Count",
+  status: "SIP status",
+  codec: "Codec",
+  lost: "Lost packets",
+  cause: "Cause",
+};
