@@ -25,11 +25,24 @@ pub(crate) struct RoomLinks {
     pub(crate) mesh: Mesh,
 }
 
-/// Starts the telephone if `[sip]` is there, and lets the gateway serve its API.
+/// Starts the telephone if `[sip]` is there, and lets the gateway serve its API. A node without one
+/// serves the list of calls too.
 ///
 /// # Errors
 /// The worker is missing, or a port is taken.
 pub(crate) async fn start(
+    config: &Config,
+    shared: &SharedSettings,
+    tls: &Tls,
+    links: RoomLinks,
+    gateway: Gateway,
+) -> anyhow::Result<(Gateway, Option<PhoneService>)> {
+    let phone = start_service(config, shared, tls, links, &gateway).await?;
+    let endpoints = phone_service::endpoints(gateway.state().api.clone(), phone.clone());
+    Ok((gateway.with_endpoints(endpoints), phone))
+}
+
+async fn start_service(
     config: &Config,
     shared: &SharedSettings,
     tls: &Tls,
@@ -65,17 +78,12 @@ pub(crate) async fn start(
         addresses,
     };
     let private_networks = config.sip.private_networks || config.dev;
-    let phone = PhoneService::start(SipConfig { private_networks, ..config.sip.clone() }, parts).await;
+    let phone =
+        PhoneService::start(SipConfig { private_networks, ..config.sip.clone() }, parts).await;
     let phone =
         phone.with_context(|| format!("listening on {listen} (sip.port), or on sip.tls_port"))?;
     gateway.state().set_phone(phone.clone());
     Ok(Some(phone))
-}
-
-/// Adds the REST API, which a node without a telephone serves too.
-pub(crate) fn with_endpoints(gateway: Gateway, phone: Option<PhoneService>) -> Gateway {
-    let endpoints = phone_service::endpoints(gateway.state().api.clone(), phone);
-    gateway.with_endpoints(endpoints)
 }
 
 /// Hangs up the calls that have outlasted the drain.

@@ -33,6 +33,7 @@ use crate::{
     library::MediaService,
     log::StartedLog,
     media::Media,
+    phone,
     reload::{Reloader, SharedSettings},
     search_index::SearchIndexer,
     signals::StopSignals,
@@ -72,7 +73,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let tls = crate::tls::start(&config, &log, cluster.mesh()).await?;
     let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
-    let phone = crate::phone::start(&config, &shared, &tls, media.phone_links, &gateway).await?;
+    let (gateway, phone) = phone::start(&config, &shared, &tls, media.phone_links, gateway).await?;
     let indexer = SearchIndexer::start(&config, &log, &index)?;
     let chat = start_chat(&config, media.calls, &gateway, &cluster, &log, &index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
@@ -83,7 +84,6 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
         start_library(&config, &gateway, &cluster, &chat, &store, &live, &shards, &shared)?;
     library.archive_events(&webhooks);
     let gateway = with_streams(gateway, &live, &library, &services, &cluster);
-    let gateway = crate::phone::with_endpoints(gateway, phone.clone());
     let operators = OperatorService::start(&config.operators, gateway.state())?;
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
@@ -115,7 +115,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     unless_failing(&cluster, parts, exit_deadline, serving).await?;
     reloader.abort();
     removal.abort();
-    crate::phone::stop(phone).await;
+    phone::stop(phone).await;
     transfer_leadership(&cluster).await;
     chat.close_all(Close::Draining);
     media.stop_sessions.send_replace(true);

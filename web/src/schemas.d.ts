@@ -3107,6 +3107,17 @@ export interface components {
         Refresh: {
             refreshToken?: string;
         };
+        RefusedSipCall: {
+            at: number;
+            cause: string;
+            count: number;
+            from: string;
+            node: number;
+            reason: string;
+            source: string;
+            status: number;
+            to: string;
+        };
         RegionInfo: {
             distance: string;
             region: string;
@@ -3345,6 +3356,36 @@ export interface components {
             profile?: components["schemas"]["ProfileSet"];
             rules?: components["schemas"]["ContactRules"];
             user?: string;
+        };
+        SipCallEnd: {
+            at: number;
+            cause: string;
+            codec: string;
+            encrypted: boolean;
+            packetsLost: number;
+            packetsReceived: number;
+            status: number;
+        };
+        SipCallList: {
+            calls: components["schemas"]["SipCallSummary"][];
+            enabled: boolean;
+            ended: components["schemas"]["SipCallSummary"][];
+            refused: components["schemas"]["RefusedSipCall"][];
+            unreachedNodes: number[];
+        };
+        SipCallSummary: {
+            answeredAt?: number | null;
+            beganAt: number;
+            direction: string;
+            end?: components["schemas"]["SipCallEnd"] | null;
+            from: string;
+            id: string;
+            identity: string;
+            node: number;
+            room: string;
+            rule: string;
+            to: string;
+            trunk: string;
         };
         SlateSource: {
             asset: string;

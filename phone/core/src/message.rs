@@ -142,7 +142,7 @@ impl Message {
         if flow.transport == Transport::Udp && parameter(via, "rport").is_none() {
             let sent_by = split(via, ';').next().and_then(|it| it.split_whitespace().last());
             if let Some(sent_by) = sent_by.and_then(|it| it.parse::<HostPort>().ok()) {
-                flow.peer.set_port(sent_by.port.unwrap_or(Transport::Udp.default_port()));
+                flow.peer.set_port(sent_by.port.unwrap_or_else(|| flow.transport.default_port()));
             }
         }
         flow

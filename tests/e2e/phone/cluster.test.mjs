@@ -108,75 +108,94 @@ scenario("the calls of a killed node are hung up by another, and never dialled a
   await survivor.gets("BYE");
 });
 
-extended("trunks and rules are managed at any node, and restored without readable secrets", {}, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ sections: SIP_SECTION })));
-  const [first, second, third] = cluster.all;
-  const command = [join(ROOT, "tests/python/sip_api.py"), "manage", second.http, third.http];
-  const { stdout } = await promisify(execFile)(PYTHON, command, { env: SDK_ENV });
-  assert.deepEqual(JSON.parse(stdout), { numbers: [[], ["+15550150", "+15550151"]], rule: "support" });
+extended(
+  "trunks and rules are managed at any node, and restored without readable secrets",
+  {},
+  async ({ room, later }) => {
+    const cluster = later(await Cluster.start(3, () => ({ sections: SIP_SECTION })));
+    const [first, second, third] = cluster.all;
+    const command = [join(ROOT, "tests/python/sip_api.py"), "manage", second.http, third.http];
+    const { stdout } = await promisify(execFile)(PYTHON, command, { env: SDK_ENV });
+    assert.deepEqual(JSON.parse(stdout), { numbers: [[], ["+15550150", "+15550151"]], rule: "support" });
 
-  const secrets = { password: "a-password-of-a-trunk", pin: "9081726354453627" };
-  await numberOfRoom(second, room, { pin: secrets.pin, trunk: { authUsername: "desk", authPassword: secrets.password } });
-  const outbound = await trunkTo(third, 5060, { authUsername: "desk", authPassword: secrets.password });
-  await sipOf(first).updateSipOutboundTrunkFields(outbound, { name: "renamed" });
-  const everything = async (node) => {
-    const lists = [sipOf(node).listSipInboundTrunk(), sipOf(node).listSipOutboundTrunk(), sipOf(node).listSipDispatchRule()];
-    return (await Promise.all(lists)).flat().map((entry) => entry.toJson());
-  };
-  const before = await everything(third);
-  assert.deepEqual([before.length, before[1].name, before[1].authPassword], [3, "renamed", secrets.password]);
+    const secrets = { password: "a-password-of-a-trunk", pin: "9081726354453627" };
+    await numberOfRoom(second, room, {
+      pin: secrets.pin,
+      trunk: { authUsername: "desk", authPassword: secrets.password },
+    });
+    const outbound = await trunkTo(third, 5060, { authUsername: "desk", authPassword: secrets.password });
+    await sipOf(first).updateSipOutboundTrunkFields(outbound, { name: "renamed" });
+    const everything = async (node) => {
+      const lists = [
+        sipOf(node).listSipInboundTrunk(),
+        sipOf(node).listSipOutboundTrunk(),
+        sipOf(node).listSipDispatchRule(),
+      ];
+      return (await Promise.all(lists)).flat().map((entry) => entry.toJson());
+    };
+    const before = await everything(third);
+    assert.deepEqual([before.length, before[1].name, before[1].authPassword], [3, "renamed", secrets.password]);
 
-  const backup = join(cluster.dir, "backup");
-  await stoa("backup", "--url", first.http, "--to", backup);
-  for (const folder of [backup, join(first.data, "data")]) {
-    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-    const contents = [first.tail(20_000), ...files.map((file) => readFileSync(join(file.parentPath, file.name)))];
-    assert.ok(!contents.some((content) => Object.values(secrets).some((secret) => content.includes(secret))), folder);
-  }
-  const data = temporaryFolder(later);
-  await stoa("restore", backup, "--data", join(data, "data"));
-  assert.deepEqual(await everything(later(closable(await StoaNode.start({ config: SIP_SECTION, data })))), before);
-});
+    const backup = join(cluster.dir, "backup");
+    await stoa("backup", "--url", first.http, "--to", backup);
+    for (const folder of [backup, join(first.data, "data")]) {
+      const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+      const contents = [first.tail(20_000), ...files.map((file) => readFileSync(join(file.parentPath, file.name)))];
+      assert.ok(!contents.some((content) => Object.values(secrets).some((secret) => content.includes(secret))), folder);
+    }
+    const data = temporaryFolder(later);
+    await stoa("restore", backup, "--data", join(data, "data"));
+    assert.deepEqual(await everything(later(closable(await StoaNode.start({ config: SIP_SECTION, data })))), before);
+  },
+);
 
 function closable(node) {
   return Object.assign(node, { close: () => node.stop() });
 }
 
-extended("calls come through Kamailio to the registered node, and to another after its death", {}, async ({ room, later }) => {
-  const port = await startKamailio(later);
-  const number = newNumber();
-  const registration = `[[sip.registrations]]\nuri = "sip:${number}@127.0.0.1:${port}"\npassword = "account-password"\n`;
-  const cluster = later(await Cluster.start(3, () => ({ sections: SIP_SECTION + registration })));
-  const [first, second] = cluster.all;
-  const { sipTrunkId } = await sipOf(second).createSipInboundTrunk("carrier", [number], { allowedAddresses: ["127.0.0.1"] });
-  await sipOf(second).createSipDispatchRule({ type: "direct", roomName: room }, { trunkIds: [sipTrunkId] });
-  const isRegistered = (node) => node.log.some((line) => line.includes("registered"));
-  const talk = async (users) => {
-    const phones = [];
-    for (const [index, user] of users.entries()) {
-      phones.push(later(await Softphone.start({ user, hertz: 500 + 200 * index })));
-      phones[index].do("dial", `sip:${number}@127.0.0.1:${port}`);
-    }
-    await Promise.all([phones[0].hears(700), phones[1].hears(500)]);
-    return phones;
-  };
+extended(
+  "calls come through Kamailio to the registered node, and to another after its death",
+  {},
+  async ({ room, later }) => {
+    const port = await startKamailio(later);
+    const number = newNumber();
+    const registration = `[[sip.registrations]]\nuri = "sip:${number}@127.0.0.1:${port}"\npassword = "account-password"\n`;
+    const cluster = later(await Cluster.start(3, () => ({ sections: SIP_SECTION + registration })));
+    const [first, second] = cluster.all;
+    const { sipTrunkId } = await sipOf(second).createSipInboundTrunk("carrier", [number], {
+      allowedAddresses: ["127.0.0.1"],
+    });
+    await sipOf(second).createSipDispatchRule({ type: "direct", roomName: room }, { trunkIds: [sipTrunkId] });
+    const isRegistered = (node) => node.log.some((line) => line.includes("registered"));
+    const talk = async (users) => {
+      const phones = [];
+      for (const [index, user] of users.entries()) {
+        phones.push(later(await Softphone.start({ user, hertz: 500 + 200 * index })));
+        phones[index].do("dial", `sip:${number}@127.0.0.1:${port}`);
+      }
+      await Promise.all([phones[0].hears(700), phones[1].hears(500)]);
+      return phones;
+    };
 
-  await until("the first node to register", () => isRegistered(first));
-  const [ada, bob] = await talk(["ada", "bob"]);
-  await phone.roomsOf(second).removeParticipant(room, "sip_ada");
-  await ada.told("CALL_CLOSED");
-  assert.deepEqual(cluster.all.map(isRegistered), [true, false, false]);
+    await until("the first node to register", () => isRegistered(first));
+    const [ada, bob] = await talk(["ada", "bob"]);
+    await phone.roomsOf(second).removeParticipant(room, "sip_ada");
+    await ada.told("CALL_CLOSED");
+    assert.deepEqual(cluster.all.map(isRegistered), [true, false, false]);
 
-  await first.end("SIGKILL");
-  await bob.told("CALL_CLOSED");
-  await until("the second node to register", () => isRegistered(second));
-  await talk(["cleo", "dan"]);
-});
+    await first.end("SIGKILL");
+    await bob.told("CALL_CLOSED");
+    await until("the second node to register", () => isRegistered(second));
+    await talk(["cleo", "dan"]);
+  },
+);
 
 extended("a trunk that requires SRTP takes a softphone over TLS, and no plain call", {}, async ({ room, later }) => {
   const { certificate, key } = selfSigned(temporaryFolder(later), "phone");
   const tls = `[tls]\ncertificate = "${certificate}"\nkey = "${key}"\nport = ${await freeBase()}\nredirect_port = 0\n`;
-  const node = later(closable(await StoaNode.start({ config: tls + SIP_SECTION, env: { SSL_CERT_FILE: certificate } })));
+  const node = later(
+    closable(await StoaNode.start({ config: tls + SIP_SECTION, env: { SSL_CERT_FILE: certificate } })),
+  );
   const number = await numberOfRoom(node, room, { trunk: { mediaEncryption: 2 } });
   const plain = await later(await Carrier.listen()).call(node, "plain", number);
   assert.equal((await plain.response()).status, 488);

@@ -6,6 +6,7 @@ import { RoomConfiguration } from "livekit-server-sdk";
 
 import { manage } from "../../harness/admission.mjs";
 import { Worker } from "../../harness/agents.mjs";
+import { StoaNode } from "../../harness/node.mjs";
 import {
   callerIn,
   callList,
@@ -116,32 +117,38 @@ scenario("each codec is heard both ways, and closing the room hangs up", shared,
   assert.deepEqual(ended.map(({ end }) => end.codec).sort(), ["G722", "PCMA", "opus"]);
 });
 
-scenario("calls of no trunk write nothing, and the list says what they lack", shared, async ({ room, later }) => {
-  const { node } = shared;
+scenario("calls of no trunk write nothing, and the list says what they lack", {}, async ({ room, later }) => {
+  // The calls and rooms of other scenarios would write to a shared node's log.
+  const node = await StoaNode.start({ config: SIP_SECTION });
+  later({ log: node.log, close: () => node.stop() });
   const elsewhere = await numberOfRoom(node, room, { trunk: { allowedAddresses: ["203.0.113.0/24"] } });
   const guarded = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "right" } });
   const ruleless = newNumber();
   await sipOf(node).createSipInboundTrunk("no rule", [ruleless], { allowedAddresses: ["127.0.0.1"] });
   await assert.rejects(sipOf(node).createSipInboundTrunk("open", [newNumber()]), /sip\.open_trunks/);
   const carrier = later(await Carrier.listen());
-  const before = await appliedIndex(node);
-
-  const statusOf = async (number) => (await (await carrier.call(node, ADA, number)).response()).status;
-  assert.deepEqual([await statusOf(elsewhere), await statusOf(guarded), await statusOf(ruleless)], [403, 407, 404]);
   const phone = later(await Softphone.start({ user: ADA, account: ["auth_user=desk", "auth_pass=wrong"] }));
   phone.do("dial", `sip:${guarded}@127.0.0.1:${sipPort(node)}`);
   assert.match((await phone.told("CALL_CLOSED")).param, /403/);
 
+  const statusOf = async (number) => (await (await carrier.call(node, ADA, number)).response()).status;
+  assert.deepEqual([await statusOf(elsewhere), await statusOf(guarded), await statusOf(ruleless)], [403, 407, 404]);
   const scan = await carrier.call(node, "100", "9000");
+  await scan.response();
   const counted = async () =>
     (await node.counted("stoa_sip_calls_refused_total", "reason", "no_trunk")) +
     (await node.counted("stoa_sip_dropped_total", "what", "flood"));
-  for (let sent = 50; sent <= 1000; sent += 50) {
-    for (let more = 0; more < 50; more += 1) scan.request("INVITE");
-    await until(`${sent} INVITEs to be refused`, async () => (await counted()) >= sent + 2);
-  }
+  // The node writes a few entries of its own after its start and after requests. An INVITE would spoil every round.
+  await until("a round of refused calls that leaves the log as it was", async () => {
+    const before = await appliedIndex(node);
+    const first = await counted();
+    for (let sent = 100; sent <= 1000; sent += 100) {
+      for (let more = 0; more < 100; more += 1) scan.request("INVITE");
+      await until(`${sent} INVITEs to be refused`, async () => (await counted()) >= first + sent);
+    }
+    return (await appliedIndex(node)) === before;
+  });
 
-  assert.equal(await appliedIndex(node), before);
   const { refused, calls } = await callList(node);
   const causeOf = (number) => refused.find(({ to }) => to === number).cause;
   assert.match(causeOf(elsewhere), /^the source is not in the allowed_addresses of ST_/);
@@ -206,9 +213,12 @@ scenario("a meeting's waiting room, removal and lock hold for callers", shared, 
   await Promise.all([ada.response(), first.response()]);
   await ada.hears(700);
 
-  await roomsOf(node).removeParticipant(room, `sip_${ADA}`);
+  await manage(node, room, "PATCH", `visitors/${encodeURIComponent(`sip_${ADA}`)}`, { admitted: false });
   await ada.gets("BYE");
   assert.equal((await (await carrier.call(node, ADA, number)).response()).status, 603);
+  await roomsOf(node).removeParticipant(room, `sip_${BOB}`);
+  await first.gets("BYE");
+  assert.equal((await (await carrier.call(node, BOB, number)).response()).status, 603);
   await manage(node, room, "PATCH", "admission", { locked: true });
   assert.equal((await (await carrier.call(node, "+15550133", number)).response()).status, 403);
 });
@@ -239,7 +249,10 @@ extended("a hidden number is nowhere in the room, and headers become attributes"
   await later(await Carrier.listen()).call(node, ADA, number, { "X-Account": "42" });
 
   const caller = await until("the caller", async () => (await roomsOf(node).listParticipants(room))[0]);
-  assert.deepEqual([caller.name, caller.attributes.account, caller.attributes["sip.h.x-account"]], ["Phone 0111", "42", "42"]);
+  assert.deepEqual(
+    [caller.name, caller.attributes.account, caller.attributes["sip.h.x-account"]],
+    ["Phone 0111", "42", "42"],
+  );
   assert.ok(!JSON.stringify(caller.toJson()).includes(ADA.slice(1)));
 });
 
@@ -264,6 +277,8 @@ extended("a call outlasts a minute on hold and the refreshes of both sides", sha
 
   ada.hertz = undefined;
   await ada.gets("BYE");
-  const ended = await until("the silent call to end", async () => (await callList(node)).ended.find(({ to }) => to === number));
+  const ended = await until("the silent call to end", async () =>
+    (await callList(node)).ended.find(({ to }) => to === number),
+  );
   assert.match(ended.end.cause, /media timeout/);
 });

@@ -26,7 +26,8 @@ async function dial(room, later, options = {}) {
   later({ close: () => roomsOf(node).deleteRoom(room) });
   const trunk = await trunkTo(node, carrier.port);
   const number = newNumber();
-  const again = () => sipOf(node).createSipParticipant(trunk, number, room, { participantIdentity: "callee", ...options });
+  const again = () =>
+    sipOf(node).createSipParticipant(trunk, number, room, { participantIdentity: "callee", ...options });
   const result = again();
   result.catch(() => {});
   return { carrier, call: await carrier.incoming(number), trunk, number, result, again };
@@ -64,7 +65,8 @@ scenario("a call is dialled once, within the limits, and sends its extension", s
   await callerIn(node, room, "callee", "ringing");
   await assert.rejects(again(), { code: "already_exists" });
 
-  const other = (to, options) => sipOf(node).createSipParticipant(trunk, to, room, { participantIdentity: to, ...options });
+  const other = (to, options) =>
+    sipOf(node).createSipParticipant(trunk, to, room, { participantIdentity: to, ...options });
   await assert.rejects(other("+19005550100"), /sip\.outbound_prefixes/);
   await assert.rejects(other(newNumber(), { headers: { "X-Case": "7\r\nVia: x" } }), /line break/);
   await assert.rejects(other(newNumber(), { headers: { From: "x" } }), /belongs to the dialog/);

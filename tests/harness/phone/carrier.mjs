@@ -63,7 +63,12 @@ export class Carrier {
   respond(request, status, headers = {}, body = "") {
     const { Via, From, To, CSeq, "Call-ID": id } = request.headers;
     const tagged = To.includes(";tag=") ? To : `${To};tag=carrier`;
-    this.send(request.port, `SIP/2.0 ${status} Scripted`, { Via, From, To: tagged, "Call-ID": id, CSeq, ...headers }, body);
+    this.send(
+      request.port,
+      `SIP/2.0 ${status} Scripted`,
+      { Via, From, To: tagged, "Call-ID": id, CSeq, ...headers },
+      body,
+    );
   }
 
   /** Calls a number at a node. */
@@ -104,8 +109,6 @@ class CarrierCall {
   keys = "";
   /** What it sends, in Hz; 0 is silence, and `undefined` no packets. */
   hertz = 0;
-  /** Says for each packet after how many ms it leaves; `undefined` loses it. */
-  delay = () => 0;
   #sent = 0;
   #events = [];
   #lastKeyTime;
@@ -151,7 +154,12 @@ class CarrierCall {
     const branch = `z9hG4bK${this.id}.${number}${method === "ACK" ? ".ack" : ""}`;
     const dialog = { From: this.local, To: this.remote, "Call-ID": this.id, CSeq: `${number} ${method}` };
     const own = { Via: `SIP/2.0/UDP 127.0.0.1:${port};branch=${branch}`, Contact: `<sip:127.0.0.1:${port}>` };
-    this.carrier.send(this.port, `${method} ${/<(.*)>/.exec(this.remote)[1]} SIP/2.0`, { ...own, ...dialog, ...headers }, body);
+    this.carrier.send(
+      this.port,
+      `${method} ${/<(.*)>/.exec(this.remote)[1]} SIP/2.0`,
+      { ...own, ...dialog, ...headers },
+      body,
+    );
     return dialog.CSeq;
   }
 
@@ -169,7 +177,9 @@ class CarrierCall {
 
   /** Sends a new offer, and returns the response. */
   offer(direction, headers = {}) {
-    return this.response(this.request("INVITE", { "Content-Type": "application/sdp", ...headers }, this.sdp(direction)));
+    return this.response(
+      this.request("INVITE", { "Content-Type": "application/sdp", ...headers }, this.sdp(direction)),
+    );
   }
 
   /** Answers an INVITE of the node. */
@@ -181,7 +191,8 @@ class CarrierCall {
 
   /** Waits for a request of the node, by its number from 0. */
   gets(method, number = 0) {
-    const distinct = () => new Map(this.messages.filter((it) => it.method === method).map((it) => [it.headers.CSeq, it]));
+    const distinct = () =>
+      new Map(this.messages.filter((it) => it.method === method).map((it) => [it.headers.CSeq, it]));
     return until(`${method} ${number}`, () => [...distinct().values()][number]);
   }
 
@@ -200,12 +211,6 @@ class CarrierCall {
 
   hears(hertz) {
     return until(`the carrier to hear ${hertz} Hz`, () => this.level(hertz) > 0.5);
-  }
-
-  /** Waits until so many more frames have come. */
-  async listens(count) {
-    const total = this.frames.length + count;
-    await until(`${count} frames`, () => this.frames.length >= total);
   }
 
   #sendAudioTo(sdp) {
@@ -229,9 +234,6 @@ class CarrierCall {
     // The tones of the tests have whole periods in a frame.
     const audio = () => Uint8Array.from(tone(this.hertz, RATE, FRAME_SAMPLES), toMulaw);
     const payload = event ? Uint8Array.of(event.code, event.age >= 3 ? 0x8a : 0x0a, 1, 224) : audio();
-    const send = () => this.media?.send(Buffer.concat([header, payload]), this.mediaPort, "127.0.0.1");
-    const delay = this.delay();
-    if (delay === 0) send();
-    else if (delay !== undefined) protocolTimer(delay, send);
+    this.media?.send(Buffer.concat([header, payload]), this.mediaPort, "127.0.0.1");
   }
 }

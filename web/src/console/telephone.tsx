@@ -21,7 +21,7 @@ export function TelephoneTab({ api, showProblem }: TabProps): JSX.Element {
       <h2>{t("current")}</h2>
       <Table
         label={t("current")}
-        columns={[...callColumns(), timeColumn(t("answered"), ({ answeredAt }) => answeredAt ?? undefined)]}
+        columns={[...callColumns(), timeColumn<Call>(t("answered"), ({ answeredAt }) => answeredAt ?? undefined)]}
         rows={list?.calls}
         rowKey={({ id }) => id}
         empty={t("noCurrent")}

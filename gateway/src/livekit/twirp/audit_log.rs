@@ -81,23 +81,40 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         "DeleteDispatch" => {
             note!(DeleteAgentDispatchRequest, "room" = room, "dispatch" = dispatch_id);
         }
-        "UpdateSIPInboundTrunk" => note!(UpdateSipInboundTrunkRequest, "trunk" = sip_trunk_id),
-        "UpdateSIPOutboundTrunk" => note!(UpdateSipOutboundTrunkRequest, "trunk" = sip_trunk_id),
-        "DeleteSIPTrunk" => note!(DeleteSipTrunkRequest, "trunk" = sip_trunk_id),
+        _ if name.contains("SIP") => note_sip(request, name, form, body)?,
+        _ => {}
+    }
+    Ok(())
+}
+
+fn note_sip(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result<(), TwirpError> {
+    let note = |target: &str, id: String| AuditNote::add_targets(request, &[(target, &id)]);
+    match name {
+        "UpdateSIPInboundTrunk" => {
+            note("trunk", form.read::<pb::UpdateSipInboundTrunkRequest>(body)?.sip_trunk_id)
+        }
+        "UpdateSIPOutboundTrunk" => {
+            note("trunk", form.read::<pb::UpdateSipOutboundTrunkRequest>(body)?.sip_trunk_id)
+        }
+        "DeleteSIPTrunk" => {
+            note("trunk", form.read::<pb::DeleteSipTrunkRequest>(body)?.sip_trunk_id)
+        }
         "UpdateSIPDispatchRule" => {
-            note!(UpdateSipDispatchRuleRequest, "rule" = sip_dispatch_rule_id)
+            note("rule", form.read::<pb::UpdateSipDispatchRuleRequest>(body)?.sip_dispatch_rule_id)
         }
         "DeleteSIPDispatchRule" => {
-            note!(DeleteSipDispatchRuleRequest, "rule" = sip_dispatch_rule_id)
+            note("rule", form.read::<pb::DeleteSipDispatchRuleRequest>(body)?.sip_dispatch_rule_id)
         }
         "CreateSIPParticipant" => {
-            note!(CreateSipParticipantRequest, "room" = room_name, "trunk" = sip_trunk_id)
+            let call: pb::CreateSipParticipantRequest = form.read(body)?;
+            note("room", call.room_name);
+            note("trunk", call.sip_trunk_id);
         }
-        "TransferSIPParticipant" => note!(
-            TransferSipParticipantRequest,
-            "room" = room_name,
-            "identity" = participant_identity
-        ),
+        "TransferSIPParticipant" => {
+            let transfer: pb::TransferSipParticipantRequest = form.read(body)?;
+            note("room", transfer.room_name);
+            note("identity", transfer.participant_identity);
+        }
         _ => {}
     }
     Ok(())

@@ -150,7 +150,7 @@ fn failure(SipError { error, status, transfer }: SipError) -> TwirpError {
         failure.meta.insert("sip_status_code", status.code.to_string());
         failure.meta.insert("sip_status", status.reason);
     }
-    if let Some((id, reason)) = transfer {
+    if let Some((id, reason)) = transfer.map(|boxed| *boxed) {
         failure.meta.insert("sip_transfer_id", id);
         failure.meta.insert("sip_transfer_reason", reason.to_owned());
     }

@@ -272,5 +272,5 @@ fn transfer_response(
         ),
     };
     let error = NodeError::new(ErrorCode::SipCallFailed, text).into();
-    Err(SipError { error, status, transfer: Some((transfer_id, reason.as_str_name())) })
+    Err(SipError { error, status, transfer: Some(Box::new((transfer_id, reason.as_str_name()))) })
 }

@@ -20,7 +20,7 @@ pub struct SipError {
     /// The response that has ended it.
     pub status: Option<Status>,
     /// The id of a transfer, and LiveKit's name for the reason.
-    pub transfer: Option<(String, &'static str)>,
+    pub transfer: Option<Box<(String, &'static str)>>,
 }
 
 impl From<Error> for SipError {

@@ -12,7 +12,10 @@ use proto::{
 };
 use rooms_agents::livekit::dispatch_spec;
 use rooms_signal::livekit::convert;
-use state_calls::agents::{AgentCommand, Agents, Opening, id_from, missing_specs};
+use state_calls::{
+    admissions::{self, VisitorStatus},
+    agents::{AgentCommand, Agents, Opening, id_from, missing_specs},
+};
 use state_telephony::{
     sip_calls::{Direction, Placement, SipCall},
     trunks::{PinDigest, SipEntry},
@@ -232,6 +235,9 @@ impl PhoneCall {
         source: IpAddr,
     ) -> Result<Grant, Ending> {
         let Placement { room, identity, .. } = placement;
+        if self.was_removed(placement).await.map_err(|error| Ending::refused(&error))? {
+            return Err(Ending::refused(&ErrorCode::AdmissionDenied.into()));
+        }
         loop {
             let mut granted = grant.clone();
             let changed = self
@@ -258,6 +264,28 @@ impl PhoneCall {
         }
     }
 
+    /// Whether the server API has removed the caller from an open meeting, and no host has admitted
+    /// them since. It revokes tokens, and a caller has none. A room without an admission record
+    /// does not count, because back ends hang up that way.
+    async fn was_removed(
+        &self,
+        Placement { room, identity, .. }: &Placement,
+    ) -> Result<bool, Error> {
+        self.phone.log.try_catch_up().await;
+        let state = self.phone.log.state();
+        let (Some(admission), Some(open)) = (state.admissions.of(room), state.rooms.room(room))
+        else {
+            return Ok(false);
+        };
+        if state.revoked_tokens(room, identity).issued_before_s <= open.created_at.as_secs() {
+            return Ok(false);
+        }
+        let (admission, identity) = (admission.clone(), identity.clone());
+        let visitor =
+            self.phone.log.read(move |rows| admissions::visitor(rows, &admission, &identity));
+        Ok(visitor.await?.status != VisitorStatus::Admitted)
+    }
+
     async fn enter(
         &mut self,
         rule: &pb::SipDispatchRuleInfo,
@@ -271,8 +299,10 @@ impl PhoneCall {
         let specs = missing_specs(&self.phone.log.state().agents, room, specs);
         if !specs.is_empty() {
             // A join that will be refused must not start an agent.
-            let newcomer =
-                Participant { kind: grant.kind, ..Participant::new("".into(), identity.clone()) };
+            let newcomer = Participant {
+                kind: grant.kind,
+                ..Participant::new("PA_caller".into(), identity.clone())
+            };
             self.phone
                 .log
                 .state()

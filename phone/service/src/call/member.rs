@@ -241,7 +241,7 @@ impl PhoneCall {
         Ok(())
     }
 
-    async fn on_data(&mut self, payload: Bytes) {
+    async fn on_data(&self, payload: Bytes) {
         let Ok(packet) = pb::DataPacket::decode(payload) else { return };
         match packet.value {
             Some(Value::SipDtmf(pb::SipDtmf { code, digit })) => {

@@ -24,4 +24,4 @@ export const en = {
   codec: "Codec",
   lost: "Lost packets",
   cause: "Cause",
-};
+} as const;
