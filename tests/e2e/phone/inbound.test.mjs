@@ -134,7 +134,10 @@ scenario("calls of no trunk write nothing, and the list says what they lack", {}
   const statusOf = async (number) => (await (await carrier.call(node, ADA, number)).response()).status;
   assert.deepEqual([await statusOf(elsewhere), await statusOf(guarded), await statusOf(ruleless)], [403, 407, 404]);
   const scan = await carrier.call(node, "100", "9000");
+  const stranger = scan.remote;
   await scan.response();
+  // With the tag of that refusal, the INVITEs below would belong to a dialog.
+  scan.remote = stranger;
   const counted = async () =>
     (await node.counted("stoa_sip_calls_refused_total", "reason", "no_trunk")) +
     (await node.counted("stoa_sip_dropped_total", "what", "flood"));
@@ -142,8 +145,8 @@ scenario("calls of no trunk write nothing, and the list says what they lack", {}
   await until("a round of refused calls that leaves the log as it was", async () => {
     const before = await appliedIndex(node);
     const first = await counted();
-    for (let sent = 100; sent <= 1000; sent += 100) {
-      for (let more = 0; more < 100; more += 1) scan.request("INVITE");
+    for (let sent = 50; sent <= 1000; sent += 50) {
+      for (let more = 0; more < 50; more += 1) scan.request("INVITE");
       await until(`${sent} INVITEs to be refused`, async () => (await counted()) >= first + sent);
     }
     return (await appliedIndex(node)) === before;
