@@ -4,7 +4,9 @@
 //! Codemap: `transport` sockets; `dispatch` a message to its call; `screening` which INVITEs begin
 //! one; `refusals` and `attempts` those that do not; `api` trunks, rules, dialling and transfer;
 //! `options` what they say about a call; `routes` the list of calls; `orphans` the calls of lost
-//! nodes; `registrations` at carriers; `peers` questions to other nodes.
+//! nodes; `registrations` at carriers; `peers` questions to other nodes; `inbound` and `outbound`
+//! how a call begins; `member` its participant; `ending` why it ends; `workers` the processes that
+//! decode.
 
 mod api;
 mod attempts;
@@ -12,9 +14,13 @@ mod audio;
 mod call;
 mod config;
 mod dispatch;
+mod ending;
+mod inbound;
 mod line;
+mod member;
 mod options;
 mod orphans;
+mod outbound;
 mod peers;
 mod refusals;
 mod registrations;
@@ -22,6 +28,7 @@ mod routes;
 mod screening;
 mod service;
 mod transport;
+mod workers;
 
 pub use self::{
     api::{Described, SipError},

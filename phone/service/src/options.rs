@@ -14,6 +14,7 @@ use phone_core::{
 };
 use platform_http::Error;
 
+pub(crate) const PIN_KEYS_MAX: usize = 16;
 const RINGS_FOR: Duration = Duration::from_mins(3);
 /// The longest that anything rings.
 const RINGS_FOR_MAX: Duration = Duration::from_mins(10);

@@ -12,13 +12,12 @@ use phone_core::{
 };
 use platform_http::rate_limit::network_of;
 use state_telephony::trunks::{
-    IncomingCall, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch, best_trunk,
+    IncomingCall, Network, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch, best_trunk,
     matching_rules,
 };
 
 use crate::{
-    api::is_open,
-    call::inbound,
+    inbound,
     refusals::{Parties, Refusal},
     service::Phone,
 };
@@ -209,4 +208,11 @@ fn explain(entries: &[SipEntry], call: &IncomingCall) -> String {
     };
     let sentences: Vec<String> = mismatches.iter().take(EXPLAINED_MAX).map(sentence).collect();
     if sentences.is_empty() { "there is no inbound trunk".to_owned() } else { sentences.join("; ") }
+}
+
+/// Whether a trunk takes the calls of anybody who reaches the port.
+pub(crate) fn is_open(trunk: &pb::SipInboundTrunkInfo) -> bool {
+    let mut networks = trunk.allowed_addresses.iter().filter_map(|written| Network::parse(written));
+    trunk.auth_password.is_empty()
+        && (trunk.allowed_addresses.is_empty() || networks.any(|it| it.is_everything()))
 }

@@ -30,8 +30,8 @@ use tokio::{sync::mpsc, time::timeout};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
-    SipConfig, attempts::Attempts, audio::Workers, call::CallHandle, orphans, peers,
-    refusals::Refusals, registrations, transport::Sockets,
+    SipConfig, attempts::Attempts, call::CallHandle, orphans, peers, refusals::Refusals,
+    registrations, transport::Sockets, workers::Workers,
 };
 
 /// How long a stopping node waits for the responses to its BYEs.

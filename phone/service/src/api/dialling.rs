@@ -27,9 +27,9 @@ use tokio::sync::oneshot;
 use super::{Described as _, SipError, check_text, trunks::carrier_of, unsupported};
 use crate::{
     PhoneService,
-    call::outbound::{self, DialOrder},
     line::TransferOrder,
     options::{CallOptions, checked_headers, ringing_timeout},
+    outbound::{self, DialOrder},
 };
 
 const TRANSFER_RINGS_FOR: Duration = Duration::from_secs(30);

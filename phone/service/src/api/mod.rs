@@ -10,8 +10,7 @@ use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 
 pub use self::entries::Described;
-pub(crate) use self::{rules::PIN_KEYS_MAX, trunks::is_open};
-use crate::call::Ending;
+use crate::ending::Ending;
 
 /// Why a call or a transfer has failed.
 #[derive(Debug)]

@@ -16,9 +16,12 @@ use super::{
     },
     unsupported,
 };
-use crate::{PhoneService, options::CallOptions, service::Phone};
+use crate::{
+    PhoneService,
+    options::{CallOptions, PIN_KEYS_MAX},
+    service::Phone,
+};
 
-pub(crate) const PIN_KEYS_MAX: usize = 16;
 /// It leaves room for a number and a random end in the name of a room.
 const PREFIX_BYTES_MAX: usize = 128;
 

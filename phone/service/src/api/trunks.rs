@@ -15,7 +15,7 @@ use super::{
         KeptFields, check_count, no_action, numbers, update_field, update_list, update_media,
     },
 };
-use crate::{PhoneService, options::CallOptions};
+use crate::{PhoneService, options::CallOptions, screening::is_open};
 
 impl Described for pb::SipInboundTrunkInfo {
     const PREFIX: &'static str = "ST_";
@@ -73,13 +73,6 @@ impl Described for pb::SipOutboundTrunkInfo {
         }
         Ok(Scope::OutboundTrunk)
     }
-}
-
-/// Whether a trunk takes the calls of anybody who reaches the port.
-pub(crate) fn is_open(trunk: &pb::SipInboundTrunkInfo) -> bool {
-    let mut networks = trunk.allowed_addresses.iter().filter_map(|written| Network::parse(written));
-    trunk.auth_password.is_empty()
-        && (trunk.allowed_addresses.is_empty() || networks.any(|it| it.is_everything()))
 }
 
 /// Checks how a trunk reaches its carrier, and returns the carrier's URI.

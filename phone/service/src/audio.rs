@@ -1,8 +1,6 @@
 //! The task that carries one call's audio between its RTP port, a worker and the room. Its one
 //! clock paces both directions.
 
-mod workers;
-
 use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use live_core::phone_protocol::{
@@ -23,11 +21,10 @@ use tokio::{
     time::{Instant, interval},
 };
 
-use self::workers::WorkerSeat;
-pub(crate) use self::workers::Workers;
 use crate::{
     service::{Phone, count_dropped},
     transport::canonical,
+    workers::WorkerSeat,
 };
 
 const DATAGRAM_BYTES_MAX: usize = 1_500;

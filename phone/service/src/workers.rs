@@ -48,11 +48,11 @@ struct Worker {
 }
 
 /// A call's place in a process.
-pub(super) struct WorkerSeat {
+pub(crate) struct WorkerSeat {
     worker: Arc<Worker>,
     call: u64,
     /// Ends when the process does.
-    pub(super) frames: mpsc::Receiver<PhoneFrame>,
+    pub(crate) frames: mpsc::Receiver<PhoneFrame>,
 }
 
 impl Workers {
@@ -60,7 +60,7 @@ impl Workers {
         Self { program, running: Mutex::default() }
     }
 
-    pub(super) fn seat(&self) -> io::Result<WorkerSeat> {
+    pub(crate) fn seat(&self) -> io::Result<WorkerSeat> {
         let mut running = self.running.lock();
         running.retain(|worker| worker.upgrade().is_some_and(|it| !it.kill.is_cancelled()));
         let with_room =
@@ -91,14 +91,14 @@ impl Workers {
 }
 
 impl WorkerSeat {
-    pub(super) fn send(&self, action: PhoneAction) {
+    pub(crate) fn send(&self, action: PhoneAction) {
         if self.worker.input.try_send(ToPhoneWorker { call: self.call, action }).is_err() {
             count_dropped("audio");
         }
     }
 
     /// Ends a process that hangs. Its other calls find another too.
-    pub(super) fn kill_worker(&self) {
+    pub(crate) fn kill_worker(&self) {
         self.worker.kill.cancel();
     }
 }

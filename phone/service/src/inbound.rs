@@ -22,12 +22,12 @@ use state_telephony::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::{CHECK_EVERY, Ending, MediaPort, PhoneCall, until_ended};
 use crate::{
-    api::PIN_KEYS_MAX,
     audio::{CallEvent, Signal},
+    call::{CHECK_EVERY, MediaPort, PhoneCall, until_ended},
+    ending::Ending,
     line::LineCommand,
-    options::CallOptions,
+    options::{CallOptions, PIN_KEYS_MAX},
     refusals::Refusal,
     screening::Screened,
     service::Phone,

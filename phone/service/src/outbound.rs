@@ -21,10 +21,11 @@ use state_calls::agents::id_from;
 use state_telephony::sip_calls::{Direction, Placement, SipCall};
 use tokio::{sync::oneshot, time::Instant};
 
-use super::{Ending, MediaPort, PhoneCall, until_ended};
 use crate::{
     SipError,
     audio::Signal,
+    call::{MediaPort, PhoneCall, until_ended},
+    ending::Ending,
     line::LineTask,
     options::CallOptions,
     service::{Phone, random_token},

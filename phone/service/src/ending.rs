@@ -18,7 +18,7 @@ impl Ending {
         Self { cause: cause.into(), status: Status::new(code), reason }
     }
 
-    pub(super) fn of_line(end: CallEnd) -> Self {
+    pub(crate) fn of_line(end: CallEnd) -> Self {
         let left = LeaveReason::ClientInitiated;
         match end {
             CallEnd::Bye | CallEnd::Local => Self::new(487, left, "the far end hung up"),
@@ -44,7 +44,7 @@ impl Ending {
     }
 
     /// The participant is out of the room.
-    pub(super) fn of_room(reason: LeaveReason) -> Self {
+    pub(crate) fn of_room(reason: LeaveReason) -> Self {
         let (code, cause) = match reason {
             LeaveReason::Removed => (603, "the participant was removed"),
             LeaveReason::RoomDeleted | LeaveReason::RoomClosed => (486, "the room was closed"),
@@ -56,7 +56,7 @@ impl Ending {
     }
 
     /// The log or the room has refused the call.
-    pub(super) fn refused(error: &Error) -> Self {
+    pub(crate) fn refused(error: &Error) -> Self {
         let code = match error.code() {
             ErrorCode::RoomLocked => 403,
             ErrorCode::AdmissionDenied => 603,
@@ -71,29 +71,29 @@ impl Ending {
         Self::new(code, LeaveReason::Removed, error.to_string())
     }
 
-    pub(super) fn not_taken(code: u16) -> Self {
+    pub(crate) fn not_taken(code: u16) -> Self {
         let cause = "the ringing timeout passed without a PIN, an admission, or audio in the room";
         Self::new(code, LeaveReason::ClientInitiated, cause)
     }
 
-    pub(super) fn unanswered() -> Self {
+    pub(crate) fn unanswered() -> Self {
         Self::new(408, LeaveReason::UserUnavailable, "nobody answered within the ringing timeout")
     }
 
-    pub(super) fn wrong_pin() -> Self {
+    pub(crate) fn wrong_pin() -> Self {
         Self::new(403, LeaveReason::Removed, "the PIN was wrong too often")
     }
 
-    pub(super) fn media_timeout() -> Self {
+    pub(crate) fn media_timeout() -> Self {
         let cause = "no audio came within the media timeout; check that the ports for RTP are open";
         Self::new(408, LeaveReason::MediaFailed, cause)
     }
 
-    pub(super) fn too_long() -> Self {
+    pub(crate) fn too_long() -> Self {
         Self::new(487, LeaveReason::ClientInitiated, "the call reached its longest duration")
     }
 
-    pub(super) fn node_stops() -> Self {
+    pub(crate) fn node_stops() -> Self {
         Self::new(503, LeaveReason::ServerShutdown, "the node stopped")
     }
 }

@@ -25,8 +25,11 @@ use sfu_shard::api::TapId;
 use state_telephony::sip_calls::{Placement, SipCallCommand, SipCalls};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::{Ending, PhoneCall, STATUS};
-use crate::service::count_dropped;
+use crate::{
+    call::{PhoneCall, STATUS},
+    ending::Ending,
+    service::count_dropped,
+};
 
 const EVENTS_MAX: usize = 1_024;
 const FEEDS_MAX: usize = 8;
@@ -38,12 +41,12 @@ const UNSUPPORTED_METHOD: u32 = 1_400;
 static NEXT_TAP: AtomicU64 = AtomicU64::new(1 << 56);
 
 /// The session of a call.
-pub(super) struct Member {
+pub(crate) struct Member {
     sid: ParticipantSid,
     room: RoomName,
     identity: Identity,
     /// As they were last seen. A BYE needs them when the participant is gone.
-    pub(super) attributes: BTreeMap<String, String>,
+    pub(crate) attributes: BTreeMap<String, String>,
     has_left: bool,
     events: mpsc::Receiver<SessionEvent>,
     feeds: mpsc::Receiver<InjectedTrack>,
@@ -56,7 +59,7 @@ pub(super) struct Member {
 }
 
 /// What the room has for a call.
-pub(super) enum RoomWake {
+pub(crate) enum RoomWake {
     Event(Box<SessionEvent>),
     Feed(InjectedTrack),
     Data(Bytes),
@@ -65,7 +68,7 @@ pub(super) enum RoomWake {
 
 impl Member {
     /// Cancel safe.
-    pub(super) async fn next(member: &mut Option<Self>) -> RoomWake {
+    pub(crate) async fn next(member: &mut Option<Self>) -> RoomWake {
         let Some(Self { events, feeds, data, .. }) = member else {
             return std::future::pending().await;
         };
@@ -79,7 +82,7 @@ impl Member {
 
 impl PhoneCall {
     /// Joins the room of its placement, publishes its microphone, and returns its sid.
-    pub(super) async fn join(
+    pub(crate) async fn join(
         &mut self,
         placement: &Placement,
         grant: Grant,
@@ -143,7 +146,7 @@ impl PhoneCall {
     }
 
     /// Dropping the future does not withdraw the command.
-    pub(super) fn store_placement(&self) {
+    pub(crate) fn store_placement(&self) {
         if let Some(placement) = self.record.placement.clone() {
             drop(self.phone.log.submit::<SipCalls>(&SipCallCommand::Place {
                 id: self.record.id.clone(),
@@ -167,12 +170,12 @@ impl PhoneCall {
         self.tell_room(SessionMessage::Publish(Box::new(intent))).await;
     }
 
-    pub(super) fn is_listening(&self) -> bool {
+    pub(crate) fn is_listening(&self) -> bool {
         self.member.as_ref().is_some_and(|member| member.data.is_some())
     }
 
     /// Hears the room from now on, and no longer one that it was in before.
-    pub(super) async fn listen(&mut self) {
+    pub(crate) async fn listen(&mut self) {
         let Some(member) = &mut self.member else { return };
         let (scene, shown) = watch::channel(Scene::default());
         let (data, received) = mpsc::channel(DATA_MAX);
@@ -191,7 +194,7 @@ impl PhoneCall {
         let _ = self.phone.node.taps.send(request).await;
     }
 
-    pub(super) fn has_audio_to_hear(&self) -> bool {
+    pub(crate) fn has_audio_to_hear(&self) -> bool {
         let Some(Member { room, identity, .. }) = &self.member else { return false };
         let subscriptions = self.phone.log.state().rooms.subscriptions(room, identity);
         subscriptions
@@ -199,7 +202,7 @@ impl PhoneCall {
             .any(|(_, track)| track.kind == MediaKind::Audio && track.encryption == 0)
     }
 
-    pub(super) async fn on_room(&mut self, wake: RoomWake) -> Result<(), Ending> {
+    pub(crate) async fn on_room(&mut self, wake: RoomWake) -> Result<(), Ending> {
         let Some(member) = &mut self.member else { return Ok(()) };
         let event = match wake {
             RoomWake::Event(event) => *event,
@@ -268,7 +271,7 @@ impl PhoneCall {
         }
     }
 
-    pub(super) async fn publish_key(&self, key: Key) {
+    pub(crate) async fn publish_key(&self, key: Key) {
         let dtmf = pb::SipDtmf { code: key.code().into(), digit: key.label().to_string() };
         self.send_data(Value::SipDtmf(dtmf), Vec::new()).await;
     }
@@ -301,7 +304,7 @@ impl PhoneCall {
     }
 
     /// Shows a call on hold as muted. Its end leaves a track muted that was so before.
-    pub(super) async fn follow_hold(&mut self) {
+    pub(crate) async fn follow_hold(&mut self) {
         let is_on_hold = self.audio.borrow().plan.as_ref().is_some_and(|plan| !plan.sends);
         if self.member.as_ref().is_none_or(|member| member.is_on_hold == is_on_hold) {
             return;
@@ -321,7 +324,7 @@ impl PhoneCall {
     }
 
     /// Sets `sip.callStatus`, together with other attributes.
-    pub(super) async fn set_status(
+    pub(crate) async fn set_status(
         &mut self,
         status: &'static str,
         mut attributes: BTreeMap<String, String>,
@@ -349,7 +352,7 @@ impl PhoneCall {
         }
     }
 
-    pub(super) async fn leave(&mut self, reason: LeaveReason) {
+    pub(crate) async fn leave(&mut self, reason: LeaveReason) {
         if self.member.as_ref().is_none_or(|member| member.has_left) {
             return;
         }

@@ -1,12 +1,7 @@
 //! The task of one call: its row in the log, its participant, and its end.
 //!
-//! [`inbound`] and [`outbound`] bring a call into its room, and then [`PhoneCall::attend`] serves
+//! `inbound` and `outbound` bring a call into its room, and then [`PhoneCall::attend`] serves
 //! both alike.
-
-mod ending;
-pub(crate) mod inbound;
-mod member;
-pub(crate) mod outbound;
 
 use std::{
     collections::{BTreeMap, hash_map::Entry},
@@ -34,12 +29,12 @@ use tokio::{
     time::{Instant, interval},
 };
 
-pub(crate) use self::ending::Ending;
-use self::member::Member;
 use crate::{
     audio::{AudioChannels, AudioSettings, AudioTask, CallEvent, bind_port},
     dispatch::Inbox,
+    ending::Ending,
     line::{Line, LineCommand, LineTask, TransferOrder},
+    member::{Member, RoomWake},
     options::CallOptions,
     service::{Phone, count_dropped},
 };
@@ -52,8 +47,8 @@ const KEYS_PER_SECOND: u32 = 20;
 /// How often a ringing call says so again (RFC 3261 section 13.3.1.1).
 const RING_EVERY: Duration = Duration::from_mins(1);
 /// The resolution of a call's deadlines.
-const CHECK_EVERY: Duration = Duration::from_millis(250);
-const STATUS: &str = "sip.callStatus";
+pub(crate) const CHECK_EVERY: Duration = Duration::from_millis(250);
+pub(crate) const STATUS: &str = "sip.callStatus";
 
 /// How the API reaches a call of this node.
 pub(crate) struct CallHandle {
@@ -69,7 +64,7 @@ pub(crate) struct MediaPort {
 }
 
 impl MediaPort {
-    fn bind(
+    pub(crate) fn bind(
         phone: &Phone,
         end: &LocalEnd,
         options: &CallOptions,
@@ -85,33 +80,33 @@ impl MediaPort {
 
 /// A call of this node.
 pub(crate) struct PhoneCall {
-    phone: Arc<Phone>,
-    record: SipCall,
+    pub(crate) phone: Arc<Phone>,
+    pub(crate) record: SipCall,
     /// Its row exists, so its end must be stored.
     is_recorded: bool,
     options: CallOptions,
-    line: Line,
-    audio: watch::Sender<AudioSettings>,
+    pub(crate) line: Line,
+    pub(crate) audio: watch::Sender<AudioSettings>,
     audio_task: JoinHandle<CallOutcome>,
-    packets: mpsc::Sender<TapBurst>,
-    keystrokes: mpsc::Sender<Vec<Keystroke>>,
-    events: mpsc::Receiver<CallEvent>,
+    pub(crate) packets: mpsc::Sender<TapBurst>,
+    pub(crate) keystrokes: mpsc::Sender<Vec<Keystroke>>,
+    pub(crate) events: mpsc::Receiver<CallEvent>,
     transfers: mpsc::Receiver<TransferOrder>,
-    member: Option<Member>,
+    pub(crate) member: Option<Member>,
     key_budget: TokenBucket,
     /// Since when it rings, or waits for a PIN or for a host.
-    waiting_since: Instant,
+    pub(crate) waiting_since: Instant,
     rang_at: Instant,
     /// We have sent the answer to an incoming call.
-    is_answering: bool,
+    pub(crate) is_answering: bool,
     answered_at: Option<Instant>,
     /// The keys to send when an outgoing call is answered.
-    extension: Vec<Keystroke>,
+    pub(crate) extension: Vec<Keystroke>,
     /// The request that waits for the answer to an outgoing call.
-    awaiting_answer: Option<oneshot::Sender<Result<(), Ending>>>,
+    pub(crate) awaiting_answer: Option<oneshot::Sender<Result<(), Ending>>>,
     /// What the attributes must not show.
-    hidden_numbers: Vec<String>,
-    status: &'static str,
+    pub(crate) hidden_numbers: Vec<String>,
+    pub(crate) status: &'static str,
 }
 
 /// What wakes a call.
@@ -120,13 +115,13 @@ enum Wake {
     Audio,
     Event(CallEvent),
     Transfer(TransferOrder),
-    Room(member::RoomWake),
+    Room(RoomWake),
     Check,
 }
 
 impl PhoneCall {
     /// Starts its audio. `None`: this node has a call with the record's id.
-    fn new(
+    pub(crate) fn new(
         phone: &Arc<Phone>,
         record: SipCall,
         options: CallOptions,
@@ -183,7 +178,7 @@ impl PhoneCall {
 
     /// Stores its row, within the cluster's limits. If the outcome is unknown, the call does not
     /// begin, and [`crate::orphans`] removes the row.
-    async fn record(&mut self) -> Result<(), Error> {
+    pub(crate) async fn record(&mut self) -> Result<(), Error> {
         let call = Box::new(self.record.clone());
         let command = SipCallCommand::Begin { call, limits: self.phone.config.limits() };
         self.phone.node.api.submit::<SipCalls>(&command).await?;
@@ -193,7 +188,7 @@ impl PhoneCall {
     }
 
     /// Serves a call whose participant is in its room, until it ends.
-    async fn attend(&mut self) -> Result<Infallible, Ending> {
+    pub(crate) async fn attend(&mut self) -> Result<Infallible, Ending> {
         let mut settings = self.audio.subscribe();
         let mut checks = interval(CHECK_EVERY);
         self.line.progress.mark_changed();
@@ -250,7 +245,7 @@ impl PhoneCall {
         Ok(())
     }
 
-    fn note_answer(&mut self) {
+    pub(crate) fn note_answer(&mut self) {
         if self.answered_at.is_none() {
             self.answered_at = Some(Instant::now());
             self.audio.send_modify(|audio| audio.media_timeout = Some(self.options.media_timeout));
@@ -281,13 +276,13 @@ impl PhoneCall {
         }
     }
 
-    async fn answer(&mut self) {
+    pub(crate) async fn answer(&mut self) {
         self.is_answering = true;
         let headers = [self.options.headers.clone(), self.mapped_headers()].concat();
         self.line.command(LineCommand::Answer(headers)).await;
     }
 
-    async fn check_deadlines(&mut self) -> Result<(), Ending> {
+    pub(crate) async fn check_deadlines(&mut self) -> Result<(), Ending> {
         let ceiling = Duration::from_secs(self.phone.config.call_max_s.into());
         let lasts_max = self.options.lasts_max.map_or(ceiling, |own| own.min(ceiling));
         if self.answered_at.is_some_and(|at| at.elapsed() >= lasts_max) {
@@ -309,7 +304,7 @@ impl PhoneCall {
     }
 
     /// The attributes for the headers of the far end, without those that show a hidden number.
-    fn attributes_of(&self, headers: &[(String, String)]) -> BTreeMap<String, String> {
+    pub(crate) fn attributes_of(&self, headers: &[(String, String)]) -> BTreeMap<String, String> {
         let mut attributes = self.options.attributes_of(headers);
         let numbers = self.hidden_numbers.iter().map(|number| number.trim_start_matches('+'));
         for number in numbers.filter(|number| !number.is_empty()) {
@@ -319,7 +314,7 @@ impl PhoneCall {
     }
 
     /// The attributes that every call has.
-    fn own_attributes(&self, full_id: &str, host: &str) -> BTreeMap<String, String> {
+    pub(crate) fn own_attributes(&self, full_id: &str, host: &str) -> BTreeMap<String, String> {
         let SipCall { id, trunk, from, to, direction, placement, .. } = &self.record;
         let (theirs, ours) = if *direction == Direction::Inbound { (from, to) } else { (to, from) };
         let rule = placement.as_ref().map_or("", |placement| &placement.rule);
@@ -349,7 +344,7 @@ impl PhoneCall {
     }
 
     /// Hangs up, leaves the room and stores the outcome.
-    async fn finish(mut self, ending: Ending) {
+    pub(crate) async fn finish(mut self, ending: Ending) {
         self.line.command(LineCommand::HangUp(ending.status.code, self.mapped_headers())).await;
         // It must not hear or be heard while the log is slow.
         drop(std::mem::replace(&mut self.keystrokes, mpsc::channel(1).0));
@@ -385,7 +380,7 @@ impl Drop for PhoneCall {
 }
 
 /// Runs `steps` unless the node stops first.
-async fn until_ended(
+pub(crate) async fn until_ended(
     phone: &Phone,
     steps: impl Future<Output = Result<Infallible, Ending>>,
 ) -> Ending {
