@@ -100,7 +100,7 @@ codes! {
     2092 TooManyForwards "the participant is forwarded to too many rooms" "Remove it from one of them first.";
     2100 SipDisabled "the telephone is not turned on" "Set sip.secret on every node, and install stoa-mixer beside stoa.";
     2101 SipEntryNotFound "there is no such SIP trunk or dispatch rule" "List them and use one of their ids.";
-    2102 SipOverlap "another SIP trunk or dispatch rule takes the same calls" "Give them different numbers, addresses or PINs; the message names the other one.";
+    2102 SipOverlap "another SIP trunk or dispatch rule takes the same calls" "Give them different numbers, addresses or PINs; the message names it.";
     2103 SipCallFailed "the telephone call or its transfer failed" "Look at `sip_status_code` in the error's `meta`.";
     2104 SipLimitReached "a limit of telephone calls is reached" "Wait for calls to end, or raise the key that the message names.";
     2105 SipDestinationRefused "calls to this number or address are not allowed" "Use another one, or change the key that the message names.";

@@ -33,13 +33,6 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::TrackNotFound
         | ErrorCode::DispatchNotFound
         | ErrorCode::StaleSession => StatusCode::NOT_FOUND,
-        ErrorCode::SipDisabled => StatusCode::NOT_IMPLEMENTED,
-        ErrorCode::SipEntryNotFound => StatusCode::NOT_FOUND,
-        ErrorCode::SipOverlap => StatusCode::BAD_REQUEST,
-        ErrorCode::SipCallFailed => StatusCode::BAD_GATEWAY,
-        ErrorCode::SipLimitReached => StatusCode::TOO_MANY_REQUESTS,
-        ErrorCode::SipDestinationRefused => StatusCode::FORBIDDEN,
-        ErrorCode::SipCallExists => StatusCode::CONFLICT,
         ErrorCode::RpcFailed => StatusCode::BAD_GATEWAY,
         ErrorCode::IdentityTaken | ErrorCode::ParticipantForwarded | ErrorCode::TooManyForwards => {
             StatusCode::CONFLICT
@@ -88,6 +81,20 @@ const fn status_of_operators(code: ErrorCode) -> StatusCode {
         ErrorCode::RoleMissing | ErrorCode::SignInRefused => StatusCode::FORBIDDEN,
         ErrorCode::ProviderFailed => StatusCode::BAD_GATEWAY,
         ErrorCode::OperatorExists => StatusCode::CONFLICT,
+        _ => status_of_telephone(code),
+    }
+}
+
+/// The HTTP status that belongs to a code of the telephone.
+const fn status_of_telephone(code: ErrorCode) -> StatusCode {
+    match code {
+        ErrorCode::SipDisabled => StatusCode::NOT_IMPLEMENTED,
+        ErrorCode::SipEntryNotFound => StatusCode::NOT_FOUND,
+        ErrorCode::SipOverlap => StatusCode::BAD_REQUEST,
+        ErrorCode::SipCallFailed => StatusCode::BAD_GATEWAY,
+        ErrorCode::SipLimitReached => StatusCode::TOO_MANY_REQUESTS,
+        ErrorCode::SipDestinationRefused => StatusCode::FORBIDDEN,
+        ErrorCode::SipCallExists => StatusCode::CONFLICT,
         _ => status_of_chat(code),
     }
 }
