@@ -57,4 +57,6 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_chat_services::oidc_bindings::OidcBindings>(),
     Registration::of::<state_calls::admissions::Hosting>(),
     Registration::of::<state_calls::owned_rooms::OwnedRooms>(),
+    Registration::of::<state_telephony::trunks::SipTrunks>(),
+    Registration::of::<state_telephony::sip_calls::SipCalls>(),
 ];

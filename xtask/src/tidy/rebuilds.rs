@@ -9,10 +9,10 @@ pub(crate) const FOLDER: &str = "state/";
 /// The most crates that an edit recompiles in a build without tests, the edited one included.
 pub(crate) const BUDGETS: &[(&str, usize)] = &[
     // The core, and the rules below it, which nearly every service needs.
-    ("state/chat", 54),
-    ("state/folding", 59),
-    ("state/machine", 51),
-    ("state/rooms", 53),
+    ("state/chat", 56),
+    ("state/folding", 61),
+    ("state/machine", 53),
+    ("state/rooms", 55),
     // The domains of one part: about half of the 37 of the one crate that they once shared.
     ("state/calls", 18),
     ("state/chat-services", 18),
@@ -21,6 +21,7 @@ pub(crate) const BUDGETS: &[(&str, usize)] = &[
     ("state/operators", 18),
     ("state/storage", 18),
     ("state/streams", 19),
+    ("state/telephony", 18),
     // Itself and the program. Whatever else linked it would be recompiled with every domain.
     ("state/registry", 2),
 ];
