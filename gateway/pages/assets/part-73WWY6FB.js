@@ -1,1 +1,0 @@
-import{a,b,c,d,e,f}from"./part-4JF6JNRE.js";import"./part-MGCG44W4.js";import"./part-G5SHE6HQ.js";import"./part-EGUVEDQW.js";import"./part-U3PLGWEZ.js";export{c as checkSetupLink,f as finishAtProvider,d as setUp,b as signInByPassword,a as signInMethods,e as startAtProvider};

@@ -1,1 +1,0 @@
-import{b as e}from"./part-XUFDFSNE.js";import{b as a}from"./part-JCGCRTYA.js";async function m(o,i){let r=window.open("","_blank");try{let{showCall:t}=await import("./part-G5KAKG5J.js"),s=await i();t(o,r,s,e(a(),s.room,o.name(o.user)))}catch(t){throw r?.close(),t}}export{m as a};

@@ -1,0 +1,1 @@
+import"./part-PBE4OPS7.js";var a={title:"Llamada finalizada",over:"La llamada ha terminado.",refused:"La llamada ha terminado o ya no tiene acceso a ella.",removed:"Se le ha retirado de la llamada. Su sesi\xF3n ha terminado o ya no puede participar en esta conversaci\xF3n.",elsewhere:"La llamada contin\xFAa en otra pesta\xF1a o en otro dispositivo."};export{a as words};

@@ -1,0 +1,1 @@
+import"./part-PBE4OPS7.js";var o={bytes:"\u5185\u5BB9\u8FC7\u957F\u3002\u6700\u591A {count} \u5B57\u8282\uFF0C\u4E00\u4E2A\u6C49\u5B57\u5360 3 \u5B57\u8282\u3002",characters:"\u5185\u5BB9\u8FC7\u957F\u3002\u6700\u591A {count} \u4E2A\u5B57\u7B26\u3002"};export{o as words};
