@@ -234,10 +234,11 @@ impl Call {
         let to = request.response_flow(flow);
         self.transmit(&to, &response);
         let is_final = response.status().is_some_and(|status| status.code >= 200);
-        if is_final
-            && request.request_method() == Some("INVITE")
-            && self.pending.len() < RESPONSES_MAX
-        {
+        // Only its ACK or its timeout takes the call out of this phase.
+        let is_answer = matches!(self.phase, Phase::Answering)
+            && response.status().is_some_and(|status| status.code == 200);
+        let is_kept = is_answer || self.pending.len() < RESPONSES_MAX;
+        if is_final && is_kept && request.request_method() == Some("INVITE") {
             self.pending.push(Pending::new(response.clone(), to.clone(), now));
         }
 

@@ -190,6 +190,17 @@ fn an_answer_without_an_ack_ends_the_call() {
 }
 
 #[test]
+fn an_answer_times_out_however_many_refusals_await_their_ack() {
+    let mut line = Line::ringing(&invite(1));
+    for number in 2..20 {
+        line.receive(&invite(number));
+    }
+    line.act(|call, now| call.answer(&[], now));
+    line.pass(32);
+    assert_eq!(line.end(), Some(&CallEnd::NoResponse));
+}
+
+#[test]
 fn an_invite_without_an_offer_gets_ours_and_answers_in_its_ack() {
     let mut line = Line::ringing(&request("INVITE", 1));
     line.act(|call, now| call.answer(&[], now));
