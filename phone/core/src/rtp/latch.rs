@@ -1,7 +1,8 @@
 //! Where a call's RTP goes, and from where it is taken (RFC 7362).
 //!
 //! Packets go to the address of the SDP until the peer's own show another, as behind NAT. A source
-//! that the call has not named is followed only until one that it has named sends.
+//! that the call has not named is heard only until one that it has named sends, and gets packets
+//! only if the address of the SDP cannot.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -37,7 +38,8 @@ impl Latch {
 
     pub(super) fn destination(&self) -> Option<SocketAddr> {
         let described = self.described.filter(|address| self.guard.allows(address.ip()));
-        self.source.map(|(source, _)| source).or(described)
+        let source = self.source.map(|(source, _)| source);
+        source.filter(|source| self.is_named(source.ip())).or(described).or(source)
     }
 
     pub(super) fn accepts(&self, from: SocketAddr, frame: u64) -> bool {

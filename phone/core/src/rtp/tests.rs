@@ -77,12 +77,21 @@ fn a_private_address_of_the_sdp_gets_nothing_and_the_source_behind_nat_does() {
 }
 
 #[test]
+fn a_telephone_behind_nat_and_a_proxy_gets_audio_at_its_source() {
+    let mut ours = session(plan("10.0.0.5:4000"));
+    let telephone = at("198.51.100.9:61000");
+    ours.receive(telephone, &mut packet(&mut session(plan(PEER)))).unwrap();
+    assert_eq!(destination(&mut ours), Some(telephone));
+}
+
+#[test]
 fn a_third_party_cannot_keep_or_take_the_audio() {
     let mut ours = session(plan(PEER));
     let mut packet = packet(&mut session(plan(PEER)));
     let third = at("198.51.100.9:4000");
 
     ours.receive(third, &mut packet).unwrap();
+    assert_eq!(destination(&mut ours), Some(at(PEER)));
     ours.receive(at(PEER), &mut packet).unwrap();
     for _ in 0..100 {
         assert_eq!(ours.receive(third, &mut packet), None);
