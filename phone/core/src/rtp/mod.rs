@@ -134,8 +134,10 @@ impl RtpSession {
         let payload = datagram.get(len..end)?;
         let padding = if has_padding { usize::from(*payload.last()?) } else { 0 };
         let payload = payload.get(..payload.len().checked_sub(padding)?)?;
+        if std::mem::take(&mut self.is_rekeyed) {
+            self.source = None;
+        }
         self.count(ssrc, index);
-        self.is_rekeyed = false;
         self.latch.follow(from, self.frame);
         self.heard_at = self.frame;
 
@@ -168,8 +170,9 @@ impl RtpSession {
         // not fit leaves the packet as it was.
         let mut open = |index| Some((index, opener.open_rtp(packet, header, SeqNo(index)).ok()?));
         let opened = open(index).or_else(|| open(seq.into()).filter(|_| self.is_rekeyed))?;
-        // An old packet that is played back to us must not press a key again.
-        let is_replay = highest.is_some_and(|highest| opened.0 == index && index + 64 < highest);
+        // An old packet that is played back to us must not press a key again. With a new key, the
+        // numbers may begin anywhere.
+        let is_replay = !self.is_rekeyed && highest.is_some_and(|highest| index + 64 < highest);
         (!is_replay).then_some(opened)
     }
 

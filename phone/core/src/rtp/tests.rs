@@ -139,3 +139,17 @@ fn srtp_outlasts_a_rollover_and_refuses_plain_and_replayed_packets() {
     assert_eq!(receiver.receive(at(PEER), &mut replayed), None);
     assert_eq!(receiver.receive(at(PEER), &mut packet(&mut session(plan(PEER)))), None);
 }
+
+#[test]
+fn a_new_key_may_begin_with_lower_numbers() {
+    let ours = MasterKey([1; 30]);
+    let secure = |keys| MediaPlan { keys: Some(keys), ..plan(PEER) };
+    let mut receiver = session(plan(PEER));
+    for theirs in [MasterKey([2; 30]), MasterKey([3; 30])] {
+        let mut sender = session(secure((theirs, ours)));
+        receiver.change(secure((ours, theirs)));
+        for _ in 0..200 {
+            assert!(receiver.receive(at(PEER), &mut packet(&mut sender)).is_some());
+        }
+    }
+}
