@@ -68,7 +68,7 @@ scenario("a softphone with the password reaches the rule's agent, and hangs up",
   const caller = await callerIn(node, room, `sip_${ADA}`);
   await Promise.all([phone.hears(440), agent.hears(caller.identity)]);
   await agent.event("activeSpeakersChanged", ({ identities }) => identities.includes(caller.identity));
-  assert.ok(phone.level(1000) < 0.05, "the caller hears their own tone");
+  await phone.hearsWithout(440, 1000);
   const { "sip.callID": id, "sip.callIDFull": fullId, ...attributes } = caller.attributes;
   assert.deepEqual([caller.kind, caller.name, id.slice(0, 4), fullId.length > 0], [3, `Phone ${ADA}`, "SCL_", true]);
   assert.deepEqual(attributes, {
@@ -107,8 +107,7 @@ scenario("each codec is heard both ways, and closing the room hangs up", shared,
   }
 
   for (const { phone, hertz } of phones) {
-    for (const other of phones.filter((one) => one.phone !== phone)) await phone.hears(other.hertz);
-    assert.ok(phone.level(hertz) < 0.1, `the telephone of ${hertz} Hz hears itself`);
+    for (const other of phones.filter((one) => one.phone !== phone)) await phone.hearsWithout(other.hertz, hertz);
   }
   await roomsOf(node).deleteRoom(room);
   await Promise.all(phones.map(({ phone }) => phone.told("CALL_CLOSED")));

@@ -9,7 +9,16 @@ import { DisconnectReason } from "@livekit/protocol";
 
 import { enter } from "../../harness/agents.mjs";
 import { ROOT, SDK_ENV } from "../../harness/node.mjs";
-import { callerIn, endOfCallTo, newNumber, roomsOf, SIP_SECTION, sipOf, trunkTo } from "../../harness/phone/api.mjs";
+import {
+  callerIn,
+  endOfCallTo,
+  newNumber,
+  REQUEST_TIMEOUT_S,
+  roomsOf,
+  SIP_SECTION,
+  sipOf,
+  trunkTo,
+} from "../../harness/phone/api.mjs";
 import { Carrier } from "../../harness/phone/carrier.mjs";
 import { Softphone } from "../../harness/phone/softphone.mjs";
 import { PYTHON } from "../../harness/puppet.mjs";
@@ -26,8 +35,9 @@ async function dial(room, later, options = {}) {
   later({ close: () => roomsOf(node).deleteRoom(room) });
   const trunk = await trunkTo(node, carrier.port);
   const number = newNumber();
-  const again = () =>
-    sipOf(node).createSipParticipant(trunk, number, room, { participantIdentity: "callee", ...options });
+  // Without a timeout, the SDK waits only two seconds longer than the call rings.
+  const request = { participantIdentity: "callee", timeout: REQUEST_TIMEOUT_S, ...options };
+  const again = () => sipOf(node).createSipParticipant(trunk, number, room, request);
   const result = again();
   result.catch(() => {});
   return { carrier, call: await carrier.incoming(number), trunk, number, result, again };

@@ -4,15 +4,18 @@ import { AccessToken, RoomServiceClient, SipClient } from "livekit-server-sdk";
 
 import { ok } from "../chat.mjs";
 import { KEY, SECRET } from "../node.mjs";
-import { until } from "../wait.mjs";
+import { until, WITHIN_MS } from "../wait.mjs";
 
 /** The section `[sip]` for peers on the loopback interface. Further keys may follow it. */
 export const SIP_SECTION = '[sip]\nsecret = "7d1f4c9be2a85036c47e19b0f5d3a68e"\nprivate_networks = true\n';
 
+/** In place of the SDK's own limit of a request, which a slow machine exceeds. */
+export const REQUEST_TIMEOUT_S = WITHIN_MS / 1000;
+
 export const sipPort = (node) => node.base + 12;
 export const sipTlsPort = (node) => node.base + 13;
-export const sipOf = (node) => new SipClient(node.http, KEY, SECRET);
-export const roomsOf = (node) => new RoomServiceClient(node.http, KEY, SECRET);
+export const sipOf = (node) => new SipClient(node.http, KEY, SECRET, { requestTimeout: REQUEST_TIMEOUT_S });
+export const roomsOf = (node) => new RoomServiceClient(node.http, KEY, SECRET, { requestTimeout: REQUEST_TIMEOUT_S });
 
 /** A token with these grants of the claim `sip`, and of `video`. */
 export function sipToken(sip, video = {}) {

@@ -44,6 +44,8 @@ export class Softphone {
     const config = [
       `sip_listen 127.0.0.1:${phone.port}`,
       "net_interface 127.0.0.1",
+      // By default it takes any port, also those of nodes that are about to start.
+      "rtp_ports 11000-19999",
       `audio_source aufile,${join(phone.folder, "tone.wav")}`,
       "audio_player aubridge,nothing",
       "audio_alert aubridge,alert",
@@ -123,6 +125,15 @@ export class Softphone {
 
   hears(hertz) {
     return until(`baresip to hear ${hertz} Hz`, () => this.level(hertz) > 0.5);
+  }
+
+  /** Waits for 100 ms that have one tone and lack another. A gap in the sound has some of every frequency. */
+  hearsWithout(hertz, absentHertz) {
+    return until(`baresip to hear ${hertz} Hz without ${absentHertz} Hz`, () => {
+      const { samples, rate } = this.recording();
+      const last = samples.subarray(-rate / 10);
+      return amplitude(last, hertz, rate) > 0.5 && amplitude(last, absentHertz, rate) < 0.05;
+    });
   }
 
   async close() {
