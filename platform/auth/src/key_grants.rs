@@ -17,6 +17,8 @@ pub const JOB_CLAIM: &str = "agentJob";
 /// The claim of an agent's refreshed token that names the session which got it.
 pub const SESSION_CLAIM: &str = "agentSession";
 pub(crate) const LIBRARY_CLAIM: &str = "library";
+/// The claim with the grants of the telephone.
+pub(crate) const SIP_CLAIM: &str = "sip";
 
 /// A grant that an API key may be allowed to sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -143,7 +145,7 @@ impl fmt::Display for KeyGrant {
 
 /// LiveKit has these grants in the claim `sip`, beside `video`.
 fn has_sip_grant(token: &Token, name: &str) -> bool {
-    token.other.get("sip").and_then(|sip| sip.get(name)) == Some(&Value::Bool(true))
+    token.other.get(SIP_CLAIM).and_then(|sip| sip.get(name)) == Some(&Value::Bool(true))
 }
 
 /// The library reads its claim leniently, so every other spelling counts as the highest grant.
@@ -164,8 +166,8 @@ pub enum KeyGrants {
     All,
     /// These. A token that claims another is refused.
     Only(BTreeSet<KeyGrant>),
-    /// All but `nodeAdmin` and `imAdmin`. A token that claims them stays valid without them,
-    /// because `nodeAdmin` is also a way to administer the key's own library.
+    /// All but `nodeAdmin`, `imAdmin` and those of the telephone. A token that claims them stays
+    /// valid without them, because `nodeAdmin` is also a way to administer the key's own library.
     SeparateLibrary,
 }
 
@@ -176,7 +178,10 @@ impl KeyGrants {
         match self {
             Self::All => true,
             Self::Only(allowed) => allowed.iter().any(|allowed| allowed.includes(grant)),
-            Self::SeparateLibrary => !matches!(grant, KeyGrant::NodeAdmin | KeyGrant::ImAdmin),
+            Self::SeparateLibrary => !matches!(
+                grant,
+                KeyGrant::NodeAdmin | KeyGrant::ImAdmin | KeyGrant::SipAdmin | KeyGrant::SipCall
+            ),
         }
     }
 
@@ -195,7 +200,8 @@ impl KeyGrants {
     pub(super) fn withhold(&self, token: &mut Token) -> Vec<KeyGrant> {
         let withheld: Vec<KeyGrant> = self.excess(token).collect();
         for grant in &withheld {
-            token.other.remove(grant.name());
+            let is_of_telephone = matches!(grant, KeyGrant::SipAdmin | KeyGrant::SipCall);
+            token.other.remove(if is_of_telephone { SIP_CLAIM } else { grant.name() });
         }
         if withheld.contains(&KeyGrant::NodeAdmin) {
             token.other.insert(LIBRARY_CLAIM.to_owned(), "admin".into());

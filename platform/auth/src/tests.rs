@@ -338,6 +338,14 @@ fn the_key_of_a_separate_library_administers_that_and_not_the_cluster() {
 }
 
 #[test]
+fn the_key_of_a_separate_library_neither_dials_nor_reads_trunks() {
+    let back_end = token(json!({ "sip": { "admin": true, "call": true } }));
+    let claims = limited(KeyGrants::SeparateLibrary).verify(&back_end, NOW_S).unwrap();
+    assert_eq!(claims.withheld, [KeyGrant::SipAdmin, KeyGrant::SipCall]);
+    assert!(claims.token.other.is_empty());
+}
+
+#[test]
 fn the_first_key_that_may_sign_a_token_signs_it() {
     let operator = claims(json!({ "nodeAdmin": true })).token;
     let only_rooms = limited(KeyGrants::Only([KeyGrant::RoomJoin].into()));

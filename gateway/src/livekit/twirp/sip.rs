@@ -124,6 +124,7 @@ impl Rpc<'_> {
     }
 
     fn phone(&self, grant: KeyGrant, claim: &'static str) -> Result<&PhoneService, Error> {
+        self.caller.check_not_withheld(grant)?;
         if !grant.is_claimed_by(&self.caller.token) {
             return Err(Error::GrantMissing(claim));
         }
