@@ -15,7 +15,7 @@ use proto::{
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 use serde_json::Value;
 
-use super::{AuthError, KeyGrant};
+use super::{AuthError, KeyGrant, key_grants::SIP_CLAIM};
 
 /// The claim with the time of issue (RFC 7519 section 4.1.6).
 pub(super) const ISSUED_AT_CLAIM: &str = "iat";
@@ -343,12 +343,15 @@ impl Token {
 
     /// This token with the rights and description a participant has now, valid until `exp` (seconds
     /// since the Unix epoch) or until this one ends, whichever is later. It counts as issued
-    /// when this one was, so that it is revoked with it.
+    /// when this one was, so that it is revoked with it. It has no grants of the telephone, which
+    /// cost money and must end when their issuer said.
     #[must_use]
     pub fn refreshed(&self, permission: &Permission, description: &Description, exp: u64) -> Self {
         let Description { name, metadata, attributes } = description.clone();
         let video = self.video.clone().unwrap_or_default();
         let sources = permission.publish_sources.iter().map(|s| source_name(*s).to_owned());
+        let mut token = self.clone();
+        token.other.remove(SIP_CLAIM);
         Self {
             exp: self.exp.max(Some(exp)),
             name: Some(name).filter(|name| !name.is_empty()),
@@ -364,7 +367,7 @@ impl Token {
                 hidden: permission.hidden.then_some(true),
                 ..video
             }),
-            ..self.clone()
+            ..token
         }
     }
 

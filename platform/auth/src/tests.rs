@@ -383,6 +383,15 @@ fn derived_tokens_are_revoked_with_an_undated_original() {
 }
 
 #[test]
+fn a_refresh_does_not_prolong_the_right_to_dial() {
+    let video = json!({ "roomJoin": true, "room": "hall" });
+    let token = claims(json!({ "video": video, "sip": { "call": true } })).token;
+    assert!(KeyGrant::SipCall.is_claimed_by(&token));
+    let refreshed = token.refreshed(&Permission::default(), &Description::default(), NOW_S + 9_000);
+    assert!(!KeyGrant::SipCall.is_claimed_by(&refreshed));
+}
+
+#[test]
 fn a_host_who_is_moved_does_not_manage_the_other_room() {
     let video = json!({
         "roomJoin": true, "room": "hall", "destinationRoom": "yard", "roomAdmin": true,
