@@ -139,10 +139,14 @@ impl SipConfig {
         CallLimits { calls_max, outbound_calls_max, outbound_per_hour }
     }
 
-    pub(crate) fn allows_number(&self, number: &str) -> bool {
-        let number = PhoneNumber::new(number);
-        let begins_with =
-            |prefix: &String| number.as_str().starts_with(PhoneNumber::new(prefix).as_str());
+    /// The plus counts: without it a carrier reads the same digits as a national number.
+    pub(crate) fn allows_number(&self, written: &str) -> bool {
+        let has_plus = |text: &str| text.trim_start().starts_with('+');
+        let number = PhoneNumber::new(written);
+        let begins_with = |prefix: &String| {
+            has_plus(prefix) == has_plus(written)
+                && number.as_str().starts_with(PhoneNumber::new(prefix).as_str())
+        };
         self.outbound_prefixes.is_empty() || self.outbound_prefixes.iter().any(begins_with)
     }
 }
@@ -150,5 +154,21 @@ impl SipConfig {
 impl SipRegistration {
     pub(crate) fn account(&self) -> Option<Uri> {
         Uri::parse(&self.uri).filter(|uri| !uri.user.is_empty() && !uri.host.is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SipConfig;
+
+    #[test]
+    fn a_prefix_allows_only_numbers_that_are_written_in_its_form() {
+        let outbound_prefixes = vec!["+47".to_owned(), "30".to_owned()];
+        let config = SipConfig { outbound_prefixes, ..SipConfig::default() };
+        for (number, is_allowed) in
+            [("+47 5550100", true), ("4735550100", false), ("305550", true), ("+305550", false)]
+        {
+            assert_eq!(config.allows_number(number), is_allowed, "{number}");
+        }
     }
 }

@@ -115,6 +115,8 @@ scenario("a transfer reports its refusal and its success", shared, async ({ room
   call.answer();
   await callerIn(node, room, "callee");
   await assert.rejects(sipOf(node).transferSipParticipant(room, "callee", "tel:+19005550100"), /outbound_prefixes/);
+  const rerouted = "tel:+15550177;npdi;rn=+19005550100";
+  await assert.rejects(sipOf(node).transferSipParticipant(room, "callee", rerouted), /no parameters/);
 
   const transfer = async (attempt, status) => {
     const result = sipOf(node).transferSipParticipant(room, "callee", "+1 555 0177");

@@ -193,6 +193,12 @@ impl PhoneService {
             Error::field("transfer_to", "must be a number, or a tel: or sip: URI")
         })?;
         self.check_allowed(&uri.user)?;
+        // Parameters such as `phone-context` and `rn` lead to another number than the one checked.
+        let is_plain = target.split('@').next().is_some_and(|user| !user.contains([';', '%']));
+        if !is_plain && !self.0.config.outbound_prefixes.is_empty() {
+            let text = "with sip.outbound_prefixes, a number may have no parameters or escapes";
+            return Err(NodeError::new(ErrorCode::SipDestinationRefused, text).into());
+        }
         Ok(target)
     }
 }
