@@ -232,7 +232,7 @@ fn the_identity_is_the_subject_or_else_the_token_id() {
 #[test]
 fn a_refreshed_token_carries_the_rights_of_now_and_everything_it_does_not_know() {
     let before = claims(json!({
-        "nbf": NOW_S, "sip": { "admin": true },
+        "nbf": NOW_S, "shop": { "admin": true },
         "video": { "roomJoin": true, "room": "r", "canPublish": true, "canManageAgentSession": true },
     }));
     let permission = Permission { can_publish: false, ..Permission::default() };
@@ -242,7 +242,7 @@ fn a_refreshed_token_carries_the_rights_of_now_and_everything_it_does_not_know()
     let after = keys().verify(&fresh, NOW_S).unwrap();
     assert_eq!(after.grant.permission, permission);
     assert_eq!((&after.grant.room, &after.identity), (&before.grant.room, &before.identity));
-    assert_eq!(after.token.other["sip"], json!({ "admin": true }));
+    assert_eq!(after.token.other["shop"], json!({ "admin": true }));
     assert_eq!((after.grant.name.as_str(), after.dates().issued_at_s), ("Ada", Some(NOW_S)));
     assert_eq!(after.token.video.unwrap().other["canManageAgentSession"], json!(true));
 }
