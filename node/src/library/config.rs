@@ -23,7 +23,7 @@ pub(crate) struct LibraryConfig {
     pub(crate) secret: String,
     /// The API keys that each have a library of their own; all others share one. Unless
     /// `key_grants` lists such a key or it is the only one, it may not sign `nodeAdmin` and
-    /// `imAdmin`.
+    /// `imAdmin`, nor the grants of the telephone.
     pub(crate) separate_keys: Vec<String>,
     /// What the URLs in answers begin with, such as the address of a CDN. If it is empty, they are
     /// paths.
