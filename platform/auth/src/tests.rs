@@ -232,7 +232,7 @@ fn the_identity_is_the_subject_or_else_the_token_id() {
 #[test]
 fn a_refreshed_token_carries_the_rights_of_now_and_everything_it_does_not_know() {
     let before = claims(json!({
-        "nbf": NOW_S, "sip": { "admin": true },
+        "nbf": NOW_S, "shop": { "admin": true },
         "video": { "roomJoin": true, "room": "r", "canPublish": true, "canManageAgentSession": true },
     }));
     let permission = Permission { can_publish: false, ..Permission::default() };
@@ -242,7 +242,7 @@ fn a_refreshed_token_carries_the_rights_of_now_and_everything_it_does_not_know()
     let after = keys().verify(&fresh, NOW_S).unwrap();
     assert_eq!(after.grant.permission, permission);
     assert_eq!((&after.grant.room, &after.identity), (&before.grant.room, &before.identity));
-    assert_eq!(after.token.other["sip"], json!({ "admin": true }));
+    assert_eq!(after.token.other["shop"], json!({ "admin": true }));
     assert_eq!((after.grant.name.as_str(), after.dates().issued_at_s), ("Ada", Some(NOW_S)));
     assert_eq!(after.token.video.unwrap().other["canManageAgentSession"], json!(true));
 }
@@ -338,6 +338,14 @@ fn the_key_of_a_separate_library_administers_that_and_not_the_cluster() {
 }
 
 #[test]
+fn the_key_of_a_separate_library_neither_dials_nor_reads_trunks() {
+    let back_end = token(json!({ "sip": { "admin": true, "call": true } }));
+    let claims = limited(KeyGrants::SeparateLibrary).verify(&back_end, NOW_S).unwrap();
+    assert_eq!(claims.withheld, [KeyGrant::SipAdmin, KeyGrant::SipCall]);
+    assert!(claims.token.other.is_empty());
+}
+
+#[test]
 fn the_first_key_that_may_sign_a_token_signs_it() {
     let operator = claims(json!({ "nodeAdmin": true })).token;
     let only_rooms = limited(KeyGrants::Only([KeyGrant::RoomJoin].into()));
@@ -372,6 +380,15 @@ fn derived_tokens_are_revoked_with_an_undated_original() {
         assert_eq!(refreshed.dates().issued_at_s, Some(NOW_S));
         assert_eq!(refreshed.original_dates(), original.dates());
     }
+}
+
+#[test]
+fn a_refresh_does_not_prolong_the_right_to_dial() {
+    let video = json!({ "roomJoin": true, "room": "hall" });
+    let token = claims(json!({ "video": video, "sip": { "call": true } })).token;
+    assert!(KeyGrant::SipCall.is_claimed_by(&token));
+    let refreshed = token.refreshed(&Permission::default(), &Description::default(), NOW_S + 9_000);
+    assert!(!KeyGrant::SipCall.is_claimed_by(&refreshed));
 }
 
 #[test]
