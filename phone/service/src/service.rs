@@ -25,7 +25,7 @@ use rooms_control::{IngressRequest, TapRequest};
 use rooms_routes::RoomsApi;
 use rooms_signal::node_api::{RoomPolicy, RoomsClient};
 use sfu_shard::ShardHandle;
-use state_telephony::trunks::{self, PhoneNumber, SipEntry, SipTrunks};
+use state_telephony::trunks::{self, PhoneNumber, SipEntry, SipTrunks, TrunkCommand};
 use tokio::{sync::mpsc, time::timeout};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -74,6 +74,8 @@ pub(crate) struct Phone {
     pub(crate) workers: Workers,
     /// Trunks and rules, so that an INVITE costs no read; `None` until they are read.
     pub(crate) entries: Mutex<Option<Arc<[SipEntry]>>>,
+    /// Held while they are read, so that an older reading does not replace a newer one.
+    reading_entries: tokio::sync::Mutex<()>,
     /// The inboxes of calls and registrations, by our tag.
     pub(crate) inboxes: Mutex<HashMap<String, mpsc::Sender<(Message, Flow)>>>,
     /// By id.
@@ -101,6 +103,7 @@ impl PhoneService {
             node,
             sockets,
             entries: Mutex::default(),
+            reading_entries: tokio::sync::Mutex::default(),
             inboxes: Mutex::default(),
             calls: Mutex::default(),
             refusals: Refusals::default(),
@@ -154,6 +157,21 @@ impl Phone {
         self.spawn(self.dialogs.track_future(spawn::boxed(task)));
     }
 
+    /// Changes a trunk or a rule. This node's next call already meets the change.
+    pub(crate) async fn change_entries(&self, command: &TrunkCommand) -> Result<(), Error> {
+        self.node.api.submit::<SipTrunks>(command).await?;
+        // The change is stored, and `follow_entries` repeats a reading that was refused.
+        let _ = self.read_entries().await;
+        Ok(())
+    }
+
+    async fn read_entries(&self) -> Result<(), NodeError> {
+        let _reading = self.reading_entries.lock().await;
+        let entries = self.log.read(trunks::entries).await?;
+        *self.entries.lock() = Some(entries.into());
+        Ok(())
+    }
+
     /// Whether this node takes new calls.
     pub(crate) fn is_serving(&self) -> bool {
         !self.node.api.draining() && !self.hang_up.is_cancelled()
@@ -198,11 +216,8 @@ async fn follow_entries(phone: Arc<Phone>) {
     let mut updates = phone.log.subscribe::<SipTrunks>();
     loop {
         while updates.try_next().is_some() {}
-        match phone.log.read(trunks::entries).await {
-            Ok(entries) => {
-                *phone.entries.lock() = Some(entries.into());
-                updates.next().await;
-            }
+        match phone.read_entries().await {
+            Ok(()) => _ = updates.next().await,
             Err(_) => tokio::time::sleep(READ_AGAIN_AFTER).await,
         }
     }

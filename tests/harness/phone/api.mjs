@@ -52,8 +52,6 @@ export async function numberOfRoom(node, room, { pin, trunk = {}, rule = {} } = 
   const access = trunk.authPassword ? {} : { allowedAddresses: ["127.0.0.0/8"] };
   const { sipTrunkId } = await sipOf(node).createSipInboundTrunk(room, [number], { ...access, ...trunk });
   await sipOf(node).createSipDispatchRule({ type: "direct", roomName: room, pin }, { trunkIds: [sipTrunkId], ...rule });
-  // The node reads its rules again just after it has answered. This read queues behind that one.
-  await sipOf(node).listSipDispatchRule();
   return number;
 }
 

@@ -7,7 +7,7 @@ use pbjson_types::Timestamp;
 use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 use state_calls::agents::id_from;
-use state_telephony::trunks::{self, PhoneNumber, Scope, SipEntry, SipTrunks, TrunkCommand};
+use state_telephony::trunks::{self, PhoneNumber, Scope, SipEntry, TrunkCommand};
 
 use super::check_text;
 use crate::{PhoneService, service::Phone};
@@ -83,7 +83,7 @@ impl PhoneService {
     /// As [`Self::get`], or the change cannot be stored.
     pub async fn delete<T: Described>(&self, id: &str) -> Result<T, Error> {
         let deleted = self.get(id).await?;
-        self.0.node.api.submit::<SipTrunks>(&TrunkCommand::Delete { id: id.to_owned() }).await?;
+        self.0.change_entries(&TrunkCommand::Delete { id: id.to_owned() }).await?;
         Ok(deleted)
     }
 
@@ -175,7 +175,7 @@ impl PhoneService {
             entry.sealed =
                 self.0.secret.seal(SEALED_FOR, secret.as_bytes()).ok_or(Error::Internal)?;
         }
-        self.0.node.api.submit::<SipTrunks>(&TrunkCommand::Put(entry)).await
+        self.0.change_entries(&TrunkCommand::Put(entry)).await
     }
 
     fn now(&self) -> Timestamp {
