@@ -78,16 +78,14 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let chat = start_chat(&config, media.calls, &gateway, &cluster, &log, &index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let upkeep = crate::upkeep::settings(&config, &join, &tls, index, services.erase_files());
-    let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
-    let gateway = gateway.with_mesh(cluster.mesh()).with_slides(crate::slides::kept_in(&store));
+    let gateway = with_chat_and_slides(gateway, &chat, &services, &cluster, &store);
     let library =
         start_library(&config, &gateway, &cluster, &chat, &store, &live, &shards, &shared)?;
     library.archive_events(&webhooks);
     let gateway = with_streams(gateway, &live, &library, &services, &cluster);
     let (gateway, meetings) = with_meetings(gateway, &shared, &chat, &live, &library);
     let operators = OperatorService::start(&config.operators, gateway.state())?;
-    let listener = listen(&config, &tls, &live).await?;
-    announce(&config, &addresses, &metrics);
+    let listener = listen(&config, &addresses, &tls, &live, &metrics).await?;
     let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
     let routes = metrics.router(webhooks.clone(), live.registry(), log.clone());
     let admin = admin_endpoints(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
@@ -140,6 +138,18 @@ async fn start_log(
         started = starting => started.map(Some).context("starting the log"),
         () = signals.next() => Ok(None),
     }
+}
+
+/// Lets the gateway serve chat and the whiteboard's slides.
+fn with_chat_and_slides(
+    gateway: Gateway,
+    chat: &Chat,
+    services: &ChatServices,
+    cluster: &ClusterHandle,
+    store: &Store,
+) -> Gateway {
+    let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
+    gateway.with_mesh(cluster.mesh()).with_slides(crate::slides::kept_in(store))
 }
 
 /// Lets the back end admit publishers and viewers, and the gateway serve and control streams.
@@ -319,13 +329,20 @@ async fn shut(
 }
 
 /// Opens the listener for HTTP, which it returns, and those for RTMPS and SRT.
-async fn listen(config: &Config, tls: &Tls, live: &LiveService) -> anyhow::Result<TcpListener> {
+async fn listen(
+    config: &Config,
+    addresses: &[IpAddr],
+    tls: &Tls,
+    live: &LiveService,
+    metrics: &Metrics,
+) -> anyhow::Result<TcpListener> {
     let address = config.http();
     let listener = TcpListener::bind(address).await;
     let listener = listener.with_context(|| format!("listening on {address}"))?;
 
     crate::live::rtmps::start(config, tls, live.rtmp_server()).await?;
     crate::live::srt::start(config, live).await?;
+    announce(config, addresses, metrics);
     Ok(listener)
 }
 

@@ -220,7 +220,7 @@ fn wait_asked_for(status: StatusCode, headers: &HeaderMap) -> Option<Duration> {
         };
         parameter("t=").filter(|_| parameter("r=").is_none_or(|remaining| remaining == 0))
     });
-    retry_after.or(resets.max()).map(Duration::from_secs)
+    retry_after.or_else(|| resets.max()).map(Duration::from_secs)
 }
 
 /// The innermost cause, without the URL.
@@ -255,7 +255,8 @@ mod tests {
                 let mut token = None;
                 while let Some(line) = lines.next_line().await.unwrap().filter(|it| !it.is_empty())
                 {
-                    token = token.or(line.strip_prefix("authorization: ").map(str::to_owned));
+                    token =
+                        token.or_else(|| line.strip_prefix("authorization: ").map(str::to_owned));
                 }
                 tokens.push(token);
                 let answer = format!("HTTP/1.1 {answer}\r\nconnection: close\r\n\r\n");

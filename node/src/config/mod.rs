@@ -261,12 +261,7 @@ impl Config {
                 "live.hls_window_s must be 10 to 3600, and live.hls_unwatched_s no more than that"
             );
         }
-        if self.live.rtmps_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
-            bail!("live.rtmps_port needs a certificate: set tls.domains or tls.certificate");
-        }
-        if self.sip.tls_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
-            bail!("sip.tls_port needs a certificate: set tls.domains or tls.certificate");
-        }
+        self.check_tls_ports()?;
         let passphrase = &self.live.srt_passphrase.0;
         if !passphrase.is_empty() && !PASSPHRASE_BYTES.contains(&passphrase.len()) {
             bail!("live.srt_passphrase must have 10 to 79 bytes, or be empty");
@@ -279,6 +274,17 @@ impl Config {
                 bail!(
                     "rtc.codecs names {mime:?}, which is not forwarded; known are audio/opus, video/VP8, video/H264, video/VP9, video/AV1, video/H265"
                 );
+            }
+        }
+        Ok(())
+    }
+
+    fn check_tls_ports(&self) -> anyhow::Result<()> {
+        let ports =
+            [("live.rtmps_port", self.live.rtmps_port), ("sip.tls_port", self.sip.tls_port)];
+        for (key, port) in ports {
+            if port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
+                bail!("{key} needs a certificate: set tls.domains or tls.certificate");
             }
         }
         Ok(())

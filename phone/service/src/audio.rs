@@ -297,7 +297,7 @@ impl AudioTask {
                 self.seat = Some((seat, self.codec()));
             }
             Err(error) if self.ticks == 0 => {
-                tracing::error!(%error, "stoa-mixer cannot be started for a call")
+                tracing::error!(%error, "stoa-mixer cannot be started for a call");
             }
             Err(_) => {}
         }

@@ -177,7 +177,7 @@ impl LineTask {
             }),
             CallOutput::Ringing => self.progress.send_modify(|it| it.is_ringing = true),
             CallOutput::Answered(headers) => {
-                self.progress.send_modify(|it| it.answered = Some(headers))
+                self.progress.send_modify(|it| it.answered = Some(headers));
             }
             CallOutput::Ended(end) => self.progress.send_modify(|it| it.end = Some(end)),
             CallOutput::DialogChanged => self.store_dialog(),

@@ -235,7 +235,7 @@ impl PhoneCall {
                 }
             }
             SessionEvent::Unpublished { .. } | SessionEvent::PublishRefused { .. } => {
-                member.is_publishing = false
+                member.is_publishing = false;
             }
             // A host may let it speak again, and a telephone has no button for that.
             SessionEvent::Permission(_) => self.publish().await,

@@ -44,12 +44,15 @@ const PEER_WITHIN: Duration = Duration::from_secs(10);
 pub(crate) const PING: &[u8] = b"\r\n\r\n";
 const PONG: &[u8] = b"\r\n";
 
+/// The messages that wait for one connection.
+type SendQueue = mpsc::Sender<Vec<u8>>;
+
 /// What sends.
 pub(crate) struct Sockets {
     udp: UdpSocket,
     port: u16,
     tls_port: Option<u16>,
-    connections: Mutex<HashMap<(Transport, SocketAddr), mpsc::Sender<Vec<u8>>>>,
+    connections: Mutex<HashMap<(Transport, SocketAddr), SendQueue>>,
     /// The accepted connections of each address.
     accepted: Mutex<HashMap<IpAddr, usize>>,
     dialer: Dialer,

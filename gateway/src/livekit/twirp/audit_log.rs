@@ -91,19 +91,19 @@ fn note_sip(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
     let note = |target: &str, id: String| AuditNote::add_targets(request, &[(target, &id)]);
     match name {
         "UpdateSIPInboundTrunk" => {
-            note("trunk", form.read::<pb::UpdateSipInboundTrunkRequest>(body)?.sip_trunk_id)
+            note("trunk", form.read::<pb::UpdateSipInboundTrunkRequest>(body)?.sip_trunk_id);
         }
         "UpdateSIPOutboundTrunk" => {
-            note("trunk", form.read::<pb::UpdateSipOutboundTrunkRequest>(body)?.sip_trunk_id)
+            note("trunk", form.read::<pb::UpdateSipOutboundTrunkRequest>(body)?.sip_trunk_id);
         }
         "DeleteSIPTrunk" => {
-            note("trunk", form.read::<pb::DeleteSipTrunkRequest>(body)?.sip_trunk_id)
+            note("trunk", form.read::<pb::DeleteSipTrunkRequest>(body)?.sip_trunk_id);
         }
         "UpdateSIPDispatchRule" => {
-            note("rule", form.read::<pb::UpdateSipDispatchRuleRequest>(body)?.sip_dispatch_rule_id)
+            note("rule", form.read::<pb::UpdateSipDispatchRuleRequest>(body)?.sip_dispatch_rule_id);
         }
         "DeleteSIPDispatchRule" => {
-            note("rule", form.read::<pb::DeleteSipDispatchRuleRequest>(body)?.sip_dispatch_rule_id)
+            note("rule", form.read::<pb::DeleteSipDispatchRuleRequest>(body)?.sip_dispatch_rule_id);
         }
         "CreateSIPParticipant" => {
             let call: pb::CreateSipParticipantRequest = form.read(body)?;

@@ -159,7 +159,8 @@ impl CallAudio {
             mix.iter_mut().zip(playout.pull()).for_each(|(sum, sample)| *sum += sample);
         }
         let is_crowded = self.tracks.len() >= TRACKS_MAX;
-        self.tracks.retain(|_, playout| !playout.has_ended() && !(is_crowded && playout.is_idle()));
+        self.tracks
+            .retain(|_, playout| !(playout.has_ended() || (is_crowded && playout.is_idle())));
 
         let peak = mix.iter().fold(1.0_f32, |peak, sample| peak.max(sample.abs()));
         self.gain = (self.gain + (1.0 - self.gain) * GAIN_RECOVERY).min(1.0 / peak);

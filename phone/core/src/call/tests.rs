@@ -104,7 +104,7 @@ impl Line {
             match output {
                 CallOutput::Transmit(_, bytes) if bytes == b"\r\n\r\n" => {}
                 CallOutput::Transmit(to, bytes) => {
-                    self.sent.push_back((to, Message::parse(&bytes).unwrap()))
+                    self.sent.push_back((to, Message::parse(&bytes).unwrap()));
                 }
                 CallOutput::DialogChanged => {}
                 event => self.events.push(event),

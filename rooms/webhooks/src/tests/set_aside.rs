@@ -56,7 +56,7 @@ async fn a_later_event_is_found_behind_many_that_the_filter_holds_back() {
     let webhooks = Webhooks::start(config, keys, &log_at(Level::RELEASE_0_4).1).unwrap();
     let notify = |kind| webhooks.notify(kind, &fixtures::room("a"), None, None);
     notify(WebhookKind::RoomStarted);
-    for _ in 0..2 * crate::worker::TURN_ENTRIES_MAX {
+    for _ in 0..2 * worker::TURN_ENTRIES_MAX {
         notify(WebhookKind::ParticipantJoined);
     }
     notify(WebhookKind::RoomFinished);
