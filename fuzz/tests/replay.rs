@@ -122,6 +122,8 @@ replays! {
     any_publisher_or_player_is_served_or_refused "rtmp_server";
     any_answer_to_a_push_is_read_or_refused "rtmp_client";
     any_srt_caller_is_served_or_rejected "srt_caller";
+    a_telephone_call_survives_any_messages "sip_call";
+    any_audio_of_a_telephone_is_read_or_dropped "sip_rtp";
     any_imported_hash_is_read_or_refused "password_hash";
     any_push_target_is_read_or_refused "push_registration";
     any_answer_of_a_back_end_is_read_or_refused "callback_answer";

@@ -108,10 +108,14 @@ impl Api {
         let caller = self.shared.authenticator.authenticate(&parts)?;
         let form = Form::of(&parts.headers)?;
         let limit = self.shared.config.limits.body_bytes_max;
+        let reading = platform_http::body::read(body, limit);
         // The methods that wait for a telephone have no other timeout than this of their body.
-        let patience = self.shared.config.limits.request_after_max;
-        let body = timeout(patience, platform_http::body::read(body, limit)).await;
-        let body = body.map_err(|_| Error::Overloaded)?;
+        let body = if sip::RINGING_PATHS.contains(&path) {
+            let patience = self.shared.config.limits.request_after_max;
+            timeout(patience, reading).await.map_err(|_| Error::Overloaded)?
+        } else {
+            reading.await
+        };
         let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
         audit_log::note_targets(&parts.extensions, method, form, &body);
         self.count_call(&caller)?;
