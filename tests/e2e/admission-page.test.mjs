@@ -20,6 +20,11 @@ const DESKTOP = { width: 1280, height: 800 };
 const attend = (link, name, options) => Attendee.open(shared.chromium, link, name, { join: 1, ...options });
 const identityOf = ({ page }) => page.evaluate(() => window.stoa.room.localParticipant.identity);
 
+async function joinAs(person, name) {
+  await person.page.locator("input[name=name]").fill(name);
+  await person.press("Join");
+}
+
 /** Checks what a page shows at both widths, and leaves pictures of it in `tests/out`. */
 async function inspect({ page }, view) {
   mkdirSync(join(ROOT, "tests/out"), { recursive: true });
@@ -73,6 +78,9 @@ scenario(
     await first.reads("You were removed from the room.");
     await first.reloadAndJoin();
     await first.reads("You were removed from the room.");
+    await first.page.reload();
+    await joinAs(first, "somebody else");
+    await first.reads("You were removed from the room.");
     await teacher.isWith();
     for (const person of [teacher, first, second]) assert.deepEqual(person.errors(), []);
   },
@@ -96,7 +104,9 @@ extended(
     await guest.page.waitForSelector("[aria-label=Invite]");
     await guest.press("Leave");
     await until("the call to leave the history", () => guest.page.evaluate(() => history.state === null));
-    await joinAsInNewTab();
+    await guest.page.evaluate(() => sessionStorage.clear());
+    await guest.page.reload();
+    await joinAs(guest, "guest");
     await guest.reads("You need an invitation");
   },
 );

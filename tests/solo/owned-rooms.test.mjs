@@ -168,6 +168,68 @@ scenario(
   },
 );
 
+extended("neither the next meeting nor the browser's next user gets anything of a guest", shared, async ({ later }) => {
+  await createAccount("fay");
+  await ok(shared.node, "PUT", "/room-owners/fay", { token: backendToken() });
+  const fay = await Person.at(shared, "/", "fay", later, DESKTOP);
+  await signIn(fay);
+  await fay.press("New meeting");
+  await fay.reads("You join as its host");
+  await enter(fay);
+  await fay.page.waitForSelector(".bar");
+
+  const desk = await Person.at(shared, `${new URL(fay.page.url()).pathname}?camera=0&mic=0`, "desk", later, DESKTOP);
+  desk.page.on("dialog", (dialog) => dialog.accept());
+  const nameInForm = async () => (await desk.page.waitForSelector("input[name=name]")).evaluate(({ value }) => value);
+  const identityInCall = async () => {
+    await desk.page.waitForSelector(".bar");
+    return desk.page.evaluate(() => window.stoa.room.localParticipant.identity);
+  };
+  const admit = async (name) => {
+    await desk.page.locator("input[name=name]").fill(name);
+    await enter(desk);
+    await fay.press(`Admit ${name}`);
+    return identityInCall();
+  };
+  const leave = async () => {
+    await desk.press("Leave", ".bar");
+    await desk.reads("You left the room.");
+    await until("the call to leave the history", () => desk.page.evaluate(() => history.state === null));
+  };
+
+  const alice = await admit("Alice");
+  await desk.page.reload();
+  assert.equal(await nameInForm(), "Alice");
+  await enter(desk);
+  assert.equal(await identityInCall(), alice);
+
+  await desk.page.reload();
+  const bob = await admit("Bob");
+  assert.notEqual(bob, alice);
+  await leave();
+  await desk.press("Join again");
+  assert.equal(await identityInCall(), bob);
+  await leave();
+  assert.doesNotMatch(await desk.page.evaluate(() => JSON.stringify(localStorage)), /Alice|Bob/);
+  assert.doesNotMatch(await desk.page.evaluate(() => Object.keys(sessionStorage).join()), /stoa\.token/);
+
+  await until("the owner to be alone", () => fay.page.evaluate(() => window.stoa.room.remoteParticipants.size === 0));
+  await fay.press("Leave", ".bar");
+  await fay.reads("You ended the meeting.");
+  await fay.press("Join again");
+  await fay.page.waitForSelector(".bar");
+  await desk.page.reload();
+  assert.equal(await nameInForm(), "");
+  assert.notEqual(await admit("Bob"), bob);
+
+  await chooseFromMore(fay.page, "End for all");
+  await fay.press("End for all", "dialog[open]");
+  await desk.reads("The host ended the meeting.");
+  await desk.press("Join again");
+  assert.equal(await nameInForm(), "");
+  for (const person of [fay, desk]) person.assertSound();
+});
+
 extended("the console marks an owner, who renames, schedules and deletes a room", shared, async ({ later }) => {
   const { node, chromium } = shared;
   await createAccount("dora");

@@ -15,7 +15,7 @@ import { newCaptures } from "./join/capture";
 import { opened, roomTitle } from "./join/owned_room";
 import { endProblem, endsForGood, joinProblem } from "./join/problem";
 import type { JoinRequest } from "./join/view";
-import { endedByHost } from "./join/waiting";
+import { endedByHost, ownEnd } from "./join/waiting";
 
 setLogLevel(LogLevel.warn);
 
@@ -38,6 +38,8 @@ export class Calls {
 
   /** Gets a token, waits at the door if need be, and joins. */
   async join(request: JoinRequest, patience: Patience): Promise<Call | JoinFailure> {
+    // Leave has taken it from the tab. With it, "Join again" keeps a role and outlasts the link.
+    if (request.guest !== undefined) keepToken(this.token);
     const ticket = await admission(request, patience);
     if ("kind" in ticket) {
       await returnIfOver(request.room, ticket);
@@ -48,6 +50,8 @@ export class Calls {
     try {
       const call = await joinCall(room, ticket, request);
       this.token = ticket.token;
+      const { guest } = ticket;
+      request.guest = guest;
       room.engine.on("tokenRefreshed", (token) => {
         keepToken(token);
         if (tokenRoom(token) === homeRoom(room.name)) this.token = token;
@@ -55,10 +59,10 @@ export class Calls {
       // An invitation does not know its guest's name. Without the grant, the token's name stays.
       const me = room.localParticipant;
       if (me.name !== request.name && me.permissions?.canUpdateMetadata) me.setName(request.name).catch(() => {});
-      // The server takes a knock under another name than the last one for a newcomer's.
       me.on("participantNameChanged", (name) => {
         request.name = name;
         remember("name", name);
+        if (guest !== undefined) void import("./join/guests").then(({ renameGuest }) => renameGuest(guest, name));
       });
       return call;
     } catch (error) {
@@ -71,7 +75,8 @@ export class Calls {
   begin(call: Call, request: JoinRequest): void {
     const { options, mount } = this.page;
     const room = (request.token && tokenRoom(request.token)) || request.room;
-    rememberInAddress(room);
+    const { guest } = request;
+    rememberInAddress(room, guest !== undefined);
     options.room = room;
     options.name = request.name;
     showCall(call, mount);
@@ -80,13 +85,47 @@ export class Calls {
       const { wanted, kept } = ending;
       // It may have been changed in the call.
       options.name = request.name;
+      const { reason } = ending;
+      const isOwnEnd = ownEnd.words !== undefined;
+      const isOver = isOwnEnd || reason === DisconnectReason.ROOM_DELETED || reason === DisconnectReason.ROOM_CLOSED;
+      const isRemoved = reason === DisconnectReason.PARTICIPANT_REMOVED;
+      if (guest !== undefined) {
+        const { forgetGuest, setKeptOut } = await import("./join/guests");
+        if (isRemoved) setKeptOut(guest, true);
+        if (isOver || reason === DisconnectReason.CLIENT_INITIATED) {
+          forgetGuest(guest);
+          options.name = undefined;
+        }
+      }
+
       // The reason is the same when a back end or an operator closes the room.
-      const isByHost = ending.reason === DisconnectReason.ROOM_DELETED && (await isEndedByHost(this.token));
-      const next = { ...request, room, captures: newCaptures(), wanted, kept };
-      const isRemoved = ending.reason === DisconnectReason.PARTICIPANT_REMOVED;
+      const isByHost = isOwnEnd || (reason === DisconnectReason.ROOM_DELETED && (await isEndedByHost(this.token)));
+      const next = { ...request, room, captures: newCaptures(), wanted, kept: isOver ? undefined : kept };
       const ofLogin = isRemoved ? await opened.link?.endOfLogin?.() : undefined;
-      this.showEnded(ending, next, isByHost ? endedByHost() : ofLogin);
+      const refusal = isByHost ? endedByHost() : ofLogin;
+      if (isOver && guest !== undefined) this.showOver(room, refusal ?? endProblem(reason));
+      else this.showEnded(ending, next, refusal);
     });
+  }
+
+  /** After the meeting's end, the way back in is the form: somebody else may sit here by then. */
+  private showOver(room: string, problem: Problem | undefined): void {
+    const { join, route, mount } = this.page;
+    const leave = (then: () => void) => () => {
+      window.removeEventListener("hashchange", routed);
+      then();
+    };
+    const routed = leave(route);
+    const view = endedView(roomTitle(room), problem, { rejoin: leave(join), home: leave(() => this.goHome()) });
+    this.token = "";
+    window.addEventListener("hashchange", routed);
+    mount(view.element, "ended");
+    view.focus();
+  }
+
+  private goHome(): void {
+    if (opened.link === undefined) this.page.join();
+    else location.assign(`${PREFIX}/`);
   }
 
   /** `refusal` is why the door did not let the user back in. */
@@ -98,8 +137,7 @@ export class Calls {
       again.stop();
       then();
     };
-    const home = opened.link === undefined ? join : () => location.assign(`${PREFIX}/`);
-    const view = endedView(roomTitle(request.room), problem, { rejoin: () => void again.now(), home: leave(home) });
+    const view = endedView(roomTitle(request.room), problem, { rejoin: () => void again.now(), home: leave(() => this.goHome()) });
     const again = new Rejoin((signal) => this.join(request, { waiting: view.showWaiting, signal }), view.setCountdown, (result) => {
       window.removeEventListener(moved, routed);
       if ("room" in result) this.begin(result, request);
@@ -167,12 +205,13 @@ async function returnIfOver(room: string, cause: unknown): Promise<void> {
 }
 
 /** Puts the room into the address, so that a reload finds it and the address can be handed on. */
-function rememberInAddress(room: string): void {
+function rememberInAddress(room: string, isByLink: boolean): void {
   const query = new URLSearchParams(location.search);
   if (query.get("room") !== room) for (const key of ["with", "chat"]) query.delete(key);
-  // A short link names its room, and is handed on without the name of its last reader.
+  // A short link names its room.
   if (opened.link === undefined) query.set("room", room);
-  else query.delete("name");
+  // A link is handed on, and found in the history, without the name of its last reader.
+  if (opened.link !== undefined || isByLink) query.delete("name");
   // A conversation's call has no lobby, so a reload joins again.
   if (!query.has("chat")) query.delete("join");
   history.replaceState(history.state, "", `${location.pathname}?${query}`.replace(/\?$/, ""));

@@ -3,11 +3,11 @@
 import { ownBase, PREFIX } from "../core/base";
 import { inviteLink } from "../core/options";
 import { codeText, parseBody, type Problem, tokenProblem } from "../core/problem";
-import { randomCode } from "../core/random";
-import { claimIdentity, recall, remember } from "../core/remember";
+import { claimIdentity } from "../core/remember";
 import { pastedTicket, type Ticket } from "../core/ticket";
 import { requestTicket, tokenClaims, tokenRoom } from "../core/token";
 import type { Schemas } from "../schemas";
+import type { Guest } from "./guests";
 import { keepForTab, keptForTab } from "./invitation";
 import { forgetLink, keepLink, keptLink } from "./kept_links";
 import { noteTitle, opened } from "./owned_room";
@@ -18,8 +18,6 @@ import type { WaitReason } from "./waiting";
 const KNOCK_EVERY_MS = 1_500;
 /** No answer within this: the node counts as not reachable. */
 const ANSWER_MS = 10_000;
-/** Of 5 bits each. */
-const DEVICE_CHARACTERS = 26;
 
 /** Who wants to come in. */
 export interface Applicant {
@@ -27,7 +25,12 @@ export interface Applicant {
   name: string;
   /** A room token or the token of an invite link; without one, the node is asked. */
   token: string | undefined;
+  /** Who they were in the call that they join again. */
+  guest?: Guest | undefined;
 }
+
+/** A ticket, and who its holder is if a link gave it. */
+export type Admitted = Ticket & { guest?: Guest };
 
 /** Why there is no call. */
 export type JoinFailure =
@@ -50,7 +53,6 @@ type Verdict = "admitted" | "waiting" | "locked" | "denied" | "removed";
 type Answer = (Schemas["DoorAnswer"] & { state: Verdict }) | { state: "failed"; status: number; body: string };
 
 let devIdentity: Promise<string> | undefined;
-let device: string | undefined;
 
 /** Keeps a room token for a reload after the end of the link that gave it. */
 export function keepToken(token: string): void {
@@ -58,11 +60,11 @@ export function keepToken(token: string): void {
 }
 
 /** Gets a ticket that the room will admit. */
-export async function admission(applicant: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
+export async function admission(applicant: Applicant, patience: Patience): Promise<Admitted | JoinFailure> {
   const { room, name } = applicant;
   const token = await (opened.link?.token().catch(() => null) ?? applicant.token);
   if (token === null) return { kind: "problem", problem: refusalProblem("unreachable") };
-  if (token !== undefined && tokenClaims(token).inviteLink !== undefined) return byLink(token, name, patience);
+  if (token !== undefined && tokenClaims(token).inviteLink !== undefined) return byLink(token, applicant, patience);
   if (token !== undefined) return byTicket(pastedTicket(token), name, patience);
 
   // Whoever opened the room stays its host after a reload, when others are there.
@@ -75,30 +77,39 @@ export async function admission(applicant: Applicant, patience: Patience): Promi
   return byTicket({ ...answer.ticket, guestLink: inviteLink(ownBase(), room) }, name, patience);
 }
 
-async function byKeptLink({ room, name }: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
+async function byKeptLink(applicant: Applicant, patience: Patience): Promise<Admitted | JoinFailure> {
+  const { room } = applicant;
   const link = keptLink(room) ?? keptForTab(`invitation.${room}`);
   if (link === undefined) return { kind: "token" };
 
   // "Join again" needs it after Leave, when the browser has forgotten it.
   keepForTab(`invitation.${room}`, link);
-  return admission({ room, name, token: link }, patience);
+  return admission({ ...applicant, token: link }, patience);
 }
 
-async function byLink(link: string, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
+async function byLink(link: string, applicant: Applicant, patience: Patience): Promise<Admitted | JoinFailure> {
+  const { name } = applicant;
   const room = tokenRoom(link) ?? "";
   noteTitle(tokenClaims(link));
+  const { keepGuest, knownGuest, setKeptOut } = await import("./guests");
+  const guest = applicant.guest ?? knownGuest(room, name) ?? (await nextGuest(link, name));
+  if ("kind" in guest) return guest;
+  keepGuest(guest);
+
   // A co-host's role stays with the tab that was in the call: this one may be that of the browser's next user.
   const dropRole = keptForTab(`token.${room}`) === undefined;
-  const answer = await waitForAdmission(link, { name, device: deviceSecret(), dropRole }, patience);
+  const answer = await waitForAdmission(link, { name, device: guest.secret, dropRole }, patience);
   if (answer === undefined) return { kind: "cancelled" };
+  if (isKeptOut(answer)) setKeptOut(guest, true);
 
   if (answer.state === "admitted") {
     const token = answer.token ?? "";
     keepToken(token);
-    if (tokenClaims(link).inviteLink !== "guest" || opened.link !== undefined) return pastedTicket(token);
+    setKeptOut(guest, false);
+    if (tokenClaims(link).inviteLink !== "guest" || opened.link !== undefined) return { ...pastedTicket(token), guest };
 
     keepLink(link);
-    return { ...pastedTicket(token), guestLink: `${inviteLink(ownBase(), room)}#token=${link}` };
+    return { ...pastedTicket(token), guest, guestLink: `${inviteLink(ownBase(), room)}#token=${link}` };
   }
   if (answer.state !== "failed" || answer.status !== 401) return failure(answer);
 
@@ -109,7 +120,29 @@ async function byLink(link: string, name: string, patience: Patience): Promise<T
   const earlier = keptForTab(`token.${room}`);
   const again = earlier === undefined ? undefined : await waitForAdmission(earlier, { name }, patience);
   if (patience.signal.aborted) return { kind: "cancelled" };
-  if (earlier !== undefined && again?.state === "admitted") return pastedTicket(earlier);
+  if (earlier !== undefined && again?.state === "admitted") return { ...pastedTicket(earlier), guest };
+  return linkOver();
+}
+
+/** The browser's next user, who gets nothing of the last one but a removal or a refusal that still holds. */
+async function nextGuest(link: string, name: string): Promise<Guest | JoinFailure> {
+  const room = tokenRoom(link) ?? "";
+  const { keptOutGuest, newGuest } = await import("./guests");
+  const device = keptOutGuest(room)?.secret;
+  if (device !== undefined) {
+    const answer = await knock(link, { name, device });
+    if (answer.state === "failed" && answer.status === 401) return linkOver();
+    if (answer.state === "failed" || isKeptOut(answer)) return failure(answer);
+    if (answer.state === "waiting") await knock(link, { device, cancel: true });
+  }
+  return newGuest(room, name);
+}
+
+function isKeptOut({ state }: Answer): boolean {
+  return state === "denied" || state === "removed";
+}
+
+function linkOver(): JoinFailure {
   return { kind: "problem", problem: refusalProblem("linkOver"), isFinal: true };
 }
 
@@ -197,13 +230,6 @@ function failure(answer: Answer): JoinFailure {
     default:
       return { kind: "cancelled" };
   }
-}
-
-/** What makes this browser the same guest in every tab, and after a reload. */
-function deviceSecret(): string {
-  device ??= recall("call.device") ?? randomCode(DEVICE_CHARACTERS);
-  remember("call.device", device);
-  return device;
 }
 
 function pause(ms: number, signal: AbortSignal): Promise<void> {

@@ -13,6 +13,7 @@ import { tokenClaims } from "../core/token";
 import { withWords } from "../core/words";
 import { t as common } from "../words/common";
 import { t } from "../words/lobby";
+import type { Guest } from "./guests";
 import { invitationToken } from "./invitation";
 import { noteTitle, opened, titles } from "./owned_room";
 import { Preview, type Brought } from "./preview";
@@ -26,7 +27,9 @@ export interface JoinRequest extends Brought {
   /** A token that was pasted or came with the link, when the node hands out none. */
   token: string | undefined;
   /** What the view of the same call before had. */
-  kept?: Kept;
+  kept?: Kept | undefined;
+  /** Who the bearer of a link is, once they have been in the call. */
+  guest?: Guest | undefined;
 }
 
 /** The page. It keeps the devices open until they are handed over or it is unmounted. */
@@ -58,6 +61,8 @@ export class JoinView {
       form.reportValidity();
       return;
     }
+    // The secret that an older page has left is that of the name which it left.
+    if (recall("call.device")) remember("call.device-name", recall("call.device-name") ?? recall("name") ?? "");
     remember("name", request.name);
     this.onJoin(request);
   }
@@ -132,7 +137,7 @@ function joinParts(options: Options, preview: Preview) {
     on: { input: () => checkLength(name) },
   });
   const { link } = opened;
-  name.value = link?.ownerName ?? options.name ?? recall("name") ?? (options.join ? t("guest") : "");
+  name.value = link?.ownerName ?? options.name ?? (recall("name") || (options.join ? t("guest") : ""));
   const room = h("input", {
     attrs: { type: "text", name: "room", dir: "auto", autocomplete: "off", autocapitalize: "none", spellcheck: "false", required: "" },
     on: { input: () => checkLength(room) },

@@ -5,6 +5,8 @@ use serde_json::{Value, json};
 use super::string;
 use crate::harness::{Client, MINUTE, Node, SignalSocket, pass, simulate, until};
 
+const DEVICE: &str = "the secret of a library's computer";
+
 /// An owned room with its owner inside.
 struct Lesson<'a> {
     node: &'a Node,
@@ -32,9 +34,9 @@ impl<'a> Lesson<'a> {
         format!("/v1/rooms/{}/{rest}", self.room)
     }
 
-    /// Knocks from the one browser that all guests share.
+    /// Knocks with one and the same secret, under any name.
     async fn knock(&self, name: &str) -> Value {
-        let knock = json!({ "name": name, "device": "the secret of a library's computer" });
+        let knock = json!({ "name": name, "device": DEVICE });
         self.link.post(&self.route("knock"), knock).ok().await
     }
 
@@ -112,7 +114,7 @@ fn the_next_meeting_gets_neither_the_last_ones_egress_nor_its_name() {
 }
 
 #[test]
-fn another_name_from_a_co_hosts_browser_is_a_newcomer_and_escapes_no_removal() {
+fn a_guest_is_their_secret_under_any_name_and_another_secret_is_a_newcomer() {
     simulate(async |world| {
         let node = world.node(config()).await;
         let (lesson, _host) = Lesson::begin(&node).await;
@@ -120,23 +122,39 @@ fn another_name_from_a_co_hosts_browser_is_a_newcomer_and_escapes_no_removal() {
         let identity = lesson.knock("Bob").await["identity"].clone();
         let rename = json!({ "room": lesson.room, "identity": identity, "name": "Robert" });
         lesson.host.twirp("RoomService/UpdateParticipant", rename).ok().await;
-        socket.leave("CLIENT_INITIATED").await;
-
-        let (_, socket) = lesson.enter(" robert").await;
-        assert!(lesson.is_host(&bob).await, "a reload keeps the role");
-        socket.leave("CLIENT_INITIATED").await;
         lesson.host.patch(&lesson.route("admission"), json!({ "locked": true })).ok().await;
-        let knock = lesson.knock("Carl").await;
-        assert_eq!(knock["state"], "locked");
+        for name in ["Bob", "Robert", " "] {
+            assert_eq!(lesson.knock(name).await["state"], "admitted");
+            assert!(lesson.is_host(&bob).await, "a knock leaves him the call and the role");
+        }
+        socket.leave("CLIENT_INITIATED").await;
 
+        let next_user = json!({ "name": "Bob", "device": "the secret of the next user" });
+        let answer = lesson.link.post(&lesson.route("knock"), next_user).ok().await;
+        assert_eq!(answer["state"], "locked");
+
+        let new_tab = json!({ "name": "Bob", "device": DEVICE, "dropRole": true });
+        let knock = lesson.link.post(&lesson.route("knock"), new_tab).ok().await;
         lesson.decide(&knock, json!({ "admitted": true })).await;
-        let (carl, socket) = lesson.enter("Carl").await;
-        assert!(!lesson.is_host(&carl).await);
-        assert_eq!(lesson.knock("Dana").await["state"], "locked", "also while he is inside");
-        socket.told("leave", |_| true).await;
+        let (bob, _inside) = lesson.enter("Bob").await;
+        assert!(!lesson.is_host(&bob).await);
 
         lesson.decide(&knock, json!({ "admitted": false })).await;
         assert_eq!(lesson.knock("Erik").await["state"], "denied");
+    });
+}
+
+#[test]
+fn the_waiting_list_has_the_name_of_the_last_knock_that_had_one() {
+    simulate(async |world| {
+        let node = world.node(config()).await;
+        let (lesson, _host) = Lesson::begin(&node).await;
+        for name in ["Alice", "Bob", " "] {
+            assert_eq!(lesson.knock(name).await["state"], "waiting");
+        }
+        let admission = lesson.host.get(&lesson.route("admission")).ok().await;
+        assert_eq!(admission["waiting"].as_array().unwrap().len(), 1);
+        assert_eq!(admission["waiting"][0]["name"], "Bob");
     });
 }
 

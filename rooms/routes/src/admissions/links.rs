@@ -22,7 +22,6 @@ use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
-    level::Level,
     room::{
         self,
         command::{RevokedTokens, RoomAction},
@@ -34,11 +33,7 @@ use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
 use super::{HOST, admission_of, require_host};
-use crate::{
-    RoomsApi,
-    api::admission::{AdmissionDecision, passes_as_host},
-    own_url,
-};
+use crate::{RoomsApi, api::admission::passes_as_host, own_url};
 
 /// A shorter secret could be guessed.
 const DEVICE_BYTES: RangeInclusive<usize> = 16..=256;
@@ -175,17 +170,26 @@ async fn knock(
         }
     };
     let may_name = role.is_some() || caller.grant.permission.can_update_metadata;
-    let typed_name = name.clone();
-    let name = if may_name && !name.is_empty() { name } else { caller.grant.name.clone() };
+    let is_named = may_name && !name.trim().is_empty();
+    let name = if is_named { name } else { caller.grant.name.clone() };
 
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
     // Before admission is checked, so that a removal in between ends the new token.
     let lineage = role.map(|_| lineage_of_bearer(&api, caller, &room, &identity)).transpose()?;
     let mut decision = api.check_admission(&room, &identity, is_host).await?;
-    let change = change_of_user(&api, &room, &identity, &decision, &typed_name, drop_role);
-    if let Some(action) = change.filter(|_| !cancel) {
+    if drop_role && !cancel && is_co_host_by_link(&api, &room, &identity) {
+        let action = HostingAction::SetCoHost { identity: identity.clone(), is_co_host: false };
         api.change_hosting(&room, action).await?;
         decision = api.check_admission(&room, &identity, role == Some(Role::Host)).await?;
+    }
+    if is_named
+        && !cancel
+        && matches!(decision.verdict, AdmissionVerdict::Wait { until: Some(_) })
+        && api.waiting_name(&room, &identity).await?.is_some_and(|listed| listed != name)
+    {
+        // A renewed place keeps its name, so another name takes a new place.
+        api.change_admission(&room, AdmissionAction::Withdraw(identity.clone())).await?;
+        decision = api.check_admission(&room, &identity, is_host).await?;
     }
     let mut answer = pb::DoorAnswer {
         identity: identity.to_string(),
@@ -218,32 +222,8 @@ async fn knock(
     Ok(ProtoJson(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer }))
 }
 
-/// What a knock takes from a guest, whose identity is that of a browser: under another name it is
-/// a newcomer's, who gets nothing that hosts have given to the earlier user.
-fn change_of_user(
-    api: &RoomsApi,
-    room: &RoomName,
-    guest: &Identity,
-    decision: &AdmissionDecision,
-    name: &str,
-    drops_role: bool,
-) -> Option<HostingAction> {
-    if !is_guest_of_link(guest) || api.log.level() < Level::RELEASE_0_4 {
-        return None;
-    }
-    let state = api.log.state();
-    let admission = state.admissions.of(room)?;
-    let is_co_host = state.host_roles(room, guest).is_co_host;
-    let is_guarded = admission.locked || admission.waiting_room;
-    let is_let_in = decision.is_admitted || (is_guarded && state.is_in_meeting(room, guest));
-
-    let [name, known] = [name, &decision.known_name].map(|name| name.trim().to_lowercase());
-    let is_other_user = !name.is_empty() && !known.is_empty() && name != known;
-    if is_other_user && (is_let_in || is_co_host) {
-        return Some(HostingAction::ForgetGuest(guest.clone()));
-    }
-    (drops_role && is_co_host)
-        .then(|| HostingAction::SetCoHost { identity: guest.clone(), is_co_host: false })
+fn is_co_host_by_link(api: &RoomsApi, room: &RoomName, identity: &Identity) -> bool {
+    is_guest_of_link(identity) && api.log.state().host_roles(room, identity).is_co_host
 }
 
 /// The lineage of the token that a link gives. If the link holds only because its maker is spared,

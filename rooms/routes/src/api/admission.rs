@@ -37,8 +37,6 @@ pub(crate) struct AdmissionDecision {
     pub(crate) is_muted: bool,
     /// The name that they had when they lost the right to change it.
     pub(crate) fixed_name: Option<String>,
-    /// Their name in the call, or else the one that the room remembers. It may be empty.
-    pub(crate) known_name: String,
 }
 
 impl RoomsApi {
@@ -100,7 +98,6 @@ impl RoomsApi {
                 is_admitted: false,
                 is_muted: false,
                 fixed_name: None,
-                known_name: String::new(),
             });
         };
 
@@ -111,9 +108,7 @@ impl RoomsApi {
             let changed =
                 state.standing(&admission.room, &identity).and_then(|own| own.permission.as_ref());
             let may_rename = changed.is_none_or(|permission| permission.can_update_metadata);
-            let inside = admission.participant(&state, &identity);
             AdmissionDecision {
-                known_name: inside.map_or(&visitor.name, |(_, who)| &who.name).clone(),
                 verdict: admissions::verdict(&state, rows, now, &admission, &identity, is_host),
                 is_admitted: visitor.status == VisitorStatus::Admitted,
                 is_muted: visitor.muted,
@@ -121,6 +116,24 @@ impl RoomsApi {
             }
         });
         Ok(decision.await?)
+    }
+
+    /// The name under which somebody is on the waiting list, if they are.
+    pub(crate) async fn waiting_name(
+        &self,
+        room: &RoomName,
+        identity: &Identity,
+    ) -> Result<Option<String>, Error> {
+        let Some(admission) = self.log.state().admissions.of(room).cloned() else {
+            return Ok(None);
+        };
+        let identity = identity.clone();
+        let now = self.log.log_time();
+        let name = self.log.read(move |rows| {
+            let mut waiting = admissions::waiting(rows, now, &admission).into_iter();
+            waiting.find(|place| place.identity == identity).map(|place| place.name)
+        });
+        Ok(name.await?)
     }
 
     /// Gives somebody who must wait a place on the waiting list, or renews it.

@@ -4,12 +4,13 @@ import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import { askRoom } from "../../admission/hosts";
 import { homeRoom } from "../../core/token";
 import { forgetLink } from "../../join/kept_links";
-import { isOwnedRoom } from "../../join/owned_room";
+import { isOwnedRoom, opened } from "../../join/owned_room";
 import { ownEnd } from "../../join/waiting";
 import { t } from "../../words/hosting";
 import type { CallContext, Feature, MenuItem } from "../features";
 import type { Person } from "../model";
 import { forHosts } from "./host_dialog";
+import { isAlone, watchDrops } from "./last_to_leave";
 import { ask } from "./question";
 import { RulesDialog } from "./rules";
 
@@ -39,12 +40,24 @@ export function hostTools(call: CallContext, hasBreakouts: () => boolean): Featu
     group: "hostTools",
     run: () => forHosts(call).showDialog(t("rules"), () => <RulesDialog call={call} />),
   };
+  const end: MenuItem = { label: t("endForAll"), icon: "leave", group: "hostTools", run: () => askToEnd(call) };
+  const hasDropped = watchDrops(call);
+  const isOwner = () => opened.link?.ownerName !== undefined && call.isHost() && !call.isCoHost();
   return {
-    more: () => (call.isHost() ? [rules] : []),
+    more: () => [...(call.isHost() ? [rules] : []), ...(mayEnd(call) ? [end] : [])],
     personMenu: (person) => (call.isHost() ? personItems(call, person) : []),
     leaveChoice: () => {
-      const goesOn = call.room.remoteParticipants.size > 0 || call.room.isRecording || hasBreakouts();
-      return goesOn && mayEnd(call) ? { label: t("endForAll"), run: () => askToEnd(call) } : undefined;
+      const { remoteParticipants, isRecording } = call.room;
+      const goesOn = remoteParticipants.size > 0 || isRecording || hasBreakouts() || (isOwner() && hasDropped());
+      return goesOn && mayEnd(call) ? end : undefined;
+    },
+    // Otherwise the owner's next meeting would be this one, with its chat and with all who were admitted.
+    leaving: async () => {
+      try {
+        if (isOwner() && !hasDropped() && (await isAlone(call, hasBreakouts()))) await endForAll(call);
+      } catch {
+        // The owner leaves all the same, and does not read that the meeting has ended.
+      }
     },
   };
 }
@@ -111,14 +124,16 @@ function askToEnd(call: CallContext): void {
     text: endText(call),
     action: t("endForAll"),
     danger: true,
-    run: async () => {
-      // The call may end before the answer comes.
-      ownEnd.words = { title: t("youEnded"), advice: adviceAfterEnd(call) };
-      await askRoom(call, "DELETE", "meeting").catch((error: unknown) => {
-        ownEnd.words = undefined;
-        throw error;
-      });
-      forgetLink(homeRoom(call.room.name));
-    },
+    run: () => endForAll(call),
   });
+}
+
+async function endForAll(call: CallContext): Promise<void> {
+  // The call may end before the answer comes.
+  ownEnd.words = { title: t("youEnded"), advice: adviceAfterEnd(call) };
+  await askRoom(call, "DELETE", "meeting").catch((error: unknown) => {
+    ownEnd.words = undefined;
+    throw error;
+  });
+  forgetLink(homeRoom(call.room.name));
 }
