@@ -1,0 +1,1 @@
+var e="stoa.reaction";export{e as a};
