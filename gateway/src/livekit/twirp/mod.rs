@@ -110,7 +110,7 @@ impl Api {
         let limit = self.shared.config.limits.body_bytes_max;
         let reading = platform_http::body::read(body, limit);
         // The methods that wait for a telephone have no other timeout than this of their body.
-        let body = if sip::RINGING_PATHS.contains(&path) {
+        let body = if sip::RINGING_PATHS.iter().any(|ringing| ringing.ends_with(path)) {
             let patience = self.shared.config.limits.request_after_max;
             timeout(patience, reading).await.map_err(|_| Error::Overloaded)?
         } else {
