@@ -140,7 +140,7 @@ fn a_guest_is_their_secret_under_any_name_and_another_secret_is_a_newcomer() {
         assert!(!lesson.is_host(&bob).await);
 
         lesson.decide(&knock, json!({ "admitted": false })).await;
-        assert_eq!(lesson.knock("Erik").await["state"], "denied");
+        assert_eq!(lesson.knock("Erik").await["state"], "removed");
     });
 }
 
