@@ -185,7 +185,7 @@ extended("egress.md: an egress starts, changes and stops, and its options are ac
 scenario("webhooks.md: the receiver prints signed events and refuses others", shared, async ({ later }) => {
   const port = `${await freeBase()}`;
   const [code] = blocks("webhooks", "js", 1);
-  const [config] = blocks("webhooks", "toml", 2);
+  const [config] = blocks("webhooks", "toml", 3);
   const [expected] = blocks("webhooks", "text", 1);
 
   const path = await saveModule(code.replace("3001", port), shared.node);
