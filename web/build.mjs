@@ -36,7 +36,7 @@ const OFFLINE_PARTS = /^src\/(join\/view|messages\/(view|later|account\/form|con
  */
 const BUDGETS = [
   { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
-  { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 173_500 },
+  { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 174_000 },
   { view: "start page", page: PAGE, parts: ["src/home/view"], bytesMax: 36_000 },
   // It includes the chat client's store and outbox, which cannot be lazy: the first screen is read from them.
   { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 79_000 },

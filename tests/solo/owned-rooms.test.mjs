@@ -222,6 +222,26 @@ extended("neither the next meeting nor the browser's next user gets anything of 
   assert.equal(await nameInForm(), "");
   assert.notEqual(await admit("Bob"), bob);
 
+  const lines = () => desk.page.$$eval(".chat-text", (all) => all.map((line) => line.textContent));
+  const write = async (line) => {
+    if (!(await (await desk.page.$(".chat-form textarea"))?.isVisible())) await desk.press("Chat");
+    await desk.page.locator(".chat-form textarea").fill(line);
+    await desk.page.keyboard.press("Enter");
+    await until("the line", async () => (await lines()).includes(line));
+  };
+  await write("of the last lesson");
+  await leave();
+  await until("the owner to be alone", () => fay.page.evaluate(() => window.stoa.room.remoteParticipants.size === 0));
+  await fay.press("Leave", ".bar");
+  await fay.reads("You ended the meeting.");
+  await fay.press("Join again");
+  await fay.page.waitForSelector(".bar");
+  await desk.press("Join again");
+  await fay.press("Admit Bob");
+  await identityInCall();
+  await write("of this lesson");
+  assert.deepEqual(await lines(), ["of this lesson"]);
+
   await chooseFromMore(fay.page, "End for all");
   await fay.press("End for all", "dialog[open]");
   await desk.reads("The host ended the meeting.");

@@ -100,7 +100,9 @@ export class Calls {
 
       // The reason is the same when a back end or an operator closes the room.
       const isByHost = isOwnEnd || (reason === DisconnectReason.ROOM_DELETED && (await isEndedByHost(this.token)));
-      const next = { ...request, room, captures: newCaptures(), wanted, kept: isOver ? undefined : kept };
+      // The one who presses "Join again" after a guest may be somebody else, in a later meeting.
+      const dropsChat = isOver || (guest !== undefined && endsForGood(reason));
+      const next = { ...request, room, captures: newCaptures(), wanted, kept: dropsChat ? undefined : kept };
       const ofLogin = isRemoved ? await opened.link?.endOfLogin?.() : undefined;
       const refusal = isByHost ? endedByHost() : ofLogin;
       if (isOver && guest !== undefined) this.showOver(room, refusal ?? endProblem(reason));

@@ -4,7 +4,7 @@ import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import { askRoom } from "../../admission/hosts";
 import { homeRoom } from "../../core/token";
 import { forgetLink } from "../../join/kept_links";
-import { isOwnedRoom, opened } from "../../join/owned_room";
+import { isOwnedRoom } from "../../join/owned_room";
 import { ownEnd } from "../../join/waiting";
 import { t } from "../../words/hosting";
 import type { CallContext, Feature, MenuItem } from "../features";
@@ -42,21 +42,21 @@ export function hostTools(call: CallContext, hasBreakouts: () => boolean): Featu
   };
   const end: MenuItem = { label: t("endForAll"), icon: "leave", group: "hostTools", run: () => askToEnd(call) };
   const hasDropped = watchDrops(call);
-  const isOwner = () => opened.link?.ownerName !== undefined && call.isHost() && !call.isCoHost();
+  const hostsOwnedRoom = () => isOwnedRoom(homeRoom(call.room.name)) && call.isHost() && !call.isCoHost();
   return {
     more: () => [...(call.isHost() ? [rules] : []), ...(mayEnd(call) ? [end] : [])],
     personMenu: (person) => (call.isHost() ? personItems(call, person) : []),
     leaveChoice: () => {
       const { remoteParticipants, isRecording } = call.room;
-      const goesOn = remoteParticipants.size > 0 || isRecording || hasBreakouts() || (isOwner() && hasDropped());
+      const goesOn = remoteParticipants.size > 0 || isRecording || hasBreakouts() || (hostsOwnedRoom() && hasDropped());
       return goesOn && mayEnd(call) ? end : undefined;
     },
-    // Otherwise the owner's next meeting would be this one, with its chat and with all who were admitted.
+    // Otherwise the room's next meeting would be this one, with its chat and with all who were admitted.
     leaving: async () => {
       try {
-        if (isOwner() && !hasDropped() && (await isAlone(call, hasBreakouts()))) await endForAll(call);
+        if (hostsOwnedRoom() && !hasDropped() && (await isAlone(call, hasBreakouts()))) await endForAll(call);
       } catch {
-        // The owner leaves all the same, and does not read that the meeting has ended.
+        // The host leaves all the same, and does not read that the meeting has ended.
       }
     },
   };
