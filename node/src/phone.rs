@@ -37,6 +37,7 @@ pub(crate) async fn start(
     links: RoomLinks,
     gateway: Gateway,
 ) -> anyhow::Result<(Gateway, Option<PhoneService>)> {
+    phone_service::zero_metrics();
     let phone = start_service(config, shared, tls, links, &gateway).await?;
     let endpoints = phone_service::endpoints(gateway.state().api.clone(), phone.clone());
     Ok((gateway.with_endpoints(endpoints), phone))

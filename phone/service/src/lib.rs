@@ -27,6 +27,7 @@ mod registrations;
 mod routes;
 mod screening;
 mod service;
+mod telemetry;
 mod transport;
 mod workers;
 
@@ -35,4 +36,5 @@ pub use self::{
     config::{SipConfig, SipConfigError},
     routes::endpoints,
     service::{PhoneParts, PhoneService, disabled},
+    telemetry::zero_metrics,
 };

@@ -21,6 +21,7 @@ const ROLE_OF_TAB: Record<string, Role> = {
   operators: "admin",
   pages: "admin",
   sms: "admin",
+  telephone: "admin",
   "audit-log": "admin",
 };
 

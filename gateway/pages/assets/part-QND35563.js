@@ -1,1 +1,0 @@
-import{a,b,c,d,e,f}from"./part-FMR7C7QA.js";import"./part-4AQAKJFA.js";import"./part-4EK7WBII.js";import"./part-EGUVEDQW.js";import"./part-U3PLGWEZ.js";export{c as checkSetupLink,f as finishAtProvider,d as setUp,b as signInByPassword,a as signInMethods,e as startAtProvider};
