@@ -27,7 +27,7 @@ pub(super) struct RemoteAudio {
 
 impl RemoteAudio {
     pub(super) fn read(text: &[u8]) -> Result<Self, SdpError> {
-        let session = Session::parse(text).map_err(|_| SdpError::Malformed)?;
+        let session = Session::parse(&without_stray_lines(text)).map_err(|_| SdpError::Malformed)?;
         if session.medias.len() > SECTIONS_MAX {
             return Err(SdpError::Malformed);
         }
@@ -120,4 +120,10 @@ fn refusal(media: &Media) -> String {
     let first = media.fmt.split_whitespace().next().unwrap_or("0");
     let line = format!("m={} 0 {} {first}", media.media, media.proto);
     line.chars().filter(|c| !c.is_control()).take(100).chain("\r\n".chars()).collect()
+}
+
+/// Keeps the lines of the form `k=value`. `sdp-types` 0.1.8 panics at the line after any other.
+fn without_stray_lines(text: &[u8]) -> Vec<u8> {
+    let is_field = |line: &&[u8]| line.iter().position(|byte| *byte == b'=') == Some(1);
+    text.split_inclusive(|byte| *byte == b'\n').filter(is_field).flatten().copied().collect()
 }

@@ -31,6 +31,13 @@ fn an_answer_keeps_the_peers_numbers_and_refuses_video() {
 }
 
 #[test]
+fn a_line_that_is_no_field_is_skipped() {
+    let offer = ["m=audio 4000 RTP/AVP 8", "stray", "a=sendonly"];
+    let text = answer(&mut negotiator(Encryption::Disabled), &offer).unwrap();
+    assert!(text.contains("a=recvonly"), "{text}");
+}
+
+#[test]
 fn each_way_to_hold_is_answered_and_only_a_change_raises_the_version() {
     let mut negotiator = negotiator(Encryption::Disabled);
     let audio = "m=audio 4000 RTP/AVP 8";
