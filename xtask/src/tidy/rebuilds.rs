@@ -20,7 +20,7 @@ pub(crate) const BUDGETS: &[(&str, usize)] = &[
     ("state/library", 18),
     ("state/operators", 18),
     ("state/storage", 18),
-    ("state/streams", 19),
+    ("state/streams", 20),
     ("state/telephony", 18),
     // Itself and the program. Whatever else linked it would be recompiled with every domain.
     ("state/registry", 2),

@@ -27,7 +27,8 @@ pub(super) struct RemoteAudio {
 
 impl RemoteAudio {
     pub(super) fn read(text: &[u8]) -> Result<Self, SdpError> {
-        let session = Session::parse(&without_stray_lines(text)).map_err(|_| SdpError::Malformed)?;
+        let session =
+            Session::parse(&without_stray_lines(text)).map_err(|_| SdpError::Malformed)?;
         if session.medias.len() > SECTIONS_MAX {
             return Err(SdpError::Malformed);
         }

@@ -28,7 +28,8 @@ export async function returnIfOver(room: string, cause: unknown): Promise<void> 
   const end = endOf(cause);
   if (conversation === undefined || end === undefined) return;
 
-  // After a disconnect the guard steps back from its entry, the only one with a state. That would cancel the navigation.
+  // After a disconnect the guard steps back from its entry, the only one with a state. That would cancel the
+  // navigation.
   if (typeof cause === "number" && history.state !== null) {
     await new Promise((resolve) => window.addEventListener("popstate", resolve, { once: true }));
   }
