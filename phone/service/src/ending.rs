@@ -1,4 +1,4 @@
-//! Why a call ends, in the terms of each who is told: the operator, the far end and the room.
+//! Why a call ends, in the terms of the operator, the far end and the room.
 
 use phone_core::{call::CallEnd, message::Status};
 use platform_http::Error;

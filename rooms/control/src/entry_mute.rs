@@ -17,7 +17,7 @@ use super::Control;
 
 /// A first microphone that comes later than this after the join is somebody who unmutes.
 const ENTRY_LASTS: Duration = Duration::from_secs(30);
-/// A client that has not confirmed the mute after this time is told once more, and may unmute.
+/// A client that has not confirmed the mute after this time gets it once more, and may unmute.
 const HELD_FOR: Duration = Duration::from_secs(2);
 
 /// How far a session is with its mute on entry.

@@ -109,7 +109,7 @@ impl OwnedRoomTable {
     }
 
     /// Whether a token for a room's meeting has ended with its owner's right. `seen` is the
-    /// cluster's last ending when Stoa signed it. A deleted room is told by its name, so that it
+    /// cluster's last ending when Stoa signed it. A deleted room is known by its name, so that it
     /// leaves no row behind.
     pub(crate) fn has_ended(&self, room: &RoomName, seen: LogTime) -> bool {
         let meeting = room.main_room();

@@ -34,7 +34,7 @@ pub fn room(room: &Room) -> pb::Room {
     }
 }
 
-/// A room of which only the name is told.
+/// A room of which only the name is sent.
 pub fn room_of_name(name: &RoomName) -> pb::Room {
     pb::Room { name: name.to_string(), ..pb::Room::default() }
 }
