@@ -19,7 +19,7 @@ pub fn frame(data: &[u8]) {
 
 fn request(body: pb::client_frame::Body) {
     let Ok(user) = UserId::try_from("ada") else { return };
-    let asker = RequestActor { user: &user, key: ClientKey([7; 16]) };
+    let asker = RequestActor { user: &user, key: ClientKey([7; 16]), application: None };
     if let pb::client_frame::Body::Batch(batch) = body {
         for body in batch.frames.into_iter().filter_map(|frame| frame.body) {
             let _ = requests::read(body, &asker);

@@ -40,12 +40,14 @@ const OPEN: Endpoint<Anonymous> = Endpoint::post(
     Anonymous::proof_in_handler("the code of a short link"),
     "Exchanges the code of a short link for the token of a guests' invite link.",
 )
+.names_in_token()
 .errors(&[ErrorCode::NotFound]);
 const HOST: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/owned-rooms/{room}/token",
     OWNER,
     "Returns the owner's token, with which they join as a host. It ends with their login.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::ChatNotPermitted]);
 

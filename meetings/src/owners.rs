@@ -22,15 +22,18 @@ const OWNER: &str = "/v1/room-owners/{user}";
 
 const SHOW: Endpoint<ChatCaller> =
     Endpoint::get(OWNER, ChatCaller::BACKEND, "Says whether an account may own rooms.")
+        .names_in_path()
         .errors(&[ErrorCode::AccountNotFound]);
 const MARK: Endpoint<ChatCaller> =
     Endpoint::put(OWNER, ChatCaller::BACKEND, "Marks an account as one that may own rooms.")
+        .names_in_path()
         .errors(&[ErrorCode::AccountNotFound]);
 const UNMARK: Endpoint<ChatCaller> = Endpoint::delete(
     OWNER,
     ChatCaller::BACKEND,
     "Takes the mark from an account. If it needs the mark, its meetings end and its links rest.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AccountNotFound]);
 
 /// An account's right to own rooms.

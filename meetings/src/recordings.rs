@@ -40,6 +40,7 @@ const LIST_OWN: Endpoint<ChatCaller> = Endpoint::get(
     OWNER,
     "Lists the recordings of all meetings in an owned room, the newest first.",
 )
+.names_in_path()
 .query(&["as", "after"])
 .errors(&[ErrorCode::RoomNotFound]);
 const PLAY_OWN: Endpoint<ChatCaller> = Endpoint::get(
@@ -47,6 +48,7 @@ const PLAY_OWN: Endpoint<ChatCaller> = Endpoint::get(
     OWNER,
     "Returns URLs of a recording, which last ten minutes more than it does.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::AssetNotReady, ErrorCode::AssetWithheld]);
 const DELETE_OWN: Endpoint<ChatCaller> = Endpoint::delete(
@@ -54,6 +56,7 @@ const DELETE_OWN: Endpoint<ChatCaller> = Endpoint::delete(
     OWNER,
     "Deletes a recording that has stopped, with its files and its assets.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::NotFound, ErrorCode::NotPermitted]);
 const LIST: Endpoint<ApiCaller> = Endpoint::get(
@@ -61,10 +64,12 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
     HOST,
     "Lists what hosts have recorded since the room opened, the newest first.",
 )
+.names_in_path()
 .query(&["after"])
 .errors(&[ErrorCode::ParticipantNotFound, ErrorCode::NotPermitted]);
 const PLAY: Endpoint<ApiCaller> =
     Endpoint::get("/v1/rooms/{room}/recordings/{id}/play", HOST, PLAY_OWN.operation.summary)
+        .names_in_path()
         .errors(&[
             ErrorCode::ParticipantNotFound,
             ErrorCode::NotPermitted,

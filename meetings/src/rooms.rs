@@ -53,16 +53,20 @@ const LIST: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN,
     "Lists a user's rooms, the newest first, or for a back end those of all accounts.",
 )
+.names_in_handler()
 .query(&["as", "after"]);
 const CREATE: Endpoint<ChatCaller> =
     Endpoint::post(ALL, ChatCaller::USER, "Makes a room with a short link and a waiting room.")
+        .names_in_handler()
         .query(&["as"])
         .idempotency_key()
         .errors(&[ErrorCode::ChatNotPermitted, ErrorCode::FieldLength, ErrorCode::TooMany]);
 const SHOW: Endpoint<ChatCaller> = Endpoint::get(ONE, OWNER_OR_BACKEND, "Returns an owned room.")
+    .names_in_path()
     .query(&["as"])
     .errors(&[ErrorCode::RoomNotFound]);
 const RENAME: Endpoint<ChatCaller> = Endpoint::patch(ONE, OWNER, "Changes a room's title.")
+    .names_in_path()
     .query(&["as"])
     .errors(&[ErrorCode::RoomNotFound, ErrorCode::FieldLength]);
 const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
@@ -70,14 +74,17 @@ const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
     OWNER_OR_BACKEND,
     "Ends a room's meeting, and deletes the room with its links, its board and its recordings.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::RoomNotFound]);
 const SET_SCHEDULE: Endpoint<ChatCaller> =
     Endpoint::put(SCHEDULE, OWNER, "Replaces the schedule of a room.")
+        .names_in_path()
         .query(&["as"])
         .errors(&[ErrorCode::RoomNotFound]);
 const REMOVE_SCHEDULE: Endpoint<ChatCaller> =
     Endpoint::delete(SCHEDULE, OWNER, "Removes the schedule of a room.")
+        .names_in_path()
         .query(&["as"])
         .errors(&[ErrorCode::RoomNotFound]);
 const CALENDAR: Endpoint<ChatCaller> = Endpoint::get(
@@ -85,6 +92,7 @@ const CALENDAR: Endpoint<ChatCaller> = Endpoint::get(
     OWNER,
     "Returns a room's schedule and short link as an iCalendar file.",
 )
+.names_in_path()
 .query(&["as"])
 .returns(Content::Bytes("text/calendar"))
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::NotFound]);
@@ -93,6 +101,7 @@ const REPLACE_LINK: Endpoint<ChatCaller> = Endpoint::post(
     OWNER,
     "Gives a room a new short link. The old one ends, with the tokens that it has given.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::TooMany]);
 
@@ -219,13 +228,14 @@ async fn list(
 ) -> Result<Json<OwnedRoomList>, Error> {
     let after = request.query()?.remove("after").unwrap_or_default();
     let user = request.caller.user.clone();
+    let prefix = request.caller.reach.prefix();
     let policy = meetings.owner_policy();
     let found = meetings.log().read(move |rows| match user {
         Some(user) => {
             let may_own = owned_rooms::may_own(rows, policy, &user);
             (owned_rooms::of_owner(rows, &user), may_own, Some(display_name(rows, &user)))
         }
-        None => (owned_rooms::page(rows, &after, PAGE_ROOMS), false, None),
+        None => (owned_rooms::page(rows, &prefix, &after, PAGE_ROOMS), false, None),
     });
     let (rooms, may_own, display_name) = found.await?;
 

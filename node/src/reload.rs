@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use applications::Registrar;
 use gateway::{
     GatewayState,
     config::{ConfigReload, ReloadRequest},
@@ -11,10 +12,12 @@ use im_server::Chat;
 use live_service::LiveService;
 use operators::OperatorService;
 use platform_auth::{Keys, Reloadable};
+use platform_log::LogClient;
 use proto::error::{ErrorCode, NodeError};
 use rooms_signal::node_api::RoomPolicy;
 use rooms_webhooks::{Receivers, Webhooks};
 use tokio::{signal::unix::Signal, sync::mpsc};
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     chat_services::ChatServices,
@@ -24,6 +27,7 @@ use crate::{
 
 /// The settings of which several services hold a handle.
 pub(crate) struct SharedSettings {
+    pub(crate) applications: Registrar,
     pub(crate) brand: Reloadable<gateway::Brand>,
     pub(crate) embed: Reloadable<gateway::EmbedOrigins>,
     pub(crate) keys: Keys,
@@ -33,11 +37,18 @@ pub(crate) struct SharedSettings {
 }
 
 impl SharedSettings {
-    pub(crate) fn new(config: &Config) -> anyhow::Result<Self> {
+    pub(crate) async fn start(config: &Config, log: &LogClient) -> anyhow::Result<Self> {
+        let keys = Keys::default();
+        let applications = Registrar::new(log, &keys);
+        applications.check(&config.applications).await?;
+        applications.configure(&config.applications, config.key_settings().keys());
+        applications.registered().await;
+
         Ok(Self {
+            applications,
             brand: Reloadable::new(config.brand.load()?),
             embed: Reloadable::new(config.embed.load()?),
-            keys: config.key_settings().keys(),
+            keys,
             owners: Reloadable::new(config.meetings.policy(config.dev)),
             rooms: Reloadable::new(config.room_policy()),
             warnings: Reloadable::new(crate::defects::warnings(config)),
@@ -67,6 +78,8 @@ impl Reloader {
         mut hangups: Signal,
         mut requests: mpsc::Receiver<ReloadRequest>,
     ) {
+        let _registrar =
+            AbortOnDropHandle::new(spawn::task(self.shared.applications.clone().run()));
         let mut current = started.clone();
         loop {
             let request = tokio::select! {
@@ -90,17 +103,19 @@ impl Reloader {
         let mut next = spawn::blocking(load).await??;
         // It implies an API key and open streams, which must not reach a public listener.
         anyhow::ensure!(next.dev == started.dev, "dev can only change at a restart");
-        next.key_history = current.key_history.with(&next.keys);
+        next.key_history = current.key_history.with(&next.keys_of_cluster());
         let (mut applied, mut restart_required) =
             (current.changes(&next)?, started.changes(&next)?);
         applied.retain(|key| started.can_reload(key, &next));
         restart_required.retain(|key| !started.can_reload(key, &next));
+        self.shared.applications.check(&next.applications).await?;
         self.apply(started, &next)?;
         let warnings = crate::defects::warnings(&next);
         let pending =
             restart_required.iter().map(|key| format!("{key} changes at the next restart."));
         self.shared.warnings.set(warnings.iter().cloned().chain(pending).collect());
         *current = next;
+        self.shared.applications.registered().await;
         self.webhooks.registered().await;
         Ok(ConfigReload { applied, restart_required, warnings })
     }
@@ -114,7 +129,7 @@ impl Reloader {
         platform_logging::set_filter(&next.log.filter()?.directives)?;
         self.tls.reload(tls);
         self.live.reload(live);
-        self.shared.keys.set(&next.key_settings().keys());
+        self.shared.applications.configure(&next.applications, next.key_settings().keys());
         self.shared.brand.set(brand);
         self.shared.embed.set(embed);
         self.shared.owners.set(next.meetings.policy(next.dev));

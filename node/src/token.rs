@@ -56,6 +56,8 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         ..Token::default()
     };
     let signed = keys.sign(args.key.as_deref(), &token).context("signing the token")?;
+    // The key of an application may not name every room.
+    keys.verify(&signed, log_time().as_secs())?;
     writeln!(std::io::stdout(), "{signed}")?;
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use anyhow::Context;
+use applications::UsageReporter;
 use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe, Upkeep, UpkeepSettings};
 use cluster_raft::{ClusterHandle, Role};
 use gateway::{Gateway, config::ReloadRequest};
@@ -59,7 +60,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let started = start_log(&config, &addresses, &index, simulation, &mut signals).await?;
     let Some(StartedLog { cluster, log, join, dispatcher }) = started else { return Ok(()) };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
-    let shared = SharedSettings::new(&config)?;
+    let shared = SharedSettings::start(&config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
     let media =
@@ -84,6 +85,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     library.archive_events(&webhooks);
     let gateway = with_streams(gateway, &live, &library, &services, &cluster);
     let (gateway, meetings) = with_meetings(gateway, &shared, &chat, &live, &library);
+    let (gateway, usage) = with_usage(gateway, &library);
     let operators = OperatorService::start(&config.operators, gateway.state())?;
     let listener = listen(&config, &addresses, &tls, &live, &metrics).await?;
     let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
@@ -119,9 +121,8 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     media.stop_sessions.send_replace(true);
     drop(gateway);
     tokio::join!(library.stop_around(live.stop()), services.stop(), http.stop_when_empty(gauges));
-    tokio::join!(store.stop(), operators.stop(), indexer.stop());
-    webhooks.drain(WEBHOOKS_WITHIN).await;
-    shut(&control, &cluster, &shards, threads).await
+    tokio::join!(store.stop(), operators.stop(), indexer.stop(), usage.stop());
+    shut(&webhooks, &control, &cluster, &shards, threads).await
 }
 
 /// Starts the log, unless a stop signal comes first.
@@ -190,6 +191,14 @@ fn with_meetings(
         policy: shared.owners.clone(),
     });
     (gateway.with_endpoints(meetings.endpoints()), spawn::task(meetings.run_upkeep()))
+}
+
+/// Begins to measure usage, and lets the gateway show it.
+fn with_usage(gateway: Gateway, media: &MediaService) -> (Gateway, UsageReporter) {
+    let api = gateway.state().api.clone();
+    let renditions = media.renditions.clone();
+    let reporter = UsageReporter::start(&api.log, Box::new(move || renditions.running()));
+    (gateway.with_endpoints(applications::endpoints(&api)), reporter)
 }
 
 /// Lets the gateway document endpoints, and returns their routes. Inside its own REST API they
@@ -313,13 +322,16 @@ fn admin_endpoints(
     }))
 }
 
-/// Ends the control of media, closes the log, then stops the media threads and waits for them.
+/// Delivers the last webhooks, ends the control of media, closes the log, then stops the media
+/// threads and waits for them.
 async fn shut(
+    webhooks: &Webhooks,
     control: &JoinHandle<()>,
     cluster: &ClusterHandle,
     shards: &[sfu_shard::ShardHandle],
     threads: sfu_shard::Threads,
 ) -> anyhow::Result<()> {
+    webhooks.drain(WEBHOOKS_WITHIN).await;
     control.abort();
     if let Err(error) = cluster.shutdown().await {
         tracing::error!(%error, "the log did not close cleanly; the next start repairs it");

@@ -66,6 +66,10 @@ text_id!(
     RoomName
 );
 text_id!(
+    /// An [application](crate::application), as the configuration calls it.
+    ApplicationName
+);
+text_id!(
     /// One opening of a room: `RM_` and 12 characters.
     RoomSid
 );

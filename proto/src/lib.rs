@@ -17,10 +17,11 @@
 //! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
 //! [`recorded_file`] recordings and screenshots; [`lease`] leases of jobs; [`level`] feature
 //! levels; [`cluster`] whose data something is; [`error`] stable codes; [`backoff`] delays of
-//! retries.
+//! retries; [`application`] who owns a name.
 #![no_std]
 extern crate alloc;
 
+pub mod application;
 pub mod backoff;
 pub mod bits;
 pub mod cluster;

@@ -31,6 +31,12 @@ impl Utc {
         Self { year, month, day, ms: unix_ms % 86_400_000 }
     }
 
+    /// The months since January 1970.
+    #[must_use]
+    pub const fn months(self) -> u64 {
+        (self.year - 1970) * 12 + self.month - 1
+    }
+
     /// `20261217-055737`, as file names carry it.
     #[must_use]
     pub fn compact(self) -> String {

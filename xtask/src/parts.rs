@@ -152,6 +152,11 @@ pub(crate) const PARTS: &[Part] = &[
         scenarios: &["e2e/reference.", "solo/owned-rooms."],
     },
     Part {
+        name: "applications",
+        sources: &["applications/", "state/machine/src/application", "state/machine/src/usage"],
+        scenarios: &["e2e/applications.", "e2e/reference.", "e2e/routes.", "e2e/usage."],
+    },
+    Part {
         name: "admission",
         sources: &[
             "state/machine/src/standing", "state/calls/src/admissions/",

@@ -13,6 +13,7 @@ pub(crate) const SIGNALLING: &[Endpoint<Anonymous>] = &[
         JOINER,
         "Joins a room over LiveKit's signalling WebSocket. Further parameters describe the client.",
     )
+    .names_in_token()
     .query(&["access_token", "protocol", "auto_subscribe", "reconnect", "sid"])
     .amend(as_socket),
     Endpoint::get(
@@ -20,6 +21,7 @@ pub(crate) const SIGNALLING: &[Endpoint<Anonymous>] = &[
         JOINER,
         "Joins a room over LiveKit's signalling WebSocket, with one peer connection.",
     )
+    .names_in_token()
     .query(&["access_token", "join_request"])
     .amend(as_socket),
     Endpoint::get(
@@ -27,10 +29,12 @@ pub(crate) const SIGNALLING: &[Endpoint<Anonymous>] = &[
         JOINER,
         "Says why a join at /rtc is refused, which a browser cannot see of a WebSocket.",
     )
+    .names_in_token()
     .query(&["access_token"])
     .returns(Content::Bytes("text/plain"))
     .amend(refuse_in_text),
     Endpoint::get("/rtc/v1/validate", JOINER, "Says why a join at /rtc/v1 is refused.")
+        .names_in_token()
         .query(&["access_token", "join_request"])
         .returns(Content::Bytes("text/plain"))
         .amend(refuse_in_text),
@@ -42,6 +46,7 @@ pub(crate) const AGENT_SOCKET: Endpoint<Anonymous> = Endpoint::get(
     Anonymous::token_in_handler("agent for all rooms, by a key that may sign roomJoin"),
     "Registers an agent worker over LiveKit's WebSocket for workers, and offers it jobs.",
 )
+.names_in_token()
 .query(&["access_token"])
 .amend(as_socket);
 

@@ -64,6 +64,7 @@ const fn offer(
     summary: &'static str,
 ) -> Endpoint<Anonymous> {
     Endpoint::post(path, right, summary)
+        .names_in_token()
         .accepts(Content::Bytes(SDP))
         .returns(Content::Bytes(SDP))
         .errors(&[ErrorCode::SdpMalformed, ErrorCode::SdpUnacceptable])
@@ -75,10 +76,12 @@ const fn probe(path: &'static str) -> Endpoint<Anonymous> {
         Anonymous::PUBLIC,
         "Answers 204, with the media type of offers in Accept-Post.",
     )
+    .names_in_token()
 }
 
 const fn find(path: &'static str) -> Endpoint<Anonymous> {
     Endpoint::get(path, SECRET_URL, "Answers 204 while the session exists.")
+        .names_in_token()
         .errors(&[ErrorCode::NotFound])
 }
 
@@ -88,10 +91,13 @@ const fn trickle(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonym
         right,
         "Adds ICE candidates, or restarts ICE and returns the new fragment.",
     )
+    .names_in_token()
     .accepts(Content::Bytes(SDP_FRAGMENT))
     .errors(&[ErrorCode::NotFound, ErrorCode::PreconditionFailed])
 }
 
 const fn end(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonymous> {
-    Endpoint::delete(path, right, "Ends the session.").errors(&[ErrorCode::NotFound])
+    Endpoint::delete(path, right, "Ends the session.")
+        .names_in_token()
+        .errors(&[ErrorCode::NotFound])
 }

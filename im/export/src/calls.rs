@@ -3,6 +3,7 @@
 use proto::{error::NodeError, id::Identity, im::UserId, store::View};
 use serde_json::{Value, json};
 use state_calls::call_history::{self, Call, CallFilter, Session};
+use state_machine::application_table::ApplicationTable;
 
 use crate::{
     json::time,
@@ -28,6 +29,12 @@ fn page(rows: &dyn View, user: &UserId, cursor: Option<Cursor>) -> Page<Cursor> 
     let Some(call) = call_history::calls(rows, &filter, before_call, 1).items.pop() else {
         return Page { lines: Vec::new(), next: None };
     };
+
+    // In the rooms of another application, the same identity is somebody else.
+    if !ApplicationTable::read(rows).have_same_owner(call.room.as_str(), user.as_str()) {
+        let next = Cursor { before_call: Some(call.number), after_session: None };
+        return Page { lines: Vec::new(), next: Some(next) };
+    }
 
     let sessions = call_history::sessions(rows, &call, Some(&identity), after_session, PAGE_ROWS);
     let lines = sessions.items.iter().map(|(session, _)| line(&call, session)).collect();

@@ -25,6 +25,7 @@ const START: Endpoint<ChatCaller> = Endpoint::post(
     "Starts the export of a person's data as a ZIP file. For the user once a day, and for back \
      ends at any time.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::AccountNotFound, ErrorCode::ChatNotPermitted]);
 const SHOW: Endpoint<ChatCaller> = Endpoint::get(
@@ -32,6 +33,7 @@ const SHOW: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN.and_in_handler("imAdmin for another person"),
     "Returns how far the caller's export of a person is, and then its link, for 24 hours.",
 )
+.names_in_path()
 .query(&["as"])
 .errors(&[ErrorCode::NotFound, ErrorCode::ChatNotPermitted]);
 

@@ -513,7 +513,10 @@ impl Chat {
                 Err(Reject::AccountNotFound { user: name() }.into())
             }
             Some(AccountState::Disabled) => Err(Reject::AccountDisabled { user: name() }.into()),
-            Some(AccountState::Active) if access.good => Ok(access.epoch),
+            Some(AccountState::Active) if access.good => {
+                self.shared.log.count_active(std::slice::from_ref(&user.user));
+                Ok(access.epoch)
+            }
             Some(AccountState::Active) => Err(Reject::SessionEnded.into()),
         }
     }

@@ -59,6 +59,10 @@ impl Chat {
     /// # Errors
     /// `CallbackRefused` is final. Other errors have a time to retry after.
     pub async fn review_sign_up(&self, mut sign_up: SignUp) -> Result<Profile, Error> {
+        // These come by SMS or OIDC, which belong to no application.
+        if self.application_allows_sign_up(sign_up.user.as_str()).is_some() {
+            return Err(Error::SignUpClosed);
+        }
         self.review(ReviewSubject::SignUp(&mut sign_up), "").await?;
         Ok(sign_up.profile)
     }

@@ -8,6 +8,7 @@
 //! are started with.
 
 mod announcer;
+mod applications;
 mod attendance;
 mod blocks;
 mod call_chat;

@@ -32,6 +32,7 @@ const CREATE: Endpoint<ApiCaller> = Endpoint::post(
     ApiCaller::ROOM_INGRESS,
     "Creates an ingress: the stream joins the room as a participant whenever it is published.",
 )
+.names_in_handler()
 .rate_limit(per_key)
 .idempotency_key()
 .errors(&[
@@ -42,9 +43,11 @@ const CREATE: Endpoint<ApiCaller> = Endpoint::post(
 ]);
 const LIST: Endpoint<ApiCaller> =
     Endpoint::get(ALL, ApiCaller::ROOM_INGRESS, "Lists the ingresses of a room.")
+        .names_in_path()
         .rate_limit(per_key);
 const SHOW: Endpoint<ApiCaller> =
     Endpoint::get(ONE, ApiCaller::ROOM_INGRESS, "Returns an ingress and its state.")
+        .names_in_path()
         .rate_limit(per_key)
         .errors(&[ErrorCode::IngressNotFound, ErrorCode::NotFound]);
 const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
@@ -52,6 +55,7 @@ const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
     ApiCaller::ROOM_INGRESS,
     "Updates the ingress participant. If it is in the room, it leaves and rejoins.",
 )
+.names_in_path()
 .rate_limit(per_key)
 .errors(&[ErrorCode::IngressNotFound, ErrorCode::NotFound, ErrorCode::IngressIdentityTaken]);
 const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
@@ -59,6 +63,7 @@ const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
     ApiCaller::ROOM_INGRESS,
     "Deletes an ingress: removes its participant and revokes its stream key.",
 )
+.names_in_path()
 .rate_limit(per_key)
 .errors(&[ErrorCode::IngressNotFound, ErrorCode::NotFound]);
 
@@ -98,6 +103,9 @@ impl AuthorizedRequest {
     /// A room's administrator may use only streams it may play, so the request carries the stream's
     /// signature. The input that is returned ends when that right does.
     async fn admit_input(&self, api: &LiveApi, input: Input) -> Result<Input, Error> {
+        if let Input::Stream { name } = &input {
+            self.caller.reach().require(name.as_str())?;
+        }
         let (Input::Stream { name }, Some(_)) = (&input, &self.caller.grant.room) else {
             return Ok(input);
         };

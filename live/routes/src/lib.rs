@@ -31,7 +31,7 @@ use self::audience::AudienceState;
 pub use self::{
     api::{
         LiveApi,
-        egress::{egress_id, stream_name},
+        egress::egress_id,
         egress_targets::OpenedTarget,
         ingress::{IngestUrl, ingress_id, stream_key},
     },

@@ -25,15 +25,18 @@ const CREATE: Endpoint<ApiCaller> = Endpoint::post(
     HOST.and_in_handler("the same for the other room, as roomRecord for all rooms gives it"),
     "Shows a host of this room and a host of another in each other's room.",
 )
+.names_in_handler()
 .errors(&[
     ErrorCode::ParticipantNotFound,
     ErrorCode::AdmissionDenied,
     ErrorCode::TooMany,
     ErrorCode::RoomNotFound,
 ]);
-const LIST: Endpoint<ApiCaller> = Endpoint::get(ALL, HOST, "Lists the links of a room.");
+const LIST: Endpoint<ApiCaller> =
+    Endpoint::get(ALL, HOST, "Lists the links of a room.").names_in_path();
 const END: Endpoint<ApiCaller> =
     Endpoint::delete(ONE, HOST, "Ends a link, from either of its rooms.")
+        .names_in_path()
         .errors(&[ErrorCode::NotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {

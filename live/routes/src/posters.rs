@@ -38,14 +38,17 @@ const UPLOAD: Endpoint<ApiCaller> = Endpoint::put(
     HOST,
     "Sets a stream's poster: a JPEG, PNG or WebP of up to 2 MiB and 4096 pixels a side.",
 )
+.names_in_path()
 .errors(&[ErrorCode::TooMany, ErrorCode::StorageUnavailable]);
-const REMOVE: Endpoint<ApiCaller> =
-    Endpoint::delete(POSTER, HOST, "Removes a stream's poster.").errors(&[ErrorCode::NotFound]);
+const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(POSTER, HOST, "Removes a stream's poster.")
+    .names_in_path()
+    .errors(&[ErrorCode::NotFound]);
 const DOWNLOAD: Endpoint<Anonymous> = Endpoint::get(
     "/v1/streams/{stream}/poster/{id}",
     Anonymous::proof_in_handler("what playing the stream needs, such as its signed URL"),
     "Returns the poster that a stream's details name to a client that may play the stream.",
 )
+.names_in_path()
 .query(&["txSecret", "txTime"])
 .returns(Content::Bytes("image/*"))
 .errors(&[ErrorCode::StreamDenied, ErrorCode::NotFound]);

@@ -38,18 +38,22 @@ const SHOW: Endpoint<Anonymous> = Endpoint::get(
     Anonymous::proof_in_handler("what playing the stream needs, such as its signed URL"),
     "Returns a stream's title, times and number of viewers to a client that may play it.",
 )
+.names_in_path()
 .query(&["txSecret", "txTime"])
 .errors(&[ErrorCode::StreamDenied]);
 const PUT: Endpoint<ApiCaller> =
     Endpoint::put(DETAILS, HOST, "Writes a stream's details; absent fields are unchanged.")
+        .names_in_path()
         .errors(&[ErrorCode::FieldLength, ErrorCode::TooMany]);
 const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
     DETAILS,
     HOST,
     "Removes a stream's details with its chat, poster and reminders.",
-);
+)
+.names_in_path();
 const LIST: Endpoint<ApiCaller> =
     Endpoint::get("/v1/stream-details", ApiCaller::RECORD_ALL, "Lists the details of streams.")
+        .names_in_handler()
         .query(&["cursor"]);
 
 pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<AudienceState> {
@@ -86,8 +90,9 @@ async fn show(
         let room = stream_details::room_of(&stream);
         let token = tokens::reminder_token(&room, api.clock.now().as_secs());
         let token = api.bind_to_viewer(token, &viewer).ok();
+        let key = api.signer_across_owners(&room, &viewer);
         // Where no key may sign for viewers, the page offers no reminder.
-        let signed = token.and_then(|token| api.keys.sign(None, &token).ok());
+        let signed = token.and_then(|token| api.keys.sign(key.as_deref(), &token).ok());
         shown.reminder_token = signed.unwrap_or_default();
     }
     Ok(Reply::new(ProtoJson(shown)).with([(header::CACHE_CONTROL, "no-store")]))
@@ -185,10 +190,11 @@ async fn list(
 ) -> Result<ProtoJson<pb::StreamCards>, Error> {
     let cursor = query_of(request.parts.uri.query(), &["cursor"])?.pop();
     let from = cursor.map(|(_, from)| from).unwrap_or_default();
+    let prefix = request.caller.reach().prefix();
 
     api.log.linearizable().await?;
     let cards = api.log.read(move |rows| {
-        let page = stream_details::page(rows, &from, PAGE_STREAMS + 1);
+        let page = stream_details::page(rows, &prefix, &from, PAGE_STREAMS + 1);
         let next = page.get(PAGE_STREAMS).map(|details| details.stream.to_string());
         let entry = |details: StreamDetails| (details.stream.to_string(), completed(rows, details));
         let cards = page.into_iter().take(PAGE_STREAMS).map(entry).collect();

@@ -19,10 +19,13 @@ use crate::{LiveApi, api::egress::Host, targets::require_level, viewers::sign};
 /// The longest life of a signature, in seconds. Only a new key or a ban ends it sooner.
 const SIGNED_S_MAX: u64 = 366 * 86_400;
 
-/// These links open any stream, as the keys in the configuration do.
+/// These links open any stream, as the keys in the configuration do. An application does not get
+/// those keys, and asks here for its own streams.
 const OPERATOR: Right<ApiCaller> =
-    Right::new("nodeAdmin and roomRecord for all rooms", |caller, _| {
-        caller.require_node_admin()?;
+    Right::new("roomRecord for all rooms, with nodeAdmin or from an application", |caller, _| {
+        if caller.application.is_none() {
+            caller.require_node_admin()?;
+        }
         caller.require_record_all()
     });
 
@@ -30,13 +33,15 @@ const SIGN: Endpoint<ApiCaller> = Endpoint::post(
     "/v1/streams/{stream}/links",
     OPERATOR,
     "Signs the key with which an encoder publishes a stream, and the link to its watch page.",
-);
+)
+.names_in_path();
 const MAKE_HOST_LINK: Endpoint<ApiCaller> = Endpoint::post(
     "/v1/streams/{stream}/host-links",
     OPERATOR.and_in_handler("roomAdmin"),
     "Makes a link to a stream's watch page for a host. It is revoked with the hosts' invite links \
      of the room stoa.stream.NAME.",
-);
+)
+.names_in_path();
 
 type LinkRequest = ApiRequest<ApiCaller, ProtoJson<pb::StreamLinkSpec>>;
 
@@ -68,7 +73,9 @@ async fn make_host_link(
 ) -> Result<ProtoJson<pb::StreamHostLink>, Error> {
     let caller = &request.caller;
     let room = stream_details::room_of(&stream);
-    caller.require_room_admin(&room)?;
+    if caller.application.is_none() || !caller.grant.room_admin {
+        caller.require_room_admin(&room)?;
+    }
     let expires_at = expiry_s(&api, &request, invite_link::VALID_S_MAX)?;
     let Signatures { play, .. } = signatures(&api, &stream, expires_at)?;
 

@@ -36,17 +36,20 @@ const SET: Endpoint<ApiCaller> = Endpoint::put(
     ApiCaller::RECORD_ALL,
     "Sets the platforms that a stream is forwarded to whenever it is published.",
 )
+.names_in_path()
 .errors(&[ErrorCode::MixSpecInvalid]);
 const LIST: Endpoint<ApiCaller> = Endpoint::get(
     PATH,
     ApiCaller::RECORD_ALL,
     "Lists the targets of a stream, each with its state.",
-);
+)
+.names_in_path();
 const REMOVE: Endpoint<ApiCaller> = Endpoint::delete(
     PATH,
     ApiCaller::RECORD_ALL,
     "Removes all targets of a stream, and ends its pushes.",
-);
+)
+.names_in_path();
 
 pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
     endpoints.serve(LIST, list).serve(SET, set).serve(REMOVE, remove)

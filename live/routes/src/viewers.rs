@@ -56,6 +56,7 @@ const ISSUE_PASS: Endpoint<Anonymous> = Endpoint::post(
     "Issues a live chat token (pass) to an authorized viewer of a stream that has a chat. \
      Sending an earlier pass as the token keeps the identity.",
 )
+.names_in_path()
 .query(&["txSecret", "txTime"])
 .errors(&[ErrorCode::StreamDenied, ErrorCode::NotFound, ErrorCode::NameTooLong]);
 const INVITE: Endpoint<ApiCaller> = Endpoint::post(
@@ -63,16 +64,19 @@ const INVITE: Endpoint<ApiCaller> = Endpoint::post(
     ApiCaller::ROOM_HOST.and_in_handler("not to be kept out of it"),
     "Invites a viewer into the room through the live chat.",
 )
+.names_in_path()
 .rate_limit(per_viewer)
 .errors(&[ErrorCode::AdmissionDenied]);
 const DECLINE: Endpoint<ApiCaller> =
     Endpoint::delete(INVITATION, ApiCaller::ROOM_HOST, "Declines a viewer's request to join.")
+        .names_in_path()
         .rate_limit(per_viewer);
 const ACCEPT: Endpoint<ApiCaller> = Endpoint::post(
     ACCEPTANCE,
     ApiCaller::TOKEN.and_in_handler("that it is the invited viewer's pass"),
     "Exchanges an invitation for a room token.",
 )
+.names_in_path()
 .rate_limit(per_viewer)
 .errors(&[ErrorCode::StreamDenied]);
 const SHOW_AUDIENCE: Endpoint<ApiCaller> = Endpoint::get(
@@ -80,6 +84,7 @@ const SHOW_AUDIENCE: Endpoint<ApiCaller> = Endpoint::get(
     PRESENT,
     "Returns the room's live status, start time and viewer count, and whether it is recorded.",
 )
+.names_in_path()
 .rate_limit(per_viewer);
 
 pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<AudienceState> {
@@ -151,7 +156,8 @@ async fn chat_token(
         token = viewing::bind_to_broadcast(token, &egress.id);
     }
 
-    let key = viewer.broadcast.as_ref().map(|egress| egress.account.as_str());
+    let of_cluster = api.signer_across_owners(room, &viewer);
+    let key = of_cluster.as_deref().or_else(|| Some(&viewer.broadcast.as_ref()?.account));
     Ok(ProtoJson(pb::Pass {
         token: sign(&api, key, &token)?,
         identity: token.sub,

@@ -7,7 +7,8 @@
 //! streams published into rooms; `pull` streams of other servers; `forwarding` streams pushed to
 //! them; `recording` recordings on request and joins; `remote_streams` streams of other nodes;
 //! `whep` WebRTC viewers and publishers; `control` disconnecting and bans; `streams` the gateway's
-//! view; `faults` webhooks for lost media. Below them: `live_to_rtp`; `reporter` ordered reports to
+//! view; `faults` webhooks for lost media; `application_limits`.
+//! Below them: `live_to_rtp`; `reporter` ordered reports to
 //! the log; `saved_jobs` jobs that a file holds at level 0; `request` checks of HTTP requests;
 //! `mint` randomness; `announcement` the size of lists for other nodes. `sessions`
 //! reports publishers to the log, and `viewers` counts over the cluster. `edges` lists edges, and
@@ -16,6 +17,7 @@
 //! `withholding` bans that cover recordings; `rtmp_sessions` mini programs in calls.
 
 mod announcement;
+mod application_limits;
 mod automatic_outputs;
 mod buckets;
 pub mod control;

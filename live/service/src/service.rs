@@ -383,6 +383,7 @@ fn start_reports(
     viewer_events: &Reloadable<bool>,
     Cluster { log, mesh, webhooks, .. }: Cluster<'_>,
 ) -> StreamReports {
+    crate::application_limits::enforce(log.clone(), registry);
     StreamReports::start(log, mesh, registry).with_departures(DepartureReporter {
         log: log.clone(),
         registry: registry.clone(),
@@ -405,6 +406,7 @@ fn endpoints(
         jobs: Arc::clone(jobs),
         joins: joins.clone(),
         authenticator: auth.clone(),
+        log: auth.log().clone(),
     };
     let playback = http::router(registry.clone(), hls.clone());
 

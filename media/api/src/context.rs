@@ -7,7 +7,7 @@ use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, secret::Secrets};
 use platform_http::{ApiState, Error};
 use platform_log::LogClient;
-use proto::error::NodeError;
+use proto::{application::Limit, error::NodeError, id::ApplicationName};
 use serde::{Deserialize, Serialize};
 use state_machine::Domain;
 
@@ -52,12 +52,53 @@ pub struct Scope {
     pub key: String,
 }
 
+impl Scope {
+    /// The application whose library it is.
+    #[must_use]
+    pub fn application(&self) -> Option<ApplicationName> {
+        ApplicationName::of_library(&self.library)
+    }
+
+    /// A name for a new stream, with the prefix of that application.
+    #[must_use]
+    pub fn own_name(&self, name: &str) -> String {
+        self.application().map_or_else(|| name.to_owned(), |owner| owner.prefixed(name))
+    }
+}
+
 impl MediaContext {
     /// The scope of an API key.
     #[must_use]
     pub fn scope(&self, key: &str) -> Scope {
+        if let Some(application) = self.keys.application_of(key) {
+            return Scope { library: application.library(), key: key.into() };
+        }
         let is_separate = self.access.get().separate_keys.iter().any(|own| own == key);
         Scope { library: if is_separate { key.into() } else { String::new() }, key: key.into() }
+    }
+
+    /// The scope of an application itself.
+    #[must_use]
+    pub fn scope_of_application(&self, application: &ApplicationName) -> Scope {
+        // The empty key is the cluster's, which may use every bucket.
+        let key = self.keys.first_of(application.as_str()).unwrap_or_else(|| application.library());
+        Scope { library: application.library(), key }
+    }
+
+    /// The scope that gets what nobody's key has asked to be made of a stream.
+    #[must_use]
+    pub fn scope_of_stream(&self, stream: &str) -> Scope {
+        let state = self.log.state();
+        let owner = state.applications.owner_name(stream);
+        owner.map(|owner| self.scope_of_application(owner)).unwrap_or_default()
+    }
+
+    /// Refuses something new in a library whose application has reached a limit.
+    ///
+    /// # Errors
+    /// It has.
+    pub fn check_limit(&self, scope: &Scope, limit: Limit) -> Result<(), Error> {
+        Ok(self.log.check_meter(&scope.library, limit)?)
     }
 
     /// The log's time.

@@ -16,7 +16,10 @@ use media_model::{
     location::MediaInput,
 };
 use platform_http::endpoint::Anonymous;
-use proto::error::{ErrorCode, NodeError};
+use proto::{
+    application::Limit,
+    error::{ErrorCode, NodeError},
+};
 use schemars::JsonSchema;
 use serde_json::Value;
 use storage_io::tus::{Bounds, Chunk, Writer};
@@ -47,12 +50,14 @@ const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
     "Creates an asset that waits for its original. With a source it is fetched, \
      and the answer is 202.",
 )
+.names_in_token()
 .idempotency_key();
 const PUT: Endpoint<Anonymous> = Endpoint::put(
     ORIGINAL,
     UPLOADER,
     "Uploads an asset's original as the body. The answer means that it is durable.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::AssetNotReady, ErrorCode::UploadExpired]);
 
 /// A new asset, and where its original comes from.
@@ -167,6 +172,7 @@ impl Service {
             file_name.clone_into(&mut asset.name);
         }
         check_new(&asset, self.context.now()).map_err(invalid)?;
+        self.context.check_limit(scope, Limit::StoredBytes)?;
         if let Some((look_up, number)) = self.orchestrations.get().zip(asset.orchestration) {
             look_up(scope.clone(), number).await.map_err(|error| match error.code() {
                 ErrorCode::OrchestrationNotFound => Error::field("orchestration", error),

@@ -11,6 +11,7 @@ use media_model::{
     unit::Seconds,
 };
 use proto::{
+    application,
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
     level::Level,
@@ -52,6 +53,7 @@ impl Host {
             Err(error) if error.code() == ErrorCode::TaskNotFound => {}
             found => return found.map(|row| (row, false)),
         }
+        self.context.check_limit(scope, application::Limit::StoredBytes)?;
         self.check_targets(scope, &request, &plan, egress.is_some()).await?;
         let node = self.choose_node().await?;
         let mut row = self.new_row(scope, id, &request, &plan);
@@ -86,7 +88,7 @@ impl Host {
             width: plan.format.width,
             height: plan.format.height,
             frame_rate: plan.format.frame_rate,
-            stream: format!("page-{id}"),
+            stream: scope.own_name(&format!("page-{id}")),
             max_duration: Seconds(plan.max_duration.as_secs_f64()),
             context: request.context.clone(),
             created_at: self.context.now(),

@@ -22,17 +22,23 @@ const ALL: &str = "/v1/pages";
 const NOT_FOUND: &[ErrorCode] = &[ErrorCode::TaskNotFound];
 
 const CREATE: Endpoint<LibraryCaller> =
-    Endpoint::post(ALL, LibraryCaller::WRITE, "Records a web page.").idempotency_key();
+    Endpoint::post(ALL, LibraryCaller::WRITE, "Records a web page.")
+        .names_in_token()
+        .idempotency_key();
 const LIST: Endpoint<LibraryCaller> =
     Endpoint::get(ALL, LibraryCaller::READ, "Lists page recordings.")
+        .names_in_token()
         .query(&["state", "after", "limit"]);
 const READ: Endpoint<LibraryCaller> =
-    Endpoint::get("/v1/pages/{id}", LibraryCaller::READ, "A page recording.").errors(NOT_FOUND);
+    Endpoint::get("/v1/pages/{id}", LibraryCaller::READ, "A page recording.")
+        .names_in_token()
+        .errors(NOT_FOUND);
 const PICTURE: Endpoint<LibraryCaller> = Endpoint::get(
     "/v1/pages/{id}/picture",
     LibraryCaller::READ,
     "What the page of a recording shows now, as a JPEG.",
 )
+.names_in_token()
 .errors(NOT_FOUND);
 
 /// Page recordings, newest first.
@@ -67,7 +73,8 @@ pub(crate) fn endpoints(pages: &Pages) -> Endpoints<()> {
                             request: ApiRequest<LibraryCaller>| {
             control(pages, id, request, action)
         };
-        let endpoint = Endpoint::post(path, LibraryCaller::WRITE, summary).errors(NOT_FOUND);
+        let endpoint =
+            Endpoint::post(path, LibraryCaller::WRITE, summary).names_in_token().errors(NOT_FOUND);
         endpoints = endpoints.serve(endpoint, handler);
     }
     endpoints.with_state(pages.clone())

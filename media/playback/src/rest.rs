@@ -36,6 +36,7 @@ const PLAY: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::READ,
     "Returns signed URLs that last for `seconds`; by default two hours more than the asset.",
 )
+.names_in_token()
 .query(&["seconds"])
 .errors(&[
     ErrorCode::AssetNotFound,
@@ -48,6 +49,7 @@ const PREVIEW: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::WRITE,
     "Returns URLs that also open a held or blocked asset and its evidence.",
 )
+.names_in_token()
 .query(PLAY.operation.query)
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::AssetNotReady, ErrorCode::RoleMissing]);
 const DOWNLOAD: Endpoint<LibraryCaller> = Endpoint::get(
@@ -55,12 +57,14 @@ const DOWNLOAD: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::WRITE,
     "Returns a file as it is stored, of an encrypted asset too. Takes Range.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound]);
 const SHOW: Endpoint<LibraryCaller> = Endpoint::get(
     ENCRYPTION,
     LibraryCaller::READ,
     "Returns how an asset's playback is encrypted, without secrets.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::NotFound]);
 const ENCRYPT: Endpoint<LibraryCaller> = Endpoint::put(
     ENCRYPTION,
@@ -68,12 +72,14 @@ const ENCRYPT: Endpoint<LibraryCaller> = Endpoint::put(
     "Encrypts an asset's playback from now on; absent fields are unchanged. \
      A key server is asked at once.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound]);
 const DECRYPT: Endpoint<LibraryCaller> = Endpoint::delete(
     ENCRYPTION,
     LibraryCaller::WRITE,
     "Ends the encryption of an asset's playback.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound]);
 
 impl Playback {

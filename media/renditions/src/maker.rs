@@ -72,6 +72,15 @@ impl Makers {
         }
     }
 
+    /// How many renditions are being made of each stream.
+    pub(crate) fn running(&self) -> Vec<(StreamName, usize)> {
+        let count = |(stream, making): (&StreamName, &Making)| match making {
+            Making::Running(renditions, _) => Some((stream.clone(), renditions.len())),
+            Making::Failed => None,
+        };
+        self.streams().iter().filter_map(count).collect()
+    }
+
     /// What this node makes of a stream, or could begin to.
     pub(crate) fn offered(&self, stream: &StreamName) -> Vec<Variant> {
         self.possible(&self.streams(), stream).into_iter().map(Rendition::variant).collect()

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 use live_origin::{Hls, StreamRegistry};
 use media_sandbox::Sandbox;
 use mesh::{Channel, Mesh};
+use proto::id::StreamName;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{Config, maker::Makers, peers, viewing::Viewings};
@@ -34,6 +35,12 @@ impl Renditions {
         let peers = peers::serve(Arc::clone(&makers), mesh.incoming_streams(Channel::Renditions));
         let peers = Arc::new(AbortOnDropHandle::new(spawn::task(peers)));
         Self { makers, _viewings: viewings, _peers: peers }
+    }
+
+    /// How many renditions this node is making of each stream.
+    #[must_use]
+    pub fn running(&self) -> Vec<(StreamName, usize)> {
+        self.makers.running()
     }
 
     /// Ends its workers.

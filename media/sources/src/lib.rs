@@ -118,7 +118,7 @@ impl Sources {
     /// # Errors
     /// The location is unknown, `scope` may not use it, or the path leaves it.
     pub fn check_object(&self, scope: &Scope, object: &ObjectPath) -> Result<(), FieldError> {
-        self.locations.check(&scope.key, object)
+        self.locations.check(scope, object)
     }
 
     /// Copies an object to a local file. After a fault there is no file.
@@ -194,7 +194,10 @@ impl Sources {
     #[must_use]
     pub fn has_location(&self, location: &str) -> bool {
         self.locations
-            .check("", &ObjectPath { location: location.into(), path: String::new() })
+            .check(
+                &Scope::default(),
+                &ObjectPath { location: location.into(), path: String::new() },
+            )
             .is_ok()
     }
 

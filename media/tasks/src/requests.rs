@@ -14,6 +14,7 @@ use media_model::{
 };
 use platform_log::Update;
 use proto::{
+    application::Limit,
     error::{ErrorCode, NodeError},
     store::View,
 };
@@ -70,11 +71,38 @@ impl Tasks {
         id: &str,
         task: NewTask,
     ) -> Result<(Task, bool), Error> {
+        self.create_within(&[Limit::TranscodingMinutes, Limit::StoredBytes], scope, id, task).await
+    }
+
+    /// As [`Self::create`], for a task that finishes work under way. No limit of an application
+    /// refuses it.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn create_follow_up(
+        &self,
+        scope: &Scope,
+        id: &str,
+        task: NewTask,
+    ) -> Result<(Task, bool), Error> {
+        self.create_within(&[], scope, id, task).await
+    }
+
+    async fn create_within(
+        &self,
+        limits: &[Limit],
+        scope: &Scope,
+        id: &str,
+        task: NewTask,
+    ) -> Result<(Task, bool), Error> {
         self.until_current().await?;
         if let Ok(known) = self.find(scope, id).await {
             return Ok((self.show(&known), false));
         }
         let spec = self.with_catalog(scope, |catalog| plan::task(catalog, task)).await??;
+        if spec.steps.iter().any(|step| step.is_metered()) {
+            limits.iter().try_for_each(|limit| self.context.check_limit(scope, *limit))?;
+        }
         self.check_outputs(scope, &spec).await?;
         self.check_runnable(&spec)?;
         for input in spec.inputs().iter().filter(|input| **input != spec.input) {

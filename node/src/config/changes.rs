@@ -6,6 +6,7 @@ use super::Config;
 
 /// The keys and sections that a reload applies.
 const RELOADABLE: &[&str] = &[
+    "applications",
     "brand",
     "callbacks",
     "chat.limits",

@@ -61,6 +61,10 @@ fn find(known: &Dict, key: &str) -> Option<Value> {
     if key.starts_with("key_grants.") {
         return Some(Value::from(Vec::<String>::new()));
     }
+    if let Some((_, key)) = key.strip_prefix("applications.").and_then(|rest| rest.split_once('.'))
+    {
+        return super::application_sections::defaults()?.find(key);
+    }
     Value::from(known.clone()).find(super::aliases::current(key))
 }
 

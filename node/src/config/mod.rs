@@ -5,6 +5,7 @@
 //! default.
 
 mod aliases;
+mod application_sections;
 mod changes;
 mod edge;
 mod environment;
@@ -153,7 +154,7 @@ impl Config {
         }
         config.source = Source { file: file.map(Path::to_owned), flags: flags.clone() };
         config.override_by(flags);
-        config.key_history = config.key_history.with(&config.keys);
+        config.key_history = config.key_history.with(&config.keys_of_cluster());
         Ok(config)
     }
 
@@ -213,6 +214,7 @@ impl Config {
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
         self.key_settings().check()?;
+        self.check_applications()?;
         self.log.filter()?;
         if self.port_base == 0 || self.port_base > u16::MAX - 32 {
             bail!("port_base is {}, allowed are 1 to {}", self.port_base, u16::MAX - 32);
@@ -436,8 +438,9 @@ fn in_section(key: &str, known: &Dict) -> Option<String> {
 
 /// The first key that is not known, and the nearest one that is.
 fn unknown_in(given: &Dict, known: &Dict, path: &str) -> Option<(String, Option<String>)> {
+    let of_any_name = (path == "applications.").then(application_sections::defaults).flatten();
     for (key, value) in given {
-        let Some(default) = known.get(key) else {
+        let Some(default) = known.get(key).or(of_any_name.as_ref()) else {
             return Some((
                 format!("{path}{key}"),
                 nearest(key, known).map(|near| format!("{path}{near}")),
@@ -445,7 +448,7 @@ fn unknown_in(given: &Dict, known: &Dict, path: &str) -> Option<(String, Option<
         };
         // The key names under [keys] and [key_grants] are the operator's own.
         if let (Value::Dict(_, given), Value::Dict(_, known)) = (value, default)
-            && !["keys", "key_grants"].contains(&key.as_str())
+            && (of_any_name.is_some() || !["keys", "key_grants"].contains(&key.as_str()))
         {
             let unknown = unknown_in(given, known, &format!("{path}{key}."));
             if unknown.is_some() {

@@ -18,7 +18,8 @@ use super::Config;
 impl Config {
     pub(crate) fn key_settings(&self) -> KeySettings<'_> {
         let separate = &self.library.separate_keys;
-        KeySettings { secrets: &self.keys, grants: &self.key_grants, separate }
+        let owners = applications::key_owners(&self.applications);
+        KeySettings { secrets: &self.keys, grants: &self.key_grants, separate, owners }
     }
 
     pub(crate) const fn room_policy(&self) -> RoomPolicy {
@@ -73,7 +74,11 @@ impl Config {
     }
 
     pub(crate) fn webhooks(&self) -> rooms_webhooks::Config {
+        let sections = self.applications.iter();
+        let urls =
+            sections.map(|(name, section)| (name.as_str().into(), section.webhook_urls.clone()));
         rooms_webhooks::Config {
+            application_urls: urls.collect(),
             urls: self.webhook.urls.clone(),
             api_key: self.webhook.api_key.clone(),
             tencent: self.webhook.tencent.clone(),

@@ -50,6 +50,9 @@ pub(crate) struct Config {
     /// The grants that an API key may sign, as `name = ["roomJoin", "im"]`. A key that is not
     /// listed may sign all of them, unless it is in `library.separate_keys`.
     pub(crate) key_grants: BTreeMap<String, Vec<String>>,
+    /// An [application](../operating/applications.md), which owns the names that begin with
+    /// `NAME--`. Give all nodes the same sections.
+    pub(crate) applications: BTreeMap<String, applications::ApplicationConfig>,
     /// The [name, logo and colour](../operating/console.md#name-logo-and-colour) of the pages.
     /// Give all nodes the same section.
     pub(crate) brand: gateway::BrandConfig,
@@ -461,6 +464,7 @@ impl Default for Config {
             keys: BTreeMap::new(),
             keys_file: PathBuf::new(),
             key_grants: BTreeMap::new(),
+            applications: BTreeMap::new(),
             source: super::Source::default(),
             key_history: KeyHistory::default(),
             brand: gateway::BrandConfig::default(),

@@ -84,7 +84,7 @@ pub(crate) struct MediaService {
     live_tasks: LiveTasks,
     failovers: Failovers,
     pages: Pages,
-    renditions: Renditions,
+    pub(crate) renditions: Renditions,
     compat: Compat,
     mirror: Router,
 }

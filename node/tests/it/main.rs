@@ -5,6 +5,7 @@
 
 #![cfg(test)]
 
+mod applications;
 mod backups;
 mod callbacks;
 mod chat;

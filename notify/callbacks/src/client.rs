@@ -12,6 +12,7 @@ use reqwest::{
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
 use serde_json::{Map, Value, json};
+use state_machine::callbacks::application_of;
 use tokio::time::Instant;
 use url::Url;
 
@@ -102,6 +103,7 @@ impl Client {
     /// the time.
     pub(crate) async fn post(
         &self,
+        name: &str,
         url: &Url,
         request: Request,
         span: &mut Span,
@@ -110,7 +112,13 @@ impl Client {
         let head = [("id", id), ("event", event), ("createdAt", now.as_secs().to_string())];
         fields.extend(head.map(|(name, text)| (name.to_owned(), json!(text))));
         let body = Value::Object(fields).to_string();
-        let api_key = self.api_key.get();
+        let api_key = match application_of(name) {
+            Some(own) => self
+                .keys
+                .first_of(own)
+                .ok_or_else(|| Failure(format!("the application {own} has no API key")))?,
+            None => String::clone(&self.api_key.get()),
+        };
         let api_key = Some(api_key.as_str()).filter(|key| !key.is_empty());
         let token = platform_outbound::sign(&self.keys, api_key, body.as_bytes(), now)
             .map_err(|error| Failure(format!("callbacks.api_key cannot sign: {error}")))?;

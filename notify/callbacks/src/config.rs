@@ -5,7 +5,9 @@ use std::{collections::BTreeSet, fmt, ops::RangeInclusive, time::Duration};
 use aws_lc_rs::digest::{SHA256, digest};
 use im_server::review::ReviewKind;
 use serde::{Deserialize, Serialize};
-use state_machine::callbacks::{Kind as EventKind, SUBSCRIPTIONS_MAX, Terms};
+use state_machine::callbacks::{
+    Kind as EventKind, SUBSCRIPTIONS_MAX, SUBSCRIPTIONS_OF_APPLICATIONS_MAX, Terms, application_of,
+};
 use url::Url;
 
 /// The longest name of an address.
@@ -19,7 +21,7 @@ pub struct Config {
     pub api_key: String,
     /// The addresses that are asked before a request, and may refuse or rewrite it.
     before: Vec<BeforeSection>,
-    /// The addresses that are told after an event, at most 8.
+    /// The addresses that are told after an event: at most 8, and 56 of applications.
     after: Vec<AfterSection>,
 }
 
@@ -29,11 +31,14 @@ pub struct Config {
 struct BeforeSection {
     /// A name of 1 to 64 letters, digits, `-` or `_` that is unique in this list.
     name: String,
+    /// The [application](../operating/applications.md) whose users, rooms and streams it hears of,
+    /// and whose first key signs. Empty means the whole cluster.
+    application: String,
     /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
     url: HiddenUrl,
     /// The kinds of request that it is asked about, out of `message`, `edit`, `live_message`,
     /// `group`, `friend`, `account`, `file`, `caption`, `publish` and `play`. At least one is
-    /// required, and each kind has one address at most.
+    /// required, and each kind has one address at most, beside one for each application.
     kinds: Vec<String>,
     /// How long the node waits for the answer, from 100 to 5000 milliseconds.
     timeout_ms: u32,
@@ -47,6 +52,7 @@ impl Default for BeforeSection {
     fn default() -> Self {
         Self {
             name: "default".to_owned(),
+            application: String::new(),
             url: HiddenUrl::default(),
             kinds: Vec::new(),
             timeout_ms: 500,
@@ -62,6 +68,9 @@ struct AfterSection {
     /// A name of 1 to 64 letters, digits, `-` or `_` that is unique in this list. The backlog of
     /// undelivered events belongs to the name.
     name: String,
+    /// The [application](../operating/applications.md) whose users, rooms and streams it hears of,
+    /// and whose first key signs. Empty means the whole cluster.
+    application: String,
     /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
     url: HiddenUrl,
     /// The names of the events that it gets. Empty means all but the frequent ones, and `["*"]`
@@ -77,6 +86,7 @@ impl Default for AfterSection {
     fn default() -> Self {
         Self {
             name: "default".to_owned(),
+            application: String::new(),
             url: HiddenUrl::default(),
             events: Vec::new(),
             keep_s: 86_400,
@@ -164,13 +174,32 @@ impl Config {
         self.addresses().map(drop)
     }
 
+    /// The applications that its addresses name.
+    pub fn applications(&self) -> impl Iterator<Item = &str> {
+        let before = self.before.iter().map(|one| one.application.as_str());
+        let after = self.after.iter().map(|one| one.application.as_str());
+        before.chain(after).filter(|name| !name.is_empty())
+    }
+
     pub(crate) fn addresses(&self) -> Result<Addresses, ConfigError> {
         let before = check_all("before", &self.before, BeforeSection::check)?;
         let after = check_all("after", &self.after, AfterSection::check)?;
         unique("before", "name", before.iter().map(|one| one.name.as_str()))?;
-        unique("before", "kind", before.iter().flat_map(|one| &one.kinds).map(|kind| kind.name()))?;
+        for owner in before.iter().map(|one| application_of(&one.name)) {
+            let own = before.iter().filter(|one| application_of(&one.name) == owner);
+            unique("before", "kind", own.flat_map(|one| &one.kinds).map(|kind| kind.name()))?;
+        }
         unique("after", "name", after.iter().map(|one| one.terms.name.as_str()))?;
-        if after.len() > SUBSCRIPTIONS_MAX {
+
+        let of_applications = self.after.iter().filter(|one| !one.application.is_empty()).count();
+        if of_applications > SUBSCRIPTIONS_OF_APPLICATIONS_MAX {
+            let limit = SUBSCRIPTIONS_OF_APPLICATIONS_MAX;
+            return Err(ConfigError::new(
+                "after",
+                format!("has more than {limit} addresses of applications"),
+            ));
+        }
+        if after.len() - of_applications > SUBSCRIPTIONS_MAX {
             return Err(ConfigError::new(
                 "after",
                 format!("has more than {SUBSCRIPTIONS_MAX} addresses"),
@@ -195,7 +224,7 @@ impl BeforeSection {
             name => named("on_failure", name, &policies, OnFailure::name)?,
         };
         Ok(BeforeAddress {
-            name: checked_name(&self.name)?,
+            name: qualified(&self.application, checked_name(&self.name)?),
             url: self.url.parse()?,
             kinds,
             timeout: Duration::from_millis(
@@ -211,7 +240,7 @@ impl AfterSection {
         let url = self.url.parse()?;
         let hash = digest(&SHA256, url.as_str().as_bytes());
         let terms = Terms {
-            name: checked_name(&self.name)?,
+            name: qualified(&self.application, checked_name(&self.name)?),
             url_digest: u64::from_be_bytes(
                 hash.as_ref().first_chunk().copied().unwrap_or_default(),
             ),
@@ -263,6 +292,11 @@ fn unique<'a>(
         Some(name) => Err(ConfigError::new(list, format!("has the {what} {name:?} twice"))),
         None => Ok(()),
     }
+}
+
+/// The name of an address, as [`application_of`] reads it.
+fn qualified(application: &str, name: String) -> String {
+    if application.is_empty() { name } else { format!("{application}:{name}") }
 }
 
 fn checked_name(name: &str) -> Result<String, ConfigError> {

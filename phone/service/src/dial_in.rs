@@ -43,12 +43,14 @@ const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     HOST,
     "Returns the telephone numbers of meetings, and the caller's own PIN for this one.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied]);
 const MAKE: Endpoint<ApiCaller> = Endpoint::post(
     PATH,
     HOST,
     "Makes a PIN with which guests dial in, in place of the caller's earlier one.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::AdmissionDenied,
     ErrorCode::NameTooLong,
@@ -58,6 +60,7 @@ const MAKE: Endpoint<ApiCaller> = Endpoint::post(
 ]);
 const END: Endpoint<ApiCaller> =
     Endpoint::delete(PATH, HOST, "Ends the caller's own PIN. Those who have dialled in stay.")
+        .names_in_path()
         .errors(&[ErrorCode::AdmissionDenied, ErrorCode::SipDisabled]);
 
 /// How guests reach a meeting by telephone.

@@ -74,6 +74,7 @@ impl Ending {
             ErrorCode::AdmissionDenied => 603,
             ErrorCode::RoomNotFound => 404,
             ErrorCode::RoomFull
+            | ErrorCode::ApplicationLimitReached
             | ErrorCode::SipLimitReached
             | ErrorCode::TooMany
             | ErrorCode::RateLimited => 486,

@@ -113,7 +113,9 @@ async fn list(
     State(state): State<SipApi>,
     _: ApiRequest<ApiCaller>,
 ) -> Result<Json<SipCallList>, Error> {
-    let Some(PhoneService(phone)) = &state.phone else { return Ok(Json(SipCallList::default())) };
+    let Some(PhoneService(phone, _)) = &state.phone else {
+        return Ok(Json(SipCallList::default()));
+    };
     let (mut calls, ended) =
         phone.log.read(|rows| (sip_calls::current(rows), sip_calls::ended(rows))).await?;
     calls.sort_by_key(|call| std::cmp::Reverse(call.began_at));

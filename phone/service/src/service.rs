@@ -17,7 +17,7 @@ use phone_core::{
     message::Message,
 };
 use platform_auth::{Reloadable, secret::Secret};
-use platform_http::Error;
+use platform_http::{Error, Reach};
 use platform_log::LogClient;
 use platform_outbound::is_private;
 use proto::error::{ErrorCode, NodeError};
@@ -64,7 +64,11 @@ pub struct PhoneParts {
 
 /// The telephone of a node. Cheap to clone.
 #[derive(Clone)]
-pub struct PhoneService(pub(crate) Arc<Phone>);
+pub struct PhoneService(
+    pub(crate) Arc<Phone>,
+    /// The ids of the trunks and rules that its API sees.
+    pub(crate) Reach,
+);
 
 /// What the tasks of the telephone share.
 pub(crate) struct Phone {
@@ -124,7 +128,13 @@ impl PhoneService {
         phone.spawn(peers::answer(Arc::clone(&phone)));
         phone.spawn(orphans::watch(Arc::clone(&phone)));
         registrations::start(&phone);
-        Ok(Self(phone))
+        Ok(Self(phone, Reach::Everything))
+    }
+
+    /// The same for a caller of its API.
+    #[must_use]
+    pub fn within(&self, reach: Reach) -> Self {
+        Self(Arc::clone(&self.0), reach)
     }
 
     /// Hangs up every call, and closes the listeners.

@@ -8,7 +8,7 @@ use std::{
 
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
-    id::{Identity, RoomName},
+    id::{ApplicationName, Identity, RoomName},
     media::{PlayoutDelay, Source},
     room::{Participant, RoomSettings, command::TokenDates},
 };
@@ -174,6 +174,8 @@ pub struct Claims {
     pub token: Token,
     /// The grants that were taken from it, because its key may not sign them.
     pub withheld: Vec<KeyGrant>,
+    /// The application of its key.
+    pub application: Option<ApplicationName>,
 }
 
 /// A participant's name, metadata and attributes.
@@ -218,6 +220,7 @@ impl Claims {
             sha256: token.sha256.clone(),
             token,
             withheld: Vec::new(),
+            application: None,
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{KeyGrant, KeyGrants, Keys};
+use crate::KeyOwner;
 
 /// The settings that decide what each API key may sign.
 pub struct KeySettings<'a> {
@@ -12,6 +13,8 @@ pub struct KeySettings<'a> {
     pub grants: &'a BTreeMap<String, Vec<String>>,
     /// `library.separate_keys`.
     pub separate: &'a [String],
+    /// The keys that `applications` lists.
+    pub owners: BTreeMap<String, KeyOwner>,
 }
 
 /// A fault in `key_grants`.
@@ -55,12 +58,14 @@ impl KeySettings<'_> {
     pub fn keys(&self) -> Keys {
         let keys = self.secrets.iter();
         Keys::with_grants(keys.map(|(key, secret)| (key.clone(), secret.clone(), self.of(key))))
+            .with_owners(|key| self.owners.get(key).cloned())
     }
 
     /// A warning for operators, if no key can operate the cluster.
     #[must_use]
     pub fn warning(&self) -> Option<String> {
-        let has_operator = self.secrets.keys().any(|key| self.of(key).allows(KeyGrant::NodeAdmin));
+        let mut shared = self.secrets.keys().filter(|key| !self.owners.contains_key(*key));
+        let has_operator = shared.any(|key| self.of(key).allows(KeyGrant::NodeAdmin));
         let text = "No API key may sign nodeAdmin, so backups, the console and `stoa cluster` are \
             refused. Add a key for operators, or name nodeAdmin in key_grants.";
         (!has_operator).then(|| text.to_owned())

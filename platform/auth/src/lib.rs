@@ -8,7 +8,7 @@
 //! [`KeyGrants`] what a key may sign; [`KeyHistory`] rotation; [`secret`] sealed values;
 //! [`stream_keys`] the sealed keys of egress and ingress; [`Reloadable`] settings that change while
 //! they are read; [`lineage`] what a token was derived from; [`invite_link`] one link for many
-//! people; [`viewing`] what the tokens of a stream's viewers end with.
+//! people; [`viewing`] what the tokens of a stream's viewers end with; [`KeyOwner`] applications.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -17,6 +17,7 @@ use proto::error::ErrorCode;
 
 use self::{jwt::UnverifiedJwt, written_claims::WrittenClaims};
 
+mod applications;
 mod claims;
 // Not behind a feature, with which the crate and its users would be compiled twice.
 #[doc(hidden)]
@@ -37,6 +38,7 @@ mod tests;
 pub mod viewing;
 mod written_claims;
 
+pub use applications::KeyOwner;
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
 pub use key_grants::{
     INVITED_CLAIM, JOB_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, SESSION_CLAIM, WATCHES_CLAIM,
@@ -104,6 +106,17 @@ pub enum AuthError {
         key: String,
         grant: KeyGrant,
     },
+    /// It names a room or a user outside its key's application.
+    #[error("permission denied: with this API key, the claim {claim} must begin with {prefix}")]
+    NameNotOwned {
+        /// The claim with that name.
+        claim: &'static str,
+        /// What the application's names begin with.
+        prefix: String,
+    },
+    /// The cluster does not have its key's application yet.
+    #[error("the application of this API key is not registered yet; that needs feature level 5")]
+    ApplicationPending,
 }
 
 impl AuthError {
@@ -125,6 +138,8 @@ impl AuthError {
             | Self::JobOver
             | Self::OffAir => ErrorCode::TokenExpired,
             Self::KeyNotPermitted { .. } => ErrorCode::KeyNotPermitted,
+            Self::NameNotOwned { .. } => ErrorCode::NameNotOwned,
+            Self::ApplicationPending => ErrorCode::FeatureNotYet,
         }
     }
 }
@@ -154,6 +169,7 @@ type KeySet = BTreeMap<String, ApiKey>;
 struct ApiKey {
     secret: String,
     grants: KeyGrants,
+    owner: Option<KeyOwner>,
 }
 
 impl fmt::Debug for Keys {
@@ -172,7 +188,9 @@ impl<K: Into<String>, S: Into<String>> FromIterator<(K, S)> for Keys {
 impl Keys {
     /// Keys from their names, their secrets and what they may sign.
     pub fn with_grants(keys: impl IntoIterator<Item = (String, String, KeyGrants)>) -> Self {
-        let keys = keys.into_iter().map(|(key, secret, grants)| (key, ApiKey { secret, grants }));
+        let keys = keys
+            .into_iter()
+            .map(|(key, secret, grants)| (key, ApiKey { secret, grants, owner: None }));
         Self(Reloadable::new(keys.collect()))
     }
 
@@ -204,15 +222,21 @@ impl Keys {
     /// # Errors
     /// [`AuthError::UnknownKey`] or [`AuthError::KeyNotPermitted`].
     pub fn require_grant(&self, key: &str, grant: KeyGrant) -> Result<(), AuthError> {
-        if self.0.get().get(key).ok_or(AuthError::UnknownKey)?.grants.allows(grant) {
+        let keys = self.0.get();
+        let known = keys.get(key).ok_or(AuthError::UnknownKey)?;
+        known.check_registered()?;
+        if known.grants.allows(grant) {
             return Ok(());
         }
         Err(AuthError::KeyNotPermitted { key: key.to_owned(), grant })
     }
 
-    /// The names of the keys, in order.
+    /// The names of the keys, in order. Those of applications come last.
     pub(crate) fn names(&self) -> Vec<String> {
-        self.0.get().keys().cloned().collect()
+        let keys = self.0.get();
+        let mut names: Vec<String> = keys.keys().cloned().collect();
+        names.sort_by_key(|name| keys.get(name).and_then(ApiKey::application).is_some());
+        names
     }
 
     /// Checks a token and returns what it claims, defaults filled in. `now_unix_s` is wall time in
@@ -231,7 +255,7 @@ impl Keys {
         let jwt = UnverifiedJwt::split(token)?;
         let issuer = jwt.issuer()?;
         let keys = self.0.get();
-        let ApiKey { secret, grants } = keys.get(&issuer).ok_or(AuthError::UnknownKey)?;
+        let key @ ApiKey { secret, grants, .. } = keys.get(&issuer).ok_or(AuthError::UnknownKey)?;
         let mut token = jwt.verify::<WrittenClaims>(secret)?.into_token()?;
 
         token.exp = token.exp.map(claims::in_seconds);
@@ -246,11 +270,15 @@ impl Keys {
         if let Some(grant) = grants.refusal(&token) {
             return Err(AuthError::KeyNotPermitted { key: issuer, grant });
         }
+        key.check_registered()?;
+        key.check_names(&token)?;
         let withheld = grants.withhold(&mut token);
-        Ok(Claims { withheld, ..Claims::new(issuer, expires_at_s, token) })
+        let application = key.application().cloned();
+        Ok(Claims { withheld, application, ..Claims::new(issuer, expires_at_s, token) })
     }
 
-    /// The first key that may sign all grants of a token, else the first of all.
+    /// The first key that may sign all grants of a token, else the first of all. The keys of an
+    /// application come first for its own names, and not at all for others.
     #[must_use]
     pub fn signer_of(&self, token: &Token) -> Option<String> {
         signer_of(&self.0.get(), token).map(|(name, _)| name.clone())
@@ -269,11 +297,13 @@ impl Keys {
 
 fn signer_of<'a>(keys: &'a KeySet, token: &Token) -> Option<(&'a String, &'a ApiKey)> {
     let may_sign_all = |(_, key): &(&String, &ApiKey)| key.grants.excess(token).next().is_none();
-    keys.iter().find(may_sign_all).or_else(|| keys.first_key_value())
+    let of_owner = keys.iter().filter(|(_, key)| key.is_of_owner(token));
+    let mut candidates = of_owner.chain(keys.iter().filter(|(_, key)| key.owner.is_none()));
+    candidates.clone().find(may_sign_all).or_else(|| candidates.next())
 }
 
 fn sign(keys: &KeySet, key: Option<&str>, token: &Token) -> Result<String, SignError> {
-    let (name, ApiKey { secret, grants }) = match key {
+    let (name, ApiKey { secret, grants, .. }) = match key {
         Some(key) => keys.get_key_value(key),
         None => signer_of(keys, token),
     }

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use proto::id::ApplicationName;
 use tokio::sync::watch;
 
 use super::{
@@ -59,18 +60,31 @@ impl KeySnapshot {
         Self { seen, current }
     }
 
+    /// The application that a key had then.
+    #[must_use]
+    pub fn application_of(&self, key: &str) -> Option<&ApplicationName> {
+        self.seen.get(key)?.application()
+    }
+
     /// Waits until `key` is removed, has another secret or loses a grant, then moves on to the keys
     /// in force. Returns the key that signs in its place. Cancel safe.
     pub async fn until_revoked(&mut self, key: &str) -> Option<String> {
         let seen = self.seen.get(key);
         let is_revoked = |keys: &Arc<KeySet>| match (seen, keys.get(key)) {
-            (Some(old), Some(new)) => old.secret != new.secret || !new.grants.covers(&old.grants),
+            (Some(old), Some(new)) => {
+                old.secret != new.secret
+                    || old.application() != new.application()
+                    || !new.grants.covers(&old.grants)
+            }
             (old, new) => old.is_some() != new.is_some(),
         };
         let keys = Arc::clone(&*self.current.wait_for(is_revoked).await.ok()?);
+        let application = seen.and_then(|old| old.application()).cloned();
         self.seen = keys;
 
-        let mut candidates = self.seen.get_key_value(key).into_iter().chain(self.seen.iter());
+        let all = self.seen.get_key_value(key).into_iter().chain(self.seen.iter());
+        let alike = all.clone().filter(|(_, key)| key.application() == application.as_ref());
+        let mut candidates = alike.chain(all.filter(|(_, key)| key.owner.is_none()));
         let successor = candidates.find(|(_, key)| key.grants.allows(KeyGrant::RoomJoin));
         successor.map(|(key, _)| key.clone())
     }

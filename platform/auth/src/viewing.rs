@@ -42,7 +42,11 @@ impl Viewing {
     #[must_use]
     pub fn of(keys: &Keys, claims: &Claims) -> Option<Self> {
         let sealed = claims.token.other.get(VIEWING_CLAIM)?.as_str()?;
-        serde_json::from_str(&stream_keys::open(keys, PURPOSE, sealed)?).ok()
+        let viewing: Self =
+            serde_json::from_str(&stream_keys::open(keys, PURPOSE, sealed)?).ok()?;
+        // An application can seal anything with its own secret.
+        (claims.reaches(viewing.chat.as_str()) && claims.reaches(viewing.stream.as_str()))
+            .then_some(viewing)
     }
 }
 

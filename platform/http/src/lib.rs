@@ -29,7 +29,7 @@ mod state;
 mod status;
 
 pub use self::{
-    caller::{Authenticator, Caller, Credentials, has_claim},
+    caller::{Authenticator, Caller, Credentials, Names, Reach, has_claim},
     clock::Clock,
     error::Error,
     lower_role::LowerRole,

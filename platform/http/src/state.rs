@@ -102,7 +102,11 @@ impl ApiState {
         let patience = self.limits.answer_after_max;
         let submitted =
             tokio::time::timeout(patience, self.log.submit_screened::<D>(command)).await;
-        Ok(submitted.map_err(|_| overloaded())??)
+        submitted.map_err(|_| overloaded())?.map_err(Error::from).inspect_err(|error| {
+            if error.code() == ErrorCode::ApplicationLimitReached {
+                platform_log::count_limit_refusal();
+            }
+        })
     }
 
     /// Changes the number of sockets, and the rates of joins and REST requests. Open sockets stay.

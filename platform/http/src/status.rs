@@ -65,6 +65,9 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         ErrorCode::StreamDenied
         | ErrorCode::TooManyMixes
         | ErrorCode::TooManyIngresses
+        | ErrorCode::NameNotOwned
+        | ErrorCode::NotForApplications
+        | ErrorCode::ApplicationLimitReached
         | ErrorCode::LiveMinutesUsedUp => StatusCode::FORBIDDEN,
         ErrorCode::MixChanged => StatusCode::PRECONDITION_FAILED,
         ErrorCode::MixSpecInvalid => StatusCode::BAD_REQUEST,

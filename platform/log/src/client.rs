@@ -18,6 +18,7 @@ use crate::{
     Dispatcher, Log, LogEvent, MemoryLog, Subscription,
     catch_up::CatchUpRounds,
     dispatch::{Completion, Waiter},
+    metering::PendingUsage,
     timers,
 };
 
@@ -64,6 +65,7 @@ pub(crate) struct Inner {
     pub(crate) catch_ups: CatchUpRounds,
     /// Where [`LogClient::ticks`] count from.
     pub(crate) started_at: tokio::time::Instant,
+    pub(crate) usage: parking_lot::Mutex<PendingUsage>,
 }
 
 impl LogClient {
@@ -76,7 +78,8 @@ impl LogClient {
         let (reads, started_at) =
             (Arc::new(Semaphore::new(READS_MAX)), tokio::time::Instant::now());
         let catch_ups = CatchUpRounds::default();
-        let inner = Arc::new(Inner { log, dispatcher, reads, catch_ups, started_at });
+        let usage = parking_lot::Mutex::default();
+        let inner = Arc::new(Inner { log, dispatcher, reads, catch_ups, started_at, usage });
         if tokio::runtime::Handle::try_current().is_ok() {
             let dispatcher = Arc::clone(&inner.dispatcher);
             spawn::task(timers::run(Arc::downgrade(&inner), dispatcher, started_at));

@@ -23,7 +23,7 @@
 //! Codemap: `client` submit and read; `catch_up` before an answer; `screening` refusal before the
 //! log; `subscription`; `dispatch` outcomes to submitters and subscribers; `replica` the state
 //! machine on the apply thread; `log` the interface to the log; `memory` a log of one node;
-//! `timers` due commands and shared ticks; [`jobs`] leases and workers.
+//! `timers` due commands and shared ticks; [`jobs`] leases and workers; `metering` usage.
 
 mod catch_up;
 mod client;
@@ -31,6 +31,7 @@ mod dispatch;
 pub mod jobs;
 mod log;
 mod memory;
+mod metering;
 mod replica;
 mod screening;
 mod subscription;
@@ -44,6 +45,7 @@ pub use self::{
     dispatch::{Dispatcher, LogEvent},
     log::Log,
     memory::MemoryLog,
+    metering::{count_limit_refusal, limit_refusal},
     replica::{Outcome, Replica},
     screening::{CommandSender, Screening},
     subscription::{Submitter, Subscription, Update},

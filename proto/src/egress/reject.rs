@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
+    application::LimitReached,
     error::{ErrorCode, NodeError},
     id::{EgressId, Identity, RoomName, StreamName, TrackSid},
 };
@@ -70,6 +71,9 @@ pub enum Reject {
         /// The sid asked for.
         track: TrackSid,
     },
+    /// The room's application has reached a limit.
+    #[error(transparent)]
+    ApplicationLimit(#[from] LimitReached),
 }
 
 /// What is wrong with a spec.
@@ -158,6 +162,7 @@ impl Reject {
             Self::AlreadyLive { .. } => ErrorCode::AlreadyLive,
             Self::StreamReserved { .. } => ErrorCode::StreamKept,
             Self::TooManyEgresses { .. } => ErrorCode::TooManyMixes,
+            Self::ApplicationLimit(_) => ErrorCode::ApplicationLimitReached,
             Self::MinutesUsedUp { .. } => ErrorCode::LiveMinutesUsedUp,
             Self::VersionChanged { .. } => ErrorCode::MixChanged,
             Self::SpecInvalid(_) | Self::SpecFixed => ErrorCode::MixSpecInvalid,

@@ -14,6 +14,7 @@ pub mod id;
 pub mod limit;
 pub mod live_chat;
 pub mod message;
+mod names;
 mod options_encoding;
 pub mod query;
 pub mod reject;

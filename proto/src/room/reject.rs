@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
+    application::LimitReached,
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName, TrackSid},
     media::Source,
@@ -150,6 +151,9 @@ pub enum Reject {
         /// The bytes that they may have.
         limit: usize,
     },
+    /// The room's application has reached a limit.
+    #[error(transparent)]
+    ApplicationLimit(#[from] LimitReached),
 }
 
 impl From<Reject> for NodeError {
@@ -164,6 +168,7 @@ impl Reject {
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::RoomNotFound { .. } => ErrorCode::RoomNotFound,
+            Self::ApplicationLimit(_) => ErrorCode::ApplicationLimitReached,
             Self::RoomFull { .. } => ErrorCode::RoomFull,
             Self::ParticipantNotFound { .. } => ErrorCode::ParticipantNotFound,
             Self::TrackNotFound { .. } => ErrorCode::TrackNotFound,

@@ -405,7 +405,8 @@ impl Service {
     }
 
     fn record_gauges(&self, agents: &AgentTable) {
-        let waiting = agents.waiting().count() + agents.unserved().count();
+        let unserved = agents.unserved(&self.log.state().applications).count();
+        let waiting = agents.waiting().count() + unserved;
         let running = agents.jobs().filter_map(Job::running).count();
         metrics::gauge!("stoa_agent_workers").set(self.hosted.len() as f64);
         metrics::gauge!("stoa_agent_jobs", "state" => "waiting").set(waiting as f64);

@@ -45,7 +45,7 @@ async fn list(
     let agents = &state.agents;
     let now = api.log.log_time();
 
-    let unserved: Vec<_> = agents.unserved().collect();
+    let unserved: Vec<_> = agents.unserved(&state.applications).collect();
     let job_count = unserved.len() + agents.jobs().count();
     let started = agents.jobs().filter(|job| !job.is_waiting());
     let jobs = agents.waiting().chain(started).map(|job| job_to_wire(job, &workers, now));

@@ -31,15 +31,18 @@ const READER: Right<ApiCaller> =
 
 const LIST_CALLS: Endpoint<ApiCaller> =
     Endpoint::get("/v1/history/calls", READER, "Lists past and current calls, the newest first.")
+        .names_in_token()
         .query(&["room", "identity", "words", "limit", "after"]);
 const SHOW_CALL: Endpoint<ApiCaller> =
     Endpoint::get("/v1/history/calls/{call}", READER, "Returns the call of a room's sid.")
+        .names_in_token()
         .errors(&[ErrorCode::NotFound]);
 const LIST_SESSIONS: Endpoint<ApiCaller> = Endpoint::get(
     "/v1/history/calls/{call}/sessions",
     READER,
     "Lists who took part in a call, with devices, nodes, findings and reasons for leaving.",
 )
+.names_in_token()
 .query(&["identity", "limit", "after"])
 .errors(&[ErrorCode::NotFound]);
 const SHOW_SESSION: Endpoint<ApiCaller> = Endpoint::get(
@@ -48,6 +51,7 @@ const SHOW_SESSION: Endpoint<ApiCaller> = Endpoint::get(
     "Returns the session of a participant's sid, with its loss, delay, bitrate and freezes over \
      time.",
 )
+.names_in_token()
 .errors(&[ErrorCode::NotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {

@@ -16,12 +16,15 @@ const ONE: &str = "/v1/rooms/{room}/notes/{id}";
 
 const LIST: Endpoint<ApiCaller> =
     Endpoint::get(ALL, ApiCaller::ROOM_ACCESS, "Lists the pinned notes of a room.")
+        .names_in_path()
         .errors(&[ErrorCode::ParticipantNotFound]);
 const PIN: Endpoint<ApiCaller> =
     Endpoint::put(ONE, ApiCaller::ROOM_ADMIN, "Pins a note to an open room, or replaces its text.")
+        .names_in_path()
         .errors(&[ErrorCode::RoomNotFound, ErrorCode::FieldLength, ErrorCode::TooMany]);
 const UNPIN: Endpoint<ApiCaller> =
     Endpoint::delete(ONE, ApiCaller::ROOM_ADMIN, "Unpins a note and returns it.")
+        .names_in_path()
         .errors(&[ErrorCode::RoomNotFound, ErrorCode::NotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {

@@ -6,17 +6,18 @@ use aws_lc_rs::digest::{SHA256, digest};
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
 use platform_outbound::LazyClient;
-use proto::time::LogTime;
+use proto::{id::ApplicationName, time::LogTime};
 use reqwest::{
     ClientBuilder, RequestBuilder, StatusCode, Url,
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
-use state_machine::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
+use state_machine::outbox::{OutboxCommand, RECEIVERS_MAX, ReceiverId, Webhook};
 
 use crate::{
     archive::{Archive, ArchiveConfig},
     body,
     filter::Filter,
+    mint,
     tencent::{self, Template, TencentReceiver},
 };
 
@@ -32,7 +33,9 @@ const WEBHOOK_JSON: &str = "application/webhook+json";
 pub struct Config {
     /// The receivers. They may hold credentials.
     pub urls: Vec<String>,
-    /// The API key whose secret signs them.
+    /// Those of applications, which get only their own events, signed with their own key.
+    pub application_urls: BTreeMap<ApplicationName, Vec<String>>,
+    /// The API key whose secret signs the others.
     pub api_key: String,
     /// The receivers of callbacks in the format of Tencent Cloud.
     pub tencent: Vec<TencentReceiver>,
@@ -58,6 +61,9 @@ pub enum WebhookError {
         /// Which of the configured addresses, from 0. The address itself may hold credentials.
         index: usize,
     },
+    /// An address of an application is not one.
+    #[error("applications.{0}.webhook_urls[{1}] is not an http or https address")]
+    ApplicationAddress(ApplicationName, usize),
     /// A receiver of callbacks in Tencent's format cannot work.
     #[error("webhook.tencent[{index}] is invalid: {cause}")]
     Tencent {
@@ -121,6 +127,8 @@ struct Receiver {
 #[derive(PartialEq, Eq)]
 enum Format {
     LiveKit,
+    /// The same for an application.
+    OfApplication(ApplicationName),
     Tencent(Template),
 }
 
@@ -133,7 +141,10 @@ impl Receivers {
         let filter = Filter::parse(config.include_events, config.exclude_events)?;
         let archive = config.archive.parse().map_err(WebhookError::Archive)?;
         let archive = archive.map(|it| (receiver_id(&format!("archive {}", it.location)), it));
-        if config.urls.len() + config.tencent.len() + archive.iter().len() > RECEIVERS_MAX {
+        let of_applications = config.application_urls.values().flatten().count();
+        if of_applications + config.urls.len() + config.tencent.len() + archive.iter().len()
+            > RECEIVERS_MAX
+        {
             return Err(WebhookError::TooMany);
         }
 
@@ -142,6 +153,18 @@ impl Receivers {
             let url = http_url(url).ok_or(WebhookError::Address { index })?;
             let id = receiver_id(url.as_str());
             urls.insert(id, Receiver { index, url, format: Format::LiveKit });
+        }
+
+        for (name, of_application) in config.application_urls {
+            for (index, url) in of_application.iter().enumerate() {
+                let invalid = || WebhookError::ApplicationAddress(name.clone(), index);
+                let url = http_url(url).ok_or_else(invalid)?;
+                let id = receiver_id(&format!("application {name} {url}"));
+                urls.insert(
+                    id,
+                    Receiver { index, url, format: Format::OfApplication(name.clone()) },
+                );
+            }
         }
 
         for (index, receiver) in config.tencent.into_iter().enumerate() {
@@ -199,6 +222,26 @@ impl Endpoints {
         Vec::from_iter(receivers.urls.keys().chain(archive).copied()).into_iter()
     }
 
+    /// The commands that register the receivers. That for applications needs a higher level.
+    pub(crate) fn registrations(&self) -> Vec<OutboxCommand> {
+        let all = self.receivers.get();
+        let mut shared: Vec<ReceiverId> = Vec::new();
+        let mut receivers = Vec::new();
+        for (id, receiver) in &all.urls {
+            match &receiver.format {
+                Format::OfApplication(name) => receivers.push((*id, name.clone())),
+                Format::LiveKit | Format::Tencent(_) => shared.push(*id),
+            }
+        }
+        shared.extend(all.archive.iter().map(|(id, _)| *id));
+
+        let mut commands = vec![mint::registration(shared.into_iter())];
+        if !receivers.is_empty() {
+            commands.push(OutboxCommand::RegisterOfApplications { receivers });
+        }
+        commands
+    }
+
     /// The receiver that is this node's archive.
     pub(crate) fn archive_receiver(&self) -> Option<(ReceiverId, ArchiveConfig)> {
         self.receivers.get().archive.clone()
@@ -222,7 +265,9 @@ impl Endpoints {
         let Some(receiver) = receivers.urls.get(&receiver) else { return Some(Answer::Failed) };
         match &receiver.format {
             Format::LiveKit if !receivers.filter.lets_pass(&webhook.payload.event) => None,
-            Format::LiveKit => Some(self.send_event(receiver, webhook, dropped, log.now()).await),
+            Format::LiveKit | Format::OfApplication(_) => {
+                Some(self.send_event(receiver, webhook, dropped, log.now()).await)
+            }
             Format::Tencent(template) => match tencent::body(log, template, webhook).await {
                 Ok(body) => {
                     let body = body?.to_string();
@@ -251,7 +296,7 @@ impl Endpoints {
                 return Answer::Refused;
             }
         };
-        let Some(token) = self.sign(&body, now) else { return Answer::Failed };
+        let Some(token) = self.sign(receiver, &body, now) else { return Answer::Failed };
         let Some(request) = self.request(receiver) else { return Answer::Failed };
         post(request.body(body), token, event, receiver.index).await
     }
@@ -263,9 +308,12 @@ impl Endpoints {
         Some(client.ok()?.post(receiver.url.clone()))
     }
 
-    fn sign(&self, body: &[u8], now: LogTime) -> Option<String> {
-        let signed =
-            platform_outbound::sign(&self.keys, Some(&self.receivers.get().api_key), body, now);
+    fn sign(&self, receiver: &Receiver, body: &[u8], now: LogTime) -> Option<String> {
+        let api_key = match &receiver.format {
+            Format::OfApplication(name) => self.keys.first_of(name.as_str())?,
+            Format::LiveKit | Format::Tencent(_) => self.receivers.get().api_key.clone(),
+        };
+        let signed = platform_outbound::sign(&self.keys, Some(&api_key), body, now);
         signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
 }

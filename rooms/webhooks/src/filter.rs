@@ -9,6 +9,7 @@ use crate::WebhookError;
 const EVENTS: &[&str] = &[
     "agent_job_ended",
     "agent_job_started",
+    "application_limit",
     "asset_created",
     "asset_deleted",
     "asset_expired",

@@ -97,11 +97,13 @@ impl Intake {
     /// Breaks when they have changed.
     async fn serve_from_memory(&mut self, local: &LogClient) -> ControlFlow<()> {
         let log = self.worker.log.clone();
-        let registration = mint::registration(self.worker.endpoints.ids());
+        let registrations = self.worker.endpoints.registrations();
         let mut registered = std::pin::pin!(async {
             log.until_level(Level::JOBS).await;
-            // `serve` tries again.
-            let _ = log.submit_until_applied::<Outbox>(&registration).await;
+            for registration in &registrations {
+                // `serve` tries again.
+                let _ = log.submit_until_applied::<Outbox>(registration).await;
+            }
         });
         let mut local_updates = local.subscribe::<Outbox>();
         loop {
@@ -150,7 +152,7 @@ impl Intake {
         if !endpoints.are_registered(log) {
             let limit = outbox::RECEIVERS_MAX;
             tracing::warn!(limit, "a webhook receiver is not registered; trying again");
-            drop(log.submit::<Outbox>(&mint::registration(endpoints.ids())));
+            register(log, endpoints);
         }
     }
 
@@ -245,7 +247,7 @@ impl Intake {
 /// Starts delivering from the outbox in memory if there is one, or else from the cluster's.
 fn start_runner(worker: &DeliveryWorker, local: Option<&LogClient>) -> Runner {
     let Some(log) = local.cloned() else { return worker.start() };
-    drop(log.submit::<Outbox>(&mint::registration(worker.endpoints.ids())));
+    register(&log, &worker.endpoints);
     DeliveryWorker { log, is_replicated: false, ..worker.clone() }.start()
 }
 
@@ -257,4 +259,10 @@ fn batch_len<'a>(webhooks: impl Iterator<Item = &'a Webhook>) -> usize {
         bytes <= BATCH_BYTES_MAX
     });
     fitting.count().max(1)
+}
+
+fn register(log: &LogClient, endpoints: &Endpoints) {
+    for registration in endpoints.registrations() {
+        drop(log.submit::<Outbox>(&registration));
+    }
 }

@@ -27,6 +27,8 @@ const SCANNED_MAX: usize = 10_000;
 pub struct PeopleSearch {
     /// Who searches.
     pub viewer: UserId,
+    /// What the ids of the viewer's application begin with; empty outside applications.
+    pub prefix: String,
     /// Each of these must begin a word of the name or id.
     pub words: String,
     /// Continues after this account.
@@ -47,11 +49,11 @@ pub struct FoundPeople {
 impl PeopleSearch {
     /// Runs the search. Nobody finds an account that is not active, or that has blocked them.
     #[must_use]
-    pub fn run(&self, rows: &dyn View) -> FoundPeople {
+    pub fn run(&self, rows: &dyn View, is_in_reach: &dyn Fn(&UserId) -> bool) -> FoundPeople {
         let chat = ChatRows(rows);
         let query = plain(&self.words);
         let words = words_of(&query);
-        let exact = self.exact(rows);
+        let exact = self.exact(rows).filter(is_in_reach);
         let contacts = self.contacts(rows);
         let is_shown = |user: &UserId| {
             let is_active = chat.account(user).is_some_and(|one| one.state == AccountState::Active);
@@ -70,7 +72,10 @@ impl PeopleSearch {
         let (strangers, next) = self.scan(rows, |user, profile| {
             let is_known = contacts.contains(user) || Some(user) == exact.as_ref();
             // An id may be a phone number or an address, so strangers are found by name only.
-            !is_known && self.is_findable(profile) && has_words(&plain(&profile.name), &words)
+            !is_known
+                && is_in_reach(user)
+                && self.is_findable(profile)
+                && has_words(&plain(&profile.name), &words)
         });
         found.people.extend(strangers.into_iter().filter(|(user, _)| is_shown(user)));
         found.next = next;
@@ -80,6 +85,7 @@ impl PeopleSearch {
     /// The account whose id was typed, perhaps as a mention. An id may itself begin with `@`.
     fn exact(&self, rows: &dyn View) -> Option<UserId> {
         let existing = |id: &str| {
+            let id = [&self.prefix, id.strip_prefix(&self.prefix).unwrap_or(id)].concat();
             UserId::try_from(id).ok().filter(|user| ChatRows(rows).account(user).is_some())
         };
         let typed = self.words.trim();
@@ -109,10 +115,13 @@ impl PeopleSearch {
     ) -> (Vec<(UserId, Profile)>, Option<UserId>) {
         let prefix = Key::of(table::PROFILE).bytes();
         let from = key::after(&prefix, self.after.as_ref().map(UserId::as_str));
+        let of_application = [&prefix, self.prefix.as_bytes()].concat();
+        let to = after_prefix(&of_application);
+        let from = from.clamp(of_application, to.clone());
         let mut wanted = Vec::new();
         let mut scanned = 0;
         let mut next = None;
-        rows.scan(&from, &after_prefix(&prefix), Direction::Up, &mut |key, row| {
+        rows.scan(&from, &to, Direction::Up, &mut |key, row| {
             let Some(user) = Rest::of(key, &prefix).user() else { return ScanControl::Continue };
             let profile: Profile = tx::decode(row);
             if is_wanted(&user, &profile) {

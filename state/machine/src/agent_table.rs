@@ -8,6 +8,7 @@ use state_rooms::shared::{SharedMap, SharedSet};
 use crate::{
     Table, Transaction,
     agent_model::{Dispatch, Job, JobKey, Pool, RoomDispatches},
+    application_table::ApplicationTable,
     key,
 };
 
@@ -58,6 +59,15 @@ impl AgentTable {
         self.pools.iter()
     }
 
+    /// The pools that work in a room: those whose namespace has the room's owner.
+    pub fn pools_for<'a>(
+        &'a self,
+        applications: &'a ApplicationTable,
+        room: &'a RoomName,
+    ) -> impl Iterator<Item = &'a Pool> {
+        self.pools().filter(|pool| applications.have_same_owner(&pool.namespace, room.as_str()))
+    }
+
     /// Whether a pool is one of [`Self::pools`].
     #[must_use]
     pub fn has_pool(&self, pool: &Pool) -> bool {
@@ -77,12 +87,15 @@ impl AgentTable {
     }
 
     /// The dispatches that have no job because no worker has their agent's name.
-    pub fn unserved(&self) -> impl Iterator<Item = (&RoomName, &Dispatch)> {
+    pub fn unserved<'a>(
+        &'a self,
+        applications: &'a ApplicationTable,
+    ) -> impl Iterator<Item = (&'a RoomName, &'a Dispatch)> {
         let rows = self.rooms.values();
         let all = rows.flat_map(|row| row.dispatches.iter().map(|dispatch| (&row.room, dispatch)));
         all.filter(|(room, dispatch)| {
             !self.jobs_of(room).any(|job| job.dispatch == dispatch.id)
-                && !self.pools().any(|pool| dispatch.spec.asks_for(pool))
+                && !self.pools_for(applications, room).any(|pool| dispatch.spec.asks_for(pool))
         })
     }
 

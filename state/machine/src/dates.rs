@@ -2,7 +2,7 @@
 
 use alloc::{format, string::String};
 
-use proto::time::LogTime;
+use proto::{time::LogTime, utc::Utc};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -10,6 +10,18 @@ const DAY_MS: u64 = 86_400_000;
 #[must_use]
 pub fn day_of(time: LogTime) -> u32 {
     u32::try_from(time.0 / DAY_MS).unwrap_or(u32::MAX)
+}
+
+/// When a day since 1970 begins.
+#[must_use]
+pub fn start_of_day(day: u32) -> LogTime {
+    LogTime(u64::from(day) * DAY_MS)
+}
+
+/// The months since 1970 in UTC.
+#[must_use]
+pub fn month_of(time: LogTime) -> u32 {
+    u32::try_from(Utc::from_unix_ms(time.0).months()).unwrap_or(u32::MAX)
 }
 
 /// A time as RFC 3339 writes it: in UTC, without trailing zeros in the fraction.

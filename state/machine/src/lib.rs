@@ -13,8 +13,9 @@
 //! `table` typed rows; `snapshot` the state kept in memory; `shown_room` a room as others see it;
 //! `ingress_sessions` where and when an ingress was last in a room; `growth` what a full disk
 //! refuses; `testing` a replica for tests. The domains are `rooms`, `chat`, `egress`, `ingress`,
-//! `jobs`, `outbox`, `callbacks`, `blobs` and `files`. The other modules have rows and types of
-//! domains elsewhere, which the state in memory or a second crate needs.
+//! `jobs`, `outbox`, `callbacks`, `blobs`, `files`, `usage`, and `applications` with their
+//! `application_limits`. The other modules have rows and types of domains elsewhere, which the
+//! state in memory or a second crate needs.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
@@ -24,6 +25,9 @@ pub mod admission_model;
 pub mod admission_table;
 pub mod agent_model;
 pub mod agent_table;
+pub mod application_limits;
+pub mod application_table;
+pub mod applications;
 pub mod backup_table;
 pub mod blobs;
 pub mod call_message;
@@ -55,6 +59,8 @@ pub mod standings;
 pub mod table;
 pub mod testing;
 mod transaction;
+pub mod usage;
+pub mod usage_table;
 pub mod web_push;
 
 pub use state_rooms::RestoreError;

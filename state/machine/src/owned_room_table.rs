@@ -3,7 +3,7 @@
 
 use alloc::{format, string::String, vec::Vec};
 
-use proto::{id::RoomName, im::UserId, store::View, time::LogTime};
+use proto::{application::without_prefix, id::RoomName, im::UserId, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 use state_rooms::shared::SharedMap;
 
@@ -126,10 +126,11 @@ impl OwnedRoomTable {
     }
 }
 
-/// The name of an owned room, from random bits. It is never used again.
+/// The name of an owned room, from its application's prefix and random bits. It is never used
+/// again.
 #[must_use]
-pub fn room_name(random: u128) -> RoomName {
-    format!("{NAME_PREFIX}{random:0NAME_DIGITS$x}").into()
+pub fn room_name(prefix: &str, random: u128) -> RoomName {
+    format!("{prefix}{NAME_PREFIX}{random:0NAME_DIGITS$x}").into()
 }
 
 /// The title of a room's meeting, for code that has rows and no [`State`].
@@ -169,5 +170,5 @@ fn is_owned_name(name: &str) -> bool {
     let is_number = |digits: &str| {
         digits.len() == NAME_DIGITS && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
     };
-    name.strip_prefix(NAME_PREFIX).is_some_and(is_number)
+    without_prefix(name).strip_prefix(NAME_PREFIX).is_some_and(is_number)
 }

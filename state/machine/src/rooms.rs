@@ -85,6 +85,7 @@ impl Domain for Rooms {
         let (at, level) = (snapshot::advance(tx), tx.level);
         check_not_ended(tx, &command)?;
         check_rules(tx, &command)?;
+        check_application_limits(tx, &command)?;
         if is_stale_expiry(tx, &command) {
             return Ok(());
         }
@@ -143,8 +144,14 @@ impl Domain for RoomTransactions {
 
     fn apply(tx: &mut Transaction<'_>, mut commands: Vec<RoomCommand>) -> Result<(), Reject> {
         let moved = refresh_moved(tx, &mut commands);
+        if let (Some(_), [from, to]) = (&moved, commands.as_slice()) {
+            tx.stays_in_application =
+                tx.state().applications.have_same_owner(from.room.as_str(), to.room.as_str());
+        }
+
         let mut trial = tx.state().rooms.clone();
         for command in &commands {
+            check_application_limits(tx, command)?;
             check_not_ended(tx, command)?;
             trial.apply_at_level(snapshot::now(tx), tx.level, command)?;
         }
@@ -203,6 +210,16 @@ fn check_rules(tx: &Transaction<'_>, command: &RoomCommand) -> Result<(), Reject
         && !tx.state().rules_allow_source(&command.room, identity, publication.source)
     {
         return Err(Reject::PublishNotPermitted { publish: publication.source });
+    }
+    Ok(())
+}
+
+fn check_application_limits(tx: &Transaction<'_>, command: &RoomCommand) -> Result<(), Reject> {
+    if let RoomAction::Join { participant, .. } = &command.action
+        && !tx.stays_in_application
+    {
+        let Participant { identity, kind, .. } = &**participant;
+        tx.state().check_limits_of_join(&command.room, identity, *kind, tx.at)?;
     }
     Ok(())
 }

@@ -13,6 +13,7 @@ use crate::{
     Transaction,
     admission_table::AdmissionTable,
     agent_table::AgentTable,
+    application_table::ApplicationTable,
     backup_table::{self, StoredBackup},
     callbacks::Subscriptions,
     egress_room_table::EgressRoomSids,
@@ -66,6 +67,8 @@ pub struct State {
     pub operators: OperatorTable,
     /// The rooms that accounts own.
     pub owned_rooms: OwnedRoomTable,
+    /// The applications, and the limits that they have reached.
+    pub applications: ApplicationTable,
     /// The last backup that was reported as stored.
     pub last_backup: Option<StoredBackup>,
     pub(crate) egress_room_sids: EgressRoomSids,
@@ -126,6 +129,7 @@ impl State {
             standings: StandingTable::read(view),
             operators: OperatorTable::read(view),
             owned_rooms: OwnedRoomTable::read(view),
+            applications: ApplicationTable::read(view),
             last_backup,
             egress_room_sids: EgressRoomSids::read(view),
             ingress_sessions: IngressSessions::read(view),

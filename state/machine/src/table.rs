@@ -60,6 +60,10 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         let to = after_prefix(&[&self.prefix, prefix].concat());
         let from = [&self.prefix, from.max(prefix)].concat();
         let mut values = Vec::new();
+        // A caller's cursor may lie behind the prefix.
+        if from >= to {
+            return values;
+        }
         rows.scan(&from, &to, Direction::Up, &mut |_, row| {
             if values.len() == limit {
                 return ScanControl::Stop;

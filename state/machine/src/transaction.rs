@@ -35,6 +35,8 @@ pub struct Transaction<'a> {
     pub ends_login: bool,
     /// The command whose events are followed passes a decision on to another call of a number.
     pub enforces_decision: bool,
+    /// The join that is applied ends a move within one application, which no limit refuses.
+    pub(crate) stays_in_application: bool,
     /// The data blobs of a participant who is moved, between its departure and its join.
     pub moving_data_blobs: Vec<DataBlob>,
     /// The meeting that a person is moved out of, between their departure and their join.
@@ -77,6 +79,7 @@ impl<'a> Transaction<'a> {
             sets_permission: false,
             ends_login: false,
             enforces_decision: false,
+            stays_in_application: false,
             moving_data_blobs: Vec::new(),
             moving_from: None,
             moving_ingress: None,

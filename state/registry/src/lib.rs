@@ -60,4 +60,6 @@ pub static DOMAINS: Registry = &[
     Registration::of::<state_telephony::trunks::SipTrunks>(),
     Registration::of::<state_telephony::sip_calls::SipCalls>(),
     Registration::of::<state_telephony::meeting_pins::MeetingPins>(),
+    Registration::of::<state_machine::applications::Applications>(),
+    Registration::of::<state_machine::usage::Usage>(),
 ];

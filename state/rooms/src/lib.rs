@@ -207,6 +207,13 @@ impl Rooms {
         self.rooms.values().map(OpenRoom::view)
     }
 
+    /// The names of the open rooms that begin with `prefix`.
+    pub fn names_with<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a RoomName> + use<'a> {
+        let prefix = RoomName::from(prefix);
+        let names = self.rooms.range(prefix.clone()..).map(|(name, _)| name);
+        names.take_while(move |name| name.as_str().starts_with(prefix.as_str()))
+    }
+
     /// The names of the open rooms.
     pub fn names(&self) -> impl Iterator<Item = &RoomName> {
         self.rooms.keys()

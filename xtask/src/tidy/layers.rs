@@ -24,6 +24,7 @@ pub(crate) const ORDER: &[&str] = &[
     "notify",
     "media",
     "meetings",
+    "applications",
     "operators",
     "gateway",
     "manual",

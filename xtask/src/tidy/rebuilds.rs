@@ -9,18 +9,18 @@ pub(crate) const FOLDER: &str = "state/";
 /// The most crates that an edit recompiles in a build without tests, the edited one included.
 pub(crate) const BUDGETS: &[(&str, usize)] = &[
     // The core, and the rules below it, which nearly every service needs.
-    ("state/chat", 56),
-    ("state/folding", 61),
-    ("state/machine", 53),
-    ("state/rooms", 55),
+    ("state/chat", 57),
+    ("state/folding", 62),
+    ("state/machine", 54),
+    ("state/rooms", 56),
     // The domains of one part: about half of the 37 of the one crate that they once shared.
     ("state/calls", 18),
     ("state/chat-services", 18),
     ("state/cluster", 18),
-    ("state/library", 18),
+    ("state/library", 19),
     ("state/operators", 18),
     ("state/storage", 18),
-    ("state/streams", 20),
+    ("state/streams", 21),
     ("state/telephony", 18),
     // Itself and the program. Whatever else linked it would be recompiled with every domain.
     ("state/registry", 2),

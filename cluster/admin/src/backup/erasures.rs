@@ -44,6 +44,6 @@ async fn erased_in(backup: &Stored) -> anyhow::Result<Vec<UserId>> {
     let prefix = erasures::row_prefix();
     let rows = cluster_raft::read_rows(contents.rows.file.path(), |key| key.starts_with(&prefix))?;
 
-    let all = erasures::page(&rows, None, usize::MAX);
+    let all = erasures::page(&rows, "", None, usize::MAX);
     Ok(all.into_iter().map(|erasure| erasure.user).collect())
 }

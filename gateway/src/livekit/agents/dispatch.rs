@@ -63,6 +63,11 @@ pub(crate) fn count_refusal(error: &Error) {
 /// Dispatches a worker's agent to an open room that lacks it, for the worker's `simulate_job`. The
 /// protocol has no answer to that message.
 pub(super) async fn for_worker(shared: &GatewayState, pool: &Pool, room: RoomName) {
+    if !shared.log.state().applications.have_same_owner(&pool.namespace, room.as_str()) {
+        tracing::info!(agent = pool.agent_name, %room, "simulate_job refused: another application");
+        return;
+    }
+
     let spec = DispatchSpec {
         agent_name: pool.agent_name.clone(),
         deployment: pool.deployment.clone(),

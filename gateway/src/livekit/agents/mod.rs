@@ -8,14 +8,14 @@ pub(crate) mod orphans;
 mod socket;
 
 use axum::{
-    Router,
+    Extension, Router,
     extract::{FromRequestParts as _, Request, State, ws::WebSocketUpgrade},
     http::request::Parts,
     response::Response,
     routing::get,
 };
 use platform_auth::{AuthError, JOB_CLAIM, KeyGrant, KeySnapshot};
-use platform_http::{Caller, Error, client_address::address, overloaded};
+use platform_http::{Caller, Error, Names, client_address::address, overloaded};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
@@ -30,7 +30,10 @@ use crate::GatewayState;
 
 /// The route of workers.
 pub(crate) fn router(shared: GatewayState, service: AgentService) -> Router {
-    Router::new().route("/agent", get(enter)).with_state((shared, service))
+    Router::new()
+        .route("/agent", get(enter))
+        .route_layer(Extension(Names::InHandler))
+        .with_state((shared, service))
 }
 
 /// Whether a request is the first join of an agent that has been assigned a job.

@@ -97,8 +97,13 @@ impl WorkerSocket {
     /// Fails if the worker never gets registered.
     async fn serve(&mut self, service: &AgentService) -> Result<End, End> {
         let registration = timeout(REGISTER_WITHIN, self.read_registration()).await;
-        let Registration { pool, version, permission } =
+        let Registration { mut pool, version, permission } =
             registration.map_err(|_| End::refusal("the worker did not register in time"))??;
+        // A pool works in the rooms of its namespace's owner.
+        if let Some(application) = self.keys.application_of(&self.key) {
+            let namespace = if pool.namespace.is_empty() { "agents" } else { &pool.namespace };
+            pool.namespace = application.prefixed(namespace);
+        }
 
         let id = id_from("AW_", rand::random());
         let agent = pool.agent_name.as_str();

@@ -4,7 +4,7 @@
 //! refusal.
 
 use axum::{
-    Router,
+    Extension, Router,
     extract::{FromRequestParts as _, Request, State, ws::WebSocketUpgrade},
     http::{HeaderMap, StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
@@ -12,7 +12,7 @@ use axum::{
 };
 use livekit_protocol as pb;
 use platform_auth::KeySnapshot;
-use platform_http::{Caller, Error, client_address::address};
+use platform_http::{Caller, Error, Names, client_address::address};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
@@ -57,6 +57,7 @@ pub(crate) fn router(shared: GatewayState) -> Router {
         .route("/rtc/v1/", get(enter))
         .route("/rtc/validate", get(validate))
         .route("/rtc/v1/validate", get(validate))
+        .route_layer(Extension(Names::InToken))
         .with_state(shared)
 }
 
@@ -96,6 +97,8 @@ const fn is_about_the_bearer(error: &Error) -> bool {
             | ErrorCode::NameTooLong
             | ErrorCode::MetadataTooLarge
             | ErrorCode::RoomFull
+            | ErrorCode::ApplicationLimitReached
+            | ErrorCode::NameNotOwned
     ) || matches!(error, Error::RoomMissing)
 }
 
@@ -112,6 +115,7 @@ async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
         return Err(Error::Draining);
     }
     visit.require_admission(shared, parts).await?;
+    visit.check_application_limits(shared)?;
     agents::check_job(shared, &visit.caller, &visit.room)?;
     let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
@@ -237,12 +241,22 @@ impl AuthorizedJoin {
         Ok(Self { caller, keys, room, identity, attempt })
     }
 
+    /// The log decides between joins that come at once. This spares it the others.
+    fn check_application_limits(&self, shared: &GatewayState) -> Result<(), Error> {
+        let Self { room, identity, caller, .. } = self;
+        let now = shared.log.log_time();
+        let checked =
+            shared.log.state().check_limits_of_join(room, identity, caller.grant.kind, now);
+        Ok(checked.map_err(platform_log::limit_refusal)?)
+    }
+
     /// Checks that a newcomer may enter, and prepares the room.
     async fn before_join(&mut self, shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
         if shared.draining() {
             return Err(Error::Draining);
         }
         self.require_admission(shared, parts).await?;
+        self.check_application_limits(shared)?;
         agents::check_job(shared, &self.caller, &self.room)?;
         agents::dispatch::for_token(shared, &self.caller, &self.room, &self.identity).await?;
         shared.rooms_api.note_token(&self.caller).await;

@@ -94,6 +94,7 @@ impl TwirpCode {
             | ErrorCode::StaleSession
             | ErrorCode::NothingPublished => Self::NotFound,
             ErrorCode::RoomFull
+            | ErrorCode::ApplicationLimitReached
             | ErrorCode::TooManyTracks
             | ErrorCode::TooManyRevocations
             | ErrorCode::TooManyForwards

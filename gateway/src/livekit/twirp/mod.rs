@@ -30,7 +30,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::any,
 };
-use platform_http::{Caller, Error};
+use platform_http::{Caller, Error, Names};
 use platform_log::Freshness;
 use tokio::time::{Instant, timeout};
 
@@ -104,7 +104,8 @@ impl Api {
         if !SERVICES.contains(&service) {
             return Err(TwirpError::bad_route("there is no such service"));
         }
-        let (parts, body) = request.into_parts();
+        let (mut parts, body) = request.into_parts();
+        parts.extensions.insert(Names::InHandler);
         let caller = self.shared.authenticator.authenticate(&parts)?;
         let form = Form::of(&parts.headers)?;
         let limit = self.shared.config.limits.body_bytes_max;

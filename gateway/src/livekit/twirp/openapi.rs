@@ -120,6 +120,7 @@ const fn method(
 ) -> Endpoint<Anonymous> {
     let message = Content::json::<Map<String, Value>>();
     Endpoint::post(path, Anonymous::token_in_handler(needs), summary)
+        .names_in_handler()
         .accepts(message)
         .returns(message)
         .amend(as_twirp)

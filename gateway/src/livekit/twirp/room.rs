@@ -111,6 +111,13 @@ impl Rpc<'_> {
         if names.is_empty() {
             names.extend(self.caller.participant_room().cloned());
         }
+        if let Some(own) = self.caller.application.as_ref().filter(|_| names.is_empty()) {
+            names = self.api.shared.log.state().rooms_of(own).cloned().collect();
+            // No names would ask for all rooms.
+            if names.is_empty() {
+                return self.form.write_as(Shape::Rooms, &pb::ListRoomsResponse::default());
+            }
+        }
         match self.ask(AdminCall::ListRooms { names }).await? {
             AdminAnswer::Rooms(rooms) => {
                 let rooms = rooms.iter().map(convert::room).collect();

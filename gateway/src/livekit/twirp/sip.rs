@@ -119,16 +119,17 @@ impl Rpc<'_> {
         self.form.write(&phone.transfer(request).await.map_err(failure)?)
     }
 
-    fn sip_admin(&self) -> Result<&PhoneService, Error> {
+    fn sip_admin(&self) -> Result<PhoneService, Error> {
         self.phone(KeyGrant::SipAdmin, "sip.admin")
     }
 
-    fn phone(&self, grant: KeyGrant, claim: &'static str) -> Result<&PhoneService, Error> {
+    fn phone(&self, grant: KeyGrant, claim: &'static str) -> Result<PhoneService, Error> {
         self.caller.check_not_withheld(grant)?;
         if !grant.is_claimed_by(&self.caller.token) {
             return Err(Error::GrantMissing(claim));
         }
-        self.api.shared.phone.get().ok_or_else(phone_service::disabled)
+        let phone = self.api.shared.phone.get().ok_or_else(phone_service::disabled)?;
+        Ok(phone.within(self.caller.reach()))
     }
 
     fn write<M: Message + Serialize>(&self, result: Result<M, Error>) -> Outcome {

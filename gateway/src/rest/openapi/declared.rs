@@ -26,6 +26,9 @@ pub(super) fn describe(spec: &OperationSpec, schemas: &mut Map<String, Value>) -
         set("security", json!([{}, { "bearer": [] }]));
     }
 
+    if spec.names.is_some() {
+        set("x-open-to-applications", true.into());
+    }
     let needs = needs(spec.right);
     let sentences: Vec<String> =
         [needs_sentence(&needs), errors_sentence(spec.errors)].into_iter().flatten().collect();

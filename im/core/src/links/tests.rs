@@ -29,7 +29,11 @@ fn image(url: &str, thumbnail: &str) -> Content {
 fn read(content: pb::Content) -> Content {
     let (to, cmid) = (Some(pb::send::To::User("bob".into())), vec![1; 16].into());
     let send = pb::Send { to, cmid, content: Some(content), options: None, seen: None };
-    let actor = RequestActor { user: &"ada".parse().unwrap(), key: ClientKey::default() };
+    let actor = RequestActor {
+        user: &"ada".parse().unwrap(),
+        key: ClientKey::default(),
+        application: None,
+    };
     match requests::read(pb::client_frame::Body::Send(send), &actor).unwrap().unwrap().action {
         Some(ChatAction::Send(send)) => send.content,
         other => panic!("{other:?}"),

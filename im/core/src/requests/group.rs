@@ -2,6 +2,7 @@
 
 use platform_http::Error;
 use proto::{
+    id::ApplicationName,
     im::{
         command::{ChatAction, GroupAction, GroupChange, GroupRulesChange, NewChannel, NewGroup},
         group::{
@@ -51,7 +52,7 @@ fn on(group: &str, action: GroupAction) -> ParseResult {
 fn read_create(create: pb::GroupCreate, actor: &RequestActor<'_>) -> ParseResult {
     let kind = read_kind(known("kind", create.kind)?);
     let key = text::key_or(&create.key, actor.key)?;
-    let group = new_id(&create.id, key)?;
+    let group = new_id(&create.id, key, actor)?;
     let new = NewGroup {
         key,
         kind,
@@ -75,7 +76,7 @@ fn read_channel_create(create: pb::ChannelCreate, actor: &RequestActor<'_>) -> P
         return Err(Error::field("members", "only a private channel has members of its own"));
     }
     let key = text::key_or(&create.key, actor.key)?;
-    let group = new_id(&create.id, key)?;
+    let group = new_id(&create.id, key, actor)?;
     let new = NewChannel {
         key,
         community: text::group(&create.group)?,
@@ -95,8 +96,9 @@ fn read_channel_create(create: pb::ChannelCreate, actor: &RequestActor<'_>) -> P
 }
 
 /// The id of a new group: the given one, or else its request's key.
-fn new_id(given: &str, key: ClientKey) -> Result<GroupId, Error> {
-    if given.is_empty() { text::group(&format!("{key}")) } else { text::id("id", given) }
+fn new_id(given: &str, key: ClientKey, actor: &RequestActor<'_>) -> Result<GroupId, Error> {
+    let prefix = actor.application.map(ApplicationName::prefix).unwrap_or_default();
+    if given.is_empty() { text::group(&format!("{prefix}{key}")) } else { text::id("id", given) }
 }
 
 fn change(body: Body, actor: &RequestActor<'_>) -> ParseResult {

@@ -21,10 +21,13 @@ pub use group::{read_first_rules as read_group_rules, read_kind, read_role, writ
 pub use guard::FrameGuard;
 pub use parse::read;
 use platform_http::Error;
-use proto::im::{
-    command::ChatAction,
-    id::{ClientKey, UserId},
-    query::QueryKind,
+use proto::{
+    id::ApplicationName,
+    im::{
+        command::ChatAction,
+        id::{ClientKey, UserId},
+        query::QueryKind,
+    },
 };
 pub use text::{conversation, group as group_id, id, key, session, user};
 
@@ -45,6 +48,8 @@ pub struct RequestActor<'a> {
     pub user: &'a UserId,
     /// A fresh key, for requests that bring none.
     pub key: ClientKey,
+    /// The application whose prefix generated ids get.
+    pub application: Option<&'a ApplicationName>,
 }
 
 impl ChatRequest {

@@ -8,10 +8,13 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use platform_auth::{AuthError, KeyGrant, Keys, LEEWAY_S, TOKEN_BYTES_MAX};
 use platform_http::Error;
-use proto::im::{
-    account::RefreshHash,
-    command::Actor,
-    id::{DeviceId, SessionId, UserId},
+use proto::{
+    id::ApplicationName,
+    im::{
+        account::RefreshHash,
+        command::Actor,
+        id::{DeviceId, SessionId, UserId},
+    },
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -42,7 +45,7 @@ pub enum Bearer {
     /// A user.
     User(User),
     /// A back end or an administrator.
-    Backend,
+    Backend(Option<ApplicationName>),
 }
 
 /// A user with a good token.
@@ -173,7 +176,7 @@ impl Tokens {
         let claims = self.keys.verify(token, now_s)?;
         // The subject of a back end's token is not a user: `as` names the user.
         if claims.token.flag("imAdmin") {
-            return check_backend(&claims).map(|()| Bearer::Backend);
+            return check_backend(&claims).map(|()| Bearer::Backend(claims.application));
         }
         let user = match &claims.identity {
             Some(identity) => {

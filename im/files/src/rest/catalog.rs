@@ -14,7 +14,7 @@ use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime
 use state_machine::files::{self, File, FileCommand, FileId, Position};
 use storage_store::FilesRequest;
 
-use super::{Api, file_id, info, is_in_charge};
+use super::{Api, file_id, info, is_in_charge, is_in_reach, require_owner};
 use crate::{
     failures::{FAILURES_MAX, Failure},
     peer_server::NodeStatus,
@@ -29,18 +29,21 @@ const LIST: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's files"),
     "Lists a user's own files, the newest first. A back end gets those of user, or all.",
 )
+.names_in_handler()
 .query(&["user", "after", "limit", "as"]);
 const USAGE: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/files/usage",
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's files"),
     "Returns a user's own usage and the limits. A back end gets that of user, or the sum.",
 )
+.names_in_handler()
 .query(&["user", "as"]);
 const LOOKUP: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/files/lookup",
     ChatCaller::TOKEN,
     "Describes up to 100 files, with fresh links. Those that do not exist are left out.",
-);
+)
+.names_in_handler();
 const STATUS: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/files/status",
     ChatCaller::BACKEND,
@@ -51,12 +54,14 @@ const GET: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN,
     "Describes a file, with fresh links and a content to send. For any account that knows its id.",
 )
+.names_in_handler()
 .errors(&[ErrorCode::FileNotFound]);
 const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
     ONE,
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's file"),
     "Deletes a file at once, even if messages hold it.",
 )
+.names_in_handler()
 .errors(&[ErrorCode::FileNotFound]);
 
 pub(super) fn endpoints() -> Endpoints<Api> {
@@ -74,7 +79,7 @@ async fn get(
     PathParameters(id): PathParameters<String>,
     request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::FileInfo>, Error> {
-    let file = existing(&api, &id).await?;
+    let file = existing(&api, &request.caller, &id).await?;
     Ok(ProtoJson(describe(&api, &request.caller, &request.parts, &file).await?))
 }
 
@@ -93,7 +98,7 @@ async fn lookup(
         read(&api, |rows| ids.into_iter().filter_map(|id| available(rows, id)).collect()).await?;
 
     let mut files = Vec::with_capacity(found.len());
-    for file in &found {
+    for file in found.iter().filter(|file| is_in_reach(&request.caller, file)) {
         files.push(describe(&api, &request.caller, &request.parts, file).await?);
     }
     Ok(ProtoJson(pb::FileList { files, next: String::new() }))
@@ -124,7 +129,7 @@ async fn delete(
     PathParameters(id): PathParameters<String>,
     request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::FileInfo>, Error> {
-    let file = existing(&api, &id).await?;
+    let file = existing(&api, &request.caller, &id).await?;
     if !is_in_charge(&request.caller, &file) {
         return Err(Error::GrantMissing("imAdmin"));
     }
@@ -220,9 +225,10 @@ async fn read<T: Send + 'static>(
     Ok(api.context.log.read(look).await?)
 }
 
-async fn existing(api: &Api, id: &str) -> Result<File, Error> {
+async fn existing(api: &Api, caller: &ChatCaller, id: &str) -> Result<File, Error> {
     let id = file_id(id)?;
-    read(api, move |rows| available(rows, id)).await?.ok_or_else(|| ErrorCode::FileNotFound.into())
+    let file = read(api, move |rows| available(rows, id)).await?;
+    file.filter(|file| is_in_reach(caller, file)).ok_or_else(|| ErrorCode::FileNotFound.into())
 }
 
 /// A file, unless it is only kept for a report.
@@ -237,6 +243,8 @@ fn owner(caller: &ChatCaller, query: &BTreeMap<String, String>) -> Result<Option
     let named = named.transpose().map_err(|cause| Error::field("user", cause))?;
     if let Some(user) = &named {
         caller.check_may_manage(user)?;
+    } else {
+        require_owner(caller)?;
     }
     Ok(named.or_else(|| caller.user.clone()))
 }

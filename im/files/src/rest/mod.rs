@@ -60,5 +60,21 @@ fn file_id(text: &str) -> Result<FileId, Error> {
 
 /// Whether a caller may write to a file, delete it, and see who holds it.
 fn is_in_charge(caller: &ChatCaller, file: &File) -> bool {
-    if caller.user.is_some() { caller.user == file.owner } else { caller.is_backend() }
+    if caller.user.is_some() {
+        caller.user == file.owner
+    } else {
+        caller.is_backend()
+            && caller.reach.includes(file.owner.as_ref().map_or("", |owner| owner.as_str()))
+    }
+}
+
+/// A file belongs to the application of its owner. One without may be sent to anybody.
+fn is_in_reach(caller: &ChatCaller, file: &File) -> bool {
+    file.owner.as_ref().is_none_or(|owner| caller.reach.includes(owner.as_str()))
+}
+
+/// Refuses the back end of an application that names no user: files without an owner are the
+/// cluster's.
+fn require_owner(caller: &ChatCaller) -> Result<(), Error> {
+    if caller.reach.application().is_some() { caller.acting_user().map(drop) } else { Ok(()) }
 }

@@ -10,7 +10,7 @@ use platform_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Right, Unread},
 };
-use proto::error::ErrorCode;
+use proto::{application::Limit, error::ErrorCode};
 use state_machine::files::{FileCommand, FileId};
 use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
@@ -18,7 +18,7 @@ use storage_peers::{
     upload::{authenticate, detached},
 };
 
-use super::{Api, file_id, is_in_charge};
+use super::{Api, file_id, is_in_charge, require_owner};
 use crate::{
     failures::{Outcome, count_refusal, from_tus},
     upload::progress,
@@ -38,12 +38,18 @@ const ENDPOINTS: [Endpoint<Anonymous>; 5] = [
         ALL,
         UPLOADER,
         "Creates an upload by tus 1.0.0. The last segment of Location is the file's id.",
-    ),
-    Endpoint::new("HEAD", ONE, OWNER, "Returns an upload's Upload-Offset, by tus.").errors(MISSING),
-    Endpoint::patch(ONE, OWNER, "Appends to an upload, by tus.").errors(MISSING),
-    Endpoint::delete(ONE, OWNER, "Deletes an upload by tus, unless it is complete and sent.")
+    )
+    .names_in_handler(),
+    Endpoint::new("HEAD", ONE, OWNER, "Returns an upload's Upload-Offset, by tus.")
+        .names_in_handler()
         .errors(MISSING),
-    Endpoint::post(ONE, OWNER, "Acts as the method in X-HTTP-Method-Override.").errors(MISSING),
+    Endpoint::patch(ONE, OWNER, "Appends to an upload, by tus.").names_in_handler().errors(MISSING),
+    Endpoint::delete(ONE, OWNER, "Deletes an upload by tus, unless it is complete and sent.")
+        .names_in_handler()
+        .errors(MISSING),
+    Endpoint::post(ONE, OWNER, "Acts as the method in X-HTTP-Method-Override.")
+        .names_in_handler()
+        .errors(MISSING),
 ];
 
 pub(super) fn endpoints(api: &Api) -> Endpoints<Api> {
@@ -106,6 +112,10 @@ async fn create(
     body: &mut Pieces,
 ) -> Result<Response, Error> {
     caller.check_not_deleted(&api.context.chat).await?;
+    require_owner(&caller)?;
+    if let Some(user) = &caller.user {
+        api.context.log.check_meter(user.as_str(), Limit::StoredBytes)?;
+    }
     let file = api.create(caller.user, &creation).await?;
     let advanced = if creation.chunk.is_some() || creation.length == Some(0) {
         api.advance_here(file.id, creation.chunk, body).await

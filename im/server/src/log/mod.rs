@@ -16,7 +16,10 @@ use platform_log::{
 use proto::{
     error::ErrorCode,
     id::NodeId,
-    im::{Actor, ChatAction, ChatCommand, ChatEvent, Query, QueryKind, Reject, reject::LimitKind},
+    im::{
+        Actor, ChatAction, ChatCommand, ChatEvent, Query, QueryKind, Reject, UserId,
+        reject::LimitKind,
+    },
 };
 use state_machine::chat::Chat;
 use tokio::sync::mpsc;
@@ -43,7 +46,7 @@ pub fn connect(
     let updates = Subscription::new(log);
     let searches = Searches::new(log.clone(), index);
     tokio::spawn(serve(log.clone(), mesh.clone(), searches, updates.submitter().clone(), requests));
-    tokio::spawn(deliver(updates, events_out.clone()));
+    tokio::spawn(deliver(log.clone(), updates, events_out.clone()));
     tokio::spawn(soft_state::receive(mesh.clone(), voters, events_out));
     (requests_out, events)
 }
@@ -104,13 +107,20 @@ fn sender_of(command: &ChatCommand) -> CommandSender {
 }
 
 /// Hands over what was applied in batches: every hand-over may wake a thread.
-async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sender<NodeEvent>) {
+async fn deliver(
+    log: LogClient,
+    mut updates: Subscription<Chat, CommandReply>,
+    out: mpsc::Sender<NodeEvent>,
+) {
+    let mut senders = Vec::new();
     loop {
         let (mut applied, mut answers, mut has_gap) = (Vec::new(), Vec::new(), false);
         let first = std::iter::once(updates.next().await);
         for update in first.chain(std::iter::from_fn(|| updates.try_next())).take(BATCH_MAX) {
             match update {
-                Update::Events { mut events, .. } => {
+                Update::Events { mut events, is_local } => {
+                    // Only the node that has proposed a message counts it.
+                    senders.extend(events.iter().filter(|_| is_local).filter_map(author_of));
                     events.iter().for_each(count_event);
                     applied.append(&mut events);
                 }
@@ -130,7 +140,14 @@ async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sende
                 return;
             }
         }
+        log.count_messages(&senders);
+        senders.clear();
     }
+}
+
+fn author_of(event: &ChatEvent) -> Option<UserId> {
+    let ChatEvent::Message { message, .. } = event else { return None };
+    message.sender.clone()
 }
 
 fn count_event(event: &ChatEvent) {

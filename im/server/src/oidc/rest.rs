@@ -67,6 +67,7 @@ const BINDING: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
     "Returns whom at an identity provider an account belongs to.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AccountNotFound]);
 
 pub(super) fn endpoints() -> Endpoints<OidcLogins> {

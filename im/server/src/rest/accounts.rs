@@ -32,6 +32,7 @@ use super::{
     caller::authenticate,
     decision::{Decided, decided},
     import::{ImportBody, Importer, Rows},
+    own_page::own_page,
     passwords, review_options,
 };
 use crate::{
@@ -44,6 +45,7 @@ const CREATE: Endpoint<Anonymous> = Endpoint::post(
     Anonymous::proof_in_handler("imAdmin, unless sign-up is open"),
     "Creates an account.",
 )
+.names_in_handler()
 .idempotency_key()
 .errors(&[
     ErrorCode::SignUpClosed,
@@ -53,29 +55,34 @@ const CREATE: Endpoint<Anonymous> = Endpoint::post(
 ]);
 const LIST: Endpoint<ChatCaller> =
     Endpoint::get("/v1/accounts", ChatCaller::BACKEND, "Lists accounts.")
+        .names_in_handler()
         .query(&["after", "limit"]);
 const IMPORT: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/accounts/import",
     ChatCaller::BACKEND,
     "Creates up to 500 accounts; existing ones are unchanged.",
-);
+)
+.names_in_handler();
 const SHOW: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/accounts/{user}",
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
     "Returns an account: the caller's own, or any for back ends.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AccountNotFound]);
 const SET_STATE: Endpoint<ChatCaller> = Endpoint::patch(
     "/v1/accounts/{user}/state",
     ChatCaller::BACKEND,
     "Enables or disables an account.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AccountNotFound]);
 const SET_PASSWORD: Endpoint<ChatCaller> = Endpoint::put(
     "/v1/accounts/{user}/password",
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's account"),
     "Sets or changes a password and ends all other log-ins.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::AccountNotFound,
     ErrorCode::PasswordWrong,
@@ -87,6 +94,7 @@ const PRESENCE: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN,
     "Returns the presence of up to 100 users, as others see it.",
 )
+.names_in_handler()
 .query(&["users"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
@@ -106,16 +114,19 @@ async fn create(
 ) -> Result<ProtoJson<pb::Account>, Error> {
     let parts = &request.parts;
     let query = parts.uri.query();
-    let is_backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
-        None => false,
-        Some(_) => authenticate(&chat, parts).await?.is_backend(),
+    let backend = match chat.shared.authenticator.credentials(&parts.headers, query).token() {
+        None => None,
+        Some(_) => Some(authenticate(&chat, parts).await?).filter(ChatCaller::is_backend),
     };
+    let is_backend = backend.is_some();
     let review = review_options::take(&mut request.fields, query, is_backend)?;
     let sign_up = request.required_body()?;
     let address = request.address();
     let network = network_of(address);
-    if !is_backend {
-        if !chat.config.sign_up {
+    if let Some(backend) = &backend {
+        backend.reach.require(&sign_up.user)?;
+    } else {
+        if !chat.application_allows_sign_up(&sign_up.user).unwrap_or(chat.config.sign_up) {
             return Err(Error::SignUpClosed);
         }
         if !sign_up.password_hash.is_empty() {
@@ -125,7 +136,7 @@ async fn create(
         let per_minute = chat.limits.get().rest.sign_ups_per_minute;
         chat.entries.minute(Instant::now(), name, per_minute)?;
     }
-    let who = if is_backend { "backend".to_owned() } else { format!("address {address}") };
+    let who = backend.as_ref().map_or_else(|| format!("address {address}"), ChatCaller::name);
     let key = idempotency_key(&who, &parts.headers)?;
     let key =
         key.map_or_else(|| chat.mint.key(chat.shared.clock.now()), |key| idempotency::key(&key));
@@ -210,8 +221,8 @@ async fn list(
     request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::Accounts>, Error> {
     let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
-    let answer = chat.query(Query { viewer: None, kind: QueryKind::Accounts(page) }).await?;
-    let Answer::Accounts(page) = *answer else { return Err(Error::Internal) };
+    let unwrap = |answer| if let Answer::Accounts(page) = answer { Some(page) } else { None };
+    let page = own_page(&chat, &request.caller, page, QueryKind::Accounts, unwrap).await?;
     let (accounts, next) =
         output::rows(&page, |user, account| requests::write_account(user.as_str(), account));
     Ok(ProtoJson(pb::Accounts { accounts, next }))
@@ -221,8 +232,9 @@ async fn import(
     State(chat): State<Chat>,
     request: ApiRequest<ChatCaller, ProtoJson<pb::Import>>,
 ) -> Result<ProtoJson<pb::ImportDone>, Error> {
+    let mut importer = Importer::new(&chat, &request.caller);
     let mut body = ImportBody::read(request, &["accounts"])?;
-    let accounts = import_accounts(&mut Importer::new(&chat), &mut body).await?;
+    let accounts = import_accounts(&mut importer, &mut body).await?;
     Ok(ProtoJson(pb::ImportDone { accounts }))
 }
 
@@ -356,6 +368,7 @@ async fn presence(
     if users.len() > proto::im::limit::PAGE_MAX {
         return Err(Error::TooMany { what: "users", limit: proto::im::limit::PAGE_MAX });
     }
+    users.iter().try_for_each(|user: &UserId| request.caller.reach.require(user.as_str()))?;
     let blockers = match &request.caller.user {
         Some(viewer) => chat.blockers(viewer, &users).await?,
         None => BTreeSet::new(),

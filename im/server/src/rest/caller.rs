@@ -9,13 +9,14 @@ use im_core::{
     token::{Bearer, User},
 };
 use platform_http::{
-    Error,
+    Error, Reach,
     endpoint::Right,
     idempotency::Name,
     rest::{idempotency_key, pairs},
 };
 use proto::{
     error::{ErrorCode, NodeError},
+    id::ApplicationName,
     im::{AccountState, UserId, command::Actor},
 };
 use state_chat::ChatRows;
@@ -31,6 +32,8 @@ pub struct ChatCaller {
     bearer: Bearer,
     /// The user that acts, if one does.
     pub user: Option<UserId>,
+    /// The names that it may touch: those of that user, or else those of its key.
+    pub reach: Reach,
 }
 
 impl ChatCaller {
@@ -66,7 +69,7 @@ impl ChatCaller {
     /// Whether it is a back end or an administrator.
     #[must_use]
     pub const fn is_backend(&self) -> bool {
-        matches!(self.bearer, Bearer::Backend)
+        matches!(self.bearer, Bearer::Backend(_))
     }
 
     /// The claims of a user's token.
@@ -74,7 +77,7 @@ impl ChatCaller {
     pub const fn token(&self) -> Option<&User> {
         match &self.bearer {
             Bearer::User(user) => Some(user),
-            Bearer::Backend => None,
+            Bearer::Backend(_) => None,
         }
     }
 
@@ -83,7 +86,7 @@ impl ChatCaller {
     pub fn actor(&self) -> Actor {
         match &self.bearer {
             Bearer::User(user) => user.actor(),
-            Bearer::Backend => Actor::Backend { user: self.user.clone() },
+            Bearer::Backend(_) => Actor::Backend { user: self.user.clone() },
         }
     }
 
@@ -100,6 +103,7 @@ impl ChatCaller {
     /// # Errors
     /// The caller is another user, or acts as one.
     pub fn check_may_manage(&self, user: &UserId) -> Result<(), Error> {
+        self.reach.require(user.as_str())?;
         if self.user.as_ref().is_none_or(|acting| acting == user) {
             return Ok(());
         }
@@ -129,7 +133,7 @@ impl ChatCaller {
     pub(super) fn name(&self) -> String {
         match &self.bearer {
             Bearer::User(user) => format!("user {}", user.user),
-            Bearer::Backend => "backend".to_owned(),
+            Bearer::Backend(application) => name_of_backend(application.as_ref()),
         }
     }
 }
@@ -151,21 +155,37 @@ pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCalle
     let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
     let bearer = chat.verify(credentials.token().unwrap_or_default())?;
     let (now, limits) = (Instant::now(), chat.limits.get().rest);
-    match bearer {
+    let caller = match bearer {
         Bearer::User(user) => {
             let name = format!("user {}", user.user);
             chat.attempts.second(now, name, limits.user_per_second)?;
             chat.check_access(&user).await?;
             let name = Some(user.user.clone());
-            Ok(ChatCaller { bearer: Bearer::User(user), user: name })
+            ChatCaller { reach: chat.reach_of(&user.user), bearer: Bearer::User(user), user: name }
         }
-        Bearer::Backend => {
-            chat.attempts.second(now, "backend".to_owned(), limits.backend_per_second)?;
+        Bearer::Backend(application) => {
+            let name = name_of_backend(application.as_ref());
+            chat.attempts.second(now, name, limits.backend_per_second)?;
             let named = value_of_as(query)?;
-            let named = named.map(|name| requests::id("as", &with_plus(&name))).transpose()?;
-            Ok(ChatCaller { user: named, bearer: Bearer::Backend })
+            let named: Option<UserId> =
+                named.map(|name| requests::id("as", &with_plus(&name))).transpose()?;
+
+            let of_key = Reach::of_key(application.clone());
+            named.iter().try_for_each(|user| of_key.require(user.as_str()))?;
+            let reach = match (&application, &named) {
+                (None, Some(user)) => chat.reach_of(user),
+                _ => of_key,
+            };
+            ChatCaller { user: named, reach, bearer: Bearer::Backend(application) }
         }
-    }
+    };
+    caller.reach.check_route(parts)?;
+    Ok(caller)
+}
+
+/// The back ends of one application share their rate limit and their idempotency keys.
+fn name_of_backend(application: Option<&ApplicationName>) -> String {
+    application.map_or_else(|| "backend".to_owned(), |own| format!("backend of {own}"))
 }
 
 /// The parameter `as`. A second one may come from the user whose request a back end passes on, and

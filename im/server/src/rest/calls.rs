@@ -10,6 +10,7 @@ use platform_http::{
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{
+    application::Limit,
     error::{ErrorCode, NodeError},
     id::RoomName,
     im::{
@@ -40,6 +41,7 @@ const START: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::USER_IN_HANDLER,
     "Starts a call that rings for the other members, or joins the one that is going on.",
 )
+.names_in_path()
 .query(&["as"])
 .idempotency_key()
 .errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ConversationNotFound, ErrorCode::Blocked]);
@@ -48,6 +50,7 @@ const DECLINE: Endpoint<ChatCaller> = Endpoint::delete(
     ChatCaller::USER,
     "Declines a call on all of the user's devices. The caller cancels an unanswered call.",
 )
+.names_in_path()
 .query(&["as"])
 .idempotency_key()
 .errors(&[ErrorCode::NotFound]);
@@ -56,6 +59,7 @@ const ANSWER: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::USER_IN_HANDLER,
     "Answers a call that rings. Only the first of the user's devices succeeds.",
 )
+.names_in_path()
 .query(&["as"])
 .idempotency_key()
 .errors(&[
@@ -69,11 +73,13 @@ const JOIN: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::USER,
     "Joins the call that is going on.",
 )
+.names_in_path()
 .query(&["as"])
 .idempotency_key()
 .errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ConversationNotFound, ErrorCode::NotFound]);
 const RINGING: Endpoint<ChatCaller> =
     Endpoint::get("/v1/ringing", ChatCaller::USER, "Lists the calls that ring for a user.")
+        .names_in_token()
         .query(&["as"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
@@ -135,9 +141,11 @@ async fn begin(
         // Where it rings, the ringing is the notification.
         options: MessageOptions { no_push: !is_large, ..MessageOptions::default() },
     };
+    chat.shared.log.check_meter(user.as_str(), Limit::Messages)?;
     let seq = send_message(chat, caller, send).await?;
 
-    let room = format!("{ROOM_PREFIX}{}", hex::encode(chat.mint.bytes::<12>()));
+    let room =
+        format!("{}{ROOM_PREFIX}{}", caller.reach.prefix(), hex::encode(chat.mint.bytes::<12>()));
     let room = RoomName::from(room.as_str());
     Ok(ChatCallAction::Start { user, seq, room, is_video })
 }

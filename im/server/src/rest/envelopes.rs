@@ -27,9 +27,11 @@ const CREATE: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Opens a paid red envelope in a live chat, once for each id.",
 )
+.names_in_path()
 .errors(&[ErrorCode::KeyUsed, ErrorCode::TooMany, ErrorCode::FieldLength]);
 const GET: Endpoint<ChatCaller> =
     Endpoint::get(ONE, ChatCaller::BACKEND, "Returns a red envelope with a page of its shares.")
+        .names_in_path()
         .query(&["after"])
         .errors(&[ErrorCode::NotFound]);
 const CLOSE: Endpoint<ChatCaller> = Endpoint::delete(
@@ -37,12 +39,14 @@ const CLOSE: Endpoint<ChatCaller> = Endpoint::delete(
     ChatCaller::BACKEND,
     "Lets a red envelope expire now, and returns it with its rest.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const CLAIM: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/rooms/{room}/live/envelopes/{id}/claims",
     ChatCaller::BACKEND,
     "Claims a share for somebody, or returns the one that they have.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::NotFound,
     ErrorCode::EnvelopeEmpty,

@@ -29,24 +29,28 @@ const DELETE_ACCOUNT: Endpoint<ChatCaller> = Endpoint::delete(
     "Deletes an account: one's own, or any by back ends. Its id is never reused. With erase=true \
      it also erases the person's data, even of an account that is deleted.",
 )
+.names_in_path()
 .query(&["erase"])
 .errors(&[ErrorCode::AccountNotFound, ErrorCode::ChatNotPermitted])
 // Generated clients know the response by its released name.
 .returns(Content::Message(<pb::Done as pb::Json>::NAME));
 const LIST: Endpoint<ChatCaller> =
     Endpoint::get("/v1/erasures", ChatCaller::BACKEND, "Lists the erasures of people, by user.")
+        .names_in_handler()
         .query(&["after", "limit"]);
 const SHOW: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/erasures/{user}",
     ChatCaller::BACKEND,
     "Returns how far the erasure of a person is.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const REMOVE_EVERYWHERE: Endpoint<ChatCaller> = Endpoint::delete(
     "/v1/accounts/{user}/messages",
     ChatCaller::BACKEND,
     "Begins to remove all that a user has written so far. The account stays.",
 )
+.names_in_path()
 .idempotency_key()
 .errors(&[ErrorCode::AccountNotFound, ErrorCode::TooMany]);
 const REMOVE_IN_GROUP: Endpoint<ChatCaller> = Endpoint::delete(
@@ -54,6 +58,7 @@ const REMOVE_IN_GROUP: Endpoint<ChatCaller> = Endpoint::delete(
     ChatCaller::TOKEN.and_in_handler("imAdmin, or to own or administer the group"),
     "Begins to remove all that a user has written in a group so far.",
 )
+.names_in_path()
 .query(&["as"])
 .idempotency_key()
 .errors(&[ErrorCode::AccountNotFound, ErrorCode::TooMany]);
@@ -62,6 +67,7 @@ const LIST_REMOVALS: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN.and_in_handler("imAdmin, or to own or administer the group"),
     "Lists the removals that are under way in a group, or without one those for everywhere.",
 )
+.names_in_handler()
 .query(&["group", "after", "limit", "as"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
@@ -143,8 +149,9 @@ async fn list(
     let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
     let members = chat.shared.log.members();
 
+    let prefix = request.caller.reach.prefix();
     let erasures = chat.shared.log.read(move |rows| {
-        let mut erasures = erasures::page(rows, page.after.as_ref(), page.limit + 1);
+        let mut erasures = erasures::page(rows, &prefix, page.after.as_ref(), page.limit + 1);
         let next = cut_page(&mut erasures, page.limit, |erasure| &erasure.user);
         let erasures = erasures.iter().map(|erasure| erasure_to_wire(rows, erasure, &members));
         pb::Erasures { erasures: erasures.collect(), next }
@@ -221,14 +228,19 @@ async fn list_removals(
     let group: Option<GroupId> =
         query.get("group").map(|group| requests::id("group", group)).transpose()?;
     let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
+    let reach = &request.caller.reach;
+    group.iter().try_for_each(|group| reach.require(group.as_str()))?;
     check_moderates(&chat, &request.caller, group.clone()).await?;
 
     let limit = page.limit;
+    // Few removals are under way at once, so those of an application are picked from all.
+    let most = if reach.application().is_some() { usize::MAX } else { limit + 1 };
     let read = chat
         .shared
         .log
-        .read(move |rows| erasures::removals(rows, group.as_ref(), page.after.as_ref(), limit + 1));
+        .read(move |rows| erasures::removals(rows, group.as_ref(), page.after.as_ref(), most));
     let mut removals = read.await?;
+    removals.retain(|removal| reach.includes(removal.user.as_str()));
     let next = cut_page(&mut removals, limit, |removal| &removal.user);
     Ok(ProtoJson(pb::MessageRemovals {
         removals: removals.iter().map(removal_to_wire).collect(),

@@ -23,15 +23,18 @@ const ADD: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Counts paid gifts, each id once, and shows them in a live chat. Returns the sums.",
 )
+.names_in_path()
 .errors(&[ErrorCode::KeyUsed, ErrorCode::FieldLength]);
 const RANKING: Endpoint<ChatCaller> = Endpoint::get(
     PATH,
     ChatCaller::BACKEND,
     "Returns a live chat's gifts, added up by sender, or those of one sender.",
 )
+.names_in_path()
 .query(&["after", "sender", "guest"]);
 const RESET: Endpoint<ChatCaller> =
-    Endpoint::delete(PATH, ChatCaller::BACKEND, "Starts the ranking of a live chat's gifts anew.");
+    Endpoint::delete(PATH, ChatCaller::BACKEND, "Starts the ranking of a live chat's gifts anew.")
+        .names_in_path();
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default().serve(ADD, add).serve(RANKING, ranking).serve(RESET, reset)

@@ -3,7 +3,7 @@
 use axum::{extract::State, http::request::Parts};
 use im_core::requests;
 use platform_http::{
-    Error,
+    Error, Reach,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
 use platform_protojson::{ProtoJson, pb};
@@ -27,12 +27,14 @@ const GET: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::TOKEN.and_in_handler("imAdmin, or the right to invite into the group"),
     "Returns a group's invitation link to those who may invite.",
 )
+.names_in_path()
 .errors(&[ErrorCode::GroupNotFound, ErrorCode::ChatNotPermitted, ErrorCode::JoinClosed]);
 const CREATE: Endpoint<ChatCaller> = Endpoint::post(
     LINK,
     ChatCaller::TOKEN.and_in_handler("imAdmin, or the right to invite into the group"),
     "Makes a new invitation link, which ends the former one.",
 )
+.names_in_path()
 .idempotency_key()
 .errors(&[ErrorCode::GroupNotFound, ErrorCode::ChatNotPermitted, ErrorCode::JoinClosed]);
 const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
@@ -40,6 +42,7 @@ const DELETE: Endpoint<ChatCaller> = Endpoint::delete(
     ChatCaller::TOKEN.and_in_handler("imAdmin, or the right to invite into the group"),
     "Ends a group's invitation link.",
 )
+.names_in_path()
 .idempotency_key()
 .errors(&[ErrorCode::GroupNotFound, ErrorCode::ChatNotPermitted, ErrorCode::JoinClosed]);
 const PREVIEW: Endpoint<ChatCaller> = Endpoint::get(
@@ -47,6 +50,7 @@ const PREVIEW: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::USER_IN_HANDLER,
     "Describes the group to which the code of a link admits.",
 )
+.names_in_handler()
 .query(&["code", "as"])
 .errors(&[ErrorCode::NotFound]);
 const ACCEPT: Endpoint<ChatCaller> = Endpoint::post(
@@ -54,6 +58,7 @@ const ACCEPT: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::USER_IN_HANDLER,
     "Joins a group by the code of its link, without approval.",
 )
+.names_in_handler()
 .query(&["as"])
 .idempotency_key()
 .errors(&[ErrorCode::NotFound, ErrorCode::Banned]);
@@ -97,7 +102,7 @@ async fn preview(
     request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::GroupInvitation>, Error> {
     let code = request.query()?.remove("code").unwrap_or_default();
-    let group = group_of(&chat, code).await?;
+    let group = group_of(&chat, &request.caller.reach, code).await?;
     describe(&chat, group, request.caller.acting_user()?).await
 }
 
@@ -117,7 +122,7 @@ async fn join(
     user: UserId,
     code: String,
 ) -> Result<ProtoJson<pb::GroupInvitation>, Error> {
-    let group = group_of(chat, code).await?;
+    let group = group_of(chat, &chat.reach_of(&user), code).await?;
     let key = repetition.request.as_ref().map(|keyed| keyed.request);
     let guard = Guard { key, ..Guard::default() };
 
@@ -171,13 +176,14 @@ async fn link_of(
     Ok(ProtoJson(link.unwrap_or_default()))
 }
 
-async fn group_of(chat: &Chat, code: String) -> Result<GroupId, Error> {
+async fn group_of(chat: &Chat, reach: &Reach, code: String) -> Result<GroupId, Error> {
     if code.is_empty() {
         return Err(Error::field("code", "this is missing or empty"));
     }
 
     let now = chat.shared.log.log_time();
     let group = read(chat, move |rows| links::group_of(rows, &code, now)).await?;
+    let group = group.filter(|group| reach.includes(group.as_str()));
     let message = "the invitation link is wrong, has expired or was replaced";
     group.ok_or_else(|| NodeError::new(ErrorCode::NotFound, message).into())
 }

@@ -7,13 +7,14 @@ use platform_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::im::{Answer, Query, id::GroupId, query::QueryKind};
+use proto::im::{Answer, id::GroupId, query::QueryKind};
 
-use super::{ChatCaller, accounts::page_of};
+use super::{ChatCaller, accounts::page_of, own_page::own_page};
 use crate::Chat;
 
 const LIST: Endpoint<ChatCaller> =
     Endpoint::get("/v1/groups", ChatCaller::BACKEND, "Lists groups, without member counts.")
+        .names_in_handler()
         .query(&["after", "limit"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
@@ -25,8 +26,8 @@ async fn list(
     request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::Groups>, Error> {
     let page = page_of(request.parts.uri.query(), |text| requests::id::<GroupId>("after", text))?;
-    let answer = chat.query(Query { viewer: None, kind: QueryKind::Groups(page) }).await?;
-    let Answer::Groups(page) = *answer else { return Err(Error::Internal) };
+    let unwrap = |answer| if let Answer::Groups(page) = answer { Some(page) } else { None };
+    let page = own_page(&chat, &request.caller, page, QueryKind::Groups, unwrap).await?;
     let (mut groups, next) = output::rows(&page, requests::write_plain);
     for group in &mut groups {
         chat.links.add_to_avatar(&mut group.avatar);

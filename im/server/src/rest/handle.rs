@@ -173,7 +173,7 @@ async fn ask(
     let guard = FrameGuard { key: key.map(idempotency::key), as_of: None };
     let key = guard.key.unwrap_or_else(|| chat.mint.key(chat.shared.clock.now()));
     // A back end on its own asks nothing that needs a user: the table says so.
-    let nobody = || UserId::try_from("-").map_err(|_| Error::Internal);
+    let nobody = || UserId::try_from(caller.reach.prefix() + "-").map_err(|_| Error::Internal);
     let user = match &caller.user {
         Some(user) => user.clone(),
         None => nobody()?,
@@ -192,8 +192,10 @@ async fn ask(
     if let Some(send) = send.filter(|send| send.cmid.is_empty()) {
         send.cmid = key.0.to_vec().into();
     }
-    let asked = requests::read(body, &RequestActor { user: &user, key })?;
+    let actor = RequestActor { user: &user, key, application: caller.reach.application() };
+    let asked = requests::read(body, &actor)?;
     let mut asked = asked.ok_or(Error::Unsupported("this request"))?;
+    chat.check_request(&caller.reach, &asked)?;
     if caller.is_backend() {
         // What a back end sends in a user's name says nothing of what that user has seen.
         asked.action = asked.action.map(|action| action.having_seen(Seen::UpTo(Sequence(0))));

@@ -42,41 +42,48 @@ const SEND: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Sends a message to a live chat, even an empty one. Not rate-limited.",
 )
+.names_in_path()
 .errors(&[ErrorCode::LiveUnavailable]);
 const RESTRICT: Endpoint<Moderator> = Endpoint::put(
     "/v1/rooms/{room}/live/mutes-and-bans",
     Moderator::OF_ROOM,
     "Temporarily mutes or bans a user in a live chat.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound, ErrorCode::TooMany, ErrorCode::FieldLength]);
 const LIST_RESTRICTIONS: Endpoint<Moderator> = Endpoint::get(
     "/v1/rooms/{room}/live/mutes-and-bans",
     Moderator::OF_ROOM,
     "Lists the mutes and bans of a live chat, and returns its slow mode.",
-);
+)
+.names_in_path();
 const SET_SLOW_MODE: Endpoint<Moderator> = Endpoint::put(
     "/v1/rooms/{room}/live/slow-mode",
     Moderator::OF_ROOM,
     "Sets how long a user who is no host must wait between two messages to a live chat.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const DELETE_MESSAGES: Endpoint<Moderator> = Endpoint::post(
     "/v1/rooms/{room}/live/deletions",
     Moderator::OF_ROOM,
     "Deletes one or all messages of a sender in a live chat.",
 )
+.names_in_path()
 .errors(&[ErrorCode::LiveUnavailable]);
 const SHOW: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/rooms/{room}/live",
     ChatCaller::BACKEND,
     "Returns a live chat's newest messages, audience count and likes.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound, ErrorCode::LiveUnavailable]);
 const END: Endpoint<ChatCaller> = Endpoint::delete(
     "/v1/rooms/{room}/live",
     ChatCaller::BACKEND,
     "Ends a live chat for all members and discards its messages.",
-);
+)
+.names_in_path();
 
 /// Who mutes, bans and deletes in a live chat.
 enum Moderator {

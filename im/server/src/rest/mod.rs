@@ -17,6 +17,7 @@ mod groups;
 mod handle;
 mod import;
 mod live_chat;
+mod own_page;
 pub(crate) mod passwords;
 mod people;
 mod repetition;

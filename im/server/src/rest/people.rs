@@ -26,6 +26,7 @@ const SEARCH: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::USER,
     "Finds the user's contacts, and others who may be found, by the words of their names.",
 )
+.names_in_handler()
 .query(&["words", "after", "as"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
@@ -47,8 +48,14 @@ async fn search(
     chat.attempts.minute(Instant::now(), format!("people {viewer}"), SEARCHES_PER_MINUTE_MAX)?;
 
     let is_findable_by_default = chat.config.findable_by_default;
-    let search = PeopleSearch { viewer, words, after, is_findable_by_default };
-    let found = chat.shared.log.read(move |rows| search.run(rows)).await?;
+    let reach = request.caller.reach;
+    let search =
+        PeopleSearch { viewer, prefix: reach.prefix(), words, after, is_findable_by_default };
+    let found = chat
+        .shared
+        .log
+        .read(move |rows| search.run(rows, &|user| reach.includes(user.as_str())))
+        .await?;
 
     let person = |(user, Profile { name, mut avatar, .. }): (UserId, Profile)| {
         chat.links.add_to_avatar(&mut avatar);

@@ -14,6 +14,7 @@ use platform_protojson::{ProtoJson, pb};
 use prost::Message as _;
 use proto::{
     error::ErrorCode,
+    id::ApplicationName,
     im::{
         Body, Content, Sequence, UserId,
         limit::PAGE_MAX,
@@ -32,7 +33,7 @@ use super::{
     read,
     repetition::Repetition,
 };
-use crate::Chat;
+use crate::{Chat, applications::require_conversation};
 
 /// A page ends early once its reports have this many bytes, since one may have 51 forms.
 const PAGE_BYTES_MAX: usize = 2 << 20;
@@ -42,6 +43,7 @@ const REPORT: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::USER_IN_HANDLER,
     "Reports another user, or their message, to the moderators.",
 )
+.names_in_handler()
 .query(&["as"])
 .idempotency_key()
 .errors(&[
@@ -56,15 +58,18 @@ const LIST: Endpoint<ChatCaller> = Endpoint::get(
     ChatCaller::BACKEND,
     "Lists the reports that wait, the oldest first.",
 )
+.names_in_handler()
 .query(&["after"]);
 const GET: Endpoint<ChatCaller> =
     Endpoint::get("/v1/reports/{id}", ChatCaller::BACKEND, "Returns a report that waits.")
+        .names_in_handler()
         .errors(&[ErrorCode::NotFound]);
 const REVIEW: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/reports/{id}/review",
     ChatCaller::BACKEND,
     "Closes a report, and deletes its message or all of the user's if asked to.",
 )
+.names_in_handler()
 .idempotency_key()
 .errors(&[ErrorCode::NotFound]);
 
@@ -81,7 +86,7 @@ async fn report(
     request: ApiRequest<ChatCaller, ProtoJson<pb::MessageReportSpec>>,
 ) -> Result<ProtoJson<pb::Done>, Error> {
     let spec: pb::MessageReportSpec = request.body()?;
-    let command = read_complaint(request.caller.acting_user()?, spec)?;
+    let command = read_complaint(&request.caller, spec)?;
 
     let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
     let submitted = submit(&chat, &repetition, command).await;
@@ -102,7 +107,11 @@ async fn submit(
     repetition.respond(change).await
 }
 
-fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<ReportCommand, Error> {
+fn read_complaint(
+    caller: &ChatCaller,
+    spec: pb::MessageReportSpec,
+) -> Result<ReportCommand, Error> {
+    let reporter = caller.acting_user()?;
     let pb::MessageReportSpec { conversation, seq, reason, comment, user } = spec;
     let reason = match pb::ReportReason::try_from(reason) {
         Ok(pb::ReportReason::Other) => Reason::Other,
@@ -113,6 +122,7 @@ fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Repor
     };
     if user.is_empty() {
         let conversation = requests::conversation(&conversation)?;
+        require_conversation(&caller.reach, &conversation)?;
         let seq = Sequence(seq);
         return Ok(ReportCommand::Report(Complaint {
             reporter,
@@ -127,6 +137,7 @@ fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Repor
         return Err(Error::field("user", "a report names a user or a message, not both"));
     }
     let accused = requests::id("user", &user)?;
+    caller.reach.require(&user)?;
     Ok(ReportCommand::ReportUser(UserComplaint { reporter, accused, reason, comment }))
 }
 
@@ -136,13 +147,57 @@ async fn list(
 ) -> Result<ProtoJson<pb::MessageReports>, Error> {
     let after = request.query()?.get("after").map_or(Ok(0), |id| parse_id("after", id))?;
     let links = chat.links.for_reports();
-    read(&chat, move |rows| read_page(rows, &links, after)).await.map(ProtoJson)
+    let (waiting, reports) = match request.caller.reach.application() {
+        Some(application) => queue_of(&chat, application, after).await?,
+        None => {
+            read(&chat, move |rows| {
+                (reports::waiting(rows), reports::page(rows, after, PAGE_MAX + 1))
+            })
+            .await?
+        }
+    };
+    let page = chat.shared.log.read(move |rows| read_page(rows, &links, reports)).await?;
+    Ok(ProtoJson(pb::MessageReports { waiting, ..page }))
 }
 
-fn read_page(rows: &dyn View, links: &Links, after: u64) -> pb::MessageReports {
-    let mut page = pb::MessageReports { waiting: reports::waiting(rows), ..Default::default() };
+/// How many reports of an application wait, and a page and one of them. The queue is ordered by
+/// age alone, so it is read whole, in parts between which commands go on.
+async fn queue_of(
+    chat: &Chat,
+    application: &ApplicationName,
+    after: u64,
+) -> Result<(u32, Vec<Report>), Error> {
+    let mut waiting = 0;
+    let mut page = Vec::new();
+    let mut position = 0;
+    loop {
+        let part =
+            chat.shared.log.read(move |rows| reports::page(rows, position, PAGE_MAX)).await?;
+        let Some(last) = part.last() else { return Ok((waiting, page)) };
+        position = last.id;
+
+        for report in part.into_iter().filter(|report| application.owns(report.accused.as_str())) {
+            waiting += 1;
+            if report.id > after && page.len() <= PAGE_MAX {
+                page.push(report);
+            }
+        }
+    }
+}
+
+/// Refuses an application a report that is not among its own, whether that exists or not.
+async fn require_own(chat: &Chat, caller: &ChatCaller, id: u64) -> Result<(), Error> {
+    let Some(application) = caller.reach.application() else { return Ok(()) };
+    match read(chat, move |rows| reports::existing(rows, id)).await? {
+        Ok(report) if application.owns(report.accused.as_str()) => Ok(()),
+        Ok(_) | Err(_) => Err(Error::NotFound),
+    }
+}
+
+fn read_page(rows: &dyn View, links: &Links, reports: Vec<Report>) -> pb::MessageReports {
+    let mut page = pb::MessageReports::default();
     let mut bytes = 0;
-    for report in reports::page(rows, after, PAGE_MAX + 1) {
+    for report in reports {
         let is_full = page.reports.len() == PAGE_MAX || bytes >= PAGE_BYTES_MAX;
         if let Some(last) = page.reports.last().filter(|_| is_full) {
             page.next = last.id.to_string();
@@ -159,9 +214,10 @@ fn read_page(rows: &dyn View, links: &Links, after: u64) -> pb::MessageReports {
 async fn get(
     State(chat): State<Chat>,
     PathParameters(id): PathParameters<String>,
-    _: ApiRequest<ChatCaller>,
+    request: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::MessageReport>, Error> {
     let id = parse_id("id", &id)?;
+    require_own(&chat, &request.caller, id).await?;
     let links = chat.links.for_reports();
     let report = read(&chat, move |rows| {
         reports::existing(rows, id).map(|report| to_wire(rows, &links, report))
@@ -197,6 +253,9 @@ async fn review(
         ),
     };
     let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
+    if repetition.first_response()?.is_none() {
+        require_own(&chat, &request.caller, parse_id("id", &id)?).await?;
+    }
     submit(&chat, &repetition, command).await?;
     Ok(decided(Decision(vec![decision])))
 }

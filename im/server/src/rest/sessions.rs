@@ -41,6 +41,7 @@ const LOG_IN: Endpoint<Anonymous> = Endpoint::post(
     Anonymous::proof_in_handler("the account's password, or imAdmin"),
     "Logs a device in, by a password or by a back end.",
 )
+.names_in_handler()
 .errors(&[ErrorCode::PasswordWrong, ErrorCode::AccountDisabled]);
 const REFRESH: Endpoint<Anonymous> = Endpoint::post(
     "/v1/sessions/refresh",
@@ -48,16 +49,19 @@ const REFRESH: Endpoint<Anonymous> = Endpoint::post(
     "Exchanges a refresh token for new tokens. Reuse within 30 s returns the same refresh token; \
      later reuse ends the login.",
 )
+.names_in_token()
 .errors(&[ErrorCode::RefreshInvalid, ErrorCode::SessionEnded]);
 const REVOKE: Endpoint<ChatCaller> =
     Endpoint::delete("/v1/sessions", ChatCaller::USER, "Ends all logins and revokes all tokens.")
+        .names_in_token()
         .query(&["as"])
         .errors(&[ErrorCode::SessionEnded]);
 const LOG_OUT: Endpoint<ChatCaller> = Endpoint::delete(
     "/v1/sessions/current",
     ChatCaller::TOKEN.and_in_handler("a user's login behind it"),
     "Logs out.",
-);
+)
+.names_in_token();
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()

@@ -18,7 +18,8 @@ use super::ChatCaller;
 use crate::Chat;
 
 const SHOW: Endpoint<ChatCaller> =
-    Endpoint::get("/v1/settings", ChatCaller::TOKEN, "Settings of the whole installation.");
+    Endpoint::get("/v1/settings", ChatCaller::TOKEN, "Settings of the whole installation.")
+        .names_in_token();
 const CHANGE: Endpoint<ChatCaller> = Endpoint::patch(
     "/v1/settings",
     ChatCaller::BACKEND,

@@ -113,6 +113,22 @@ pub enum ReviewSubject<'a> {
 }
 
 impl ReviewSubject<'_> {
+    /// The name by which it belongs to an application; empty if it has none.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Command(command) => {
+                let mut first = None;
+                command.action.visit_names(&mut |name| first = first.or(Some(name)));
+                first.unwrap_or_default()
+            }
+            Self::SignUp(sign_up) => sign_up.user.as_str(),
+            Self::Upload(upload) => upload.user.as_ref().map_or("", UserId::as_str),
+            Self::Caption(caption) => &caption.room,
+            Self::LiveMessage(message) => message.room.as_str(),
+        }
+    }
+
     /// Its kind; `None` for a command that is never reviewed.
     #[must_use]
     pub const fn kind(&self) -> Option<ReviewKind> {

@@ -249,6 +249,7 @@ fn refused(error: Error) -> HandshakeRefusal {
         ErrorCode::AccountDisabled
         | ErrorCode::AccountNotFound
         | ErrorCode::GrantMissing
+        | ErrorCode::NameNotOwned
         | ErrorCode::KeyNotPermitted => Close::Forbidden(code),
         // None of these is about the token: another try, here or elsewhere, may do.
         ErrorCode::NodeOverloaded

@@ -42,6 +42,7 @@ pub(crate) const OPEN: Endpoint<Anonymous> = Endpoint::get(
     Anonymous::proof_in_handler("a user's or a guest's token, here or in the first frame"),
     "Opens chat's WebSocket, with the subprotocol stoa.im.v1.pb or stoa.im.v1.json.",
 )
+.names_in_handler()
 .query(&["access_token"])
 .errors(&[ErrorCode::UnsupportedRequest])
 .amend(|_, operation| {
@@ -127,6 +128,6 @@ fn authenticate(chat: &Chat, token: &str) -> Result<Principal, Error> {
 fn user_of(chat: &Chat, token: &str) -> Result<User, Error> {
     match chat.verify(token)? {
         Bearer::User(user) => Ok(user),
-        Bearer::Backend => Err(Error::GrantMissing("im")),
+        Bearer::Backend(_) => Err(Error::GrantMissing("im")),
     }
 }

@@ -68,9 +68,9 @@ fn over_http(viewer: Viewer, audio: PlayerAudio) -> Response {
             }
             let chunk = viewer.next().await?;
             if !first {
-                return Some((Ok(chunk.flv(audio).clone()), (viewer, rest, false)));
+                return Some((Ok(viewer.metered(chunk.flv(audio))), (viewer, rest, false)));
             }
-            rest.push(chunk.flv(audio).clone());
+            rest.push(viewer.metered(chunk.flv(audio)));
             Some((Ok(head_of(&chunk, audio)), (viewer, rest, false)))
         },
     );
@@ -99,7 +99,7 @@ async fn over_socket(
         {
             return;
         }
-        if !send(&mut socket, chunk.flv(audio).clone(), write_timeout).await {
+        if !send(&mut socket, viewer.metered(chunk.flv(audio)), write_timeout).await {
             return;
         }
     }

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use axum::http::{Request, Response, StatusCode, request::Parts};
+use axum::http::{Method, Request, Response, StatusCode, request::Parts};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use live_core::{
@@ -219,7 +219,7 @@ impl Hls {
 
         let (media_type, cache_control, body, file) = if let Some(name) = request.file() {
             metrics::counter!("stoa_hls_files_total").increment(1);
-            if is_from_viewer(asked) {
+            if is_from_viewer(asked) && asked.parts.method != Method::HEAD {
                 registry.record_hls_bytes(stream, relayed.body.len());
             }
             let is_text = name.ends_with(".vtt");

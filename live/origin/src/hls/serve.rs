@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use axum::http::{HeaderValue, Response, StatusCode, header};
+use axum::http::{HeaderValue, Method, Response, StatusCode, header};
 use bytes::Bytes;
 use live_core::{
     hls::{Availability, File as Kept, LiveEdge, Query, QueryError},
@@ -245,7 +245,7 @@ pub(super) fn list_viewer(hls: &Hls, stream: &str, who: u64, asked: &StreamReque
 }
 
 fn count_bytes(hls: &Hls, stream: &str, asked: &StreamRequest, file: &FileResponse) {
-    if is_from_viewer(asked) {
+    if is_from_viewer(asked) && asked.parts.method != Method::HEAD {
         hls.shared.registry.record_hls_bytes(stream, file.response.body().len());
     }
 }

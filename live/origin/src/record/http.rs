@@ -1,13 +1,19 @@
 //! What the routes of finished recordings do. Their callers are authorized before they get here.
 
-use std::{collections::BTreeMap, io};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 
 use axum::{
     http::{HeaderMap, StatusCode},
     response::Response,
 };
 use live_core::record::is_name;
-use proto::error::{ErrorCode, NodeError};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::ApplicationName,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -81,6 +87,38 @@ impl Recordings {
     /// The folder, the catalog or the bucket cannot be read.
     pub async fn page(&self, which: ListQuery) -> Result<PageJson, Error> {
         listed(self, which).await.map_err(|error| failed(&error))
+    }
+
+    /// As [`Self::page`], of the files that an application owns.
+    ///
+    /// # Errors
+    /// The storage fails.
+    pub async fn page_of(
+        &self,
+        owner: &ApplicationName,
+        which: ListQuery,
+    ) -> Result<PageJson, Error> {
+        let limit = which.limit.unwrap_or(PAGE_MAX).clamp(1, PAGE_MAX);
+        let mut whole = PageJson { recordings: Vec::new(), next: None };
+        for own in owner.prefixes().collect::<BTreeSet<String>>() {
+            if !own.starts_with(&which.prefix) && !which.prefix.starts_with(&own) {
+                continue;
+            }
+            // Of two texts that begin alike, the longer one is the greater.
+            let prefix = own.max(which.prefix.clone());
+            let part = self.page(ListQuery { prefix, after: which.after.clone(), ..which }).await?;
+            whole.recordings.extend(part.recordings);
+            whole.next = part.next;
+
+            if whole.recordings.len() > limit {
+                whole.recordings.truncate(limit);
+                whole.next = whole.recordings.last().map(|last| last.file.name.clone());
+            }
+            if whole.next.is_some() {
+                break;
+            }
+        }
+        Ok(whole)
     }
 
     /// The response with a file, or with the part of it that `headers` ask for.

@@ -30,6 +30,10 @@ pub trait KeySource: Send + Sync {
     fn catch_up<'a>(&'a self, digest: &'a str) -> BoxFuture<'a, ()>;
 }
 
+/// Says why a stream may not get an encoder or a pull now.
+pub(super) type SourceLimit =
+    Box<dyn Fn(&StreamRegistry, &StreamName) -> Result<(), String> + Send + Sync>;
+
 impl StreamRegistry {
     /// Starts publishing for an external client. A key of [`Self::set_keys`] in place of the name
     /// selects that key's stream, and the back end may choose another.
@@ -142,6 +146,14 @@ impl StreamRegistry {
     /// Sets what is asked about unknown keys. Only the first call counts.
     pub fn set_key_source(&self, source: Arc<dyn KeySource>) {
         self.shared.key_source.get_or_init(|| source);
+    }
+
+    /// Has `check` refuse encoders and pulls, with a reason.
+    pub fn limit_sources(
+        &self,
+        check: impl Fn(&Self, &StreamName) -> Result<(), String> + Send + Sync + 'static,
+    ) {
+        self.shared.source_limit.get_or_init(|| Box::new(check));
     }
 
     /// Sets what serves the addresses of calls. Only the first call counts.

@@ -1,9 +1,9 @@
 //! The viewers of each stream by protocol, here and in the whole cluster, and the bytes sent to
 //! them.
 //!
-//! Nothing is counted when a connected viewer reads: all get the same media, so their bytes are the
-//! stream's, times their number. HLS viewers are known only by their requests, whose bytes are
-//! counted.
+//! Usage is billed by these bytes, so they must not be too many. Those of RTMP and FLV are counted
+//! for each chunk, and those of HLS for each file. WHEP's packets leave from the media threads, so
+//! its bytes are the stream's, times the viewers who have stayed since the sample before.
 
 use std::{
     collections::BTreeMap,
@@ -60,8 +60,12 @@ pub(super) struct AudienceMeter {
     connections: [AtomicU32; 4],
     /// Published since the last sample.
     media_bytes: AtomicU64,
-    /// Served since the last sample.
+    /// Sent since the last sample, by RTMP, FLV and HLS.
+    rtmp_bytes: AtomicU64,
+    flv_bytes: AtomicU64,
     hls_bytes: AtomicU64,
+    /// The WHEP viewers of the last sample.
+    earlier_whep_viewers: AtomicU32,
 }
 
 impl AudienceMeter {
@@ -85,6 +89,8 @@ impl AudienceMeter {
 pub(super) struct CountedViewer {
     stream: Arc<Stream>,
     protocol: Protocol,
+    /// The bytes of its latest chunk, which a viewer who leaves does not get.
+    unconfirmed_bytes: u32,
 }
 
 impl CountedViewer {
@@ -92,7 +98,16 @@ impl CountedViewer {
         if let Some(connections) = stream.audience.connections(protocol) {
             connections.fetch_add(1, Ordering::Relaxed);
         }
-        Self { stream, protocol }
+        Self { stream, protocol, unconfirmed_bytes: 0 }
+    }
+
+    /// Notes a chunk that is about to be written, and counts the one before.
+    pub(super) fn note_chunk(&mut self, bytes: usize) {
+        let AudienceMeter { rtmp_bytes, flv_bytes, .. } = &self.stream.audience;
+        let sent = if self.protocol == Protocol::Flv { flv_bytes } else { rtmp_bytes };
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
+        let earlier = std::mem::replace(&mut self.unconfirmed_bytes, bytes);
+        sent.fetch_add(earlier.into(), Ordering::Relaxed);
     }
 }
 
@@ -113,10 +128,13 @@ impl Stream {
 
     fn sample(&self, now: Instant) -> AudienceSample {
         let viewers = self.viewer_counts(now);
-        let media_bytes = self.audience.media_bytes.swap(0, Ordering::Relaxed);
+        let meter = &self.audience;
+        let counters = [&meter.rtmp_bytes, &meter.flv_bytes, &meter.hls_bytes, &meter.media_bytes];
+        let [rtmp, flv, hls, media] = counters.map(|bytes| bytes.swap(0, Ordering::Relaxed));
 
-        let mut bytes = viewers.0.map(|count| media_bytes.saturating_mul(count.into()));
-        bytes[HLS] = self.audience.hls_bytes.swap(0, Ordering::Relaxed);
+        let [.., whep_viewers] = viewers.0;
+        let earlier = meter.earlier_whep_viewers.swap(whep_viewers, Ordering::Relaxed);
+        let bytes = [rtmp, flv, hls, media.saturating_mul(whep_viewers.min(earlier).into())];
         AudienceSample { stream: self.name.clone(), viewers, bytes }
     }
 }
@@ -172,11 +190,16 @@ mod tests {
     use crate::registry::Config;
 
     #[tokio::test]
-    async fn connected_viewers_share_the_streams_bytes_and_hls_has_its_own() {
+    async fn only_bytes_that_viewers_have_got_are_counted() {
         let registry = StreamRegistry::new(Config::default());
         let publisher = registry.publish_as(&"show".into()).unwrap();
-        let viewers = [Protocol::Rtmp, Protocol::Rtmps, Protocol::Whep]
+        let mut viewers = [Protocol::Rtmp, Protocol::Rtmps, Protocol::Whep]
             .map(|protocol| CountedViewer::new(Arc::clone(&publisher.stream), protocol));
+        publisher.stream.audience.add_media(100);
+        assert_eq!(registry.sample_audiences()[0].bytes, [0; 4]);
+
+        // The second viewer has stalled.
+        [120, 80, 50].into_iter().for_each(|bytes| viewers[0].note_chunk(bytes));
         publisher.stream.audience.add_media(100);
         registry.record_hls_viewer(&"show".into(), 7);
         registry.record_hls_bytes("show", 30);

@@ -69,6 +69,10 @@ impl StreamRegistry {
         stream: &StreamName,
         input: Input,
     ) -> Result<Publisher, StreamError> {
+        if let Some(check) = self.shared.source_limit.get() {
+            check(self, stream).map_err(StreamError::Refused)?;
+        }
+
         let version = self.shared.failovers.version.load(Ordering::Relaxed);
         let mut publisher = self.acquire(&self.destination(stream, input)).await?;
         publisher.route = Some(Box::new(Route {

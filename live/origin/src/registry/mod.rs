@@ -196,6 +196,7 @@ struct RegistryInner {
     /// Digests of stream keys: secrets that stand for a name and its signature.
     keys: RwLock<BTreeMap<String, StreamName>>,
     key_source: OnceLock<Arc<dyn KeySource>>,
+    source_limit: OnceLock<access::SourceLimit>,
     call_streams: OnceLock<Arc<dyn CallStreams>>,
     /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
@@ -249,6 +250,7 @@ impl StreamRegistry {
             viewers: AtomicUsize::new(0),
             keys: RwLock::default(),
             key_source: OnceLock::new(),
+            source_limit: OnceLock::new(),
             call_streams: OnceLock::new(),
             changes: watch::Sender::new(0),
             faults: broadcast::Sender::new(FAULTS_MAX),

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use bytes::Bytes;
 use live_core::{
     dropped::{DropCause, Dropped},
     gop_cache::{
@@ -60,7 +61,7 @@ pub struct Viewer {
     /// Set for an external client, which can be disconnected.
     seat: Option<Seat>,
     /// Counts an external client under its protocol until drop.
-    _counted: Option<CountedViewer>,
+    counted: Option<CountedViewer>,
 }
 
 impl Viewer {
@@ -80,15 +81,23 @@ impl Viewer {
             aac_rendition: None,
             purpose,
             seat: None,
-            _counted: None,
+            counted: None,
         }
     }
 
     pub(super) fn with_seat(mut self, seat: Seat, protocol: Protocol) -> Self {
         seat.begin_watching();
         self.seat = Some(seat);
-        self._counted = Some(CountedViewer::new(Arc::clone(&self.stream), protocol));
+        self.counted = Some(CountedViewer::new(Arc::clone(&self.stream), protocol));
         self
+    }
+
+    /// Counts the bytes of a chunk as sent to this viewer, and returns them for writing.
+    pub(crate) fn metered(&mut self, chunk: &Bytes) -> Bytes {
+        if let Some(counted) = &mut self.counted {
+            counted.note_chunk(chunk.len());
+        }
+        chunk.clone()
     }
 
     /// The name of the stream that it reads.

@@ -226,7 +226,7 @@ impl<T: Transport> Connection<T> {
                     if !std::mem::replace(&mut begun, true) {
                         batch.push(metadata(&chunk, audio));
                     }
-                    batch.push(chunk.rtmp(audio).clone());
+                    batch.push(viewer.metered(chunk.rtmp(audio)));
                 }
                 read = poll_fn(|context| self.poll_player_input(context)) => {
                     read?;
@@ -240,7 +240,7 @@ impl<T: Transport> Connection<T> {
             while !batch.is_full()
                 && let Some(chunk) = viewer.ready()
             {
-                batch.push(chunk.rtmp(audio).clone());
+                batch.push(viewer.metered(chunk.rtmp(audio)));
             }
             while !batch.is_empty() {
                 let write = async {

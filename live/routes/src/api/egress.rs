@@ -3,6 +3,7 @@
 use axum::http::{HeaderMap, header};
 use platform_http::{Caller, Error};
 use proto::{
+    application::without_prefix,
     egress::{
         Egress, EgressCommand, EgressSpec, Reject,
         command::{EgressAction, Quota, Start, StreamNaming},
@@ -15,7 +16,10 @@ use proto::{
 };
 use rooms_signal::streams::StreamClient;
 use state_calls::shares::ParticipantEgresses;
-use state_machine::egress::{Egresses, KEPT_OF_MEETING_MAX};
+use state_machine::{
+    application_table::ApplicationTable,
+    egress::{Egresses, KEPT_OF_MEETING_MAX},
+};
 use state_streams::stream_sessions::{self, SessionState};
 
 use super::{
@@ -60,20 +64,11 @@ pub(crate) fn minted(prefix: &str, bytes: &[u8]) -> String {
     prefix.chars().chain(bytes.iter().filter_map(digit)).collect()
 }
 
-/// A name that no stream has.
-pub fn stream_name(is_on_air: bool) -> StreamName {
-    minted_stream_name(rand::random(), is_on_air)
-}
-
-/// The name that is made of these bits.
-pub(crate) fn minted_stream_name(bits: u64, is_on_air: bool) -> StreamName {
-    let prefix = if is_on_air { "" } else { OFF_AIR_PREFIX };
-    format!("{prefix}{bits:016x}").into()
-}
-
 /// Whether the name of a broadcast has the form of [`minted_stream_name`], and so was not chosen.
-pub(crate) fn is_minted(name: &StreamName) -> bool {
-    name.as_str().len() == 16 && name.as_str().bytes().all(|byte| byte.is_ascii_hexdigit())
+pub(crate) fn is_minted(applications: &ApplicationTable, name: &StreamName) -> bool {
+    let name =
+        applications.owner(name.as_str()).map_or(name.as_str(), |_| without_prefix(name.as_str()));
+    name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 fn count<'a>(egresses: impl Iterator<Item = &'a Egress>) -> u32 {
@@ -98,6 +93,24 @@ fn check_recording_names(caller: &Caller, spec: &EgressSpec) -> Result<(), Error
 }
 
 impl LiveApi {
+    /// A random name for the stream of a room's egress.
+    #[must_use]
+    pub fn stream_name(&self, room: &RoomName, is_on_air: bool) -> StreamName {
+        self.minted_stream_name(room, rand::random(), is_on_air)
+    }
+
+    /// The name that random bits give such a stream. It has the room's owner.
+    pub(crate) fn minted_stream_name(
+        &self,
+        room: &RoomName,
+        bits: u64,
+        is_on_air: bool,
+    ) -> StreamName {
+        let mark = if is_on_air { "" } else { OFF_AIR_PREFIX };
+        let prefix = self.log.state().applications.prefix_of(room.as_str());
+        format!("{mark}{prefix}{bits:016x}").into()
+    }
+
     /// Checks a stream name that a caller has chosen. Names belong to the whole cluster, and an
     /// egress both publishes under its name and reveals signed URLs for it. So a room's token may
     /// choose only a name that it sees in the room, or one that it could publish under anyway.
@@ -107,6 +120,7 @@ impl LiveApi {
         stream: &StreamName,
         client: &StreamClient<'_>,
     ) -> Result<(), Error> {
+        caller.reach().require(stream.as_str())?;
         let (Some(room), Some(origin)) = (&caller.grant.room, &self.config.origin) else {
             return Ok(());
         };
@@ -245,7 +259,9 @@ impl LiveApi {
     /// The egresses of a room, the newest last, or of all, as far as a caller may see them.
     pub fn egresses_for(&self, caller: &Caller, room: Option<&RoomName>) -> Vec<Egress> {
         let mut egresses = self.egresses(room);
-        egresses.retain(|egress| self.is_visible(caller, egress));
+        egresses.retain(|egress| {
+            caller.reaches(egress.room.as_str()) && self.is_visible(caller, egress)
+        });
         egresses
     }
 

@@ -90,6 +90,9 @@ impl LiveApi {
             let sealed = stream_keys::seal_key(&self.keys, &caller.key, key);
             *key = sealed.ok_or(Error::Internal)?;
         }
+        // Its id is the name of its stream.
+        let id =
+            (self.log.state().applications.prefix_of(guest.room.as_str()) + id.as_str()).into();
         let create = IngressAction::Create { input, guest: Box::new(guest) };
         self.change_ingress(caller, id, create).await?.ok_or(Error::NotFound)
     }
@@ -118,7 +121,10 @@ impl LiveApi {
     pub fn ingresses(&self, caller: &Caller) -> Result<Vec<Ingress>, Error> {
         let room = caller.grant.room.as_ref();
         caller.require_ingress(room)?;
-        let is_managed = |one: &&Ingress| room.is_none_or(|room| *room == one.guest.room);
+        let is_managed = |one: &&Ingress| {
+            room.is_none_or(|room| *room == one.guest.room)
+                && caller.reaches(one.guest.room.as_str())
+        };
         Ok(self.log.state().ingresses.ingresses().filter(is_managed).cloned().collect())
     }
 

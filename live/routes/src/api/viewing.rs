@@ -61,4 +61,13 @@ impl LiveApi {
         let api_key = viewer.broadcast.as_ref().map(|egress| egress.account.as_str());
         viewer.viewing.seal_into(&self.keys, api_key, token).ok_or(Error::Internal)
     }
+
+    /// The key that must sign a viewer's token for `room` if the cluster's back end has mapped a
+    /// name to the stream of another owner. The key of either application would be refused.
+    pub(crate) fn signer_across_owners(&self, room: &RoomName, viewer: &Viewer) -> Option<String> {
+        let applications = &self.log.state().applications;
+        let names = [viewer.viewing.chat.as_str(), viewer.viewing.stream.as_str()];
+        let is_mixed = names.iter().any(|name| !applications.have_same_owner(name, room.as_str()));
+        is_mixed.then(|| self.keys.signer_of(&Token::join("viewer", "", 0)))?
+    }
 }

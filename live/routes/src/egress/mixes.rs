@@ -32,6 +32,7 @@ const SET: Endpoint<ApiCaller> = Endpoint::put(
     ApiCaller::RECORD_ALL,
     "Mixes several streams into this one, or changes its mix; absent fields are unchanged.",
 )
+.names_in_handler()
 .errors(&[
     ErrorCode::LiveDisabled,
     ErrorCode::MixSpecInvalid,
@@ -43,9 +44,11 @@ const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     ApiCaller::RECORD_ALL,
     "Returns the mix of a stream, with the state of each input.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const END: Endpoint<ApiCaller> =
     Endpoint::delete(PATH, ApiCaller::RECORD_ALL, "Ends a mix, and removes all its parts.")
+        .names_in_path()
         .errors(&[ErrorCode::NotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
@@ -61,6 +64,7 @@ async fn set(
         return Err(ErrorCode::LiveDisabled.into());
     }
     let pb::StreamMixSpec { inputs, output } = request.body()?;
+    inputs.iter().try_for_each(|input| request.caller.reach().require(&input.stream))?;
     let running = find(&api, &stream).await?;
     let before = running.as_ref().map(|(_, egress)| api.open_targets(&egress.spec.targets));
     let before = before.unwrap_or_default();

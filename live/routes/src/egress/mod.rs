@@ -44,6 +44,7 @@ const START: Endpoint<ApiCaller> = Endpoint::post(
     ApiCaller::ROOM_EGRESS,
     "Starts an egress: sends a room out as a live stream.",
 )
+.names_in_handler()
 .query(&["txSecret", "txTime"])
 .idempotency_key()
 .errors(&[
@@ -60,9 +61,11 @@ const START: Endpoint<ApiCaller> = Endpoint::post(
 ]);
 const SHOW_NEWEST: Endpoint<ApiCaller> =
     Endpoint::get(ONE, ApiCaller::ROOM_EGRESS, "Returns the room's newest egress.")
+        .names_in_path()
         .errors(&[ErrorCode::NotFound]);
 const CHANGE_NEWEST: Endpoint<ApiCaller> =
     Endpoint::patch(ONE, ApiCaller::ROOM_EGRESS, "Updates the room's newest egress while it runs.")
+        .names_in_path()
         .errors(&[
             ErrorCode::NotFound,
             ErrorCode::MixEnded,
@@ -75,18 +78,21 @@ const STOP_NEWEST: Endpoint<ApiCaller> = Endpoint::delete(
     "Stops the room's newest egress, and ends its viewers' passes. Its name stays reserved for \
      an hour.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     NAMED,
     ApiCaller::ROOM_EGRESS,
     "Returns an egress, even one that ended within the last hour.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
     NAMED,
     ApiCaller::ROOM_EGRESS,
     "Updates a running egress. If-Match gives the expected version.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::NotFound,
     ErrorCode::MixEnded,
@@ -98,6 +104,7 @@ const STOP: Endpoint<ApiCaller> = Endpoint::delete(
     ApiCaller::ROOM_EGRESS,
     "Stops an egress, and ends its viewers' passes. Its name stays reserved for an hour.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 
 type SpecRequest = ApiRequest<ApiCaller, ProtoJson<pb::BypassSpec>>;

@@ -16,10 +16,7 @@ use proto::{
 };
 use rooms_signal::streams::StreamClient;
 
-use crate::{
-    LiveApi,
-    api::egress::{is_minted, minted_stream_name, stream_name},
-};
+use crate::{LiveApi, api::egress::is_minted};
 
 /// A request to start an egress.
 pub(super) struct NewEgress<'a> {
@@ -45,7 +42,7 @@ impl NewEgress<'_> {
         let state = api.log.state();
         let earlier = || state.egresses.of_room(self.room).rev();
         let Some(newest) = earlier().find(|egress| !egress.spec.ends_with_room()) else {
-            return Ok(StreamNaming::Again { or: stream_name(is_on_air) });
+            return Ok(StreamNaming::Again { or: api.stream_name(self.room, is_on_air) });
         };
 
         let is_repeated = state.egresses.egress(self.id).is_some();
@@ -118,8 +115,8 @@ impl NewEgress<'_> {
             _ => true,
         };
         // A back end that chose the name hands out its URLs itself.
-        let keeps_audience =
-            !is_minted(&last.stream) || (has_broken && !self.opens_earlier_recording(api, last));
+        let keeps_audience = !is_minted(&api.log.state().applications, &last.stream)
+            || (has_broken && !self.opens_earlier_recording(api, last));
         keeps_audience && !may_mean_recording
     }
 
@@ -142,6 +139,6 @@ impl NewEgress<'_> {
 
         let mac = Secret::from(secret).mac("stream name", &parts);
         let bits = mac.first_chunk().copied().map(u64::from_be_bytes).ok_or(Error::Internal)?;
-        Ok(minted_stream_name(bits, self.is_on_air()))
+        Ok(api.minted_stream_name(self.room, bits, self.is_on_air()))
     }
 }

@@ -32,12 +32,14 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
         .and_in_handler("roomRecord for all rooms, or roomRecord or roomAdmin for the listed room"),
     "Lists streams: egresses, and streams published to any node.",
 )
+.names_in_handler()
 .query(&["room"]);
 const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     "/v1/streams/{stream}",
     ApiCaller::RECORD_ALL,
     "Returns a stream with its viewers and its session, until ten minutes after its end.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotFound]);
 const STATISTICS: Endpoint<ApiCaller> = Endpoint::get(
     "/v1/streams/{stream}/statistics",
@@ -45,6 +47,7 @@ const STATISTICS: Endpoint<ApiCaller> = Endpoint::get(
     "Returns a stream's viewers for each minute of up to 24 hours. from and to are milliseconds \
      since 1970, by default the last hour.",
 )
+.names_in_path()
 .query(&["from", "to"]);
 
 pub(super) fn endpoints(endpoints: Endpoints<LiveApi>) -> Endpoints<LiveApi> {
@@ -60,6 +63,7 @@ async fn list(
     let room = listed_room(&request.caller, room)?;
 
     let mut lives = streams(&api, room.as_ref());
+    lives.retain(|live| request.caller.reaches(&live.stream));
 
     // A session has an encoder's address, which is not for those of one room.
     let shows_sessions = request.caller.grant.room.is_none();

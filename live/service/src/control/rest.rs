@@ -46,27 +46,35 @@ const UNTIL_MAX: u64 = 253_402_300_799_999;
 
 const DISCONNECT_PUBLISHER: Endpoint<ApiCaller> =
     Endpoint::delete(PUBLISHER, ApiCaller::RECORD_ALL, "Disconnects a stream's publisher.")
+        .names_in_path()
         .errors(&[ErrorCode::StreamNotFound]);
 const BAN_STREAM: Endpoint<ApiCaller> =
-    Endpoint::put(STREAM_BAN, ApiCaller::RECORD_ALL, "Ends a stream, and refuses its publishers.");
+    Endpoint::put(STREAM_BAN, ApiCaller::RECORD_ALL, "Ends a stream, and refuses its publishers.")
+        .names_in_path();
 const SHOW_STREAM_BAN: Endpoint<ApiCaller> =
-    Endpoint::get(STREAM_BAN, ApiCaller::RECORD_ALL, "Reads a stream's ban.");
+    Endpoint::get(STREAM_BAN, ApiCaller::RECORD_ALL, "Reads a stream's ban.").names_in_path();
 const LIFT_STREAM_BAN: Endpoint<ApiCaller> =
-    Endpoint::delete(STREAM_BAN, ApiCaller::RECORD_ALL, "Lifts a stream's ban.");
+    Endpoint::delete(STREAM_BAN, ApiCaller::RECORD_ALL, "Lifts a stream's ban.").names_in_path();
 const DISCONNECT_VIEWERS: Endpoint<ApiCaller> =
     Endpoint::delete(VIEWERS, ApiCaller::RECORD_ALL, "Disconnects some viewers, or all.")
+        .names_in_path()
         .query(&["viewer", "address", "id"])
         .errors(&[ErrorCode::NotFound]);
 const BAN_VIEWER: Endpoint<ApiCaller> =
     Endpoint::put(VIEWER_BAN, ApiCaller::RECORD_ALL, "Disconnects a viewer, and refuses it.")
+        .names_in_path()
         .query(VIEWER_QUERY);
 const SHOW_VIEWER_BAN: Endpoint<ApiCaller> =
-    Endpoint::get(VIEWER_BAN, ApiCaller::RECORD_ALL, "Reads a viewer's ban.").query(VIEWER_QUERY);
+    Endpoint::get(VIEWER_BAN, ApiCaller::RECORD_ALL, "Reads a viewer's ban.")
+        .names_in_path()
+        .query(VIEWER_QUERY);
 const LIFT_VIEWER_BAN: Endpoint<ApiCaller> =
     Endpoint::delete(VIEWER_BAN, ApiCaller::RECORD_ALL, "Lifts a viewer's ban.")
+        .names_in_path()
         .query(VIEWER_QUERY);
 const LIST: Endpoint<ApiCaller> =
     Endpoint::get(BANS, ApiCaller::RECORD_ALL, "Lists the bans of streams and viewers.")
+        .names_in_handler()
         .query(LIST_QUERY);
 
 /// The endpoints of one node.
@@ -260,9 +268,15 @@ async fn list(
     let limit = limit.filter(|limit| (1..=PAGE_MAX).contains(limit));
     let limit = limit.ok_or_else(|| Error::field("limit", format!("must be 1 to {PAGE_MAX}")))?;
 
+    let reach = request.caller.reach();
+    stream.iter().try_for_each(|stream| reach.require(stream.as_str()))?;
+
     api.log.linearizable().await?;
     let list = api.log.read(move |rows| {
-        let page = stream_bans::page(rows, stream.as_ref(), &from, limit + 1);
+        let page = match &stream {
+            Some(_) => stream_bans::page(rows, stream.as_ref(), &from, limit + 1),
+            None => stream_bans::page_with_prefix(rows, &reach.prefix(), &from, limit + 1),
+        };
         let next = page.get(limit).map(|ban| encode_cursor(&ban.target.key()));
         let bans = page.into_iter().take(limit).map(|ban| StreamBan::read(rows, ban)).collect();
         StreamBanList { bans, next }

@@ -29,6 +29,7 @@ const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     "Returns the bit rate, frame rate and key frame interval of a live stream, \
      and the loss and round trip of SRT.",
 )
+.names_in_path()
 .errors(&[ErrorCode::StreamNotFound, ErrorCode::StreamNotReady]);
 
 #[derive(Serialize, JsonSchema)]

@@ -24,6 +24,7 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
     ApiCaller::RECORD_ALL,
     "Lists who watches a stream, on all nodes and edges.",
 )
+.names_in_path()
 .query(&["viewer", "address", "cursor", "limit"]);
 
 /// A viewer as the API and webhooks show it.

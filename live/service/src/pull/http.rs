@@ -26,10 +26,12 @@ const BEGIN: Endpoint<Caller> = Endpoint::post(
     BACK_END,
     "Pulls a stream from another server. The answer is 201, or 200 if that pull exists.",
 )
+.names_in_handler()
 .accepts(Content::json::<PullSpec>())
 .errors(&[ErrorCode::StreamBusy]);
 const END: Endpoint<Caller> =
     Endpoint::delete("/v1/streams/{stream}", BACK_END, "Ends the pull of a stream.")
+        .names_in_path()
         .errors(&[ErrorCode::NotFound]);
 
 /// A stream to pull from another server.
@@ -69,6 +71,7 @@ async fn begin(
     caller.require_record_all()?;
     let PullSpec { stream, source } = read_body(&body)?;
     check_stream_name(&stream)?;
+    caller.reach().require(&stream)?;
     let source = pulls.check_source(&source).await.map_err(Error::Malformed)?;
     match pulls.begin(&caller.key, &stream, &source).await? {
         StartResult::Started => Ok(StatusCode::CREATED),

@@ -21,7 +21,8 @@ use platform_http::{
     Authenticator, Caller, Error,
     endpoint::{ApiRequest, Content, Created, Endpoint, Endpoints, OperationSpec, Unread},
 };
-use proto::{error::ErrorCode, id::StreamName};
+use platform_log::LogClient;
+use proto::{application::Limit, error::ErrorCode, id::StreamName};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -44,30 +45,37 @@ const RUNNING: Endpoint<Caller> = Endpoint::get(
     "/v1/recordings/running",
     Caller::RECORD_ALL,
     "Lists the streams that are recorded by a request, a rule or an answer.",
-);
+)
+.names_in_handler();
 const START: Endpoint<Caller> = Endpoint::put(
     OF_STREAM,
     Caller::RECORD_ALL,
     "Records a stream whenever it is published. Answers 201, or 200 if it is recorded already.",
 )
+.names_in_handler()
 .accepts(Content::json::<RecordingSpec>())
 .errors(&[ErrorCode::LiveDisabled])
 .amend(body_is_optional);
 const STOP: Endpoint<Caller> =
     Endpoint::delete(OF_STREAM, Caller::RECORD_ALL, "Ends the recording of a stream.")
+        .names_in_path()
         .errors(&[ErrorCode::NotFound]);
 const LIST: Endpoint<Caller> =
     Endpoint::get("/v1/recordings", Caller::RECORD_ALL, "Lists the finished files, by name.")
+        .names_in_handler()
         .query(&["prefix", "after", "limit"]);
 const DOWNLOAD: Endpoint<Caller> =
     Endpoint::get(FILE, Caller::RECORD_ALL, "Returns a recorded file. Takes Range.")
+        .names_in_handler()
         .returns(Content::Bytes("application/octet-stream"))
         .errors(&[ErrorCode::NotFound, ErrorCode::FileLost]);
 const DELETE: Endpoint<Caller> =
     Endpoint::delete(FILE, Caller::RECORD_ALL, "Deletes a recorded file.")
+        .names_in_handler()
         .errors(&[ErrorCode::NotFound]);
 const JOIN: Endpoint<Caller> =
     Endpoint::post(JOINS, Caller::RECORD_ALL, "Joins recorded files into a new one.")
+        .names_in_handler()
         .accepts(Content::json::<Join>())
         .errors(&[
             ErrorCode::NotFound,
@@ -76,9 +84,11 @@ const JOIN: Endpoint<Caller> =
             ErrorCode::UnsupportedRequest,
         ]);
 const PENDING_JOINS: Endpoint<Caller> =
-    Endpoint::get(JOINS, Caller::RECORD_ALL, "Lists the joins that have not finished.");
+    Endpoint::get(JOINS, Caller::RECORD_ALL, "Lists the joins that have not finished.")
+        .names_in_handler();
 const CANCEL_JOIN: Endpoint<Caller> =
     Endpoint::delete("/v1/recordings/join/{id}", Caller::RECORD_ALL, "Cancels a join.")
+        .names_in_handler()
         .errors(&[ErrorCode::NotFound]);
 
 /// It is read after the right is checked.
@@ -87,6 +97,7 @@ type Name = Result<Path<String>, PathRejection>;
 /// The state of the endpoints.
 #[derive(Clone)]
 pub(crate) struct RecordingApi {
+    pub(crate) log: LogClient,
     pub(crate) recordings: Recordings,
     pub(crate) jobs: Arc<RecordingJobs>,
     pub(crate) joins: Joins,
@@ -153,13 +164,15 @@ fn body_is_optional(_: &OperationSpec, operation: &mut Map<String, Value>) {
 
 async fn running(
     State(api): State<RecordingApi>,
-    _: ApiRequest<Caller, Unread>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<Json<RecordedStreamList>, Error> {
-    Ok(Json(RecordedStreamList { streams: api.jobs.streams() }))
+    let mut streams = api.jobs.streams();
+    streams.retain(|stream| request.caller.reaches(stream.as_str()));
+    Ok(Json(RecordedStreamList { streams }))
 }
 
 async fn start(
-    State(RecordingApi { jobs, .. }): State<RecordingApi>,
+    State(RecordingApi { jobs, log, .. }): State<RecordingApi>,
     stream: Name,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Refusal> {
@@ -167,6 +180,9 @@ async fn start(
     let body = Bytes::from_request(request.into_http(), &()).await?;
     check_stream_name(&stream)?;
     let spec: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
+    if !jobs.streams().iter().any(|recorded| recorded.as_str() == stream) {
+        log.check_meter(&stream, Limit::StoredBytes).map_err(Error::from)?;
+    }
     if let Some(fault) = spec.as_ref().and_then(RecordingSpec::fault) {
         return Err(Error::Malformed(fault).into());
     }
@@ -189,10 +205,13 @@ async fn stop(
 async fn list(
     State(api): State<RecordingApi>,
     query: Result<Query<ListQuery>, QueryRejection>,
-    _: ApiRequest<Caller, Unread>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<Json<PageJson>, Refusal> {
     let Query(query) = query?;
-    Ok(Json(api.recordings.page(query).await?))
+    Ok(Json(match &request.caller.application {
+        Some(application) => api.recordings.page_of(application, query).await?,
+        None => api.recordings.page(query).await?,
+    }))
 }
 
 async fn download(
@@ -201,25 +220,31 @@ async fn download(
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Refusal> {
     let Path(name) = name?;
+    request.caller.reach().require(&name)?;
     Ok(api.recordings.download(&name, &request.parts.headers).await?)
 }
 
 async fn delete(
     State(api): State<RecordingApi>,
     name: Name,
-    _: ApiRequest<Caller, Unread>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Refusal> {
     let Path(name) = name?;
+    request.caller.reach().require(&name)?;
     api.recordings.delete(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn join(
-    State(RecordingApi { joins, .. }): State<RecordingApi>,
+    State(RecordingApi { joins, log, .. }): State<RecordingApi>,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Created<Json<FileJson>>, Refusal> {
+    let reach = request.caller.reach();
     let body = Bytes::from_request(request.into_http(), &()).await?;
     let Join { recordings, name } = read_join(&body)?;
+    recordings.iter().chain([&name]).try_for_each(|name| reach.require(name))?;
+    log.check_meter(&name, Limit::StoredBytes).map_err(Error::from)?;
+
     let file = joins.join(recordings, name).await?.map_err(|fault| match fault {
         JoinFault::Missing(why) => FileError::new(StatusCode::NOT_FOUND, ErrorCode::NotFound, why),
         JoinFault::Lost(why) => FileError::new(StatusCode::GONE, ErrorCode::FileLost, why),
@@ -248,16 +273,22 @@ fn read_join(body: &[u8]) -> Result<Join, FileError> {
 
 async fn pending_joins(
     State(api): State<RecordingApi>,
-    _: ApiRequest<Caller, Unread>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<Json<RecordingJoinList>, Error> {
-    Ok(Json(RecordingJoinList { joins: api.joins.pending() }))
+    let mut joins = api.joins.pending();
+    joins.retain(|join| request.caller.reaches(&join.name));
+    Ok(Json(RecordingJoinList { joins }))
 }
 
 async fn cancel_join(
     State(RecordingApi { joins, .. }): State<RecordingApi>,
     id: Name,
-    _: ApiRequest<Caller, Unread>,
+    request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Refusal> {
     let Path(id) = id?;
+    let is_own = |join: &PendingJoin| join.id == id && request.caller.reaches(&join.name);
+    if request.caller.application.is_some() && !joins.pending().iter().any(is_own) {
+        return Err(Error::NotFound.into());
+    }
     if joins.cancel(&id).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
 }

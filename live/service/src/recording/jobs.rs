@@ -242,7 +242,9 @@ impl RecordingJobs {
     }
 
     fn recorder(&self, stream: &StreamName, spec: RecordingSpec) -> Recorder {
-        let recording = self.recordings.start(stream, spec.clone().options());
+        let state = self.log.state();
+        let options = spec.clone().options(state.applications.owner_name(stream.as_str()));
+        let recording = self.recordings.start(stream, options);
         let every = spec.screenshots_every();
         let _screenshots = every.and_then(|every| self.thumbnailer.start_job(stream, every));
         Recorder { spec, recording, _screenshots }

@@ -68,7 +68,7 @@ pub(super) enum JoinFault {
 #[schemars(rename = "RecordingJoin")]
 pub(super) struct PendingJoin {
     pub(super) id: String,
-    name: String,
+    pub(super) name: String,
     recordings: Vec<String>,
     /// The node that runs it now.
     #[schemars(with = "Option<u16>")]

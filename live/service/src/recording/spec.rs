@@ -4,7 +4,7 @@ use std::{ops::RangeInclusive, time::Duration};
 
 use live_core::record::{Rules, Template};
 use live_origin::record::RecordingOptions;
-use proto::egress::recording::is_pattern;
+use proto::{egress::recording::is_pattern, id::ApplicationName};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -62,14 +62,15 @@ impl RecordingSpec {
         self.screenshots.map(|shots| Duration::from_secs(shots.every_seconds.max(1).into()))
     }
 
-    pub(super) fn options(self) -> RecordingOptions {
+    pub(super) fn options(self, owner: Option<&ApplicationName>) -> RecordingOptions {
+        let names = owner.map_or_else(|| self.names.clone(), |owner| owner.file_names(&self.names));
         let usual = Rules::default();
         let minutes = self.file_minutes.map(|minutes| u64::from(minutes.clamp(1, 1_440)) * 60);
         let file_for = minutes.map_or(usual.file_for, Duration::from_secs);
         RecordingOptions {
             rules: Some(Rules { audio_only: self.audio_only, file_for, ..usual }),
             // Without a pattern of its own, that of the node is taken.
-            template: Template::parse(&self.names).ok(),
+            template: Template::parse(&names).ok(),
             input_name: self.input_name,
             rand: random_suffix(),
             ..RecordingOptions::default()

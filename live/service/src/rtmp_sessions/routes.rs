@@ -54,6 +54,7 @@ const JOIN: Endpoint<Anonymous> = Endpoint::post(
     Anonymous::token_in_handler("roomJoin for the room"),
     "Joins a call as a participant who pushes and plays by RTMP, such as a mini program.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::RoomNotFound,
     ErrorCode::RoomFull,
@@ -67,6 +68,7 @@ const VIEW: Endpoint<Anonymous> = Endpoint::get(
     SESSION_KEY,
     "Returns a session with its addresses. With `after`, it waits up to 10 s for a later version.",
 )
+.names_in_token()
 .query(&["after"])
 .errors(&[ErrorCode::ParticipantNotFound]);
 const MUTE: Endpoint<Anonymous> = Endpoint::post(
@@ -74,9 +76,11 @@ const MUTE: Endpoint<Anonymous> = Endpoint::post(
     SESSION_KEY,
     "Mutes or unmutes the microphone and the camera of a session.",
 )
+.names_in_token()
 .errors(&[ErrorCode::ParticipantNotFound]);
 const LEAVE: Endpoint<Anonymous> =
     Endpoint::delete(SESSION, SESSION_KEY, "Leaves the call, which ends the session's addresses.")
+        .names_in_token()
         .errors(&[ErrorCode::ParticipantNotFound]);
 
 #[derive(Clone)]

@@ -22,6 +22,7 @@ use proto::{
     id::{NodeId, StreamName},
     level::Level,
 };
+use state_machine::usage_table::Meter;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
@@ -56,6 +57,9 @@ pub(crate) async fn count(
     while stop.run_until_cancelled(ticks.tick()).await.is_some() {
         // Also below the level, or the first sample would have all bytes since the start.
         let samples = registry.sample_audiences();
+        for AudienceSample { stream, bytes, .. } in &samples {
+            log.count_usage(stream.as_str(), Meter::ViewerBytes, bytes.iter().sum());
+        }
         if log.level() >= Level::STORE {
             announcer.announce(share_of(&samples));
             history.add(log.now(), &samples, &registry);

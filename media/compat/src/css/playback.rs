@@ -19,7 +19,7 @@ const MEGA: f64 = 1e6;
 /// The request.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct PlaybackQuery {
-    stream: Option<StreamName>,
+    pub(super) stream: Option<StreamName>,
     /// `None`: both.
     service: Option<Service>,
     start: LogTime,

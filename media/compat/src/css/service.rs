@@ -2,6 +2,7 @@
 
 use live_service::control::{StreamControl, Target};
 use media_api::MediaContext;
+use platform_http::Reach;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
@@ -38,15 +39,38 @@ impl Css {
     }
 
     /// `host` is the name that the request went to.
-    pub(crate) async fn carry_out(&self, host: &str, action: Action) -> Result<Value, Failure> {
+    pub(crate) async fn carry_out(
+        &self,
+        reach: &Reach,
+        host: &str,
+        action: Action,
+    ) -> Result<Value, Failure> {
         // The log has no sessions yet, so that every stream would seem inactive.
         if self.context.log.level() < Level::STORE {
             let cause = "the live streaming API needs feature level 4; finish the upgrade";
             return Err(Failure::new("ResourceUnavailable", cause));
         }
 
+        let stream = match &action {
+            Action::ListOnline(_) => None,
+            // Without a name, the figures are those of the whole cluster.
+            Action::DescribePlayback(query) => {
+                Some(query.stream.as_ref().map_or("", StreamName::as_str))
+            }
+            Action::DescribeState(stream)
+            | Action::Disconnect(stream)
+            | Action::Ban { stream, .. }
+            | Action::LiftBan(stream) => Some(stream.as_str()),
+        };
+        if let Some(Err(error)) = stream.map(|stream| reach.require(stream)) {
+            return Err(Failure::new(
+                "AuthFailure.UnauthorizedOperation",
+                format!("StreamName: {error}"),
+            ));
+        }
+
         match action {
-            Action::ListOnline(query) => self.list_online(&query, host).await,
+            Action::ListOnline(query) => self.list_online(reach, &query, host).await,
             Action::DescribeState(stream) => {
                 let state = self.read(move |rows| stream_state(rows, &stream)).await?;
                 Ok(json!({"StreamState": state}))
@@ -61,13 +85,20 @@ impl Css {
         }
     }
 
-    async fn list_online(&self, query: &OnlineQuery, host: &str) -> Result<Value, Failure> {
+    async fn list_online(
+        &self,
+        reach: &Reach,
+        query: &OnlineQuery,
+        host: &str,
+    ) -> Result<Value, Failure> {
         let stream = query.stream.clone();
         let sessions = self.read(move |rows| match stream {
             Some(stream) => Vec::from_iter(session(rows, stream.as_str())),
             None => open_sessions(rows),
         });
-        Ok(query.answer(sessions.await?, host))
+        let mut sessions = sessions.await?;
+        sessions.retain(|session| reach.includes(session.stream.as_str()));
+        Ok(query.answer(sessions, host))
     }
 
     async fn describe_playback(&self, query: &PlaybackQuery) -> Result<Value, Failure> {

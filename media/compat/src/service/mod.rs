@@ -1,6 +1,7 @@
 //! The endpoint on one node: it authenticates a request, and carries out its action.
 
 mod pages;
+mod sub_application;
 mod tasks;
 mod templates;
 
@@ -21,6 +22,7 @@ use media_sources::Sources;
 use media_tasks::{CallbackEvent, Tasks};
 use platform_auth::KeyGrant;
 use platform_http::{
+    Reach,
     endpoint::{Anonymous, Content, Endpoint},
     handoff,
     rest::ACTIONS_PATH,
@@ -44,6 +46,7 @@ const ACTIONS: Endpoint<Anonymous> = Endpoint::post(
     Anonymous::proof_in_handler("a TC3-HMAC-SHA256 signature by an API key"),
     "Carries out the action of Tencent Cloud's API that X-TC-Action names. A refusal is a 200 too.",
 )
+.names_in_handler()
 .accepts(Content::json::<Map<String, Value>>())
 .returns(Content::json::<Map<String, Value>>());
 
@@ -114,7 +117,7 @@ impl Compat {
         platform_http::rest::admit_key(&self.context.api, authorization.key)?;
         let name =
             header(&headers, "x-tc-action").ok_or_else(|| Failure::missing("X-TC-Action"))?;
-        let scope = &self.context.scope(authorization.key);
+        let scope = &sub_application::scope(&self.context, authorization.key, &body)?;
         let require = |grant| {
             let permitted = self.context.keys.require_grant(authorization.key, grant);
             permitted.map_err(|error| Failure::new("AuthFailure.UnauthorizedOperation", error))
@@ -123,7 +126,10 @@ impl Compat {
         if version == Some(css::VERSION) {
             require(KeyGrant::RoomRecord)?;
             let action = css::Action::read(&self.sources, name, &body)?;
-            return self.css.carry_out(&host_name(&headers), action).await;
+            return self
+                .css
+                .carry_out(&Reach::of_key(scope.application()), &host_name(&headers), action)
+                .await;
         }
 
         // Reading an action already tells which buckets exist.

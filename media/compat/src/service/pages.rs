@@ -22,6 +22,7 @@ const ACT: Endpoint<LibraryCaller> = Endpoint::post(
     LibraryCaller::READ.and_in_handler("library: write or nodeAdmin for all but Describe"),
     "Starts, controls or describes a page recording, with the bodies of Tencent Cloud's recorder.",
 )
+.names_in_token()
 .idempotency_key();
 
 /// The body of a request, which the tables of `mapping` read.

@@ -21,7 +21,7 @@ use crate::{
 /// The most files of one `DescribeMediaInfos`.
 const FILE_IDS_MAX: usize = 20;
 
-/// The API key chooses the library, so every table ignores `SubAppId`.
+/// The library is chosen before an action is read, so every table ignores `SubAppId`.
 const NOTHING: Table = &[ignored("SubAppId")];
 const CREATE_CLASS: Table = &[ignored("SubAppId ParentId ClassName")];
 const MODIFY_CLASS: Table = &[ignored("SubAppId ClassId ClassName")];

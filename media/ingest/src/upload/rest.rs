@@ -39,7 +39,8 @@ pub(crate) fn endpoints(bytes_max: u64) -> Endpoints<Api> {
     let mut endpoints = Endpoints::default().with_uploads(ALL, move || tus::describe(bytes_max));
     for ((method, path), summary) in OPERATIONS {
         let errors: &[ErrorCode] = if path == ONE { &[ErrorCode::AssetNotFound] } else { &[] };
-        let endpoint = Endpoint::new(method, path, UPLOADER, summary).headers(tus::REQUIRED);
+        let endpoint =
+            Endpoint::new(method, path, UPLOADER, summary).names_in_token().headers(tus::REQUIRED);
         endpoints = endpoints.serve(endpoint.errors(errors), handle);
     }
     endpoints

@@ -20,23 +20,26 @@ use crate::{AssetEdit, AssetList, AssetRecord, Change, Library, Search, search::
 const ONE: &str = "/v1/assets/{id}";
 
 const SEARCH: Endpoint<LibraryCaller> =
-    Endpoint::get("/v1/assets", LibraryCaller::READ, "Searches the library.").query(PARAMETERS);
-const GET: Endpoint<LibraryCaller> =
-    Endpoint::get(ONE, LibraryCaller::READ, "An asset.").errors(&[ErrorCode::AssetNotFound]);
+    Endpoint::get("/v1/assets", LibraryCaller::READ, "Searches the library.")
+        .names_in_token()
+        .query(PARAMETERS);
+const GET: Endpoint<LibraryCaller> = Endpoint::get(ONE, LibraryCaller::READ, "An asset.")
+    .names_in_token()
+    .errors(&[ErrorCode::AssetNotFound]);
 const EDIT: Endpoint<LibraryCaller> =
-    Endpoint::patch(ONE, LibraryCaller::WRITE, "Changes an asset; takes If-Match.").errors(&[
-        ErrorCode::AssetNotFound,
-        ErrorCode::FileNotFound,
-        ErrorCode::VersionChanged,
-    ]);
+    Endpoint::patch(ONE, LibraryCaller::WRITE, "Changes an asset; takes If-Match.")
+        .names_in_token()
+        .errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound, ErrorCode::VersionChanged]);
 const DELETE: Endpoint<LibraryCaller> =
     Endpoint::delete(ONE, LibraryCaller::WRITE, "Deletes an asset with its files.")
+        .names_in_token()
         .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 const USAGE: Endpoint<LibraryCaller> = Endpoint::get(
     "/v1/library/usage",
     LibraryCaller::READ,
     "The space and duration of the library, by API key.",
-);
+)
+.names_in_token();
 
 /// What the assets of a library take.
 #[derive(Serialize, JsonSchema)]

@@ -16,18 +16,23 @@ const ALL: &str = "/v1/categories";
 const ONE: &str = "/v1/categories/{id}";
 const ID_BYTES_MAX: usize = 64;
 
-const LIST: Endpoint<LibraryCaller> = Endpoint::get(ALL, LibraryCaller::READ, "All categories.");
+const LIST: Endpoint<LibraryCaller> =
+    Endpoint::get(ALL, LibraryCaller::READ, "All categories.").names_in_token();
 const CREATE: Endpoint<LibraryCaller> =
     Endpoint::post(ALL, LibraryCaller::ADMIN, "Creates a category.")
+        .names_in_token()
         .idempotency_key()
         .errors(&[ErrorCode::CategoryNotFound]);
-const GET: Endpoint<LibraryCaller> =
-    Endpoint::get(ONE, LibraryCaller::READ, "A category.").errors(&[ErrorCode::CategoryNotFound]);
+const GET: Endpoint<LibraryCaller> = Endpoint::get(ONE, LibraryCaller::READ, "A category.")
+    .names_in_token()
+    .errors(&[ErrorCode::CategoryNotFound]);
 const EDIT: Endpoint<LibraryCaller> =
     Endpoint::patch(ONE, LibraryCaller::ADMIN, "Renames or moves a category.")
+        .names_in_token()
         .errors(&[ErrorCode::CategoryNotFound]);
 const DELETE: Endpoint<LibraryCaller> =
     Endpoint::delete(ONE, LibraryCaller::ADMIN, "Deletes an empty category.")
+        .names_in_token()
         .errors(&[ErrorCode::CategoryNotFound]);
 
 /// All categories.

@@ -28,6 +28,7 @@ const LIST: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::READ,
     "Events after a sequence number, or after `latest`; waits up to `wait` seconds.",
 )
+.names_in_token()
 .query(PARAMETERS);
 
 /// A page of events.

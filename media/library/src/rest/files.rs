@@ -29,9 +29,11 @@ const PLAYED: &str = "/v1/assets/{id}/played";
 
 const LIST: Endpoint<LibraryCaller> =
     Endpoint::get("/v1/assets/{id}/files", LibraryCaller::READ, "The files of an asset.")
+        .names_in_token()
         .errors(&[ErrorCode::AssetNotFound]);
 const DELETE: Endpoint<LibraryCaller> =
     Endpoint::delete("/v1/assets/{id}/files/{file}", LibraryCaller::WRITE, "Deletes a file.")
+        .names_in_token()
         .errors(&[
             ErrorCode::AssetNotFound,
             ErrorCode::FileNotFound,
@@ -43,12 +45,14 @@ const PUT_COVER: Endpoint<LibraryCaller> = Endpoint::put(
     LibraryCaller::WRITE,
     "Makes the body, a JPEG, PNG, WebP, GIF or AVIF image, the asset's cover.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 const PUT_PLAYED: Endpoint<LibraryCaller> = Endpoint::put(
     PLAYED,
     LibraryCaller::WRITE,
     "Lets viewers and later steps get a transcode in place of the original.",
 )
+.names_in_token()
 .errors(&[
     ErrorCode::AssetNotFound,
     ErrorCode::FileNotFound,
@@ -57,6 +61,7 @@ const PUT_PLAYED: Endpoint<LibraryCaller> = Endpoint::put(
 ]);
 const DELETE_PLAYED: Endpoint<LibraryCaller> =
     Endpoint::delete(PLAYED, LibraryCaller::WRITE, "Lets the original play again.")
+        .names_in_token()
         .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 
 /// The files of an asset.

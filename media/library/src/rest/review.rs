@@ -20,12 +20,14 @@ const DECIDE: Endpoint<LibraryCaller> = Endpoint::put(
     LibraryCaller::WRITE,
     "Passes, marks or blocks an asset, whatever the classifier says; takes If-Match.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 const WITHDRAW: Endpoint<LibraryCaller> = Endpoint::delete(
     PATH,
     LibraryCaller::WRITE,
     "Withdraws the decision, so that the classifier's verdict counts again.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 
 /// A person's decision about an asset.

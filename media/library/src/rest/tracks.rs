@@ -36,18 +36,21 @@ const LIST: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::READ,
     "The subtitles and chapters of an asset, with their origins.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound]);
 const EDIT: Endpoint<LibraryCaller> = Endpoint::patch(
     "/v1/assets/{id}/tracks/{file}",
     LibraryCaller::WRITE,
     "Names a track, corrects its language, or pins it as the chosen one.",
 )
+.names_in_token()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound, ErrorCode::VersionChanged]);
 const PUT_SUBTITLES: Endpoint<LibraryCaller> = Endpoint::put(
     "/v1/assets/{id}/subtitles/{language}",
     LibraryCaller::WRITE,
     "Makes the body, WebVTT, SRT, ASS or TTML, the asset's subtitles in a language.",
 )
+.names_in_token()
 .query(&["label"])
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 const PUT_CHAPTERS: Endpoint<LibraryCaller> = Endpoint::put(
@@ -55,6 +58,7 @@ const PUT_CHAPTERS: Endpoint<LibraryCaller> = Endpoint::put(
     LibraryCaller::WRITE,
     "Makes the body, a subtitle file or lines such as `1:30 Title`, the asset's chapters.",
 )
+.names_in_token()
 .query(&["label", "language"])
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::VersionChanged]);
 

@@ -22,14 +22,17 @@ const SET: Endpoint<LibraryCaller> = Endpoint::put(
     LibraryCaller::RECORD_ALL.and_in_handler("library: read or nodeAdmin to name a slate"),
     "Lets a backup encoder or a slate stand in when a stream's encoder fails.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::FileNotFound, ErrorCode::AssetWithheld]);
 const READ: Endpoint<LibraryCaller> = Endpoint::get(
     PATH,
     LibraryCaller::RECORD_ALL,
     "Reads a stream's failover, and what is on air.",
-);
+)
+.names_in_path();
 const DELETE: Endpoint<LibraryCaller> =
-    Endpoint::delete(PATH, LibraryCaller::RECORD_ALL, "Deletes a stream's failover.");
+    Endpoint::delete(PATH, LibraryCaller::RECORD_ALL, "Deletes a stream's failover.")
+        .names_in_path();
 
 impl FromRef<Failovers> for MediaContext {
     fn from_ref(failovers: &Failovers) -> Self {

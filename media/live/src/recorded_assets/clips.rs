@@ -45,6 +45,7 @@ const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
     LibraryCaller::WRITE,
     "Makes an asset of a span of a stream that is being recorded.",
 )
+.names_in_path()
 .idempotency_key()
 .errors(&[ErrorCode::StreamNotFound, ErrorCode::ProcessingFailed]);
 
@@ -174,8 +175,8 @@ impl Clips {
                 && egress.spec.recording.is_some()
                 && self.context.scope(&egress.account).library == scope.library
         });
-        let on_request =
-            || self.live.recording_job(stream).filter(|_| scope.library.is_empty())?.lease();
+        let is_owner = scope.library == self.context.scope_of_stream(stream).library;
+        let on_request = || self.live.recording_job(stream).filter(|_| is_owner)?.lease();
         egress.and_then(|egress| egress.holder).or_else(on_request).map(|lease| lease.node)
     }
 

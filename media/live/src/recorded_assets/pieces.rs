@@ -161,11 +161,16 @@ impl Pieces {
         times.len() <= PIECES_MAX && span < u64::from(self.config.hours) * 3_600
     }
 
-    /// A room's recording belongs to the API key that asked for its egress.
+    /// A room's recording belongs to the API key that asked for its egress, and any other to its
+    /// stream's owner.
     fn scope(&self, source: &RecordingSource) -> Scope {
         let state = self.context.log.state();
         let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
-        egress.map(|egress| self.context.scope(&egress.account)).unwrap_or_default()
+        match (egress, &source.stream) {
+            (Some(egress), _) => self.context.scope(&egress.account),
+            (None, Some(stream)) => self.context.scope_of_stream(stream.as_str()),
+            (None, None) => Scope::default(),
+        }
     }
 
     fn creation(&self, id: String, scope: Scope, file: &RecordedFile, stream: &str) -> Change {

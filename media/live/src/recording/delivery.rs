@@ -218,7 +218,7 @@ impl<'a> Delivery<'a> {
         let new = NewTask::new(MediaInput::Asset(self.asset.clone()), vec![step]);
         let new = NewTask { context: self.spec.task.id.clone(), ..new };
         let id = id::derived("TK", &[self.asset.as_bytes()]);
-        let mut task = match tasks.create(scope, &id, new).await.map_err(fault) {
+        let mut task = match tasks.create_follow_up(scope, &id, new).await.map_err(fault) {
             Ok((task, _)) => task,
             Err(fault) if fault.kind.is_transient() => return Err(fault),
             Err(fault) => return Ok(Err(fault)),

@@ -74,7 +74,7 @@ pub(crate) async fn begin(
     let new = NewTask::new(MediaInput::Asset(asset.into()), steps.collect());
     let new = NewTask { context: spec.task.id.clone(), ..new };
 
-    match node.tasks.create(&spec.scope, &piece.task, new).await.map_err(fault) {
+    match node.tasks.create_follow_up(&spec.scope, &piece.task, new).await.map_err(fault) {
         Ok(_) => {}
         Err(fault) if fault.kind.is_transient() => return Err(fault),
         Err(fault) => piece.fail(fault),

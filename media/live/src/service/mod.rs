@@ -21,6 +21,7 @@ use media_speech::Speech;
 use media_tasks::Tasks;
 use platform_log::jobs::Runner;
 use proto::{
+    application::Limit,
     error::{ErrorCode, NodeError},
     id::StreamName,
     level::Level,
@@ -162,7 +163,11 @@ impl LiveTasks {
         if let Ok(task) = self.find(scope, id) {
             return Ok((task, false));
         }
-        let spec = request::resolve(&self.node, scope, id, stream, task).await?;
+        if task.record.is_some() {
+            self.node.context.check_limit(scope, Limit::StoredBytes)?;
+        }
+        // Tencent Cloud's API takes the name from a URL.
+        let spec = request::resolve(&self.node, scope, id, &scope.own_name(stream), task).await?;
         let is_new = self.submit(&spec).await?;
         Ok((self.find(scope, id)?, is_new))
     }

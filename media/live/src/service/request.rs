@@ -13,6 +13,7 @@ use media_model::{
     task::{FileNames, TemplateKind},
     unit::{Position, Seconds},
 };
+use platform_http::Reach;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
@@ -284,6 +285,7 @@ async fn resolve_watermark(
     if !is_name(&asked.stream) {
         return Err(Error::field("watermark.stream", NAME_RULE));
     }
+    Reach::of_key(scope.application()).require(&asked.stream)?;
     if is_own && asked.stream == stream {
         return Err(Error::field("watermark.stream", "the copy needs a name of its own"));
     }

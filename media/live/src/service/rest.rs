@@ -37,20 +37,24 @@ const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
     MANAGER.and_in_handler("roomRecord for all rooms to review a stream of the cluster"),
     "Starts a task on a live stream, such as a recording, captions or a review.",
 )
+.names_in_handler()
 .idempotency_key()
 .errors(&[ErrorCode::TooManyTasks]);
 const LIST: Endpoint<LibraryCaller> =
-    Endpoint::get(ALL, LibraryCaller::READ, "Lists a stream's tasks.");
+    Endpoint::get(ALL, LibraryCaller::READ, "Lists a stream's tasks.").names_in_path();
 const READ: Endpoint<LibraryCaller> =
     Endpoint::get(ONE, LibraryCaller::READ, "Reads a stream's task.")
+        .names_in_path()
         .errors(&[ErrorCode::TaskNotFound]);
-const END: Endpoint<LibraryCaller> =
-    Endpoint::delete(ONE, MANAGER, "Ends a stream's task.").errors(&[ErrorCode::TaskNotFound]);
+const END: Endpoint<LibraryCaller> = Endpoint::delete(ONE, MANAGER, "Ends a stream's task.")
+    .names_in_path()
+    .errors(&[ErrorCode::TaskNotFound]);
 const READ_PASSAGES: Endpoint<LibraryCaller> = Endpoint::get(
     PASSAGES,
     LibraryCaller::READ,
     "Reads the parts and highlights that a stream's task has found.",
 )
+.names_in_path()
 .errors(&[ErrorCode::TaskNotFound]);
 
 impl FromRef<LiveTasks> for MediaContext {

@@ -90,7 +90,8 @@ impl Host {
         };
         let Some(export) = export else { return Ok(None) };
         let (tasks, id) = (&self.parts.tasks, id::derived("TK", &[row.page.id.as_bytes()]));
-        let created = tasks.create(&row.scope, &id, export_task(&row.page, asset, export)).await;
+        let created =
+            tasks.create_follow_up(&row.scope, &id, export_task(&row.page, asset, export)).await;
         let mut task = created.map(|(task, _)| task);
         while task
             .as_ref()

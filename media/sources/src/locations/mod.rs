@@ -7,6 +7,7 @@ mod store;
 use std::{collections::BTreeMap, io, path::Path};
 
 use futures_util::TryStreamExt as _;
+use media_api::Scope;
 use media_model::{Fault, FaultKind, FieldError, location::ObjectPath, unit::Timestamp};
 use storage_io::{Bucket, Listed as Entry};
 use tokio::sync::watch;
@@ -75,7 +76,7 @@ impl Locations {
         match self.by_name.get(&folder.location) {
             None => Err(FieldError::new("location", "is no bucket or folder of library.sources")),
             Some(known) if known.is_read_only => Err(FieldError::new("location", "is read-only")),
-            Some(_) => self.check("", folder),
+            Some(_) => self.check(&Scope::default(), folder),
         }
     }
 
@@ -84,9 +85,11 @@ impl Locations {
     }
 
     /// A key does not learn of the locations that it may not use. The empty one is the cluster's.
-    pub(crate) fn check(&self, key: &str, object: &ObjectPath) -> Result<(), FieldError> {
+    /// An application uses only those that list its key.
+    pub(crate) fn check(&self, scope: &Scope, object: &ObjectPath) -> Result<(), FieldError> {
         let may_use = |location: &Location| {
-            key.is_empty() || location.keys.is_empty() || location.keys.iter().any(|own| own == key)
+            let is_common = location.keys.is_empty() && scope.application().is_none();
+            scope.key.is_empty() || is_common || location.keys.contains(&scope.key)
         };
         if !self.by_name.get(&object.location).is_some_and(may_use) {
             let usable = self.by_name.iter().filter(|(_, location)| may_use(location));

@@ -1,6 +1,6 @@
 //! A step's results into the library: their bytes first, then one commit with the step's end.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use media_api::id;
@@ -41,6 +41,8 @@ const DESCRIBED_MAX: usize = 200;
 pub(super) struct Results {
     pub(super) made: StepProducts,
     pub(super) effects: Effects,
+    /// The duration of what was encoded, for the usage.
+    pub(super) transcoded: Duration,
     /// The asset whose earlier files these replace or yield to, if they are of a kind that does.
     replacing: Option<String>,
     /// Whether its transcode plays only if that asset still plays what the step has read.
@@ -79,7 +81,7 @@ impl Results {
         self,
         attempt: &Attempt,
         info: Option<&MediaInfo>,
-    ) -> Result<(), Fault> {
+    ) -> Result<bool, Fault> {
         let Self { mut made, mut effects, replacing, yields_to_other_version, .. } = self;
         // Only now, because a source may have been blocked during hours of encoding.
         let inheritance = self.ancestry.inheritance(attempt, &effects.library).await?;

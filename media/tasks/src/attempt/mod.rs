@@ -16,11 +16,16 @@ mod tracks;
 mod work;
 mod written;
 
-use std::{panic::AssertUnwindSafe, time::Duration};
+use std::{
+    panic::AssertUnwindSafe,
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
 
 use futures_util::FutureExt as _;
 use media_model::{Fault, FaultKind, info::MediaInfo, task::WaitReason};
 use proto::error::NodeError;
+use state_machine::usage_table::Meter;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -86,7 +91,7 @@ impl Attempt {
             tracing::info!(task = task.id, step = lease.step, ?kind, cause, "step failed");
             Ending::Failed(fault)
         };
-        self.end(&ending, info.as_ref(), &none).await
+        self.end(&ending, info.as_ref(), &none).await.map(drop)
     }
 
     /// Does the work and commits its results. `info` gets what the task's input holds.
@@ -95,7 +100,19 @@ impl Attempt {
         let performed =
             self.cancel.run_until_cancelled(working).await.ok_or_else(Fault::cancelled)?;
         let panicked = |_| Fault::new(FaultKind::WorkerDied, "the step ended unexpectedly");
-        performed.map_err(panicked)??.commit(self, info.as_ref()).await
+        let results = performed.map_err(panicked)??;
+
+        let transcoded_ms = u64::try_from(results.transcoded.as_millis()).unwrap_or(0);
+        // After a lost lease, another node does the step and counts it.
+        let was_held = results.commit(self, info.as_ref()).await?;
+        if was_held {
+            self.tasks.context.log.count_usage(
+                &task.scope.library,
+                Meter::TranscodingMs,
+                transcoded_ms,
+            );
+        }
+        Ok(())
     }
 
     /// Ends the attempt with its effects, unless its lease is gone.
@@ -104,14 +121,16 @@ impl Attempt {
         ending: &Ending,
         info: Option<&MediaInfo>,
         effects: &Effects,
-    ) -> Result<(), NodeError> {
+    ) -> Result<bool, NodeError> {
+        let was_held = AtomicBool::new(false);
         let ended = self.tasks.change(&self.task, effects, |spec, status, now| {
+            was_held.store(status.is_held(self.lease), Ordering::Relaxed);
             if status.is_held(self.lease) && status.info.is_none() {
                 status.info = info.cloned();
             }
             status.end(spec, self.lease, ending.clone(), now);
         });
-        ended.await.map(drop)
+        ended.await.map(|_| was_held.load(Ordering::Relaxed))
     }
 }
 

@@ -171,6 +171,10 @@ async fn process(
     let work = StepWork { workspace, source: &source, pieces: &[], inputs: &inputs, export: None };
     let mut results = process_video(attempt, task, step, (named, &input), work).await?;
     results.note_source(&input);
+    if step.is_metered() {
+        let outputs = results.made.files.iter().filter_map(|file| file.info.as_ref());
+        results.transcoded = outputs.map(|info| info.duration.duration()).sum();
+    }
     heritage.pass_on(attempt, step, workspace, &mut results).await?;
     let disclosure = Disclosure::of((spec, &task.status), step, &input, &further);
     Ok(results.with_ancestry(ancestry).with_disclosure(disclosure))

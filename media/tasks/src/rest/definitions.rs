@@ -22,38 +22,47 @@ const ORCHESTRATIONS: &str = "/v1/orchestrations";
 const ORCHESTRATION: &str = "/v1/orchestrations/{number}";
 
 const LIST_TEMPLATES: Endpoint<LibraryCaller> =
-    Endpoint::get(TEMPLATES, LibraryCaller::READ, "Lists the templates of a kind.");
+    Endpoint::get(TEMPLATES, LibraryCaller::READ, "Lists the templates of a kind.")
+        .names_in_token();
 const CREATE_TEMPLATE: Endpoint<LibraryCaller> =
-    Endpoint::post(TEMPLATES, LibraryCaller::ADMIN, "Creates a template.");
+    Endpoint::post(TEMPLATES, LibraryCaller::ADMIN, "Creates a template.").names_in_token();
 const GET_TEMPLATE: Endpoint<LibraryCaller> =
     Endpoint::get(TEMPLATE, LibraryCaller::READ, "A template.")
+        .names_in_token()
         .errors(&[ErrorCode::TemplateNotFound]);
 const PATCH_TEMPLATE: Endpoint<LibraryCaller> =
     Endpoint::patch(TEMPLATE, LibraryCaller::ADMIN, "Changes a template by a JSON merge patch.")
+        .names_in_token()
         .errors(&[ErrorCode::TemplateNotFound]);
 const DELETE_TEMPLATE: Endpoint<LibraryCaller> =
     Endpoint::delete(TEMPLATE, LibraryCaller::ADMIN, "Deletes a template, and returns it.")
+        .names_in_token()
         .errors(&[ErrorCode::TemplateNotFound]);
 
 const LIST_ORCHESTRATIONS: Endpoint<LibraryCaller> =
-    Endpoint::get(ORCHESTRATIONS, LibraryCaller::READ, "Lists the orchestrations.");
+    Endpoint::get(ORCHESTRATIONS, LibraryCaller::READ, "Lists the orchestrations.")
+        .names_in_token();
 const CREATE_ORCHESTRATION: Endpoint<LibraryCaller> =
     Endpoint::post(ORCHESTRATIONS, LibraryCaller::ADMIN, "Creates an orchestration.")
+        .names_in_token()
         .errors(&[ErrorCode::SourceRefused]);
 const GET_ORCHESTRATION: Endpoint<LibraryCaller> =
     Endpoint::get(ORCHESTRATION, LibraryCaller::READ, "An orchestration.")
+        .names_in_token()
         .errors(&[ErrorCode::OrchestrationNotFound]);
 const PATCH_ORCHESTRATION: Endpoint<LibraryCaller> = Endpoint::patch(
     ORCHESTRATION,
     LibraryCaller::ADMIN,
     "Changes an orchestration by a JSON merge patch.",
 )
+.names_in_token()
 .errors(&[ErrorCode::OrchestrationNotFound]);
 const DELETE_ORCHESTRATION: Endpoint<LibraryCaller> = Endpoint::delete(
     ORCHESTRATION,
     LibraryCaller::ADMIN,
     "Deletes an orchestration, and returns it.",
 )
+.names_in_token()
 .errors(&[ErrorCode::OrchestrationNotFound]);
 
 /// The templates of a kind.

@@ -28,6 +28,7 @@ const CREATE: Endpoint<LibraryCaller> = Endpoint::post(
     LibraryCaller::WRITE,
     "Starts a task, and with wait answers at its end, within 25 s.",
 )
+.names_in_token()
 .query(&["wait"])
 .idempotency_key();
 const LIST: Endpoint<LibraryCaller> = Endpoint::get(
@@ -35,22 +36,26 @@ const LIST: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::READ,
     "Lists tasks, newest first; with prepare=true, preparations.",
 )
+.names_in_token()
 .query(&["state", "asset", "prepare", "after", "limit"]);
 const READ: Endpoint<LibraryCaller> = Endpoint::get(
     ONE,
     LibraryCaller::READ,
     "A task; with wait, at its end or after that time, at most 25 s.",
 )
+.names_in_token()
 .query(&["wait"])
 .errors(&[ErrorCode::TaskNotFound]);
 const CANCEL: Endpoint<LibraryCaller> =
     Endpoint::delete(ONE, LibraryCaller::WRITE, "Cancels the steps that wait or run.")
+        .names_in_token()
         .errors(&[ErrorCode::TaskNotFound]);
 const RESTART: Endpoint<LibraryCaller> = Endpoint::post(
     "/v1/tasks/{id}/restart",
     LibraryCaller::WRITE,
     "Repeats the steps that failed or were cancelled.",
 )
+.names_in_token()
 .errors(&[ErrorCode::TaskNotFound]);
 
 /// A page of tasks.

@@ -6,7 +6,7 @@ use media_model::{
     encryption::{Encryption, EncryptionScheme},
     location::{MediaInput, MediaOutput, ObjectPath},
     passage::HighlightSignal,
-    step::{Adaptive, SplitBy, Step, StepKind, TranscriptSource},
+    step::{Adaptive, AudioCodec, SplitBy, Step, StepKind, TranscriptSource, VideoCodec},
     task::{FileNames, TaskCallback},
     unit::Seconds,
 };
@@ -238,6 +238,15 @@ impl StepSpec {
             Step::Transcode(_) | Step::Adaptive(_) => true,
             Step::Split(split) => !split.list_only,
             _ => false,
+        }
+    }
+
+    /// Whether its results count as transcoded minutes. Those of a remux do not.
+    pub(crate) fn is_metered(&self) -> bool {
+        match &self.step {
+            Step::Transcode(own) if own.remove_video => own.audio.codec != Some(AudioCodec::Copy),
+            Step::Transcode(own) => own.video.codec != Some(VideoCodec::Copy),
+            step => matches!(step, Step::Adaptive(_)),
         }
     }
 

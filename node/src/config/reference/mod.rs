@@ -91,9 +91,10 @@ impl<'a> Page<'a> {
     }
 
     fn add_heading(&mut self, path: &str, doc: &str, default: &Value) {
-        let is_top_level = !path.contains('.');
+        let is_top_level = !path.trim_end_matches(".NAME").contains('.');
         if is_top_level {
-            self.contents.push(format!("[`{path}`](#{path})"));
+            let anchor = path.replace(".NAME", "name");
+            self.contents.push(format!("[`{path}`](#{anchor})"));
         }
 
         let variable = environment::variable(path);
@@ -115,7 +116,7 @@ impl<'a> Page<'a> {
 
     fn is_in_list(&self, path: &str) -> bool {
         let config = serde_json::to_value(&self.with_tls).unwrap();
-        config.pointer(&pointer(path)).is_none()
+        config.pointer(&pointer(path)).is_none() && !path.contains(".NAME")
     }
 
     /// Without a `default`, the key is required.
@@ -148,6 +149,14 @@ fn inner_table<'a>(
             let Kind::Named(name) = &**element else { return None };
             let entry = structs.find(name)?;
             (name, entry_defaults(path, entry), entry.has_defaults)
+        }
+        Kind::Map(_) if path == "applications" => {
+            return Some(Table {
+                path: format!("{path}.NAME"),
+                struct_name: "ApplicationConfig",
+                defaults: serde_json::to_value(applications::ApplicationConfig::default()).unwrap(),
+                has_defaults: true,
+            });
         }
         Kind::Named(_) | Kind::Map(_) => return None,
     };

@@ -25,7 +25,7 @@ mod world;
 pub(crate) use self::{
     chat::{ChatSocket, new_cmid, private_conversation, text},
     client::{Client, Request, Response},
-    node::{API_KEY, API_SECRET, Node, sign},
+    node::{API_KEY, API_SECRET, Node, secret_of, sign},
     rtmp::{RtmpConnection, RtmpSession},
     signalling::{SignalSocket, claims_of, host_token, join_claims, join_token},
     stand_in::{Answer, Call, StandIn},

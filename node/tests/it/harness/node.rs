@@ -36,11 +36,16 @@ struct NodeState {
     running: RefCell<Option<InProcessNode>>,
 }
 
+/// The secret of an API key. Applications may share none, so each `key-of-NAME` has its own.
+pub(crate) fn secret_of(key: &str) -> String {
+    format!("{API_SECRET}{}", key.strip_prefix("key-of-").unwrap_or(""))
+}
+
 /// A token as a back end signs it with its API key. `claims` may replace `iss` and `exp`.
 pub(crate) fn sign(claims: Value) -> String {
     let mut all = json!({ "iss": API_KEY, "exp": now_ms() / 1_000 + TOKEN_LIFE_S });
     merge(&mut all, claims);
-    let key = EncodingKey::from_secret(API_SECRET.as_bytes());
+    let key = EncodingKey::from_secret(secret_of(all["iss"].as_str().unwrap_or("")).as_bytes());
     jsonwebtoken::encode(&Header::default(), &all, &key).unwrap()
 }
 

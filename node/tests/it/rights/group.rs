@@ -1,6 +1,7 @@
 //! A model test of the rights in a group: seeded sequences of removals, bans, demotions, transfers
 //! and disabled accounts. After each step, every token of the group's call, every socket in it and
-//! every link is tried, and held against what the manual promises.
+//! every link is tried, and held against what the manual promises. The groups of odd seeds belong
+//! to an application.
 
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
@@ -9,7 +10,10 @@ use super::{
     sequences::{PAUSE_AFTER_STEP, Probe, assert_as_promised, is_accepted, run_sequences, string},
     validate,
 };
-use crate::harness::{Node, SignalSocket, now_ms, pass};
+use crate::{
+    applications::SHOP,
+    harness::{Client, Node, SignalSocket, now_ms, pass},
+};
 
 const STEPS: usize = 16;
 
@@ -44,6 +48,7 @@ struct Link {
 /// A public group with a call, at a node and in the model.
 struct Group<'a> {
     node: &'a Node,
+    backend: Client,
     id: String,
     people: Vec<Person>,
     tokens: Vec<CallToken>,
@@ -75,8 +80,10 @@ impl Person {
 impl<'a> Group<'a> {
     /// Also returns the socket of a further member, who keeps the call going.
     async fn create(node: &'a Node, seed: u64) -> (Self, SignalSocket) {
-        let id = format!("team{seed}");
-        let names = ["ada", "bob", "cleo", "caller"].map(|name| format!("{name}-{id}"));
+        let is_of_shop = seed % 2 == 1;
+        let backend = if is_of_shop { SHOP.backend(node) } else { node.backend() };
+        let id = format!("{}team{seed}", if is_of_shop { "shop--" } else { "" });
+        let names = ["ada", "bob", "cleo", "caller"].map(|name| format!("{id}-{name}"));
         let [owner, .., caller] = node.enroll(names.each_ref().map(String::as_str)).await;
         let group = json!({ "id": id, "kind": "GROUP_KIND_PUBLIC", "members": names[1..] });
         owner.post("/v1/groups", group).ok().await;
@@ -86,7 +93,7 @@ impl<'a> Group<'a> {
         let people = names.into_iter().zip([Rank::Owner, Rank::Member, Rank::Member]);
         let people = people.map(|(name, rank)| Person { name, rank, is_disabled: false }).collect();
         let rng = StdRng::seed_from_u64(seed);
-        (Self { node, id, people, tokens: Vec::new(), links: Vec::new(), rng }, socket)
+        (Self { node, backend, id, people, tokens: Vec::new(), links: Vec::new(), rng }, socket)
     }
 
     /// Does one thing, and says what. `None`: it was not possible.
@@ -127,7 +134,7 @@ impl<'a> Group<'a> {
             }
         }
 
-        let passer_by = self.node.user(&format!("caller-{}", self.id));
+        let passer_by = self.node.user(&format!("{}-caller", self.id));
         for Link { maker, code, is_valid } in &self.links {
             let status = passer_by.get(&format!("/v1/group-invitation?code={code}")).await.status;
             let what = format!("a link of {}", self.people[*maker].name);
@@ -146,7 +153,7 @@ impl<'a> Group<'a> {
     }
 
     async fn manage(&self, method: &str, rest: &str, body: Value) {
-        self.node.backend().request(method, &self.path(rest), body).ok().await;
+        self.backend.request(method, &self.path(rest), body).ok().await;
     }
 
     /// A link also ends when somebody who may have seen it loses that right.
@@ -228,7 +235,7 @@ impl<'a> Group<'a> {
         let person = &mut self.people[who];
         person.is_disabled = !person.is_disabled;
         let path = format!("/v1/accounts/{}/state", person.name);
-        self.node.backend().patch(&path, json!({ "disabled": person.is_disabled })).ok().await;
+        self.backend.patch(&path, json!({ "disabled": person.is_disabled })).ok().await;
         if person.is_disabled { "is disabled" } else { "is enabled" }
     }
 }

@@ -8,7 +8,10 @@ use std::{env, ops::Range, time::Duration};
 use serde_json::{Value, json};
 
 use super::telephone::Carrier;
-use crate::harness::{Node, simulate};
+use crate::{
+    applications::SHOP,
+    harness::{Node, simulate},
+};
 
 /// Several steps fall into one second, by which tokens are dated.
 pub(super) const PAUSE_AFTER_STEP: Duration = Duration::from_millis(300);
@@ -34,6 +37,7 @@ pub(super) fn run_sequences(sequence: impl AsyncFn(&Node, &Carrier, u64) + Copy 
                 "limit": { "joins_per_second": 10_000 },
                 "live": { "play": { "keys": [PLAY_KEY] } },
             });
+            SHOP.configure(&mut config);
             Carrier::configure(world, &mut config);
             let node = world.node(config).await;
             let carrier = Carrier::of(world, &node);

@@ -52,7 +52,7 @@ impl Receivers {
         let mut span = Span::client("after-callback");
         span.set("stoa.callback.name", name);
 
-        let failure = match timeout(REQUEST_MAX, client.post(url, request, &mut span)).await {
+        let failure = match timeout(REQUEST_MAX, client.post(name, url, request, &mut span)).await {
             Ok(Ok(response)) if response.status().is_success() => {
                 let _ = timeout(BODY_WITHIN, read_body(response)).await;
                 return (client.succeeded(call, "delivered", ""), Ok(()));

@@ -164,7 +164,9 @@ impl Address {
         let exchange = async {
             // The semaphore is never closed.
             let _connection = self.connections.acquire().await;
-            let response = client.post(&self.config.url, request, &mut Span::default()).await?;
+            let response = client
+                .post(&self.config.name, &self.config.url, request, &mut Span::default())
+                .await?;
             if !response.status().is_success() {
                 return Err(Failure::status(&response));
             }

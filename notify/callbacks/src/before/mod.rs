@@ -21,9 +21,11 @@ use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_protojson::pb;
 use proto::{
+    application::claimant,
     error::{ErrorCode, NodeError},
     im::{ChatAction, ChatCommand},
 };
+use state_machine::callbacks::application_of;
 use tokio::time::Instant;
 
 pub use self::answer::{Answer, Changes};
@@ -123,11 +125,25 @@ impl Before {
 
     async fn ask(&self, mut subject: ReviewSubject<'_>, context: &str) -> Result<(), NodeError> {
         let Some(kind) = subject.kind() else { return Ok(()) };
-        let Some(address) = self.find(|config| config.kinds.contains(&kind)) else { return Ok(()) };
-        let fields = question::fields(&subject, context, &self.wire);
-        let request = Request { id: fresh_id(), event: format!("before_{}", kind.name()), fields };
-        let apply = |changes| rewrite::apply(&mut subject, changes, &self.wire);
-        address.review(&self.client, request, Answer::parse, apply).await
+        for address in self.addresses_for(kind, subject.name()) {
+            let fields = question::fields(&subject, context, &self.wire);
+            let request =
+                Request { id: fresh_id(), event: format!("before_{}", kind.name()), fields };
+            let apply = |changes| rewrite::apply(&mut subject, changes, &self.wire);
+            address.review(&self.client, request, Answer::parse, apply).await?;
+        }
+        Ok(())
+    }
+
+    /// The address of the application that owns `name`, and then that of the cluster, which so has
+    /// the last word.
+    fn addresses_for(&self, kind: ReviewKind, name: &str) -> Vec<Arc<Address>> {
+        let of = |owner: Option<&str>| {
+            self.find(|config| {
+                config.kinds.contains(&kind) && application_of(&config.name) == owner
+            })
+        };
+        claimant(name).and_then(|owner| of(Some(owner))).into_iter().chain(of(None)).collect()
     }
 
     fn find(&self, is_it: impl Fn(&BeforeAddress) -> bool) -> Option<Arc<Address>> {

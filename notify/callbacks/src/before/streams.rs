@@ -8,11 +8,12 @@ use live_core::{
     name_rules::check_targets,
     url_signing::{AccessRequest, Action, is_name},
 };
-use proto::error::ErrorCode;
+use proto::{application::claimant, error::ErrorCode, id::StreamName};
 use serde_json::{Map, Value, json};
+use state_machine::callbacks::application_of;
 use state_streams::stream_bans::LABEL_BYTES_MAX;
 
-use super::{Answer, Before, Changes};
+use super::{Answer, Before, Changes, address::Address};
 use crate::client::{Failure, Request, fields_of, fresh_id};
 
 /// The longest lifetime: a year.
@@ -26,11 +27,25 @@ impl Before {
     }
 
     pub(crate) async fn review_client(&self, client: &AccessRequest<'_>) -> Verdict {
-        let kind = kind_of(client.action);
-        let Some(address) = self.find(|config| config.kinds.contains(&kind)) else {
-            return Verdict::Allowed(Grant::default());
-        };
-        let event = format!("before_{}", kind.name());
+        let mut terms: Option<Grant> = None;
+        let mut has_failed_open = false;
+        for address in self.addresses_for(kind_of(client.action), client.stream) {
+            let renamed = terms.as_ref().and_then(|terms| terms.stream.clone());
+            let stream = renamed.as_ref().map_or(client.stream, StreamName::as_str);
+            match self.ask_about_client(&address, &AccessRequest { stream, ..*client }).await {
+                Verdict::Allowed(grant) => terms = Some(combined(terms.unwrap_or_default(), grant)),
+                Verdict::FailedOpen => has_failed_open = true,
+                refusal => return refusal,
+            }
+        }
+        match terms {
+            None if has_failed_open => Verdict::FailedOpen,
+            terms => Verdict::Allowed(terms.unwrap_or_default()),
+        }
+    }
+
+    async fn ask_about_client(&self, address: &Address, client: &AccessRequest<'_>) -> Verdict {
+        let event = format!("before_{}", kind_of(client.action).name());
         let request = Request { id: fresh_id(), event, fields: question(client) };
 
         let mut grant = None;
@@ -42,6 +57,12 @@ impl Before {
         };
         let reviewed = address.review(&self.client, request, parse, apply).await;
 
+        let renamed = grant.as_ref().and_then(|grant| grant.stream.as_ref());
+        if let Some((stream, owner)) = renamed.zip(application_of(&address.config.name))
+            && claimant(stream.as_str()) != Some(owner)
+        {
+            return Verdict::Refused(format!("the back end chose a stream outside {owner}"));
+        }
         match reviewed {
             Ok(()) => grant.map_or(Verdict::FailedOpen, Verdict::Allowed),
             Err(error) if error.code == ErrorCode::CallbackRefused => {
@@ -60,6 +81,16 @@ impl Answer {
     pub fn parse_for_stream(action: Action, body: &[u8]) -> Result<Self, Failure> {
         Self::parse_with(body, |fields| terms(action, fields))
     }
+}
+
+/// The terms of an application's back end, under those of the cluster's.
+fn combined(earlier: Grant, mut later: Grant) -> Grant {
+    later.stream = later.stream.or(earlier.stream);
+    later.lifetime = later.lifetime.into_iter().chain(earlier.lifetime).min();
+    later.viewer = later.viewer.or(earlier.viewer);
+    later.outputs.record = later.outputs.record.or(earlier.outputs.record);
+    later.outputs.targets = later.outputs.targets.or(earlier.outputs.targets);
+    later
 }
 
 const fn kind_of(action: Action) -> ReviewKind {

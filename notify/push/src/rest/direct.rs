@@ -51,6 +51,7 @@ pub(super) async fn call(
 ) -> Result<ProtoJson<pb::PushCallSent>, Error> {
     let pb::PushCall { user, call: id, video, data, cancel } = request.body()?;
     let (caller, user) = (request.caller.acting_user()?, requests::id::<UserId>("user", &user)?);
+    request.caller.reach.require(user.as_str())?;
     check_length("call", &id, 1, CALL_BYTES_MAX)?;
     check_length("data", &data, 0, TEXT_BYTES_MAX)?;
     if caller == user {

@@ -33,29 +33,37 @@ const INFO: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/push",
     ChatCaller::TOKEN,
     "Returns the configured kinds of push and the VAPID public key.",
-);
+)
+.names_in_token();
 const LIST_TARGETS: Endpoint<ChatCaller> =
     Endpoint::get("/v1/push/targets", ChatCaller::USER, "Lists a user's push targets.")
+        .names_in_token()
         .query(&["as"]);
 const PUT_TARGET: Endpoint<ChatCaller> = Endpoint::put(
     TARGET,
     ChatCaller::USER.and_in_handler("no token of another device"),
     "Registers where a device is reached, until its login ends.",
 )
+.names_in_token()
 .query(&["as"])
 .errors(&[ErrorCode::PushTargetInvalid, ErrorCode::PushNotConfigured, ErrorCode::ChatNotPermitted]);
 const GET_TARGET: Endpoint<ChatCaller> =
     Endpoint::get(TARGET, ChatCaller::USER, "Returns a device's push target, masked.")
+        .names_in_token()
         .query(&["as"])
         .errors(&[ErrorCode::PushTargetNotFound]);
 const DELETE_TARGET: Endpoint<ChatCaller> =
     Endpoint::delete(TARGET, ChatCaller::USER, "Removes a device's push target.")
+        .names_in_token()
         .query(&["as"])
         .errors(&[ErrorCode::PushTargetNotFound]);
 const GET_SETTINGS: Endpoint<ChatCaller> =
-    Endpoint::get(SETTINGS, ChatCaller::USER, "Returns a user's push settings.").query(&["as"]);
+    Endpoint::get(SETTINGS, ChatCaller::USER, "Returns a user's push settings.")
+        .names_in_token()
+        .query(&["as"]);
 const CHANGE_SETTINGS: Endpoint<ChatCaller> =
     Endpoint::patch(SETTINGS, ChatCaller::USER, "Changes the push settings that the body has.")
+        .names_in_token()
         .query(&["as"])
         .errors(&[ErrorCode::AccountNotFound, ErrorCode::TooMany]);
 const TEST: Endpoint<ChatCaller> = Endpoint::post(
@@ -63,6 +71,7 @@ const TEST: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::TOKEN.and_in_handler("imAdmin for another user's devices"),
     "Sends a test notification and returns what each push service answered.",
 )
+.names_in_handler()
 .query(&["as"])
 .errors(&[ErrorCode::PushTargetNotFound, ErrorCode::FieldLength]);
 const CALL: Endpoint<ChatCaller> = Endpoint::post(
@@ -70,6 +79,7 @@ const CALL: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::USER_IN_HANDLER,
     "Rings the devices of another user, or stops the ringing.",
 )
+.names_in_handler()
 .query(&["as"])
 .errors(&[ErrorCode::AccountNotFound, ErrorCode::ContactRefused, ErrorCode::FieldLength]);
 const STATUS: Endpoint<ChatCaller> = Endpoint::get(
@@ -78,18 +88,20 @@ const STATUS: Endpoint<ChatCaller> = Endpoint::get(
     "Returns the cluster's counts, alarms, and latest pushes and failures.",
 );
 const REMINDER_INFO: Endpoint<Viewer> =
-    Endpoint::get(REMINDER, Viewer::OF_STREAM, "Returns the VAPID public key.");
+    Endpoint::get(REMINDER, Viewer::OF_STREAM, "Returns the VAPID public key.").names_in_token();
 const PUT_REMINDER: Endpoint<Viewer> = Endpoint::put(
     REMINDER,
     Viewer::OF_STREAM,
     "Has a browser told once when a stream next begins.",
 )
+.names_in_token()
 .errors(&[ErrorCode::PushTargetInvalid, ErrorCode::PushNotConfigured]);
 const WITHDRAW_REMINDER: Endpoint<Viewer> = Endpoint::post(
     "/v1/push/reminder/withdraw",
     Viewer::OF_STREAM,
     "Removes the reminder with this endpoint.",
 )
+.names_in_token()
 .errors(&[ErrorCode::FieldLength]);
 
 /// A user's settings and targets as the routes show them, for the export of that person.

@@ -64,7 +64,7 @@ impl PhoneService {
     /// It is not valid, overlaps another, or cannot be stored.
     pub async fn create<T: Described>(&self, mut message: T) -> Result<T, Error> {
         let KeptFields { id, created_at, .. } = message.fields();
-        *id = id_from(T::PREFIX, rand::random());
+        *id = self.1.prefix() + &id_from(T::PREFIX, rand::random());
         *created_at = Some(self.now());
         self.store(message, 0).await
     }
@@ -122,7 +122,7 @@ impl PhoneService {
     ) -> Result<Vec<T>, Error> {
         check_count("the ids", ids.len())?;
         let mut entries = self.0.log.read(trunks::entries).await?;
-        entries.retain(|entry| T::is_kind(&entry.scope));
+        entries.retain(|entry| T::is_kind(&entry.scope) && self.1.includes(&entry.id));
         let wanted = |entry: &SipEntry| Some(self.0.describe(entry).0).filter(&is_wanted);
         if !ids.is_empty() {
             let find = |id: &String| entries.iter().find(|entry| entry.id == *id).and_then(wanted);
@@ -146,7 +146,8 @@ impl PhoneService {
     ) -> Result<SipEntry, Error> {
         let wanted = id.to_owned();
         let entry = self.0.log.read(move |rows| trunks::entry(rows, &wanted)).await?;
-        Ok(entry.filter(|entry| is_kind(&entry.scope)).ok_or_else(|| trunks::not_found(id))?)
+        let entry = entry.filter(|entry| is_kind(&entry.scope) && self.1.includes(id));
+        Ok(entry.ok_or_else(|| trunks::not_found(id))?)
     }
 
     async fn store<T: Described>(&self, mut message: T, revision: u64) -> Result<T, Error> {

@@ -4,8 +4,8 @@
 use livekit_protocol::{
     self as pb, sip_dispatch_rule::Rule, update_sip_dispatch_rule_request::Action,
 };
-use platform_http::Error;
-use proto::room::model::NAME_BYTES_MAX;
+use platform_http::{Error, Reach};
+use proto::{application::claimant, room::model::NAME_BYTES_MAX};
 use rooms_agents::livekit::dispatch_spec;
 use state_telephony::trunks::{PinDigest, RuleScope, Scope};
 
@@ -65,6 +65,7 @@ impl Described for pb::SipDispatchRuleInfo {
         }
         CallOptions::default().with_rule(self)?;
         check_room(self)?;
+        check_room_owner(self)?;
         check_count("trunk_ids", self.trunk_ids.len())?;
         self.trunk_ids.iter().try_for_each(|id| check_text("trunk_ids", id, 1, 64))?;
 
@@ -89,6 +90,17 @@ fn check_room(rule: &pb::SipDispatchRuleInfo) -> Result<(), Error> {
         return Err(Error::field("room_config.agents", "the restart policy is unknown"));
     }
     Ok(())
+}
+
+/// The rule of an application leads only into its rooms, whichever key changes it.
+fn check_room_owner(info: &pb::SipDispatchRuleInfo) -> Result<(), Error> {
+    let room = match info.rule.as_ref().and_then(|rule| rule.rule.as_ref()) {
+        Some(Rule::DispatchRuleDirect(rule)) => rule.room_name.clone(),
+        Some(Rule::DispatchRuleIndividual(rule)) => format!("{}_", rule.room_prefix),
+        Some(Rule::DispatchRuleCallee(rule)) => format!("{}_", rule.room_prefix),
+        None => return Ok(()),
+    };
+    Reach::of_key(claimant(&info.sip_dispatch_rule_id).map(Into::into)).require(&room)
 }
 
 impl Phone {

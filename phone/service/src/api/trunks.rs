@@ -7,6 +7,7 @@ use livekit_protocol::{
 };
 use phone_core::{address::Uri, flow::Transport};
 use platform_http::Error;
+use proto::application::claimant;
 use state_telephony::trunks::{InboundScope, Network, PhoneNumber, Scope};
 
 use super::{
@@ -49,6 +50,14 @@ impl Described for pb::SipInboundTrunkInfo {
         }
 
         let called = numbers("numbers", &self.numbers)?;
+        if claimant(&self.sip_trunk_id).is_some()
+            && called.iter().any(|number| service.0.config.is_meeting_number(number))
+        {
+            return Err(Error::field(
+                "numbers",
+                "one of them is the cluster's number for meetings",
+            ));
+        }
         let callers = numbers("allowed_numbers", &self.allowed_numbers)?;
         Ok(Scope::InboundTrunk(InboundScope { called, callers, networks }))
     }

@@ -101,11 +101,12 @@ impl Caller {
         self.grant.room.as_ref().filter(|_| self.grant.room_join)
     }
 
-    /// Refuses a participant's token for another room.
+    /// Refuses a participant's token for another room, and another application's key.
     ///
     /// # Errors
     /// The token is such a one.
     pub fn require_reach(&self, room: &RoomName) -> Result<(), Error> {
+        self.reach().require(room.as_str())?;
         self.participant_room().map_or(Ok(()), |_| self.require_room(room))
     }
 
@@ -138,6 +139,7 @@ impl Caller {
     /// The token lacks those grants, or is for another room.
     pub fn require_egress(&self, room: &RoomName) -> Result<(), Error> {
         require(self.grant.room_record || self.grant.room_admin, "roomRecord")?;
+        self.reach().require(room.as_str())?;
         match self.grant.room {
             Some(_) => self.require_room(room),
             None => require(self.grant.room_record, "room"),
@@ -153,6 +155,7 @@ impl Caller {
         let claim = self.token.video.as_ref().and_then(|video| video.other.get("ingressAdmin"));
         let is_ingress_admin = claim.and_then(Value::as_bool) == Some(true);
         if self.grant.room.is_none() {
+            room.map_or(Ok(()), |room| self.reach().require(room.as_str()))?;
             return require(is_ingress_admin || self.grant.room_record, "ingressAdmin");
         }
         require(is_ingress_admin || self.grant.room_admin, "ingressAdmin")?;

@@ -6,6 +6,7 @@
 
 mod co_hosts;
 mod grants;
+mod reach;
 mod standing;
 
 use std::{ops::Deref, sync::Arc};
@@ -19,7 +20,10 @@ use platform_auth::{AuthError, Claims, Keys};
 use platform_log::LogClient;
 use proto::{egress::Egress, time::LogTime};
 
-pub use self::grants::has_claim;
+pub use self::{
+    grants::has_claim,
+    reach::{Names, Reach},
+};
 use crate::{Clock, Error};
 
 /// What a router's state provides for [`Caller`]. Cheap to clone.
@@ -63,6 +67,12 @@ impl Authenticator {
         }
     }
 
+    /// The log whose state it reads.
+    #[must_use]
+    pub const fn log(&self) -> &LogClient {
+        &self.log
+    }
+
     /// Finds the token of a request.
     pub fn credentials(&self, headers: &HeaderMap, query: Option<&str>) -> Credentials<'_> {
         let header = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
@@ -79,7 +89,7 @@ impl Authenticator {
     }
 
     /// Finds the token of a request and verifies it. A token that names a room is refused on the
-    /// paths of other rooms.
+    /// paths of other rooms, and an application's on routes without [`Names`].
     ///
     /// # Errors
     /// The token is missing, invalid, revoked, or for another room.
@@ -91,6 +101,7 @@ impl Authenticator {
         {
             return Err(Error::WrongRoom);
         }
+        caller.reach().check_route(parts)?;
         Ok(caller)
     }
 

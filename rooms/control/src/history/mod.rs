@@ -19,6 +19,7 @@ use proto::{
 use rooms_signal::node_api::RoomPolicy;
 use sfu_shard::api::Measurement;
 use state_calls::call_history::{REPORT_SESSIONS_MAX, Report, Sample, SessionReport};
+use state_machine::usage_table::Meter;
 use tokio::sync::mpsc;
 
 use super::Control;
@@ -73,6 +74,13 @@ impl Control {
         for (peer, measurement) in measurements {
             if let Some(sid) = self.index.peers.get(peer) {
                 self.history.report_of(sid).samples.push(to_sample(measurement, now));
+                if let Some(session) = self.sessions.get(sid) {
+                    self.log.count_usage(
+                        session.room.as_str(),
+                        Meter::CallBytes,
+                        bytes_down(measurement),
+                    );
+                }
             }
         }
     }
@@ -116,6 +124,11 @@ impl Control {
             }
         }
     }
+}
+
+fn bytes_down(measurement: &Measurement) -> u64 {
+    let bits = u128::from(measurement.down.as_bps()) * measurement.duration.as_millis() / 1_000;
+    u64::try_from(bits / 8).unwrap_or(0)
 }
 
 fn to_sample(measurement: &Measurement, now: LogTime) -> Sample {

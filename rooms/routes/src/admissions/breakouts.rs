@@ -36,9 +36,10 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
     ALL,
     ApiCaller::ROOM_ACCESS,
     "Lists the breakout rooms of a room, and for hosts who is in each.",
-);
+)
+.names_in_path();
 const OPEN: Endpoint<ApiCaller> =
-    Endpoint::put(ALL, HOST, "Gives an open room its breakout rooms.").errors(&[
+    Endpoint::put(ALL, HOST, "Gives an open room its breakout rooms.").names_in_path().errors(&[
         ErrorCode::AdmissionDenied,
         ErrorCode::NotPermitted,
         ErrorCode::RoomExists,
@@ -49,6 +50,7 @@ const CLOSE: Endpoint<ApiCaller> = Endpoint::delete(
     HOST,
     "Moves everybody back into the main room, and ends the breakout rooms.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied]);
 const MOVE: Endpoint<ApiCaller> = Endpoint::put(
     "/v1/rooms/{room}/breakouts/participants/{identity}",
@@ -56,21 +58,25 @@ const MOVE: Endpoint<ApiCaller> = Endpoint::put(
         .and_in_handler("roomAdmin, except between one's own breakout room and the main room"),
     "Assigns a participant to a breakout room or the main room, and moves them there.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::FieldLength]);
 const SET_TIMER: Endpoint<ApiCaller> =
     Endpoint::patch(ALL, HOST, "Sets, extends or ends the timer of the breakout rooms.")
+        .names_in_path()
         .errors(&[ErrorCode::AdmissionDenied, ErrorCode::RoomNotFound]);
 const BROADCAST: Endpoint<ApiCaller> = Endpoint::post(
     "/v1/rooms/{room}/breakouts/messages",
     HOST,
     "Shows a message in all breakout rooms, in place of the last one.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::FieldLength, ErrorCode::RoomNotFound]);
 const CALL_FOR_HELP: Endpoint<ApiCaller> = Endpoint::post(
     "/v1/rooms/{room}/breakouts/help",
     ApiCaller::ROOM_ACCESS.and_in_handler("to be in that breakout room, except with roomAdmin"),
     "Calls the hosts into a breakout room, or ends that call.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::RoomNotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {

@@ -43,24 +43,28 @@ const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     ApiCaller::ROOM_ACCESS,
     "Returns the rules of a meeting, and the hosts and co-hosts in its call.",
 )
+.names_in_path()
 .errors(&[ErrorCode::ParticipantNotFound]);
 const BEGIN: Endpoint<ApiCaller> = Endpoint::post(
     "/v1/rooms/{room}/meeting",
     HOST,
     "Makes way for a new meeting: ends the last one if its other participants have all left.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied]);
 const END: Endpoint<ApiCaller> = Endpoint::delete(
     "/v1/rooms/{room}/meeting",
     HOST,
     "Ends a meeting for all, with its recordings, streams and breakout rooms.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::NotPermitted]);
 const STOP: Endpoint<ApiCaller> = Endpoint::post(
     "/v1/rooms/{room}/visitors/{identity}/stop",
     HOST,
     "Stops a participant's camera or shared screen, and tells them who did.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::ParticipantNotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {

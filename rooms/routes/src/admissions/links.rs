@@ -48,18 +48,21 @@ const CREATE: Endpoint<ApiCaller> = Endpoint::post(
     HOST,
     "Makes a link for any number of guests, or of hosts.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::NameTooLong, ErrorCode::NotPermitted]);
 const REVOKE: Endpoint<ApiCaller> = Endpoint::delete(
     "/v1/rooms/{room}/invite-links/{role}",
     HOST,
     "Revokes all guests' links of a room, or all hosts' links.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::NotPermitted]);
 const KNOCK: Endpoint<Knocker> = Endpoint::post(
     "/v1/rooms/{room}/knock",
     KNOCKER,
     "Asks to come into a room. For the token of an invite link, it returns a room token.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NameTooLong, ErrorCode::RoomFull]);
 
 /// The bearer of a token that names a room, which may be an invite link's. All bearers of a link

@@ -46,18 +46,21 @@ const SHOW: Endpoint<ApiCaller> = Endpoint::get(
     HOST,
     "Returns a room's lock, waiting room and rules, who waits and who is kept out.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied]);
 const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
     ADMISSION,
     HOST,
     "Locks or unlocks a room, or turns its waiting room or its rules on or off.",
 )
+.names_in_path()
 .errors(&[ErrorCode::AdmissionDenied, ErrorCode::TooMany]);
 const DECIDE: Endpoint<ApiCaller> = Endpoint::patch(
     VISITOR,
     HOST,
     "Admits a person, keeps them out, takes their right to send sound, or makes them a co-host.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::AdmissionDenied,
     ErrorCode::NotPermitted,

@@ -30,12 +30,14 @@ const READER: Right<ApiCaller> =
 
 const GET: Endpoint<ApiCaller> =
     Endpoint::get(BOARD, READER, "Returns a room's whiteboard without its elements.")
+        .names_in_path()
         .errors(&[ErrorCode::NotPermitted, ErrorCode::ParticipantNotFound]);
 const LIST: Endpoint<ApiCaller> = Endpoint::get(
     "/v1/rooms/{room}/board/elements",
     READER,
     "Returns a room's whiteboard with all its elements.",
 )
+.names_in_path()
 .rate_limit(full_reads)
 .errors(&[ErrorCode::NotPermitted, ErrorCode::ParticipantNotFound]);
 const UPDATE: Endpoint<ApiCaller> = Endpoint::patch(
@@ -43,29 +45,34 @@ const UPDATE: Endpoint<ApiCaller> = Endpoint::patch(
     ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin to turn the page or to set who may draw"),
     "Opens or closes a whiteboard, turns its page, or sets who may draw.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound, ErrorCode::ParticipantNotFound]);
 const ADD_PAGE: Endpoint<ApiCaller> = Endpoint::put(
     PAGE,
     ApiCaller::ROOM_ADMIN,
     "Adds a blank page to a whiteboard, unless it has one of this id.",
 )
+.names_in_path()
 .errors(&[ErrorCode::FieldLength, ErrorCode::TooMany]);
 const REMOVE_PAGE: Endpoint<ApiCaller> = Endpoint::delete(
     PAGE,
     ApiCaller::ROOM_ADMIN,
     "Removes a page of a whiteboard with its slide and elements.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotPermitted]);
 const CLEAR: Endpoint<ApiCaller> = Endpoint::delete(
     "/v1/rooms/{room}/board/pages/{page}/elements",
     ApiCaller::ROOM_ADMIN,
     "Erases all elements of a page or a shared screen.",
-);
+)
+.names_in_path();
 const DRAW: Endpoint<ApiCaller> = Endpoint::put(
     ELEMENT,
     ApiCaller::ROOM_ACCESS.and_in_handler("to be among those who may draw"),
     "Draws an element on a page or a shared screen, or replaces it.",
 )
+.names_in_path()
 .errors(&[
     ErrorCode::NotPermitted,
     ErrorCode::NotFound,
@@ -78,6 +85,7 @@ const ERASE: Endpoint<ApiCaller> = Endpoint::delete(
     ApiCaller::ROOM_ACCESS.and_in_handler("roomAdmin for the elements of others"),
     "Erases an element, if it is there.",
 )
+.names_in_path()
 .errors(&[ErrorCode::NotPermitted, ErrorCode::ParticipantNotFound]);
 
 type Changed = Result<ProtoJson<pb::BoardVersion>, Error>;

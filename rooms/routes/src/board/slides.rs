@@ -33,13 +33,12 @@ const UPLOAD: Endpoint<ApiCaller> = Endpoint::put(
     ApiCaller::ROOM_ADMIN,
     "Sets the slide of a page, which is added if need be: a PNG or JPEG of up to 2 MiB.",
 )
+.names_in_path()
 .errors(&[ErrorCode::RoomNotFound, ErrorCode::TooMany, ErrorCode::StorageUnavailable]);
 const DOWNLOAD: Endpoint<ApiCaller> =
-    Endpoint::get(SLIDE, READER, "Returns the slide of a page as an image.").errors(&[
-        ErrorCode::NotPermitted,
-        ErrorCode::NotFound,
-        ErrorCode::ParticipantNotFound,
-    ]);
+    Endpoint::get(SLIDE, READER, "Returns the slide of a page as an image.")
+        .names_in_path()
+        .errors(&[ErrorCode::NotPermitted, ErrorCode::NotFound, ErrorCode::ParticipantNotFound]);
 
 /// Where slides are kept. It is a trait so that an edit of the storage does not recompile the
 /// routes, and the gateway with them.

@@ -149,7 +149,7 @@ impl Log {
 }
 
 pub(super) fn parse(user: &UserId, body: Request) -> Result<ChatRequest, Error> {
-    let actor = RequestActor { user, key: ClientKey([0; 16]) };
+    let actor = RequestActor { user, key: ClientKey([0; 16]), application: None };
     requests::read(body, &actor)?.ok_or(Error::Unsupported("this request"))
 }
 

@@ -64,7 +64,8 @@ pub(super) fn create_missing(tx: &mut Transaction<'_>, room: &RoomName, only: Op
     let mut free = None;
 
     for dispatch in state.agents.dispatches(room) {
-        for pool in state.agents.pools().filter(|pool| dispatch.spec.asks_for(pool)) {
+        let pools = state.agents.pools_for(&state.applications, room);
+        for pool in pools.filter(|pool| dispatch.spec.asks_for(pool)) {
             for person in subjects(&state, room, pool.job_type, only) {
                 let purpose = (dispatch.id.as_str(), pool, person);
                 if existing.contains(&purpose) {
@@ -102,9 +103,10 @@ fn add_default_dispatch(tx: &mut Transaction<'_>, room: &RoomName) {
     }
 
     let spec = DispatchSpec::default();
-    let agents = &tx.state().agents;
+    let State { agents, applications, .. } = tx.state();
     let mut row = agents.row(room);
-    if !row.awaits_default || !agents.pools().any(|pool| spec.asks_for(pool)) {
+    if !row.awaits_default || !agents.pools_for(applications, room).any(|pool| spec.asks_for(pool))
+    {
         return;
     }
 

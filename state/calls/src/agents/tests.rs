@@ -204,7 +204,8 @@ fn a_dispatch_outlasts_its_pool() {
     hall.ensure(vec![named("tutor")]).unwrap();
     hall.apply(&AgentCommand::RemovePool(pool("tutor", JobType::Room))).unwrap();
     assert_eq!(hall.jobs(), []);
-    assert_eq!(hall.replica.machine.state().agents.unserved().count(), 1);
+    let state = hall.replica.machine.state();
+    assert_eq!(state.agents.unserved(&state.applications).count(), 1);
 
     hall.add_pool("tutor", JobType::Room);
     assert!(hall.job().is_waiting());

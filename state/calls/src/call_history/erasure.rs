@@ -22,7 +22,9 @@ pub(super) fn erase(
 
     for prefix in prefixes.iter().filter(|prefix| from < after_prefix(prefix).as_slice()) {
         for session in SESSIONS_BY_IDENTITY.page(tx, prefix, from, left) {
-            rows::remove_session(tx, session);
+            if rows::session(tx, session).is_none_or(|row| is_of_account(tx, &row)) {
+                rows::remove_session(tx, session);
+            }
             left -= 1;
             if left == 0 {
                 return Some([prefix.as_slice(), &session.bytes(), &[0]].concat());
@@ -40,7 +42,15 @@ pub(super) fn on_ended(tx: &mut Transaction<'_>, session: &Session) {
 
     let user = UserId::try_from(session.identity.as_str()).ok();
     let erasure = user.and_then(|user| erasure_table::of_user(tx, &user));
+    let erasure = erasure.filter(|_| is_of_account(tx, session));
     if erasure.is_some_and(|erasure| erasure.erased_at.is_none_or(|at| session.joined_at <= at)) {
         rows::remove_session(tx, session.key);
     }
+}
+
+/// In the rooms of another application, the same identity is somebody else.
+fn is_of_account(tx: &Transaction<'_>, session: &Session) -> bool {
+    rows::call(tx, session.key.call).is_none_or(|call| {
+        tx.state().applications.have_same_owner(call.room.as_str(), session.identity.as_str())
+    })
 }

@@ -147,7 +147,8 @@ pub fn no_such_room() -> NodeError {
 
 fn create(tx: &mut Transaction<'_>, new: NewRoom) -> Result<RoomName, NodeError> {
     let NewRoom { owner, name_bits, code, title, request } = new;
-    let name = owned_room_table::room_name(name_bits);
+    let prefix = tx.state().applications.prefix_of(owner.as_str());
+    let name = owned_room_table::room_name(&prefix, name_bits);
     owners::check_may_own(tx, &owner)?;
 
     let own = of_owner(tx, &owner);

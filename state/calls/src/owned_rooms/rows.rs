@@ -28,8 +28,8 @@ pub fn get(rows: &dyn View, room: &RoomName) -> Option<OwnedRoom> {
 
 /// At most `limit` owned rooms whose names come after `after`.
 #[must_use]
-pub fn page(rows: &dyn View, after: &str, limit: usize) -> Vec<OwnedRoom> {
-    ROOMS.page(rows, &[], &[after.as_bytes(), &[0]].concat(), limit)
+pub fn page(rows: &dyn View, prefix: &str, after: &str, limit: usize) -> Vec<OwnedRoom> {
+    ROOMS.page(rows, prefix.as_bytes(), &[after.as_bytes(), &[0]].concat(), limit)
 }
 
 /// The rooms of an account, the newest first.

@@ -14,6 +14,7 @@ use alloc::{
 use core::time::Duration;
 
 use proto::{
+    application::without_prefix,
     error::{ErrorCode, NodeError},
     id::RoomName,
     im::{
@@ -90,7 +91,7 @@ pub enum ChatCallAction {
         user: UserId,
         /// The message that the caller has just sent.
         seq: Sequence,
-        /// A new name that begins with [`ROOM_PREFIX`].
+        /// A new name that begins with [`ROOM_PREFIX`], after the prefix of an application.
         room: RoomName,
         /// Whether it begins with cameras on.
         is_video: bool,
@@ -205,7 +206,10 @@ pub(super) fn follow_rooms(tx: &mut Transaction<'_>, events: &[room::RoomEvent])
             EventKind::ParticipantLeft(_, LeaveReason::ClientInitiated) | EventKind::RoomClosed(..)
         );
         let room = &event.room;
-        if !is_departure || !room.as_str().starts_with(ROOM_PREFIX) || is_occupied(tx, room) {
+        if !is_departure
+            || !without_prefix(room.as_str()).starts_with(ROOM_PREFIX)
+            || is_occupied(tx, room)
+        {
             continue;
         }
 

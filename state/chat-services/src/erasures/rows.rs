@@ -16,8 +16,8 @@ pub(super) const REMOVALS: Table<Removal> = Table::of::<Erasures>(1);
 
 /// At most `limit` erasures, by user.
 #[must_use]
-pub fn page(rows: &dyn View, after: Option<&UserId>, limit: usize) -> Vec<Erasure> {
-    ERASURES.page(rows, &[], &key_after(after), limit)
+pub fn page(rows: &dyn View, prefix: &str, after: Option<&UserId>, limit: usize) -> Vec<Erasure> {
+    ERASURES.page(rows, prefix.as_bytes(), &key_after(after), limit)
 }
 
 /// What the keys of the rows begin with that [`page`] reads.

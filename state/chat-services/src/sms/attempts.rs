@@ -8,7 +8,7 @@ use alloc::{string::String, vec::Vec};
 use core::time::Duration;
 
 use proto::{backoff::Backoff, store::View};
-use state_machine::{State, Transaction};
+use state_machine::{State, Transaction, usage, usage_table::Meter};
 
 use super::{
     Answer, Attempt, AttemptId, Cause, Claim, Decision, Dispatch, Fallback, Kind, Message,
@@ -124,6 +124,10 @@ pub(super) fn on_answer(tx: &mut Transaction<'_>, answer: Answer) {
         attempt.error = error;
         attempt.parts = ids.iter().map(|id| Part { id: id.clone(), receipt_id: None }).collect();
         let carrier = attempt.carrier.clone();
+        if outcome == Outcome::Accepted {
+            // SMS belong to no application.
+            usage::count(tx, "", Meter::SmsParts, attempt.billed_parts.into());
+        }
         match outcome {
             Outcome::Accepted => on_accepted(tx, message, id.number),
             Outcome::Unknown => on_unanswered(tx, message, id.number),

@@ -53,7 +53,9 @@ pub(crate) fn record_event(
     field: &str,
     json: &str,
 ) {
-    outbox::on_event(tx, subject, event, field, json);
+    // By its queue, a webhook finds the receivers of an application.
+    let queue = tx.state().applications.prefix_of(library) + subject;
+    outbox::on_event(tx, &queue, event, field, json);
     let (at, head) = (tx.at, HEADS.get(tx, library.as_bytes()).unwrap_or_default());
     let (sequence, expires_at) = (head.newest + 1, Some(head.expires_at.unwrap_or(at + AGE_MAX)));
     let recorded =

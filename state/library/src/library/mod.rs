@@ -37,7 +37,9 @@ pub use self::{
         NewAsset, NewFile, Probe, RecordedEvent, Stage, Usage,
     },
     reviews::{Judgement, Review, ReviewChange, ReviewState, Verdict},
-    rows::{asset, assets, file, files, journal, preparing, recordings, revision, usage},
+    rows::{
+        asset, assets, file, files, journal, preparing, recordings, revision, total_bytes, usage,
+    },
     statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
 };
 use self::{draft::Drafts, rows::Deadline};

@@ -118,6 +118,12 @@ pub fn usage(rows: &dyn View, library: &str) -> Vec<Usage> {
     USAGE.list(rows, &key(&[library]), KEYS_MAX)
 }
 
+/// The bytes of all libraries.
+#[must_use]
+pub fn total_bytes(rows: &dyn View) -> u64 {
+    USAGE.list(rows, &[], usize::MAX).iter().map(|usage| usage.bytes).sum()
+}
+
 pub(super) fn count(rows: &dyn View) -> u64 {
     totals(rows).assets
 }

@@ -7,7 +7,7 @@ use core::ops::AddAssign;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
-use state_machine::{Table, Transaction, dates::day_of, key};
+use state_machine::{Table, Transaction, dates::day_of, key, usage, usage_table::Meter};
 
 use super::Library;
 
@@ -104,6 +104,7 @@ pub(super) fn add(tx: &mut Transaction<'_>, report: PlayReport) {
     REPORTS.put(tx, report.reporter.as_bytes(), &report.id);
     let mut count = asset_days(tx);
     for played in report.assets {
+        usage::count(tx, &played.library, Meter::PlayedBytes, played.plays.bytes);
         add_to(tx, &LIBRARY_DAYS, AssetPlays { asset: String::new(), ..played.clone() });
         count += u64::from(add_to(tx, &ASSET_DAYS, played));
     }

@@ -23,6 +23,7 @@ use alloc::{
 };
 
 use proto::{
+    application::claimant,
     error::NodeError,
     im::{self, ChatReply, ConversationId, DeviceId, Sequence, UserId},
     level::Level,
@@ -37,7 +38,8 @@ pub use self::{
         skip_lost_numbers, waiting,
     },
     subscriptions::{
-        Delivery, SUBSCRIPTIONS_MAX, Subscription, SubscriptionId, Subscriptions, Terms,
+        Delivery, SUBSCRIPTIONS_MAX, SUBSCRIPTIONS_OF_APPLICATIONS_MAX, Subscription,
+        SubscriptionId, Subscriptions, Terms, application_of,
     },
 };
 use crate::{
@@ -112,6 +114,9 @@ impl Domain for Callbacks {
     fn level(command: &CallbackCommand) -> Level {
         match command {
             CallbackCommand::WithContext { command, .. } => Chat::level(command).max(Level::NOTIFY),
+            CallbackCommand::Subscribe(terms) if application_of(&terms.name).is_some() => {
+                Level::RELEASE_0_4
+            }
             CallbackCommand::Subscribe(terms) => {
                 terms.kinds.iter().map(|kind| kind.level()).fold(Level::NOTIFY, Ord::max)
             }
@@ -227,7 +232,13 @@ fn enqueue(
     set_field(&mut fields, "context", tx.context.as_ref());
     let payload = Payload { kind, message, fields: fields.to_string() };
     let subscriptions = tx.state().callbacks.clone();
-    for to in subscriptions.all().iter().filter(|to| to.terms.kinds.contains(&kind)) {
+    // After its colon, a queue has the name of a user, a group or a live chat.
+    let owner = || claimant(queue.split(':').nth(1)?);
+    let is_meant = |terms: &Terms| {
+        terms.kinds.contains(&kind)
+            && application_of(&terms.name).is_none_or(|own| Some(own) == owner())
+    };
+    for to in subscriptions.all().iter().filter(|to| is_meant(&to.terms)) {
         queues::push(tx, to, queue, payload.clone());
     }
 }

@@ -17,6 +17,8 @@ use crate::{
 
 /// Most subscriptions of a cluster.
 pub const SUBSCRIPTIONS_MAX: usize = 8;
+/// Most subscriptions of all applications, beside those.
+pub const SUBSCRIPTIONS_OF_APPLICATIONS_MAX: usize = 56;
 
 /// All of them, under the empty key.
 const REGISTRY: Table<Registry> = Table::of::<Callbacks>(0);
@@ -121,8 +123,12 @@ pub(super) fn subscribe(tx: &mut Transaction<'_>, terms: Terms) -> Result<(), No
         replace(tx, Subscription { id: old.id, terms, is_paused });
         return Ok(());
     }
-    if active.len() + removed.len() >= SUBSCRIPTIONS_MAX {
-        let message = format!("the cluster has {SUBSCRIPTIONS_MAX} callback subscriptions already");
+    let is_shared = |terms: &Terms| application_of(&terms.name).is_none();
+    let alike = active.iter().filter(|other| is_shared(&other.terms) == is_shared(&terms)).count();
+    let limit =
+        if is_shared(&terms) { SUBSCRIPTIONS_MAX } else { SUBSCRIPTIONS_OF_APPLICATIONS_MAX };
+    if alike + removed.len() >= limit {
+        let message = format!("the cluster has {limit} callback subscriptions already");
         return Err(NodeError::new(ErrorCode::TooMany, message));
     }
     // From the time, so that a rebuilt cluster does not repeat the ids of events.
@@ -155,6 +161,12 @@ pub(super) fn set_paused(tx: &mut Transaction<'_>, id: SubscriptionId, is_paused
 /// Forgets a removed subscription, whose rows are gone.
 pub(super) fn forget(tx: &mut Transaction<'_>, id: SubscriptionId) {
     update(tx, |registry| registry.removed.retain(|removed| *removed != id));
+}
+
+/// The application of an address, whose name is then `APPLICATION:NAME`.
+#[must_use]
+pub fn application_of(address: &str) -> Option<&str> {
+    address.split_once(':').map(|(application, _)| application)
 }
 
 fn replace(tx: &mut Transaction<'_>, new: Subscription) {

@@ -2,8 +2,10 @@
 //!
 //! An egress is a job whose lease is part of its own row, where level 0 keeps it.
 //!
-//! Codemap: `auto` the egresses that rooms start by themselves; `jobs` those that egresses queue.
+//! Codemap: `auto` the egresses that rooms start by themselves; `jobs` those that egresses queue;
+//! `applications` their limits and names.
 
+mod applications;
 mod auto;
 mod jobs;
 
@@ -115,6 +117,8 @@ fn change(tx: &mut Transaction<'_>, command: &EgressCommand) -> Result<(), Rejec
     if let EgressAction::Start(start) = &command.action {
         jobs::check_room(tx.state(), &start.spec)?;
     }
+    let of_application = applications::confine(tx, command)?;
+    let command = of_application.as_ref().unwrap_or(command);
     let at = tx.at;
     let State { rooms, egresses, .. } = tx.state_mut();
     let events = egresses.apply(at, rooms, command)?;

@@ -6,12 +6,13 @@
 //!
 //! Codemap: `model` types; `kind` event names; `payloads` which event gives which webhook; `queues`
 //! rows and their limits; [`set_aside`] webhooks that left their queues undelivered; `erasure` what
-//! webhooks keep of an erased person. Its tests are in `state-registry`, because any domain may add
-//! a webhook.
+//! webhooks keep of an erased person. `owners` has the receivers of applications. Its tests are in
+//! `state-registry`, because any domain may add a webhook.
 
 mod erasure;
 mod kind;
 mod model;
+mod owners;
 mod payloads;
 mod queues;
 pub mod set_aside;
@@ -66,6 +67,7 @@ impl Domain for Outbox {
             | OutboxCommand::Expire(_) => Level::JOBS,
             OutboxCommand::SetAside { .. }
             | OutboxCommand::RemoveSetAside { .. }
+            | OutboxCommand::RegisterOfApplications { .. }
             | OutboxCommand::ResendSetAside => Level::RELEASE_0_4,
         }
     }
@@ -76,6 +78,10 @@ impl Domain for Outbox {
             OutboxCommand::Register { receivers, seed } => {
                 head.seed = seed;
                 receivers.into_iter().for_each(|id| register(tx, &mut head, id));
+            }
+            OutboxCommand::RegisterOfApplications { receivers } => {
+                receivers.iter().for_each(|(id, _)| register(tx, &mut head, *id));
+                owners::add(tx, &head, receivers);
             }
             OutboxCommand::Append { webhooks, except } => {
                 for mut webhook in webhooks {
@@ -221,6 +227,7 @@ fn append(tx: &mut Transaction<'_>, head: &mut Head, mut webhook: Webhook, excep
         webhook.payload.complete_room(tx.state());
     }
     head.count += 1;
+    let except = [except, &owners::foreign_receivers(tx, &webhook.payload)].concat();
     for receiver in head.receivers.iter_mut().filter(|receiver| !except.contains(&receiver.id)) {
         receiver.push(tx, APPENDED_FROM + head.count, 0, &webhook);
     }

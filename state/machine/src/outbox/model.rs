@@ -4,7 +4,7 @@ use alloc::{boxed::Box, format, string::String, sync::Arc, vec::Vec};
 
 use proto::{
     egress::Egress,
-    id::{RoomName, RoomSid},
+    id::{ApplicationName, RoomName, RoomSid},
     ingress::Ingress,
     room::{self, LeaveReason, Participant, Publication, Room},
     time::LogTime,
@@ -165,6 +165,11 @@ pub enum OutboxCommand {
     RemoveSetAside { receiver: ReceiverId, sequence: u64 },
     /// Has all webhooks that are set aside tried again now.
     ResendSetAside,
+    /// As [`Self::Register`], for receivers that get only the webhooks of their application.
+    RegisterOfApplications {
+        /// The receivers, with their applications.
+        receivers: Vec<(ReceiverId, ApplicationName)>,
+    },
 }
 
 /// What the nodes that deliver act on.

@@ -7,3 +7,4 @@ mod outbox;
 mod personal_data;
 mod registry;
 mod table_numbers;
+mod usage;

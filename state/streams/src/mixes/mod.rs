@@ -234,7 +234,11 @@ fn room_for(state: &State, stream: &StreamName, room_sid: &RoomSid) -> RoomName 
     let earlier = state.egresses.egresses().find(|egress| egress.stream == *stream);
     match earlier.filter(|egress| is_mix_room(&egress.room)) {
         Some(egress) => egress.room.clone(),
-        None => format!("{MIX_ROOM_PREFIX}{}", room_sid.as_str().trim_start_matches("RM_")).into(),
+        None => {
+            let prefix = state.applications.prefix_of(stream.as_str());
+            let random = room_sid.as_str().trim_start_matches("RM_");
+            format!("{MIX_ROOM_PREFIX}{prefix}{random}").into()
+        }
     }
 }
 
@@ -252,6 +256,8 @@ fn start(
     {
         return Err(egress::Reject::AlreadyLive { stream: mix.stream }.into());
     }
+
+    state.check_limits_of_egress(&mix.room, &egress_start.spec, true, tx.at)?;
 
     // An input of the earlier mix that was just joining may have opened the room again.
     let earlier = earlier.unwrap_or_else(|| Mix { inputs: Vec::new(), ..mix.clone() });

@@ -26,7 +26,8 @@ pub use self::{
         RecordingCommand, RecordingEvent, SavedVersion, Upload,
     },
     rows::{
-        check_room, check_room_for_part, expired, get, list, open_parts, part, pending_uploads,
+        check_room, check_room_for_part, expired, fingerprint, get, list, open_parts, part,
+        pending_uploads,
     },
 };
 

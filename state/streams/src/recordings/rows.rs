@@ -113,6 +113,17 @@ pub fn check_room_for_part(rows: &dyn View) -> Result<(), NodeError> {
     check_count(rows, &[kind_byte(FileKind::Recording)], FILES_MAX, "files")
 }
 
+/// What changes whenever a file is added or removed: the counts, and the newest files.
+#[must_use]
+pub fn fingerprint(rows: &dyn View) -> Vec<u64> {
+    let of_kind = |kind| {
+        let newest = |is_uploaded| AGES.last(rows, &age_prefix(kind, is_uploaded), None);
+        let newest = newest(false).max(newest(true)).map_or(0, |(at, _)| at.0);
+        [COUNTS.get(rows, &[kind_byte(kind)]).unwrap_or(0), newest]
+    };
+    FileKind::ALL.map(of_kind).concat()
+}
+
 pub(super) fn insert(tx: &mut Transaction<'_>, entry: &CatalogEntry) {
     let name = &entry.file.name;
     FILES.put(tx, &name_key(FileKind::of(name), name), entry);

@@ -277,6 +277,12 @@ pub fn page(rows: &dyn View, stream: Option<&StreamName>, from: &[u8], limit: us
     BANS.page(rows, &prefix, from, limit)
 }
 
+/// As [`page`], of the streams whose names begin with `prefix`.
+#[must_use]
+pub fn page_with_prefix(rows: &dyn View, prefix: &str, from: &[u8], limit: usize) -> Vec<Ban> {
+    BANS.page(rows, prefix.as_bytes(), from, limit)
+}
+
 /// The targets of all bans.
 #[must_use]
 pub fn targets(rows: &dyn View) -> Vec<Target> {

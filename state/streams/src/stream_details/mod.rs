@@ -197,8 +197,8 @@ pub fn check_fits(rows: &dyn View, stream: &str) -> Result<(), NodeError> {
 
 /// The details of at most `limit` streams by their names, from the name `from` on.
 #[must_use]
-pub fn page(rows: &dyn View, from: &str, limit: usize) -> Vec<StreamDetails> {
-    DETAILS.page(rows, &[], from.as_bytes(), limit)
+pub fn page(rows: &dyn View, prefix: &str, from: &str, limit: usize) -> Vec<StreamDetails> {
+    DETAILS.page(rows, prefix.as_bytes(), from.as_bytes(), limit)
 }
 
 /// The name of a stream's live chat, which is also the room that its hosts' tokens name.

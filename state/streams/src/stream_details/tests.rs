@@ -59,7 +59,7 @@ fn details_are_replaced_listed_and_removed_with_their_own_reminders() {
     let too_long = titled("show", &"x".repeat(TITLE_BYTES_MAX + 1));
     assert_eq!(refusal(&mut replica, &too_long), Some(ErrorCode::FieldLength));
     assert_eq!(details(&replica.rows, "show").unwrap().title, "New");
-    assert_eq!(page(&replica.rows, "show2", 10).len(), 1);
+    assert_eq!(page(&replica.rows, "", "show2", 10).len(), 1);
 
     for command in
         [remind("show", 1, 1), remind("show2", 1, 1), StreamDetailsCommand::Remove("show".into())]

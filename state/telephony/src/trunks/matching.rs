@@ -3,6 +3,7 @@
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 use core::{cmp::Reverse, net::IpAddr};
 
+use proto::application::claimant;
 use serde::{Deserialize, Serialize};
 
 use super::{Scope, SipEntry};
@@ -183,7 +184,9 @@ pub fn matching_rules<'e>(
             && allows(&rule.callers, &call.caller)
     };
     let fitting = entries.iter().filter_map(|entry| match &entry.scope {
-        Scope::Rule(rule) if fits(rule) => Some((entry, rule)),
+        Scope::Rule(rule) if claimant(&entry.id) == claimant(trunk) && fits(rule) => {
+            Some((entry, rule))
+        }
         _ => None,
     });
     let mut rules: Vec<_> = fitting.collect();

@@ -1,7 +1,8 @@
 //! SIP trunks and dispatch rules.
 //!
 //! A row has what decides about a call as its [`Scope`]. The rest is LiveKit's message, which is
-//! stored as it came, so that a back end reads back what it wrote.
+//! stored as it came, so that a back end reads back what it wrote. The ids of an application's
+//! entries have its prefix, and its rules take only the calls of its own trunks.
 
 mod matching;
 #[cfg(test)]
@@ -10,6 +11,7 @@ mod tests;
 use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
+    application::claimant,
     error::{ErrorCode, NodeError},
     level::Level,
     store::View,
@@ -142,10 +144,14 @@ fn check(entry: &SipEntry, stored: &[SipEntry]) -> Result<(), NodeError> {
         Some(_) | None => {}
     }
 
-    if let Scope::Rule(rule) = &entry.scope {
-        check_trunks_exist(rule, before, stored)?;
+    let (own, foreign): (Vec<&SipEntry>, Vec<&SipEntry>) =
+        stored.iter().partition(|other| claimant(&other.id) == claimant(&entry.id));
+    match &entry.scope {
+        Scope::Rule(rule) => check_trunks_exist(rule, before, &own)?,
+        Scope::InboundTrunk(trunk) => check_numbers(&entry.id, trunk, &foreign)?,
+        Scope::OutboundTrunk => {}
     }
-    let mut others = stored.iter().filter(|other| other.id != entry.id);
+    let mut others = own.iter().filter(|other| other.id != entry.id);
     match others.find(|other| overlap(&entry.scope, &other.scope)) {
         Some(other) => {
             let message =
@@ -160,7 +166,7 @@ fn check(entry: &SipEntry, stored: &[SipEntry]) -> Result<(), NodeError> {
 fn check_trunks_exist(
     rule: &RuleScope,
     before: Option<&SipEntry>,
-    stored: &[SipEntry],
+    stored: &[&SipEntry],
 ) -> Result<(), NodeError> {
     let was_named = |id: &String| {
         before.is_some_and(|old| matches!(&old.scope, Scope::Rule(old) if old.trunks.contains(id)))
@@ -175,6 +181,27 @@ fn check_trunks_exist(
         }
         None => Ok(()),
     }
+}
+
+/// Keeps a trunk from taking the calls of another application by being more specific.
+fn check_numbers(id: &str, trunk: &InboundScope, foreign: &[&SipEntry]) -> Result<(), NodeError> {
+    if claimant(id).is_some() && trunk.called.is_empty() {
+        let message = "numbers: the inbound trunk of an application must list its numbers";
+        return Err(NodeError::new(ErrorCode::MalformedRequest, message));
+    }
+
+    let shares_number = |other: &&SipEntry| match &other.scope {
+        Scope::InboundTrunk(InboundScope { called, .. }) => !called.is_disjoint(&trunk.called),
+        Scope::Rule(RuleScope { called, .. }) => {
+            claimant(&other.id).is_none() && !called.is_disjoint(&trunk.called)
+        }
+        Scope::OutboundTrunk => false,
+    };
+    if foreign.iter().any(shares_number) {
+        let message = "numbers: one of them belongs to somebody else on this cluster";
+        return Err(NodeError::new(ErrorCode::SipOverlap, message));
+    }
+    Ok(())
 }
 
 fn overlap(one: &Scope, other: &Scope) -> bool {

@@ -1,6 +1,6 @@
 //! Automatic egress: `egress` in `CreateRoom`, and in the `roomConfig` of a token.
 
-use live_routes::{egress_id, stream_name};
+use live_routes::egress_id;
 use livekit_protocol as pb;
 use platform_auth::KeyGrant;
 use platform_http::{Caller, Error};
@@ -50,7 +50,7 @@ impl GatewayState {
         }
         let mut auto = AutoEgress {
             room: room.clone(),
-            stream: stream_name(false),
+            stream: self.live_api.stream_name(room, false),
             account: api_key.to_owned(),
             quota: self.config.live.quota,
             composite: None,

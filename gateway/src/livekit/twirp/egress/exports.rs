@@ -184,8 +184,18 @@ impl SpecReader<'_> {
         Ok(ImageExport { bucket, prefix: format!("{folder}{prefix}"), suffix })
     }
 
-    /// The bucket that an output names, or else that of `live.store`, if there is one.
+    /// As [`Self::whole_bucket`]. Applications share the buckets, so each gets a folder in them.
     fn bucket(&self, s3: Option<&pb::S3Upload>) -> Result<Option<BucketFolder>, TwirpError> {
+        let mut found = self.whole_bucket(s3)?;
+        let application = self.state.config.keys.application_of(self.api_key);
+        if let Some((found, application)) = found.as_mut().zip(application) {
+            found.folder = format!("{}{application}/", found.folder);
+        }
+        Ok(found)
+    }
+
+    /// The bucket that an output names, or else that of `live.store`, if there is one.
+    fn whole_bucket(&self, s3: Option<&pb::S3Upload>) -> Result<Option<BucketFolder>, TwirpError> {
         let origin = self.state.config.live.origin.as_ref();
         let Some(s3) = s3 else { return Ok(origin.and_then(|origin| origin.bucket(None))) };
 

@@ -16,7 +16,7 @@ mod unified;
 mod web;
 mod webhooks;
 
-use live_routes::{egress_id, stream_name};
+use live_routes::egress_id;
 use livekit_protocol as pb;
 use platform_http::Error;
 use proto::{
@@ -63,7 +63,8 @@ impl Rpc<'_> {
         let spec = reader.read(&request).await?;
         let only_records = spec.recording.is_some() && spec.targets.is_empty();
         // Each has a stream of its own: callers run several for one room.
-        let stream = StreamNaming::Exactly(stream_name(!only_records && !spec.ends_with_room()));
+        let is_on_air = !only_records && !spec.ends_with_room();
+        let stream = StreamNaming::Exactly(self.api.shared.live_api.stream_name(&room, is_on_air));
         let egress =
             self.api.shared.live_api.start_egress(&self.caller, id, room, stream, spec).await?;
         self.form.write(&self.egress_info(&egress))

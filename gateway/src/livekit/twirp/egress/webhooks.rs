@@ -50,7 +50,8 @@ impl SpecReader<'_> {
         let keys = &self.state.config.keys;
         let api_key =
             if config.signing_key.is_empty() { self.api_key } else { &config.signing_key };
-        if !keys.contains(api_key) {
+        let is_foreign = |own| Some(own) != keys.application_of(api_key);
+        if !keys.contains(api_key) || keys.application_of(self.api_key).is_some_and(is_foreign) {
             return Err("signing_key names no API key");
         }
         let target =

@@ -11,6 +11,7 @@ use platform_protojson::{ProtoJson, pb};
 use super::{ImportBody, Importer, history, import_friends, import_groups, import_members};
 use crate::{
     Chat,
+    applications::require_conversation,
     rest::{ChatCaller, accounts::import_accounts},
 };
 
@@ -20,8 +21,8 @@ pub(super) async fn dry_run(
     State(chat): State<Chat>,
     request: ApiRequest<ChatCaller, ProtoJson<pb::ImportDryRun>>,
 ) -> Result<ProtoJson<pb::ImportDryRunResult>, Error> {
+    let mut importer = Importer::dry_run(&chat, &request.caller);
     let mut body = ImportBody::read(request, &LISTS)?;
-    let mut importer = Importer::dry_run(&chat);
     let mut result = pb::ImportDryRunResult {
         accounts: import_accounts(&mut importer, &mut body).await?,
         friends: import_friends(&mut importer, &mut body).await?,
@@ -35,6 +36,7 @@ pub(super) async fn dry_run(
     }
     if body.has("messages") {
         let conversation = requests::conversation(body.text("conversation"))?;
+        require_conversation(&importer.reach, &conversation)?;
         result.messages = history::import_messages(&mut importer, &conversation, &mut body).await?;
     }
     Ok(ProtoJson(result))

@@ -24,6 +24,7 @@ use proto::{
 use super::{
     ImportBody, Importer, Row, Rows, importer::STEP, message_row, outcome, refused, with_ignored,
 };
+use crate::applications::require_all;
 
 /// Imports the list `messages` into a conversation, in order, and returns each row's result.
 pub(super) async fn import_messages(
@@ -45,7 +46,12 @@ pub(super) async fn import_messages(
             let results = importer.in_batches(progress.take_waiting(), action).await?;
             progress.record(&results);
         }
-        match (row.and_then(|row| reader.read(row, &progress)), stand_in) {
+        // Earlier rows may be stored by now, so a foreign name refuses only its own.
+        let read = row.and_then(|row| reader.read(row, &progress)).and_then(|(row, note)| {
+            require_all(&importer.reach, |visit| row.visit_names(visit))?;
+            Ok((row, note))
+        });
+        match (read, stand_in) {
             (Ok((row, note)), _) => progress.wait(row, Remark::Note(note)),
             (Err(error), Some(row)) if is_level_5 => progress.wait(row, Remark::Fault(error)),
             (Err(error), _) => progress.results.push(Some(refused(&error))),

@@ -1,12 +1,12 @@
 //! Where the commands of an import go: into the log, or for a dry run into memory.
 
-use platform_http::Error;
+use platform_http::{Error, Reach};
 use proto::{
     im::{ChatAction, ChatCommand, ChatReply, event::ImportResult},
     store::Batch,
 };
 
-use crate::Chat;
+use crate::{Chat, applications::require_all, rest::ChatCaller};
 
 /// Rows in one command: short enough that those who chat meanwhile do not wait for it.
 pub(super) const STEP: usize = 100;
@@ -14,18 +14,19 @@ pub(super) const STEP: usize = 100;
 /// Runs the commands of one request.
 pub(crate) struct Importer<'a> {
     pub(crate) chat: &'a Chat,
+    pub(super) reach: Reach,
     /// In a dry run, what its commands would have written so far.
     rehearsed: Option<Batch>,
 }
 
 impl<'a> Importer<'a> {
-    pub(crate) const fn new(chat: &'a Chat) -> Self {
-        Self { chat, rehearsed: None }
+    pub(crate) fn new(chat: &'a Chat, caller: &ChatCaller) -> Self {
+        Self { chat, reach: caller.reach.clone(), rehearsed: None }
     }
 
     /// Applies the same rules to this node's rows, and keeps the changes to itself.
-    pub(super) const fn dry_run(chat: &'a Chat) -> Self {
-        Self { chat, rehearsed: Some(Batch::new()) }
+    pub(super) fn dry_run(chat: &'a Chat, caller: &ChatCaller) -> Self {
+        Self { rehearsed: Some(Batch::new()), ..Self::new(chat, caller) }
     }
 
     /// Imports valid rows, with one command per batch.
@@ -36,10 +37,16 @@ impl<'a> Importer<'a> {
     ) -> Result<Vec<ImportResult>, Error> {
         let mut results = Vec::with_capacity(rows.len());
         let mut left = rows.into_iter().peekable();
+        let mut commands = Vec::new();
         while left.peek().is_some() {
             let batch: Vec<T> = left.by_ref().take(STEP).collect();
             let count = batch.len();
             let command = ChatCommand { actor: Chat::by_backend(None), action: action(batch) };
+            require_all(&self.reach, |visit| command.action.visit_names(visit))?;
+            commands.push((command, count));
+        }
+
+        for (command, count) in commands {
             let ChatReply::Imported(done) = self.run(command, count).await? else {
                 return Err(Error::Internal);
             };

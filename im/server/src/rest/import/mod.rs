@@ -37,17 +37,20 @@ const FRIENDS: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/friends/import",
     ChatCaller::BACKEND,
     "Imports up to 500 friendships, ignoring contact rules.",
-);
+)
+.names_in_handler();
 const GROUPS: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/groups/import",
     ChatCaller::BACKEND,
     "Imports groups: up to 500 groups and members in total. Posts no group notices.",
-);
+)
+.names_in_handler();
 const MEMBERS: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/groups/{group}/members/import",
     ChatCaller::BACKEND,
     "Imports up to 500 members. Posts no group notices.",
 )
+.names_in_handler()
 .errors(&[ErrorCode::GroupNotFound]);
 const MESSAGES: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/conversations/{conversation}/messages/import",
@@ -55,12 +58,14 @@ const MESSAGES: Endpoint<ChatCaller> = Endpoint::post(
     "Appends up to 500 messages with their original time and sender. They are neither unread nor \
      pushed.",
 )
+.names_in_handler()
 .errors(&[ErrorCode::ConversationNotFound, ErrorCode::GroupNotFound]);
 const DRY_RUN: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/import/dry-run",
     ChatCaller::BACKEND,
     "Returns the result that each row of an import would have, and changes nothing.",
-);
+)
+.names_in_handler();
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
@@ -152,8 +157,9 @@ async fn friends(
     State(chat): State<Chat>,
     request: ApiRequest<ChatCaller, ProtoJson<pb::FriendsImport>>,
 ) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut importer = Importer::new(&chat, &request.caller);
     let mut body = ImportBody::read(request, &["friends"])?;
-    let rows = import_friends(&mut Importer::new(&chat), &mut body).await?;
+    let rows = import_friends(&mut importer, &mut body).await?;
     Ok(ProtoJson(pb::Imported { rows }))
 }
 
@@ -181,8 +187,9 @@ async fn groups(
     State(chat): State<Chat>,
     request: ApiRequest<ChatCaller, ProtoJson<pb::GroupsImport>>,
 ) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut importer = Importer::new(&chat, &request.caller);
     let mut body = ImportBody::read(request, &["groups"])?;
-    let rows = import_groups(&mut Importer::new(&chat), &mut body).await?;
+    let rows = import_groups(&mut importer, &mut body).await?;
     Ok(ProtoJson(pb::Imported { rows }))
 }
 
@@ -234,9 +241,10 @@ async fn members(
     Path(group): Path<String>,
     request: ApiRequest<ChatCaller, ProtoJson<pb::MembersImport>>,
 ) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut importer = Importer::new(&chat, &request.caller);
     let mut body = ImportBody::read(request, &["members"])?;
     let group = requests::group_id(&group)?;
-    let rows = import_members(&mut Importer::new(&chat), &group, &mut body).await?;
+    let rows = import_members(&mut importer, &group, &mut body).await?;
     Ok(ProtoJson(pb::Imported { rows }))
 }
 
@@ -270,9 +278,9 @@ async fn messages(
     Path(conversation): Path<String>,
     request: ApiRequest<ChatCaller, ProtoJson<pb::MessagesImport>>,
 ) -> Result<ProtoJson<pb::Imported>, Error> {
+    let mut importer = Importer::new(&chat, &request.caller);
     let mut body = ImportBody::read(request, &["messages"])?;
     let conversation = requests::conversation(&conversation)?;
-    let mut importer = Importer::new(&chat);
     let rows = history::import_messages(&mut importer, &conversation, &mut body).await?;
     Ok(ProtoJson(pb::Imported { rows }))
 }

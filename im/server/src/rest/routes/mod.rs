@@ -81,6 +81,7 @@ impl Route {
     pub(super) fn endpoint(&self) -> Endpoint<ChatCaller> {
         let right = if self.needs_user { ChatCaller::USER } else { ChatCaller::TOKEN };
         let mut endpoint = Endpoint::new(self.method, self.path, right, self.summary)
+            .names_in_handler()
             .errors(self.errors)
             .returns(Content::Message(self.response))
             .amend(document::amend);

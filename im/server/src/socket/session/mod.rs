@@ -8,6 +8,8 @@ use proto::{error::ErrorCode, level::Level, time::LogTime};
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::applications::require_conversation;
+
 mod gifts;
 mod node_request;
 mod soft_state;
@@ -421,6 +423,7 @@ impl ChatConnection {
             Body::Typing(typing) => {
                 let conversation = requests::conversation(&typing.conversation)?;
                 let name = &self.resume_buffer.owner.user;
+                require_conversation(&self.chat.reach_of(name), &conversation)?;
                 Box::pin(self.chat.send_typing(name, &conversation, typing.typing)).await?;
                 Ok(None)
             }

@@ -42,12 +42,14 @@ pub(super) fn parse_request(
     let owner = &resume_buffer.owner;
     // The id of a new group is made of it, and must be the same in a repetition.
     let key = guard.key.unwrap_or_else(|| chat.mint.key(chat.shared.clock.now()));
-    let request_actor = RequestActor { user: &owner.user, key };
+    let reach = chat.reach_of(&owner.user);
+    let request_actor = RequestActor { user: &owner.user, key, application: reach.application() };
     let request = match resume_buffer.codec {
         Codec::Protobuf => requests::read_binary(body, &request_actor)?,
         Codec::Json => requests::read(body, &request_actor)?,
     };
     let request = request.ok_or(Error::Unsupported("this request"))?;
+    chat.check_request(&reach, &request)?;
     let ChatRequest { action, ask, subject } = request.on_socket_since(opened_at).guarded(guard);
     let (user, session, epoch) = (owner.user.clone(), owner.login, owner.epoch);
     let change = action.map(|action| {

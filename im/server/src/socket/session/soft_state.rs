@@ -117,6 +117,9 @@ pub(super) async fn serve_presence(
             if others.len() > SUBSCRIPTIONS_MAX {
                 return Err(refused(PresenceError::TooMany));
             }
+            let reach = chat.reach_of(name);
+            others.iter().try_for_each(|other| reach.require(other.as_str()))?;
+
             let blockers = chat.blockers(name, &others).await?;
             let presences = chat.hub(|hub| hub.watch(name, &others, &blockers));
             return presences.map(ServerBody::Presences).map_err(refused);
@@ -219,6 +222,7 @@ fn member_of_account(
     let at = chat.shared.clock.now().0;
     let own = ChatMember { id: user.to_string(), may_send: true, at, ..ChatMember::default() };
     if token.is_empty() {
+        chat.reach_of(user).require(room.as_str())?;
         return Ok(own);
     }
     let guest = Guest::of_room_token(chat, token)?;

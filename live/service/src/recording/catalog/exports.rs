@@ -245,9 +245,12 @@ impl ExportWorker {
     ) -> io::Result<String> {
         // Another attempt finds the file by this id. Without a source it is no piece.
         let id = derived_id(&file.name, egress.id.as_str());
+        let owner = self.catalog.log.state().applications.owner_name(egress.room.as_str()).cloned();
+        let name = flat_name(&file.name);
+        let name = owner.map_or_else(|| name.clone(), |owner| owner.prefixed(&name));
         let queued = QueuedFile {
             path: path.to_owned(),
-            file: RecordedFile { name: flat_name(&file.name), ..file.clone() },
+            file: RecordedFile { name, ..file.clone() },
             finished_at: self.catalog.log.now(),
             label: Some(Label { id, is_joined: true, ..Label::default() }),
             is_uploaded: false,

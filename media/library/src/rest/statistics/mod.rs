@@ -19,6 +19,7 @@ const SHOW: Endpoint<LibraryCaller> = Endpoint::get(
     LibraryCaller::READ,
     "Plays, their duration and bytes by day, and the most played assets.",
 )
+.names_in_token()
 .query(PARAMETERS);
 
 pub(super) fn endpoints() -> Endpoints<Library> {

@@ -53,7 +53,17 @@ impl Worker {
 
     /// Registers with these fields, and answers each offer with those of `acceptance`.
     pub(super) async fn register(node: &Node, registration: Value, acceptance: Value) -> Self {
-        let socket = open(node, &worker_token()).await.unwrap();
+        Self::with_token(node, &worker_token(), registration, acceptance).await
+    }
+
+    /// As [`Self::register`], with any token.
+    pub(crate) async fn with_token(
+        node: &Node,
+        token: &str,
+        registration: Value,
+        acceptance: Value,
+    ) -> Self {
+        let socket = open(node, token).await.unwrap();
         let (frames, queue) = mpsc::channel(MESSAGES_MAX);
         let received = Arc::<Mutex<Vec<Value>>>::default();
         let task = tokio::spawn(run(socket, queue, Arc::clone(&received), acceptance));
@@ -73,7 +83,7 @@ impl Worker {
     }
 
     /// The bodies of all messages of a kind so far.
-    pub(super) fn all(&self, kind: &str) -> Vec<Value> {
+    pub(crate) fn all(&self, kind: &str) -> Vec<Value> {
         self.received.lock().iter().filter_map(|message| message.get(kind)).cloned().collect()
     }
 

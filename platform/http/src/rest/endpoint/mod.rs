@@ -55,7 +55,7 @@ pub use self::{
 };
 pub use super::PathParameters;
 use super::RateLimit;
-use crate::Error;
+use crate::{Error, Names};
 
 /// Changes the OpenAPI operation that was made of a declaration.
 pub type Amendment = fn(&OperationSpec, &mut Map<String, Value>);
@@ -83,6 +83,8 @@ pub struct OperationSpec {
     pub summary: &'static str,
     /// Who may call it.
     pub right: RightSpec,
+    /// Where its requests have names; `None`: it is closed to applications.
+    pub names: Option<Names>,
     /// The names of its query parameters.
     pub query: &'static [&'static str],
     /// Headers that every request must have, each with its only value.
@@ -116,6 +118,7 @@ impl<C> Endpoint<C> {
             path,
             summary,
             right: right.spec,
+            names: None,
             query: &[],
             headers: &[],
             errors: &[],
@@ -156,6 +159,27 @@ impl<C> Endpoint<C> {
     #[must_use]
     pub const fn delete(path: &'static str, right: Right<C>, summary: &'static str) -> Self {
         Self::new("DELETE", path, right, summary)
+    }
+
+    /// Opens the route to applications, as one with [`Names::InToken`].
+    #[must_use]
+    pub const fn names_in_token(mut self) -> Self {
+        self.operation.names = Some(Names::InToken);
+        self
+    }
+
+    /// Opens the route to applications, as one with [`Names::InPath`].
+    #[must_use]
+    pub const fn names_in_path(mut self) -> Self {
+        self.operation.names = Some(Names::InPath);
+        self
+    }
+
+    /// Opens the route to applications, as one with [`Names::InHandler`].
+    #[must_use]
+    pub const fn names_in_handler(mut self) -> Self {
+        self.operation.names = Some(Names::InHandler);
+        self
     }
 
     /// The query parameters, which [`ApiRequest::query`] reads.

@@ -172,6 +172,9 @@ impl<C> ApiRequest<C> {
         if let Some(limit) = endpoint.rate_limit {
             parts.extensions.insert(RouteRateLimit(limit));
         }
+        if let Some(names) = endpoint.operation.names {
+            parts.extensions.insert(names);
+        }
         let caller = C::from_request_parts(&mut parts, state).await?;
         (endpoint.check)(&caller, &parts)?;
 

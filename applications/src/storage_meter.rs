@@ -1,0 +1,128 @@
+//! The bytes that each application stores, which the leader adds up from the rows.
+//!
+//! No table has recordings or chat's files by application. They are read in pages, only after a
+//! change, and the more seldom the longer that takes.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use platform_log::LogClient;
+use proto::{error::NodeError, id::ApplicationName, level::Level, store::View};
+use state_library::library;
+use state_machine::{
+    application_table::ApplicationTable,
+    dates::day_of,
+    files::{self, Position},
+    usage::{Usage, UsageCommand},
+    usage_table::{self, Meter, Period},
+};
+use state_streams::recordings::{self, FileKind};
+use tokio::time::{Instant, sleep};
+
+const MEASURE_EVERY: Duration = Duration::from_secs(30);
+/// The pause after a measurement, as a multiple of its duration.
+const PAUSE_FACTOR: u32 = 100;
+/// Rows of one read, during which commands wait.
+const PAGE_ROWS: usize = 256;
+
+/// Bytes by application.
+type Sizes = BTreeMap<Option<ApplicationName>, u64>;
+
+/// What the sizes of files and recordings depend on.
+#[derive(PartialEq)]
+struct Fingerprint {
+    applications: Vec<ApplicationName>,
+    files: files::Usage,
+    recordings: Vec<u64>,
+}
+
+pub(crate) async fn run(log: LogClient) {
+    let mut scanned = None;
+    let mut ticks = log.ticks(MEASURE_EVERY);
+    loop {
+        ticks.tick().await;
+        if !log.is_leader() || log.level() < Level::RELEASE_0_4 {
+            continue;
+        }
+
+        let began_at = Instant::now();
+        let changes = changed_sizes(&log, &mut scanned).await;
+        let pause = began_at.elapsed() * PAUSE_FACTOR;
+        if let Some(changes) = changes.ok().filter(|changes| !changes.is_empty()) {
+            // What fails is measured again.
+            let _ = log.submit::<Usage>(&UsageCommand::Stored(changes)).await;
+        }
+        sleep(pause).await;
+    }
+}
+
+/// The sizes that differ from those in the log.
+async fn changed_sizes(
+    log: &LogClient,
+    scanned: &mut Option<(Fingerprint, Sizes)>,
+) -> Result<Sizes, NodeError> {
+    let owners = log.state().applications.clone();
+    let applications: Vec<ApplicationName> = owners.all().map(|owner| owner.name.clone()).collect();
+    let fingerprint = log.read(|rows| Fingerprint {
+        applications,
+        files: files::usage(rows, None),
+        recordings: recordings::fingerprint(rows),
+    });
+    let fingerprint = fingerprint.await?;
+
+    let mut sizes = match scanned.take() {
+        Some((earlier, sizes)) if earlier == fingerprint => sizes,
+        Some(_) | None => scan(log, &owners).await?,
+    };
+    *scanned = Some((fingerprint, sizes.clone()));
+
+    let today = Period::Day(day_of(log.log_time()));
+    let changes = log.read(move |rows| {
+        add_libraries(rows, &owners, &mut sizes);
+        sizes.retain(|owner, bytes| {
+            usage_table::amounts(rows, owner.as_ref(), today).get(Meter::StoredBytes) != *bytes
+        });
+        sizes
+    });
+    changes.await
+}
+
+/// The sizes of chat's files and of recordings.
+async fn scan(log: &LogClient, owners: &ApplicationTable) -> Result<Sizes, NodeError> {
+    let mut sizes = Sizes::new();
+    let mut add = |name: &str, bytes: u64| {
+        *sizes.entry(owners.owner_name(name).cloned()).or_default() += bytes;
+    };
+
+    let mut position = None;
+    loop {
+        let page = log.read(move |rows| files::list(rows, None, position, PAGE_ROWS)).await?;
+        let Some(last) = page.last() else { break };
+        position = Some(Position::of(last));
+        for file in page.iter().filter(|file| file.upload().is_none()) {
+            add(file.owner.as_ref().map_or("", |owner| owner.as_str()), file.charged_bytes);
+        }
+    }
+
+    for kind in FileKind::ALL {
+        let mut position = Some(String::new());
+        while let Some(after) = position {
+            let page =
+                log.read(move |rows| recordings::list(rows, kind, "", &after, PAGE_ROWS)).await?;
+            position = page.last().map(|last| last.file.name.clone());
+            page.iter().for_each(|entry| add(&entry.file.name, entry.file.bytes));
+        }
+    }
+    Ok(sizes)
+}
+
+/// Gives every application an entry, so that one that has deleted everything goes back to 0.
+fn add_libraries(rows: &dyn View, owners: &ApplicationTable, sizes: &mut Sizes) {
+    let mut rest = library::total_bytes(rows);
+    for owner in owners.all() {
+        let bytes: u64 =
+            library::usage(rows, &owner.name.library()).iter().map(|of_key| of_key.bytes).sum();
+        *sizes.entry(Some(owner.name.clone())).or_default() += bytes;
+        rest = rest.saturating_sub(bytes);
+    }
+    *sizes.entry(None).or_default() += rest;
+}

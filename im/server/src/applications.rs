@@ -1,0 +1,54 @@
+//! Keeps the users of applications apart: every user and group of a request is in its sender's
+//! reach. That is checked before a callback or the log hears of the request.
+
+use im_core::requests::ChatRequest;
+use platform_http::{Error, Reach};
+use proto::{
+    application::Limit,
+    im::{ChatAction, ConversationId, UserId},
+};
+
+use crate::chat::Chat;
+
+impl Chat {
+    /// The names that a user may touch.
+    pub(crate) fn reach_of(&self, user: &UserId) -> Reach {
+        Reach::of_user(&self.shared.log.state().applications, user.as_str())
+    }
+
+    /// Refuses a request with a foreign name, and a message beyond the application's limit.
+    pub(crate) fn check_request(&self, reach: &Reach, request: &ChatRequest) -> Result<(), Error> {
+        require_all(reach, |visit| {
+            request.action.iter().for_each(|action| action.visit_names(visit));
+            request.ask.iter().for_each(|query| query.visit_names(visit));
+        })?;
+
+        if let Some(application) = reach.application()
+            && let Some(ChatAction::Send(_) | ChatAction::Schedule { .. }) =
+                request.action.as_ref().map(ChatAction::unguarded)
+        {
+            self.shared.log.check_meter_of(application.as_str(), Limit::Messages)?;
+        }
+        Ok(())
+    }
+
+    /// Whether the application that owns an id lets people sign up. `None`: none owns it.
+    pub(crate) fn application_allows_sign_up(&self, user: &str) -> Option<bool> {
+        self.shared.log.state().applications.owner(user).map(|owner| owner.terms.allows_sign_up)
+    }
+}
+
+/// Refuses a conversation of foreign users, or of a foreign group.
+pub(crate) fn require_conversation(reach: &Reach, id: &ConversationId) -> Result<(), Error> {
+    require_all(reach, |visit| id.visit_names(visit))
+}
+
+/// Refuses the first foreign one of the names that `names` shows.
+pub(crate) fn require_all<'a>(
+    reach: &Reach,
+    names: impl FnOnce(&mut dyn FnMut(&'a str)),
+) -> Result<(), Error> {
+    let mut foreign = None;
+    names(&mut |name| foreign = foreign.or_else(|| (!reach.includes(name)).then_some(name)));
+    foreign.map_or(Ok(()), |name| reach.require(name))
+}

@@ -1,0 +1,79 @@
+//! Holds new encoders and pulls against the limits of their stream's application.
+//!
+//! Publishing does not wait for the log, so the count is what this node has heard from the others.
+
+use std::collections::BTreeSet;
+
+use live_core::failover::Input;
+use live_origin::registry::StreamRegistry;
+use platform_log::{LogClient, limit_refusal};
+use proto::{
+    application::{Limit, LimitReached},
+    id::{ApplicationName, StreamName},
+};
+use state_machine::{
+    State,
+    applications::{ApplicationCommand, Applications},
+};
+use state_streams::stream_sessions::{self, SessionState};
+
+pub(crate) fn enforce(log: LogClient, registry: &StreamRegistry) {
+    registry.limit_sources(move |registry, stream| {
+        let refusal = admit(&log, registry, stream).map_err(limit_refusal);
+        refusal.map_err(|error| format!("{}: {}", error.code, error.message))
+    });
+}
+
+fn admit(
+    log: &LogClient,
+    registry: &StreamRegistry,
+    stream: &StreamName,
+) -> Result<(), LimitReached> {
+    let state = log.state();
+    let Some(owner) = state.applications.owner(stream.as_str()) else { return Ok(()) };
+    let streams = streams_of(&owner.name, registry, &state);
+    // A backup encoder, or one that replaces a silent one, adds no stream.
+    if streams.contains(stream) {
+        return Ok(());
+    }
+
+    let now = log.log_time();
+    let count = streams.len() as u64;
+    let checked = owner.check_meter(Limit::ViewerBytes, now);
+    if let Err(reached) = checked.and_then(|()| owner.check_count(Limit::Streams, || count)) {
+        return if is_interrupted(log, stream) { Ok(()) } else { Err(reached) };
+    }
+
+    if owner.unannounced_shares(Limit::Streams, count + 1, now).next().is_some() {
+        let command = ApplicationCommand::CountStreams(owner.name.clone(), count + 1);
+        // If it is lost, the next stream causes it again.
+        drop(log.submit::<Applications>(&command));
+    }
+    Ok(())
+}
+
+/// Whether a stream waits for its source, which a broken link or the loss of a node has taken. To
+/// refuse that source would end it.
+fn is_interrupted(log: &LogClient, stream: &StreamName) -> bool {
+    let mut session = None;
+    // This is one row, and is read only at the limit.
+    let _ = log.view(&mut |rows| session = stream_sessions::session(rows, stream.as_str()));
+    session.is_some_and(|session| !matches!(session.state, SessionState::Ended { .. }))
+}
+
+/// The live streams of an application. Those of egresses have a limit of their own.
+fn streams_of(
+    owner: &ApplicationName,
+    registry: &StreamRegistry,
+    state: &State,
+) -> BTreeSet<StreamName> {
+    let here = registry.list().into_iter().filter(|info| info.live && !info.copied);
+    let all = here.map(|info| info.name).chain(registry.remote_streams().into_keys());
+    let own = all.filter(|name| owner.owns(name.as_str()) && Input::split(name.as_str()).is_none());
+
+    let mut streams: BTreeSet<StreamName> = own.collect();
+    for egress in state.egresses.egresses().filter(|egress| egress.runs()) {
+        streams.remove(&egress.stream);
+    }
+    streams
+}

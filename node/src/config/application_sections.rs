@@ -1,0 +1,44 @@
+//! Where the sections `[applications.NAME]` meet the rest of the configuration.
+
+use std::collections::BTreeMap;
+
+use anyhow::ensure;
+use applications::ApplicationConfig;
+use figment::value::Value;
+
+use super::Config;
+
+impl Config {
+    /// The keys outside all applications. Secrets are derived from these alone, so that a new
+    /// customer does not end the links and logins of the others.
+    pub(crate) fn keys_of_cluster(&self) -> BTreeMap<String, String> {
+        let owners = applications::key_owners(&self.applications);
+        let mut keys = self.keys.clone();
+        keys.retain(|key, _| !owners.contains_key(key));
+        keys
+    }
+
+    pub(super) fn check_applications(&self) -> anyhow::Result<()> {
+        let keys = self.key_settings();
+        applications::check(&self.applications, &keys)?;
+
+        for name in self.callbacks.applications() {
+            let is_known = self.applications.contains_key(name);
+            ensure!(is_known, "a callback names the application {name:?}, which has no section");
+        }
+        for (section, key) in
+            [("webhook", &self.webhook.api_key), ("callbacks", &self.callbacks.api_key)]
+        {
+            ensure!(
+                !keys.owners.contains_key(key),
+                "{section}.api_key must be a key outside the applications"
+            );
+        }
+        Ok(())
+    }
+}
+
+/// The keys of one section with their defaults. Those of [`Config`] have no section.
+pub(super) fn defaults() -> Option<Value> {
+    Value::serialize(ApplicationConfig::default()).ok()
+}

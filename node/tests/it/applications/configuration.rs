@@ -1,0 +1,122 @@
+//! The sections of applications: their faults, sign-up, adopting, removing and forgetting.
+
+use serde_json::{Value, json};
+
+use super::{NAME_NOT_OWNED, SHOP, two_applications};
+use crate::{
+    chat::support::{assert_says, column, table},
+    harness::{API_KEY, API_SECRET, Client, Node, SECOND, pass, secret_of, simulate},
+};
+
+async fn assert_invalid(node: &Node, config: Value, cause: &str) {
+    node.write_config(config);
+    let refusal = node.operator().post("/v1/config/reload", Value::Null).await.json;
+    assert_eq!(refusal["name"], "ConfigInvalid", "{cause}: {refusal}");
+    assert_says(&refusal["detail"], cause);
+}
+
+async fn accounts(backend: &Client) -> Value {
+    column(&backend.get("/v1/accounts").ok().await["accounts"], "user")
+}
+
+#[test]
+fn a_faulty_section_is_refused_with_its_cause() {
+    simulate(async |world| {
+        let node = world.node(two_applications()).await;
+        let receiver = json!([{ "application": "wiki", "url": "http://wiki.invalid/" }]);
+
+        for (path, value, cause) in [
+            ("applications.Wiki.keys", json!([]), "applications.Wiki: a name has"),
+            ("applications.shop.keys", json!([]), "at least one API key"),
+            ("applications.shop.keys", json!(["none"]), "keys[0] is not the name of a key"),
+            ("applications.shop.keys", json!(["key-of-blog"]), "keys[0] is listed twice"),
+            ("applications.wiki.keys", json!([API_KEY]), "must stay outside"),
+            ("applications.shop.sub_app_id", json!(0), "sub_app_id is 0"),
+            ("applications.shop.webhook_urls", json!(["shop"]), "shop.webhook_urls[0]"),
+            ("applications.shop.limits.stream", json!(1), "applications.shop.limits.streams?"),
+            ("keys.key-of-shop", json!(API_SECRET), "has the same secret"),
+            ("key_grants.key-of-shop", json!(["nodeAdmin"]), "has nodeAdmin in key_grants"),
+            ("library.separate_keys", json!(["key-of-shop"]), "is in library.separate_keys"),
+            ("webhook.api_key", json!("key-of-shop"), "must be a key outside"),
+            ("callbacks.after", receiver, "which has no section"),
+        ] {
+            let mut config = two_applications();
+            *path.split('.').fold(&mut config, |section, key| &mut section[key]) = value;
+            assert_invalid(&node, config, cause).await;
+        }
+        node.reload(two_applications()).await;
+    });
+}
+
+#[test]
+fn a_prefix_that_is_in_use_is_taken_over_only_with_adopt() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let mut config = json!({});
+        SHOP.configure(&mut config);
+
+        let hall = json!({ "name": "shop--hall" });
+        node.room_admin("shop--hall").twirp("RoomService/CreateRoom", hall).ok().await;
+        assert_invalid(&node, config.clone(), "the room \"shop--hall\"").await;
+        node.enroll(["shop--ada", "shopper"]).await;
+        assert_invalid(&node, config.clone(), "the account \"shop--ada\"").await;
+        assert_eq!(SHOP.backend(&node).get("/v1/accounts").await.status, 401);
+
+        config["applications"]["shop"]["adopt"] = true.into();
+        node.reload(config.clone()).await;
+        assert_eq!(accounts(&SHOP.backend(&node)).await, json!(["shop--ada"]));
+
+        config["applications"]["shop"]["adopt"] = false.into();
+        node.reload(config).await;
+    });
+}
+
+#[test]
+fn a_key_that_leaves_its_section_stays_confined_until_the_application_is_forgotten() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        let node = world.node(config.clone()).await;
+        let [ada, _] = node.enroll(["ada", "shop--bob"]).await;
+        let backend = SHOP.backend(&node);
+        let forget = || node.operator().delete("/v1/applications/shop");
+        assert_eq!(forget().refused().await.1, 4005);
+
+        config["keys"]["key-of-heir"] = secret_of("key-of-heir").into();
+        config["applications"]["shop"]["keys"] = json!(["key-of-heir"]);
+        node.reload(config.clone()).await;
+        assert_eq!(accounts(&backend).await, json!(["shop--bob"]));
+
+        config["applications"]["shop"] = Value::Null;
+        node.reload(config).await;
+        node.restart().await;
+        assert_eq!(accounts(&backend).await, json!(["shop--bob"]));
+        assert_eq!(ada.get("/v1/friends/shop--bob").refused().await, NAME_NOT_OWNED);
+        let list = node.operator().get("/v1/applications").ok().await;
+        let states = table(&list["applications"], &["name", "removed"]);
+        assert_eq!(states, json!([["blog", false], ["shop", true]]));
+
+        forget().ok().await;
+        pass(SECOND).await;
+        assert_eq!(accounts(&backend).await, json!(["ada", "shop--bob"]));
+        ada.get("/v1/friends/shop--bob").ok().await;
+        assert_eq!(forget().refused().await, (404, 1013));
+    });
+}
+
+#[test]
+fn only_its_own_section_opens_an_application_to_sign_up() {
+    simulate(async |world| {
+        for (is_cluster_open, refused) in [(false, "ada"), (true, "blog--ada")] {
+            let mut config = two_applications();
+            config["chat"]["sign_up"] = is_cluster_open.into();
+            config["applications"]["shop"]["sign_up"] = true.into();
+            let visitor = world.node(config).await.anonymous();
+            let sign_up = |user: &str| {
+                visitor.post("/v1/accounts", json!({ "user": user, "password": "password of ada" }))
+            };
+
+            assert_eq!(sign_up(refused).refused().await, (403, 3041));
+            sign_up("shop--ada").ok().await;
+        }
+    });
+}

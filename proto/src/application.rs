@@ -1,0 +1,189 @@
+//! Applications, and their limits. An application owns the names that begin with its own and `--`:
+//! the room `shop--lobby`, the stream `shop--show`, the user `shop--ada`.
+
+use alloc::{format, string::String};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    error::{ErrorCode, NodeError},
+    id::{ApplicationName, RoomName},
+};
+
+/// Longest name of an application. With it, a generated id of a group is still an id.
+pub const NAME_BYTES_MAX: usize = 24;
+/// Stands between an application's name and the rest of a name. Every kind of id may have it.
+const SEPARATOR: &str = "--";
+/// What the server puts before a name without changing its owner: for a stream's chat, for the
+/// stream of a recording, and for the room of a mix.
+const MARKS: [&str; 3] = [RoomName::STREAM_PREFIX, "stoa.rec.", "stoa-mix-"];
+/// The names of recordings by which time shift finds them.
+const USUAL_FILE_NAMES: &str = "{streamId}_{startTime}_{endTime}";
+
+/// The application that owns a name, provided that the cluster has one that is called so.
+#[must_use]
+pub fn claimant(name: &str) -> Option<&str> {
+    let unmarked = MARKS.iter().find_map(|mark| name.strip_prefix(mark)).unwrap_or(name);
+    let (application, rest) = unmarked.split_once(SEPARATOR)?;
+    (!rest.is_empty()).then_some(application)
+}
+
+/// A name that the server has made, without the prefix that it may have inherited.
+#[must_use]
+pub fn without_prefix(name: &str) -> &str {
+    name.split_once(SEPARATOR).map_or(name, |(_, rest)| rest)
+}
+
+impl ApplicationName {
+    /// Whether an application can be called so. Names that begin with `stoa-` are the server's.
+    #[must_use]
+    pub fn is_valid(&self) -> bool {
+        let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
+        let name = self.as_str();
+        name.len() <= NAME_BYTES_MAX
+            && name.starts_with(|first: char| first.is_ascii_lowercase())
+            && name.split('-').all(|word| !word.is_empty() && word.bytes().all(is_allowed))
+            && !name.starts_with("stoa-")
+    }
+
+    /// Whether it owns a room, stream, user, group or file of this name.
+    #[must_use]
+    pub fn owns(&self, name: &str) -> bool {
+        claimant(name) == Some(self.as_str())
+    }
+
+    /// What the names that it chooses begin with.
+    #[must_use]
+    pub fn prefix(&self) -> String {
+        format!("{self}{SEPARATOR}")
+    }
+
+    /// All that its names can begin with.
+    pub fn prefixes(&self) -> impl Iterator<Item = String> {
+        [""].into_iter().chain(MARKS).map(move |mark| format!("{mark}{self}{SEPARATOR}"))
+    }
+
+    /// A name with its prefix, unless it has that already.
+    #[must_use]
+    pub fn prefixed(&self, name: &str) -> String {
+        if self.owns(name) { name.into() } else { self.prefix() + name }
+    }
+
+    /// A pattern for the names of recordings that gives only names of its own, for one of its
+    /// streams.
+    #[must_use]
+    pub fn file_names(&self, pattern: &str) -> String {
+        match pattern {
+            "" => USUAL_FILE_NAMES.into(),
+            _ if pattern.starts_with("{streamId}") => pattern.into(),
+            _ => self.prefixed(pattern),
+        }
+    }
+
+    /// The name of its media library. Other libraries are named after their API key.
+    #[must_use]
+    pub fn library(&self) -> String {
+        self.prefixed("stoa:library")
+    }
+
+    /// The application whose media library has this name.
+    #[must_use]
+    pub fn of_library(library: &str) -> Option<Self> {
+        claimant(library).map(Self::from).filter(|owner| owner.library() == library)
+    }
+}
+
+/// What an application may be limited in. The encoding is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Limit {
+    /// Participants at once.
+    Participants,
+    /// Pushed and pulled streams at once.
+    Streams,
+    /// Egresses and mixes at once.
+    Egresses,
+    /// The bytes of assets, recordings and chat's files.
+    StoredBytes,
+    /// Participants' minutes in a month.
+    ParticipantMinutes,
+    /// Those of telephones.
+    TelephoneMinutes,
+    /// Minutes of mixing in a month.
+    MixingMinutes,
+    /// Minutes that the library transcodes in a month.
+    TranscodingMinutes,
+    /// Bytes to the viewers of streams in a month.
+    ViewerBytes,
+    /// Chat messages in a month.
+    Messages,
+}
+
+impl Limit {
+    /// Its key in the configuration.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Participants => "participants",
+            Self::Streams => "streams",
+            Self::Egresses => "egresses",
+            Self::StoredBytes => "stored_bytes",
+            Self::ParticipantMinutes => "participant_minutes_a_month",
+            Self::TelephoneMinutes => "telephone_minutes_a_month",
+            Self::MixingMinutes => "mixing_minutes_a_month",
+            Self::TranscodingMinutes => "transcoding_minutes_a_month",
+            Self::ViewerBytes => "viewer_bytes_a_month",
+            Self::Messages => "messages_a_month",
+        }
+    }
+
+    /// Whether its count begins again with each month.
+    #[must_use]
+    pub const fn is_monthly(self) -> bool {
+        !matches!(self, Self::Participants | Self::Streams | Self::Egresses | Self::StoredBytes)
+    }
+}
+
+/// The refusal of something new, because its application has reached a limit.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
+#[error("the application {application} has reached its limit {} = {maximum}", limit.name())]
+pub struct LimitReached {
+    /// Whose limit it is.
+    pub application: ApplicationName,
+    /// Which one.
+    pub limit: Limit,
+    /// Its value.
+    pub maximum: u64,
+}
+
+impl From<LimitReached> for NodeError {
+    fn from(reached: LimitReached) -> Self {
+        Self::new(ErrorCode::ApplicationLimitReached, reached)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::egress::model::OFF_AIR_PREFIX;
+
+    #[test]
+    fn a_name_has_one_claimant_at_most() {
+        let off_air = format!("{OFF_AIR_PREFIX}shop--1f");
+        for name in ["shop--a", "shop---a", "shop--blog--a", "stoa.stream.shop--a", &off_air] {
+            assert_eq!(claimant(name), Some("shop"), "{name}");
+        }
+        for name in ["shop", "shop--", "shop-a", "Shop--a", "shop-2--a", "a.shop--a", "--shop--a"] {
+            assert!(!ApplicationName::from("shop").owns(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn no_valid_name_makes_a_prefix_ambiguous() {
+        for name in ["shop", "shop-staging", "a1", "stoa"] {
+            assert!(ApplicationName::from(name).is_valid(), "{name}");
+        }
+        for name in ["", "shop-", "a--b", "Shop", "1a", "a.b", "stoa-mix-a", &"a".repeat(25)] {
+            assert!(!ApplicationName::from(name).is_valid(), "{name}");
+        }
+    }
+}

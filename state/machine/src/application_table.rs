@@ -1,0 +1,166 @@
+//! The rows of applications, and their copy in memory.
+
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    string::String,
+    sync::Arc,
+};
+
+use proto::{
+    application::{Limit, LimitReached, claimant},
+    id::ApplicationName,
+    store::View,
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Table, Transaction,
+    dates::{day_of, month_of},
+};
+
+/// The tag of the domain.
+pub(crate) const TAG: u8 = 72;
+/// The shares of a limit at which an event is sent, in percent.
+const ANNOUNCED_SHARES: [u8; 2] = [80, 100];
+
+/// By name.
+const APPLICATIONS: Table<Application> = Table::with_tag(TAG, 0);
+
+/// What the configuration says of an application.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApplicationTerms {
+    /// The names of its API keys. They stay confined to it when a configuration fails to list
+    /// them.
+    pub keys: BTreeSet<String>,
+    /// What is absent is not limited.
+    pub limits: BTreeMap<Limit, u64>,
+    /// Whether people may make accounts with its prefix themselves.
+    pub allows_sign_up: bool,
+    /// The `SubAppId` that chooses it in Tencent Cloud's API.
+    pub sub_app_id: Option<u64>,
+    /// Whether it has left the configuration. Its names stay apart from all others.
+    pub is_removed: bool,
+}
+
+/// An application as the cluster knows it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Application {
+    /// Its name.
+    pub name: ApplicationName,
+    /// Its settings.
+    pub terms: ApplicationTerms,
+    /// The limits that its meters have reached, each with the month of that reading.
+    pub(crate) exhausted: BTreeMap<Limit, u32>,
+    /// For a limit and a share of it, the [period](announcement_period) of the last event.
+    pub(crate) announced: BTreeMap<(Limit, u8), u32>,
+}
+
+impl Application {
+    /// Refuses something new if a meter has reached the limit.
+    ///
+    /// # Errors
+    /// It has.
+    pub fn check_meter(&self, limit: Limit, now: LogTime) -> Result<(), LimitReached> {
+        let still_holds = |month: &u32| !limit.is_monthly() || *month == month_of(now);
+        let is_exhausted = self.exhausted.get(&limit).is_some_and(still_holds);
+        self.check_count(limit, || if is_exhausted { u64::MAX } else { 0 })
+    }
+
+    /// Refuses one more if there are as many as the limit allows. Without one, nothing is counted.
+    ///
+    /// # Errors
+    /// There are.
+    pub fn check_count(
+        &self,
+        limit: Limit,
+        count: impl FnOnce() -> u64,
+    ) -> Result<(), LimitReached> {
+        let reached = self.terms.limits.get(&limit).filter(|maximum| count() >= **maximum);
+        let Some(&maximum) = reached else { return Ok(()) };
+        Err(LimitReached { application: self.name.clone(), limit, maximum })
+    }
+
+    /// The shares of a limit that `used` reaches, and that have had no event yet.
+    pub fn unannounced_shares(
+        &self,
+        limit: Limit,
+        used: u64,
+        now: LogTime,
+    ) -> impl Iterator<Item = u8> {
+        // A limit of 0 switches something off, which is no news.
+        let maximum = self.terms.limits.get(&limit).copied().filter(|maximum| *maximum > 0);
+        let percent = maximum.map_or(0, |maximum| u128::from(used) * 100 / u128::from(maximum));
+        let period = announcement_period(limit, now);
+        ANNOUNCED_SHARES.into_iter().filter(move |share| {
+            percent >= u128::from(*share) && self.announced.get(&(limit, *share)) != Some(&period)
+        })
+    }
+}
+
+/// The month or the day in which a share is announced once, however often a count crosses it.
+pub(crate) fn announcement_period(limit: Limit, now: LogTime) -> u32 {
+    if limit.is_monthly() { month_of(now) } else { day_of(now) }
+}
+
+/// All applications. A clone shares them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ApplicationTable(Arc<BTreeMap<ApplicationName, Arc<Application>>>);
+
+impl ApplicationTable {
+    /// Reads it from the rows.
+    #[must_use]
+    pub fn read(rows: &dyn View) -> Self {
+        let rows = APPLICATIONS.list(rows, &[], usize::MAX).into_iter();
+        Self(Arc::new(rows.map(|row| (row.name.clone(), Arc::new(row))).collect()))
+    }
+
+    /// All of them, by name.
+    pub fn all(&self) -> impl Iterator<Item = &Application> {
+        self.0.values().map(Arc::as_ref)
+    }
+
+    /// The application that is called so.
+    #[must_use]
+    pub fn get(&self, application: &str) -> Option<&Application> {
+        self.0.get(application).map(Arc::as_ref)
+    }
+
+    /// The application that owns a name.
+    #[must_use]
+    pub fn owner(&self, name: &str) -> Option<&Application> {
+        if self.0.is_empty() { None } else { self.get(claimant(name)?) }
+    }
+
+    /// What that application is called.
+    #[must_use]
+    pub fn owner_name(&self, name: &str) -> Option<&ApplicationName> {
+        self.owner(name).map(|owner| &owner.name)
+    }
+
+    /// Whether two names belong to one application, or both to none.
+    #[must_use]
+    pub fn have_same_owner(&self, one: &str, other: &str) -> bool {
+        self.owner_name(one) == self.owner_name(other)
+    }
+
+    /// The prefix that a new name inherits from this one; empty outside applications.
+    #[must_use]
+    pub fn prefix_of(&self, name: &str) -> String {
+        self.owner_name(name).map(ApplicationName::prefix).unwrap_or_default()
+    }
+}
+
+/// Writes an application, unless it is unchanged.
+pub(crate) fn put(tx: &mut Transaction<'_>, application: Application) {
+    let name = application.name.clone();
+    if tx.state().applications.get(name.as_str()) != Some(&application) {
+        APPLICATIONS.put(tx, name.as_str().as_bytes(), &application);
+        Arc::make_mut(&mut tx.state_mut().applications.0).insert(name, Arc::new(application));
+    }
+}
+
+pub(crate) fn remove(tx: &mut Transaction<'_>, name: &ApplicationName) {
+    APPLICATIONS.remove(tx, name.as_str().as_bytes());
+    Arc::make_mut(&mut tx.state_mut().applications.0).remove(name);
+}

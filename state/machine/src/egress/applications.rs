@@ -1,0 +1,40 @@
+//! What holds for every egress of an application's room, however it is started.
+
+use proto::egress::{
+    EgressCommand, Reject,
+    command::{EgressAction, StreamNaming},
+    model::is_off_air,
+};
+
+use crate::Transaction;
+
+/// Checks the application's limits, and returns the command with names of recordings that the
+/// application owns. `None`: the command stays as it is.
+pub(super) fn confine(
+    tx: &Transaction<'_>,
+    command: &EgressCommand,
+) -> Result<Option<EgressCommand>, Reject> {
+    let state = tx.state();
+    let room = match (&command.action, state.egresses.egress(&command.egress)) {
+        (EgressAction::Start(start), None) => {
+            let (StreamNaming::Exactly(stream) | StreamNaming::Again { or: stream }) =
+                &start.stream;
+            let is_on_air = !is_off_air(stream.as_str());
+            state.check_limits_of_egress(&start.room, &start.spec, is_on_air, tx.at)?;
+            &start.room
+        }
+        (EgressAction::Start(_) | EgressAction::Update { .. }, Some(known)) => &known.room,
+        _ => return Ok(None),
+    };
+    let Some(owner) = state.applications.owner_name(room.as_str()) else { return Ok(None) };
+
+    let mut command = command.clone();
+    let recording = match &mut command.action {
+        EgressAction::Start(start) => start.spec.recording.as_mut(),
+        EgressAction::Update { spec, .. } => spec.recording.as_mut(),
+        _ => None,
+    };
+    let Some(recording) = recording else { return Ok(None) };
+    recording.names = owner.file_names(&recording.names);
+    Ok(Some(command))
+}
