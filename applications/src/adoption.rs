@@ -6,11 +6,13 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use state_library::library;
 use state_machine::State;
 use state_streams::{
     recordings::{self, FileKind},
     stream_details, stream_sessions,
 };
+use state_telephony::trunks;
 
 /// One thing that the application would own, with its kind.
 pub(crate) fn name_in_use(
@@ -32,6 +34,11 @@ pub(crate) fn name_in_use(
 
     let files = FileKind::ALL.map(|kind| recordings::list(rows, kind, &prefix, "", 1)).concat();
     names.extend(files.into_iter().map(|entry| ("recording", entry.file.name)));
+
+    // A forgotten application has left these behind. Every change of an asset or task is an event.
+    let has_library = library::newest_event(rows, &application.library()) > 0;
+    names.extend(has_library.then(|| ("library", application.library())));
+    names.extend(trunks::entries(rows).into_iter().map(|entry| ("trunk or rule", entry.id)));
 
     names.into_iter().find(|(_, name)| application.owns(name))
 }

@@ -22,6 +22,7 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::Serialize;
+use state_library::library;
 use state_machine::{
     application_limits::metered_use,
     application_table::{Application, ApplicationTable},
@@ -219,6 +220,13 @@ async fn forget(
     PathParameters(name): PathParameters<ApplicationName>,
     _: ApiRequest<ApiCaller>,
 ) -> Result<NoContent, Error> {
+    // Only its own keys reach its library, and a new application of its name would inherit that.
+    let of_application = name.library();
+    if !api.log.read(move |rows| library::usage(rows, &of_application)).await?.is_empty() {
+        let message = "its library still has assets; delete them with one of its keys first";
+        return Err(NodeError::new(ErrorCode::PreconditionFailed, message).into());
+    }
+
     api.submit::<Applications>(&ApplicationCommand::Forget(name)).await?;
     Ok(NoContent)
 }

@@ -3,13 +3,19 @@
 //! No table has recordings or chat's files by application. They are read in pages, only after a
 //! change, and the more seldom the longer that takes.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use platform_log::LogClient;
-use proto::{error::NodeError, id::ApplicationName, level::Level, store::View};
+use proto::{
+    error::NodeError, id::ApplicationName, level::Level, recorded_file::RecordedFile, store::View,
+};
 use state_library::library;
 use state_machine::{
     application_table::ApplicationTable,
+    blobs::{self, Blob},
     dates::day_of,
     files::{self, Position},
     usage::{Usage, UsageCommand},
@@ -27,12 +33,16 @@ const PAGE_ROWS: usize = 256;
 /// Bytes by application.
 type Sizes = BTreeMap<Option<ApplicationName>, u64>;
 
+/// The beginning of a SHA-256.
+type ContentId = [u8; 8];
+
 /// What the sizes of files and recordings depend on.
 #[derive(PartialEq)]
 struct Fingerprint {
     applications: Vec<ApplicationName>,
     files: files::Usage,
     recordings: Vec<u64>,
+    library_bytes: u64,
 }
 
 pub(crate) async fn run(log: LogClient) {
@@ -66,6 +76,7 @@ async fn changed_sizes(
         applications,
         files: files::usage(rows, None),
         recordings: recordings::fingerprint(rows),
+        library_bytes: library::total_bytes(rows),
     });
     let fingerprint = fingerprint.await?;
 
@@ -103,16 +114,52 @@ async fn scan(log: &LogClient, owners: &ApplicationTable) -> Result<Sizes, NodeE
         }
     }
 
+    // A recording shares its bytes with its asset, and counts there.
+    let mut of_library = None;
     for kind in FileKind::ALL {
         let mut position = Some(String::new());
         while let Some(after) = position {
-            let page =
-                log.read(move |rows| recordings::list(rows, kind, "", &after, PAGE_ROWS)).await?;
-            position = page.last().map(|last| last.file.name.clone());
-            page.iter().for_each(|entry| add(&entry.file.name, entry.file.bytes));
+            let page = log.read(move |rows| recordings_after(rows, kind, &after)).await?;
+            position = page.last().map(|(last, _)| last.name.clone());
+            if of_library.is_none() && !page.is_empty() {
+                of_library = Some(contents_of_library(log).await?);
+            }
+            for (file, content) in page {
+                if of_library.as_ref().zip(content).is_none_or(|(all, own)| !all.contains(&own)) {
+                    add(&file.name, file.bytes);
+                }
+            }
         }
     }
     Ok(sizes)
+}
+
+fn recordings_after(
+    rows: &dyn View,
+    kind: FileKind,
+    after: &str,
+) -> Vec<(RecordedFile, Option<ContentId>)> {
+    let entries = recordings::list(rows, kind, "", after, PAGE_ROWS).into_iter();
+    entries
+        .map(|entry| (entry.file, blobs::get(rows, &entry.blob).as_ref().and_then(content_id)))
+        .collect()
+}
+
+async fn contents_of_library(log: &LogClient) -> Result<BTreeSet<ContentId>, NodeError> {
+    let is_of_library =
+        |blob: &&Blob| blob.references > 0 && !blob.id.starts_with(blobs::RECORDING_PREFIX);
+    let mut contents = BTreeSet::new();
+    let mut position = Some(String::new());
+    while let Some(after) = position {
+        let page = log.read(move |rows| blobs::list(rows, "", &after, PAGE_ROWS)).await?;
+        position = page.last().map(|last| last.id.clone());
+        contents.extend(page.iter().filter(is_of_library).filter_map(content_id));
+    }
+    Ok(contents)
+}
+
+fn content_id(blob: &Blob) -> Option<ContentId> {
+    blob.sha256.first_chunk().copied()
 }
 
 /// Gives every application an entry, so that one that has deleted everything goes back to 0.

@@ -1,11 +1,11 @@
 //! The recordings that hosts have started: a room's owner gets all of them, and another host those
 //! of the meeting that they are in. They play from the library.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use axum::{Json, extract::State, http::StatusCode};
 use im_server::rest::ChatCaller;
-use media_api::invalid;
+use media_api::{Scope, invalid};
 use media_library::{Search, Term};
 use media_model::{
     asset::{Asset, AssetSource, AssetState},
@@ -141,20 +141,28 @@ impl Meetings {
         &self,
         recordings: &[HostedRecording],
     ) -> Result<Vec<Asset>, Error> {
-        let keys: BTreeSet<&str> = recordings.iter().map(|one| one.api_key.as_str()).collect();
+        let mut by_library: BTreeMap<String, (Scope, Vec<&HostedRecording>)> = BTreeMap::new();
+        for one in recordings {
+            let scope = self.context.scope_of_stream(one.stream.as_str(), &one.api_key);
+            by_library
+                .entry(scope.library.clone())
+                .or_insert_with(|| (scope, Vec::new()))
+                .1
+                .push(one);
+        }
+
         let mut assets = Vec::new();
-        for key in keys {
-            let of_key: Vec<&HostedRecording> =
-                recordings.iter().filter(|one| one.api_key == key).collect();
-            let streams = of_key.iter().map(|one| Term::Stream(one.stream.to_string())).collect();
+        for (scope, of_library) in by_library.into_values() {
+            let streams =
+                of_library.iter().map(|one| Term::Stream(one.stream.to_string())).collect();
             let mut search = Search::read([]).map_err(invalid)?;
             search.require_any(streams).map_err(invalid)?;
             search.require_any(vec![Term::Source(AssetSource::Call)]).map_err(invalid)?;
             search.set_page(0, SEARCHED_ASSETS_MAX).map_err(invalid)?;
 
             // Egresses can follow each other on one stream.
-            let mut found = self.library.search(&self.context.scope(key), search).await?.assets;
-            found.retain(|asset| of_key.iter().any(|one| one.egress.as_str() == asset.context));
+            let mut found = self.library.search(&scope, search).await?.assets;
+            found.retain(|asset| of_library.iter().any(|one| one.egress.as_str() == asset.context));
             assets.extend(found);
         }
         assets.sort_by_key(|asset| asset.created_at);

@@ -77,9 +77,9 @@ codes! {
     1023 ProviderFailed "the identity provider gave no usable answer" "Try again; if it stays so, check the provider and its configuration.";
     1024 OperatorExists "another operator has this name" "Choose another name, or remove that operator.";
     1070 KeyNotPermitted "the API key may not sign this grant" "Sign with another key, or add the grant to key_grants.";
-    1071 NameNotOwned "the name is not one of the caller's application" "Begin the names of rooms, streams, users and groups with the application's name and two hyphens.";
+    1071 NameNotOwned "the name is not one of the caller's application" "Begin it with the application's name and two hyphens.";
     1072 NotForApplications "the route is not open to applications" "Use an API key that is outside all applications.";
-    1073 ApplicationLimitReached "the application has reached one of its limits" "The message names the limit. Wait until less is used or the month ends, or have the limit raised.";
+    1073 ApplicationLimitReached "the application has reached one of its limits" "Wait until less is used, or have the named limit raised.";
     2001 RoomNotFound "the room does not exist" "Create the room, or check its name.";
     2002 RoomFull "the room is full" "Wait for a participant to leave, or raise max_participants.";
     2003 ParticipantNotFound "there is no such participant in the room" "List the participants and use one of their identities.";

@@ -5,7 +5,8 @@ use im_core::requests::ChatRequest;
 use platform_http::{Error, Reach};
 use proto::{
     application::Limit,
-    im::{ChatAction, ConversationId, UserId},
+    im::{ChatAction, ChatCommand, ChatReply, ConversationId, UserId},
+    store::Batch,
 };
 
 use crate::chat::Chat;
@@ -17,19 +18,44 @@ impl Chat {
     }
 
     /// Refuses a request with a foreign name, and a message beyond the application's limit.
-    pub(crate) fn check_request(&self, reach: &Reach, request: &ChatRequest) -> Result<(), Error> {
+    pub(crate) fn check_request(
+        &self,
+        reach: &Reach,
+        user: &UserId,
+        request: &ChatRequest,
+    ) -> Result<(), Error> {
         require_all(reach, |visit| {
             request.action.iter().for_each(|action| action.visit_names(visit));
             request.ask.iter().for_each(|query| query.visit_names(visit));
         })?;
 
         if let Some(application) = reach.application()
-            && let Some(ChatAction::Send(_) | ChatAction::Schedule { .. }) =
-                request.action.as_ref().map(ChatAction::unguarded)
+            && let Some(action) = request.action.as_ref().map(ChatAction::unguarded)
+            && matches!(action, ChatAction::Send(_) | ChatAction::Schedule { .. })
+            && let Err(refusal) =
+                self.shared.log.check_meter_of(application.as_str(), Limit::Messages)
+            && !self.is_stored_already(user, action)
         {
-            self.shared.log.check_meter_of(application.as_str(), Limit::Messages)?;
+            return Err(refusal.into());
         }
         Ok(())
+    }
+
+    /// Whether a send repeats one whose answer was lost. Its client must not show it as failed.
+    fn is_stored_already(&self, user: &UserId, send: &ChatAction) -> bool {
+        let log = &self.shared.log;
+        let command =
+            ChatCommand { actor: Self::by_backend(Some(user.clone())), action: send.clone() };
+        let now = log.log_time();
+        let level = log.level();
+
+        let mut reply = None;
+        // This reads a few rows, and only at the limit.
+        let _ = log.view(&mut |rows| {
+            let output = state_chat::apply_at_level(rows, now, level, &command, &mut Batch::new());
+            reply = output.ok().map(|output| output.reply);
+        });
+        matches!(reply, Some(ChatReply::Sent { duplicate: true, .. }))
     }
 
     /// Whether the application that owns an id lets people sign up. `None`: none owns it.

@@ -13,12 +13,19 @@ use proto::{
 };
 use state_machine::{
     State,
+    application_table::Application,
     applications::{ApplicationCommand, Applications},
 };
 use state_streams::stream_sessions::{self, SessionState};
 
 pub(crate) fn enforce(log: LogClient, registry: &StreamRegistry) {
     registry.limit_sources(move |registry, stream| {
+        // The stream keys of a former customer would otherwise work for up to a year.
+        let has_ended = |owner: &Application| owner.terms.is_removed && owner.terms.keys.is_empty();
+        if log.state().applications.owner(stream.as_str()).is_some_and(has_ended) {
+            return Err("the stream's application was removed".to_owned());
+        }
+
         let refusal = admit(&log, registry, stream).map_err(limit_refusal);
         refusal.map_err(|error| format!("{}: {}", error.code, error.message))
     });

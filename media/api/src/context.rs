@@ -85,12 +85,13 @@ impl MediaContext {
         Scope { library: application.library(), key }
     }
 
-    /// The scope that gets what nobody's key has asked to be made of a stream.
+    /// The scope of a stream's recordings: that of the stream's application, whose keys come and
+    /// go, or else that of the `key` that has asked for them. The empty key is nobody's.
     #[must_use]
-    pub fn scope_of_stream(&self, stream: &str) -> Scope {
+    pub fn scope_of_stream(&self, stream: &str, key: &str) -> Scope {
         let state = self.log.state();
         let owner = state.applications.owner_name(stream);
-        owner.map(|owner| self.scope_of_application(owner)).unwrap_or_default()
+        owner.map_or_else(|| self.scope(key), |owner| self.scope_of_application(owner))
     }
 
     /// Refuses something new in a library whose application has reached a limit.

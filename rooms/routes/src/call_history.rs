@@ -24,25 +24,25 @@ const LIMIT_MAX: usize = 200;
 const WORDS_BYTES_MAX: usize = 256;
 
 /// See [`permitted_room`].
-const READER: Right<ApiCaller> =
-    Right::new("nodeAdmin, or roomAdmin for a room in a token without roomJoin", |caller, _| {
-        permitted_room(caller).map(drop)
-    });
+const READER: Right<ApiCaller> = Right::new(
+    "nodeAdmin, or roomAdmin for a room or an application in a token without roomJoin",
+    |caller, _| permitted_room(caller).map(drop),
+);
 
 const LIST_CALLS: Endpoint<ApiCaller> =
     Endpoint::get("/v1/history/calls", READER, "Lists past and current calls, the newest first.")
-        .names_in_token()
+        .names_in_handler()
         .query(&["room", "identity", "words", "limit", "after"]);
 const SHOW_CALL: Endpoint<ApiCaller> =
     Endpoint::get("/v1/history/calls/{call}", READER, "Returns the call of a room's sid.")
-        .names_in_token()
+        .names_in_handler()
         .errors(&[ErrorCode::NotFound]);
 const LIST_SESSIONS: Endpoint<ApiCaller> = Endpoint::get(
     "/v1/history/calls/{call}/sessions",
     READER,
     "Lists who took part in a call, with devices, nodes, findings and reasons for leaving.",
 )
-.names_in_token()
+.names_in_handler()
 .query(&["identity", "limit", "after"])
 .errors(&[ErrorCode::NotFound]);
 const SHOW_SESSION: Endpoint<ApiCaller> = Endpoint::get(
@@ -51,7 +51,7 @@ const SHOW_SESSION: Endpoint<ApiCaller> = Endpoint::get(
     "Returns the session of a participant's sid, with its loss, delay, bitrate and freezes over \
      time.",
 )
-.names_in_token()
+.names_in_handler()
 .errors(&[ErrorCode::NotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<RoomsApi>) -> Endpoints<RoomsApi> {
@@ -72,7 +72,9 @@ async fn list_calls(
     if own_room.is_some() && room.is_some() && own_room != room {
         return Err(Error::WrongRoom);
     }
-    let filter = CallFilter { room: own_room.or(room), identity, words };
+    room.iter().try_for_each(|room| request.caller.reach().require(room.as_str()))?;
+    let application = request.caller.application.clone();
+    let filter = CallFilter { room: own_room.or(room), identity, words, application };
 
     let read = api.log.read(move |rows| {
         (call_history::calls(rows, &filter, after, limit), call_history::settings(rows))
@@ -92,9 +94,8 @@ async fn show_call(
     PathParameters(id): PathParameters<String>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::HistoryCall>, Error> {
-    let own_room = permitted_room(&request.caller)?;
     let state = api.log.state();
-    read_call(&api, own_room, id, move |_, call| Some(call_to_wire(&state, call))).await
+    read_call(&api, &request.caller, id, move |_, call| Some(call_to_wire(&state, call))).await
 }
 
 async fn list_sessions(
@@ -102,7 +103,6 @@ async fn list_sessions(
     PathParameters(id): PathParameters<String>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::HistorySessions>, Error> {
-    let own_room = permitted_room(&request.caller)?;
     let Query { identity, limit, after, .. } =
         Query::of(&request.parts, LIST_SESSIONS.operation.query)?;
 
@@ -111,7 +111,7 @@ async fn list_sessions(
         let sessions = page.items.iter().map(|(session, series)| session_to_wire(session, series));
         Some(pb::HistorySessions { sessions: sessions.collect(), next: cursor(page.next) })
     };
-    read_call(&api, own_room, id, look).await
+    read_call(&api, &request.caller, id, look).await
 }
 
 async fn show_session(
@@ -119,14 +119,12 @@ async fn show_session(
     PathParameters((id, participant)): PathParameters<(String, String)>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::HistorySession>, Error> {
-    let own_room = permitted_room(&request.caller)?;
-
     let look = move |rows: &dyn View, call: &Call| {
         let (session, series) = call_history::session(rows, call, &participant)?;
         let samples = series.iter().map(sample_to_wire).collect();
         Some(pb::HistorySession { samples, ..session_to_wire(&session, &series) })
     };
-    read_call(&api, own_room, id, look).await
+    read_call(&api, &request.caller, id, look).await
 }
 
 /// The one room whose history a caller may read; `None` for all rooms.
@@ -134,11 +132,10 @@ async fn show_session(
 /// The host of a call may not: the room's name may have served other people before.
 fn permitted_room(caller: &Caller) -> Result<Option<RoomName>, Error> {
     let grant = &caller.grant;
+    let is_confined = grant.room.is_some() || caller.application.is_some();
     match caller.require_node_admin() {
         Ok(()) => Ok(None),
-        Err(_) if grant.room_admin && !grant.room_join && grant.room.is_some() => {
-            Ok(grant.room.clone())
-        }
+        Err(_) if grant.room_admin && !grant.room_join && is_confined => Ok(grant.room.clone()),
         Err(refusal) => Err(refusal),
     }
 }
@@ -146,13 +143,16 @@ fn permitted_room(caller: &Caller) -> Result<Option<RoomName>, Error> {
 /// Looks at a call. One of another room than `own_room` appears not to exist.
 async fn read_call<T: Send + 'static>(
     api: &RoomsApi,
-    own_room: Option<RoomName>,
+    caller: &Caller,
     id: String,
     look: impl FnOnce(&dyn View, &Call) -> Option<T> + Send + 'static,
 ) -> Result<ProtoJson<T>, Error> {
+    let own_room = permitted_room(caller)?;
+    let reach = caller.reach();
     let found = api.log.read(move |rows| {
         let call = call_history::call(rows, &id)?;
-        let is_permitted = own_room.is_none_or(|room| room == call.room);
+        let is_permitted =
+            own_room.is_none_or(|room| room == call.room) && reach.includes(call.room.as_str());
         if is_permitted { look(rows, &call) } else { None }
     });
     found.await?.map(ProtoJson).ok_or(Error::NotFound)

@@ -110,7 +110,7 @@ impl State {
         if spec.passthrough.is_none() {
             owner.check_meter(Limit::MixingMinutes, now)?;
         }
-        if spec.recording.is_some() {
+        if spec.recording.is_some() || spec.screenshots.is_some() {
             owner.check_meter(Limit::StoredBytes, now)?;
         }
         if is_on_air {

@@ -142,6 +142,8 @@ async fn begin(
         options: MessageOptions { no_push: !is_large, ..MessageOptions::default() },
     };
     chat.shared.log.check_meter(user.as_str(), Limit::Messages)?;
+    // It must not ring if nobody could join.
+    chat.shared.log.check_meter(user.as_str(), Limit::ParticipantMinutes)?;
     let seq = send_message(chat, caller, send).await?;
 
     let room =

@@ -195,7 +195,7 @@ async fn ask(
     let actor = RequestActor { user: &user, key, application: caller.reach.application() };
     let asked = requests::read(body, &actor)?;
     let mut asked = asked.ok_or(Error::Unsupported("this request"))?;
-    chat.check_request(&caller.reach, &asked)?;
+    chat.check_request(&caller.reach, &user, &asked)?;
     if caller.is_backend() {
         // What a back end sends in a user's name says nothing of what that user has seen.
         asked.action = asked.action.map(|action| action.having_seen(Seen::UpTo(Sequence(0))));

@@ -21,6 +21,7 @@ use media_model::{
 };
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{
+    application::Limit,
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
@@ -114,6 +115,8 @@ async fn create(
         Err(error) if error.code == ErrorCode::AssetNotFound => {}
         repeated => return Ok(Created(Json(repeated?.asset))),
     }
+    clips.context.check_limit(scope, Limit::StoredBytes)?;
+
     let not_recorded =
         || NodeError::new(ErrorCode::StreamNotFound, "the stream is not being recorded");
     let node = clips.recording_node(scope, &stream).ok_or_else(not_recorded)?;
@@ -173,9 +176,9 @@ impl Clips {
         let egress = running.find(|egress| {
             egress.stream.as_str() == stream
                 && egress.spec.recording.is_some()
-                && self.context.scope(&egress.account).library == scope.library
+                && self.context.scope_of_stream(stream, &egress.account).library == scope.library
         });
-        let is_owner = scope.library == self.context.scope_of_stream(stream).library;
+        let is_owner = scope.library == self.context.scope_of_stream(stream, "").library;
         let on_request = || self.live.recording_job(stream).filter(|_| is_owner)?.lease();
         egress.and_then(|egress| egress.holder).or_else(on_request).map(|lease| lease.node)
     }

@@ -131,7 +131,11 @@ impl Pieces {
         let (piece, scope) = (Piece { file, blob, is_provisional }, self.scope(source));
         let continued = open.iter().position(|it| it.files.iter().any(|it| piece.replaces(it)));
         let continued = continued.map(|index| open.swap_remove(index));
-        open.retain(|record| record.scope == scope);
+        // An application's key may have been rotated meanwhile.
+        let is_of_application = |record: &AssetRecord| {
+            scope.application().is_some() && record.scope.library == scope.library
+        };
+        open.retain(|record| record.scope == scope || is_of_application(record));
         let with_room = || open.iter().find(|record| self.has_room(record, &piece.file));
         let (asset, mut changes) = match continued.as_ref().or_else(with_room) {
             Some(AssetRecord { asset, files, .. }) => {
@@ -161,16 +165,11 @@ impl Pieces {
         times.len() <= PIECES_MAX && span < u64::from(self.config.hours) * 3_600
     }
 
-    /// A room's recording belongs to the API key that asked for its egress, and any other to its
-    /// stream's owner.
     fn scope(&self, source: &RecordingSource) -> Scope {
         let state = self.context.log.state();
         let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
-        match (egress, &source.stream) {
-            (Some(egress), _) => self.context.scope(&egress.account),
-            (None, Some(stream)) => self.context.scope_of_stream(stream.as_str()),
-            (None, None) => Scope::default(),
-        }
+        let stream = source.stream.as_ref().map_or("", |stream| stream.as_str());
+        self.context.scope_of_stream(stream, egress.map_or("", |egress| &egress.account))
     }
 
     fn creation(&self, id: String, scope: Scope, file: &RecordedFile, stream: &str) -> Change {

@@ -181,7 +181,7 @@ async fn recordings_of(node: &Node, spec: &Spec) -> Result<BTreeSet<String>, Fau
     // An egress's recording is in the library of its key.
     let separate = node.context.access.get().separate_keys.clone();
     let mut scopes: Vec<Scope> = separate.iter().map(|key| node.context.scope(key)).collect();
-    scopes.extend([Scope::default(), node.context.scope_of_stream(stream)]);
+    scopes.extend([Scope::default(), node.context.scope_of_stream(stream, "")]);
     scopes.dedup_by(|one, other| one.library == other.library);
     for scope in scopes {
         let found = node.library.search(&scope, search.clone()).await?;

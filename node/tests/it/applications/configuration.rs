@@ -95,6 +95,10 @@ fn a_key_that_leaves_its_section_stays_confined_until_the_application_is_forgott
         let states = table(&list["applications"], &["name", "removed"]);
         assert_eq!(states, json!([["blog", false], ["shop", true]]));
 
+        let asset = backend.post("/v1/assets", json!({ "name": "talk" })).ok().await;
+        assert_eq!(forget().refused().await.1, 4005, "nobody could reach its library afterwards");
+        backend.delete(&format!("/v1/assets/{}", asset["id"].as_str().unwrap())).ok().await;
+
         forget().ok().await;
         pass(SECOND).await;
         assert_eq!(accounts(&backend).await, json!(["ada", "shop--bob"]));

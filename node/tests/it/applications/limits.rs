@@ -8,7 +8,7 @@ use crate::{
     chat::support::{send, string, table},
     harness::{
         Answer, ChatSocket, MINUTE, RtmpConnection, RtmpSession, SECOND, SignalSocket, StandIn,
-        join_token, pass, simulate,
+        join_token, pass, simulate, text,
     },
 };
 
@@ -82,7 +82,7 @@ fn an_encoder_beyond_the_limit_of_streams_is_refused() {
     simulate(async |world| {
         let (mut config, receiver) = limited(json!({ "streams": 1 })).await;
         config["live"] = json!({ "push": { "open": true } });
-        let node = world.node(config).await;
+        let node = world.node(config.clone()).await;
         // Only a session tells the free port that the node has taken.
         let session = RtmpSession::join(&node, &join_token("hall", "ada")).await;
         let host = string(&session.joined["pushUrl"]).split('/').nth(2).unwrap();
@@ -98,6 +98,12 @@ fn an_encoder_beyond_the_limit_of_streams_is_refused() {
             announcements(&receiver).await,
             json!([["streams", 1, 80], ["streams", 1, 100]])
         );
+
+        config["applications"]["blog"] = Value::Null;
+        config["keys"][BLOG.key()] = Value::Null;
+        node.reload(config).await;
+        let refusal = RtmpConnection::push(&url("blog--more")).await.err().expect("a refusal");
+        assert!(refusal.contains("was removed"), "{refusal}");
     });
 }
 
@@ -108,7 +114,9 @@ fn messages_beyond_the_months_limit_are_refused_until_a_reload_raises_it() {
         let node = world.node(config.clone()).await;
         let [ada, _] = SHOP.enroll(&node, ["ada", "bob"]).await;
         let [blogger, _] = BLOG.enroll(&node, ["ada", "bob"]).await;
-        for _ in 0..5 {
+        let first = json!({ "user": "shop--bob", "cmid": "AQEBAQEBAQEBAQEBAQEBAQ==", "content": text("hi") });
+        ada.post("/v1/messages", first.clone()).ok().await;
+        for _ in 1..5 {
             write(&ada, "shop--bob", "hello").ok().await;
             pass(MINUTE).await;
         }
@@ -116,6 +124,9 @@ fn messages_beyond_the_months_limit_are_refused_until_a_reload_raises_it() {
         let phone = ChatSocket::connect(&ada, "phone").await;
         assert_eq!(phone.refused(send("shop--bob", "more")).await["name"], LIMIT_REACHED);
         assert_eq!(write(&ada, "shop--bob", "more").refused().await, (403, 1073));
+        assert_eq!(ada.post("/v1/messages", first).ok().await["duplicate"], true);
+        let call = ada.post("/v1/conversations/c:shop--ada:shop--bob/call", json!({}));
+        assert_eq!(call.refused().await, (403, 1073));
         ada.get("/v1/conversations").ok().await;
         write(&blogger, "blog--bob", "hello").ok().await;
         let expected = json!([["messages_a_month", 4, 80], ["messages_a_month", 5, 100]]);
@@ -124,5 +135,33 @@ fn messages_beyond_the_months_limit_are_refused_until_a_reload_raises_it() {
         config["applications"]["shop"]["limits"]["messages_a_month"] = 100.into();
         node.reload(config).await;
         phone.send("shop--bob", "more").await;
+    });
+}
+
+#[test]
+fn a_full_store_refuses_each_way_to_store_more() {
+    simulate(async |world| {
+        let (mut config, _receiver) = limited(json!({ "stored_bytes": 0 })).await;
+        config["egress"] = json!({ "worker": "/bin/true" });
+        let node = world.node(config).await;
+        let backend = SHOP.backend(&node);
+        let egress = "/v1/rooms/shop--hall/egress";
+        backend
+            .post("/twirp/livekit.RoomService/CreateRoom", json!({ "name": "shop--hall" }))
+            .ok()
+            .await;
+
+        let requests = [
+            backend.post("/v1/assets", json!({ "name": "talk" })),
+            backend.put("/v1/streams/shop--show/recording", json!({})),
+            backend.post(egress, json!({ "recording": {} })),
+            backend.post(egress, json!({ "screenshots": {} })),
+        ];
+        for request in requests {
+            assert_eq!(request.refused().await, (403, 1073));
+        }
+
+        backend.post(egress, json!({})).ok().await;
+        assert_eq!(backend.patch(egress, json!({ "recording": {} })).refused().await, (403, 1073));
     });
 }

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 const MASK: &str = "#";
 /// Their texts are random, or cursors. The ids of reports and events count for the whole cluster.
-const OPAQUE_FIELDS: &str = "accessToken cmid code epoch heads id next previous refreshToken \
+const OPAQUE_FIELDS: &str = "accessToken cmid code epoch heads id next previous \
                              report request_id session streamKey stream_key url";
 /// A live chat refreshes these counts by a timer of its own.
 const TIMED_FIELDS: [&str; 3] = ["audience", "came", "went"];
@@ -36,7 +36,8 @@ fn masked_field(name: &str, field: &Value) -> Value {
     let has_no_name = |text: &str| !text.contains("shop--") && !text.contains("blog--");
     let is_opaque = field.as_str().is_some_and(has_no_name)
         && OPAQUE_FIELDS.split(' ').any(|opaque| opaque == name);
-    if is_opaque { MASK.into() } else { masked(field) }
+    // A refresh token begins with its user.
+    if is_opaque || name == "refreshToken" { MASK.into() } else { masked(field) }
 }
 
 /// Masks ids like `RM_…`, and long numbers, whether decimal or hexadecimal.

@@ -3,7 +3,7 @@
 use alloc::{format, string::String, vec::Vec};
 
 use proto::{
-    id::{Identity, RoomName},
+    id::{ApplicationName, Identity, RoomName},
     store::View,
 };
 use state_folding::{has_terms, terms_of};
@@ -29,6 +29,8 @@ pub struct CallFilter {
     /// Only those that have all these words, or parts of words, in the name of their meeting and
     /// in the name and identity of one participant. Case and accents are folded as in chat.
     pub words: Option<String>,
+    /// Only those in the rooms of this application.
+    pub application: Option<ApplicationName>,
 }
 
 /// A part of a list.
@@ -69,7 +71,9 @@ pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: us
         }
 
         position = Some(call.number);
-        if filter.room.as_ref().is_some_and(|room| *room != call.room) {
+        if filter.room.as_ref().is_some_and(|room| *room != call.room)
+            || filter.application.as_ref().is_some_and(|own| !own.owns(call.room.as_str()))
+        {
             continue;
         }
         let title = owned_room_table::stored_title(view, &call.room);

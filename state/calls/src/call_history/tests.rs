@@ -338,7 +338,7 @@ fn calls_are_found_by_room_and_identity_page_by_page() {
 
     let pages = |room: Option<&str>, identity: Option<&str>| {
         let identity = identity.map(Into::into);
-        let filter = CallFilter { room: room.map(Into::into), identity, words: None };
+        let filter = CallFilter { room: room.map(Into::into), identity, ..CallFilter::default() };
         let mut pages: Vec<Vec<u64>> = Vec::new();
         let mut after = None;
         loop {

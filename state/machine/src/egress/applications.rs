@@ -1,9 +1,12 @@
 //! What holds for every egress of an application's room, however it is started.
 
-use proto::egress::{
-    EgressCommand, Reject,
-    command::{EgressAction, StreamNaming},
-    model::is_off_air,
+use proto::{
+    application::Limit,
+    egress::{
+        EgressCommand, Reject,
+        command::{EgressAction, StreamNaming},
+        model::is_off_air,
+    },
 };
 
 use crate::Transaction;
@@ -23,7 +26,15 @@ pub(super) fn confine(
             state.check_limits_of_egress(&start.room, &start.spec, is_on_air, tx.at)?;
             &start.room
         }
-        (EgressAction::Start(_) | EgressAction::Update { .. }, Some(known)) => &known.room,
+        (EgressAction::Update { spec, .. }, Some(known)) => {
+            let stores_more = (spec.recording.is_some() && known.spec.recording.is_none())
+                || (spec.screenshots.is_some() && known.spec.screenshots.is_none());
+            if stores_more && let Some(owner) = state.applications.owner(known.room.as_str()) {
+                owner.check_meter(Limit::StoredBytes, tx.at)?;
+            }
+            &known.room
+        }
+        (EgressAction::Start(_), Some(known)) => &known.room,
         _ => return Ok(None),
     };
     let Some(owner) = state.applications.owner_name(room.as_str()) else { return Ok(None) };

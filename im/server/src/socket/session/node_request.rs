@@ -49,7 +49,7 @@ pub(super) fn parse_request(
         Codec::Json => requests::read(body, &request_actor)?,
     };
     let request = request.ok_or(Error::Unsupported("this request"))?;
-    chat.check_request(&reach, &request)?;
+    chat.check_request(&reach, &owner.user, &request)?;
     let ChatRequest { action, ask, subject } = request.on_socket_since(opened_at).guarded(guard);
     let (user, session, epoch) = (owner.user.clone(), owner.login, owner.epoch);
     let change = action.map(|action| {
