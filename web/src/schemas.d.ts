@@ -86,6 +86,20 @@ export interface components {
         };
         Allowed: "ALLOWED_ANYONE" | "ALLOWED_FRIENDS" | "ALLOWED_NOBODY";
         AnimationFormat: "webp" | "gif";
+        ApplicationLimitStatus: {
+            maximum: number;
+            name: string;
+            used: number;
+        };
+        ApplicationList: {
+            applications: components["schemas"]["ApplicationStatus"][];
+        };
+        ApplicationStatus: {
+            keys: string[];
+            limits: components["schemas"]["ApplicationLimitStatus"][];
+            name: string;
+            removed: boolean;
+        };
         Asset: {
             bytes: number;
             category?: string | null;
@@ -4448,6 +4462,29 @@ export interface components {
         Upscale: {
             factor?: number | null;
             height?: number | null;
+        };
+        UsageReport: {
+            rows: components["schemas"]["UsageRow"][];
+        };
+        UsageRow: {
+            activeUsers: number;
+            agentSeconds: number;
+            application: string;
+            callBytes: number;
+            ingressSeconds: number;
+            messages: number;
+            mixingSeconds: number;
+            participantSeconds: number;
+            passthroughSeconds: number;
+            period: string;
+            playedBytes: number;
+            renditionSeconds: number;
+            smsParts: number;
+            storedBytes: number;
+            telephoneSeconds: number;
+            transcodingSeconds: number;
+            viewerBytes: number;
+            viewerPeakBps: number;
         };
         Users: {
             next?: string;

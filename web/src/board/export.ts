@@ -2,6 +2,7 @@
 
 import type { Area } from "../call/layout";
 import { h } from "../core/dom";
+import { saveFile } from "../core/save_file";
 import { roomTitle } from "../join/owned_room";
 import type { BoardClient } from "./client";
 import { scaleToFit } from "./geometry";
@@ -9,8 +10,6 @@ import { type BoardElement, elementsOf, type Page } from "./model";
 import { type PdfPage, pdfOf } from "./pdf_writer";
 import { Surface } from "./surface";
 
-/** The browser has this long to begin a download. */
-const DOWNLOAD_MS = 60_000;
 /** Pixels for each unit of a page, unless its slide has more. */
 const SCALE_MIN = 1.5;
 /** Safari on phones draws no larger canvas. */
@@ -27,7 +26,7 @@ export async function exportPng(client: BoardClient, id: string): Promise<void> 
   if (page === undefined) return;
 
   const { image } = await render(client, page, elementsOf(content, id), "image/png");
-  save(image, `${roomTitle(client.call.room.name)}-${index + 1}.png`);
+  saveFile(image, `${roomTitle(client.call.room.name)}-${index + 1}.png`);
 }
 
 /** Saves all pages as they are now. If one fails, nothing is saved. `progress` gets the number of each page. */
@@ -39,14 +38,14 @@ export async function exportPdf(client: BoardClient, progress: (number: number) 
     const { image, pixels, size } = await render(client, page, elementsOf(content, page.id), "image/jpeg");
     pages.push({ jpeg: image, pixels, size });
   }
-  save(pdfOf(pages), `${roomTitle(client.call.room.name)}.pdf`);
+  saveFile(pdfOf(pages), `${roomTitle(client.call.room.name)}.pdf`);
 }
 
 /** Saves the elements of all pages, in the form of the REST API. */
 export function exportJson(client: BoardClient): void {
   const { board, elements } = client.replica.content;
   const text = JSON.stringify({ board, elements: [...elements.values()] });
-  save(new Blob([text], { type: "application/json" }), `${roomTitle(client.call.room.name)}.json`);
+  saveFile(new Blob([text], { type: "application/json" }), `${roomTitle(client.call.room.name)}.json`);
 }
 
 /** The image of a page's paper and of what is drawn beside it. */
@@ -77,10 +76,4 @@ async function render(
     slide?.close();
     canvas.width = 0;
   }
-}
-
-function save(file: Blob, name: string): void {
-  const url = URL.createObjectURL(file);
-  h("a", { attrs: { href: url, download: name } }).click();
-  setTimeout(() => URL.revokeObjectURL(url), DOWNLOAD_MS);
 }

@@ -119,6 +119,12 @@ export const TABS: Tab[] = [
     load: async () => (await import("./nodes")).NodesTab,
   },
   {
+    name: "usage",
+    group: "groupAdministration",
+    title: () => t("tabUsage"),
+    load: async () => (await import("./usage/tab")).UsageTab,
+  },
+  {
     name: "operators",
     group: "groupAdministration",
     title: () => t("tabOperators"),

@@ -4,6 +4,7 @@
 export function bytes(value: number | undefined): string {
   if (value === undefined) return "";
   const steps: [number, string][] = [
+    [2 ** 40, "TiB"],
     [2 ** 30, "GiB"],
     [2 ** 20, "MiB"],
     [2 ** 10, "KiB"],

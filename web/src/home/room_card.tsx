@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ownBase } from "../core/base";
 import { copy } from "../core/copy";
-import { h } from "../core/dom";
+import { saveFile } from "../core/save_file";
 import { Icon, ProblemBox } from "../core/preact";
 import { locale } from "../core/words";
 import { t } from "../words/home";
@@ -14,9 +14,6 @@ import { useWork } from "./work";
 
 /** What a dialog shows of a room. */
 export type RoomPart = "settings" | "recordings";
-
-/** The browser has begun a download by then. */
-const FILE_KEPT_MS = 60_000;
 
 interface Props {
   account: Account;
@@ -80,7 +77,5 @@ function facts({ nextStart, schedule, participants, suspended }: OwnedRoom): str
 
 async function saveCalendar(account: Account, { room, title }: OwnedRoom): Promise<void> {
   const response = await account.request((api) => api.raw("GET", `${ROOMS_PATH}/${room}/calendar`));
-  const href = URL.createObjectURL(await response.blob());
-  h("a", { attrs: { href, download: `${title}.ics` } }).click();
-  setTimeout(() => URL.revokeObjectURL(href), FILE_KEPT_MS);
+  saveFile(await response.blob(), `${title}.ics`);
 }

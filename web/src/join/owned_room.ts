@@ -41,5 +41,5 @@ export function noteTitle({ video, roomTitle: title }: Claims): void {
 
 /** Whether an account owns the room of this name. */
 export function isOwnedRoom(room: string): boolean {
-  return /^stoa-room-[0-9a-f]{32}$/.test(room);
+  return /^(?:[a-z0-9-]+--)?stoa-room-[0-9a-f]{32}$/.test(room);
 }

@@ -4,9 +4,16 @@ import type { Problem } from "../core/problem";
 import { t } from "../words/lobby";
 
 /** A refusal for which the page has words of its own. */
-export type RefusalName = "locked" | "denied" | "removed" | "full" | "notOpen" | "linkOver" | "unreachable";
+export type RefusalName =
+  "locked" | "denied" | "removed" | "full" | "limitReached" | "notOpen" | "linkOver" | "unreachable";
 
-const BY_CODE: Record<string, RefusalName> = { 2001: "notOpen", 2002: "full", 2020: "locked", 2022: "denied" };
+const BY_CODE: Record<string, RefusalName> = {
+  1073: "limitReached",
+  2001: "notOpen",
+  2002: "full",
+  2020: "locked",
+  2022: "denied",
+};
 
 /** What happened, and what to do. */
 export function refusalProblem(name: RefusalName): Problem {

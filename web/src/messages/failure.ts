@@ -7,6 +7,8 @@ import { t } from "../words/messages";
 /** By the codes of docs/reference/errors.md. */
 const KNOWN = {
   1012: "errorRate",
+  1071: "errorForeignName",
+  1073: "errorLimit",
   3001: "errorNoAccount",
   3002: "errorTaken",
   3003: "errorDisabled",

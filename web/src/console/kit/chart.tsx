@@ -4,10 +4,10 @@ import type { JSX, TargetedPointerEvent } from "preact";
 import { useState } from "preact/hooks";
 import { locale } from "../../core/words";
 import { t } from "../../words/console";
-import { clockTicks, Grid, TimeAxis, ValueAxis } from "./axes";
+import { clockTicks, Grid, type Tick, TimeAxis, ValueAxis } from "./axes";
 import { HOUR_MS } from "./range";
 import { type Scale, valueTicks } from "./scale";
-import { HEIGHT, nearest, type Point, trace, WIDTH } from "./trace";
+import { bars, HEIGHT, nearest, type Point, trace, WIDTH } from "./trace";
 
 /** How many presses of an arrow key cross the chart. */
 const KEY_STEPS = 60;
@@ -21,6 +21,12 @@ export interface Line {
   points: Point[];
   /** Its source does not answer any more: it is grey. */
   isStale?: boolean;
+}
+
+/** Days or months that share a chart's width equally. Each line has one point for each, which is drawn as a bar. */
+export interface Periods {
+  names: string[];
+  ticks: Tick[];
 }
 
 interface Props {
@@ -38,11 +44,13 @@ interface Props {
   /** A value with its unit. */
   format: (value: number) => string;
   scale?: Scale;
+  /** They take the place of the clock. */
+  periods?: Periods;
 }
 
 /** A figure of the class `plot`; several go into a `<div class="plots">`. */
 export function Chart(props: Props): JSX.Element {
-  const { title, hint, value, lines, from, to, gapMs, format, scale } = props;
+  const { title, hint, value, lines, from, to, gapMs, format, scale, periods } = props;
   // From 0 at the left edge to 1 at the right one.
   const [cursor, setCursor] = useState<number>();
 
@@ -50,17 +58,19 @@ export function Chart(props: Props): JSX.Element {
   const steps = valueTicks(peak, scale);
   const top = Math.max(...steps);
   const values = steps.map((step) => ({ share: step / top, label: format(step) }));
-  const times = clockTicks(from, to);
+  const times = periods?.ticks ?? clockTicks(from, to);
 
+  const snap = (share: number) => (periods ? (periodAt(periods, share) + 0.5) / periods.names.length : share);
+  const moveTo = (share: number) => setCursor(snap(within(share)));
   const point = (event: TargetedPointerEvent<HTMLElement>) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
-    setCursor(within((event.clientX - left) / width));
+    moveTo((event.clientX - left) / width);
   };
   const step = (event: KeyboardEvent) => {
     const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (by === undefined) return;
     event.preventDefault();
-    setCursor(within((cursor ?? 1) + by / KEY_STEPS));
+    moveTo((cursor ?? snap(1)) + by / (periods?.names.length ?? KEY_STEPS));
   };
   const leave = () => setCursor(undefined);
 
@@ -89,8 +99,8 @@ export function Chart(props: Props): JSX.Element {
             {lines.map((line) => (
               <path
                 key={line.name}
-                d={trace(line.points, { from, to, top, gapMs })}
-                style={{ stroke: colorOf(line) }}
+                d={periods ? bars(line.points, top) : trace(line.points, { from, to, top, gapMs })}
+                style={{ [periods ? "fill" : "stroke"]: colorOf(line) }}
               />
             ))}
           </svg>
@@ -115,7 +125,12 @@ function colorOf({ hue, isStale }: Line): string {
 }
 
 /** The time at the cursor, or else at the right edge, and each line's value then. */
-function readOut({ lines, from, to, gapMs, format }: Props, cursor: number | undefined): string {
+function readOut({ lines, from, to, gapMs, format, periods }: Props, cursor: number | undefined): string {
+  if (periods) {
+    const index = periodAt(periods, cursor ?? 1);
+    return [periods.names[index], ...lines.map(({ points }) => format(points[index]?.value ?? 0))].join(" · ");
+  }
+
   const at = from + (cursor ?? 1) * (to - from);
   const timeStyle = to - from <= HOUR_MS && cursor !== undefined ? "medium" : "short";
 
@@ -124,6 +139,10 @@ function readOut({ lines, from, to, gapMs, format }: Props, cursor: number | und
     return point === undefined ? [] : [lines.length === 1 ? format(point.value) : `${name}: ${format(point.value)}`];
   });
   return [new Date(at).toLocaleTimeString(locale(), { timeStyle }), ...readings].join(" · ");
+}
+
+function periodAt({ names }: Periods, share: number): number {
+  return Math.min(names.length - 1, Math.floor(share * names.length));
 }
 
 function within(share: number): number {

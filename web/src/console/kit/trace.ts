@@ -32,6 +32,13 @@ export function trace(points: Point[], { from, to, top, gapMs }: Frame): string 
   return steps.join("");
 }
 
+/** The SVG path of a bar for each of `points`, side by side. `top` is the value at the upper edge. */
+export function bars(points: Point[], top: number): string {
+  const x = (place: number) => ((WIDTH * place) / points.length).toFixed(2);
+  const y = (value: number) => (HEIGHT * (1 - value / top)).toFixed(1);
+  return points.map(({ value }, index) => `M${x(index + 0.1)},${HEIGHT}V${y(value)}h${x(0.8)}V${HEIGHT}z`).join("");
+}
+
 /** The reading that is nearest to `at`, unless it is further away than `withinMs`. */
 export function nearest(points: Point[], at: number, withinMs: number): Point | undefined {
   const near = points.filter((point) => Math.abs(point.at - at) <= withinMs);

@@ -26,9 +26,10 @@ export class PhoneNumberView {
 
   private async load(): Promise<void> {
     const { available = false } = await this.rest.ask<{ available?: boolean }>("GET", "/sms/codes");
-    show(this.element, available);
-    if (!available) return;
+    if (!available) return show(this.element, false);
+    // The users of an application are refused here, and so do not see the section.
     const { number } = await this.rest.ask<{ number?: string }>("GET", "/phone");
+    show(this.element, true);
     this.askNumber(number);
   }
 

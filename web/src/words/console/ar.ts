@@ -32,6 +32,7 @@ export const words: Translation<typeof en> = {
   tabCallbacks: "الاستدعاءات",
   tabSms: "الرسائل النصية",
   tabNodes: "العقد",
+  tabUsage: "الاستخدام",
   tabOperators: "المشغّلون",
   tabAuditLog: "سجل الإجراءات",
   tabFailed: "تعذّر تحميل هذا القسم.",

@@ -32,6 +32,7 @@ export const words: Translation<typeof en> = {
   tabCallbacks: "Callbacks",
   tabSms: "SMS",
   tabNodes: "Knoten",
+  tabUsage: "Nutzung",
   tabOperators: "Betreiber",
   tabAuditLog: "Protokoll",
   tabFailed: "Dieser Bereich konnte nicht geladen werden.",

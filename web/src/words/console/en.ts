@@ -29,6 +29,7 @@ export const en = {
   tabCallbacks: "Callbacks",
   tabSms: "SMS",
   tabNodes: "Nodes",
+  tabUsage: "Usage",
   tabOperators: "Operators",
   tabAuditLog: "Audit log",
   tabFailed: "This tab could not be loaded.",

@@ -32,6 +32,7 @@ export const words: Translation<typeof en> = {
   tabCallbacks: "Callbacks",
   tabSms: "SMS",
   tabNodes: "Nodos",
+  tabUsage: "Uso",
   tabOperators: "Operadores",
   tabAuditLog: "Auditoría",
   tabFailed: "No se pudo cargar esta sección.",

@@ -32,6 +32,7 @@ export const words: Translation<typeof en> = {
   tabCallbacks: "回调",
   tabSms: "短信",
   tabNodes: "节点",
+  tabUsage: "用量",
   tabOperators: "运维人员",
   tabAuditLog: "操作记录",
   tabFailed: "无法加载此栏目。",

@@ -38,6 +38,8 @@ export const words: Translation<typeof en> = {
   removedAdvice: "اسأل المضيف قبل أن تنضم مجددًا.",
   full: "الغرفة ممتلئة.",
   fullAdvice: "حاول مجددًا عندما يغادر أحد.",
+  limitReached: "بلغت هذه الخدمة حد الاستخدام.",
+  limitReachedAdvice: "حاول لاحقًا، أو أخبر من دعاك.",
   notOpen: "الغرفة غير مفتوحة.",
   notOpenAdvice: "لم تبدأ المكالمة بعد أو أنها انتهت. حاول لاحقًا.",
   linkOver: "لم يعد هذا الرابط صالحًا.",

@@ -39,6 +39,8 @@ export const words: Translation<typeof en> = {
   removedAdvice: "Fragen Sie den Host, bevor Sie erneut beitreten.",
   full: "Der Raum ist voll.",
   fullAdvice: "Versuchen Sie es erneut, wenn jemand gegangen ist.",
+  limitReached: "Dieser Dienst hat sein Nutzungslimit erreicht.",
+  limitReachedAdvice: "Versuchen Sie es später erneut, oder sagen Sie es der Person, die Sie eingeladen hat.",
   notOpen: "Der Raum ist nicht geöffnet.",
   notOpenAdvice: "Der Anruf hat noch nicht begonnen oder ist vorbei. Versuchen Sie es später erneut.",
   linkOver: "Dieser Link funktioniert nicht mehr.",

@@ -35,6 +35,8 @@ export const en = {
   removedAdvice: "Ask the host before you join again.",
   full: "The room is full.",
   fullAdvice: "Try again when somebody has left.",
+  limitReached: "This service has reached its usage limit.",
+  limitReachedAdvice: "Try again later, or tell whoever invited you.",
   notOpen: "The room is not open.",
   notOpenAdvice: "The call has not begun, or it is over. Try again later.",
   linkOver: "This link no longer works.",

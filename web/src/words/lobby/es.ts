@@ -38,6 +38,8 @@ export const words: Translation<typeof en> = {
   removedAdvice: "Habla con el anfitrión antes de volver a unirte.",
   full: "La sala está llena.",
   fullAdvice: "Vuelve a intentarlo cuando alguien haya salido.",
+  limitReached: "Este servicio alcanzó su límite de uso.",
+  limitReachedAdvice: "Vuelve a intentarlo más tarde o avisa a quien te invitó.",
   notOpen: "La sala no está abierta.",
   notOpenAdvice: "La llamada no ha empezado o ya terminó. Inténtalo más tarde.",
   linkOver: "Este enlace ya no funciona.",

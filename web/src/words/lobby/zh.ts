@@ -38,6 +38,8 @@ export const words: Translation<typeof en> = {
   removedAdvice: "再次加入前请先联系主持人。",
   full: "房间已满。",
   fullAdvice: "请在有人离开后再试。",
+  limitReached: "此服务已达到用量上限。",
+  limitReachedAdvice: "请稍后再试，或告知邀请您的人。",
   notOpen: "房间尚未开放。",
   notOpenAdvice: "通话尚未开始或已经结束，请稍后再试。",
   linkOver: "此链接已失效。",

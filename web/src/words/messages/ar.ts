@@ -42,6 +42,8 @@ export const words: Translation<typeof en> = {
   hours: "{count} س",
   errorOffline: "تعذّر الوصول إلى الخادم. تحقق من اتصالك وحاول مجددًا.",
   errorRate: "طلبات كثيرة جدًا. انتظر قليلًا.",
+  errorForeignName: "هذا الاسم لا يتبع هذه الخدمة.",
+  errorLimit: "بلغت هذه الخدمة حد الاستخدام.",
   errorNoAccount: "هذا المستخدم غير موجود.",
   errorTaken: "اسم المستخدم هذا مستعمل.",
   errorDisabled: "الحساب معطّل.",

@@ -36,6 +36,8 @@ export const words: Translation<typeof en> = {
   hours: "{count} Std.",
   errorOffline: "Der Server ist nicht erreichbar. Prüfen Sie die Verbindung und versuchen Sie es erneut.",
   errorRate: "Zu viele Anfragen. Warten Sie einen Moment.",
+  errorForeignName: "Dieser Name gehört nicht zu diesem Dienst.",
+  errorLimit: "Dieser Dienst hat sein Nutzungslimit erreicht.",
   errorNoAccount: "Diesen Benutzer gibt es nicht.",
   errorTaken: "Dieser Benutzername ist vergeben.",
   errorDisabled: "Das Konto ist gesperrt.",

@@ -27,6 +27,8 @@ export const en = {
   hours: "{count} h",
   errorOffline: "The server cannot be reached. Check your connection and try again.",
   errorRate: "Too many requests. Wait a moment.",
+  errorForeignName: "This name does not belong to this service.",
+  errorLimit: "This service has reached its usage limit.",
   errorNoAccount: "There is no such user.",
   errorTaken: "This user name is taken.",
   errorDisabled: "The account is disabled.",

@@ -33,6 +33,8 @@ export const words: Translation<typeof en> = {
   hours: "{count} h",
   errorOffline: "No se puede contactar con el servidor. Comprueba tu conexión y vuelve a intentarlo.",
   errorRate: "Demasiadas solicitudes. Espera un momento.",
+  errorForeignName: "Este nombre no pertenece a este servicio.",
+  errorLimit: "Este servicio alcanzó su límite de uso.",
   errorNoAccount: "Ese usuario no existe.",
   errorTaken: "Este nombre de usuario ya está en uso.",
   errorDisabled: "La cuenta está desactivada.",

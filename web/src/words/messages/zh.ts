@@ -30,6 +30,8 @@ export const words: Translation<typeof en> = {
   hours: "{count} 小时",
   errorOffline: "无法连接服务器。请检查网络后重试。",
   errorRate: "请求过多，请稍候。",
+  errorForeignName: "此名称不属于本服务。",
+  errorLimit: "此服务已达到用量上限。",
   errorNoAccount: "该用户不存在。",
   errorTaken: "该用户名已被占用。",
   errorDisabled: "该账号已被停用。",
