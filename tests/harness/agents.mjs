@@ -17,10 +17,10 @@ export class Worker {
   /** What it answers to an offer; `undefined` is no answer. */
   answer = () => ({ available: true });
 
-  /** Opens a socket. */
-  static async connect(node) {
+  /** Opens a socket. `apiKey` is another `{key, secret}` than that of the nodes. */
+  static async connect(node, apiKey = {}) {
     const worker = new Worker();
-    const headers = { authorization: `Bearer ${await token({ agent: true })}` };
+    const headers = { authorization: `Bearer ${await token({ agent: true }, apiKey)}` };
     worker.socket = new WebSocket(`${node.ws}/agent`, { headers });
     worker.socket.on("message", (data) => worker.#receive(data));
     worker.socket.on("close", (code, reason) => {
@@ -33,8 +33,8 @@ export class Worker {
   }
 
   /** Connects and registers with these fields of `RegisterWorkerRequest`. */
-  static async register(node, { answer, ...request } = {}) {
-    const worker = await Worker.connect(node);
+  static async register(node, { answer, apiKey, ...request } = {}) {
+    const worker = await Worker.connect(node, apiKey);
     if (answer) worker.answer = answer;
     worker.say("register", request);
     worker.id = (await worker.told("register")).workerId;

@@ -22,10 +22,10 @@ export class Cluster {
   /**
    * Starts nodes 1 to `size`, and has 1 take in the others. `place` says where each is to run, if not on loopback as it
    * is, and may give it `shards`, more lines of `rtc`, and other `announced` addresses (none: the machine's own).
-   * `sections` are further sections of its configuration.
+   * `sections` are further sections of its configuration. `operatorEnv` is for the command that adds nodes.
    */
-  static async start(size = 3, place = () => ({})) {
-    const cluster = new Cluster();
+  static async start(size = 3, place = () => ({}), operatorEnv = {}) {
+    const cluster = Object.assign(new Cluster(), { operatorEnv });
     cluster.dir = await mkdtemp(join(tmpdir(), "stoa-cluster-"));
     cluster.nodes = new Map();
     const ids = Array.from({ length: size }, (_, index) => index + 1);
@@ -54,7 +54,8 @@ export class Cluster {
 
   async add(id) {
     const node = this.nodes.get(id);
-    await stoa("cluster", "add", "--url", this.nodes.get(1).http, "--node", `${id}`, "--address", `${node.host}:${node.base + 10}`, "--http", node.http);
+    const args = ["cluster", "add", "--url", this.nodes.get(1).http, "--node", `${id}`, "--address", `${node.host}:${node.base + 10}`, "--http", node.http];
+    await run(STOA, args, { env: { ...env, ...this.operatorEnv } });
   }
 
   get all() {

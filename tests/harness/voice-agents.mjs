@@ -25,8 +25,8 @@ export const FRAMEWORKS = {
 };
 
 /** Starts a worker, and waits until it has registered at `node`. Its `close()` kills it with its agents. */
-export async function startWorker({ command, folder }, node, agentName, later) {
-  const access = { LIVEKIT_URL: node.ws, LIVEKIT_API_KEY: KEY, LIVEKIT_API_SECRET: SECRET };
+export async function startWorker({ command, folder }, node, agentName, later, { key = KEY, secret = SECRET } = {}) {
+  const access = { LIVEKIT_URL: node.ws, LIVEKIT_API_KEY: key, LIVEKIT_API_SECRET: secret };
   const env = { ...process.env, ...access, LIVEKIT_AGENT_NAME: agentName };
   return registered(serveInShell(command, { cwd: folder(), env }), later);
 }

@@ -9,9 +9,9 @@ import { KEY, SECRET } from "./node.mjs";
 
 export class Webhooks {
   /** An event for which `fails` is true gets `failureStatus`, and its body goes to `failed` only. */
-  static async listen() {
+  static async listen({ key = KEY, secret = SECRET } = {}) {
     const hooks = new Webhooks();
-    const receiver = new WebhookReceiver(KEY, SECRET);
+    const receiver = new WebhookReceiver(key, secret);
     Object.assign(hooks, { events: [], refused: [], raw: [], failed: [], fails: () => false, failureStatus: 503 });
     hooks.server = createServer(async (request, response) => {
       const parts = [];

@@ -60,6 +60,9 @@ export function push(url, { size = "640x360", fps = 25, hertz = 440, seconds, pa
 /** An encoder that passes a file on as it is, in real time. */
 export const passOn = (file, url) => new Tool("ffmpeg", ["-hide_banner", "-loglevel", "warning", "-re", "-i", file, "-c", "copy", "-f", "flv", url]);
 
+/** The same again and again, until it is closed. */
+export const passOnForever = (file, url) => new Tool("ffmpeg", ["-v", "warning", "-re", "-stream_loop", "-1", "-i", file, "-c", "copy", "-f", "flv", url]);
+
 /**
  * GStreamer's RTSP server, which sends a file as a camera would: to whoever names itself `me` with the password
  * `se:cret`.

@@ -1,0 +1,192 @@
+// Two applications on one node, with public SDKs and real media.
+
+import { strict as assert } from "node:assert";
+import { after } from "node:test";
+
+import { EgressClient, EgressStatus, EncodedFileOutput, RoomServiceClient } from "livekit-server-sdk";
+
+import { agentStatus, enter, Worker } from "../harness/agents.mjs";
+import { APPLICATION_KEYS, BLOG, SHOP, streamLinks } from "../harness/applications.mjs";
+import { EAGER, film } from "../harness/library.mjs";
+import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { FRAMEWORKS, startWorker } from "../harness/voice-agents.mjs";
+import { until } from "../harness/wait.mjs";
+import { Webhooks } from "../harness/webhook.mjs";
+import { MpsClient } from "./library/kit/mps.mjs";
+import { passOnForever } from "./live/kit/stream.mjs";
+
+/** @typedef {import("../harness/applications.mjs").Application} Application */
+/** @typedef {import("../harness/library.mjs").LibraryClient} Client */
+
+const BOTH = [SHOP, BLOG];
+const SUB_APP_IDS = { shop: 1_500_000_001, blog: 1_500_000_002 };
+
+/** @type {Record<string, Webhooks>} */
+const receivers = {};
+const shared = stage({
+  async node(shared) {
+    shared.video = await film("clip.mp4", { seconds: 1, size: "96x54" });
+    for (const { name, apiKey } of BOTH) receivers[name] = await Webhooks.listen(apiKey);
+    const sections = BOTH.map(
+      ({ name, section }) => `${section}\nwebhook_urls = ["${receivers[name].url}"]\nsub_app_id = ${SUB_APP_IDS[name]}`,
+    );
+    return {
+      config: ["library.recordings.enabled = true", ...sections].join("\n"),
+      env: { ...APPLICATION_KEYS, ...EAGER },
+    };
+  },
+});
+after(() => {
+  for (const receiver of Object.values(receivers)) receiver.close();
+});
+
+/** @type {() => Promise<Client[]>} */
+const backends = () => Promise.all(BOTH.map((application) => application.backend(shared.node)));
+/** @type {<Sdk>(Service: new (...args: string[]) => Sdk, application: Application) => Sdk} */
+const sdk = (Service, { apiKey }) => new Service(shared.node.http, apiKey.key, apiKey.secret);
+
+/** Fails if a receiver could not verify an event with its own key, or heard of the other application. */
+function assertOwnEvents() {
+  assert.deepEqual([...receivers.shop.refused, ...receivers.blog.refused], []);
+  assert.doesNotMatch(JSON.stringify(receivers.shop.raw), /blog--/);
+  assert.doesNotMatch(JSON.stringify(receivers.blog.raw), /shop--/);
+}
+
+/**
+ * Waits for the shop's recording that has `name` in its own, and for its asset. The blog must find neither.
+ *
+ * @param {string} name
+ * @param {"live" | "call"} source
+ */
+async function assertShopHasRecording(name, source) {
+  const [shop, blog] = await backends();
+  const file = await until("the recording", async () =>
+    (await shop.ask("GET", "/v1/recordings")).recordings.find((file) => file.name.includes(name)),
+  );
+  assert.match(file.name, /^shop--/);
+  assert.match(await shop.ask("GET", `/v1/recordings/${file.name}`), /ftyp/);
+  assert.equal((await blog.send("GET", `/v1/recordings/${file.name}`)).body.code, 1071);
+  assert.deepEqual((await blog.ask("GET", "/v1/recordings")).recordings, []);
+
+  const asset = await until("the recording's asset", async () =>
+    (await shop.ask("GET", "/v1/assets")).assets.find((asset) => asset.source === source),
+  );
+  assert.equal((await blog.send("GET", `/v1/assets/${asset.id}`)).status, 404);
+  assert.deepEqual((await blog.ask("GET", "/v1/assets")).assets, []);
+}
+
+scenario("workers, webhook receivers and lists have only their own rooms", shared, async ({ room, later }) => {
+  const { node } = shared;
+  await backends();
+  const outsider = later(await Worker.register(node));
+  const workers = {};
+  for (const { name, apiKey } of BOTH) workers[name] = later(await Worker.register(node, { apiKey }));
+
+  for (const application of BOTH) {
+    const own = `${application.name}--${room}`;
+    later(await enter(node, application.joinToken(own, "ada")));
+    later(await enter(node, (await workers[application.name].assignment(own)).token));
+    await until("the job's webhook", () => receivers[application.name].of("agent_job_started", own)[0]);
+  }
+
+  for (const application of BOTH) {
+    const own = `${application.name}--${room}`;
+    const offered = workers[application.name].all("availability").map(({ job }) => job.room.name);
+    const listed = (await sdk(RoomServiceClient, application).listRooms()).map(({ name }) => name);
+    assert.deepEqual({ offered, listed }, { offered: [own], listed: [own] });
+  }
+  assert.deepEqual(outsider.all("availability"), []);
+  assertOwnEvents();
+  for (const application of BOTH) await sdk(RoomServiceClient, application).deleteRoom(`${application.name}--${room}`);
+});
+
+extended("the same agent of LiveKit's framework serves each in its own rooms", shared, async ({ room, later }) => {
+  const { node } = shared;
+  await backends();
+  const workers = {};
+  for (const { name, apiKey } of BOTH) workers[name] = await startWorker(FRAMEWORKS.Python, node, "", later, apiKey);
+
+  for (const application of BOTH) {
+    const own = `${application.name}--${room}`;
+    later(await enter(node, application.joinToken(own, "ada")));
+    await until("the agent's microphone", () => receivers[application.name].of("track_published", own)[0]);
+  }
+
+  assert.equal((await agentStatus(node)).jobs.filter((job) => job.room.endsWith(room)).length, 2);
+  for (const { name } of BOTH) {
+    assert.deepEqual([...new Set(workers[name].printed.match(/(shop|blog)--room-[\d-]+/g))], [`${name}--${room}`]);
+  }
+  assertOwnEvents();
+});
+
+extended("a stream by a signed link, and its recording, belong to the application", shared, async ({ later }) => {
+  const [shop, blog] = await backends();
+  const { pushUrl, flvPath } = await streamLinks(shop, "shop--show");
+  const encoder = later(passOnForever(shared.video, pushUrl));
+  await until("the stream", async () => (await shop.ask("GET", "/v1/streams")).lives[0].stream === "shop--show");
+  await shop.ask("PUT", "/v1/streams/shop--show/recording", {});
+
+  let bytes = 0;
+  for await (const chunk of (await fetch(shop.url(flvPath))).body) {
+    bytes += chunk.length;
+    if (bytes > 100_000) break;
+  }
+  assert.ok(bytes > 100_000, "the link does not play");
+
+  assert.deepEqual(await blog.ask("GET", "/v1/streams"), {});
+  assert.equal((await blog.send("POST", "/v1/streams/shop--show/links", {})).body.code, 1071);
+  const foreign = await streamLinks(blog, "blog--show");
+  assert.equal((await fetch(blog.url(foreign.flvPath.replace("blog--", "shop--")))).status, 403);
+
+  await shop.ask("DELETE", "/v1/streams/shop--show/recording");
+  await encoder.close();
+  await assertShopHasRecording("show", "live");
+  assertOwnEvents();
+});
+
+extended("an egress records under the application's prefix, and into its library", shared, async ({ later }) => {
+  const [shop] = await backends();
+  const room = "shop--studio";
+  const ingress = await shop.ask("POST", "/twirp/livekit.Ingress/CreateIngress", {
+    room_name: room,
+    participant_identity: "camera",
+  });
+  later(passOnForever(shared.video, `${ingress.url}/${ingress.stream_key}`));
+  await until("the camera", () => receivers.shop.of("track_published", room)[0]);
+
+  const [own, foreign] = BOTH.map((application) => sdk(EgressClient, application));
+  const file = new EncodedFileOutput({ filepath: "talk.mp4" });
+  const encodingOptions = { width: 160, height: 90, framerate: 10 };
+  const { egressId } = await own.startRoomCompositeEgress(room, { file }, { encodingOptions });
+  await until("three seconds to be recorded", async () => {
+    const [{ status, startedAt }] = await own.listEgress({ egressId });
+    return status === EgressStatus.EGRESS_ACTIVE && Date.now() - Number(startedAt) / 1e6 > 3_000;
+  });
+  assert.deepEqual(await foreign.listEgress(), []);
+  await assert.rejects(foreign.stopEgress(egressId), { code: "not_found" });
+
+  await own.stopEgress(egressId);
+  await assertShopHasRecording("talk", "call");
+  await until("the egress's webhook", () => receivers.shop.of("egress_ended")[0]);
+  assertOwnEvents();
+});
+
+scenario("an upload is in the application's library, which SubAppId chooses", shared, async ({ later }) => {
+  const [shop, blog] = await backends();
+  const { id, state } = await shop.upload(shared.video, { name: "Catalogue" });
+  assert.equal(state, "ready");
+  assert.equal((await fetch(shop.url((await shop.play(id)).hls))).status, 200);
+  assert.equal((await blog.send("GET", `/v1/assets/${id}/play`)).status, 404);
+
+  const vod = later(new MpsClient(shared, "vod"));
+  const finds = async (SubAppId, apiKey) => {
+    const { answer, error } = await vod.send("SearchMedia", { SubAppId, Filters: ["basicInfo"] }, apiKey);
+    return error?.code ?? answer.MediaInfoSet.some(({ BasicInfo }) => BasicInfo.Name === "Catalogue");
+  };
+  const choices = [undefined, SUB_APP_IDS.shop, SUB_APP_IDS.blog, 7];
+  const refused = "InvalidParameterValue.SubAppId";
+  const findings = (apiKey) => Promise.all(choices.map((choice) => finds(choice, apiKey)));
+  assert.deepEqual(await findings(), [false, true, false, refused]);
+  assert.deepEqual(await findings(SHOP.apiKey), [true, true, refused, refused]);
+  assert.deepEqual(await findings(BLOG.apiKey), [false, refused, false, refused]);
+});
