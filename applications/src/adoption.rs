@@ -1,8 +1,12 @@
 //! Whether a new application would take over names that somebody uses already.
 
+use std::ops::ControlFlow;
+
+use platform_log::LogClient;
 use proto::{
+    error::NodeError,
     id::ApplicationName,
-    im::{Answer, Query, QueryKind, query::PageOf},
+    im::{Answer, GroupId, Query, QueryKind, UserId, query::PageOf},
     store::View,
     time::LogTime,
 };
@@ -13,6 +17,9 @@ use state_streams::{
     stream_details, stream_sessions,
 };
 use state_telephony::trunks;
+
+/// Accounts of one read, during which commands wait.
+const PAGE_ROWS: usize = 100;
 
 /// One thing that the application would own, with its kind.
 pub(crate) fn name_in_use(
@@ -58,4 +65,46 @@ fn first_in_chat(rows: &dyn View, prefix: &str) -> Vec<(&'static str, String)> {
         names.extend(page.rows.iter().map(|(group, _)| ("group", group.to_string())));
     }
     names
+}
+
+/// A member and its group, of which the application would own only one. The group's new messages
+/// would go on reaching that member.
+pub(crate) async fn crossing_membership(
+    log: &LogClient,
+    application: &ApplicationName,
+) -> Result<Option<(UserId, GroupId)>, NodeError> {
+    let mut after = None;
+    loop {
+        let application = application.clone();
+        match log.read(move |rows| crossing_in_page(rows, &application, after)).await? {
+            ControlFlow::Continue(last) => after = Some(last),
+            ControlFlow::Break(crossing) => return Ok(crossing),
+        }
+    }
+}
+
+/// Looks at the groups of a page of all accounts, and goes on after the last of them.
+fn crossing_in_page(
+    rows: &dyn View,
+    application: &ApplicationName,
+    after: Option<UserId>,
+) -> ControlFlow<Option<(UserId, GroupId)>, UserId> {
+    let ask = |kind| state_chat::query(rows, LogTime(0), &Query { viewer: None, kind });
+    let Ok(Answer::Accounts(mut page)) =
+        ask(QueryKind::Accounts(PageOf { after, limit: PAGE_ROWS }))
+    else {
+        return ControlFlow::Break(None);
+    };
+
+    for (user, _) in &page.rows {
+        let Ok(Answer::Memberships(groups)) = ask(QueryKind::Memberships(user.clone())) else {
+            continue;
+        };
+        let is_crossing =
+            |group: &GroupId| application.owns(group.as_str()) != application.owns(user.as_str());
+        if let Some(group) = groups.into_iter().find(is_crossing) {
+            return ControlFlow::Break(Some((user.clone(), group)));
+        }
+    }
+    page.rows.pop().map_or(ControlFlow::Break(None), |(last, _)| ControlFlow::Continue(last))
 }

@@ -61,6 +61,20 @@ impl Registrar {
                 )));
             }
 
+            if section.adopt {
+                let crossing =
+                    adoption::crossing_membership(&self.log, &name.as_str().into()).await;
+                match crossing.map_err(|error| fault(error.message))? {
+                    Some((user, group)) if self.log.state().applications.get(name).is_none() => {
+                        return Err(fault(format!(
+                            "{user} is in the group {group}, and only one of them would be \
+                             adopted; remove that member first"
+                        )));
+                    }
+                    Some(_) | None => continue,
+                }
+            }
+
             let state = self.log.state();
             let application = name.as_str().into();
             let found = self.log.read(move |rows| {
@@ -69,7 +83,7 @@ impl Registrar {
                 found.filter(|_| ApplicationTable::read(rows).get(application.as_str()).is_none())
             });
             let found = found.await.map_err(|error| fault(error.message))?;
-            if let Some((kind, taken)) = found.filter(|_| !section.adopt) {
+            if let Some((kind, taken)) = found {
                 return Err(fault(format!(
                     "the {kind} {taken:?} has this prefix already; choose another name, or set \
                      adopt = true"
@@ -153,7 +167,10 @@ impl Registrar {
     fn due_commands(&self) -> Vec<ApplicationCommand> {
         let Configured { sections, keys } = &*self.configured.lock();
         let known = &self.log.state().applications;
-        let new = sections.iter().filter(|(name, _)| known.get(name).is_none());
+        let is_known = |key: &String| known.all().any(|any| any.terms.keys.contains(key));
+        let new = sections.iter().filter(|(name, section)| {
+            known.get(name).is_none() || !section.keys.iter().all(is_known)
+        });
         let mut commands: Vec<ApplicationCommand> = new
             .map(|(name, section)| ApplicationCommand::Add(name.as_str().into(), section.terms()))
             .collect();
@@ -166,8 +183,8 @@ impl Registrar {
                     ApplicationTerms { is_removed: true, allows_sign_up: false, ..stored.clone() }
                 }
             };
-            let is_unlisted =
-                |key: &&String| keys.contains(key) && keys.application_of(key).is_none();
+            // Other nodes may have a key that this one lacks, so one leaves only for another owner.
+            let is_unlisted = |key: &&String| keys.application_of(key).is_none();
             terms.keys.extend(stored.keys.iter().filter(is_unlisted).cloned());
 
             if terms != *stored {

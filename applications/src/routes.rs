@@ -31,6 +31,7 @@ use state_machine::{
     usage_table::{self, Period},
 };
 use state_streams::stream_sessions::{self, Session, SessionState};
+use state_telephony::trunks;
 
 use crate::{
     usage_query::{PARAMETERS, UsageQuery},
@@ -224,6 +225,10 @@ async fn forget(
     let of_application = name.library();
     if !api.log.read(move |rows| library::usage(rows, &of_application)).await?.is_empty() {
         let message = "its library still has assets; delete them with one of its keys first";
+        return Err(NodeError::new(ErrorCode::PreconditionFailed, message).into());
+    }
+    if api.log.read(trunks::entries).await?.iter().any(|entry| name.owns(&entry.id)) {
+        let message = "it still has SIP trunks or dispatch rules; delete them first";
         return Err(NodeError::new(ErrorCode::PreconditionFailed, message).into());
     }
 

@@ -1,19 +1,23 @@
 // Two applications on one node, with public SDKs and real media.
 
 import { strict as assert } from "node:assert";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { after } from "node:test";
 
 import { EgressClient, EgressStatus, EncodedFileOutput, RoomServiceClient } from "livekit-server-sdk";
 
 import { agentStatus, enter, Worker } from "../harness/agents.mjs";
-import { APPLICATION_KEYS, BLOG, SHOP, streamLinks } from "../harness/applications.mjs";
-import { EAGER, film } from "../harness/library.mjs";
+import { APPLICATION_KEYS, BACKEND_GRANTS, BLOG, SHOP, streamLinks } from "../harness/applications.mjs";
+import { chatToken } from "../harness/chat.mjs";
+import { EAGER, film, LibraryClient } from "../harness/library.mjs";
+import { StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { FRAMEWORKS, startWorker } from "../harness/voice-agents.mjs";
 import { until } from "../harness/wait.mjs";
 import { Webhooks } from "../harness/webhook.mjs";
 import { MpsClient } from "./library/kit/mps.mjs";
-import { passOnForever } from "./live/kit/stream.mjs";
+import { decode, passOnForever } from "./live/kit/stream.mjs";
 
 /** @typedef {import("../harness/applications.mjs").Application} Application */
 /** @typedef {import("../harness/library.mjs").LibraryClient} Client */
@@ -189,4 +193,35 @@ scenario("an upload is in the application's library, which SubAppId chooses", sh
   assert.deepEqual(await findings(), [false, true, false, refused]);
   assert.deepEqual(await findings(SHOP.apiKey), [true, true, refused, refused]);
   assert.deepEqual(await findings(BLOG.apiKey), [false, refused, false, refused]);
+});
+
+extended("a recording outlasts the rotation of its key, and is billed once with its asset", {}, async ({ later }) => {
+  const secret = "the secret of the key that the shop gives up";
+  const usual = "library.recordings.enabled = true\n";
+  const config = `${usual}keys.old = "${secret}"\napplications.shop.keys = ["old", "shop-1"]`;
+  const node = await StoaNode.start({ config, env: { ...APPLICATION_KEYS, ...EAGER } });
+  later({ close: () => node.stop() });
+  const shop = await SHOP.backend(node);
+  const old = new LibraryClient(node, chatToken({ iss: "old", im: undefined, ...BACKEND_GRANTS }, secret));
+  const operator = new LibraryClient(node, chatToken({ sub: "operator", im: undefined, nodeAdmin: true }));
+
+  const egress = "/v1/rooms/shop--studio/egress";
+  await old.ask("POST", "/twirp/livekit.RoomService/CreateRoom", { name: "shop--studio" });
+  const { playback } = await old.ask("POST", egress, { video: { width: 160, height: 90 }, recording: {} });
+  await until("the egress to be live", async () => (await shop.ask("GET", egress)).state === "live");
+  await decode("ffmpeg", playback.flv, 2);
+  await writeFile(join(node.data, "stoa.toml"), usual + SHOP.section);
+  await operator.ask("POST", "/v1/config/reload");
+  await shop.ask("DELETE", egress);
+
+  const asset = await until("the asset", async () =>
+    (await shop.ask("GET", "/v1/assets")).assets.find(({ state }) => state === "ready"),
+  );
+  assert.deepEqual((await operator.ask("GET", "/v1/assets")).assets, []);
+  assert.equal((await shop.ask("GET", "/v1/recordings")).recordings.length, 1);
+
+  const { files } = await shop.ask("GET", `/v1/assets/${asset.id}/files`);
+  const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
+  const stored = async () => (await shop.ask("GET", "/v1/usage")).rows.at(-1).storedBytes;
+  await until("the stored bytes to be those of the asset", async () => (await stored()) === bytes, 90_000);
 });

@@ -208,7 +208,8 @@ function check(text) {
 
 /** Values for the keys whose default is missing or not valid. */
 const SAMPLES = {
-  keys: `{ ${KEY} = "${SECRET}" }`,
+  keys: `{ ${KEY} = "${SECRET}", shop = "${"0123456789abcdef".repeat(2)}" }`,
+  "applications.NAME.keys": '["shop"]',
   "rtc.bind": '"127.0.0.1"',
   "rtc.ice_servers.urls": '["stun:stun.example.org"]',
   "tls.bind": '"127.0.0.1"',
@@ -246,7 +247,7 @@ scenario("the program accepts every key of the reference, with the default that 
   const page = readFileSync(join(ROOT, KEYS_PAGE), "utf8").replaceAll("\n  ", " ");
   const lines = page.split("\n").flatMap((line) => {
     const header = /^#+ `(\[.*\])`$/.exec(line);
-    if (header) return [header[1]];
+    if (header) return [header[1].replace("NAME", "shop")];
 
     const [, key, facts] = /^- \*\*`(.*?)`\*\* \((.*?)\): /.exec(line) ?? [];
     if (!key) return [];

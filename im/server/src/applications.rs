@@ -5,7 +5,9 @@ use im_core::requests::ChatRequest;
 use platform_http::{Error, Reach};
 use proto::{
     application::Limit,
-    im::{ChatAction, ChatCommand, ChatReply, ConversationId, UserId},
+    im::{
+        ChatAction, ChatCommand, ChatReply, ConversationId, GroupId, UserId, command::GroupAction,
+    },
     store::Batch,
 };
 
@@ -28,6 +30,7 @@ impl Chat {
             request.action.iter().for_each(|action| action.visit_names(visit));
             request.ask.iter().for_each(|query| query.visit_names(visit));
         })?;
+        request.action.iter().try_for_each(|action| self.check_new_members(action))?;
 
         if let Some(application) = reach.application()
             && let Some(action) = request.action.as_ref().map(ChatAction::unguarded)
@@ -39,6 +42,31 @@ impl Chat {
             return Err(refusal.into());
         }
         Ok(())
+    }
+
+    /// Keeps even the cluster's own keys from mixing applications in a group. Its messages would
+    /// reach a member who can neither answer nor leave.
+    pub(crate) fn check_new_members(&self, action: &ChatAction) -> Result<(), Error> {
+        let reach_of =
+            |group: &GroupId| Reach::of_user(&self.shared.log.state().applications, group.as_str());
+        match action.unguarded() {
+            ChatAction::Group {
+                action: GroupAction::Remove { .. } | GroupAction::Ban { .. },
+                ..
+            } => Ok(()),
+            ChatAction::Group { group, .. } => {
+                require_all(&reach_of(group), |visit| action.visit_names(visit))
+            }
+            ChatAction::ImportGroups { groups } => groups.iter().try_for_each(|old| {
+                let reach = reach_of(&old.group);
+                old.new
+                    .members
+                    .iter()
+                    .chain([&old.owner])
+                    .try_for_each(|user| reach.require(user.as_str()))
+            }),
+            _ => Ok(()),
+        }
     }
 
     /// Whether a send repeats one whose answer was lost. Its client must not show it as failed.

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use live_core::failover::Input;
 use live_origin::registry::StreamRegistry;
+use platform_auth::Keys;
 use platform_log::{LogClient, limit_refusal};
 use proto::{
     application::{Limit, LimitReached},
@@ -18,10 +19,10 @@ use state_machine::{
 };
 use state_streams::stream_sessions::{self, SessionState};
 
-pub(crate) fn enforce(log: LogClient, registry: &StreamRegistry) {
+pub(crate) fn enforce(log: LogClient, keys: Keys, registry: &StreamRegistry) {
     registry.limit_sources(move |registry, stream| {
         // The stream keys of a former customer would otherwise work for up to a year.
-        let has_ended = |owner: &Application| owner.terms.is_removed && owner.terms.keys.is_empty();
+        let has_ended = |owner: &Application| owner.has_ended(|key| keys.contains(key));
         if log.state().applications.owner(stream.as_str()).is_some_and(has_ended) {
             return Err("the stream's application was removed".to_owned());
         }

@@ -166,6 +166,7 @@ impl LiveService {
         let recordings = &files.recordings;
         let jobs = files.open_jobs(&registry, worker.clone(), &data, recorded_max, &automatic)?;
         let joins = Joins::start(&log, recordings);
+        crate::application_limits::enforce(log.clone(), parts.api_keys.clone(), &registry);
         let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks, pulls_max);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
 
@@ -383,7 +384,6 @@ fn start_reports(
     viewer_events: &Reloadable<bool>,
     Cluster { log, mesh, webhooks, .. }: Cluster<'_>,
 ) -> StreamReports {
-    crate::application_limits::enforce(log.clone(), registry);
     StreamReports::start(log, mesh, registry).with_departures(DepartureReporter {
         log: log.clone(),
         registry: registry.clone(),

@@ -374,6 +374,10 @@ impl PhoneCall {
         grant: Grant,
     ) -> Result<(), Error> {
         let Placement { room, identity, .. } = placement;
+        let log = &self.phone.log;
+        let checked = log.state().check_limits_of_join(room, identity, grant.kind, log.log_time());
+        checked.map_err(platform_log::limit_refusal)?;
+
         let config = rule.room_config.clone().unwrap_or_default();
         let settings = room_settings(&config, &self.phone.node.room_policy.get().defaults);
         let specs = config.agents.into_iter().filter_map(dispatch_spec).collect();

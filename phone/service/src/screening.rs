@@ -11,6 +11,7 @@ use phone_core::{
     message::Message,
 };
 use platform_http::rate_limit::network_of;
+use proto::application::claimant;
 use state_telephony::trunks::{
     IncomingCall, Network, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch, best_trunk,
     matching_rules,
@@ -82,13 +83,25 @@ impl Phone {
         // A forwarded call has the number that was dialled in `To`, and ours in its first line.
         let forwarded =
             Parties { to: user_of(Uri::parse(invite.request_uri())), ..parties.clone() };
-        if self.claim_on(&entries, &forwarded) > self.claim_on(&entries, &parties) {
+        let claim = self.claim_on(&entries, &forwarded);
+        // One application may have forwarded its number to that of another.
+        let owner = |parties| claimant(&best_trunk(&entries, &incoming(parties))?.id);
+        let changes_hands =
+            matches!(claim, Some((true, _) | (_, true))) && owner(&forwarded) != owner(&parties);
+        if changes_hands || claim > self.claim_on(&entries, &parties) {
             parties = forwarded;
         }
         let call = incoming(&parties);
         let entry = best_trunk(&entries, &call)
             .ok_or_else(|| Refusal::new(403, "no_trunk", explain(&entries, &call)))?;
         let id = &entry.id;
+        if self.is_of_former_application(id) {
+            return Err(Refusal::new(
+                403,
+                "no_trunk",
+                format!("the application of {id} was removed"),
+            ));
+        }
         let (trunk, is_readable) = self.describe::<pb::SipInboundTrunkInfo>(entry);
         if !is_readable {
             let cause =
@@ -127,6 +140,11 @@ impl Phone {
         let trunk = entries.iter().find(|entry| entry.id == screened.trunk.sip_trunk_id)?;
         matches!(&trunk.scope, Scope::InboundTrunk(scope) if scope.mismatch(&call).is_none())
             .then(|| fitting_rules(&entries, &trunk.id, &call))
+    }
+
+    fn is_of_former_application(&self, trunk: &str) -> bool {
+        let has_key = |key: &str| self.node.api.keys.contains(key);
+        self.log.state().applications.owner(trunk).is_some_and(|owner| owner.has_ended(has_key))
     }
 
     /// How surely the called number is ours: whether its trunk lists it, and whether a rule or the

@@ -71,7 +71,7 @@ impl State {
     }
 
     /// Holds a join against the limits of the room's application. One that replaces a session of
-    /// the same identity is nothing new.
+    /// the same identity is nothing new, unless it is a telephone call.
     ///
     /// # Errors
     /// A limit is reached.
@@ -83,15 +83,15 @@ impl State {
         now: LogTime,
     ) -> Result<(), LimitReached> {
         let Some(owner) = self.applications.owner(room.as_str()) else { return Ok(()) };
+        if kind == ParticipantKind::Sip {
+            owner.check_meter(Limit::TelephoneMinutes, now)?;
+        }
         let present = self.rooms.participant(room, identity);
         if !is_counted(room, kind) || present.is_some_and(|who| is_counted(room, who.kind)) {
             return Ok(());
         }
 
         owner.check_meter(Limit::ParticipantMinutes, now)?;
-        if kind == ParticipantKind::Sip {
-            owner.check_meter(Limit::TelephoneMinutes, now)?;
-        }
         owner.check_count(Limit::Participants, || self.participants_of(&owner.name))
     }
 

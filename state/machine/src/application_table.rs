@@ -30,8 +30,8 @@ const APPLICATIONS: Table<Application> = Table::with_tag(TAG, 0);
 /// What the configuration says of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplicationTerms {
-    /// The names of its API keys. They stay confined to it when a configuration fails to list
-    /// them.
+    /// The names of all API keys that it has had. They stay confined to it when a configuration
+    /// fails to list them.
     pub keys: BTreeSet<String>,
     /// What is absent is not limited.
     pub limits: BTreeMap<Limit, u64>,
@@ -57,6 +57,12 @@ pub struct Application {
 }
 
 impl Application {
+    /// Whether its customer is gone: it was removed, and the asking node has none of its keys. A
+    /// leader with an older configuration so ends nothing on the other nodes.
+    pub fn has_ended(&self, has_key: impl Fn(&str) -> bool) -> bool {
+        self.terms.is_removed && !self.terms.keys.iter().any(|key| has_key(key))
+    }
+
     /// Refuses something new if a meter has reached the limit.
     ///
     /// # Errors

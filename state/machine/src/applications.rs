@@ -24,7 +24,7 @@ pub const APPLICATIONS_MAX: usize = 256;
 /// A change of an application.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ApplicationCommand {
-    /// Adds it, unless it exists. Any node does that.
+    /// Adds it, or if it exists only the keys. Any node does that.
     Add(ApplicationName, ApplicationTerms),
     /// Changes it, if it exists. Only the leader does that, so that differing nodes do not take
     /// turns.
@@ -90,7 +90,9 @@ fn add(
     terms: ApplicationTerms,
 ) -> Result<(), NodeError> {
     let applications = &tx.state().applications;
-    if applications.get(name.as_str()).is_some() {
+    if let Some(mut known) = applications.get(name.as_str()).cloned() {
+        known.terms.keys.extend(terms.keys);
+        application_table::put(tx, known);
         return Ok(());
     }
     if applications.all().count() >= APPLICATIONS_MAX {

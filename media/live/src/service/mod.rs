@@ -163,7 +163,11 @@ impl LiveTasks {
         if let Ok(task) = self.find(scope, id) {
             return Ok((task, false));
         }
-        if task.record.is_some() {
+        if task.record.is_some()
+            || task.snapshots.is_some()
+            || task.split.is_some()
+            || task.highlights.is_some()
+        {
             self.node.context.check_limit(scope, Limit::StoredBytes)?;
         }
         // Tencent Cloud's API takes the name from a URL.

@@ -124,3 +124,25 @@ fn only_its_own_section_opens_an_application_to_sign_up() {
         }
     });
 }
+
+#[test]
+fn no_group_mixes_applications_by_adoption_or_by_a_key_of_the_cluster() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        let node = world.node(config.clone()).await;
+        let [ada, _] = node.enroll(["ada", "mall--bob"]).await;
+        ada.post("/v1/groups", json!({ "id": "staff", "name": "Staff", "members": ["mall--bob"] }))
+            .ok()
+            .await;
+
+        super::Application("mall").configure(&mut config);
+        config["applications"]["mall"]["adopt"] = true.into();
+        assert_invalid(&node, config.clone(), "mall--bob is in the group staff").await;
+
+        ada.post("/v1/groups/staff/members/remove", json!({ "users": ["mall--bob"] })).ok().await;
+        node.reload(config).await;
+        let members = json!({ "members": [{ "user": "mall--bob" }] });
+        let import = node.backend().post("/v1/groups/staff/members/import", members);
+        assert_eq!(import.refused().await, NAME_NOT_OWNED);
+    });
+}

@@ -38,9 +38,12 @@ impl Before {
                 refusal => return refusal,
             }
         }
-        match terms {
-            None if has_failed_open => Verdict::FailedOpen,
-            terms => Verdict::Allowed(terms.unwrap_or_default()),
+        // A client that is let in unasked is asked about again soon, unless that would lose terms.
+        let terms = terms.unwrap_or_default();
+        if has_failed_open && terms == Grant::default() {
+            Verdict::FailedOpen
+        } else {
+            Verdict::Allowed(terms)
         }
     }
 

@@ -43,6 +43,7 @@ impl<'a> Importer<'a> {
             let count = batch.len();
             let command = ChatCommand { actor: Chat::by_backend(None), action: action(batch) };
             require_all(&self.reach, |visit| command.action.visit_names(visit))?;
+            self.chat.check_new_members(&command.action)?;
             commands.push((command, count));
         }
 
