@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { goLive } from "../e2e/live/kit/egress.mjs";
 import { decode, isLive, push } from "../e2e/live/kit/stream.mjs";
 import { Chatter, enroll, privately } from "../harness/chat.mjs";
+import { run } from "../harness/library.mjs";
 import { OPEN_STREAMS, ROOT } from "../harness/node.mjs";
 import { output } from "../harness/package.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
@@ -59,9 +60,12 @@ scenario("a stream that comes by RTMP plays as FLV and as HLS", shared, async ({
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`, { size: "320x180" }));
   await isLive(node, room);
 
+  // The two seconds count from the first picture, because the sound may begin before it.
+  const twoSeconds = ["-an", "-vf", "setpts=PTS-STARTPTS", "-t", "2", "-f", "null", "-"];
   for (const ending of ["flv", "m3u8"]) {
-    const { codec, pictures, log } = await decode("ffmpeg", `${node.http}/live/${room}.${ending}`, 2);
-    assert.deepEqual([codec, pictures], ["h264", 50], log);
+    const { stderr } = await run("ffmpeg", ["-i", `${node.http}/live/${room}.${ending}`, ...twoSeconds]);
+    assert.match(stderr, /Video: h264/);
+    assert.match(stderr, /frame= +50 .* Lsize=/);
   }
 });
 
@@ -73,10 +77,16 @@ scenario("the mixer makes a stream of a room", shared, async ({ room, later }) =
   assert.ok(codec === "h264" && pictures > 0, log);
 });
 
-for (const release of ["1633759", "482b4d42"]) {
+/** The checks of each release that start no worker. To name none is to run all. */
+const CHECKS = {
+  1633759: "",
+  "482b4d42": "unindexed older continued openapi routes fields metrics tencent proto commands keys sdks reference",
+};
+
+for (const [release, checks] of Object.entries(CHECKS)) {
   const check = async () => {
     const script = join(ROOT, "tests/released", release, "run.sh");
-    const command = `PATIENCE_S=300 ${withLibrariesOf(shared.root)} ${script} ${shared.root}/usr/bin/stoa`;
+    const command = `PATIENCE_S=300 ${withLibrariesOf(shared.root)} ${script} ${shared.root}/usr/bin/stoa ${checks}`;
     await output("sh", ["-c", command]).catch(({ stdout, stderr }) => assert.fail(stdout + stderr));
   };
   scenario(`the data and the clients of ${release} go on working`, shared, check, { timeoutMs: EMULATED_MS });

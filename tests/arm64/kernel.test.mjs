@@ -21,7 +21,7 @@ let api;
 
 before(async () => {
   const root = await installedServer();
-  await cp(join(ROOT, "tests/released/5882bd6"), join(root, "srv/released"), { recursive: true });
+  await cp(join(ROOT, "tests/released"), join(root, "srv/released"), { recursive: true });
   await cp(join(ROOT, "im/schema/stoa"), join(root, "srv/im/schema/stoa"), { recursive: true });
 
   const engines = join(root, "srv/engines");
@@ -96,7 +96,14 @@ test("the engines that have a build are installed and tested, and a face is foun
   assert.equal(steps[0].found?.faces, 1, JSON.stringify(steps));
 });
 
-// Of the releases' checks, only these start workers.
+// Of the releases' checks, only the following start workers.
 test("the data and the clients of 5882bd6 go on working", { timeout: EMULATED_MS }, async () => {
-  await machine.sh("systemctl stop stoa; PATIENCE_S=300 bash /srv/released/run.sh /usr/bin/stoa");
+  await machine.sh("systemctl stop stoa; PATIENCE_S=300 bash /srv/released/5882bd6/run.sh /usr/bin/stoa");
 });
+
+// A worker encodes the slate of their broadcast.
+for (const check of ["stopped", "killed", "log", "restored"]) {
+  test(`the data of 482b4d42 goes on working: ${check}`, { timeout: EMULATED_MS }, async () => {
+    await machine.sh(`systemctl stop stoa; PATIENCE_S=300 bash /srv/released/482b4d42/run.sh /usr/bin/stoa ${check}`);
+  });
+}

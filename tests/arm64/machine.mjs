@@ -19,7 +19,7 @@ const SHELL_PORT = 23;
 const READY = "the shell listens";
 const NETWORK_DRIVERS = ["drivers/virtio/*", "drivers/net/virtio_net.*", "*/failover.*", "*/net_failover.*"];
 
-/** What the machine gets beside the server's files: its first process, and a shell for each connection. */
+/** What the machine gets beside the server's files: its first process, a shell for each connection, and patience. */
 const FILES = {
   init: `#!/bin/sh
 modprobe -a virtio_mmio virtio_net
@@ -35,6 +35,7 @@ Accept=yes
 ExecStartPost=/bin/sh -c "echo ${READY} > /dev/console"
 `,
   "etc/systemd/system/shell@.service": "[Service]\nExecStart=-/bin/bash\nStandardInput=socket\nStandardError=inherit\n",
+  "etc/systemd/system/stoa.service.d/emulated.conf": `[Service]\nTimeoutStartSec=${EMULATED_MS}ms\n`,
 };
 
 /**
@@ -77,7 +78,7 @@ export class Machine {
     const forwards = `hostfwd=tcp:127.0.0.1:${port}-:7880,hostfwd=tcp:127.0.0.1:${port + 1}-:${SHELL_PORT}`;
 
     // The processor of Graviton 2 and Ampere Altra, which has pages of every size.
-    const hardware = ["-machine", "virt", "-cpu", "neoverse-n1", "-smp", "2", "-m", "4G", "-nographic", "-no-reboot"];
+    const hardware = ["-machine", "virt", "-cpu", "neoverse-n1", "-smp", "2", "-m", "8G", "-nographic", "-no-reboot"];
     const network = ["-netdev", `user,id=lan,restrict=on,${forwards}`, "-device", "virtio-net-device,netdev=lan"];
     const options = "quiet panic=-1 systemd.wants=shell.socket systemd.mask=serial-getty@ttyAMA0.service";
     const software = ["-kernel", kernel, "-initrd", initramfs, "-append", options];
