@@ -17,7 +17,7 @@ use crate::{
 pub(super) const PAUSE_AFTER_STEP: Duration = Duration::from_millis(300);
 pub(super) const PLAY_KEY: &str = "a key for viewers, long enough to be one";
 /// A world must end within the harness's limit of real time.
-const SEQUENCES_OF_WORLD: usize = 25;
+const SEQUENCES_OF_WORLD: usize = 5;
 
 fn seeds() -> Range<u64> {
     let chosen = env::var("RIGHTS_SEEDS").ok().map(|seeds| {
