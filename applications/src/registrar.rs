@@ -93,6 +93,30 @@ impl Registrar {
         Ok(())
     }
 
+    /// Checks that the operator has a key left among `keys`.
+    ///
+    /// # Errors
+    /// Each key that the sections do not list has been an application's.
+    pub fn check_outside_key<'a>(
+        &self,
+        sections: &ApplicationSections,
+        keys: impl Iterator<Item = &'a str>,
+    ) -> Result<(), ConfigError> {
+        let known = &self.log.state().applications;
+        let listed = key_owners(sections);
+        let mut verdict = Ok(());
+        for key in keys.filter(|key| !listed.contains_key(*key)) {
+            let Some(former) = known.all().find(|any| any.terms.keys.contains(key)) else {
+                return Ok(());
+            };
+            let cause = format!(
+                "the key {key} stays confined to it; add one with a new name, to operate the cluster"
+            );
+            verdict = Err(ConfigError { name: former.name.to_string(), cause });
+        }
+        verdict
+    }
+
     /// Puts checked sections and the configured keys into force on this node.
     pub fn configure(&self, sections: &ApplicationSections, keys: Keys) {
         *self.configured.lock() = Configured { sections: sections.clone(), keys };

@@ -109,6 +109,8 @@ impl Reloader {
         applied.retain(|key| started.can_reload(key, &next));
         restart_required.retain(|key| !started.can_reload(key, &next));
         self.shared.applications.check(&next.applications).await?;
+        let keys = next.key_settings().secrets.keys().map(String::as_str);
+        self.shared.applications.check_outside_key(&next.applications, keys)?;
         self.apply(started, &next)?;
         let warnings = crate::defects::warnings(&next);
         let pending =

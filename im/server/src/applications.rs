@@ -10,6 +10,8 @@ use proto::{
     },
     store::Batch,
 };
+use state_chat_services::audience::Person;
+use tokio::time::Instant;
 
 use crate::chat::Chat;
 
@@ -44,8 +46,8 @@ impl Chat {
         Ok(())
     }
 
-    /// Keeps even the cluster's own keys from mixing applications in a group. Its messages would
-    /// reach a member who can neither answer nor leave.
+    /// Keeps even the cluster's own keys from mixing applications in a group or by an import.
+    /// Messages would reach a user who can neither answer nor leave.
     pub(crate) fn check_new_members(&self, action: &ChatAction) -> Result<(), Error> {
         let reach_of =
             |group: &GroupId| Reach::of_user(&self.shared.log.state().applications, group.as_str());
@@ -65,8 +67,27 @@ impl Chat {
                     .chain([&old.owner])
                     .try_for_each(|user| reach.require(user.as_str()))
             }),
+            ChatAction::ImportFriends { friends } => friends
+                .iter()
+                .try_for_each(|new| self.reach_of(&new.user).require(new.peer.as_str())),
+            ChatAction::ImportMessages { conversation, .. }
+            | ChatAction::ImportHistory { conversation, .. } => {
+                let mut owner = "";
+                conversation.visit_names(&mut |name| owner = name);
+                let reach = Reach::of_user(&self.shared.log.state().applications, owner);
+                require_all(&reach, |visit| action.visit_names(visit))
+            }
             _ => Ok(()),
         }
+    }
+
+    /// Ends the subscriptions to live chats and to presence whose names have got another owner.
+    pub(crate) fn follow_applications(&self) {
+        let applications = self.shared.log.state().applications.clone();
+        let is_foreign =
+            |user: &str, name: &str| applications.owner_name(user) != applications.owner_name(name);
+        self.live(|live| live.remove_foreign_members(Instant::now(), is_foreign));
+        self.hub(|hub| hub.end_foreign_subscriptions(is_foreign));
     }
 
     /// Whether a send repeats one whose answer was lost. Its client must not show it as failed.
@@ -89,6 +110,14 @@ impl Chat {
     /// Whether the application that owns an id lets people sign up. `None`: none owns it.
     pub(crate) fn application_allows_sign_up(&self, user: &str) -> Option<bool> {
         self.shared.log.state().applications.owner(user).map(|owner| owner.terms.allows_sign_up)
+    }
+}
+
+/// Refuses a foreign account. The identities of guests belong to their room.
+pub(crate) fn require_person(reach: &Reach, person: &Person) -> Result<(), Error> {
+    match person {
+        Person::Account(user) => reach.require(user.as_str()),
+        Person::Guest(_) => Ok(()),
     }
 }
 

@@ -37,7 +37,7 @@ use proto::{
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat_services::chat_invitations::ChatInvitations;
-use state_machine::{egress::Egresses, rooms::Rooms};
+use state_machine::{applications::Applications, egress::Egresses, rooms::Rooms};
 use state_operators::operators::Operators;
 use state_streams::stream_bans::StreamBans;
 use tokio::{
@@ -154,6 +154,7 @@ impl Chat {
         let mut egresses = self.shared.log.subscribe::<Egresses>();
         let mut operators = self.shared.log.subscribe::<Operators>();
         let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
+        let mut applications = self.shared.log.subscribe::<Applications>();
         let mut gifts = Box::pin(self.push_gifts());
         let mut slow_modes = Box::pin(self.follow_slow_modes());
         loop {
@@ -175,6 +176,7 @@ impl Chat {
                 update = egresses.next() => self.follow_broadcasts(update),
                 _rights_lost = operators.next() => self.check_room_tokens(None),
                 update = stream_bans.next() => self.follow_stream_bans(update),
+                _owners_changed = applications.next() => self.follow_applications(),
                 never = &mut gifts => match never {},
                 never = &mut slow_modes => match never {},
             }

@@ -32,6 +32,7 @@ use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 use crate::{
     Settings,
+    application_limits::{self, may_store},
     automatic_outputs::{self, Decision},
     buckets::Buckets,
     control,
@@ -159,14 +160,15 @@ impl LiveService {
 
         let reports = Reporter::start(&log);
         let nodes = NodeQuestions::new(&mesh, &registry);
-        let automatic = automatic_outputs::start(&nodes, &reloadable.output_rules, recorded_max);
+        let rules = &reloadable.output_rules;
+        let automatic = automatic_outputs::start(&nodes, rules, recorded_max, may_store(&log));
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
         let place = PublicAddress::new(settings.public_url, parts.member_url);
         let files = RecordedFiles::open(&registry, config, place, &reports, cluster).await?;
         let recordings = &files.recordings;
         let jobs = files.open_jobs(&registry, worker.clone(), &data, recorded_max, &automatic)?;
         let joins = Joins::start(&log, recordings);
-        crate::application_limits::enforce(log.clone(), parts.api_keys.clone(), &registry);
+        application_limits::enforce(log.clone(), parts.api_keys.clone(), &registry);
         let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks, pulls_max);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
 

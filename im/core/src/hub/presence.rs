@@ -181,6 +181,20 @@ impl Hub {
         }
     }
 
+    /// Ends the subscriptions for which `is_foreign(watcher, watched)` holds.
+    pub fn end_foreign_subscriptions(&mut self, is_foreign: impl Fn(&str, &str) -> bool) {
+        let ended: Vec<(UserId, UserId)> = self
+            .watchers
+            .iter()
+            .flat_map(|(watched, watchers)| watchers.iter().map(move |watcher| (watcher, watched)))
+            .filter(|(watcher, watched)| is_foreign(watcher.as_str(), watched.as_str()))
+            .map(|(watcher, watched)| (watcher.clone(), watched.clone()))
+            .collect();
+        for (watcher, watched) in ended {
+            self.stop_watching(&watcher, &BTreeSet::from([watched]));
+        }
+    }
+
     /// The presence of users, as a viewer sees it whom `blockers` have blocked.
     #[must_use]
     pub fn presences(

@@ -387,6 +387,20 @@ impl LiveChats {
         self.kick(now, room, |speaker| speaker.proof == AccessProof::Nothing);
     }
 
+    /// Removes the members without a credential for whom `is_foreign(user, room)` holds.
+    pub fn remove_foreign_members(
+        &mut self,
+        now: Instant,
+        is_foreign: impl Fn(&str, &str) -> bool,
+    ) {
+        let rooms: Vec<LiveChatId> = self.edges.keys().cloned().collect();
+        for room in rooms {
+            self.kick(now, &room, |member| {
+                member.proof == AccessProof::Nothing && is_foreign(&member.id, room.as_str())
+            });
+        }
+    }
+
     /// Removes a participant whom a moderator removed from the call. It may rejoin on the same
     /// terms as the call.
     pub fn follow_removal(&mut self, now: Instant, room: &LiveChatId, identity: &Identity) {

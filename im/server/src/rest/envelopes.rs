@@ -16,7 +16,7 @@ use state_chat_services::{
 };
 
 use super::{ChatCaller, live_chat::room_of, read};
-use crate::{Chat, gifts::person};
+use crate::{Chat, applications::require_person, gifts::person};
 
 /// How long an envelope is open unless its back end says.
 const LASTS_BY_DEFAULT: Duration = Duration::from_hours(1);
@@ -27,7 +27,7 @@ const CREATE: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Opens a paid red envelope in a live chat, once for each id.",
 )
-.names_in_path()
+.names_in_handler()
 .errors(&[ErrorCode::KeyUsed, ErrorCode::TooMany, ErrorCode::FieldLength]);
 const GET: Endpoint<ChatCaller> =
     Endpoint::get(ONE, ChatCaller::BACKEND, "Returns a red envelope with a page of its shares.")
@@ -46,7 +46,7 @@ const CLAIM: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Claims a share for somebody, or returns the one that they have.",
 )
-.names_in_path()
+.names_in_handler()
 .errors(&[
     ErrorCode::NotFound,
     ErrorCode::EnvelopeEmpty,
@@ -77,6 +77,7 @@ async fn create(
         admits_guests: spec.for_guests,
         lasts: spec.for_ms.map_or(LASTS_BY_DEFAULT, Duration::from_millis),
     };
+    terms.sender.iter().try_for_each(|sender| require_person(&request.caller.reach, sender))?;
     let id = EnvelopeId { room: room_of(&room)?, name: spec.id };
     let words = Words { name: spec.name, text: spec.text };
 
@@ -123,7 +124,9 @@ async fn claim(
 ) -> Result<ProtoJson<pb::RedEnvelopeShare>, Error> {
     let pb::RedEnvelopeClaimer { who, guest } = request.body()?;
     let id = EnvelopeId { room: room_of(&room)?, name };
-    chat.claim_envelope(id, person("who", &who, guest)?).await.map(ProtoJson)
+    let claimer = person("who", &who, guest)?;
+    require_person(&request.caller.reach, &claimer)?;
+    chat.claim_envelope(id, claimer).await.map(ProtoJson)
 }
 
 async fn change(

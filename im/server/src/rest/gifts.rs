@@ -14,7 +14,7 @@ use state_chat_services::{
 };
 
 use super::{ChatCaller, live_chat::room_of, read};
-use crate::{Chat, gifts::person};
+use crate::{Chat, applications::require_person, gifts::person};
 
 const PATH: &str = "/v1/rooms/{room}/live/gifts";
 
@@ -23,7 +23,7 @@ const ADD: Endpoint<ChatCaller> = Endpoint::post(
     ChatCaller::BACKEND,
     "Counts paid gifts, each id once, and shows them in a live chat. Returns the sums.",
 )
-.names_in_path()
+.names_in_handler()
 .errors(&[ErrorCode::KeyUsed, ErrorCode::FieldLength]);
 const RANKING: Endpoint<ChatCaller> = Endpoint::get(
     PATH,
@@ -46,7 +46,8 @@ async fn add(
     request: ApiRequest<ChatCaller, ProtoJson<pb::Gifts>>,
 ) -> Result<ProtoJson<pb::GiftRanking>, Error> {
     let pb::Gifts { gifts } = request.body()?;
-    let gifts = gifts.into_iter().map(read_gift).collect::<Result<_, _>>()?;
+    let gifts: Vec<Gift> = gifts.into_iter().map(read_gift).collect::<Result<_, _>>()?;
+    gifts.iter().try_for_each(|gift| require_person(&request.caller.reach, &gift.sender))?;
 
     let sum = chat.shared.submit::<Gifts>(&GiftCommand::Add(room_of(&room)?, gifts)).await?;
     Ok(ProtoJson(write_ranking(sum, Vec::new())))

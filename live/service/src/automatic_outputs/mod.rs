@@ -33,6 +33,7 @@ const ASK_AGAIN_AFTER: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 const UNRECORDED: &str = "the stream is not recorded: its node has reached live.recorded_max";
+const STORE_IS_FULL: &str = "the stream is not recorded: its application has reached stored_bytes";
 
 /// The streams of this node that have such outputs.
 pub(crate) type OutputsByStream = BTreeMap<StreamName, AutomaticOutputs>;
@@ -40,11 +41,12 @@ pub(crate) type OutputsByStream = BTreeMap<StreamName, AutomaticOutputs>;
 /// The decision, and its changes.
 pub(crate) type Decision = watch::Receiver<OutputsByStream>;
 
-/// Starts following this node's publishers.
+/// Starts following this node's publishers. A recording begins only if its stream `may_store`.
 pub(crate) fn start(
     nodes: &NodeQuestions,
     rules: &Reloadable<Vec<OutputRule>>,
     recorded_max: usize,
+    may_store: impl Fn(&str) -> bool + Send + Sync + 'static,
 ) -> Decision {
     metrics::counter!("stoa_live_recordings_refused_total").increment(0);
     let (decision, followed) = watch::channel(OutputsByStream::new());
@@ -52,6 +54,7 @@ pub(crate) fn start(
         registry: nodes.registry.clone(),
         nodes: nodes.clone(),
         recorded_max,
+        may_store: Box::new(may_store),
         streams: BTreeMap::new(),
         decision,
     };
@@ -63,6 +66,7 @@ struct Decider {
     registry: StreamRegistry,
     nodes: NodeQuestions,
     recorded_max: usize,
+    may_store: Box<dyn Fn(&str) -> bool + Send + Sync>,
     streams: BTreeMap<StreamName, KnownStream>,
     decision: watch::Sender<OutputsByStream>,
 }
@@ -188,8 +192,8 @@ impl Decider {
 
         for ((name, outputs), stream) in decided.iter_mut().zip(self.streams.values_mut()) {
             let is_new = outputs.record && !runs(name);
-            let is_over_limit = is_new && room == 0;
-            room = room.saturating_sub(is_new.into());
+            let is_over_limit = is_new && (room == 0 || !(self.may_store)(name.as_str()));
+            room -= usize::from(is_new && !is_over_limit);
             outputs.record &= !is_over_limit;
 
             let was_over_limit = std::mem::replace(&mut stream.is_over_limit, is_over_limit);
@@ -198,7 +202,8 @@ impl Decider {
             }
             // Again and again, because a new publisher begins without faults.
             if is_over_limit || was_over_limit {
-                let fault = is_over_limit.then(|| UNRECORDED.to_owned());
+                let cause = if room == 0 { UNRECORDED } else { STORE_IS_FULL };
+                let fault = is_over_limit.then(|| cause.to_owned());
                 self.registry.set_fault(name, FaultStage::Recording, fault);
             }
         }

@@ -27,7 +27,9 @@ fn record_cameras(registry: &StreamRegistry, recorded_max: usize) -> Decision {
     let mesh = Mesh::in_memory(&MemoryNetwork::default(), NodeId(1));
     let rule = OutputRule { streams: "cam*".into(), record: true, targets: Vec::new() };
     let nodes = NodeQuestions::new(&mesh, registry);
-    start(&nodes, &Reloadable::new(vec![rule]), recorded_max)
+    start(&nodes, &Reloadable::new(vec![rule]), recorded_max, |stream| {
+        !stream.starts_with("full--")
+    })
 }
 
 fn publish(registry: &StreamRegistry, name: &str, record: Option<bool>) -> Publisher {
@@ -52,6 +54,7 @@ async fn a_rule_or_an_answer_records_encoders_but_no_egress_and_no_input_of_a_fa
         publish(&registry, "cam1", None),
         publish(&registry, "cam2", Some(false)),
         publish(&registry, "other", None),
+        publish(&registry, "full--show", Some(true)),
         publish(&registry, "show~backup", Some(true)),
     ];
     let switcher = registry.publish_as(&"show".into()).unwrap();

@@ -5,7 +5,9 @@ use serde_json::{Value, json};
 use super::{NAME_NOT_OWNED, SHOP, two_applications};
 use crate::{
     chat::support::{assert_says, column, table},
-    harness::{API_KEY, API_SECRET, Client, Node, SECOND, pass, secret_of, simulate},
+    harness::{
+        API_KEY, API_SECRET, ChatSocket, Client, Node, SECOND, pass, secret_of, simulate, text,
+    },
 };
 
 async fn assert_invalid(node: &Node, config: Value, cause: &str) {
@@ -144,5 +146,46 @@ fn no_group_mixes_applications_by_adoption_or_by_a_key_of_the_cluster() {
         let members = json!({ "members": [{ "user": "mall--bob" }] });
         let import = node.backend().post("/v1/groups/staff/members/import", members);
         assert_eq!(import.refused().await, NAME_NOT_OWNED);
+    });
+}
+
+#[test]
+fn a_new_application_ends_the_subscriptions_of_users_outside() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, bob] = node.enroll(["ada", "shop--bob"]).await;
+        let outside = ChatSocket::connect(&ada, "phone").await;
+        let inside = ChatSocket::connect(&bob, "phone").await;
+        outside.ok(json!({ "presenceSubscribe": { "users": ["shop--bob"] } })).await;
+        for socket in [&outside, &inside] {
+            socket.ok(json!({ "liveJoin": { "room": "shop--stage" } })).await;
+        }
+
+        let mut config = json!({});
+        SHOP.configure(&mut config);
+        config["applications"]["shop"]["adopt"] = true.into();
+        node.reload(config).await;
+        pass(SECOND).await;
+        inside.ok(json!({ "presenceSet": { "status": "STATUS_BUSY", "text": "private" } })).await;
+        inside
+            .ok(json!({ "liveSend": { "room": "shop--stage", "content": text("private") } }))
+            .await;
+        pass(5 * SECOND).await;
+
+        let has_heard =
+            |socket: &ChatSocket| json!(socket.unasked_frames()).to_string().contains("private");
+        assert_eq!([&outside, &inside].map(has_heard), [false, true]);
+    });
+}
+
+#[test]
+fn a_reload_that_leaves_the_operator_only_a_confined_key_is_refused() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        let node = world.node(config.clone()).await;
+        node.reload(config.clone()).await;
+
+        config["applications"]["shop"]["keys"] = json!([API_KEY]);
+        assert_invalid(&node, config, "the key key-of-shop stays confined").await;
     });
 }

@@ -204,3 +204,25 @@ fn trunks_and_rules_belong_to_the_application_that_made_them() {
         }
     });
 }
+
+#[test]
+fn gifts_envelopes_and_imports_name_no_foreign_account() {
+    simulate(async |world| {
+        let node = world.node(two_applications()).await;
+        let shop = SHOP.backend(&node);
+        let cluster = node.backend();
+        let eve = "blog--eve";
+        let gift = json!({ "id": "1", "sender": eve, "kind": "rose", "price": 1 });
+        let envelope = json!({ "id": "1", "sender": eve, "amount": 9, "shares": 3 });
+        let friends = json!({ "friends": [{ "user": "shop--ada", "peer": eve }] });
+
+        for (backend, path, body) in [
+            (&shop, "/v1/rooms/shop--stage/live/gifts", json!({ "gifts": [gift] })),
+            (&shop, "/v1/rooms/shop--stage/live/envelopes", envelope),
+            (&shop, "/v1/rooms/shop--stage/live/envelopes/1/claims", json!({ "who": eve })),
+            (&cluster, "/v1/friends/import", friends),
+        ] {
+            assert_eq!(backend.post(path, body).refused().await, NAME_NOT_OWNED, "{path}");
+        }
+    });
+}
