@@ -19,12 +19,6 @@ use state_machine::{
 };
 use state_streams::stream_sessions::{self, SessionState};
 
-/// Whether a stream's application is below its limit of stored bytes.
-pub(crate) fn may_store(log: &LogClient) -> impl Fn(&str) -> bool + use<> {
-    let log = log.clone();
-    move |stream| log.check_meter(stream, Limit::StoredBytes).is_ok()
-}
-
 pub(crate) fn enforce(log: LogClient, keys: Keys, registry: &StreamRegistry) {
     registry.limit_sources(move |registry, stream| {
         // The stream keys of a former customer would otherwise work for up to a year.

@@ -21,7 +21,7 @@ use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_http::{ApiState, Authenticator, files::Files, rest::Endpoints};
 use platform_log::{LogClient, jobs::Runner};
-use proto::level::Level;
+use proto::{application::Limit, level::Level};
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
 use rooms_webhooks::Webhooks;
@@ -31,8 +31,7 @@ use storage_store::{Collection, Store};
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 use crate::{
-    Settings,
-    application_limits::{self, may_store},
+    Settings, application_limits,
     automatic_outputs::{self, Decision},
     buckets::Buckets,
     control,
@@ -150,9 +149,8 @@ impl LiveService {
         let room_links = RoomLinks::new(&settings, &parts, &listener);
         let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, store, .. } = parts;
         let reloadable = ReloadableSettings::new(&settings);
+        let buckets = open_buckets(&settings)?;
         let Settings { data, keys, pull_private_networks, pulls_max, recorded_max, .. } = settings;
-        let buckets = Buckets::open(&settings.store, &settings.egress_buckets);
-        let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
         let worker = egress::worker(&settings.worker);
         let cluster = Cluster { log: &log, mesh: &mesh, store: &store, webhooks: &webhooks };
         let (registry, hls) =
@@ -160,8 +158,7 @@ impl LiveService {
 
         let reports = Reporter::start(&log);
         let nodes = NodeQuestions::new(&mesh, &registry);
-        let rules = &reloadable.output_rules;
-        let automatic = automatic_outputs::start(&nodes, rules, recorded_max, may_store(&log));
+        let automatic = start_automatic_outputs(log.clone(), &nodes, &reloadable, recorded_max);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
         let place = PublicAddress::new(settings.public_url, parts.member_url);
         let files = RecordedFiles::open(&registry, config, place, &reports, cluster).await?;
@@ -392,6 +389,21 @@ fn start_reports(
         webhooks: webhooks.clone(),
         is_enabled: viewer_events.clone(),
     })
+}
+
+fn open_buckets(settings: &Settings) -> Result<Buckets, StartError> {
+    Buckets::open(&settings.store, &settings.egress_buckets)
+        .map_err(doing("reading live.store and egress.buckets"))
+}
+
+fn start_automatic_outputs(
+    log: LogClient,
+    nodes: &NodeQuestions,
+    settings: &ReloadableSettings,
+    recorded_max: usize,
+) -> Decision {
+    let may_store = move |stream: &str| log.check_meter(stream, Limit::StoredBytes).is_ok();
+    automatic_outputs::start(nodes, &settings.output_rules, recorded_max, may_store)
 }
 
 fn endpoints(
