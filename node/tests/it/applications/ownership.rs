@@ -67,18 +67,18 @@ fn a_user_without_a_prefix_and_one_of_an_application_do_not_reach_each_other() {
             user.patch("/v1/profile", json!({ "name": "Smith" })).ok().await;
         }
 
-        for (name, peer, stranger) in
+        for (name, peer, outsider) in
             [("ada", "bob", "shop--bob"), ("shop--ada", "shop--bob", "bob")]
         {
             let user = node.user(name);
             let friendship = format!("/v1/friends/requests?as={name}");
             for request in [
-                write(&user, stranger, "hello"),
-                user.get(&format!("/v1/profiles?users={stranger}")),
-                user.get(&format!("/v1/presence?users={stranger}")),
-                user.post("/v1/groups", json!({ "members": [stranger] })),
-                user.post("/v1/groups", json!({ "id": stranger })),
-                node.backend().post(&friendship, json!({ "user": stranger })),
+                write(&user, outsider, "hello"),
+                user.get(&format!("/v1/profiles?users={outsider}")),
+                user.get(&format!("/v1/presence?users={outsider}")),
+                user.post("/v1/groups", json!({ "members": [outsider] })),
+                user.post("/v1/groups", json!({ "id": outsider })),
+                node.backend().post(&friendship, json!({ "user": outsider })),
             ] {
                 assert_eq!(request.refused().await, NAME_NOT_OWNED);
             }
