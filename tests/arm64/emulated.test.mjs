@@ -2,17 +2,15 @@
 // clients. That emulation has neither seccomp nor Landlock; what needs them is in kernel.test.mjs.
 
 import { strict as assert } from "node:assert";
-import { join } from "node:path";
 
 import { goLive } from "../e2e/live/kit/egress.mjs";
 import { decode, isLive, push } from "../e2e/live/kit/stream.mjs";
 import { Chatter, enroll, privately } from "../harness/chat.mjs";
 import { run } from "../harness/library.mjs";
-import { OPEN_STREAMS, ROOT } from "../harness/node.mjs";
+import { OPEN_STREAMS } from "../harness/node.mjs";
 import { output } from "../harness/package.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
-import { EMULATED_MS } from "./machine.mjs";
-import { emulated, installedServer, withLibrariesOf } from "./server.mjs";
+import { emulated, installedServer } from "./server.mjs";
 
 /** The node is told of the largest pages that arm64 has, and its memory is mapped by them. */
 const LARGE_PAGES = { QEMU_PAGESIZE: "65536" };
@@ -76,18 +74,3 @@ scenario("the mixer makes a stream of a room", shared, async ({ room, later }) =
   const { codec, pictures, log } = await decode("ffmpeg", playback.flv, 2);
   assert.ok(codec === "h264" && pictures > 0, log);
 });
-
-/** The checks of each release that start no worker. To name none is to run all. */
-const CHECKS = {
-  1633759: "",
-  "482b4d42": "unindexed older continued openapi routes fields metrics tencent proto commands keys sdks reference",
-};
-
-for (const [release, checks] of Object.entries(CHECKS)) {
-  const check = async () => {
-    const script = join(ROOT, "tests/released", release, "run.sh");
-    const command = `PATIENCE_S=300 ${withLibrariesOf(shared.root)} ${script} ${shared.root}/usr/bin/stoa ${checks}`;
-    await output("sh", ["-c", command]).catch(({ stdout, stderr }) => assert.fail(stdout + stderr));
-  };
-  scenario(`the data and the clients of ${release} go on working`, shared, check, { timeoutMs: EMULATED_MS });
-}

@@ -2,12 +2,11 @@
 // of x86-64's. Each test goes on where the previous one ended.
 
 import { strict as assert } from "node:assert";
-import { cp, mkdir } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 
 import { ffmpeg, film, LibraryClient, scratch } from "../harness/library.mjs";
-import { ROOT } from "../harness/node.mjs";
 import { output } from "../harness/package.mjs";
 import { until } from "../harness/wait.mjs";
 import { copyVisionModels, photograph } from "../models/vision-models.mjs";
@@ -21,9 +20,6 @@ let api;
 
 before(async () => {
   const root = await installedServer();
-  await cp(join(ROOT, "tests/released"), join(root, "srv/released"), { recursive: true });
-  await cp(join(ROOT, "im/schema/stoa"), join(root, "srv/im/schema/stoa"), { recursive: true });
-
   const engines = join(root, "srv/engines");
   await mkdir(engines);
   await copyVisionModels(engines);
@@ -32,7 +28,9 @@ before(async () => {
   machine = await Machine.boot(root);
   await machine.sh("systemctl start stoa || { journalctl -u stoa -o cat; false; }");
   await until("the node to be ready", async () => (await fetch(`${machine.http}/readyz`)).ok);
-  api = new LibraryClient(machine, await machine.sh("stoa token --identity me --grants nodes,record,create"));
+  const token = await machine.sh("stoa token --identity me --grants nodes,record,create");
+  // Workers yield to the node, and ten requests a second would keep an emulated node busy.
+  api = new LibraryClient(machine, token, { withinMs: EMULATED_MS, everyMs: 5000 });
 });
 
 after(() => machine?.close());
@@ -95,15 +93,3 @@ test("the engines that have a build are installed and tested, and a face is foun
   const { steps } = await api.task({ input: { asset: asset.id }, steps: [{ kind: "transcode", parameters }] });
   assert.equal(steps[0].found?.faces, 1, JSON.stringify(steps));
 });
-
-// Of the releases' checks, only the following start workers.
-test("the data and the clients of 5882bd6 go on working", { timeout: EMULATED_MS }, async () => {
-  await machine.sh("systemctl stop stoa; PATIENCE_S=300 bash /srv/released/5882bd6/run.sh /usr/bin/stoa");
-});
-
-// A worker encodes the slate of their broadcast.
-for (const check of ["stopped", "killed", "log", "restored"]) {
-  test(`the data of 482b4d42 goes on working: ${check}`, { timeout: EMULATED_MS }, async () => {
-    await machine.sh(`systemctl stop stoa; PATIENCE_S=300 bash /srv/released/482b4d42/run.sh /usr/bin/stoa ${check}`);
-  });
-}

@@ -47,8 +47,9 @@ export async function film(name, { seconds = 4, size = "320x180", video = `tests
 export const libraryToken = (library = "admin", { key = KEY, secret = SECRET } = {}) => jwt.sign({ library }, secret, { issuer: key, expiresIn: "2h" });
 
 export class LibraryClient {
-  constructor(node, token = libraryToken()) {
-    Object.assign(this, { node, token });
+  /** `withinMs` and `everyMs` say for how long and how often it looks whether an asset or a task has ended. */
+  constructor(node, token = libraryToken(), { withinMs = TASK_WITHIN_MS, everyMs } = {}) {
+    Object.assign(this, { node, token, withinMs, everyMs });
   }
 
   /** Any request; a Buffer is sent as it is. */
@@ -102,6 +103,6 @@ export class LibraryClient {
       if (!states.includes(found.state)) throw new Error(JSON.stringify(found));
       return found;
     };
-    return until(`${path} to be ${states.join(" or ")}`, look, TASK_WITHIN_MS);
+    return until(`${path} to be ${states.join(" or ")}`, look, this.withinMs, this.everyMs);
   }
 }

@@ -7,7 +7,7 @@ const LOOK_EVERY_MS = 100;
 /**
  * Resolves with the first truthy value of `look`; fails with the last thing seen, or the last error, after `withinMs`.
  */
-export async function until(what, look, withinMs = WITHIN_MS) {
+export async function until(what, look, withinMs = WITHIN_MS, everyMs = LOOK_EVERY_MS) {
   const giveUpAt = performance.now() + withinMs;
   let last;
   while (performance.now() < giveUpAt) {
@@ -19,7 +19,7 @@ export async function until(what, look, withinMs = WITHIN_MS) {
       if (error.fatal) throw error;
       last = error;
     }
-    await new Promise((done) => setTimeout(done, LOOK_EVERY_MS));
+    await new Promise((done) => setTimeout(done, everyMs));
   }
   const told = last instanceof Error ? last.message : JSON.stringify(last);
   throw new Error(`waited ${withinMs / 1000} s for: ${what}; last seen: ${told}`);
