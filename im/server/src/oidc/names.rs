@@ -34,7 +34,8 @@ pub(super) fn display_name(identity: &Identity<'_>) -> String {
 
 /// A name in small letters of ASCII, with dots between its words; `None` if it has no such letter.
 fn stem_of(name: &str) -> Option<String> {
-    let plain = without_marks(&folded(name));
+    // Two hyphens end the prefix of an application.
+    let plain = without_marks(&folded(name)).replace("--", ".");
     let words = plain.split(|sign: char| !sign.is_ascii_alphanumeric() && !"-_".contains(sign));
     let mut stem = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(".");
     stem.truncate(STEM_BYTES_MAX);

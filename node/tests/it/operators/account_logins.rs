@@ -61,6 +61,7 @@ fn an_account_belongs_to_its_subject_whatever_the_names_and_nodes() {
             (json!({ "sub": "10", "given_name": "Łucja", "family_name": "Groß" }), "lucja.gross"),
             (json!({ "sub": "11", "name": "李".repeat(99) }), "user"),
             (json!({ "sub": "12", "preferred_username": "import" }), "import2"),
+            (json!({ "sub": "prefixed", "preferred_username": "shop--eve" }), "shop.eve"),
         ] {
             assert_eq!(log_in(&provider, &two, claims).await["tokens"]["user"], user);
         }
