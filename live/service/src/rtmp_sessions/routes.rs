@@ -154,8 +154,11 @@ async fn join(
     let mutes = read_mutes(&request.fields)?;
     sessions.require_level()?;
 
+    // An owner gets as many identities as they like from their own links.
+    let owner = sessions.api.log.state().owned_rooms.get(room.main_room()).map(|own| own.owner.clone());
+    let user = owner.as_ref().map_or_else(|| bearer.name(), |owner| owner.as_str());
     // Before the admission, which may write to the log.
-    let quotas = sessions.quotas.of(&room, &bearer.key, bearer.name());
+    let quotas = sessions.quotas.of(&room, &bearer.key, user);
     let permit = quotas.take(Resource::Session).ok_or_else(too_many_sessions)?;
 
     let base_url = sessions.base_url(&request.parts.headers);

@@ -89,3 +89,20 @@ fn concurrent_egresses_of_one_host_leave_half_to_others() {
         Host::new(&node, "yard", "colleague").start_egress().ok().await;
     });
 }
+
+#[test]
+fn the_hosts_of_one_owners_rooms_have_one_share_of_egresses() {
+    simulate(async |world| {
+        let config = json!({ "egress": { "active_per_key": 2 }, "meetings": { "owners": "all" } });
+        let node = world.node(config).await;
+        let [ada, bob] = node.enroll(["ada", "bob"]).await;
+
+        let mut tabs = Vec::new();
+        for (owner, host, status) in [(&ada, "one", 201), (&ada, "two", 403), (&bob, "three", 201)] {
+            let room = owner.post("/v1/owned-rooms", Value::Null).ok().await;
+            let room = string(&room["room"]);
+            tabs.push(SignalSocket::join(&node, &host_token(room, "teacher")).await);
+            assert_eq!(Host::new(&node, room, host).start_egress().await.status, status, "{host}");
+        }
+    });
+}

@@ -1,5 +1,6 @@
 //! The egresses that participants start.
 
+use crate::owned_rooms::owner_identity;
 use alloc::{boxed::Box, format, vec::Vec};
 
 use proto::{
@@ -41,7 +42,7 @@ impl Domain for ParticipantEgresses {
     }
 
     fn apply(tx: &mut Transaction<'_>, by_user: Self::Command) -> Result<Self::Output, NodeError> {
-        let ByUser { user, command, .. } = by_user;
+        let ByUser { mut user, command, .. } = by_user;
         let id = command.egress.clone();
         let is_repeated = tx.state().egresses.egress(&id).is_some();
         let start = match &command.action {
@@ -53,6 +54,10 @@ impl Domain for ParticipantEgresses {
         // The meeting's hosts could not stop it.
         if tx.state().admissions.is_ended_breakout(&start.room) {
             return Err(room::Reject::RoomNotFound { room: start.room.clone() }.into());
+        }
+        // An owner gets as many identities as they like from their own links.
+        if let Some(ownership) = tx.state().owned_rooms.get(start.room.main_room()) {
+            user.identity = owner_identity(&ownership.owner);
         }
         check_shares(tx, &user, &command, start)?;
         let started = Egresses::apply(tx, command)?;
