@@ -152,7 +152,7 @@ async fn host(
     token.name = Some(meetings.log().read(move |rows| display_name(rows, &owner)).await?);
     let sources = vec![owned_rooms::login_identity(login)];
     let token = token.with_lineage(&Lineage { seen, sources, ..Lineage::default() });
-    Ok(Json(OwnerToken { token: sign(&meetings, None, &token)? }))
+    Ok(Json(OwnerToken { token: request.caller.sign_room_token(&meetings.chat, token)? }))
 }
 
 fn sign(meetings: &Meetings, key: Option<&str>, token: &Token) -> Result<String, Error> {

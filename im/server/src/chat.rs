@@ -1,5 +1,7 @@
 //! I/O shell around chat's pure parts: queues to and from the node, locks and timers.
 
+use im_core::token::TokenOrigin;
+use crate::socket::guest_shares::GuestShares;
 use std::{
     collections::BTreeMap,
     ops::Deref,
@@ -77,6 +79,7 @@ pub struct Inner {
     pub(crate) entries: RequestLimits,
     /// Wrong passwords and refresh tokens, by network.
     pub(crate) failures: RequestLimits,
+    pub(crate) guest_shares: Arc<GuestShares>,
     pub(crate) replays: IdempotencyCache,
     requests: Requests,
     hub: Mutex<Hub>,
@@ -122,6 +125,7 @@ impl Chat {
             hasher: Hasher::new(processors),
             mint,
             attempts: RequestLimits::default(),
+            guest_shares: Arc::default(),
             entries: RequestLimits::default(),
             failures: RequestLimits::default(),
             replays: IdempotencyCache::default(),
@@ -547,7 +551,7 @@ impl Chat {
     /// Verifies a chat token: a login's, or an API key's with `im` or `imAdmin`. An account's token
     /// outlasts a removal from a room, whose host has no say over accounts; [`Self::check_access`]
     /// knows whether it is revoked.
-    pub(crate) fn verify(&self, token: &str) -> Result<Bearer, Error> {
+    pub(crate) fn verify(&self, token: &str) -> Result<(Bearer, TokenOrigin), Error> {
         let authenticator = &self.shared.authenticator;
         let tokens = self.tokens.get();
         tokens.verify_with(token, self.now_s(), |claims| authenticator.check_not_revoked(claims))

@@ -6,7 +6,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::Token;
+use aws_lc_rs::hmac;
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use crate::{Keys, Token};
 
 /// The claim with a [`Lineage`].
 pub(crate) const LINEAGE_CLAIM: &str = "stoaLineage";
@@ -38,9 +40,38 @@ pub struct Lineage {
     /// The broadcast from whose audience its bearer was invited.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broadcast: Option<EgressId>,
-    /// The operator who made the first link in the console.
+    /// The operator who made the first link in the console, or acted in an account's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operator: Option<OperatorSource>,
+    /// The API key of the chat token that was exchanged for it. That key need not have the grants
+    /// of rooms, so another one may sign.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<KeySource>,
+}
+
+/// An API key with its secret, as the source of a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeySource {
+    name: String,
+    /// Changes with the secret.
+    fingerprint: String,
+}
+
+impl Keys {
+    /// The configured key with this name, as a source.
+    #[must_use]
+    pub fn source(&self, name: &str) -> Option<KeySource> {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, self.secret(name)?.as_bytes());
+        let tag = hmac::sign(&key, b"stoa fingerprint of an API key");
+        let fingerprint = URL_SAFE_NO_PAD.encode(tag.as_ref().first_chunk::<9>()?);
+        Some(KeySource { name: name.to_owned(), fingerprint })
+    }
+
+    /// Whether that key is still configured, with the same secret.
+    #[must_use]
+    pub fn has_source(&self, source: &KeySource) -> bool {
+        self.source(&source.name).as_ref() == Some(source)
+    }
 }
 
 /// An operator as the source of a token.

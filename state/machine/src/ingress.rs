@@ -211,7 +211,7 @@ pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
                 seen: lineage.seen,
                 overruled: lineage.overruled,
                 sources: &lineage.sources,
-                has_operator_ended: false,
+                has_issuer_ended: false,
                 has_offer_lapsed: false,
             };
             tx.state().check_derivation(meeting, &maker.identity, derivation).is_err()

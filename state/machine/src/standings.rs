@@ -42,8 +42,8 @@ pub struct Derivation<'a> {
     pub overruled: Option<LogTime>,
     /// The people and links that it came through, the first one first.
     pub sources: &'a [Identity],
-    /// The operator who made the first of them has lost that right.
-    pub has_operator_ended: bool,
+    /// The operator or the API key behind the first of them has lost that right.
+    pub has_issuer_ended: bool,
     /// The link that gave it has expired, or the broadcast from which its bearer was invited is
     /// over. That ends it unless they have joined since the room opened.
     pub has_offer_lapsed: bool,
@@ -199,7 +199,7 @@ impl State {
             }
             harmless_until = harmless_until.max(standing.and_then(|own| own.inside_until));
         }
-        derivation.has_operator_ended
+        derivation.has_issuer_ended
     }
 
     fn is_breakout_open(&self, token: &RoomCredential<'_>, own: Option<&Standing>) -> bool {

@@ -3,6 +3,7 @@
 //!
 //! [`Tokens::verify`] is pure: time is an argument.
 
+use platform_auth::lineage::OperatorSource;
 use aws_lc_rs::{digest, hmac};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
@@ -46,6 +47,15 @@ pub enum Bearer {
     User(User),
     /// A back end or an administrator.
     Backend(Option<ApplicationName>),
+}
+
+/// Who has vouched for a bearer. The token of a login has neither.
+#[derive(Clone, Debug, Default)]
+pub struct TokenOrigin {
+    /// The API key that has signed the token.
+    pub key: Option<String>,
+    /// The operator whose session the token stands for.
+    pub operator: Option<OperatorSource>,
 }
 
 /// A user with a good token.
@@ -149,10 +159,10 @@ impl Tokens {
     /// # Errors
     /// [`Error::Auth`], or [`Error::GrantMissing`] for tokens of API keys that are not for chat.
     pub fn verify(&self, token: &str, now_s: u64) -> Result<Bearer, Error> {
-        self.verify_with(token, now_s, |_| Ok(()))
+        self.verify_with(token, now_s, |_| Ok(())).map(|(bearer, _)| bearer)
     }
 
-    /// As [`Self::verify`], with a further check of a back end's claims.
+    /// As [`Self::verify`], with a further check of a back end's claims. It also returns the origin.
     ///
     /// # Errors
     /// As [`Self::verify`], or that of `check_backend`.
@@ -161,7 +171,7 @@ impl Tokens {
         token: &str,
         now_s: u64,
         check_backend: impl FnOnce(&platform_auth::Claims) -> Result<(), Error>,
-    ) -> Result<Bearer, Error> {
+    ) -> Result<(Bearer, TokenOrigin), Error> {
         if token.is_empty() {
             return Err(AuthError::Missing.into());
         }
@@ -171,12 +181,14 @@ impl Tokens {
         let issuer: Issuer = jsonwebtoken::dangerous::insecure_decode_claims(token)
             .map_err(|_| AuthError::Malformed)?;
         if issuer.iss == ISSUER {
-            return self.verify_own(token, now_s).map(Bearer::User);
+            return Ok((Bearer::User(self.verify_own(token, now_s)?), TokenOrigin::default()));
         }
         let claims = self.keys.verify(token, now_s)?;
+        let operator = claims.token.lineage().and_then(|lineage| lineage.operator);
+        let origin = TokenOrigin { key: Some(claims.key.clone()), operator };
         // The subject of a back end's token is not a user: `as` names the user.
         if claims.token.flag("imAdmin") {
-            return check_backend(&claims).map(|()| Bearer::Backend(claims.application));
+            return check_backend(&claims).map(|()| (Bearer::Backend(claims.application), origin));
         }
         let user = match &claims.identity {
             Some(identity) => {
@@ -196,7 +208,7 @@ impl Tokens {
         let epoch = epoch.and_then(|epoch| u32::try_from(epoch).ok());
         // Issuers often date `nbf` back, which must not void a token made after a revocation.
         let issued_at_s = claims.token.iat_s().or_else(|| claims.token.issued_at_s());
-        Ok(Bearer::User(User {
+        let user = User {
             user: user.ok_or(Error::IdentityMissing)?,
             device: device
                 .map_err(|error| AuthError::Claim(format!("did is not a valid id: {error}")))?,
@@ -204,7 +216,8 @@ impl Tokens {
             epoch,
             issued_at_s: issued_at_s.filter(|_| epoch.is_none()),
             expires_at_s: claims.expires_at_s,
-        }))
+        };
+        Ok((Bearer::User(user), origin))
     }
 
     fn verify_own(&self, token: &str, now_s: u64) -> Result<User, Error> {

@@ -1,5 +1,7 @@
 //! The caller of chat's routes, also of those in other crates, and its rights.
 
+use im_core::token::TokenOrigin;
+use platform_auth::{AuthError, Token, lineage::Lineage};
 use axum::{
     extract::{FromRef, FromRequestParts},
     http::request::Parts,
@@ -30,6 +32,7 @@ pub(super) const USER_MISSING: Error =
 /// The caller, and the user it acts for.
 pub struct ChatCaller {
     bearer: Bearer,
+    origin: TokenOrigin,
     /// The user that acts, if one does.
     pub user: Option<UserId>,
     /// The names that it may touch: those of that user, or else those of its key.
@@ -129,6 +132,33 @@ impl ChatCaller {
         Ok(())
     }
 
+    /// Signs a room token for the acting user. Besides its own lineage, it ends with the API key
+    /// and the operator behind this request.
+    ///
+    /// # Errors
+    /// That key or the user's application was removed, or no key may sign the token.
+    pub fn sign_room_token(&self, chat: &Chat, token: Token) -> Result<String, Error> {
+        let keys = &chat.shared.keys;
+        // Logins outlast their application, and a key of the cluster would sign for them.
+        let state = chat.shared.log.state();
+        let application = state.applications.owner(self.acting_user()?.as_str());
+        if application.is_some_and(|own| own.has_ended(|key| keys.contains(key))) {
+            let message = "the user's application was removed";
+            return Err(NodeError::new(ErrorCode::ChatNotPermitted, message).into());
+        }
+
+        let source = |name| keys.source(name).ok_or(AuthError::UnknownKey);
+        let lineage = Lineage {
+            key: self.origin.key.as_deref().map(source).transpose()?,
+            operator: self.origin.operator.clone(),
+            ..token.lineage().unwrap_or_default()
+        };
+        keys.sign(None, &token.with_lineage(&lineage)).map_err(|error| {
+            tracing::error!(%error, "a room token for an account cannot be signed");
+            Error::Internal
+        })
+    }
+
     /// A key that identifies this caller.
     pub(super) fn name(&self) -> String {
         match &self.bearer {
@@ -153,7 +183,7 @@ where
 pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCaller, Error> {
     let query = parts.uri.query();
     let credentials = chat.shared.authenticator.credentials(&parts.headers, query);
-    let bearer = chat.verify(credentials.token().unwrap_or_default())?;
+    let (bearer, origin) = chat.verify(credentials.token().unwrap_or_default())?;
     let (now, limits) = (Instant::now(), chat.limits.get().rest);
     let caller = match bearer {
         Bearer::User(user) => {
@@ -161,10 +191,14 @@ pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCalle
             chat.attempts.second(now, name, limits.user_per_second)?;
             chat.check_access(&user).await?;
             let name = Some(user.user.clone());
-            ChatCaller { reach: chat.reach_of(&user.user), bearer: Bearer::User(user), user: name }
+            ChatCaller { reach: chat.reach_of(&user.user), bearer: Bearer::User(user), origin, user: name }
         }
         Bearer::Backend(application) => {
-            let name = name_of_backend(application.as_ref());
+            // An application can sign any claim, and would choose its bucket.
+            let name = match (&application, &origin.operator) {
+                (None, Some(operator)) => format!("operator {}", operator.name),
+                _ => name_of_backend(application.as_ref()),
+            };
             chat.attempts.second(now, name, limits.backend_per_second)?;
             let named = value_of_as(query)?;
             let named: Option<UserId> =
@@ -176,7 +210,7 @@ pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCalle
                 (None, Some(user)) => chat.reach_of(user),
                 _ => of_key,
             };
-            ChatCaller { user: named, reach, bearer: Bearer::Backend(application) }
+            ChatCaller { user: named, reach, bearer: Bearer::Backend(application), origin }
         }
     };
     caller.reach.check_route(parts)?;

@@ -256,11 +256,7 @@ async fn enter(
         chat.check_access(login).await?;
     }
 
-    let token = chat.shared.keys.sign(None, &token).map_err(|error| {
-        tracing::error!(%error, "a token for a conversation's call cannot be signed");
-        Error::Internal
-    })?;
-
+    let token = caller.sign_room_token(chat, token)?;
     let room = call.room.as_str().to_owned();
     Ok(ProtoJson(pb::ChatCallAccess { call: Some(to_wire(&call)), room, token }))
 }

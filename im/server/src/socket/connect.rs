@@ -1,5 +1,7 @@
 //! Chat socket handshake: first frame, authentication, and a new or resumed session.
 
+use std::net::IpAddr;
+use super::guest_shares::GuestPermit;
 use std::sync::Arc;
 
 use im_core::{
@@ -28,11 +30,12 @@ pub(super) async fn enter(
     chat: Chat,
     mut frame_socket: FrameSocket,
     who: Option<Principal>,
+    address: IpAddr,
     permit: SocketPermit,
 ) {
     // Boxed, so that an idle session does not hold the handshake's state.
-    match Box::pin(admit(&chat, &mut frame_socket, who)).await {
-        Ok(admitted) => ChatConnection::new(chat, frame_socket, admitted).run(permit).await,
+    match Box::pin(admit(&chat, &mut frame_socket, who, address)).await {
+        Ok((admitted, _guest_permit)) => { ChatConnection::new(chat, frame_socket, admitted).run(permit).await; }
         Err((close, error)) => {
             metrics::counter!("stoa_im_sockets_refused_total").increment(1);
             frame_socket.close(close, error.as_ref().map(output::error)).await;
@@ -54,7 +57,8 @@ async fn admit(
     chat: &Chat,
     frame_socket: &mut FrameSocket,
     who: Option<Principal>,
-) -> Result<ConnectedClient, HandshakeRefusal> {
+    address: IpAddr,
+) -> Result<(ConnectedClient, Option<Box<GuestPermit>>), HandshakeRefusal> {
     let (rid, connect) = first_frame(chat, frame_socket).await?;
     let who = match who {
         Some(who) if connect.token.is_empty() => who,
@@ -62,7 +66,11 @@ async fn admit(
     };
     let mut user = match who {
         Principal::User(user) => user,
-        Principal::Guest(guest) => return admit_guest(chat, frame_socket, rid, guest).await,
+        Principal::Guest(guest) => {
+let sockets_max = chat.shared.limiter.limits.get().sockets_max;
+let permit = chat.guest_shares.take(&guest, address, sockets_max).map_err(refused)?;
+return Ok((admit_guest(chat, frame_socket, rid, guest).await?, Some(Box::new(permit))));
+}
     };
     // Another node may have ended the login a moment ago.
     chat.catch_up().await.map_err(refused)?;
@@ -94,7 +102,7 @@ async fn admit(
         }
     }
     // A socket that broke meanwhile is noticed by the session, which then waits for the next one.
-    Ok(admitted)
+    Ok((admitted, None))
 }
 
 /// Admits a guest with a room token. There is nothing to load or resume, and no presence.

@@ -13,6 +13,7 @@ use axum::{
 mod connect;
 mod frame_socket;
 mod guest;
+pub(crate) mod guest_shares;
 mod session;
 
 use im_core::{
@@ -67,9 +68,9 @@ async fn open(
         return Error::Malformed("this endpoint needs a WebSocket upgrade").into_response();
     };
     let (parts, _) = request.into_parts();
+    let address = address(&parts.extensions);
     let let_in = || {
         let shared = &chat.shared;
-        let address = address(&parts.extensions);
         shared.limiter.join(tokio::time::Instant::now(), address)?;
         if shared.draining() {
             return Err(Error::Draining);
@@ -96,7 +97,7 @@ async fn open(
         None => return Error::Unsupported("no supported subprotocol was offered").into_response(),
     };
     upgrade.on_upgrade(move |socket| {
-        connect::enter(chat, frame_socket::FrameSocket::new(socket, codec), user, permit)
+        connect::enter(chat, frame_socket::FrameSocket::new(socket, codec), user, address, permit)
     })
 }
 
@@ -126,7 +127,8 @@ fn authenticate(chat: &Chat, token: &str) -> Result<Principal, Error> {
 
 /// The user of a token. Back ends have no sockets: they use the REST API.
 fn user_of(chat: &Chat, token: &str) -> Result<User, Error> {
-    match chat.verify(token)? {
+    let (bearer, _) = chat.verify(token)?;
+    match bearer {
         Bearer::User(user) => Ok(user),
         Bearer::Backend(_) => Err(Error::GrantMissing("im")),
     }

@@ -189,3 +189,20 @@ fn a_reload_that_leaves_the_operator_only_a_confined_key_is_refused() {
         assert_invalid(&node, config, "the key key-of-shop stays confined").await;
     });
 }
+
+#[test]
+fn a_login_gets_no_room_token_once_its_application_is_removed() {
+    simulate(async |world| {
+        let node = world.node(two_applications()).await;
+        SHOP.enroll(&node, ["ada"]).await;
+        let login = json!({ "user": "shop--ada", "device": "phone" });
+        let login = SHOP.backend(&node).post("/v1/sessions", login).ok().await;
+        let ada = node.anonymous().with_token(login["accessToken"].as_str().unwrap());
+        let room = ada.post("/v1/owned-rooms", Value::Null).ok().await;
+        let path = format!("/v1/owned-rooms/{}/token", room["room"].as_str().unwrap());
+        ada.post(&path, Value::Null).ok().await;
+
+        node.reload(json!({ "meetings": { "owners": "all" } })).await;
+        assert_eq!(ada.post(&path, Value::Null).refused().await, (403, 3007));
+    });
+}

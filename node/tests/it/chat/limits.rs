@@ -1,5 +1,6 @@
 //! The rate limits of sockets and of REST.
 
+use crate::harness::join_token;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
@@ -76,5 +77,36 @@ fn the_rates_of_rest_requests_and_of_logins_are_configuration() {
         for status in [401, 401, 429] {
             assert_eq!(node.anonymous().post("/v1/sessions", guess.clone()).await.status, status);
         }
+    });
+}
+
+#[test]
+fn one_guest_and_the_guests_of_one_address_leave_sockets_to_others() {
+    simulate(async |world| {
+        let node = world.node(json!({ "limit": { "sockets_max": 130 } })).await;
+        let open = async |identity: &str, address: &str| {
+            let client = node.anonymous().with_address(address);
+            let request = connect_request(&client.with_token(&join_token("hall", identity)));
+            (ChatSocket::open(&client).await, request)
+        };
+        let connect = async |identity, address| {
+            let (socket, request) = open(identity, address).await;
+            socket.ok(request).await;
+            socket
+        };
+
+        let mut sockets = join_all((0..64).map(|_| connect("eve", "192.0.2.1"))).await;
+        sockets.push(connect("ada", "192.0.2.1").await);
+        for (identity, address) in [("eve", "192.0.2.2"), ("bob", "192.0.2.1")] {
+            let (socket, request) = open(identity, address).await;
+            socket.tell(request).await;
+            socket.closed().await;
+        }
+        assert_eq!(node.metric("stoa_im_sockets_refused_total", &[]).await, 2);
+        connect("bob", "192.0.2.2").await;
+
+        drop(sockets);
+        pass(SECOND).await;
+        connect("eve", "192.0.2.1").await;
     });
 }

@@ -4,6 +4,7 @@
 mod blocks;
 mod calls;
 mod closed_rooms;
+mod exchanges;
 mod group;
 mod keys;
 mod meeting;

@@ -1,5 +1,6 @@
 //! The limits of passwords, refresh tokens and calls of the server API.
 
+use super::exchanges::sign_in;
 use futures_util::future::join_all;
 use serde_json::json;
 
@@ -105,5 +106,18 @@ fn a_participants_server_api_calls_are_limited_and_use_up_nobody_elses() {
 
         pass(SECOND).await;
         assert_eq!(statuses((0..=20).map(|_| list(&host))).await, expected[60..]);
+    });
+}
+
+#[test]
+fn an_operator_uses_up_no_chat_requests_of_others() {
+    simulate(async |world| {
+        let node = world.node(json!({ "chat": { "limits": { "backend_per_second": 1 } } })).await;
+        let busy = sign_in(&node, "busy", "admin").await;
+        let other = sign_in(&node, "other", "admin").await;
+
+        assert!(statuses((0..10).map(|_| busy.get("/v1/accounts"))).await.contains(&429));
+        other.get("/v1/accounts").ok().await;
+        node.backend().get("/v1/accounts").ok().await;
     });
 }

@@ -161,9 +161,9 @@ impl Authenticator {
             has_offer_lapsed: has_standings
                 && (lineage.link_exp.is_some_and(has_passed)
                     || lineage.broadcast.as_ref().is_some_and(is_over)),
-            has_operator_ended: lineage.operator.as_ref().is_some_and(|operator| {
+            has_issuer_ended: lineage.operator.as_ref().is_some_and(|operator| {
                 state.operators.has_lost_rights_since(&operator.name, operator.since_s)
-            }),
+            }) || lineage.key.as_ref().is_some_and(|key| !self.keys.has_source(key)),
         });
         if derivation.is_some_and(|derivation| has_stream_source_ended(state, room, derivation)) {
             return Err(AuthError::LinkEnded.into());
@@ -203,7 +203,7 @@ fn has_stream_source_ended(state: &State, room: &RoomName, derivation: Derivatio
         state.standing(room, source).is_some_and(|own| own.ended_at > Some(derivation.seen))
     };
     room.as_str().starts_with(RoomName::STREAM_PREFIX)
-        && (derivation.has_operator_ended
+        && (derivation.has_issuer_ended
             || derivation.has_offer_lapsed
             || derivation.sources.iter().any(has_ended))
 }

@@ -153,7 +153,7 @@ fn check_host(replica: &Replica, overruled: Option<LogTime>) -> Result<(), Lapse
         seen: LogTime(0),
         overruled,
         sources: &[HOSTS_LINK.into()],
-        has_operator_ended: false,
+        has_issuer_ended: false,
         has_offer_lapsed: false,
     };
     replica.machine.state().check_derivation(&"class".into(), &HOST.into(), derivation)

@@ -1,0 +1,65 @@
+//! The shares that guests have of a node's sockets. Those of an account are bounded by its devices.
+
+use std::{collections::HashMap, net::IpAddr, sync::Arc};
+
+use parking_lot::Mutex;
+use platform_http::{Error, rate_limit::network_of};
+
+use super::guest::Guest;
+
+/// Most sockets of one identity in one room. Lost ones count until they time out.
+const SOCKETS_OF_GUEST_MAX: usize = 64;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Holder {
+    Guest { room: String, identity: String },
+    /// Links and passes give one person as many identities as they ask for.
+    Network(IpAddr),
+}
+
+/// The open sockets of guests, by holder.
+#[derive(Debug, Default)]
+pub(crate) struct GuestShares(Mutex<HashMap<Holder, usize>>);
+
+/// Counts as one socket of a guest until it is dropped.
+pub(super) struct GuestPermit {
+    shares: Arc<GuestShares>,
+    holders: [Holder; 2],
+}
+
+impl GuestShares {
+    /// Room for one more socket. The guests of one network get half of the node's `sockets_max`.
+    pub(super) fn take(
+        self: &Arc<Self>,
+        guest: &Guest,
+        address: IpAddr,
+        sockets_max: usize,
+    ) -> Result<GuestPermit, Error> {
+        let person = Holder::Guest { room: guest.room.to_string(), identity: guest.speaker.id.clone() };
+        let network = Holder::Network(network_of(address));
+
+        let mut open = self.0.lock();
+        let count = |holder| open.get(holder).copied().unwrap_or_default();
+        if count(&person) >= SOCKETS_OF_GUEST_MAX || count(&network) >= sockets_max.div_ceil(2) {
+            return Err(Error::Overloaded);
+        }
+
+        let holders = [person, network];
+        for holder in &holders {
+            *open.entry(holder.clone()).or_default() += 1;
+        }
+        Ok(GuestPermit { shares: Arc::clone(self), holders })
+    }
+}
+
+impl Drop for GuestPermit {
+    fn drop(&mut self) {
+        let mut open = self.shares.0.lock();
+        for holder in &self.holders {
+            match open.get_mut(holder) {
+                Some(count) if *count > 1 => *count -= 1,
+                _ => drop(open.remove(holder)),
+            }
+        }
+    }
+}
