@@ -18,7 +18,7 @@ use proto::{
     id::ParticipantSid,
 };
 use state_calls::agents::id_from;
-use state_telephony::sip_calls::{Direction, Placement, SipCall};
+use state_telephony::sip_calls::{Direction, Placement, SipCall, SipCallCommand, SipCalls};
 use tokio::{sync::oneshot, time::Instant};
 
 use crate::{
@@ -202,6 +202,10 @@ impl PhoneCall {
         self.record().await?;
         let sid = self.join(placement, grant, None).await?;
         self.apply_decisions_inside().await?;
+
+        let id = self.record.id.clone();
+        let command = SipCallCommand::Dial { id, limits: self.phone.config.limits() };
+        self.phone.node.api.submit::<SipCalls>(&command).await?;
         Ok(sid)
     }
 }

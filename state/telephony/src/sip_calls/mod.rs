@@ -10,6 +10,7 @@ mod tests;
 use alloc::{boxed::Box, format, string::String, vec::Vec};
 
 use proto::{
+    application::Limit,
     error::{ErrorCode, NodeError},
     grant::{ParticipantKind, Permission},
     id::{Identity, NodeId, ParticipantSid, RoomName},
@@ -177,6 +178,12 @@ pub enum SipCallCommand {
         seen: Permission,
         permission: Permission,
     },
+    /// Its INVITE is about to leave. Only now does it count against the hour, because its room may
+    /// refuse a call that has begun.
+    Dial {
+        id: String,
+        limits: CallLimits,
+    },
 }
 
 /// The domain of telephone calls.
@@ -218,7 +225,8 @@ impl Domain for SipCalls {
                 }
                 call
             }
-            SipCallCommand::Transfer { id, limits } => {
+            SipCallCommand::Transfer { id, limits } => transfer(tx, &id, limits)?,
+            SipCallCommand::Dial { id, limits } => {
                 let call = find(tx, &id)?;
                 count_dialled(tx, limits)?;
                 call
@@ -322,7 +330,7 @@ fn begin(
             Some(seat) => parties::with_party(tx, &call, &seat.room, &seat.identity)?,
             None => None,
         };
-        count_dialled(tx, limits)?;
+        counts_with_another(tx, limits)?;
         // The join may still be refused, and the identity stays with its call until then.
         let is_taken = call
             .placement
@@ -335,6 +343,17 @@ fn begin(
 
     parties::sweep(tx);
     Ok(SipCall { began_at: tx.at, ..call })
+}
+
+fn transfer(tx: &mut Transaction<'_>, id: &str, limits: CallLimits) -> Result<SipCall, NodeError> {
+    let call = find(tx, id)?;
+    if let Some(seat) = &call.placement
+        && let Some(owner) = tx.state().applications.owner(seat.room.as_str())
+    {
+        owner.check_meter(Limit::TelephoneMinutes, tx.at)?;
+    }
+    count_dialled(tx, limits)?;
+    Ok(call)
 }
 
 /// Within the join's own command, so that no decision can come between.
@@ -356,6 +375,13 @@ fn call_of(rows: &dyn View, who: &Participant) -> Option<SipCall> {
 }
 
 fn count_dialled(tx: &mut Transaction<'_>, limits: CallLimits) -> Result<(), NodeError> {
+    let counts = counts_with_another(tx, limits)?;
+    COUNTS.put(tx, &[], &counts);
+    Ok(())
+}
+
+/// The counts with one more dialled call, if the hour has room for it.
+fn counts_with_another(tx: &Transaction<'_>, limits: CallLimits) -> Result<CallCounts, NodeError> {
     let now = tx.at.0 / MINUTE_MS;
     let mut counts = COUNTS.get(tx, &[]).unwrap_or_default();
     counts.dialled.retain(|(minute, _)| minute + HOUR_MINUTES > now);
@@ -367,8 +393,7 @@ fn count_dialled(tx: &mut Transaction<'_>, limits: CallLimits) -> Result<(), Nod
         Some((minute, calls)) if *minute == now => *calls += 1,
         _ => counts.dialled.push((now, 1)),
     }
-    COUNTS.put(tx, &[], &counts);
-    Ok(())
+    Ok(counts)
 }
 
 fn limit_reached(key: &str, limit: u32) -> NodeError {

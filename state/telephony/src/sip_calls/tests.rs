@@ -77,6 +77,7 @@ fn calls_and_transfers_count_against_the_hour() {
     let mut replica = Replica::new(DOMAINS);
     for id in ["a", "b"] {
         begin(&mut replica, id, Direction::Outbound, id).unwrap();
+        replica.apply::<SipCalls>(&SipCallCommand::Dial { id: id.into(), limits: LIMITS }).unwrap();
     }
     let transfer = SipCallCommand::Transfer { id: "a".into(), limits: LIMITS };
     replica.apply::<SipCalls>(&transfer).unwrap();
@@ -87,6 +88,15 @@ fn calls_and_transfers_count_against_the_hour() {
     assert!(early.unwrap_err().starts_with("sip.outbound_per_hour"));
     replica.at = replica.at + Duration::from_mins(1);
     begin(&mut replica, "c", Direction::Outbound, "c").unwrap();
+}
+
+#[test]
+fn calls_that_end_before_their_invite_leave_the_hour_to_others() {
+    let mut replica = Replica::new(DOMAINS);
+    for _ in 0..=LIMITS.outbound_per_hour {
+        begin(&mut replica, "a", Direction::Outbound, "1").unwrap();
+        end(&mut replica, "a").unwrap();
+    }
 }
 
 #[test]
