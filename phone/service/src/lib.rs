@@ -8,10 +8,11 @@
 //! how a call begins; `dial_in` the PINs of meetings; `member` its participant, and `rpc` the
 //! methods of that; `ending` why it ends; `workers` the processes that decode; `party` who is at
 //! its far end, and `decisions` what hosts have decided about them; `ports` its port for RTP;
-//! `credentials` what answers its carrier's challenges.
+//! `credentials` what answers its carrier's challenges; `attributes` those that only the node sets.
 
 mod api;
 mod attempts;
+mod attributes;
 mod audio;
 mod call;
 mod config;
@@ -41,6 +42,7 @@ mod workers;
 
 pub use self::{
     api::{Described, SipError},
+    attributes::writable_attributes,
     config::{SipConfig, SipConfigError},
     routes::endpoints,
     rpc::BackEndRpcs,

@@ -23,6 +23,7 @@ use tokio::{sync::oneshot, time::Instant};
 
 use crate::{
     SipError,
+    attributes::is_own_attribute,
     audio::Signal,
     call::{MediaPort, PhoneCall, until_ended},
     ending::Ending,
@@ -30,17 +31,6 @@ use crate::{
     options::CallOptions,
     service::{Phone, random_token},
 };
-
-/// A call may lack these of its own attributes. A request that passes on the attributes of an
-/// earlier call must not supply them.
-const OPTIONAL_OWN_ATTRIBUTES: [&str; 6] = [
-    "sip.callIDFull",
-    "sip.trunkID",
-    "sip.ruleID",
-    "sip.phoneNumber",
-    "sip.trunkPhoneNumber",
-    "sip.hostname",
-];
 
 /// A request to dial that has been checked.
 pub(crate) struct DialOrder {
@@ -129,11 +119,12 @@ fn prepare(phone: &Arc<Phone>, order: &DialOrder) -> Result<(PhoneCall, LineTask
         "" => format!("Phone {}", callee.user),
         given => given.to_owned(),
     };
+    // A request may pass on the attributes of an earlier call.
     let attributes = request
         .participant_attributes
         .clone()
         .into_iter()
-        .filter(|(key, _)| !OPTIONAL_OWN_ATTRIBUTES.contains(&key.as_str()))
+        .filter(|(key, _)| !is_own_attribute(key))
         .chain(call.own_attributes(&full_id, &callee.host));
     let grant = Grant {
         name,

@@ -91,6 +91,9 @@ scenario("a call is dialled once, within the limits, and sends its extension", s
   call.answer();
   await until("the extension", () => call.keys === "12#");
   await callerIn(node, room, "callee");
+  const stale = { "sip.callStatus": "dialing", ticket: "7" };
+  const { attributes } = await roomsOf(node).updateParticipant(room, "callee", { attributes: stale });
+  assert.deepEqual([attributes["sip.callStatus"], attributes.ticket], ["active", "7"]);
   const office = `${room}-office`;
   await roomsOf(node).createRoom({ name: office });
   await roomsOf(node).moveParticipant(room, "callee", office);

@@ -232,13 +232,16 @@ impl Rpc<'_> {
             return Err(NodeError::new(ErrorCode::GrantMissing, message).into());
         }
 
+        let log = &self.api.shared.log;
+        let written = request.attributes.into_iter().collect();
+        let attributes = phone_service::writable_attributes(log, &room, &identity, written).await?;
         let given = |text: String| (!text.is_empty()).then_some(text);
         let call = AdminCall::UpdateParticipant {
             room,
             identity,
             name: given(request.name),
             metadata: given(request.metadata),
-            attributes: request.attributes.into_iter().collect(),
+            attributes,
             permission,
         };
         self.describe(call).await

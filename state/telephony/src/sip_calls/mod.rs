@@ -370,7 +370,9 @@ fn note_party(tx: &mut Transaction<'_>, call: &SipCall, room: &RoomName, identit
     }
 }
 
-fn call_of(rows: &dyn View, who: &Participant) -> Option<SipCall> {
+/// The call under way that a participant of the kind SIP stands for.
+#[must_use]
+pub fn call_of(rows: &dyn View, who: &Participant) -> Option<SipCall> {
     find(rows, who.attributes.get("sip.callID")?).ok()
 }
 
