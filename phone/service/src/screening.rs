@@ -11,10 +11,9 @@ use phone_core::{
     message::Message,
 };
 use platform_http::rate_limit::network_of;
-use proto::application::claimant;
 use state_telephony::trunks::{
-    IncomingCall, Network, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch, best_trunk,
-    matching_rules,
+    IncomingCall, Network, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch,
+    application_of_number, best_trunk, matching_rules,
 };
 
 use crate::{
@@ -85,7 +84,7 @@ impl Phone {
             Parties { to: user_of(Uri::parse(invite.request_uri())), ..parties.clone() };
         let claim = self.claim_on(&entries, &forwarded);
         // One application may have forwarded its number to that of another.
-        let owner = |parties| claimant(&best_trunk(&entries, &incoming(parties))?.id);
+        let owner = |parties| application_of_number(&entries, &incoming(parties).called);
         let changes_hands =
             matches!(claim, Some((true, _) | (_, true))) && owner(&forwarded) != owner(&parties);
         if changes_hands || claim > self.claim_on(&entries, &parties) {
@@ -148,10 +147,12 @@ impl Phone {
     }
 
     /// How surely the called number is ours: whether its trunk lists it, and whether a rule or the
-    /// meetings do. `None`: no trunk takes the call.
+    /// meetings do. `None`: no trunk takes the call, and the number is no application's.
     fn claim_on(&self, entries: &[SipEntry], parties: &Parties) -> Option<(bool, bool)> {
         let call = incoming(parties);
-        let trunk = best_trunk(entries, &call)?;
+        let Some(trunk) = best_trunk(entries, &call) else {
+            return application_of_number(entries, &call.called).map(|_| (true, false));
+        };
         let is_of_trunk = matches!(&trunk.scope, Scope::InboundTrunk(it) if !it.called.is_empty());
         let rules = matching_rules(entries, &trunk.id, &call);
         let is_of_rule = rules.iter().any(|(_, rule)| !rule.called.is_empty());

@@ -160,14 +160,25 @@ impl RuleScope {
 }
 
 /// The trunk that takes a call: one that lists the called number beats one that lists none, and
-/// likewise for the caller and then the source.
+/// likewise for the caller and then the source. An application's number is for its trunks alone.
 #[must_use]
 pub fn best_trunk<'e>(entries: &'e [SipEntry], call: &IncomingCall) -> Option<&'e SipEntry> {
-    let fitting = entries.iter().filter_map(|entry| match &entry.scope {
+    let owner = application_of_number(entries, &call.called);
+    let of_owner = entries.iter().filter(|entry| claimant(&entry.id) == owner);
+    let fitting = of_owner.filter_map(|entry| match &entry.scope {
         Scope::InboundTrunk(scope) if scope.mismatch(call).is_none() => Some((scope.rank(), entry)),
         _ => None,
     });
     fitting.max_by_key(|(rank, _)| *rank).map(|(_, entry)| entry)
+}
+
+/// The application whose inbound trunk lists a number.
+#[must_use]
+pub fn application_of_number<'e>(entries: &'e [SipEntry], number: &PhoneNumber) -> Option<&'e str> {
+    entries.iter().find_map(|entry| match &entry.scope {
+        Scope::InboundTrunk(scope) if scope.called.contains(number) => claimant(&entry.id),
+        _ => None,
+    })
 }
 
 /// The rules that take a call of a trunk whatever its PIN, the best first. Those that name the

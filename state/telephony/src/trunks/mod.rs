@@ -21,7 +21,7 @@ use state_machine::{Domain, Growth, Table, Transaction, key};
 
 pub use self::matching::{
     InboundScope, IncomingCall, Network, PhoneNumber, PinDigest, RuleScope, TrunkMismatch,
-    best_trunk, matching_rules,
+    application_of_number, best_trunk, matching_rules,
 };
 
 /// Most trunks and rules together. Every node holds them in memory.

@@ -75,6 +75,17 @@ fn a_trunk_that_lists_the_number_beats_one_that_lists_none() {
 }
 
 #[test]
+fn a_call_that_an_application_refuses_goes_to_nobody_else() {
+    let entries = [trunk("ST_any", &[], &[]), trunk("shop--ST_a", &["+100"], &["10.1.0.0/16"])];
+    let best =
+        |called, source| best_trunk(&entries, &call(called, source)).map(|it| it.id.as_str());
+
+    assert_eq!(best("100", "10.1.0.1"), Some("shop--ST_a"));
+    assert_eq!(best("100", "10.2.0.1"), None);
+    assert_eq!(best("200", "10.2.0.1"), Some("ST_any"));
+}
+
+#[test]
 fn rules_rank_by_trunk_then_numbers_then_pin() {
     let entries = [
         rule("SDR_any", &[], &[], None),
