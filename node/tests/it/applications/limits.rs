@@ -139,6 +139,26 @@ fn messages_beyond_the_months_limit_are_refused_until_a_reload_raises_it() {
 }
 
 #[test]
+fn the_recording_of_an_egress_gets_the_prefix_once() {
+    simulate(async |world| {
+        let (mut config, _receiver) = limited(json!({})).await;
+        config["egress"] = json!({ "worker": "/bin/true" });
+        let node = world.node(config).await;
+        let backend = SHOP.backend(&node);
+
+        for (room, input_name, names) in
+            [("shop--hall", "", "{inputName}"), ("shop--yard", "blog--a", "shop--{inputName}")]
+        {
+            let create = "/twirp/livekit.RoomService/CreateRoom";
+            backend.post(create, json!({ "name": room })).ok().await;
+            let spec = json!({ "recording": { "names": "{inputName}", "inputName": input_name } });
+            let egress = backend.post(&format!("/v1/rooms/{room}/egress"), spec).ok().await;
+            assert!(egress.to_string().contains(&format!(r#""names":"{names}""#)), "{egress}");
+        }
+    });
+}
+
+#[test]
 fn a_full_store_refuses_each_way_to_store_more() {
     simulate(async |world| {
         let (mut config, _receiver) = limited(json!({ "stored_bytes": 0 })).await;

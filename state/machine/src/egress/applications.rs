@@ -46,6 +46,11 @@ pub(super) fn confine(
         _ => None,
     };
     let Some(recording) = recording else { return Ok(None) };
-    recording.names = owner.file_names(&recording.names);
+    let input = if recording.input_name.is_empty() { room.as_str() } else { &recording.input_name };
+    let has_prefix = input.strip_prefix(owner.prefix().as_str()).is_some_and(|it| !it.is_empty());
+    let inherits_prefix = has_prefix && recording.names.starts_with("{inputName}");
+    if !inherits_prefix {
+        recording.names = owner.file_names(&recording.names);
+    }
     Ok(Some(command))
 }
