@@ -12,6 +12,7 @@ use phone_core::{
 };
 use platform_http::Error;
 use proto::{
+    application::Limit,
     error::{ErrorCode, NodeError},
     grant::{Grant, ParticipantKind},
     room::{Participant, RoomSettings},
@@ -53,6 +54,7 @@ pub(crate) fn begin(
     flow: &Flow,
     tag: String,
 ) -> Result<(), Refusal> {
+    check_minutes(phone, &screened.trunk.sip_trunk_id)?;
     let unavailable = |cause: String| Refusal::new(503, "unavailable", cause);
     let options =
         first_options(phone, &screened, invite).map_err(|error| unavailable(error.to_string()))?;
@@ -93,6 +95,15 @@ pub(crate) fn begin(
         call.finish(ending).await;
     });
     Ok(())
+}
+
+/// The join checks this too, but a prompt for a PIN has answered the call by then.
+fn check_minutes(phone: &Phone, trunk: &str) -> Result<(), Refusal> {
+    let state = phone.log.state();
+    let Some(owner) = state.applications.owner(trunk) else { return Ok(()) };
+    owner
+        .check_meter(Limit::TelephoneMinutes, phone.log.log_time())
+        .map_err(|reached| Refusal::new(486, "limit", platform_log::limit_refusal(reached).message))
 }
 
 /// The options of the call's rule, or such as suit every rule that its PIN may choose.
