@@ -59,7 +59,8 @@ impl PhoneCall {
         let Some(number) = self.record.far_number() else { return Ok(aliases) };
 
         let digits = number.as_str();
-        let forms = [format!("+{digits}"), digits.to_owned(), self.phone.hidden_number(digits)];
+        let hidden = self.phone.hidden_number(digits, room.as_str());
+        let forms = [format!("+{digits}"), digits.to_owned(), hidden];
         let derived = forms.map(|form| Alias::new(format!("sip_{form}").into()));
         let noted = self.noted_identities(room).await?;
 

@@ -270,7 +270,9 @@ impl PhoneCall {
         let unique = id.trim_start_matches("SCL_");
         let (caller, shown) = match &number {
             Some(number) if rule.hide_phone_number => {
-                (self.phone.hidden_number(&from), last_digits(number, SHOWN_DIGITS))
+                // The caller's part of the room's name does not decide who owns the room.
+                let room = room_name(rule, "", &to);
+                (self.phone.hidden_number(&from, &room), last_digits(number, SHOWN_DIGITS))
             }
             Some(_) => (from.clone(), from.as_str()),
             // They must not replace each other, nor share an admission.

@@ -194,8 +194,13 @@ impl Phone {
     }
 
     /// What stands for a number in an identity. It is keyed, because numbers are easy to try.
-    pub(crate) fn hidden_number(&self, number: &str) -> String {
-        let mac = self.secret.mac("sip caller", &[PhoneNumber::new(number).as_str().as_bytes()]);
+    /// It differs by the room's application, so that two cannot compare their callers.
+    pub(crate) fn hidden_number(&self, number: &str, room: &str) -> String {
+        let state = self.log.state();
+        let number = PhoneNumber::new(number);
+        let mut parts = vec![number.as_str().as_bytes()];
+        parts.extend(state.applications.owner_name(room).map(|owner| owner.as_str().as_bytes()));
+        let mac = self.secret.mac("sip caller", &parts);
         hex::encode(mac.get(..8).unwrap_or_default())
     }
 

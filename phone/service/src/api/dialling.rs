@@ -66,7 +66,7 @@ impl PhoneService {
 
         let identity = match request.participant_identity.as_str() {
             "" if request.hide_phone_number => {
-                format!("sip_{}", self.0.hidden_number(&callee.user))
+                format!("sip_{}", self.0.hidden_number(&callee.user, &request.room_name))
             }
             "" => format!("sip_{}", callee.user),
             given => given.to_owned(),
