@@ -7,6 +7,7 @@ use livekit_protocol::{
 use platform_http::{Error, Reach};
 use proto::{application::claimant, room::model::NAME_BYTES_MAX};
 use rooms_agents::livekit::dispatch_spec;
+use state_calls::agents::check_specs;
 use state_telephony::trunks::{PinDigest, RuleScope, Scope};
 
 use super::{
@@ -86,10 +87,10 @@ fn check_room(rule: &pb::SipDispatchRuleInfo) -> Result<(), Error> {
     if config.egress.is_some() {
         return Err(unsupported("room_config.egress of a dispatch rule"));
     }
-    if config.agents.iter().any(|agent| dispatch_spec(agent.clone()).is_none()) {
-        return Err(Error::field("room_config.agents", "the restart policy is unknown"));
-    }
-    Ok(())
+    let field = "room_config.agents";
+    let specs: Option<Vec<_>> = config.agents.iter().cloned().map(dispatch_spec).collect();
+    let specs = specs.ok_or_else(|| Error::field(field, "the restart policy is unknown"))?;
+    check_specs(&[], &specs).map_err(|error| Error::field(field, error.message))
 }
 
 /// The rule of an application leads only into its rooms, whichever key changes it.

@@ -166,12 +166,12 @@ fn check_opening(
     Ok([create].into_iter().chain(set_delay).collect())
 }
 
-fn check_additions(
-    tx: &Transaction<'_>,
-    row: &RoomDispatches,
-    added: &[DispatchSpec],
-) -> Result<(), NodeError> {
-    if row.dispatches.len() + added.len() > DISPATCHES_OF_ROOM_MAX {
+/// Whether a room that has the dispatches `present` can take `added` too.
+///
+/// # Errors
+/// They are too many, or one has a field that is not valid.
+pub fn check_specs(present: &[Dispatch], added: &[DispatchSpec]) -> Result<(), NodeError> {
+    if present.len() + added.len() > DISPATCHES_OF_ROOM_MAX {
         let message = format!("a room may have {DISPATCHES_OF_ROOM_MAX} dispatches");
         return Err(NodeError::new(ErrorCode::TooMany, message));
     }
@@ -180,6 +180,15 @@ fn check_additions(
         check_length("metadata", spec.metadata.len(), METADATA_BYTES_MAX)?;
         check_length("attributes", attribute_bytes(spec), ATTRIBUTES_BYTES_MAX)?;
     }
+    Ok(())
+}
+
+fn check_additions(
+    tx: &Transaction<'_>,
+    row: &RoomDispatches,
+    added: &[DispatchSpec],
+) -> Result<(), NodeError> {
+    check_specs(&row.dispatches, added)?;
 
     let specs = row.dispatches.iter().map(|dispatch| &*dispatch.spec).chain(added);
     let bytes = specs.map(data_bytes).sum();

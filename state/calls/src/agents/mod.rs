@@ -40,7 +40,10 @@ pub use state_machine::{
     agent_table::AgentTable,
 };
 
-pub use self::{creation::id_from, dispatches::missing_specs};
+pub use self::{
+    creation::id_from,
+    dispatches::{check_specs, missing_specs},
+};
 
 /// Most pools of a cluster.
 pub const POOLS_MAX: usize = 1_024;
