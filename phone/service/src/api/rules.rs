@@ -170,7 +170,7 @@ impl PhoneService {
         self.patch(id, change).await
     }
 
-    /// `ListSIPDispatchRule`. A rule that names no trunk is one of every trunk.
+    /// `ListSIPDispatchRule`. A rule that names no trunk is one of every trunk of its owner.
     ///
     /// # Errors
     /// A list is too long, or the rows cannot be read.
@@ -181,8 +181,9 @@ impl PhoneService {
         let wanted = &request.trunk_ids;
         check_count("trunk_ids", wanted.len())?;
         let is_wanted = |rule: &pb::SipDispatchRuleInfo| {
+            let owner = claimant(&rule.sip_dispatch_rule_id);
             wanted.is_empty()
-                || rule.trunk_ids.is_empty()
+                || (rule.trunk_ids.is_empty() && wanted.iter().any(|id| claimant(id) == owner))
                 || rule.trunk_ids.iter().any(|id| wanted.contains(id))
         };
         self.list(&request.dispatch_rule_ids, request.page.clone(), is_wanted).await

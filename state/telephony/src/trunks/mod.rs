@@ -176,7 +176,8 @@ fn check_trunks_exist(
     };
     match rule.trunks.iter().find(|id| !is_inbound_trunk(id) && !was_named(id)) {
         Some(id) => {
-            let message = format!("trunk_ids has {id:?}, which is no inbound trunk");
+            let message =
+                format!("trunk_ids has {id:?}, which is no inbound trunk of the rule's owner");
             Err(NodeError::new(ErrorCode::SipEntryNotFound, message))
         }
         None => Ok(()),
