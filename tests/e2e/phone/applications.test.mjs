@@ -8,7 +8,7 @@ import { APPLICATION_KEYS, BLOG, SHOP } from "../../harness/applications.mjs";
 import { chatToken } from "../../harness/chat.mjs";
 import { LibraryClient } from "../../harness/library.mjs";
 import { StoaNode, WITH_KEY } from "../../harness/node.mjs";
-import { newNumber, roomsOf, SIP_SECTION } from "../../harness/phone/api.mjs";
+import { newNumber, roomsOf, SIP_SECTION, sipOf } from "../../harness/phone/api.mjs";
 import { Carrier } from "../../harness/phone/carrier.mjs";
 import { scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -30,6 +30,7 @@ async function numberOf(application, node) {
   });
   await backend.ask("POST", "/twirp/livekit.SIP/CreateSIPDispatchRule", {
     rule: { dispatchRuleDirect: { roomName: `${application.name}--line` } },
+    hidePhoneNumber: true,
   });
   return number;
 }
@@ -52,9 +53,29 @@ scenario("a call reaches only its number's application, and none that is spent o
   await until("the forwarded call", async () => (await rooms()).length > 0);
   assert.deepEqual(await rooms(), ["blog--line"]);
 
+  const identityIn = (room) =>
+    until(`a caller in ${room}`, async () => {
+      const [caller] = await roomsOf(node).listParticipants(room);
+      return caller?.tracks.length > 0 && caller.identity;
+    });
+  await carrier.call(node, CALLER, shopNumber);
+  const identity = await identityIn("shop--line");
+  assert.notEqual(identity, await identityIn("blog--line"));
+
+  const { sipTrunkId } = (await sipOf(node).listSipInboundTrunk()).find(({ numbers }) => numbers.includes(shopNumber));
+  await sipOf(node).createSipDispatchRule({ type: "direct", roomName: "office" });
+  assert.equal((await sipOf(node).listSipDispatchRule({ trunkIds: [sipTrunkId] })).length, 1);
+
+  const createRule = (body) => SHOP.client(node).send("POST", "/twirp/livekit.SIP/CreateSIPDispatchRule", body);
+  const rule = { dispatchRuleDirect: { roomName: "shop--private", pin: "12" } };
+  const roomConfig = { agents: [{ agentName: "x".repeat(600) }] };
+  assert.match((await createRule({ rule, roomConfig })).body.msg, /agent_name has 600 bytes/);
+  assert.equal((await createRule({ rule })).status, 200);
+
   await reload(`${configOf(BLOG, SHOP)}\nlimits.telephone_minutes_a_month = 0`, ({ limits }) => limits.length > 0);
   assert.equal(await statusOf(shopNumber), 486);
-  assert.deepEqual(await rooms(), ["blog--line"]);
+  const transfer = sipOf(node).transferSipParticipant("shop--line", identity, "tel:+15550122");
+  await assert.rejects(transfer, /telephone_minutes_a_month/);
 
   await reload(configOf(SHOP), ({ removed }) => removed);
   assert.equal(await statusOf(blogNumber), 403);
