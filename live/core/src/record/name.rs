@@ -15,6 +15,8 @@ pub const PARTIAL_SUFFIX: &str = ".part";
 const END: &str = "{endTime}";
 /// Longest value that is put into a name, in bytes.
 const VALUE_BYTES_MAX: usize = 64;
+/// Longest name of a stream, in bytes. It is not cut, because it tells whose a file is.
+const STREAM_BYTES_MAX: usize = 128;
 /// Longest name, in bytes: file systems take 255.
 const NAME_BYTES_MAX: usize = 230;
 /// Longest template, in bytes.
@@ -153,18 +155,18 @@ impl Naming {
         for piece in &self.template.pieces {
             match piece {
                 Piece::Text(text) => name.push_str(text),
-                Piece::InputName => push_plain(&mut name, &self.input_name),
+                Piece::InputName => push_plain(&mut name, &self.input_name, VALUE_BYTES_MAX),
                 Piece::InputFormat => name.push_str(codec),
                 Piece::Format => name.push_str(format),
                 Piece::Definition => {
                     let _ = write!(name, "{height}p");
                 }
-                Piece::TaskId => push_plain(&mut name, &self.task),
+                Piece::TaskId => push_plain(&mut name, &self.task, VALUE_BYTES_MAX),
                 Piece::Number => {
                     let _ = write!(name, "{number}");
                 }
-                Piece::StreamId => push_plain(&mut name, &self.stream),
-                Piece::Rand => push_plain(&mut name, &self.rand),
+                Piece::StreamId => push_plain(&mut name, &self.stream, STREAM_BYTES_MAX),
+                Piece::Rand => push_plain(&mut name, &self.rand, VALUE_BYTES_MAX),
                 Piece::StartTime => name.push_str(&Utc::from_unix_ms(start_ms).compact()),
                 Piece::EndTime => name.push_str(END),
             }
@@ -207,7 +209,7 @@ pub fn started<'a>(stream: &str, name: &'a str) -> Option<&'a str> {
     (is_time(start) && is_end && !end.contains('_')).then_some(start)
 }
 
-fn push_plain(name: &mut String, value: &str) {
+fn push_plain(name: &mut String, value: &str, bytes_max: usize) {
     let plain = |c: char| if u8::try_from(c).is_ok_and(is_name_byte) { c } else { '_' };
-    name.extend(value.chars().take(VALUE_BYTES_MAX).map(plain));
+    name.extend(value.chars().take(bytes_max).map(plain));
 }
