@@ -133,6 +133,7 @@ scenario(
         answers.every(({ url, headers }) => url.includes(alias) && headers.get("cache-control").startsWith("private")),
       );
       assert.equal(await errorAt(node, `/live/${alias}/captions/index.m3u8?as=${room}`), undefined);
+      await (await fetch(`${node.http}/live/${alias}/recorded/index.m3u8?start=1&as=${room}`)).text();
       assert.deepEqual(
         questions(({ stream }) => stream === alias).map(({ protocol }) => protocol),
         ["hls"],

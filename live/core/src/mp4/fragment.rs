@@ -8,7 +8,7 @@ use proto::media::MediaKind;
 use super::{
     AUDIO_TRACK, Tracks, VIDEO_HZ, VIDEO_TRACK,
     audio_timing::{AudioTiming, clock_hz},
-    write_box, write_u32s,
+    gaps, write_box, write_u32s,
 };
 use crate::media::{Frame, Time};
 
@@ -49,6 +49,8 @@ pub struct Fragmenter {
     audio_part: Option<(AudioTiming, u32)>,
     /// When the latest video frame began and how far it was from the one before, in ticks.
     last_video: Option<(u64, u64)>,
+    /// What is left out before the open fragment.
+    gap_ms: Option<u64>,
 }
 
 /// The samples of one track in the open fragment.
@@ -87,6 +89,7 @@ impl Fragmenter {
                 .as_ref()
                 .map(|audio| (AudioTiming::new(audio), clock_hz(audio))),
             last_video: None,
+            gap_ms: None,
         }
     }
 
@@ -97,6 +100,11 @@ impl Fragmenter {
         if let Some((clock, _)) = &mut self.audio_part {
             clock.restart();
         }
+    }
+
+    /// Has the open fragment state that an outage of this length is left out before it.
+    pub(crate) const fn mark_gap(&mut self, gap_ms: u64) {
+        self.gap_ms = Some(gap_ms);
     }
 
     /// Takes a frame into the open fragment. Frames of tracks that the stream does not have are
@@ -136,6 +144,7 @@ impl Fragmenter {
         let audio_hz = self.audio_part.as_ref().map_or(VIDEO_HZ, |(_, hz)| *hz);
         let ends = self.video.ends(VIDEO_HZ).max(self.audio.ends(audio_hz));
         let bytes = self.write();
+        self.gap_ms = None;
         self.video.clear();
         self.audio.clear();
         Some(Fragment { bytes, independent, begins, ends })
@@ -178,7 +187,8 @@ impl Fragmenter {
             if self.video.samples.is_empty() { 0 } else { 64 + 16 * self.video.samples.len() };
         let audio_len =
             if self.audio.samples.is_empty() { 0 } else { 68 + 8 * self.audio.samples.len() };
-        let moof_len = 24 + video_len + audio_len;
+        let gap_len = if self.gap_ms.is_some() { gaps::FRAGMENT_BOX_BYTES } else { 0 };
+        let moof_len = 24 + video_len + audio_len + gap_len;
         let mut out = Vec::with_capacity(moof_len + 8 + self.bytes());
         write_box(&mut out, *b"moof", |out| {
             write_box(out, *b"mfhd", |out| write_u32s(out, &[0, self.sequence]));
@@ -187,6 +197,9 @@ impl Fragmenter {
             }
             if audio_len > 0 {
                 self.audio.write_audio(out, moof_len + 8 + self.video.bytes);
+            }
+            if let Some(gap_ms) = self.gap_ms {
+                gaps::write_numbers(out, &[gap_ms]);
             }
         });
         write_box(&mut out, *b"mdat", |out| {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{AUDIO_TRACK, VIDEO_TRACK, write_box, write_u32s};
+use super::{AUDIO_TRACK, Gaps, VIDEO_TRACK, gaps::INDEX_BOX_BYTES_MAX, write_box, write_u32s};
 
 /// Most entries of an index: a day of recording.
 const ENTRIES_MAX: usize = 86_400;
@@ -19,6 +19,7 @@ pub struct Index {
     track: u32,
     /// Time in ticks of the track, and where the fragment begins.
     entries: Vec<(u64, u64)>,
+    pub(crate) gaps: Gaps,
 }
 
 impl Index {
@@ -26,7 +27,7 @@ impl Index {
     #[must_use]
     pub const fn new(has_video: bool) -> Self {
         let track = if has_video { VIDEO_TRACK } else { AUDIO_TRACK };
-        Self { track, entries: Vec::new() }
+        Self { track, entries: Vec::new(), gaps: Gaps::NONE }
     }
 
     /// A fragment that decoding can begin with, `at` bytes from the beginning of the file. `begins`
@@ -44,7 +45,7 @@ impl Index {
         let [size, name, _, len] = end.as_chunks::<4>().0 else { return None };
         let is_ours = *size == 16_u32.to_be_bytes() && name == b"mfro";
         let len = usize::try_from(u32::from_be_bytes(*len)).ok().filter(|_| is_ours)?;
-        let most = HEAD_BYTES + INDEX_END_BYTES + ENTRY_BYTES * ENTRIES_MAX;
+        let most = HEAD_BYTES + INDEX_END_BYTES + ENTRY_BYTES * ENTRIES_MAX + INDEX_BOX_BYTES_MAX;
         (HEAD_BYTES + INDEX_END_BYTES..=most).contains(&len).then_some(len)
     }
 
@@ -65,7 +66,9 @@ impl Index {
         };
         let all = rest.get(..count.checked_mul(ENTRY_BYTES)?)?;
         let entries = all.chunks_exact(ENTRY_BYTES).map(entry).collect::<Option<_>>()?;
-        Some(Self { track: u32::from_be_bytes(*track), entries })
+        let between = rest.get(all.len()..rest.len().saturating_sub(INDEX_END_BYTES));
+        let gaps = between.map_or(Gaps::NONE, Gaps::read);
+        Some(Self { track: u32::from_be_bytes(*track), entries, gaps })
     }
 
     /// When and where decoding can begin: ticks of the leading track, and bytes from the beginning
@@ -92,6 +95,7 @@ impl Index {
                     out.extend_from_slice(&[1, 1, 1]);
                 }
             });
+            self.gaps.write(out);
             let len = u32::try_from(out.len() + 16).unwrap_or(u32::MAX);
             write_box(out, *b"mfro", |out| write_u32s(out, &[0, len]));
         });

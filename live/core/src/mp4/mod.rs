@@ -9,6 +9,7 @@
 mod audio_timing;
 mod demux;
 mod fragment;
+mod gaps;
 mod index;
 mod init_segment;
 mod interleaver;
@@ -16,7 +17,7 @@ pub mod read;
 
 use std::sync::Arc;
 
-pub(crate) use self::audio_timing::opus_samples;
+pub(crate) use self::{audio_timing::opus_samples, gaps::Gaps};
 pub use self::{
     demux::{FileDemuxer, OpenDemuxer, UnplayableFile},
     fragment::{Fragment, Fragmenter},

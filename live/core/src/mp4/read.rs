@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use storage_formats::mp4::{BoxHeader, Mp4Box, boxes};
 
-use super::{AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK};
+use super::{AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK, gaps};
 use crate::media::Time;
 
 /// Longest box that is read as a whole, in bytes: a fragment of 10 s has a `moof` of 20 kB.
@@ -65,6 +65,7 @@ pub struct Moof {
     bytes: Vec<u8>,
     sequence_at: usize,
     tracks: Vec<TrackFragment>,
+    gap_ms: u64,
 }
 
 /// What a fragment holds of one track. Times in ticks of the track.
@@ -306,8 +307,15 @@ impl Moof {
         let (sequence_at, _) = find(moof, &[*b"mfhd"]).ok_or(ReadError::Malformed)?;
         let tracks = children(moof).filter(|child| child.is(b"traf")).map(TrackFragment::parse);
         let tracks = tracks.collect::<Result<_, _>>()?;
+        let gap_ms = children(moof).find_map(|it| gaps::read_numbers(it.whole).next()).unwrap_or(0);
         // The number of the fragment is behind version and flags.
-        Ok(Self { bytes: bytes.to_vec(), sequence_at: sequence_at + 4, tracks })
+        Ok(Self { bytes: bytes.to_vec(), sequence_at: sequence_at + 4, tracks, gap_ms })
+    }
+
+    /// The length of the outage that the recording leaves out before it, or 0.
+    #[must_use]
+    pub const fn gap_ms(&self) -> u64 {
+        self.gap_ms
     }
 
     /// What it holds, track by track.

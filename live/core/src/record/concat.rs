@@ -76,6 +76,7 @@ impl Mp4Concat {
             let later = self.later.as_ticks(self.first.hz(leading));
             self.index.push(begins.saturating_add(later), self.bytes);
         }
+        self.index.gaps.push(self.bytes, moof.gap_ms());
         self.bytes = self.bytes.saturating_add(len);
         self.sequence = self.sequence.wrapping_add(1);
         moof.moved(self.sequence, self.later, &self.first)
@@ -118,6 +119,7 @@ impl Mp4Repair {
     pub fn end(&self, growing: &str) -> Option<Finalization> {
         let made_ms = self.joiner.first.made_s.saturating_mul(1_000);
         let end_ms = made_ms.saturating_add(self.joiner.ends.as_ms());
+        let end_ms = end_ms.saturating_add(self.joiner.index.gaps.total_ms());
         Some(self.joiner.end(name::finished(growing, end_ms)?))
     }
 }

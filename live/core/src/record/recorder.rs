@@ -17,6 +17,8 @@ use crate::{
 
 /// Largest fragment, in bytes: one that grows faster than a disk is written earlier.
 const FRAGMENT_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// A shorter outage may be jitter, and counts towards the next one.
+const GAP_MS_MIN: u64 = 1_000;
 
 /// One recording: the files of one stream, one after the other.
 #[derive(Debug)]
@@ -207,19 +209,19 @@ impl Recorder {
         if is_start && self.file.as_ref().is_some_and(|file| file.is_full(frame, &self.rules)) {
             self.close(Some(frame));
         }
+        // It came earlier, if it had to wait for others.
+        let arrived_ms = wall_ms.saturating_sub(self.latest.since(frame.dts) / 1_000);
         // Audio may come before the first key frame, but a file goes on from nothing.
         let begins = std::mem::take(&mut self.begins);
         if self.file.is_none() {
             if !is_start && !begins {
                 return self.dropped.add(1, DropCause::Unwritable);
             }
-            // It came earlier, if it had to wait for others.
-            self.open(frame, wall_ms.saturating_sub(self.latest.since(frame.dts) / 1_000));
+            self.open(frame, arrived_ms);
         }
         let Some(file) = &mut self.file else { return self.dropped.add(1, DropCause::Unwritable) };
         if std::mem::take(&mut file.resumes) {
-            file.fragmenter.resume(frame.dts, file.ends);
-            file.fragment_from = frame.dts;
+            file.resume(frame, arrived_ms);
         }
         let passed = u128::from(frame.dts.since(file.fragment_from));
         let wanted = self.rules.fragment.as_micros();
@@ -282,10 +284,27 @@ impl Recorder {
 }
 
 impl OpenFile {
+    /// Goes on with this frame without a pause, and notes how much time that leaves out.
+    fn resume(&mut self, frame: &Frame, arrived_ms: u64) {
+        self.fragmenter.resume(frame.dts, self.ends);
+        self.fragment_from = frame.dts;
+
+        let gap_ms = arrived_ms.saturating_sub(self.end_ms());
+        if gap_ms >= GAP_MS_MIN {
+            self.fragmenter.mark_gap(gap_ms);
+            self.index.gaps.push(self.bytes, gap_ms);
+        }
+    }
+
+    /// When its last fragment ended, in milliseconds since 1970.
+    fn end_ms(&self) -> u64 {
+        self.start_ms + self.ends.as_ms() + self.index.gaps.total_ms()
+    }
+
     /// What finishes it behind its last fragment.
     fn finalization(&self) -> Finalization {
         let lasts_ms = self.ends.as_ms();
-        let name = name::finished(&self.name, self.start_ms + lasts_ms);
+        let name = name::finished(&self.name, self.end_ms());
         Finalization {
             name: name.unwrap_or_else(|| self.name.clone()),
             index: self.index.bytes(),

@@ -321,6 +321,15 @@ fn a_file_says_by_its_name_whose_it_is() {
     }
 }
 
+#[test]
+fn the_longest_name_of_a_stream_is_whole_in_its_files() {
+    let stream = "s".repeat(128);
+    let naming = Naming { stream: stream.clone(), ..naming("{streamId}_{startTime}_{endTime}") };
+    let growing = naming.growing(1, WALL_MS, FileMedia { format: "mp4", codec: "vp8", height: 720 });
+
+    assert_eq!(started(&stream, &finished(&growing, WALL_MS).unwrap()), Some("20261217-055737"));
+}
+
 /// What a playlist says of a file: the bytes of each segment.
 fn ranges(text: &str) -> Vec<(u64, u64)> {
     let ranges = text.lines().filter_map(|line| line.strip_prefix("#EXT-X-BYTERANGE:"));
@@ -378,4 +387,56 @@ fn a_recording_is_played_by_hls_while_it_grows_and_after() {
     let late = playlist(&listing, WALL_MS + 20_000, WALL_MS + 24_000, "").unwrap();
     assert!((1..5).contains(&ranges(&late).len()), "{late}");
     assert_eq!(playlist(&listing, WALL_MS + 60_000, u64::MAX, ""), None);
+}
+
+/// A file of 4 s, an outage of 18 s, and 4 s more. It is named by its end.
+fn record_with_outage() -> (String, Vec<u8>) {
+    let mut recorder = Recorder::new(Rules::default(), naming("{endTime}"));
+    for start_ms in [WALL_MS, WALL_MS + 22_000] {
+        for unit in stream(4, 25, 50) {
+            let passed = if let Unit::Frame(frame) = &unit { frame.dts.as_ms() } else { 0 };
+            recorder.push(unit, start_ms + passed);
+        }
+        recorder.on_break(start_ms + 4_000);
+    }
+    recorder.end(WALL_MS + 26_000);
+
+    let mut disk = Disk::default();
+    disk.follow(&mut recorder);
+    disk.files.pop_first().unwrap()
+}
+
+#[test]
+fn what_follows_an_outage_keeps_its_time_of_day_in_growing_finished_and_repaired_files() {
+    let (name, file) = record_with_outage();
+    let (head, moofs) = read(&file);
+    let mut walked = VodSegmentIndex::new(head.clone());
+    let mut repair = Mp4Repair::new(head.clone());
+    let mut whole = head.len;
+    for (moof, len) in moofs {
+        let media_at = usize::try_from(whole).unwrap() + moof.samples(VIDEO_TRACK)[0].bytes.start;
+        assert!(file[..media_at].ends_with(b"mdat"));
+        walked.fragment(&moof, whole, len);
+        repair.fragment(moof, len);
+        whole += len;
+    }
+    let repaired = repair.end("{endTime}.mp4.part").unwrap();
+    assert_eq!([name.as_str(), repaired.name.as_str()], ["20261217-055803.mp4"; 2]);
+
+    let indexed = |index: &[u8]| {
+        assert_eq!(Index::len_by(&index[index.len() - INDEX_END_BYTES..]), Some(index.len()));
+        VodSegmentIndex::indexed(head.clone(), &Index::read(index).unwrap(), whole)
+    };
+    let stored = indexed(&file[usize::try_from(whole).unwrap()..]);
+    for chapters in [&walked, &stored, &indexed(&repaired.index[..])] {
+        let files = [PlaylistFile { uri: "a.mp4", chapters, grows: false }];
+        let between = |from_s: u64, until_s: u64| {
+            playlist(&files, WALL_MS + from_s * 1_000, WALL_MS + until_s * 1_000, "")
+        };
+        let all = between(0, 60).unwrap();
+        assert!(all.contains("DATE-TIME:2026-12-17T05:57:59"), "{all}");
+        assert_eq!(ranges(&between(0, 21).unwrap()), ranges(&all)[..2]);
+        assert_eq!(ranges(&between(22, 60).unwrap()), ranges(&all)[2..]);
+        assert_eq!(between(5, 21), None);
+    }
 }

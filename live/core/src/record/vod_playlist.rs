@@ -5,7 +5,7 @@ use std::{fmt::Write as _, ops::Range, time::Duration};
 use crate::{
     media::Time,
     mp4::{
-        AUDIO_TRACK, Index, VIDEO_TRACK,
+        AUDIO_TRACK, Gaps, Index, VIDEO_TRACK,
         read::{FileHeader, Moof},
     },
     utc::Utc,
@@ -40,6 +40,7 @@ pub struct VodSegmentIndex {
     begins: Vec<(Time, u64)>,
     whole: u64,
     ends: Time,
+    gaps: Gaps,
 }
 
 /// A file in a playlist.
@@ -57,7 +58,7 @@ impl VodSegmentIndex {
     /// A file of which only the head is known.
     #[must_use]
     pub const fn new(head: FileHeader) -> Self {
-        Self { whole: head.len, head, begins: Vec::new(), ends: Time(0) }
+        Self { whole: head.len, head, begins: Vec::new(), ends: Time(0), gaps: Gaps::NONE }
     }
 
     /// A finished file whose index begins at the byte `whole`: nothing between is read.
@@ -67,7 +68,7 @@ impl VodSegmentIndex {
         let places = index.entries().iter().filter(|(_, at)| *at < whole);
         let begins = places.map(|(begins, at)| (Time::from_ticks(*begins, hz), *at)).collect();
         let ends = Time::from_ms(head.lasts_ms.into());
-        Self { head, begins, whole, ends }
+        Self { head, begins, whole, ends, gaps: index.gaps.clone() }
     }
 
     /// The next fragment, of `len` bytes.
@@ -77,6 +78,7 @@ impl VodSegmentIndex {
             self.begins.push((Time::from_ticks(begins, self.head.hz(leading)), at));
         }
         self.ends = self.ends.max(moof.ends(&self.head, leading).unwrap_or_default());
+        self.gaps.push(at, moof.gap_ms());
         self.whole = at.saturating_add(len);
     }
 
@@ -110,7 +112,7 @@ impl VodSegmentIndex {
                     last.bytes.end = at + len;
                 }
                 None => {
-                    let wall_ms = self.wall_ms(begins);
+                    let wall_ms = self.wall_ms(begins, at);
                     merged.push(VodSegment { wall_ms, duration: lasts, bytes: at..at + len });
                 }
             }
@@ -118,9 +120,10 @@ impl VodSegmentIndex {
         merged
     }
 
-    /// When something was recorded, in milliseconds since 1970.
-    const fn wall_ms(&self, at: Time) -> u64 {
-        self.head.made_s.saturating_mul(1_000).saturating_add(at.as_ms())
+    /// When a moment of the segment at the byte `at` was recorded, in milliseconds since 1970.
+    fn wall_ms(&self, time: Time, at: u64) -> u64 {
+        let passed_ms = time.as_ms().saturating_add(self.gaps.before_ms(at));
+        self.head.made_s.saturating_mul(1_000).saturating_add(passed_ms)
     }
 
     /// Begin, end and bytes of each segment. The last of a file that grows is not whole.
@@ -147,24 +150,28 @@ pub fn playlist(
     let query = if carried.is_empty() { String::new() } else { format!("?{carried}") };
     let mut is_first = true;
     'files: for PlaylistFile { uri, chapters, grows } in files {
-        let mut is_begun = false;
+        let mut previous_end_ms = None;
         for (begins, ends, at, len) in chapters.segments(*grows) {
-            if chapters.wall_ms(ends) <= from_ms || chapters.wall_ms(begins) >= until_ms {
+            let [begin_ms, end_ms] = [begins, ends].map(|time| chapters.wall_ms(time, at));
+            if end_ms <= from_ms || begin_ms >= until_ms {
                 continue;
             }
             if text.len() >= PLAYLIST_BYTES_MAX {
                 break 'files;
             }
-            if !is_begun {
+            if previous_end_ms.is_none() {
                 if !is_first {
                     text.push_str("#EXT-X-DISCONTINUITY\n");
                 }
                 let head = chapters.head.len;
                 let _ = writeln!(text, "#EXT-X-MAP:URI=\"{uri}{query}\",BYTERANGE=\"{head}@0\"");
-                let date = Utc::from_unix_ms(chapters.wall_ms(begins));
-                let _ = writeln!(text, "#EXT-X-PROGRAM-DATE-TIME:{date}");
-                (is_begun, is_first) = (true, false);
+                is_first = false;
             }
+            if previous_end_ms != Some(begin_ms) {
+                let date = Utc::from_unix_ms(begin_ms);
+                let _ = writeln!(text, "#EXT-X-PROGRAM-DATE-TIME:{date}");
+            }
+            previous_end_ms = Some(end_ms);
             let us = ends.since(begins);
             target_s = target_s.max(us.div_ceil(1_000_000));
             let (seconds, rest) = (us / 1_000_000, us % 1_000_000);
@@ -177,7 +184,7 @@ pub fn playlist(
     if is_first {
         return None;
     }
-    let ends_ms = |file: &PlaylistFile<'_>| file.chapters.wall_ms(file.chapters.ends);
+    let ends_ms = |file: &PlaylistFile<'_>| file.chapters.wall_ms(file.chapters.ends, u64::MAX);
     let grows = text.len() < PLAYLIST_BYTES_MAX
         && files.last().is_some_and(|file| file.grows && ends_ms(file) < until_ms);
     let (kind, end) = if grows { ("EVENT", "") } else { ("VOD", "#EXT-X-ENDLIST\n") };

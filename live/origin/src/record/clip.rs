@@ -15,7 +15,6 @@ use live_core::{
         read::{FileHeader, FileSection, Moof},
     },
     record::ConcatError,
-    utc::Utc,
 };
 
 use super::{DiskReserve, Recordings, files::walk, join::copy};
@@ -46,13 +45,11 @@ impl Recordings {
         reserve: DiskReserve,
     ) -> io::Result<Vec<Excerpt>> {
         let parts = self.parts_between(stream, span.start, span.end).await?;
-        let from = Utc::from_unix_ms(span.start).compact();
-        let earlier = parts.range(..=from).count().saturating_sub(1);
         let out = self.blocking(move |_| File::create(path)).await?;
         let excerpts = Vec::new();
         let mut clip =
             Clip { out, reserve, span, head: None, sequence: 0, ends: Time(0), excerpts };
-        for location in parts.values().skip(earlier) {
+        for location in parts.values() {
             let file = self.shared.open(location).await?;
             clip = self.blocking(move |_| clip.add(&file)).await?;
         }
@@ -117,18 +114,30 @@ impl Clip {
 /// The head of a file and its fragments for a span, if it has any.
 fn select(file: &File, span: &Range<u64>) -> io::Result<Option<(FileHeader, Vec<Fragment>)>> {
     let (mut head, mut fragments, mut ends) = (None, Vec::new(), Time(0));
-    let wall_ms = |head: &FileHeader, time: Time| head.made_s * 1_000 + time.as_ms();
+    // What outages have left out before the current fragment, and before the latest key frame.
+    let mut gaps_ms = 0_u64;
+    let mut gop_gaps_ms = 0;
+    let wall_ms = |head: &FileHeader, time: Time, gaps_ms: u64| {
+        (head.made_s * 1_000 + time.as_ms()).saturating_add(gaps_ms)
+    };
     walk(file, |section| {
+        if let FileSection::Fragment { moof, .. } = &section {
+            gaps_ms = gaps_ms.saturating_add(moof.gap_ms());
+        }
         match (section, &head) {
             (FileSection::Head(found), _) => head = Some(found),
             (FileSection::Fragment { at, len, moof }, Some(head))
-                if wall_ms(head, ends) < span.end =>
+                if wall_ms(head, ends, gaps_ms) < span.end =>
             {
                 let leading = if head.has_video { VIDEO_TRACK } else { AUDIO_TRACK };
                 let key_frame =
                     moof.start(head).map(|ticks| Time::from_ticks(ticks, head.hz(leading)));
-                if key_frame.is_some_and(|time| wall_ms(head, time) <= span.start) {
-                    fragments.clear();
+                if let Some(time) = key_frame {
+                    // The GOP before this key frame ends before any gap between the two.
+                    if wall_ms(head, time, gop_gaps_ms) <= span.start {
+                        fragments.clear();
+                    }
+                    gop_gaps_ms = gaps_ms;
                 }
                 let times = key_frame.unwrap_or(ends)..moof.ends(head, leading).unwrap_or(ends);
                 ends = times.end;
@@ -138,7 +147,7 @@ fn select(file: &File, span: &Range<u64>) -> io::Result<Option<(FileHeader, Vec<
         }
         Ok(())
     })?;
-    let overlaps = |head: &FileHeader| !fragments.is_empty() && wall_ms(head, ends) > span.start;
+    let overlaps = |head: &FileHeader| !fragments.is_empty() && wall_ms(head, ends, gop_gaps_ms) > span.start;
     Ok(head.filter(overlaps).map(|head| (head, fragments)))
 }
 
@@ -148,4 +157,69 @@ fn rebased(moof: Moof, sequence: u32, from: Time, to: Time, head: &FileHeader) -
         let [from, to] = [from, to].map(|time| time.as_ticks(head.hz(track.track)));
         track.begins.saturating_add(to).saturating_sub(from)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs::File, io::Write as _, sync::Arc};
+
+    use bytes::Bytes;
+    use live_core::{
+        media::{Frame, Time, Unit, VideoCodec, VideoConfig},
+        record::{Naming, Recorder, Rules, Step, Template},
+    };
+    use proto::media::MediaKind;
+
+    use super::select;
+
+    const WALL_MS: u64 = 1_797_487_057_000;
+
+    /// A file of 4 s, an outage of 18 s, and 4 s more, with a key frame every 2 s.
+    fn record_with_outage() -> File {
+        let naming = Naming {
+            template: Template::default(),
+            input_name: String::new(),
+            stream: "show".to_owned(),
+            task: String::new(),
+            rand: String::new(),
+        };
+        let config =
+            VideoConfig { codec: VideoCodec::Vp8, record: Bytes::new(), width: 320, height: 180 };
+        let mut recorder = Recorder::new(Rules::default(), naming);
+        for start_ms in [WALL_MS, WALL_MS + 22_000] {
+            recorder.push(Unit::Video(Arc::new(config.clone())), start_ms);
+            for ms in (0..4_000_u64).step_by(40) {
+                let at = Time(ms * 1_000);
+                let keyframe = matches!(ms, 0 | 2_000);
+                let data = Bytes::from_static(b"frame");
+                let frame = Frame { kind: MediaKind::Video, dts: at, pts: at, keyframe, data };
+                recorder.push(Unit::Frame(frame), start_ms + ms);
+            }
+            recorder.on_break(start_ms + 4_000);
+        }
+
+        let mut file = tempfile::tempfile().unwrap();
+        while let Some(step) = recorder.pop() {
+            if let Step::Write(bytes) = step {
+                file.write_all(&bytes).unwrap();
+            }
+        }
+        file
+    }
+
+    #[test]
+    fn a_clip_is_chosen_by_the_time_of_day_across_an_outage() {
+        let file = record_with_outage();
+        let file_ms = |from_s: u64, until_s: u64| {
+            let span = WALL_MS + from_s * 1_000..WALL_MS + until_s * 1_000;
+            let (_, fragments) = select(&file, &span).unwrap()?;
+            Some(fragments.first()?.times.start.as_ms()..fragments.last()?.times.end.as_ms())
+        };
+
+        assert_eq!(file_ms(0, 21), Some(0..4_000));
+        assert_eq!(file_ms(3, 23), Some(2_000..5_000));
+        assert_eq!(file_ms(5, 21), None);
+        assert_eq!(file_ms(10, 24), Some(4_000..6_000));
+        assert_eq!(file_ms(24, 26), Some(6_000..8_000));
+    }
 }

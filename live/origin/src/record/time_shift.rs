@@ -3,7 +3,7 @@
 //! Only files with the default name template can be attributed to a stream. They may be in the
 //! folder, in the catalog, growing on another node, or in S3.
 
-use std::{collections::BTreeMap, fs, io, sync::Arc};
+use std::{collections::BTreeMap, fs, io, sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -15,7 +15,7 @@ use axum::{
 use futures_util::StreamExt as _;
 use live_core::{
     record::{PARTIAL_SUFFIX, PlaylistFile, VodSegmentIndex, playlist, started},
-    url_signing::Protocol,
+    url_signing::{AccessRequest, Protocol},
     utc::Utc,
 };
 use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
@@ -87,9 +87,11 @@ async fn index(
     let answer = async {
         let asked = StreamRequest::of(request.into_parts().0);
         let request = asked.access_request(Protocol::Hls, &stream);
+        let span = TimeRange::parse(request.query);
+        // With the query that its files get, so that one answer of the back end covers them all.
+        let request = AccessRequest { query: &span.carried, ..request };
         let stream = recordings.shared.registry.admit_request(&request).await?;
         recordings.refuse_if_blocked(&stream).await?;
-        let span = TimeRange::parse(asked.parts.uri.query().unwrap_or_default());
         let found = recordings.playlist_of(&stream, &span).await;
         let text = found.map_err(|error| super::http::failed(&error))?;
         let text = text.ok_or(StreamError::NotFound)?;
@@ -134,7 +136,10 @@ struct TimeRange {
 impl TimeRange {
     fn parse(query: &str) -> Self {
         let mut span = Self { from_ms: 0, until_ms: u64::MAX, carried: String::new() };
-        let ms = |seconds: &str| seconds.parse::<u64>().ok().map(|s| s.saturating_mul(1_000));
+        let ms = |seconds: &str| {
+            let time = Duration::try_from_secs_f64(seconds.parse().ok()?).ok()?;
+            Some(u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+        };
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             match pair.split_once('=') {
                 Some(("start", at)) => span.from_ms = ms(at).unwrap_or(0),
@@ -193,6 +198,7 @@ impl Recordings {
 
         let wanted = first..=named(until_ms);
         parts.retain(|start, _| wanted.contains(start));
+        drop_ended(&mut parts, named(from_ms));
         Ok(parts)
     }
 
@@ -274,6 +280,14 @@ fn part(stream: &str, location: Location) -> Option<(String, Location)> {
     Some((started(stream, location.name())?.to_owned(), location))
 }
 
+/// Of the files that had begun by a time, keeps only the last: it has ended the others.
+fn drop_ended(parts: &mut Parts, time: String) {
+    let current = parts.range(..=time).next_back().map(|(start, _)| start.clone());
+    if let Some(current) = current {
+        *parts = parts.split_off(&current);
+    }
+}
+
 /// Whether an address names a file by such a time: nothing else is asked of a store.
 fn is_time(text: &str) -> bool {
     text.len() == 15 && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
@@ -285,4 +299,27 @@ fn with_cors(answer: Result<Response, Error>) -> Response {
     let all = HeaderValue::from_static("*");
     response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, all);
     response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Location, Parts, TimeRange, drop_ended};
+
+    #[test]
+    fn files_that_ended_before_the_start_take_no_room_in_a_playlist() {
+        let starts = ["20261217-050000", "20261217-060000", "20261217-070000"];
+        let part = |start: &str| (start.to_owned(), Location::Folder(String::new()));
+        let mut parts = Parts::from(starts.map(part));
+
+        drop_ended(&mut parts, "20261217-063000".to_owned());
+        assert_eq!(parts.into_keys().collect::<Vec<_>>(), ["20261217-060000", "20261217-070000"]);
+    }
+
+    #[test]
+    fn times_may_have_fractions_and_are_not_carried_on() {
+        let span = TimeRange::parse("start=1797487057.5&ticket=7&end=1797487060");
+
+        assert_eq!((span.from_ms, span.until_ms), (1_797_487_057_500, 1_797_487_060_000));
+        assert_eq!(span.carried, "ticket=7");
+    }
 }
