@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use live_core::failover::Input;
+use live_core::failover::public_name;
 use live_origin::registry::StreamRegistry;
 use platform_auth::Keys;
 use platform_log::{LogClient, limit_refusal};
@@ -77,9 +77,11 @@ fn streams_of(
 ) -> BTreeSet<StreamName> {
     let here = registry.list().into_iter().filter(|info| info.live && !info.copied);
     let all = here.map(|info| info.name).chain(registry.remote_streams().into_keys());
-    let own = all.filter(|name| owner.owns(name.as_str()) && Input::split(name.as_str()).is_none());
+    let own = all.filter(|name| owner.owns(name.as_str()));
 
-    let mut streams: BTreeSet<StreamName> = own.collect();
+    // A stream with a failover counts as soon as an input has an encoder, before it is on air.
+    let mut streams: BTreeSet<StreamName> =
+        own.map(|name| StreamName::from(public_name(name.as_str()))).collect();
     for egress in state.egresses.egresses().filter(|egress| egress.runs()) {
         streams.remove(&egress.stream);
     }
