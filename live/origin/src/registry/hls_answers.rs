@@ -99,6 +99,9 @@ impl Entry {
     fn is_valid(&self, now: Instant) -> bool {
         let is_current = self.slot.get().is_none_or(|(verdict, answered_at)| {
             let valid_for = match verdict {
+                Verdict::Allowed(grant) if grant.is_provisional => {
+                    grant.lifetime.unwrap_or(Duration::MAX).min(UNREVIEWED_FOR)
+                }
                 Verdict::Allowed(grant) => grant.lifetime.unwrap_or(Duration::MAX),
                 Verdict::FailedOpen => UNREVIEWED_FOR,
                 Verdict::Refused(_) | Verdict::FailedClosed => RETRY_AFTER,
@@ -146,6 +149,9 @@ mod tests {
         assert_eq!(asked_again_after(Verdict::Allowed(limited)), lifetime);
         assert_eq!(asked_again_after(Verdict::Refused(String::new())), Some(RETRY_AFTER));
         assert_eq!(asked_again_after(Verdict::FailedOpen), Some(UNREVIEWED_FOR));
+
+        let provisional = Grant { lifetime, is_provisional: true, ..Grant::default() };
+        assert_eq!(asked_again_after(Verdict::Allowed(provisional)), Some(UNREVIEWED_FOR));
     }
 
     #[test]

@@ -38,12 +38,12 @@ impl Before {
                 refusal => return refusal,
             }
         }
-        // A client that is let in unasked is asked about again soon, unless that would lose terms.
+        // A client that is let in unasked is asked about again soon.
         let terms = terms.unwrap_or_default();
         if has_failed_open && terms == Grant::default() {
             Verdict::FailedOpen
         } else {
-            Verdict::Allowed(terms)
+            Verdict::Allowed(Grant { is_provisional: has_failed_open, ..terms })
         }
     }
 
