@@ -168,8 +168,8 @@ pub enum StreamError {
     /// The back end refused, with this message.
     #[error("{0}")]
     Refused(String),
-    /// The back end that must approve does not answer.
-    #[error("the back end that must approve this does not answer")]
+    /// The back end that must approve gives no valid answer.
+    #[error("the back end that must approve this gives no valid answer")]
     Unanswered,
     /// This is an edge that reaches no upstream, and so knows neither streams nor bans.
     #[error("this edge has no upstream; its log says why")]
