@@ -21,7 +21,7 @@ use proto::{
 };
 
 use super::{GroupContext, Rank, channel, import, info};
-use crate::{check, conversation, key, message, thread_cursor, tx::Tx};
+use crate::{check, conversation, key, message, mute::is_banned, thread_cursor, tx::Tx};
 
 /// How many of those who were removed are named in the conversation.
 const NAMED_MAX: usize = 20;
@@ -124,6 +124,9 @@ pub(crate) fn remove(
         let until = (until < LogTime(u64::MAX)).then_some(until);
         let ban = Ban { by: by.clone(), at: tx.at, until };
         removed.iter().for_each(|user| tx.put(key::ban(open.id, user), &ban));
+        for (user, _) in &failed {
+            ban_if_absent(tx, open, user, until);
+        }
     }
     if !removed.is_empty() {
         if open.policy.tips {
@@ -134,6 +137,21 @@ pub(crate) fn remove(
         emit_left(tx, open, removed, by);
     }
     Ok(ChatReply::Members { done, failed })
+}
+
+/// Leaving just before a removal does not escape its ban. A ban that lasts longer is kept.
+fn ban_if_absent(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    user: &UserId,
+    until: Option<LogTime>,
+) {
+    let end = |until: Option<LogTime>| until.unwrap_or(LogTime(u64::MAX));
+    let banned_until = is_banned(tx, open.id, user).map_or(tx.at, end);
+    if tx.level >= Level::RELEASE_0_4 && end(until) > banned_until {
+        // It refuses members and unknown accounts, whom the reply lists as failed already.
+        let _ = ban(tx, open, user, until);
+    }
 }
 
 /// Whether the group would have no owner without this member, and must have one.
