@@ -1,9 +1,11 @@
 //! Incremental purge of dismissed groups and deleted accounts.
 
 use alloc::{vec, vec::Vec};
+use core::cmp::Reverse;
 
 use proto::{
     im::{ConversationId, Entity, GroupId, Member, Role, UserConversation, UserId},
+    level::Level,
     store::{Direction, ScanControl, View},
 };
 
@@ -12,7 +14,7 @@ use super::{
     member::{emit_left, remove_membership, remove_rows, set_owner},
 };
 use crate::{
-    actor::VerifiedActor,
+    actor::{VerifiedActor, active},
     community::community_of,
     conversation,
     key::{self, Rest, table},
@@ -22,7 +24,7 @@ use crate::{
 
 /// About how many rows the end of one relation or membership touches.
 const ROWS_EACH: usize = 12;
-/// How many members are looked at to find who owns a group next.
+/// How many members are looked at to find who owns a group next, below level 5.
 const HEIRS_MAX: usize = 200;
 
 /// Forgets a dismissed group; returns how many rows that took, and whether it is done.
@@ -88,8 +90,10 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
     if !own.is_empty() {
         let mut used = 0;
         for (conversation, own) in &own {
-            used +=
-                ROWS_EACH + conversation.group().map_or(0, |id| channel::rows_of_leaving(tx, id));
+            used += ROWS_EACH;
+            if let Some(id) = conversation.group() {
+                used += channel::rows_of_leaving(tx, id) + rows_of_succession(tx, user, id);
+            }
             end_conversation(tx, user, conversation, own);
             if used >= budget {
                 break;
@@ -197,12 +201,50 @@ fn retire(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, mut membe
     info::end(tx, open);
 }
 
-/// The next owner: an administrator, or else a member, among the first members listed.
+/// How many rows [`next_owner`] reads when a user leaves a group, or its community. They count
+/// against the budget, so that one command searches at most one large group.
+fn rows_of_succession(tx: &Tx<'_>, user: &UserId, id: &GroupId) -> usize {
+    if tx.level < Level::RELEASE_0_4 {
+        return 0;
+    }
+
+    let group = ConversationId::Group(community_of(tx, id).unwrap_or_else(|| id.clone()));
+    match tx.read(&key::member(&group, user)) {
+        Some(Member { role: Role::Owner, .. }) => {
+            tx.read(&key::head(&group)).map_or(0, |head| head.members as usize)
+        }
+        Some(_) | None => 0,
+    }
+}
+
+/// The next owner, of all members. An active account counts most, then the role, then not being
+/// muted, and then the longest membership.
 fn next_owner(tx: &Tx<'_>, open: &GroupContext<'_>, owner: &UserId) -> Option<UserId> {
     let prefix = key::of_conversation(table::MEMBER, &open.conversation);
-    let mut members: Vec<(UserId, Member)> = tx::rows(tx, &prefix, HEIRS_MAX, |rest| rest.user());
+    if tx.level < Level::RELEASE_0_4 {
+        return next_owner_among_first(tx, &prefix, owner);
+    }
+
+    let mut heirs = Vec::new();
+    tx.scan_prefix(&prefix, Direction::Up, &mut |key, row| {
+        if let Some(user) = Rest::of(key, &prefix).user().filter(|user| user != owner) {
+            let member: Member = tx::decode(row);
+            let rank = (Reverse(member.role), member.muted_until > tx.at, member.joined_at);
+            heirs.push((rank, user));
+        }
+        ScanControl::Continue
+    });
+    heirs.sort_unstable();
+
+    let first_active = heirs.iter().find(|(_, user)| active(tx, user).is_ok());
+    first_active.or_else(|| heirs.first()).map(|(_, user)| user.clone())
+}
+
+/// The next owner below level 5: an administrator, or else a member, among the first by id.
+fn next_owner_among_first(tx: &Tx<'_>, prefix: &[u8], owner: &UserId) -> Option<UserId> {
+    let mut members: Vec<(UserId, Member)> = tx::rows(tx, prefix, HEIRS_MAX, |rest| rest.user());
     members.retain(|(user, _)| user != owner);
-    members.sort_by_key(|(_, member)| core::cmp::Reverse(member.role));
+    members.sort_by_key(|(_, member)| Reverse(member.role));
     members.into_iter().next().map(|(user, _)| user)
 }
 

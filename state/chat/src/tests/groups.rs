@@ -4,17 +4,21 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind, Reject, Role,
+        AccountState, Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind, Reject, Role,
+        UserId,
         account::{Allowed, ContactRules},
         command::{AccountAction, GroupAction, GroupChange},
         event::RequestOutcome,
         group::{GroupRules, InviteRule, JoinRule},
         query::PageOf,
     },
+    level::Level,
+    store::Batch,
     time::LogTime,
 };
 
-use super::make::{START, World, group, key, new_group, of_group, user, users};
+use super::make::{START, World, create, group, key, new_group, of_group, user, users};
+use crate::{ChatRows, apply_at_level};
 
 const KINDS: [GroupKind; 4] =
     [GroupKind::Private, GroupKind::Public, GroupKind::Meeting, GroupKind::Community];
@@ -261,6 +265,69 @@ fn a_deleted_owner_is_followed_by_an_administrator() {
     world.account("ada", AccountAction::Delete).unwrap();
     world.keep_house();
     assert_eq!(members(&world), [("bob".into(), Role::Owner), ("cyd".into(), Role::Member)].into());
+}
+
+/// Who owns the club once Ada is deleted.
+fn heir(mut world: World) -> UserId {
+    world.account("ada", AccountAction::Delete).unwrap();
+    world.keep_house();
+    ChatRows(&world.rows).group(&group("club")).unwrap().owner.unwrap()
+}
+
+#[test]
+fn an_administrator_inherits_however_many_members_come_first_by_id() {
+    let mut world = club(GroupKind::Community);
+    let crowd: Vec<UserId> = (100..300).map(|n| user(&alloc::format!("a{n}"))).collect();
+    for id in &crowd {
+        // `World::run` would check all rows after each account.
+        let mut batch = Batch::new();
+        let command = create(id.as_str());
+        apply_at_level(&world.rows, world.at, world.level, &command, &mut batch).unwrap();
+        world.rows.write(batch);
+    }
+    for page in crowd.chunks(100) {
+        let invite = GroupAction::Invite { users: page.iter().cloned().collect() };
+        world.on_group("ada", "club", invite).unwrap();
+    }
+    assert_eq!(heir(world.clone()), user("bob"));
+
+    world.level = Level::STORE;
+    assert_eq!(heir(world), user("a100"));
+}
+
+#[test]
+fn the_longest_member_inherits_who_is_neither_disabled_nor_muted() {
+    let mut world = club(GroupKind::Community);
+    for id in ["eve", "dan"] {
+        world.later(1);
+        world.on_group(id, "club", join()).unwrap();
+    }
+    let disable = || AccountAction::SetState { state: AccountState::Disabled };
+    world.account("bob", disable()).unwrap();
+    let mute = GroupAction::Mute { user: user("cyd"), until: LogTime(u64::MAX) };
+    world.on_group("ada", "club", mute).unwrap();
+    assert_eq!(heir(world.clone()), user("eve"));
+
+    for id in ["cyd", "dan", "eve"] {
+        world.account(id, disable()).unwrap();
+    }
+    assert_eq!(heir(world), user("bob"), "a group of disabled accounts goes on");
+}
+
+#[test]
+fn leaving_just_before_a_removal_does_not_escape_its_ban() {
+    let until = LogTime(START.0 + 1_000);
+    let banned = Reject::Banned { user: user("cyd"), until: Some(until) };
+    for (level, refusal) in [(Level::STORE, None), (Level::RELEASE_0_4, Some(banned))] {
+        let mut world = club(GroupKind::Meeting);
+        world.level = level;
+        world.on_group("cyd", "club", GroupAction::Leave).unwrap();
+        for ban_until in [Some(until), Some(LogTime(START.0 + 1))] {
+            let action = GroupAction::Remove { users: users(["ada", "cyd", "nobody"]), ban_until };
+            world.on_group("bob", "club", action).unwrap();
+        }
+        assert_eq!(world.on_group("cyd", "club", join()).err(), refusal);
+    }
 }
 
 #[test]
