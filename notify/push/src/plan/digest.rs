@@ -26,21 +26,38 @@ pub(super) struct Item {
     pub(super) is_silent: bool,
 }
 
-/// The newest message of each sort since some time.
+/// One message for each sender, the newest first. A message is no news to a member who scheduled it
+/// or has blocked its sender, but an earlier one may be.
+#[derive(Debug, Default)]
+pub(super) struct NewestBySender(Vec<Item>);
+
+impl NewestBySender {
+    pub(super) fn find(&self, is_news: impl Fn(&Item) -> bool) -> Option<&Item> {
+        self.0.iter().find(|item| is_news(item))
+    }
+
+    fn add_older(&mut self, item: &Item) {
+        let is_new_sender = self.0.iter().all(|newer| newer.sender != item.sender);
+        if is_new_sender && self.0.len() < SENDERS_MAX {
+            self.0.push(item.clone());
+        }
+    }
+}
+
+/// The newest messages of each sort since some time.
 #[derive(Debug, Default)]
 pub(super) struct Digest {
     pub(super) since: LogTime,
-    /// Of those that count as unread, one for each sender, the newest first. A message is no news
-    /// to a member who scheduled it or has blocked its sender, but an earlier one may be.
-    pub(super) latest: Vec<Item>,
+    /// Of those that count as unread.
+    pub(super) latest: NewestBySender,
     /// Of the replies in each thread, by root.
-    pub(super) replies: BTreeMap<Sequence, Item>,
+    pub(super) replies: BTreeMap<Sequence, NewestBySender>,
     /// Of the replies in each thread that mention or answer a user.
-    pub(super) named_in_thread: BTreeMap<(UserId, Sequence), Item>,
+    pub(super) named_in_thread: BTreeMap<(UserId, Sequence), NewestBySender>,
     /// Of those that mention all members.
-    pub(super) everybody: Option<Item>,
+    pub(super) everybody: NewestBySender,
     /// Of those that mention or answer a user.
-    pub(super) named: BTreeMap<UserId, Item>,
+    pub(super) named: BTreeMap<UserId, NewestBySender>,
     /// How many were read.
     pub(super) messages: usize,
 }
@@ -64,34 +81,17 @@ impl Digest {
         for message in messages.take_while(|message| message.at >= since) {
             digest.messages += 1;
             let Some(item) = Item::of(&message) else { continue };
-            let thread = item.thread;
-            match thread {
-                Some(root) => {
-                    digest.replies.entry(root).or_insert_with(|| item.clone());
-                }
-                None if head.counts => digest.add_counted(&item),
+            match item.thread {
+                Some(root) => digest.replies.entry(root).or_default().add_older(&item),
+                None if head.counts => digest.latest.add_older(&item),
                 None => {}
             }
 
             if conversation.group().is_some() {
-                digest.add_mentions(chat, conversation, message.options, item);
-            } else if thread.is_none()
-                && chat
-                    .member(conversation, &item.sender)
-                    .is_none_or(|sender| sender.read >= item.seq)
-            {
-                // One of the two gets this message, and the other has read all before it.
-                break;
+                digest.add_mentions(chat, conversation, message.options, &item);
             }
         }
         digest
-    }
-
-    fn add_counted(&mut self, item: &Item) {
-        let is_new_sender = self.latest.iter().all(|newer| newer.sender != item.sender);
-        if is_new_sender && self.latest.len() < SENDERS_MAX {
-            self.latest.push(item.clone());
-        }
     }
 
     fn add_mentions(
@@ -99,20 +99,18 @@ impl Digest {
         chat: ChatRows<'_>,
         conversation: &ConversationId,
         options: MessageOptions,
-        item: Item,
+        item: &Item,
     ) {
         let answered = options.reply_to.and_then(|seq| chat.message(conversation, seq));
         let named = options.mentions.users.into_iter().chain(answered.and_then(|one| one.sender));
         for user in named.filter(|user| *user != item.sender) {
             match options.thread {
-                Some(root) => {
-                    self.named_in_thread.entry((user, root)).or_insert_with(|| item.clone())
-                }
-                None => self.named.entry(user).or_insert_with(|| item.clone()),
-            };
+                Some(root) => self.named_in_thread.entry((user, root)).or_default().add_older(item),
+                None => self.named.entry(user).or_default().add_older(item),
+            }
         }
         if options.mentions.all && options.thread.is_none() {
-            self.everybody.get_or_insert(item);
+            self.everybody.add_older(item);
         }
     }
 }

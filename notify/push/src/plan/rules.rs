@@ -7,7 +7,7 @@ use proto::{
 use state_chat::ChatRows;
 use state_chat_services::push::Settings;
 
-use super::digest::{Digest, Item};
+use super::digest::{Digest, Item, NewestBySender};
 use crate::{
     counters::Skip,
     model::{Class, PushSubject, UnreadMessage},
@@ -31,9 +31,8 @@ impl Recipient<'_> {
         digest: &Digest,
     ) -> Result<PushSubject, Skip> {
         let member = self.chat.member(conversation, self.user).ok_or(Skip::Read)?;
-        let is_unread = |item: &&Item| self.is_new(item, &member, member.read);
-        let is_heard = |item: &&Item| !self.chat.has_blocked(self.user, &item.sender);
-        let counted = digest.latest.iter().filter(is_unread).find(is_heard);
+        let is_new = |item: &Item| self.is_new(item, &member, member.read);
+        let counted = digest.latest.find(is_new);
         let (named_in_reply, reply) = self.unread_replies(conversation, digest, &member);
 
         // In a private conversation the newest message wins; in a group, the most personal.
@@ -41,10 +40,10 @@ impl Recipient<'_> {
             ConversationId::Private(_) => (newest(reply.into_iter().chain(counted)), None),
             ConversationId::Group(_) => (reply, counted),
         };
-        let named = digest.named.get(self.user).filter(is_unread);
+        let named = digest.named.get(self.user).and_then(|named| named.find(is_new));
         let found = [
-            (newest(named.into_iter().chain(named_in_reply).filter(is_heard)), Class::Mention),
-            (digest.everybody.as_ref().filter(is_unread).filter(is_heard), Class::Direct),
+            (newest(named.into_iter().chain(named_in_reply)), Class::Mention),
+            (digest.everybody.find(is_new), Class::Direct),
             (direct, Class::Direct),
             (usual, Class::Group),
         ];
@@ -71,7 +70,10 @@ impl Recipient<'_> {
     /// Whether a message is news to a member whose cursor is `read`.
     fn is_new(&self, item: &Item, member: &Member, read: Sequence) -> bool {
         let is_unread = item.seq > read && item.seq >= member.visible_from;
-        is_unread && item.at >= self.since && item.sender != *self.user
+        is_unread
+            && item.at >= self.since
+            && item.sender != *self.user
+            && !self.chat.has_blocked(self.user, &item.sender)
     }
 
     /// Of the unread replies in the threads that the user follows: the newest that names the user,
@@ -88,10 +90,9 @@ impl Recipient<'_> {
 
         let mut cursors = self.chat.thread_cursors(self.user, conversation);
         cursors.retain(|(root, cursor)| cursor.following && digest.replies.contains_key(root));
-        let newest_unread = |find: &dyn Fn(Sequence) -> Option<&'d Item>| {
+        let newest_unread = |of_thread: &dyn Fn(Sequence) -> Option<&'d NewestBySender>| {
             newest(cursors.iter().filter_map(|(root, cursor)| {
-                let item = find(*root).filter(|item| self.is_new(item, member, cursor.read))?;
-                (!self.chat.has_blocked(self.user, &item.sender)).then_some(item)
+                of_thread(*root)?.find(|item| self.is_new(item, member, cursor.read))
             }))
         };
         let named = newest_unread(&|root| digest.named_in_thread.get(&(self.user.clone(), root)));
