@@ -163,6 +163,16 @@ impl ChatRows<'_> {
         thread_cursor::in_conversation(self.0, user, conversation)
     }
 
+    /// Whether a user has an unread reply in a thread of a conversation that they follow.
+    #[must_use]
+    pub fn has_unread_reply(self, user: &UserId, conversation: &ConversationId) -> bool {
+        let cursors = self.thread_cursors(user, conversation);
+        cursors.iter().filter(|(_, cursor)| cursor.following).any(|(root, cursor)| {
+            let thread = tx::read(self.0, &key::thread(conversation, *root));
+            thread.is_some_and(|thread| thread.has_reply_from(cursor.read.next()))
+        })
+    }
+
     /// A user's part in a conversation.
     #[must_use]
     pub fn member(self, conversation: &ConversationId, user: &UserId) -> Option<Member> {

@@ -67,6 +67,14 @@ impl Holder {
             }
         }
         for candidate in plan.candidates.into_iter().chain(plan.inherited) {
+            // The planner knows only the cursor, and not whether this device shows a reply.
+            if let PushSubject::Withdrawal(topic, read) = &candidate.subject
+                && let Some(shown) = self.shown.get(topic, &candidate.id)
+                && !shown.is_outdated(*read)
+            {
+                continue;
+            }
+
             if !candidate.subject.is_news() {
                 self.admit_correction(candidate, now, &mut deliveries);
             } else if self.retries.is_waiting(&candidate.id) {
@@ -290,7 +298,9 @@ impl Holder {
         now: LogTime,
     ) -> Option<bool> {
         let is_silent = message.is_silent || self.is_doubtful(message, &candidate.id);
-        match (shown.filter(|shown| shown.seq > message.read), message.class) {
+        // An unread reply may lie before the conversation's cursor.
+        let unread = shown.filter(|shown| shown.seq > message.read || shown.seq == message.seq);
+        match (unread, message.class) {
             (Some(shown), _) if shown.seq >= message.seq => None,
             (None, Class::Refresh) => None,
             (None, _) | (_, Class::Direct | Class::Mention) => Some(is_silent),

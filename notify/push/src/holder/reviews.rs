@@ -89,11 +89,13 @@ impl Holder {
     /// What corrects a device's notification of a conversation, if it is wrong.
     fn correction(&self, id: &TargetId, state: &ReadState) -> Option<PushSubject> {
         let topic = Topic::Conversation(state.id.clone());
-        let Entry { seq, message, .. } = self.shown.get(&topic, id)?;
+        let entry = self.shown.get(&topic, id)?;
+        let Entry { seq, message, .. } = entry;
         let withdrawal = Some(PushSubject::Withdrawal(topic, seq));
         let Some(read) = state.done_up_to else { return withdrawal };
+        let outdated_up_to = if entry.is_reply() { state.gone_up_to } else { read };
         // An invitation has no sequence. The member's first receipt withdraws it.
-        if seq > Sequence(0) && seq <= read {
+        if seq > Sequence(0) && seq <= outdated_up_to {
             return withdrawal;
         }
 

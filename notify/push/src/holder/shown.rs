@@ -36,6 +36,18 @@ pub(super) struct Entry {
     pub(super) message: Option<ShownMessage>,
 }
 
+impl Entry {
+    /// Whether it shows a reply, which is read by the cursor of its thread.
+    pub(super) fn is_reply(&self) -> bool {
+        self.message.is_some_and(|message| message.thread.is_some())
+    }
+
+    /// Whether the conversation's cursor outdates it. That of a user who has left is `u64::MAX`.
+    pub(super) fn is_outdated(&self, read: Sequence) -> bool {
+        if self.is_reply() { read == Sequence(u64::MAX) } else { self.seq <= read }
+    }
+}
+
 /// How a notification shows its message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ShownMessage {
@@ -103,9 +115,9 @@ impl Shown {
         self.entries.get(&key(topic, id)).copied()
     }
 
-    /// Whether a device of the user shows nothing later than `read`.
+    /// Whether a device of the user shows what the conversation's cursor `read` outdates.
     pub(super) fn is_outdated(&self, topic: &Topic, user: &UserId, read: Sequence) -> bool {
-        self.entries.range(keys(topic, Some(user))).any(|(_, entry)| entry.seq <= read)
+        self.entries.range(keys(topic, Some(user))).any(|(_, entry)| entry.is_outdated(read))
     }
 
     /// Whether any device shows this message.

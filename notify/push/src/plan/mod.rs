@@ -204,7 +204,11 @@ impl<'a> Pass<'a> {
         };
         let is_read = chat.member(conversation, user).is_some_and(|one| one.read == head.head);
         let recipient = self.recipient(user, since);
-        if is_read && head.counts && recipient.settings.enabled && !recipient.is_muted(conversation)
+        if is_read
+            && head.counts
+            && recipient.settings.enabled
+            && !recipient.is_muted(conversation)
+            && !chat.has_unread_reply(user, conversation)
         {
             let subject =
                 PushSubject::Withdrawal(Topic::Conversation(conversation.clone()), head.head);

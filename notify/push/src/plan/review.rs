@@ -13,7 +13,8 @@ use crate::{
 const BADGE_ROWS: usize = 16;
 
 impl Pass<'_> {
-    /// Reviews those members of a page who have not read a conversation to its end.
+    /// Reviews those members of a page who have not read a conversation to its end, or who may be
+    /// shown a reply.
     pub(super) fn review_members(
         &mut self,
         task: &PushTask,
@@ -24,7 +25,9 @@ impl Pass<'_> {
         for targets in targets.chunk_by(|one, other| one.id.user == other.id.user) {
             let Some(first) = targets.first() else { continue };
             let member = self.chat().member(conversation, &first.id.user);
-            if member.zip(head).is_none_or(|(member, head)| member.read < head) {
+            if member.zip(head).is_none_or(|(member, head)| member.read < head)
+                || !self.chat().thread_cursors(&first.id.user, conversation).is_empty()
+            {
                 let state = self.read_state(conversation, &first.id.user);
                 self.review(task, targets, Some(&state), false);
             }
@@ -72,12 +75,14 @@ impl Pass<'_> {
     fn read_state(&self, conversation: &ConversationId, user: &UserId) -> ReadState {
         let chat = self.chat();
         let hidden = chat.own(user, conversation).and_then(|own| own.hidden).unwrap_or(Sequence(0));
-        let rows = chat.head(conversation).zip(chat.member(conversation, user));
+        let head = chat.head(conversation);
+        let gone_up_to = head.as_ref().map_or(hidden, |head| head.first.previous().max(hidden));
+        let member = head.and_then(|_| chat.member(conversation, user));
         ReadState {
             threads: chat.thread_cursors(user, conversation),
             id: conversation.clone(),
-            done_up_to: rows
-                .map(|(head, member)| member.read.max(head.first.previous()).max(hidden)),
+            done_up_to: member.map(|member| member.read.max(gone_up_to)),
+            gone_up_to,
             unread: chat.unread(user, conversation).map_or(0, |unread| unread.messages),
         }
     }

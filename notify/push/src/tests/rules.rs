@@ -5,7 +5,8 @@ use std::time::Duration;
 use im_server::ConnectedDevice;
 use proto::{
     im::{
-        Actor, ChatAction, ChatCommand, ClientKey, Content, GroupKind, MessageOptions, Sequence,
+        Actor, ChatAction, ChatCommand, ClientKey, Content, GroupKind, MessageOptions, Role,
+        Sequence,
         command::{self, ConversationAction, GroupAction, MessageAction, RelationAction},
         message::{Mentions, Priority, RemovalReason},
     },
@@ -84,6 +85,26 @@ fn answering_a_reply_withdraws_its_notification() {
     assert_eq!(world.pass(5), ["alert Message question"]);
 
     world.send_with("bob", PRIVATE, "answer", reply);
+    assert_eq!(world.pass(5), ["withdraw"]);
+}
+
+#[test]
+fn reading_or_writing_outside_its_thread_neither_prevents_nor_withdraws_the_push_of_a_reply() {
+    let mut world = World::new();
+    world.send("bob", PRIVATE, "root");
+    let root = Sequence(1);
+    let reply = MessageOptions { thread: Some(root), ..MessageOptions::default() };
+    world.send_with("ada", PRIVATE, "first", reply.clone());
+    world.send("bob", PRIVATE, "within the delay");
+    assert_eq!(world.pass(5), ["alert Message first"]);
+
+    world.send_with("ada", PRIVATE, "second", reply);
+    assert_eq!(world.pass(5), ["alert Message second"]);
+    world.read_all("bob", PRIVATE);
+    world.send("bob", PRIVATE, "afterwards");
+    assert_eq!(world.pass(5), NONE);
+
+    world.change("bob", PRIVATE, ConversationAction::ReadThread { root, seq: Sequence(4) });
     assert_eq!(world.pass(5), ["withdraw"]);
 }
 
@@ -239,6 +260,32 @@ fn messages_of_blocked_people_do_not_hide_the_one_before_them() {
         world.send(name, TEAM, "insult");
     }
     assert_eq!(world.pass(5), ["alert Message hello"]);
+}
+
+#[test]
+fn replies_and_mentions_of_blocked_people_do_not_hide_the_one_before_them() {
+    let thread = Some(Sequence(1));
+    let mentions = Mentions { all: true, ..Mentions::default() };
+    for (options, expected) in [
+        (MessageOptions { thread, ..MessageOptions::default() }, "alert Message hello"),
+        (MessageOptions { mentions, ..MessageOptions::default() }, "alert Message hello"),
+        (MessageOptions { thread, ..mentioning("bob") }, "alert Mention hello"),
+        (mentioning("bob"), "alert Mention hello"),
+    ] {
+        let mut world = World::new();
+        world.enroll("pest");
+        world.create_group(GroupKind::Meeting, &["bob".into(), "pest".into()]);
+        let action = GroupAction::SetRole { user: user("pest"), role: Role::Admin };
+        world.act("ada", ChatAction::Group { group: "team".parse().unwrap(), action });
+        let action = RelationAction::Block;
+        world.act("bob", ChatAction::Relation { peer: user("pest"), action });
+        world.send("bob", TEAM, "root");
+        assert_eq!(world.pass(5), NONE);
+
+        world.send_with("ada", TEAM, "hello", options.clone());
+        world.send_with("pest", TEAM, "insult", options);
+        assert_eq!(world.pass(5), [expected]);
+    }
 }
 
 #[test]
