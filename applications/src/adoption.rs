@@ -54,11 +54,20 @@ pub(crate) fn name_in_use(
 fn first_in_chat(rows: &dyn View, prefix: &str) -> Vec<(&'static str, String)> {
     let ask = |kind| state_chat::query(rows, LogTime(0), &Query { viewer: None, kind });
     let mut names = Vec::new();
-    if let Ok(Answer::Accounts(page)) =
-        ask(QueryKind::Accounts(PageOf { after: prefix.parse().ok(), limit: 1 }))
+
+    // Of an erased person only the id is left, also in a restored backup that never had them.
+    let mut after = prefix.parse().ok();
+    while let Ok(Answer::Accounts(mut page)) = ask(QueryKind::Accounts(PageOf { after, limit: 1 }))
+        && let Some((user, _)) = page.rows.pop()
+        && user.as_str().starts_with(prefix)
     {
-        names.extend(page.rows.iter().map(|(user, _)| ("account", user.to_string())));
+        if !state_chat::is_erased(rows, &user) {
+            names.push(("account", user.to_string()));
+            break;
+        }
+        after = Some(user);
     }
+
     if let Ok(Answer::Groups(page)) =
         ask(QueryKind::Groups(PageOf { after: prefix.parse().ok(), limit: 1 }))
     {

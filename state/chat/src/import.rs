@@ -12,7 +12,7 @@ use proto::{
         reject::Part,
     },
     level::Level,
-    store::Batch,
+    store::{Batch, View},
     time::LogTime,
 };
 
@@ -33,6 +33,12 @@ fn outcome(done: Result<ImportResult, Reject>) -> ImportResult {
 /// Keeps imports from bringing back what a person wrote who is being erased.
 pub fn mark_erased(user: &UserId, batch: &mut Batch) {
     batch.put(key::erased(user).into_bytes(), tx::encode(&()));
+}
+
+/// Whether a person has been erased, or is being erased.
+#[must_use]
+pub fn is_erased(rows: &dyn View, user: &UserId) -> bool {
+    rows.get(key::erased(user).bytes()).is_some()
 }
 
 /// Makes friends of pairs.

@@ -141,7 +141,7 @@ pub use state_folding::{VERSION as FOLDING_VERSION, folded, without_marks};
 
 use crate::{actor::VerifiedActor, message::Timing, tx::Tx};
 pub use crate::{
-    import::mark_erased,
+    import::{is_erased, mark_erased},
     invariant::{Rule, Violation, check_invariants},
     offline::ChatRows,
     people::{FINDABLE_FIELD, FoundPeople, PeopleSearch},
