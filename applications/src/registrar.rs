@@ -3,17 +3,21 @@
 //! A configuration that lacks an application, by mistake or because it is older, must not turn a
 //! customer's key into one that sees everything. So the cluster remembers whose key it was.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use platform_auth::{KeyOwner, Keys};
-use platform_log::LogClient;
-use proto::level::Level;
+use platform_auth::{KeyOwner, Keys, Reloadable};
+use platform_log::{Freshness, LogClient};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::ApplicationName,
+    level::Level,
+};
 use state_machine::{
     application_table::{ApplicationTable, ApplicationTerms},
     applications::{APPLICATIONS_MAX, ApplicationCommand, Applications},
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
     adoption,
@@ -31,66 +35,96 @@ pub struct Registrar {
     /// The keys in force.
     keys: Keys,
     configured: Arc<Mutex<Configured>>,
+    warnings: Reloadable<Vec<String>>,
 }
 
 #[derive(Default)]
 struct Configured {
-    sections: ApplicationSections,
+    sections: Arc<ApplicationSections>,
     keys: Keys,
+    /// Why sections cannot be registered. Finding out may read all accounts, so it is not repeated.
+    conflicts: BTreeMap<String, String>,
 }
 
 impl Registrar {
     /// One that sets `keys`, once it is configured.
     #[must_use]
     pub fn new(log: &LogClient, keys: &Keys) -> Self {
-        Self { log: log.clone(), keys: keys.clone(), configured: Arc::default() }
+        Self {
+            log: log.clone(),
+            keys: keys.clone(),
+            configured: Arc::default(),
+            warnings: Reloadable::default(),
+        }
     }
 
-    /// Checks sections against what this node has stored.
+    /// Sentences for operators: which applications are pending, and which keys are left over.
+    #[must_use]
+    pub const fn warnings(&self) -> &Reloadable<Vec<String>> {
+        &self.warnings
+    }
+
+    /// Whether the cluster knows a key as an application's, whatever the sections say.
+    #[must_use]
+    pub fn is_confined(&self, key: &str) -> bool {
+        self.log.state().applications.all().any(|any| any.terms.keys.contains(key))
+    }
+
+    /// Checks the sections of a reload. A node that cannot catch up goes by what it has stored.
     ///
     /// # Errors
     /// The prefix of a new application is in use and not adopted, or there is no room for it.
     pub async fn check(&self, sections: &ApplicationSections) -> Result<(), ConfigError> {
+        if sections.keys().any(|name| !self.is_registered(name)) {
+            self.log.try_catch_up().await;
+        }
+
         let known = self.log.state().applications.clone();
         let new = sections.iter().filter(|(name, _)| known.get(name).is_none());
         for (count, (name, section)) in (known.all().count()..).zip(new) {
             let fault = |cause: String| ConfigError { name: name.clone(), cause };
-            if count >= APPLICATIONS_MAX {
-                return Err(fault(format!(
-                    "the cluster has {count} applications; forget removed ones"
-                )));
-            }
-
-            if section.adopt {
-                let crossing =
-                    adoption::crossing_membership(&self.log, &name.as_str().into()).await;
-                match crossing.map_err(|error| fault(error.message))? {
-                    Some((user, group)) if self.log.state().applications.get(name).is_none() => {
-                        return Err(fault(format!(
-                            "{user} is in the group {group}, and only one of them would be \
-                             adopted; remove that member first"
-                        )));
-                    }
-                    Some(_) | None => continue,
-                }
-            }
-
-            let state = self.log.state();
-            let application = name.as_str().into();
-            let found = self.log.read(move |rows| {
-                // A node that is catching up may have got the application meanwhile.
-                let found = adoption::name_in_use(rows, &state, &application);
-                found.filter(|_| ApplicationTable::read(rows).get(application.as_str()).is_none())
-            });
-            let found = found.await.map_err(|error| fault(error.message))?;
-            if let Some((kind, taken)) = found {
-                return Err(fault(format!(
-                    "the {kind} {taken:?} has this prefix already; choose another name, or set \
-                     adopt = true"
-                )));
+            let conflict = self.conflict(name, section.adopt, count).await;
+            if let Some(cause) = conflict.map_err(|error| fault(error.message))? {
+                return Err(fault(cause));
             }
         }
         Ok(())
+    }
+
+    /// Why a new application cannot be added to `count` others.
+    async fn conflict(
+        &self,
+        name: &str,
+        adopts: bool,
+        count: usize,
+    ) -> Result<Option<String>, NodeError> {
+        let application: ApplicationName = name.into();
+        let cause = if count >= APPLICATIONS_MAX {
+            Some(format!("the cluster has {count} applications; forget removed ones"))
+        } else if adopts {
+            adoption::crossing_membership(&self.log, &application).await?.map(|(user, group)| {
+                format!(
+                    "{user} is in the group {group}, and only one of them would be adopted; \
+                     remove that member first"
+                )
+            })
+        } else {
+            let state = self.log.state();
+            let found =
+                self.log.read(move |rows| adoption::name_in_use(rows, &state, &application));
+            found.await?.map(|(kind, taken)| {
+                format!(
+                    "the {kind} {taken:?} has this prefix already; choose another name, or set \
+                     adopt = true"
+                )
+            })
+        };
+        // Another node may have registered it meanwhile.
+        Ok(cause.filter(|_| !self.is_registered(name)))
+    }
+
+    fn is_registered(&self, name: &str) -> bool {
+        self.log.state().applications.get(name).is_some()
     }
 
     /// Checks that the operator has a key left among `keys`.
@@ -117,22 +151,21 @@ impl Registrar {
         verdict
     }
 
-    /// Puts checked sections and the configured keys into force on this node.
+    /// Puts sections and the configured keys into force on this node.
     pub fn configure(&self, sections: &ApplicationSections, keys: Keys) {
-        *self.configured.lock() = Configured { sections: sections.clone(), keys };
+        let sections = Arc::new(sections.clone());
+        *self.configured.lock() = Configured { sections, keys, conflicts: BTreeMap::new() };
         self.set_keys();
     }
 
     /// Waits a moment for the cluster to have what was configured.
     pub async fn registered(&self) {
-        let registering = async {
-            while !self.due_commands().is_empty() {
-                self.submit_due().await;
-                sleep(RETRY_AFTER).await;
-            }
-        };
-        // Without a leader, `run` goes on with it.
-        let _ = timeout(REGISTER_WITHIN, registering).await;
+        // Not a timeout, which would cut a long check short. Without a leader, `run` goes on.
+        let give_up_at = Instant::now() + REGISTER_WITHIN;
+        while !self.due_commands().is_empty() && Instant::now() < give_up_at {
+            self.submit_due().await;
+            sleep(RETRY_AFTER).await;
+        }
         self.set_keys();
     }
 
@@ -159,8 +192,9 @@ impl Registrar {
     }
 
     fn set_keys(&self) {
-        let configured = self.configured.lock();
+        let mut configured = self.configured.lock();
         let known = &self.log.state().applications;
+        configured.conflicts.retain(|name, _| known.get(name).is_none());
         let listed = key_owners(&configured.sections);
 
         self.keys.set(&configured.keys.with_owners(|key| {
@@ -175,27 +209,73 @@ impl Registrar {
                 is_registered: true,
             })
         }));
+
+        let warnings = configured.warnings(known);
+        if warnings != *self.warnings.get() {
+            self.warnings.set(warnings);
+        }
     }
 
     async fn submit_due(&self) {
+        if self.log.level() < Level::RELEASE_0_4 || !self.log.has_leader() {
+            return;
+        }
         for command in self.due_commands() {
-            if self.log.level() >= Level::RELEASE_0_4
-                && let Err(error) = self.log.submit_screened::<Applications>(&command).await
-            {
+            if let Err(error) = self.submit(&command).await {
                 tracing::debug!(%error, "an application was not registered; trying again");
                 return;
             }
         }
     }
 
+    async fn submit(&self, command: &ApplicationCommand) -> Result<(), NodeError> {
+        if let ApplicationCommand::Add(name, _) = command
+            && !self.may_add(name.as_str()).await?
+        {
+            return Ok(());
+        }
+        let submitting = self.log.submit_screened::<Applications>(command);
+        let submitted = timeout(REGISTER_WITHIN, submitting).await;
+        Ok(submitted.map_err(|_| NodeError::from(ErrorCode::OutcomeUnknown))??)
+    }
+
+    /// Judges a section by the cluster's present rows, and records a conflict. The rows of a node
+    /// that joins or returns say nothing before it has caught up.
+    async fn may_add(&self, name: &str) -> Result<bool, NodeError> {
+        if self.log.try_catch_up().await != Freshness::Current {
+            return Err(NodeError::new(ErrorCode::NodeOverloaded, "this node has not caught up"));
+        }
+        if self.is_registered(name) {
+            return Ok(true);
+        }
+
+        let sections = Arc::clone(&self.configured.lock().sections);
+        let Some(section) = sections.get(name) else { return Ok(false) };
+        let count = self.log.state().applications.all().count();
+        let conflict = self.conflict(name, section.adopt, count).await?;
+
+        let mut configured = self.configured.lock();
+        let was_reloaded = !Arc::ptr_eq(&configured.sections, &sections);
+        if was_reloaded {
+            return Ok(false);
+        }
+        let Some(cause) = conflict else { return Ok(true) };
+        tracing::warn!(application = name, %cause, "an application stays pending");
+        configured.conflicts.insert(name.to_owned(), cause);
+        drop(configured);
+        self.set_keys();
+        Ok(false)
+    }
+
     fn due_commands(&self) -> Vec<ApplicationCommand> {
-        let Configured { sections, keys } = &*self.configured.lock();
+        let Configured { sections, keys, conflicts } = &*self.configured.lock();
         let known = &self.log.state().applications;
         let is_known = |key: &String| known.all().any(|any| any.terms.keys.contains(key));
         let new = sections.iter().filter(|(name, section)| {
             known.get(name).is_none() || !section.keys.iter().all(is_known)
         });
         let mut commands: Vec<ApplicationCommand> = new
+            .filter(|(name, _)| !conflicts.contains_key(*name))
             .map(|(name, section)| ApplicationCommand::Add(name.as_str().into(), section.terms()))
             .collect();
 
@@ -216,5 +296,33 @@ impl Registrar {
             }
         }
         commands
+    }
+}
+
+impl Configured {
+    fn warnings(&self, known: &ApplicationTable) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for name in self.sections.keys().filter(|name| known.get(name).is_none()) {
+            let cause = match self.conflicts.get(name) {
+                Some(conflict) => format!("{conflict}. Then reload"),
+                None => "it needs feature level 5, and this node in step with a leader".to_owned(),
+            };
+            warnings.push(format!(
+                "The application {name} is pending, and its keys are refused: {cause}."
+            ));
+        }
+
+        let is_left_over =
+            |key: &&String| self.keys.contains(key) && self.keys.application_of(key).is_none();
+        for application in known.all() {
+            let name = &application.name;
+            warnings.extend(application.terms.keys.iter().filter(is_left_over).map(|key| {
+                format!(
+                    "The API key {key} stays confined to the application {name}. List it in \
+                     [applications.{name}], or remove it from the keys."
+                )
+            }));
+        }
+        warnings
     }
 }

@@ -37,12 +37,13 @@ pub(crate) struct SharedSettings {
 }
 
 impl SharedSettings {
-    pub(crate) async fn start(config: &Config, log: &LogClient) -> anyhow::Result<Self> {
+    /// Also corrects the key history of `config`, so it comes before all that derives a secret.
+    pub(crate) async fn start(config: &mut Config, log: &LogClient) -> anyhow::Result<Self> {
         let keys = Keys::default();
         let applications = Registrar::new(log, &keys);
-        applications.check(&config.applications).await?;
         applications.configure(&config.applications, config.key_settings().keys());
         applications.registered().await;
+        config.key_history = config.key_history_after(&config.key_history, &applications);
 
         Ok(Self {
             applications,
@@ -81,13 +82,21 @@ impl Reloader {
         let _registrar =
             AbortOnDropHandle::new(spawn::task(self.shared.applications.clone().run()));
         let mut current = started.clone();
+        let mut of_config = self.shared.warnings.get().to_vec();
+        // A key that becomes confined or ordinary without a reload changes them too.
+        let mut of_applications = self.shared.applications.warnings().subscribe();
         loop {
+            let warnings = of_applications.borrow_and_update().to_vec();
+            self.shared.warnings.set([of_config.clone(), warnings].concat());
+            self.follow_confined_keys(&started, &mut current);
+
             let request = tokio::select! {
                 Some(()) = hangups.recv() => None,
                 Some(request) = requests.recv() => Some(request),
+                Ok(()) = of_applications.changed() => continue,
                 else => return,
             };
-            let result = self.reload(&started, &mut current).await;
+            let result = self.reload(&started, &mut current, &mut of_config).await;
             let result = result
                 .map_err(|error| NodeError::new(ErrorCode::ConfigInvalid, format!("{error:#}")));
             record(request.as_ref().map_or("SIGHUP", |request| &request.by), &result);
@@ -97,13 +106,31 @@ impl Reloader {
         }
     }
 
-    async fn reload(&self, started: &Config, current: &mut Config) -> anyhow::Result<ConfigReload> {
+    /// Derives the secrets again if the keys outside the applications have changed, so that they do
+    /// not depend on when a node was started.
+    fn follow_confined_keys(&self, started: &Config, current: &mut Config) {
+        let before = current.shared_secret();
+        current.key_history =
+            current.key_history_after(&current.key_history, &self.shared.applications);
+        if current.shared_secret() != before
+            && let Err(error) = self.apply(started, current)
+        {
+            tracing::error!(%error, "the secrets of this node are out of date; reload it");
+        }
+    }
+
+    async fn reload(
+        &self,
+        started: &Config,
+        current: &mut Config,
+        config_warnings: &mut Vec<String>,
+    ) -> anyhow::Result<ConfigReload> {
         let Source { file, flags } = started.source.clone();
         let load = move || Config::load(file.as_deref(), flags).and_then(checked);
         let mut next = spawn::blocking(load).await??;
         // It implies an API key and open streams, which must not reach a public listener.
         anyhow::ensure!(next.dev == started.dev, "dev can only change at a restart");
-        next.key_history = current.key_history.with(&next.keys_of_cluster());
+        next.key_history = next.key_history_after(&current.key_history, &self.shared.applications);
         let (mut applied, mut restart_required) =
             (current.changes(&next)?, started.changes(&next)?);
         applied.retain(|key| started.can_reload(key, &next));
@@ -112,13 +139,15 @@ impl Reloader {
         let keys = next.key_settings().secrets.keys().map(String::as_str);
         self.shared.applications.check_outside_key(&next.applications, keys)?;
         self.apply(started, &next)?;
-        let warnings = crate::defects::warnings(&next);
+        let mut warnings = crate::defects::warnings(&next);
         let pending =
             restart_required.iter().map(|key| format!("{key} changes at the next restart."));
-        self.shared.warnings.set(warnings.iter().cloned().chain(pending).collect());
+        *config_warnings = warnings.iter().cloned().chain(pending).collect();
+        self.shared.warnings.set(config_warnings.clone());
         *current = next;
         self.shared.applications.registered().await;
         self.webhooks.registered().await;
+        warnings.extend_from_slice(&self.shared.applications.warnings().get());
         Ok(ConfigReload { applied, restart_required, warnings })
     }
 

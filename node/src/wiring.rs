@@ -52,7 +52,7 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 ///
 /// # Errors
 /// A port is taken, or the system refuses threads or sockets.
-pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
+pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> {
     let addresses = prepare_host(&config)?;
     let Host { mut signals, connections, recorder, simulation, exit_deadline } = host;
     let hangups = signal(SignalKind::hangup())?;
@@ -60,7 +60,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let started = start_log(&config, &addresses, &index, simulation, &mut signals).await?;
     let Some(StartedLog { cluster, log, join, dispatcher }) = started else { return Ok(()) };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
-    let shared = SharedSettings::start(&config, &log).await?;
+    let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
     let media =

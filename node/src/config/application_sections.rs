@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::ensure;
-use applications::ApplicationConfig;
+use applications::{ApplicationConfig, Registrar};
 use figment::value::Value;
+use platform_auth::KeyHistory;
 
 use super::Config;
 
@@ -16,6 +17,20 @@ impl Config {
         let mut keys = self.keys.clone();
         keys.retain(|key, _| !owners.contains_key(key));
         keys
+    }
+
+    /// What follows `earlier` on a running node, which also knows the keys that stay confined
+    /// without a section.
+    pub(crate) fn key_history_after(
+        &self,
+        earlier: &KeyHistory,
+        registrar: &Registrar,
+    ) -> KeyHistory {
+        let unlisted = self.keys_of_cluster();
+        let mut outside = unlisted.clone();
+        outside.retain(|key, _| !registrar.is_confined(key));
+        // Anybody could derive the secrets of no keys.
+        earlier.with(if outside.is_empty() { &unlisted } else { &outside })
     }
 
     pub(super) fn check_applications(&self) -> anyhow::Result<()> {

@@ -7,6 +7,7 @@ use crate::{
     chat::support::{assert_says, column, table},
     harness::{
         API_KEY, API_SECRET, ChatSocket, Client, Node, SECOND, pass, secret_of, simulate, text,
+        until,
     },
 };
 
@@ -19,6 +20,21 @@ async fn assert_invalid(node: &Node, config: Value, cause: &str) {
 
 async fn accounts(backend: &Client) -> Value {
     column(&backend.get("/v1/accounts").ok().await["accounts"], "user")
+}
+
+async fn until_warned(node: &Node, part: &str) {
+    until("the warning", async || {
+        let status = node.operator().get("/v1/nodes").ok().await;
+        status["warnings"].to_string().contains(part).then_some(())
+    })
+    .await;
+}
+
+async fn until_shop_is_served(node: &Node) {
+    until("the application", async || {
+        (SHOP.backend(node).get("/v1/accounts").await.status == 200).then_some(())
+    })
+    .await;
 }
 
 #[test]
@@ -204,5 +220,69 @@ fn a_login_gets_no_room_token_once_its_application_is_removed() {
 
         node.reload(json!({ "meetings": { "owners": "all" } })).await;
         assert_eq!(ada.post(&path, Value::Null).refused().await, (403, 3007));
+    });
+}
+
+#[test]
+fn a_returning_node_leaves_an_application_pending_whose_prefix_was_taken_meanwhile() {
+    simulate(async |world| {
+        let [leader, _, returning] = world.cluster(json!({})).await;
+        returning.stop().await;
+        leader.enroll(["blog--ada"]).await;
+
+        let mut config = two_applications();
+        returning.write_config(config.clone());
+        returning.restart().await;
+        until_warned(&returning, "blog--ada").await;
+        until_shop_is_served(&returning).await;
+        let list = leader.operator().get("/v1/applications").ok().await;
+        assert_eq!(column(&list["applications"], "name"), json!(["shop"]));
+        let blog = super::BLOG.backend(&returning);
+        assert_eq!(blog.get("/v1/accounts").await.json["name"], "FeatureNotYet");
+
+        config["applications"]["blog"]["adopt"] = true.into();
+        let reload = returning.reload(config).await;
+        assert!(!reload["warnings"].to_string().contains("pending"), "{reload}");
+        assert_eq!(accounts(&blog).await, json!(["blog--ada"]));
+    });
+}
+
+#[test]
+fn a_prefix_that_erasures_have_freed_is_free_for_a_node_that_was_down() {
+    simulate(async |world| {
+        let [leader, _, returning] = world.cluster(json!({})).await;
+        returning.enroll(["shop--ada", "shop--bob"]).await;
+        returning.stop().await;
+
+        leader.backend().delete("/v1/accounts/shop--ada?erase=true").ok().await;
+        assert_invalid(&leader, two_applications(), "the account \"shop--bob\"").await;
+        leader.backend().delete("/v1/accounts/shop--bob?erase=true").ok().await;
+
+        returning.write_config(two_applications());
+        returning.restart().await;
+        until_shop_is_served(&returning).await;
+    });
+}
+
+#[test]
+fn a_key_that_is_left_without_its_section_changes_no_secret() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        let [leader, follower, _] = world.cluster(config.clone()).await;
+        follower.enroll(["ada"]).await;
+        let log_in_across = async || {
+            let login = json!({ "user": "ada", "device": "phone" });
+            let login = follower.backend().post("/v1/sessions", login).ok().await;
+            let ada = leader.anonymous().with_token(login["accessToken"].as_str().unwrap());
+            ada.get("/v1/conversations").ok().await;
+        };
+
+        config["applications"]["shop"] = Value::Null;
+        follower.reload(config).await;
+        log_in_across().await;
+
+        follower.restart().await;
+        until_warned(&follower, "key-of-shop stays confined").await;
+        log_in_across().await;
     });
 }
