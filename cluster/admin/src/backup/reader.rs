@@ -156,7 +156,8 @@ impl Reader {
                     Flaw::Missing => "The next backup copies it again",
                     _ => "Delete it, and the next backup copies it again",
                 };
-                faults.push(format!("{}: {flaw}. {remedy}", self.location.show(&file.key)));
+                let proviso = "unless `stoa cluster storage` lists it as lost";
+                faults.push(format!("{}: {flaw}. {remedy}, {proviso}", self.location.show(&file.key)));
             }
         }
         Ok(faults)
