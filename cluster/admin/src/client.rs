@@ -21,7 +21,7 @@ pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 pub struct Client {
     /// The node's HTTP address: a URL or `HOST:PORT`.
     pub url: String,
-    /// Signs a token for each request.
+    /// Signs a token for each request. A refused key is dropped once another is accepted.
     pub keys: Keys,
     /// The time that tokens expire by.
     pub clock: Clock,
@@ -60,21 +60,35 @@ impl Client {
             other: [("nodeAdmin".to_owned(), true.into())].into(),
             ..Token::default()
         };
-        let token = self.keys.sign(None, &token).context(
-            "there is no API key to ask with: give --config with the node's file, or STOA_KEYS=\"key: secret\"",
-        )?;
         let url = whole_url(&self.url);
-        let mut request = connections()?
-            .request(method, format!("{}{path}", url.trim_end_matches('/')))
-            .header("authorization", format!("Bearer {token}"));
-        if let Some(body) = body {
-            request = request.header("content-type", "application/json").body(body);
+        let mut keys = self.keys.clone();
+        loop {
+            let signed = keys.sign(None, &token).context(
+                "there is no API key to ask with: give --config with the node's file, or STOA_KEYS=\"key: secret\"",
+            )?;
+            let mut request = connections()?
+                .request(method.clone(), format!("{}{path}", url.trim_end_matches('/')))
+                .header("authorization", format!("Bearer {signed}"));
+            if let Some(body) = &body {
+                request = request.header("content-type", "application/json").body(body.clone());
+            }
+            if let Some(patience) = patience {
+                request = request.timeout(patience);
+            }
+            let answer = request.send().await.map_err(|error| unanswered(&url, &error))?;
+
+            // Only the cluster knows that a key without a section is still an application's.
+            if answer.status() == StatusCode::FORBIDDEN
+                && let Some(others) = keys.without_signer_of(&token)
+            {
+                keys = others;
+                continue;
+            }
+            if answer.status().is_success() {
+                self.keys.set(&keys);
+            }
+            return Ok((url, answer));
         }
-        if let Some(patience) = patience {
-            request = request.timeout(patience);
-        }
-        let answer = request.send().await.map_err(|error| unanswered(&url, &error))?;
-        Ok((url, answer))
     }
 
     pub(crate) async fn status(&self) -> anyhow::Result<Status> {

@@ -115,7 +115,7 @@ pub enum AuthError {
         prefix: String,
     },
     /// The cluster does not have its key's application yet.
-    #[error("the application of this API key is not registered yet; that needs feature level 5")]
+    #[error("the application of this API key is not registered yet; the status says why")]
     ApplicationPending,
 }
 
@@ -203,6 +203,16 @@ impl Keys {
     /// Replaces the keys, in all clones.
     pub fn set(&self, keys: &Self) {
         self.0.set(KeySet::clone(&keys.0.get()));
+    }
+
+    /// A copy that lacks the key which would sign `token`, if another one may sign it.
+    #[must_use]
+    pub fn without_signer_of(&self, token: &Token) -> Option<Self> {
+        let mut keys = KeySet::clone(&self.0.get());
+        keys.remove(&self.signer_of(token)?);
+        let (_, next) = signer_of(&keys, token)?;
+        let may_sign = next.grants.excess(token).next().is_none();
+        may_sign.then(|| Self(Reloadable::new(keys)))
     }
 
     /// Whether `key` is configured.

@@ -433,3 +433,20 @@ fn the_new_date_of_a_readmitted_token_revives_nothing_but_the_join() {
     assert_eq!(readmitted.issued_at_s(), Some(NOW_S));
     assert!(!readmitted.flag("im") && !readmitted.grant().room_admin);
 }
+
+#[test]
+fn a_refused_signer_is_followed_by_the_next_key_until_none_is_left() {
+    let token = Token::default();
+    let rest = keys().without_signer_of(&token).unwrap();
+    assert_eq!(rest.signer_of(&token).as_deref(), Some("other"));
+    assert!(rest.without_signer_of(&token).is_none());
+}
+
+#[test]
+fn nothing_is_signed_for_a_pending_application() {
+    for (is_registered, signer) in [(false, None), (true, Some("other"))] {
+        let owner = KeyOwner { application: "shop".into(), is_first: true, is_registered };
+        let keys = keys().with_owners(|key| (key == "other").then(|| owner.clone()));
+        assert_eq!(keys.first_of("shop").as_deref(), signer);
+    }
+}
