@@ -67,7 +67,9 @@ impl Environment<'_> {
                 run(&mut command("python3", &["-m", "venv", "--clear", &destination]))?;
 
                 let python = format!("{destination}/bin/python3");
-                run(&mut command(&python, &["-m", "pip", "install", "-q", "-r", &self.pins()]))?;
+                // Few of their modules are ever imported, and Python compiles those when they are.
+                let install = ["-m", "pip", "install", "-q", "--no-compile", "-r", &self.pins()];
+                run(&mut command(&python, &install))?;
 
                 let stamp = self.stamp();
                 fs::write(at(&stamp), "").with_context(|| format!("cannot write {stamp}"))
