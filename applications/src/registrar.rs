@@ -42,7 +42,8 @@ pub struct Registrar {
 struct Configured {
     sections: Arc<ApplicationSections>,
     keys: Keys,
-    /// Why sections cannot be registered. Finding out may read all accounts, so it is not repeated.
+    /// Why sections cannot be registered. Finding out may read all accounts, so it is not
+    /// repeated.
     conflicts: BTreeMap<String, String>,
 }
 

@@ -1,7 +1,5 @@
 //! I/O shell around chat's pure parts: queues to and from the node, locks and timers.
 
-use im_core::token::TokenOrigin;
-use crate::socket::guest_shares::GuestShares;
 use std::{
     collections::BTreeMap,
     ops::Deref,
@@ -18,7 +16,7 @@ use im_core::{
         RequestError, Requests,
     },
     resume_buffer::{Close, ResumeBuffer},
-    token::{Bearer, Tokens, User},
+    token::{Bearer, TokenOrigin, Tokens, User},
     wire::pb,
 };
 use parking_lot::Mutex;
@@ -50,6 +48,7 @@ use tokio::{
 use crate::{
     mint::Mint,
     review::{Reviewer, order::ReviewOrder},
+    socket::guest_shares::GuestShares,
 };
 
 /// Node events handled per acquisition of the hub's lock.

@@ -47,8 +47,8 @@ pub struct Grant {
     /// Whether a publisher's stream is recorded and forwarded. Edges do not get it.
     #[serde(skip)]
     pub outputs: OutputChoice,
-    /// Whether another back end failed open, so that an HLS viewer is asked about again soon. Edges
-    /// do not get it.
+    /// Whether another back end failed open, so that an HLS viewer is asked about again soon.
+    /// Edges do not get it.
     #[serde(skip)]
     pub is_provisional: bool,
 }

@@ -41,7 +41,9 @@ impl Keys {
     /// callback tells it of names that it does not own yet.
     #[must_use]
     pub fn first_of(&self, application: &str) -> Option<String> {
-        let is_it = |owner: &KeyOwner| owner.is_first && owner.is_registered && owner.application.as_str() == application;
+        let is_it = |owner: &KeyOwner| {
+            owner.is_first && owner.is_registered && owner.application.as_str() == application
+        };
         let keys = self.0.get();
         keys.iter()
             .find(|(_, key)| key.owner.as_ref().is_some_and(is_it))

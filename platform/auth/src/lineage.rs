@@ -1,13 +1,13 @@
 //! What a token that Stoa has signed for a meeting was derived from. It ends with any of that.
 
+use aws_lc_rs::hmac;
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use proto::{
     id::{EgressId, Identity},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
-use aws_lc_rs::hmac;
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use crate::{Keys, Token};
 
 /// The claim with a [`Lineage`].

@@ -157,7 +157,10 @@ impl Reader {
                     _ => "Delete it, and the next backup copies it again",
                 };
                 let proviso = "unless `stoa cluster storage` lists it as lost";
-                faults.push(format!("{}: {flaw}. {remedy}, {proviso}", self.location.show(&file.key)));
+                faults.push(format!(
+                    "{}: {flaw}. {remedy}, {proviso}",
+                    self.location.show(&file.key)
+                ));
             }
         }
         Ok(faults)

@@ -3,11 +3,12 @@
 //!
 //! [`Tokens::verify`] is pure: time is an argument.
 
-use platform_auth::lineage::OperatorSource;
 use aws_lc_rs::{digest, hmac};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
-use platform_auth::{AuthError, KeyGrant, Keys, LEEWAY_S, TOKEN_BYTES_MAX};
+use platform_auth::{
+    AuthError, KeyGrant, Keys, LEEWAY_S, TOKEN_BYTES_MAX, lineage::OperatorSource,
+};
 use platform_http::Error;
 use proto::{
     id::ApplicationName,
@@ -162,7 +163,8 @@ impl Tokens {
         self.verify_with(token, now_s, |_| Ok(())).map(|(bearer, _)| bearer)
     }
 
-    /// As [`Self::verify`], with a further check of a back end's claims. It also returns the origin.
+    /// As [`Self::verify`], with a further check of a back end's claims. It also returns the
+    /// origin.
     ///
     /// # Errors
     /// As [`Self::verify`], or that of `check_backend`.

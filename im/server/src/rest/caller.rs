@@ -1,15 +1,14 @@
 //! The caller of chat's routes, also of those in other crates, and its rights.
 
-use im_core::token::TokenOrigin;
-use platform_auth::{AuthError, Token, lineage::Lineage};
 use axum::{
     extract::{FromRef, FromRequestParts},
     http::request::Parts,
 };
 use im_core::{
     requests,
-    token::{Bearer, User},
+    token::{Bearer, TokenOrigin, User},
 };
+use platform_auth::{AuthError, Token, lineage::Lineage};
 use platform_http::{
     Error, Reach,
     endpoint::Right,
@@ -191,7 +190,12 @@ pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCalle
             chat.attempts.second(now, name, limits.user_per_second)?;
             chat.check_access(&user).await?;
             let name = Some(user.user.clone());
-            ChatCaller { reach: chat.reach_of(&user.user), bearer: Bearer::User(user), origin, user: name }
+            ChatCaller {
+                reach: chat.reach_of(&user.user),
+                bearer: Bearer::User(user),
+                origin,
+                user: name,
+            }
         }
         Bearer::Backend(application) => {
             // An application can sign any claim, and would choose its bucket.

@@ -1,8 +1,6 @@
 //! Chat socket handshake: first frame, authentication, and a new or resumed session.
 
-use std::net::IpAddr;
-use super::guest_shares::GuestPermit;
-use std::sync::Arc;
+use std::{net::IpAddr, sync::Arc};
 
 use im_core::{
     requests::output,
@@ -21,6 +19,7 @@ use super::{
     Principal, authenticate,
     frame_socket::{FrameSocket, SocketInput},
     guest::Guest,
+    guest_shares::GuestPermit,
     session::ChatConnection,
 };
 use crate::chat::Chat;
@@ -35,7 +34,9 @@ pub(super) async fn enter(
 ) {
     // Boxed, so that an idle session does not hold the handshake's state.
     match Box::pin(admit(&chat, &mut frame_socket, who, address)).await {
-        Ok((admitted, _guest_permit)) => { ChatConnection::new(chat, frame_socket, admitted).run(permit).await; }
+        Ok((admitted, _guest_permit)) => {
+            ChatConnection::new(chat, frame_socket, admitted).run(permit).await;
+        }
         Err((close, error)) => {
             metrics::counter!("stoa_im_sockets_refused_total").increment(1);
             frame_socket.close(close, error.as_ref().map(output::error)).await;
@@ -67,10 +68,13 @@ async fn admit(
     let mut user = match who {
         Principal::User(user) => user,
         Principal::Guest(guest) => {
-let sockets_max = chat.shared.limiter.limits.get().sockets_max;
-let permit = chat.guest_shares.take(&guest, address, sockets_max).map_err(refused)?;
-return Ok((admit_guest(chat, frame_socket, rid, guest).await?, Some(Box::new(permit))));
-}
+            let sockets_max = chat.shared.limiter.limits.get().sockets_max;
+            let permit = chat.guest_shares.take(&guest, address, sockets_max).map_err(refused)?;
+            return Ok((
+                admit_guest(chat, frame_socket, rid, guest).await?,
+                Some(Box::new(permit)),
+            ));
+        }
     };
     // Another node may have ended the login a moment ago.
     chat.catch_up().await.map_err(refused)?;

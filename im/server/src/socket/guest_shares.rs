@@ -12,7 +12,10 @@ const SOCKETS_OF_GUEST_MAX: usize = 64;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Holder {
-    Guest { room: String, identity: String },
+    Guest {
+        room: String,
+        identity: String,
+    },
     /// Links and passes give one person as many identities as they ask for.
     Network(IpAddr),
 }
@@ -35,7 +38,8 @@ impl GuestShares {
         address: IpAddr,
         sockets_max: usize,
     ) -> Result<GuestPermit, Error> {
-        let person = Holder::Guest { room: guest.room.to_string(), identity: guest.speaker.id.clone() };
+        let person =
+            Holder::Guest { room: guest.room.to_string(), identity: guest.speaker.id.clone() };
         let network = Holder::Network(network_of(address));
 
         let mut open = self.0.lock();

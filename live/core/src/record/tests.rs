@@ -325,7 +325,8 @@ fn a_file_says_by_its_name_whose_it_is() {
 fn the_longest_name_of_a_stream_is_whole_in_its_files() {
     let stream = "s".repeat(128);
     let naming = Naming { stream: stream.clone(), ..naming("{streamId}_{startTime}_{endTime}") };
-    let growing = naming.growing(1, WALL_MS, FileMedia { format: "mp4", codec: "vp8", height: 720 });
+    let growing =
+        naming.growing(1, WALL_MS, FileMedia { format: "mp4", codec: "vp8", height: 720 });
 
     assert_eq!(started(&stream, &finished(&growing, WALL_MS).unwrap()), Some("20261217-055737"));
 }

@@ -147,7 +147,8 @@ fn select(file: &File, span: &Range<u64>) -> io::Result<Option<(FileHeader, Vec<
         }
         Ok(())
     })?;
-    let overlaps = |head: &FileHeader| !fragments.is_empty() && wall_ms(head, ends, gop_gaps_ms) > span.start;
+    let overlaps =
+        |head: &FileHeader| !fragments.is_empty() && wall_ms(head, ends, gop_gaps_ms) > span.start;
     Ok(head.filter(overlaps).map(|head| (head, fragments)))
 }
 

@@ -155,7 +155,8 @@ async fn join(
     sessions.require_level()?;
 
     // An owner gets as many identities as they like from their own links.
-    let owner = sessions.api.log.state().owned_rooms.get(room.main_room()).map(|own| own.owner.clone());
+    let owner =
+        sessions.api.log.state().owned_rooms.get(room.main_room()).map(|own| own.owner.clone());
     let user = owner.as_ref().map_or_else(|| bearer.name(), |owner| owner.as_str());
     // Before the admission, which may write to the log.
     let quotas = sessions.quotas.of(&room, &bearer.key, user);

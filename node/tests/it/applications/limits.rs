@@ -91,7 +91,13 @@ fn an_encoder_beyond_the_limit_of_streams_is_refused() {
         let mut show = RtmpConnection::push(&url("shop--show")).await.unwrap();
         let refusal = RtmpConnection::push(&url("shop--more")).await.err().expect("a refusal");
         assert!(refusal.contains(LIMIT_REACHED), "{refusal}");
+
+        // A stream with a failover counts before its first frame.
+        BLOG.backend(&node).put("/v1/streams/blog--show/failover", json!({})).ok().await;
+        pass(SECOND).await;
         let _of_blog = RtmpConnection::push(&url("blog--show")).await.unwrap();
+        let refusal = RtmpConnection::push(&url("blog--more")).await.err().expect("a refusal");
+        assert!(refusal.contains(LIMIT_REACHED), "{refusal}");
 
         assert!(show.is_open());
         assert_eq!(

@@ -1,11 +1,10 @@
 //! The rate limits of sockets and of REST.
 
-use crate::harness::join_token;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
 use super::support::{beside_a_talk, connect_request, number, online, send};
-use crate::harness::{ChatSocket, SECOND, pass, simulate};
+use crate::harness::{ChatSocket, SECOND, join_token, pass, simulate};
 
 /// Sends `count` messages at once, and returns the errors.
 async fn flood(socket: &ChatSocket, count: usize) -> Vec<Value> {

@@ -1,9 +1,9 @@
 //! The limits of passwords, refresh tokens and calls of the server API.
 
-use super::exchanges::sign_in;
 use futures_util::future::join_all;
 use serde_json::json;
 
+use super::exchanges::sign_in;
 use crate::harness::{Client, Node, Request, SECOND, World, host_token, pass, simulate};
 
 /// Wrong passwords a minute from one network. The default would cost sixty hashes.

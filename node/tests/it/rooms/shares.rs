@@ -98,7 +98,8 @@ fn the_hosts_of_one_owners_rooms_have_one_share_of_egresses() {
         let [ada, bob] = node.enroll(["ada", "bob"]).await;
 
         let mut tabs = Vec::new();
-        for (owner, host, status) in [(&ada, "one", 201), (&ada, "two", 403), (&bob, "three", 201)] {
+        for (owner, host, status) in [(&ada, "one", 201), (&ada, "two", 403), (&bob, "three", 201)]
+        {
             let room = owner.post("/v1/owned-rooms", Value::Null).ok().await;
             let room = string(&room["room"]);
             tabs.push(SignalSocket::join(&node, &host_token(room, "teacher")).await);

@@ -163,7 +163,10 @@ impl Authenticator {
                     || lineage.broadcast.as_ref().is_some_and(is_over)),
             has_issuer_ended: lineage.operator.as_ref().is_some_and(|operator| {
                 state.operators.has_lost_rights_since(&operator.name, operator.since_s)
-            }) || lineage.key.as_ref().is_some_and(|key| !self.keys.has_source(key)),
+            }) || lineage
+                .key
+                .as_ref()
+                .is_some_and(|key| !self.keys.has_source(key)),
         });
         if derivation.is_some_and(|derivation| has_stream_source_ended(state, room, derivation)) {
             return Err(AuthError::LinkEnded.into());

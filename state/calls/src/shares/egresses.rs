@@ -1,6 +1,5 @@
 //! The egresses that participants start.
 
-use crate::owned_rooms::owner_identity;
 use alloc::{boxed::Box, format, vec::Vec};
 
 use proto::{
@@ -21,6 +20,7 @@ use state_machine::{
 };
 
 use super::{ByUser, User, check_user};
+use crate::owned_rooms::owner_identity;
 
 /// Most egresses that one user has started, ended ones included: a tenth of the cluster's table.
 pub const KEPT_EGRESSES_OF_USER_MAX: usize = 1_000;

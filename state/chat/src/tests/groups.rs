@@ -4,8 +4,8 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        AccountState, Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind, Reject, Role,
-        UserId,
+        AccountState, Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind,
+        Reject, Role, UserId,
         account::{Allowed, ContactRules},
         command::{AccountAction, GroupAction, GroupChange},
         event::RequestOutcome,
