@@ -116,6 +116,10 @@ async fn exchange(meetings: &Meetings, code: LinkCode) -> Result<OpenedShortLink
     let state = meetings.log().state();
     let ownership = state.owned_rooms.get(room.room.as_str()).filter(|own| !own.is_suspended);
     let ownership = ownership.ok_or_else(no_room)?;
+    let application = state.applications.owner(room.room.as_str());
+    if application.is_some_and(|own| own.has_ended(|key| meetings.context.keys.contains(key))) {
+        return Err(no_room().into());
+    }
 
     // A revocation of the guests' links reaches into the next second.
     let revoked = state.rooms.revoked_tokens(&room.room, &Role::Guest.link_identity());

@@ -46,9 +46,9 @@ use tokio::{
 };
 
 use crate::{
+    guest_shares::GuestShares,
     mint::Mint,
     review::{Reviewer, order::ReviewOrder},
-    socket::guest_shares::GuestShares,
 };
 
 /// Node events handled per acquisition of the hub's lock.

@@ -10,6 +10,7 @@ use super::{
     claims::{ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM},
     lineage::{BREAKOUT_CLAIM, LINEAGE_CLAIM},
 };
+use crate::lineage::Lineage;
 
 /// Most key sets whose derived secrets are accepted. Each costs a forged token one more HMAC.
 const KEY_SETS_MAX: usize = 8;
@@ -110,7 +111,7 @@ impl Token {
             [ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM, LINEAGE_CLAIM, BREAKOUT_CLAIM, JOB_CLAIM]
                 .into_iter();
         let ties = ties.filter_map(|name| Some((name.to_owned(), self.other.get(name)?.clone())));
-        Self {
+        let token = Self {
             nbf: self.nbf,
             other: ties.collect(),
             sub: self.sub.clone(),
@@ -118,6 +119,11 @@ impl Token {
             kind: self.kind.clone(),
             video: Some(VideoGrant { room_join: Some(true), room, ..VideoGrant::default() }),
             ..Self::default()
+        };
+        // All but the key, which this token is meant to outlast.
+        match self.lineage() {
+            Some(lineage) => token.with_lineage(&Lineage { key: None, ..lineage }),
+            None => token,
         }
     }
 }

@@ -131,6 +131,17 @@ impl ChatCaller {
         Ok(())
     }
 
+    /// Logins outlast their application, and a key of the cluster would sign for their calls.
+    pub(super) fn check_application(&self, chat: &Chat) -> Result<(), Error> {
+        let state = chat.shared.log.state();
+        let application = state.applications.owner(self.acting_user()?.as_str());
+        if application.is_some_and(|own| own.has_ended(|key| chat.shared.keys.contains(key))) {
+            let message = "the user's application was removed";
+            return Err(NodeError::new(ErrorCode::ChatNotPermitted, message).into());
+        }
+        Ok(())
+    }
+
     /// Signs a room token for the acting user. Besides its own lineage, it ends with the API key
     /// and the operator behind this request.
     ///
@@ -138,14 +149,7 @@ impl ChatCaller {
     /// That key or the user's application was removed, or no key may sign the token.
     pub fn sign_room_token(&self, chat: &Chat, token: Token) -> Result<String, Error> {
         let keys = &chat.shared.keys;
-        // Logins outlast their application, and a key of the cluster would sign for them.
-        let state = chat.shared.log.state();
-        let application = state.applications.owner(self.acting_user()?.as_str());
-        if application.is_some_and(|own| own.has_ended(|key| keys.contains(key))) {
-            let message = "the user's application was removed";
-            return Err(NodeError::new(ErrorCode::ChatNotPermitted, message).into());
-        }
-
+        self.check_application(chat)?;
         let source = |name| keys.source(name).ok_or(AuthError::UnknownKey);
         let lineage = Lineage {
             key: self.origin.key.as_deref().map(source).transpose()?,

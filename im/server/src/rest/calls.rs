@@ -100,6 +100,7 @@ async fn start(
     let conversation = requests::conversation(&conversation)?;
     let user = request.caller.acting_user()?;
     check_enabled(&chat)?;
+    request.caller.check_application(&chat)?;
 
     let repetition = Repetition::of_json(&chat, &request.caller, &request.parts, &request.fields)?;
     let change = async {
@@ -238,6 +239,7 @@ async fn enter(
     action: ChatCallAction,
 ) -> Result<ProtoJson<pb::ChatCallAccess>, Error> {
     check_enabled(chat)?;
+    caller.check_application(chat)?;
     let user = caller.acting_user()?;
     let command = calls::ChatCallCommand { conversation, action };
     let login = match caller.actor() {

@@ -19,10 +19,9 @@ use super::{
     Principal, authenticate,
     frame_socket::{FrameSocket, SocketInput},
     guest::Guest,
-    guest_shares::GuestPermit,
     session::ChatConnection,
 };
-use crate::chat::Chat;
+use crate::{chat::Chat, guest_shares::GuestPermit};
 
 /// Runs a socket to its end.
 pub(super) async fn enter(
@@ -69,7 +68,9 @@ async fn admit(
         Principal::User(user) => user,
         Principal::Guest(guest) => {
             let sockets_max = chat.shared.limiter.limits.get().sockets_max;
-            let permit = chat.guest_shares.take(&guest, address, sockets_max).map_err(refused)?;
+            let permit =
+                chat.guest_shares.take(&guest.room, &guest.speaker.id, address, sockets_max);
+            let permit = permit.map_err(|error| (Close::TooFast, Some(error)))?;
             return Ok((
                 admit_guest(chat, frame_socket, rid, guest).await?,
                 Some(Box::new(permit)),

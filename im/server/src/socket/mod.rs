@@ -13,7 +13,6 @@ use axum::{
 mod connect;
 mod frame_socket;
 mod guest;
-pub(crate) mod guest_shares;
 mod session;
 
 use im_core::{

@@ -220,6 +220,8 @@ fn a_login_gets_no_room_token_once_its_application_is_removed() {
 
         node.reload(json!({ "meetings": { "owners": "all" } })).await;
         assert_eq!(ada.post(&path, Value::Null).refused().await, (403, 3007));
+        let opened = node.anonymous().post("/v1/short-links/open", json!({ "code": room["code"] }));
+        assert_eq!(opened.await.status, 404);
     });
 }
 

@@ -99,7 +99,7 @@ fn one_guest_and_the_guests_of_one_address_leave_sockets_to_others() {
         for (identity, address) in [("eve", "192.0.2.2"), ("bob", "192.0.2.1")] {
             let (socket, request) = open(identity, address).await;
             socket.tell(request).await;
-            socket.closed().await;
+            assert_eq!(socket.closed().await, 4429);
         }
         assert_eq!(node.metric("stoa_im_sockets_refused_total", &[]).await, 2);
         connect("bob", "192.0.2.2").await;

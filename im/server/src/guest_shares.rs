@@ -4,8 +4,7 @@ use std::{collections::HashMap, net::IpAddr, sync::Arc};
 
 use parking_lot::Mutex;
 use platform_http::{Error, rate_limit::network_of};
-
-use super::guest::Guest;
+use proto::im::LiveChatId;
 
 /// Most sockets of one identity in one room. Lost ones count until they time out.
 const SOCKETS_OF_GUEST_MAX: usize = 64;
@@ -25,21 +24,21 @@ enum Holder {
 pub(crate) struct GuestShares(Mutex<HashMap<Holder, usize>>);
 
 /// Counts as one socket of a guest until it is dropped.
-pub(super) struct GuestPermit {
+pub(crate) struct GuestPermit {
     shares: Arc<GuestShares>,
     holders: [Holder; 2],
 }
 
 impl GuestShares {
     /// Room for one more socket. The guests of one network get half of the node's `sockets_max`.
-    pub(super) fn take(
+    pub(crate) fn take(
         self: &Arc<Self>,
-        guest: &Guest,
+        room: &LiveChatId,
+        identity: &str,
         address: IpAddr,
         sockets_max: usize,
     ) -> Result<GuestPermit, Error> {
-        let person =
-            Holder::Guest { room: guest.room.to_string(), identity: guest.speaker.id.clone() };
+        let person = Holder::Guest { room: room.to_string(), identity: identity.to_owned() };
         let network = Holder::Network(network_of(address));
 
         let mut open = self.0.lock();
