@@ -75,8 +75,7 @@ fn streams_of(
     registry: &StreamRegistry,
     state: &State,
 ) -> BTreeSet<StreamName> {
-    let here = registry.list().into_iter().filter(|info| info.live && !info.copied);
-    let all = here.map(|info| info.name).chain(registry.remote_streams().into_keys());
+    let all = registry.published().into_iter().chain(registry.remote_streams().into_keys());
     let own = all.filter(|name| owner.owns(name.as_str()));
 
     // A stream with a failover counts as soon as an input has an encoder, before it is on air.
