@@ -21,14 +21,16 @@ let underEmulation;
 
 before(async () => {
   root = await installedServer();
-  const library = join(scratch(), "without-seccomp.so");
-  const source = join(ROOT, "tests/arm64/without-seccomp.c");
+  const library = join(scratch(), "without-sandbox.so");
+  const source = join(ROOT, "tests/arm64/without-sandbox.c");
   await output("aarch64-linux-gnu-gcc", ["-Wall", "-Werror", "-shared", "-fPIC", "-o", library, source]);
 
   // Workers get no environment. QEMU looks for each file below /etc/qemu-binfmt first, so only its programs see this.
   const etc = scratch();
   await mkdir(join(etc, "qemu-binfmt/aarch64/etc"), { recursive: true });
   await writeFile(join(etc, "qemu-binfmt/aarch64/etc/ld.so.preload"), `${library}\n`);
+  // The loader first asks whether the file exists, and QEMU passes that question on as it is.
+  await writeFile(join(etc, "ld.so.preload"), "");
   const mount = `mount -t overlay -o lowerdir=/etc:${etc} overlay /etc`;
   underEmulation = `${withLibrariesOf(root)} sh -ec '${mount}; exec "$0" "$@"'`;
 });
