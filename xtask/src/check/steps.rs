@@ -236,7 +236,10 @@ fn script(results: &mut Results, name: &str) -> Result<()> {
 
 /// Data and programs of released versions go on working.
 fn released() -> Command {
-    command("tests/released/run.sh", &[&up::stoa(false)])
+    let mut checks = command("tests/released/run.sh", &[&up::stoa(false)]);
+    // Beside other steps, it may get no processor for a minute.
+    checks.env("PATIENCE_S", "300");
+    checks
 }
 
 /// A cluster of each previous release is upgraded node by node, and back.
