@@ -8,7 +8,7 @@ import { KEY, STOA } from "../../tests/harness/node.mjs";
 import { protocolTimer } from "../../tests/harness/wait.mjs";
 
 /** The status would always warn of the secret that other tests use. */
-const SECRET = randomBytes(32).toString("hex");
+export const SECRET = randomBytes(32).toString("hex");
 export const KEYS = { STOA_KEYS: `${KEY}: ${SECRET}` };
 /** For a request or a command. */
 const ANSWER_WITHIN_MS = 120_000;

@@ -24,10 +24,11 @@ export class Run {
   #round = [];
 
   /** Starts a cluster of `nodes`. `later` is that of the scenario, and `print` gets a line for each step. */
-  static async start({ seed, later, nodes = FIRST_NODES, print = () => {} }) {
+  static async start({ seed, later, nodes = FIRST_NODES, env = {}, print = () => {} }) {
     const webhooks = await Webhooks.listen();
     later({ close: async () => webhooks.close() });
     const fleet = later(await Fleet.create(webhooks.url));
+    Object.assign(fleet.env, env);
     const oracle = new Oracle();
     const writers = later(await Writers.create({ seed, fleet, oracle, webhooks }));
 
@@ -53,13 +54,13 @@ export class Run {
       await this.#writeEachKind();
       this.writers.start();
       while (this.taken.length < steps) {
-        await this.#takeNext();
-        if (this.taken.length % CHECK_EVERY_STEPS === 0 && this.taken.length < steps) await this.#checkAll();
+        await this.takeStep(this.#draw());
+        if (this.taken.length % CHECK_EVERY_STEPS === 0 && this.taken.length < steps) await this.checkAll();
       }
 
       await this.writers.stop();
       await this.#writeEachKind();
-      await this.#checkAll();
+      await this.checkAll();
     } catch (error) {
       const repeat = `cargo xtask sweep --steps ${steps} --seed ${this.seed}`;
       throw new Error([`seed ${this.seed} failed; repeat it with: ${repeat}`, ...this.#history, error.message].join("\n"), { cause: error });
@@ -79,10 +80,9 @@ export class Run {
     return Promise.all(KINDS.map((kind) => this.untilWritten(kind, this.fleet.machines[0])));
   }
 
-  async #takeNext() {
-    const step = this.#draw();
-    const others = [...this.fleet.machines];
-    const [target] = others.splice(this.roll(others.length), 1);
+  /** Takes one of the `STEPS`, by default with a random machine as its target. */
+  async takeStep(step, target = this.fleet.machines[this.roll(this.fleet.machines.length)]) {
+    const others = this.fleet.machines.filter((machine) => machine !== target);
     const other = others[this.roll(others.length)];
 
     this.oracle.step = this.taken.push(step.name);
@@ -106,7 +106,7 @@ export class Run {
   }
 
   /** The cluster must become whole without help, and serve everything. */
-  async #checkAll() {
+  async checkAll() {
     const { fleet, oracle, writers } = this;
     for (const machine of fleet.machines) await fleet.untilNoWarning(machine);
     writers.readWebhooks();

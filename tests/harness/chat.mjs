@@ -30,7 +30,7 @@ export function chatToken(claims, secret = SECRET) {
 }
 
 /** The token of the back end itself. */
-export const backendToken = () => chatToken({ sub: "backend", im: undefined, imAdmin: true });
+export const backendToken = (secret) => chatToken({ sub: "backend", im: undefined, imAdmin: true }, secret);
 
 /** Sixteen bytes that are new, as proto3 JSON has them. */
 export const newCmid = () => randomBytes(16).toString("base64");
@@ -64,9 +64,9 @@ export const logIn = (node, user, device = "d1") =>
   ok(node, "POST", "/sessions", { body: { user, password: `password of ${user}`, device, platform: "PLATFORM_WEB" } });
 
 /** Accounts made by the back end. They log in with tokens that the back end signs. */
-export async function enroll(node, users) {
+export async function enroll(node, users, secret) {
   const accounts = users.map((user) => ({ user }));
-  const done = await ok(node, "POST", "/accounts/import", { token: backendToken(), body: { accounts } });
+  const done = await ok(node, "POST", "/accounts/import", { token: backendToken(secret), body: { accounts } });
   const bad = done.accounts.filter((one) => one.outcome !== "created");
   if (bad.length) throw new Error(`accounts were not made: ${JSON.stringify(bad)}`);
 }

@@ -10,22 +10,22 @@ import { protocolTimer, until } from "./wait.mjs";
 export const CLUB = "g:club";
 /** A person writes some twenty messages a second. */
 const WRITES_EVERY_MS = 50;
-const TOKEN_S = 7_200;
+const TOKEN_S = 7 * 86_400;
 
-const beat = () => new Promise((done) => protocolTimer(WRITES_EVERY_MS, done));
+const beat = (ms) => new Promise((done) => protocolTimer(ms, done));
 const plain = ({ seq, sender, ...rest }) => ({ seq: Number(seq), sender, said: sender && words(rest) });
 
 export class Crowd {
   /** Two users for each node, with a device there to write with and another at the next node to read with. */
-  static async gather(cluster) {
+  static async gather(cluster, { secret, writesEveryMs = WRITES_EVERY_MS } = {}) {
     const crowd = new Crowd();
-    Object.assign(crowd, { cluster, acknowledged: [], errors: [], people: [], stopped: false });
+    Object.assign(crowd, { cluster, writesEveryMs, acknowledged: [], errors: [], people: [], stopped: false });
     const nodes = cluster.all;
     const users = nodes.flatMap((_, index) => [`a${index}`, `b${index}`]);
-    await enroll(nodes[0], users);
+    await enroll(nodes[0], users, secret);
     for (const [index, node] of nodes.entries()) {
       for (const user of users.slice(2 * index, 2 * index + 2)) {
-        const token = chatToken({ sub: user, exp: Math.floor(Date.now() / 1000) + TOKEN_S });
+        const token = chatToken({ sub: user, exp: Math.floor(Date.now() / 1000) + TOKEN_S }, secret);
         const writer = await Chatter.connect(node, user, { token, device: "writer", auto: true });
         const reader = await Chatter.connect(nodes[(index + 1) % nodes.length], user, { token, device: "reader", auto: true });
         crowd.people.push({ user, node, token, writer, reader, written: 0 });
@@ -58,7 +58,7 @@ export class Crowd {
         this.errors.push(new Error(`${user} could not write: ${error.message}`));
         return;
       }
-      await beat();
+      await beat(this.writesEveryMs);
     }
   }
 
@@ -69,7 +69,7 @@ export class Crowd {
       await one.writer.refusedOr({ friendRequest: { user: other.user } });
       await other.reader.refusedOr({ friendAnswer: { user: one.user, accept: n % 5 > 0 } });
       if (n % 3 === 0) await one.reader.refusedOr({ friendRemove: { user: other.user } });
-      await beat();
+      await beat(this.writesEveryMs);
     }
   }
 

@@ -6,7 +6,7 @@ use std::{
 };
 
 use anyhow::Result;
-use clap::Args;
+use clap::{Args, value_parser};
 
 use crate::{
     needs::{self, For},
@@ -32,6 +32,11 @@ pub(crate) struct Sweep {
     /// operator see then.
     #[arg(long, value_name = "CASES", conflicts_with_all = ["what", "processes", "steps", "seconds"])]
     disks: Option<NonZeroU32>,
+    /// Kills three real nodes in turn for so many minutes, under calls, chat, streams, uploads and
+    /// backups, and looks for losses and leaks.
+    #[arg(long, value_name = "MINUTES", value_parser = value_parser!(u32).range(20..=1_440))]
+    #[arg(conflicts_with_all = ["what", "processes", "steps", "disks", "seconds"])]
+    soak: Option<u32>,
     /// Runs this seed alone, and tells what happened in it.
     #[arg(long)]
     seed: Option<u64>,
@@ -46,7 +51,7 @@ pub(crate) struct Sweep {
 ///
 /// Something was found.
 pub(crate) fn sweep(sweep: &Sweep) -> Result<()> {
-    if sweep.processes || sweep.steps.is_some() {
+    if sweep.processes || sweep.steps.is_some() || sweep.soak.is_some() {
         return processes(sweep);
     }
     if let Some(cases) = sweep.disks {
@@ -69,9 +74,13 @@ fn processes(sweep: &Sweep) -> Result<()> {
     needs::npm_packages("tests")?;
     let stoa = up::build(false)?;
     let seed = sweep.seed.unwrap_or_else(fresh);
-    let (script, variable, length) = match sweep.steps {
-        Some(steps) => ("sweep:operations", "SWEEP_STEPS", steps.to_string()),
-        None => ("sweep", "SWEEP_SECONDS", sweep.seconds.to_string()),
+    let (script, variable, length) = match (sweep.steps, sweep.soak) {
+        (Some(steps), _) => ("sweep:operations", "SWEEP_STEPS", steps.to_string()),
+        (None, Some(minutes)) => {
+            run(&mut up::cargo_build("stoa-loadgen", false))?;
+            ("sweep:soak", "SWEEP_MINUTES", minutes.to_string())
+        }
+        (None, None) => ("sweep", "SWEEP_SECONDS", sweep.seconds.to_string()),
     };
 
     let mut npm = npm("tests", &["run", "--silent", script]);

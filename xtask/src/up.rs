@@ -77,7 +77,7 @@ pub(crate) fn build(release: bool) -> Result<String> {
 
 /// Builds one program with the features of the whole workspace, so that the next program and the
 /// tests reuse its crates.
-fn cargo_build(program: &str, release: bool) -> Command {
+pub(crate) fn cargo_build(program: &str, release: bool) -> Command {
     // A release must not get the features of tests.
     let last: &[&str] = if release {
         &["--release", "--exclude=workspace-hack"]

@@ -14,14 +14,14 @@ export const LOADGEN = join(dirname(STOA), "stoa-loadgen");
 
 /** Runs `stoa-loadgen media` until it is interrupted. */
 export class Load {
-  constructor(node, room, words) {
+  constructor(node, room, words, secret = SECRET) {
     if (!existsSync(LOADGEN)) throw new Error(`${LOADGEN} is not built: run cargo build -p loadgen`);
     this.identity = "load generator";
     this.log = [];
     this.json = join(node.data, `${room}.json`);
     this.html = join(node.data, `${room}.html`);
     const args = ["media", "--url", node.http, "--room", room, "--duration", "600", "--json", this.json, "--html", this.html];
-    const env = { ...process.env, STOA_LOADGEN_KEY: KEY, STOA_LOADGEN_SECRET: SECRET };
+    const env = { ...process.env, STOA_LOADGEN_KEY: KEY, STOA_LOADGEN_SECRET: secret };
     this.child = spawn(LOADGEN, [...args, ...words], { env, stdio: ["ignore", "pipe", "pipe"] });
     for (const stream of [this.child.stdout, this.child.stderr]) {
       createInterface({ input: stream }).on("line", (line) => line && this.log.push(line));
