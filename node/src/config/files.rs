@@ -31,12 +31,15 @@ pub(super) fn read(what: &str, file: &Path) -> anyhow::Result<String> {
 }
 
 /// Reads `keys_file`: TOML with or without the header `[keys]`, or the lines of `STOA_KEYS`.
-pub(super) fn keys(file: &Path) -> anyhow::Result<BTreeMap<String, String>> {
+pub(super) fn keys(
+    file: &Path,
+    warnings: &mut Vec<String>,
+) -> anyhow::Result<BTreeMap<String, String>> {
     let text = read("keys_file", file)?;
     let lines = text.lines().map(str::trim).filter(|line| !line.starts_with('#'));
     let plain = lines.collect::<Vec<_>>().join("\n");
     let keys = if plain.matches([':', '=', '[', '"']).next() == Some(":") {
-        super::keys_from_text(&plain)
+        super::key_lines::parse(&plain, warnings)
     } else {
         let toml = Figment::from(Toml::string(&text));
         let keys = if toml.contains("keys") { toml.extract_inner("keys") } else { toml.extract() };

@@ -12,6 +12,7 @@ mod environment;
 mod files;
 mod filter;
 mod history;
+mod key_lines;
 mod log_targets;
 mod reader;
 #[cfg(test)]
@@ -23,7 +24,6 @@ mod stun_servers;
 mod timeouts;
 
 use std::{
-    collections::BTreeMap,
     net::{IpAddr, Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
     time::Duration,
@@ -76,6 +76,8 @@ pub(crate) struct Flags {
 pub(crate) struct Source {
     pub(crate) file: Option<PathBuf>,
     pub(crate) flags: Flags,
+    /// Warnings about how the text was written, which its values no longer show.
+    warnings: Vec<String>,
 }
 
 impl Config {
@@ -141,18 +143,20 @@ impl Config {
         {
             config.log.level = level;
         }
+        let mut warnings = Vec::new();
         if !config.keys_file.as_os_str().is_empty() {
             let folder = file.and_then(Path::parent).unwrap_or_else(|| Path::new(""));
-            for (key, secret) in files::keys(&folder.join(&config.keys_file))? {
+            for (key, secret) in files::keys(&folder.join(&config.keys_file), &mut warnings)? {
                 if *config.keys.entry(key.clone()).or_insert_with(|| secret.clone()) != secret {
                     bail!("API key {key:?} has one secret in [keys] and another in keys_file");
                 }
             }
         }
         if let Ok(keys) = std::env::var("STOA_KEYS") {
-            config.keys.extend(keys_from_text(&keys).context("reading STOA_KEYS")?);
+            let keys = key_lines::parse(&keys, &mut warnings).context("reading STOA_KEYS")?;
+            config.keys.extend(keys);
         }
-        config.source = Source { file: file.map(Path::to_owned), flags: flags.clone() };
+        config.source = Source { file: file.map(Path::to_owned), flags: flags.clone(), warnings };
         config.override_by(flags);
         config.key_history = config.key_history.with(&config.keys_of_cluster());
         Ok(config)
@@ -162,6 +166,7 @@ impl Config {
     #[must_use]
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = secrets::warnings(self);
+        warnings.extend_from_slice(&self.source.warnings);
         // Only an edge has no API keys.
         warnings.extend(self.key_settings().warning().filter(|_| !self.keys.is_empty()));
         warnings.extend(self.log.filter().ok().and_then(|filter| filter.warning));
@@ -394,18 +399,6 @@ impl Log {
     pub(crate) fn filter(&self) -> anyhow::Result<Filter> {
         filter::parse(&self.level)
     }
-}
-
-/// Reads `key: secret`, one a line.
-fn keys_from_text(text: &str) -> anyhow::Result<BTreeMap<String, String>> {
-    text.lines()
-        .filter(|line| !line.trim().is_empty())
-        .map(|line| {
-            let (key, secret) =
-                line.split_once(':').context("each line must be \"key: secret\"")?;
-            Ok((key.trim().to_owned(), secret.trim().to_owned()))
-        })
-        .collect()
 }
 
 /// Refuses keys that no default knows.

@@ -67,13 +67,6 @@ fn lists_of_addresses_have_networks_too() {
 }
 
 #[test]
-fn keys_are_read_one_a_line() {
-    let keys = keys_from_text("a: b\n c : d \n").unwrap();
-    assert_eq!(keys.get("c").map(String::as_str), Some("d"));
-    assert!(keys_from_text("nonsense").is_err());
-}
-
-#[test]
 fn no_key_at_all_is_refused_with_what_to_do() {
     let error = Config::load(None, Flags::default()).unwrap_err().to_string();
     assert!(error.contains("--dev"), "{error}");
@@ -187,7 +180,10 @@ fn an_unknown_key_of_an_ice_server_is_named_without_its_value() {
 #[test]
 fn a_keys_file_is_read_as_people_write_it() {
     let file = tempfile::NamedTempFile::new().unwrap();
-    let read = |text| std::fs::write(&file, text).map(|()| files::keys(file.path())).unwrap();
+    let read = |text| {
+        std::fs::write(&file, text).unwrap();
+        files::keys(file.path(), &mut Vec::new())
+    };
     for text in ["\u{feff}[keys]\r\na = 'b:='\r\n", "# note: x\na = \"b:=\"", "a: b:=\r\n\n"] {
         assert_eq!(read(text).unwrap(), [("a".into(), "b:=".into())].into(), "{text}");
     }
