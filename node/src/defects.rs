@@ -2,6 +2,8 @@
 //! `serve` only warns, because released versions started with them, and an upgrade must not stop a
 //! node.
 
+use std::net::IpAddr;
+
 use rustix::fs::{Access, access};
 
 use crate::{addresses, config::Config};
@@ -26,6 +28,12 @@ pub(crate) fn find(config: &Config) -> Vec<String> {
         defects.push("cluster.http must be a URL such as https://a.example.org".to_owned());
     }
 
+    for (name, _) in config.keys.iter().filter(|(name, secret)| is_setting(name, secret)) {
+        defects.push(format!(
+            "{name} stands among the API keys, so anyone who guesses its value has all rights; the setting belongs above the first section"
+        ));
+    }
+
     // A bare name is looked up in PATH.
     let worker = &config.egress.worker;
     let is_program = || worker.is_file() && access(worker, Access::EXEC_OK).is_ok();
@@ -35,7 +43,36 @@ pub(crate) fn find(config: &Config) -> Vec<String> {
     defects
 }
 
+/// Whether an API key is a top-level setting that was appended below `[keys]`. A real key may be
+/// named `data`, and its secret in Base64 may have slashes.
+fn is_setting(name: &str, value: &str) -> bool {
+    match name {
+        "path_prefix" | "keys_file" => true,
+        "bind" => value.parse::<IpAddr>().is_ok(),
+        "data" => value.contains('/') && !value.contains(char::is_uppercase),
+        _ => false,
+    }
+}
+
 fn is_ice_url(url: &str) -> bool {
     let scheme = url.split_once(':').map(|(scheme, _)| scheme.to_ascii_lowercase());
     matches!(scheme.as_deref(), Some("stun" | "stuns" | "turn" | "turns"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Config, find};
+
+    #[test]
+    fn a_setting_among_the_api_keys_is_a_defect() {
+        for (name, value, defects) in [
+            ("path_prefix", "/stoa", 1),
+            ("bind", "::", 1),
+            ("data", "/var/lib/stoa", 1),
+            ("data", "/k3Zq8Lw0uXr5TnB7yVd2HsJ9cPf4GmA", 0),
+        ] {
+            let config = Config { keys: [(name.into(), value.into())].into(), ..Config::default() };
+            assert_eq!(find(&config).len(), defects, "{name} = {value}");
+        }
+    }
 }

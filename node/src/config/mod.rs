@@ -174,7 +174,26 @@ impl Config {
         warnings.extend(unknown.map(|key| {
             format!("rtc.ice_servers.{key} is ignored: a server has urls, username and credential.")
         }));
+        if self.hides_media() {
+            warnings.push(format!(
+                "bind is {}, so no other machine reaches the ports of calls, RTMP and SRT. Set rtc.bind for calls, or remove bind and close the HTTP port in a firewall.",
+                self.bind
+            ));
+        }
+        if self.data.as_os_str().is_empty() || self.data.starts_with("~") {
+            warnings.push(
+                "data is empty or begins with ~, so the node's files are in the working directory. Give their full path.".to_owned(),
+            );
+        }
         warnings
+    }
+
+    /// Whether `bind` has taken the media ports to loopback on a node for other machines.
+    fn hides_media(&self) -> bool {
+        // Nodes with moved ports behind a proxy are usually a trial on one machine.
+        let is_public = (self.behind_proxy && self.has_usual_ports())
+            || self.rtc.node_ips.iter().any(|ip| !ip.is_loopback());
+        is_public && self.bind.is_loopback() && self.rtc.bind.is_none()
     }
 
     fn override_by(&mut self, flags: Flags) {
@@ -415,7 +434,25 @@ fn reject_unknown(figment: &Figment, known: &Dict) -> anyhow::Result<()> {
         let meant = in_section(&path, known).or(nearest).map(|known| environment::variable(&known));
         bail!("unknown configuration key {path} (from the variable {variable}){}", hint(meant));
     }
-    bail!("unknown configuration key {path}{}", hint(nearest))
+
+    // `port` is more likely `port_base` cut short than another section's key.
+    let is_cut_short = nearest.as_ref().is_some_and(|nearest| nearest.starts_with(&path));
+    let meant = if is_cut_short { nearest } else { in_other_section(&path, known).or(nearest) };
+    bail!("unknown configuration key {path}{}", hint(meant))
+}
+
+/// Where a key belongs that has a right name, unless many sections have that name.
+fn in_other_section(path: &str, known: &Dict) -> Option<String> {
+    let name = path.rsplit('.').next()?;
+    if known.get(name).is_some_and(|value| value.as_dict().is_none()) {
+        return Some(format!("{name}, above the first section"));
+    }
+    let places: Vec<String> = known
+        .iter()
+        .filter(|(_, value)| value.as_dict().is_some_and(|keys| keys.contains_key(name)))
+        .map(|(section, _)| format!("{name} below [{section}]"))
+        .collect();
+    (1..=3).contains(&places.len()).then(|| places.join(" or "))
 }
 
 /// The key that `rtc_shards` was to be: in variables two underscores stand before what is in a

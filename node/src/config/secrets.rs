@@ -76,14 +76,21 @@ pub(super) fn check(config: &Config) -> anyhow::Result<()> {
 pub(super) fn warnings(config: &Config) -> Vec<String> {
     let is_of_development = |secret: &str| config.dev && secret == "secret";
     let own = secrets(config).into_iter().filter(|(_, secret)| !is_of_development(secret));
-    own.filter_map(|(name, secret)| {
+    let weak = own.filter_map(|(name, secret)| {
         let why = weakness(secret)?;
         let name = name.replacen("the secret", "The secret", 1).replacen("a key", "A key", 1);
         Some(format!(
             "{name} {why}: anyone who guesses it has all its rights. Make a better one with `openssl rand -hex 32`, and use it wherever this one is used."
         ))
-    })
-    .collect()
+    });
+    let mut warnings: Vec<String> = weak.collect();
+
+    if config.live.push.keys.iter().any(|key| config.live.play.keys.contains(key)) {
+        warnings.push(
+            "live.push.keys and live.play.keys share a key, so every viewer can publish. Give each its own.".to_owned(),
+        );
+    }
+    warnings
 }
 
 fn weakness(secret: &str) -> Option<String> {

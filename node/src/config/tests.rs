@@ -212,3 +212,34 @@ fn key_grants_name_configured_keys_and_known_grants() {
         assert!(error.contains(cause), "{error}");
     }
 }
+
+#[test]
+fn a_key_in_the_wrong_section_is_told_its_place() {
+    for (text, place) in [
+        ("[tls]\nbehind_proxy = true", "behind_proxy, above the first section"),
+        ("domains = []", "domains below [tls]"),
+        ("[tls]\nnode_ips = []", "node_ips below [rtc]"),
+    ] {
+        let error = load(text).unwrap_err().to_string();
+        assert!(error.contains(place), "{error}");
+    }
+}
+
+#[test]
+fn settings_that_hardly_do_what_was_meant_cause_a_warning() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for (text, cause, is_warned) in [
+        ("bind = '127.0.0.1'\nrtc.node_ips = ['192.0.2.11']", "rtc.bind", true),
+        ("bind = '127.0.0.1'\nbehind_proxy = true", "rtc.bind", true),
+        ("bind = '127.0.0.1'\nbehind_proxy = true\nrtc.bind = '0.0.0.0'", "rtc.bind", false),
+        ("bind = '127.0.0.1'", "rtc.bind", false),
+        ("data = '~/stoa'", "working directory", true),
+        ("data = ''", "working directory", true),
+        ("live.push.keys = ['a', 'b']\nlive.play.keys = ['b']", "share a key", true),
+        ("live.push.keys = ['a']\nlive.play.keys = ['b']", "share a key", false),
+    ] {
+        std::fs::write(&file, text).unwrap();
+        let warnings = Config::read(Some(file.path()), Flags::default()).unwrap().warnings();
+        assert_eq!(warnings.concat().contains(cause), is_warned, "{text}");
+    }
+}
