@@ -71,14 +71,19 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
             "Without TLS, cameras work only at localhost. On another computer, first:"
         )?;
         writeln!(hints, "    ssh -L {port}:{local} USER@THIS-SERVER")?;
+        writeln!(hints, "Audio and video bypass that tunnel, so the media ports must be open.")?;
     }
     Ok(())
 }
 
 /// Where browsers reach the node by HTTPS, if its configuration tells.
 pub(crate) fn https_url(config: &Config) -> Option<String> {
-    let proxy = Some(config.cluster.http.clone()).filter(|url| url.starts_with("https://"));
-    config.tls.public_url().or(proxy)
+    config.tls.public_url().or_else(|| own_https_url(config))
+}
+
+/// `cluster.http`, if it has HTTPS. In a cluster it leads to this node alone.
+pub(crate) fn own_https_url(config: &Config) -> Option<String> {
+    Some(config.cluster.http.clone()).filter(|url| url.starts_with("https://"))
 }
 
 /// A token with a random identity: a second join under one identity would replace the first.

@@ -14,7 +14,7 @@ use crate::{
     cli::reached_here,
     clock::log_time,
     config::Config,
-    invite::{https_url, parse_url},
+    invite::{https_url, own_https_url, parse_url},
 };
 
 /// An installation does not wait longer for a node that may not be there.
@@ -44,7 +44,7 @@ pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
 
     let secret = setup_secret(&config.key_settings().keys(), log_time().as_secs());
     let secret = secret.context("no API key may sign nodeAdmin")?;
-    let public = args.url.clone().map(String::from).or_else(|| https_url(&config));
+    let public = args.url.clone().map(String::from).or_else(|| console_url(&config));
     let mut link = parse_url(&public.clone().unwrap_or_else(|| own_address(&config).to_string()))?;
     let given_path = link.path().trim_end_matches('/').trim_end_matches("/console");
     let prefix = if given_path.is_empty() { config.path_prefix()? } else { given_path };
@@ -62,6 +62,11 @@ pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
         writeln!(hints, "other machines allow no camera: set domains in the section [tls].")?;
     }
     Ok(())
+}
+
+/// A certificate's first name may be another site's, so the node's own URL goes before it.
+fn console_url(config: &Config) -> Option<String> {
+    own_https_url(config).filter(|_| config.tls.domains.is_empty()).or_else(|| https_url(config))
 }
 
 /// Where other machines most likely reach the node's HTTP port.

@@ -84,3 +84,18 @@ test("the configuration of a running node is valid", async (t) => {
   t.after(() => node.stop());
   assert.match(stoa("check", ...node.args.slice(1)).stdout, /is valid/);
 });
+
+test("links name the address that the operator has given, not a certificate's first name", async () => {
+  const base = await freeBase();
+  const request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=blog.test -keyout key.pem -out both.pem";
+  assert.equal(spawnSync("openssl", [...request.split(" "), "-addext", "subjectAltName=DNS:blog.test,DNS:meet.test"], { cwd }).status, 0);
+  const settings = `port_base = ${base}\ncluster.http = "https://meet.test"\ntls = { certificate = "both.pem", key = "key.pem" }`;
+  writeFileSync(join(cwd, "stoa.toml"), settings);
+  assert.match(stoa("operator", "setup-link", "--config", "stoa.toml").stdout, /^https:\/\/meet.test\/console#setup=/);
+
+  const sign = (...args) => stoa("sign", "--config", "stoa.toml", "--stream", "show", ...args);
+  const { stdout } = sign("--url", "meet.test/stoa/");
+  for (const url of ["https://meet.test/stoa/watch/show?", `rtmps://meet.test:${base + 10}/live/show?`]) assert.ok(stdout.includes(url), stdout);
+  assert.ok(sign().stdout.includes(`http://127.0.0.1:${base}/watch/show?`));
+  assert.match(sign("--host", "https://meet.test").stderr, /give a URL to --url/);
+});

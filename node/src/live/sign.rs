@@ -4,8 +4,13 @@ use std::{io::Write as _, path::PathBuf};
 
 use clap::Args as ClapArgs;
 use live_core::url_signing::{is_name, sign};
+use reqwest::Url;
 
-use crate::{clock::log_time, config::Config};
+use crate::{
+    clock::log_time,
+    config::Config,
+    invite::{https_url, parse_url},
+};
 
 /// Which stream, and for how long.
 #[derive(Debug, ClapArgs)]
@@ -16,9 +21,12 @@ pub(crate) struct Args {
     /// Seconds until the addresses expire.
     #[arg(long, default_value_t = 86_400)]
     valid_for: u64,
-    /// Where the node is reached.
+    /// The name or address at which the node's plain ports are reached.
     #[arg(long, default_value = "127.0.0.1")]
     host: String,
+    /// Where browsers reach the node, such as its HTTPS address.
+    #[arg(long, value_parser = parse_url, conflicts_with = "host")]
+    url: Option<Url>,
     /// Configuration file with the keys.
     #[arg(long, env = "STOA_CONFIG")]
     config: Option<PathBuf>,
@@ -33,6 +41,7 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         is_name(&args.stream),
         "a stream's name has 1 to 128 letters, digits, _, - and ."
     );
+    anyhow::ensure!(!args.host.contains("://"), "--host takes a name; give a URL to --url");
     let config = Config::for_command(args.config.as_deref(), false)?;
     let until_s = log_time().as_secs() + args.valid_for;
     let signed = |access, what| {
@@ -40,17 +49,33 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         keys.first().map(|key| sign(key, &args.stream, until_s)).unwrap_or_default()
     };
     let (push, play) = (signed(&config.live.push, "push"), signed(&config.live.play, "play"));
-    let (host, stream) = (&args.host, &args.stream);
-    let (rtmp, http) = (config.rtmp().port(), config.http().port());
+
+    let stream = &args.stream;
+    let host = args.url.as_ref().and_then(Url::host_str).unwrap_or(args.host.as_str());
+    let rtmp = config.rtmp().port();
+    let base = match &args.url {
+        Some(url) => url.origin().ascii_serialization() + url.path().trim_end_matches('/'),
+        None => format!("http://{host}:{}", config.http().port()),
+    };
+
     let mut out = std::io::stdout().lock();
     writeln!(out, "push  rtmp://{host}:{rtmp}/live/{stream}?{push}")?;
     writeln!(out, "play  rtmp://{host}:{rtmp}/live/{stream}?{play}")?;
-    writeln!(out, "      http://{host}:{http}/live/{stream}.flv?{play}")?;
-    writeln!(out, "      http://{host}:{http}/live/{stream}.m3u8?{play}")?;
-    writeln!(out, "      http://{host}:{http}/watch/{stream}?{play}")?;
+    writeln!(out, "      {base}/live/{stream}.flv?{play}")?;
+    writeln!(out, "      {base}/live/{stream}.m3u8?{play}")?;
+    writeln!(out, "      {base}/watch/{stream}?{play}")?;
     if let Some(port) = super::srt::address(&config).map(|address| address.port()) {
         let push = push.replace('&', ",");
         writeln!(out, "srt   srt://{host}:{port}?streamid=live/{stream},{push}")?;
+    }
+
+    // Scripts read these lines, so without `--url` they stay as they were released.
+    if args.url.is_none() {
+        if let Some(url) = https_url(&config) {
+            writeln!(std::io::stderr(), "For URLs with TLS, add --url {url}")?;
+        }
+    } else if let Some(address) = super::rtmps::address(&config) {
+        writeln!(out, "push  rtmps://{host}:{}/live/{stream}?{push}", address.port())?;
     }
     Ok(())
 }
