@@ -10,6 +10,8 @@ services:
       STOA_KEYS: "backend: ${API_SECRET:?the output of openssl rand -hex 32}"
       STOA_RTC__NODE_IPS: ${NODE_IP:?the address at which clients reach this machine}
       STOA_DRAIN_S: 60
+      # Backups pass through temporary files, and only the volume can be written.
+      TMPDIR: /data
     volumes: [data:/data]
     stop_grace_period: 90s
     restart: unless-stopped
