@@ -125,7 +125,7 @@ impl Reloader {
         current: &mut Config,
         config_warnings: &mut Vec<String>,
     ) -> anyhow::Result<ConfigReload> {
-        let Source { file, flags } = started.source.clone();
+        let Source { file, flags, .. } = started.source.clone();
         let load = move || Config::load(file.as_deref(), flags).and_then(checked);
         let mut next = spawn::blocking(load).await??;
         // It implies an API key and open streams, which must not reach a public listener.
