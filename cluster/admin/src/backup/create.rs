@@ -153,7 +153,7 @@ async fn write_locked(
 
     // Under the old receipt, a copy of the cluster that was made since would pass for it.
     if let Some(retention) = options.retention.filter(|_| is_recorded) {
-        prune(location, lock, &name, retention).await?;
+        prune(location, lock, &name, retention, !options.skips_uploaded).await?;
         if let Err(error) = report(target, &rows.position, true).await {
             warn(&format!("the backup is stored, but not recorded as the last one: {error:#}"));
         }

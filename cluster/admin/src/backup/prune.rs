@@ -13,7 +13,7 @@ use super::{
     lock::Lock,
     reader::{CHECKSUM_SUFFIX, SharedFile},
     show_faults,
-    uploaded::is_recording_name,
+    uploaded::{UPLOADED, is_recording_name},
     warn,
     writer::list_shared,
 };
@@ -30,21 +30,26 @@ pub struct Retention {
     pub prunes_other_clusters: bool,
 }
 
-/// Deletes all but the newest backups, of which `newest` was just made.
+/// Deletes all but the newest backups, of which `newest` was just made. With `expects_uploaded`,
+/// that one was meant to have the recordings of the bucket.
 pub(super) async fn prune(
     location: &Location,
     lock: &Lock,
     newest: &str,
     retention: Retention,
+    expects_uploaded: bool,
 ) -> anyhow::Result<()> {
     let catalog = Catalog::read(location).await?;
     let stored = |backup: &Backup| Stored::new(location, backup, &Identities::default());
     let (new, earlier): (Vec<Stored>, Vec<Stored>) =
         catalog.backups.iter().map(stored).partition(|stored| stored.backup.name == newest);
     let new = new.first().context(NOT_WHOLE)?;
-    let (kept, old) = split_kept(new, earlier, retention).await?;
+    let (mut kept, mut old) = split_kept(new, earlier, retention).await?;
 
     let files = new.needs().await.context(NOT_WHOLE)?;
+    if expects_uploaded && !has_uploaded(&files) && !location.list(UPLOADED).await?.is_empty() {
+        kept.extend(take_last_with_uploaded(&mut old).await);
+    }
     if !old.is_empty() {
         let faults = new.verify_as_stored(&to_verify(location, &files, &old).await).await?;
         show_faults(&faults)?;
@@ -112,6 +117,25 @@ async fn split_kept(
     }
     old.reverse();
     Ok((kept, old))
+}
+
+/// A wiped bucket, or a node without `live.store`, must not cost the last copy of the recordings.
+async fn take_last_with_uploaded(old: &mut Vec<Stored>) -> Option<Stored> {
+    for index in (0..old.len()).rev() {
+        if old.get(index)?.needs().await.is_ok_and(|files| has_uploaded(&files)) {
+            let last = old.remove(index);
+            warn(&format!(
+                "the backup {} stays, because it has recordings of the bucket and the new one has none. Check the node's live.store and its bucket. If they were deleted on purpose, back up once with --skip-uploaded",
+                last.backup.name
+            ));
+            return Some(last);
+        }
+    }
+    None
+}
+
+fn has_uploaded(files: &[SharedFile]) -> bool {
+    files.iter().any(|file| file.key.starts_with(UPLOADED))
 }
 
 /// The files of the new backup that are read before the `old` ones go: in a folder, all.

@@ -83,7 +83,7 @@ impl Vault {
     async fn prune(&self, keep: usize, prunes_other_clusters: bool) -> anyhow::Result<()> {
         let lock = Lock::take(&self.location, LogTime(0)).await.unwrap();
         let retention = Retention { keep: NonZeroUsize::new(keep).unwrap(), prunes_other_clusters };
-        prune(&self.location, &lock, &self.names().await.pop().unwrap(), retention).await
+        prune(&self.location, &lock, &self.names().await.pop().unwrap(), retention, false).await
     }
 
     async fn names(&self) -> Vec<String> {
@@ -185,6 +185,25 @@ async fn pruning_needs_no_key_and_deletes_nothing_for_a_damaged_backup() {
     assert_eq!(vault.names().await, [newest]);
     assert_eq!((vault.files("rows").await.len(), vault.files("uploaded").await.len()), (4, 2));
     assert!(vault.is_whole().await);
+}
+
+#[tokio::test]
+async fn the_last_backup_with_recordings_stays_while_the_bucket_shows_none() {
+    let vault = Vault::new();
+    let retention = Retention { keep: NonZeroUsize::MIN, prunes_other_clusters: false };
+    vault.add(1, &["expired", "talk"]).await;
+    let last = vault.add(2, &["talk"]).await;
+
+    for hour in [3, 4] {
+        let newest = vault.add(hour, &[]).await;
+        let lock = Lock::take(&vault.location, LogTime(0)).await.unwrap();
+        prune(&vault.location, &lock, &newest, retention, true).await.unwrap();
+        assert_eq!(vault.names().await, [last.clone(), newest]);
+        assert_eq!(vault.files("uploaded").await.len(), 2);
+    }
+
+    vault.prune(1, false).await.unwrap();
+    assert!(vault.files("uploaded").await.is_empty());
 }
 
 #[tokio::test]
