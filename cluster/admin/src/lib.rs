@@ -8,7 +8,7 @@
 //! `monitor_routes` its health and figures; `build_info` the version line; `site` where a node is;
 //! `regions` the nearest nodes, which anybody may ask for; `faults` what is wrong with a node's
 //! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`;
-//! `webhook_routes` the events that are set aside.
+//! `webhook_routes` the events that are set aside; `export_key` the keys of egresses in a bucket.
 
 mod api;
 pub mod backup;
@@ -17,6 +17,7 @@ mod build_info;
 mod cancellation;
 mod client;
 pub mod commands;
+mod export_key;
 mod faults;
 mod model;
 mod monitor;

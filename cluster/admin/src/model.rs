@@ -199,6 +199,9 @@ pub(crate) struct BackupReport {
 #[schemars(rename = "UploadedRecordingList")]
 pub(crate) struct UploadedPage {
     pub(crate) recordings: Vec<UploadedRecording>,
+    /// The other files of egresses, whose names may have folders and any characters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) exports: Vec<UploadedRecording>,
     /// The `after` of the next page; `None` at the end.
     pub(crate) next: Option<String>,
 }

@@ -30,6 +30,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Admin,
     api::{AdminApi, Refusal, answers_accepted},
+    export_key::{self, is_export},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
     routes::{RETRY_AFTER, listed, refused, unchanged},
 };
@@ -270,28 +271,21 @@ async fn uploaded(
     query: Result<Query<UploadedQuery>, QueryRejection>,
     _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<UploadedPage>, Error> {
-    let Query(UploadedQuery { mut after }) = query.map_err(|error| malformed(error.body_text()))?;
+    let Query(UploadedQuery { after }) = query.map_err(|error| malformed(error.body_text()))?;
     let Some(bucket) = &admin.recordings_bucket else { return Ok(Json(UploadedPage::default())) };
 
-    // The bucket may have other keys too, and a page must end with the name of a recording.
-    loop {
-        let listed = bucket.list("", &after, UPLOADED_PAGE_MAX).await.map_err(of_bucket)?;
-        let last = listed.last().filter(|_| listed.len() == UPLOADED_PAGE_MAX);
-        let last = last.map(|last| last.name.clone());
+    let bucket = bucket.with_exact_names();
+    let after = export_key::decode(&after);
+    let listed = bucket.list("", &after, UPLOADED_PAGE_MAX).await.map_err(of_bucket)?;
+    let last = listed.last().filter(|_| listed.len() == UPLOADED_PAGE_MAX);
+    let next = last.map(|last| export_key::encode(&last.name));
 
-        let ours = listed.into_iter().filter(|file| is_name(&file.name));
-        let recordings: Vec<UploadedRecording> = ours
-            .map(|file| UploadedRecording { name: file.name, bytes: file.bytes, tag: file.tag })
-            .collect();
-        match last {
-            Some(last) if recordings.is_empty() => after = last,
-            last => {
-                let next =
-                    recordings.last().filter(|_| last.is_some()).map(|file| file.name.clone());
-                return Ok(Json(UploadedPage { recordings, next }));
-            }
-        }
-    }
+    let (recordings, exports) = listed
+        .into_iter()
+        .filter(|file| is_name(&file.name) || is_export(&file.name))
+        .map(|file| UploadedRecording { name: file.name, bytes: file.bytes, tag: file.tag })
+        .partition(|file| is_name(&file.name));
+    Ok(Json(UploadedPage { recordings, exports, next }))
 }
 
 async fn uploaded_recording(
@@ -300,8 +294,9 @@ async fn uploaded_recording(
     _: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Error> {
     let Path(name) = name.map_err(|error| malformed(error.body_text()))?;
-    let bucket = admin.recordings_bucket.as_ref().filter(|_| is_name(&name));
-    let bucket = bucket.ok_or(ErrorCode::FileNotFound)?;
+    let name = export_key::decode(&name);
+    let bucket = admin.recordings_bucket.as_ref().filter(|_| is_name(&name) || is_export(&name));
+    let bucket = bucket.ok_or(ErrorCode::FileNotFound)?.with_exact_names();
 
     let bytes = bucket.len(&name).await.map_err(of_bucket)?;
     Ok(download(bytes, Body::from_stream(bucket.read(&name, 0, bytes))))

@@ -189,12 +189,16 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   const recording = randomBytes(5_000);
   await writeFile(join(dataOf(node), "recordings/talk.mp4"), recording);
   await until("the recording to be uploaded", async () => (await store.names()).includes("old/talk.mp4"));
-  assert.match(await succeeds(["backup", "--url", node.http, "--to", folder]), /, and 1 recording of the bucket$/m);
+  const authorization = "AWS4-HMAC-SHA256 Credential=key/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
+  const exported = (name, request) => fetch(`${store.url}/lives/${name}/talks/%C3%BC%231.mp3`, { headers: { authorization }, ...request });
+  assert.ok((await exported("old", { method: "PUT", body: "of an egress" })).ok);
+  assert.match(await succeeds(["backup", "--url", node.http, "--to", folder]), /, and 2 recordings of the bucket$/m);
   assert.match(await succeeds(["backup", "--url", node.http, "--to", folder, "--keep", "1"]), /^0 files \(0 MB\) were new$/m);
-  assert.match(await succeeds(["backup", "--check", folder]), /is whole.*1 recording of the bucket/);
+  assert.match(await succeeds(["backup", "--check", folder]), /is whole.*2 recordings of the bucket/);
 
   const [args, withoutBucket] = restoring(folder, restored);
   await fails(args, /were in S3: configure/, withoutBucket);
+  assert.match(await succeeds(["restore", folder, "--data", join(cluster.dir, "spare"), "--force"], withoutBucket), /restored, but for/);
   Object.assign(restored.env, inFolder("new"));
   await succeeds(...restoring(folder, restored));
   await restored.spawn();
@@ -203,8 +207,8 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   const token = (await succeeds(["token", "--identity", "me", "--grants", "record"])).trim();
   assert.deepEqual((await download(restored, "/v1/recordings/talk.mp4", { authorization: `Bearer ${token}` })).bytes, recording);
   assert.deepEqual(await copiesIn(dataOf(restored), "BL_"), []);
+  assert.equal(await (await exported("new")).text(), "of an egress");
 
-  const authorization = "AWS4-HMAC-SHA256 Credential=key/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
   assert.ok((await fetch(`${store.url}/lives/new/talk.mp4`, { method: "PUT", headers: { authorization }, body: "cut" })).ok);
   const again = ["restore", folder, "--data", join(cluster.dir, "again")];
   assert.match(await succeeds(again, restoring(folder, restored)[1]), /^warning: .*talk\.mp4 is shorter than in the backup/m);

@@ -9,7 +9,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
 use state_chat_services::erasures::erase_again;
@@ -193,10 +193,10 @@ async fn restore_objects(
                 Ok(bytes) if bytes == part.bytes => continue,
                 _ => to_bucket(reader, &file, bucket, &key).await,
             },
-            (Place::Bucket, None) => bail!(
-                "the backup has {} that were in S3: configure a bucket for them, which may be a new one",
-                collection.name()
-            ),
+            (Place::Bucket, None) => {
+                faults.push(lacks_bucket(&key, &format!("the store of {}", collection.name())));
+                continue;
+            }
         };
         // What was lost before the backup is no fault of it.
         if let Err(flaw) = restored.with_context(|| format!("restoring {name}"))?
@@ -257,4 +257,8 @@ pub(super) async fn to_bucket(
 
 pub(super) fn cannot_restore(shown: &str, flaw: &Flaw) -> String {
     format!("{shown}: {flaw}. Put a sound copy there, or restore another backup")
+}
+
+pub(super) fn lacks_bucket(name: &str, store: &str) -> String {
+    format!("{name}: its bytes were in S3: configure {store}, whose bucket may be a new one")
 }

@@ -4,7 +4,6 @@
 
 use std::time::Duration;
 
-use anyhow::bail;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use storage_io::Bucket;
@@ -13,12 +12,13 @@ use super::{
     encoding::{Encoded, Encoding, checksum_text},
     fetch::{self, Cause, Copied},
     reader::{Flaw, Reader, SharedFile},
-    restore::{cannot_restore, to_bucket},
+    restore::{cannot_restore, lacks_bucket, to_bucket},
     warn,
     writer::Writer,
 };
 use crate::{
     client::Client,
+    export_key,
     model::{UploadedPage, UploadedRecording},
     output::{Progress, quantity},
 };
@@ -72,7 +72,7 @@ impl UploadedRecordings {
             };
             after = page.next;
 
-            for recording in page.recordings {
+            for recording in page.recordings.into_iter().chain(page.exports) {
                 let saved = quantity(self.recordings.len(), "recording");
                 progress.update(&format!("{saved} of the bucket"));
                 match copy(target, writer, &recording, copied).await? {
@@ -106,11 +106,11 @@ impl UploadedRecordings {
         bucket: Option<&Bucket>,
     ) -> anyhow::Result<Vec<String>> {
         let mut faults = self.omissions.clone();
+        let bucket = bucket.map(Bucket::with_exact_names);
         for recording in &self.recordings {
-            let Some(bucket) = bucket else {
-                bail!(
-                    "the backup has recordings that were in S3: configure live.store, whose bucket may be a new one"
-                );
+            let Some(bucket) = &bucket else {
+                faults.push(lacks_bucket(&recording.name, "live.store"));
+                continue;
             };
             // A recording that is there may be a longer version, or a later one of that name.
             if let Ok(bytes) = bucket.len(&recording.name).await {
@@ -163,14 +163,20 @@ async fn copy(
         return Ok(Ok(()));
     }
 
-    let route = format!("/v1/storage/uploaded/{}", recording.name);
+    let route = format!("/v1/storage/uploaded/{}", export_key::encode(&recording.name));
     let pieces = match fetch::request(target, &route).await {
         Ok(answer) => fetch::pieces(answer),
         Err(cause) => return Ok(Err(cause)),
     };
     let judge = |arrived: &Encoded| {
-        let is_same = arrived.content_bytes == recording.bytes;
-        is_same.then_some(()).ok_or_else(|| Cause::Failed("it changed during the backup".into()))
+        if arrived.content_bytes == recording.bytes {
+            Ok(())
+        } else if export_key::is_rewritten(&recording.name) {
+            // The listed version is gone, and a running egress must not fail the backup.
+            Err(Cause::Deleted)
+        } else {
+            Err(Cause::Failed("it changed during the backup".into()))
+        }
     };
     Ok(writer.store(&file, pieces, judge).await?.inspect(|()| copied.add(recording.bytes)))
 }

@@ -166,6 +166,12 @@ impl Bucket {
         Self { folder, has_exact_keys: true, may_have_nested_keys: false, ..self }
     }
 
+    /// The same folder, in which names are taken letter by letter, as [`Self::list`] returns them.
+    #[must_use]
+    pub fn with_exact_names(&self) -> Self {
+        Self { folder: self.key("").to_string(), has_exact_keys: true, ..self.clone() }
+    }
+
     fn key(&self, name: &str) -> Key {
         let key = format!("{}/{name}", self.folder);
         let exact = Key::parse(&key).ok().filter(|_| self.has_exact_keys);
@@ -480,6 +486,9 @@ mod tests {
                 version: None,
             };
             assert_eq!(bucket.listed(meta).name, "talk.mp4", "{folder}");
+
+            let exact = bucket.location("talk.mp4").replace("talk", "a/ü #1");
+            assert_eq!(bucket.with_exact_names().location("a/ü #1.mp4"), exact);
         }
     }
 
