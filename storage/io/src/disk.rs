@@ -19,6 +19,8 @@ use tokio::{
 const READ_BYTES: usize = 128 * 1024;
 /// Bytes that [`WithinReserve`] writes between two looks at the free space.
 const UNCHECKED_BYTES_MAX: usize = 4 << 20;
+/// Inodes that files leave for the log, the rows and the search index.
+const RESERVED_INODES: u64 = 2_048;
 
 /// A part of a file, piece by piece.
 ///
@@ -176,7 +178,7 @@ pub async fn free_bytes(path: &Path) -> io::Result<u64> {
 /// The size of a file system, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Space {
-    /// What this process may still write.
+    /// What this process may still write; 0 if only the reserve of inodes is left.
     pub free: u64,
     /// All of it.
     pub total: u64,
@@ -190,7 +192,14 @@ pub fn space(path: &Path) -> io::Result<Space> {
     let existing = path.ancestors().find(|path| path.exists());
     let disk = rustix::fs::statvfs(existing.unwrap_or_else(|| Path::new(".")))?;
     let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
-    Ok(Space { free: bytes(disk.f_bavail), total: bytes(disk.f_blocks) })
+    let free = usable_bytes(bytes(disk.f_bavail), disk.f_favail);
+    Ok(Space { free, total: bytes(disk.f_blocks) })
+}
+
+/// File systems without a limit on inodes report 0 free ones. Where there really are none, no
+/// file can be made anyway.
+fn usable_bytes(free_bytes: u64, free_inodes: u64) -> u64 {
+    if (1..=RESERVED_INODES).contains(&free_inodes) { 0 } else { free_bytes }
 }
 
 /// A writer of a file of unknown length, which stops before the disk's reserve.
@@ -249,4 +258,14 @@ pub async fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
 pub async fn check_space(path: &Path, bytes: u64, reserve: u64) -> io::Result<()> {
     let fits = free_bytes(path).await? >= bytes.saturating_add(reserve);
     if fits { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::usable_bytes;
+
+    #[test]
+    fn a_disk_with_few_inodes_has_no_room_for_files() {
+        assert_eq!([60, 2_048, 2_049, 0].map(|inodes| usable_bytes(900, inodes)), [0, 0, 900, 900]);
+    }
 }

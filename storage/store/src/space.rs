@@ -92,8 +92,9 @@ impl Space {
         let mut promised = self.promised.lock();
         let left = free.checked_sub(self.reserve_bytes().saturating_add(*promised));
         if left.is_none_or(|left| left < bytes) {
+            let hint = if free == 0 { "; it may be short of inodes" } else { "" };
             let message = format!(
-                "the node's disk has room for {} more bytes beside {}, and {} are needed",
+                "the node's disk has room for {} more bytes beside {}, and {} are needed{hint}",
                 left.unwrap_or(0),
                 self.reserve_key,
                 bytes.max(1),
