@@ -209,3 +209,9 @@ test("the rules of streams change, and a pull moves to a new API key", async (t)
   await node.reload(open);
   assert.deepEqual([await pull(NEW), await pull(NEW)], [201, 200]);
 });
+
+test("a reload reports the library's secret as applied", async (t) => {
+  const node = await start(t);
+  const { applied, restartRequired } = await node.reload('library.secret = "another secret for the library, long enough"\n');
+  assert.deepEqual([applied, restartRequired], [["library.secret"], []]);
+});

@@ -26,6 +26,7 @@ const RELOADABLE: &[&str] = &[
     "library.play",
     "library.private_networks",
     "library.public_url",
+    "library.secret",
     "library.separate_keys",
     "media.review",
     "media.stream_review",
