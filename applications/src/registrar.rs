@@ -59,7 +59,7 @@ impl Registrar {
         }
     }
 
-    /// Sentences for operators: which applications are pending, and which keys are left over.
+    /// Sentences for operators: which applications are pending or removed, and which keys are left.
     #[must_use]
     pub const fn warnings(&self) -> &Reloadable<Vec<String>> {
         &self.warnings
@@ -317,6 +317,12 @@ impl Configured {
             |key: &&String| self.keys.contains(key) && self.keys.application_of(key).is_none();
         for application in known.all() {
             let name = &application.name;
+            if application.terms.is_removed && self.sections.contains_key(name.as_str()) {
+                warnings.push(format!(
+                    "The application {name} counts as removed, because the leader lacks its \
+                     section. Give [applications.{name}] to all nodes or to none, and reload them."
+                ));
+            }
             warnings.extend(application.terms.keys.iter().filter(is_left_over).map(|key| {
                 format!(
                     "The API key {key} stays confined to the application {name}. List it in \

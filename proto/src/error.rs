@@ -182,7 +182,7 @@ codes! {
     5004 NoLeader "the cluster has no leader now" "Try again after the retry field says, here or at another node.";
     5005 DiskFull "the cluster's disks are full" "Reading and deleting still work. Try again when the operator has freed space.";
     5010 ClusterUnchanged "the cluster was not changed" "The message says why.";
-    5011 FeatureNotYet "the cluster's feature level is too low for this" "Finish the upgrade; `stoa cluster status` says what it waits for.";
+    5011 FeatureNotYet "the cluster's feature level is too low for this" "`stoa cluster status` says what an upgrade or a pending application waits for.";
     5012 ConfigInvalid "the node's configuration is invalid and was not reloaded" "Correct what the message names, then reload again.";
     5020 TooManyJobs "the job limit is reached" "Stop some pulls or recordings first.";
     6001 PushNotConfigured "this kind of push is not configured" "Use a kind that is, or ask the operator to configure it.";
