@@ -42,6 +42,7 @@ struct CallToken {
 struct Link {
     maker: usize,
     code: String,
+    is_seen_by_leaver: bool,
     is_valid: bool,
 }
 
@@ -105,6 +106,7 @@ impl<'a> Group<'a> {
             0..3 if person.has_rank(Rank::Member) => self.fetch_token(who).await,
             3..6 if person.has_rank(Rank::Admin) => self.make_link(who).await,
             6 if is_plain => self.remove(who).await,
+            6 if person.rank == Rank::Outsider => self.remove(who).await,
             7 if is_plain && !person.is_disabled => self.leave(who).await,
             8 if is_plain => self.switch_role(who).await,
             9 if is_plain && !person.is_disabled => self.transfer(who).await,
@@ -135,7 +137,7 @@ impl<'a> Group<'a> {
         }
 
         let passer_by = self.node.user(&format!("{}-caller", self.id));
-        for Link { maker, code, is_valid } in &self.links {
+        for Link { maker, code, is_valid, .. } in &self.links {
             let status = passer_by.get(&format!("/v1/group-invitation?code={code}")).await.status;
             let what = format!("a link of {}", self.people[*maker].name);
             probes.push(Probe::new(what, is_accepted(status), *is_valid));
@@ -178,23 +180,29 @@ impl<'a> Group<'a> {
         let user = self.node.user(&self.people[maker].name);
         let code = string(&user.post(&self.path("link"), Value::Null).ok().await["code"]);
         self.end_links();
-        self.links.push(Link { maker, code, is_valid: true });
+        self.links.push(Link { maker, code, is_seen_by_leaver: false, is_valid: true });
         "makes a link"
     }
 
     async fn remove(&mut self, who: usize) -> &'static str {
-        let bans = self.rng.random_bool(0.5);
+        let is_outside = self.people[who].rank == Rank::Outsider;
+        let bans = self.rng.random_bool(0.5) || is_outside;
         let until = if bans { now_ms() + 3_600_000 } else { 0 };
         let removal = json!({ "users": [self.people[who].name], "banUntil": until });
         self.manage("POST", "members/remove", removal).await;
         self.people[who].rank = if bans { Rank::Banned } else { Rank::Outsider };
-        self.end_links();
+        for link in &mut self.links {
+            link.is_valid &= is_outside && !link.is_seen_by_leaver;
+        }
         if bans { "is banned" } else { "is removed" }
     }
 
     async fn leave(&mut self, who: usize) -> &'static str {
         self.node.user(&self.people[who].name).post(&self.path("leave"), json!({})).ok().await;
         self.people[who].rank = Rank::Outsider;
+        for link in &mut self.links {
+            link.is_seen_by_leaver = true;
+        }
         "leaves"
     }
 

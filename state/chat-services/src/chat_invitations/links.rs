@@ -33,6 +33,8 @@ const GROUPS: Table<GroupId> = Table::of::<ChatInvitations>(5);
 const MAKERS: Table<Option<UserId>> = Table::of::<ChatInvitations>(16);
 /// The groups whose link a user has made, by user and group.
 const MADE_BY: Table<GroupId> = Table::of::<ChatInvitations>(17);
+/// The groups that have lost a member, who may have seen the link, since it was made.
+const SEEN_BY_LEAVER: Table<()> = Table::of::<ChatInvitations>(18);
 
 /// A group's link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,11 +115,21 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     {
         remove(tx, group);
     }
+    if let ChatAction::Group { group, action } = &change.command.action
+        && matches!(action, GroupAction::Remove { .. } | GroupAction::Ban { .. })
+        && tx.level >= Level::RELEASE_0_4
+        && !change.events.is_empty()
+    {
+        end_links_of_leavers(tx, group);
+    }
     let is_removal = matches!(
         change.command.action,
         ChatAction::Group { action: GroupAction::Remove { .. }, .. }
     );
     for event in change.events {
+        if let ChatEvent::Left { group, .. } = event {
+            note_leaver(tx, group);
+        }
         match event {
             ChatEvent::Dismissed { group } => remove(tx, group),
             // A removal from a community is one from its channels too.
@@ -141,6 +153,26 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     }
 }
 
+/// Only a link with a row of its maker is marked, so nothing is written below level 5.
+fn note_leaver(tx: &mut Transaction<'_>, group: &GroupId) {
+    let name = key(&[group.as_str()]);
+    if MAKERS.get(tx, &name).is_some() {
+        SEEN_BY_LEAVER.put(tx, &name, &());
+    }
+}
+
+/// Ends those links of a group and its channels that a former member may know, so that leaving
+/// before a removal or a ban saves none. Who has seen a link from below level 5 is not known.
+fn end_links_of_leavers(tx: &mut Transaction<'_>, group: &GroupId) {
+    let channels = ChatRows(tx).channels(group);
+    for id in channels.iter().chain([group]) {
+        let name = key(&[id.as_str()]);
+        if SEEN_BY_LEAVER.get(tx, &name).is_some() || MAKERS.get(tx, &name).is_none() {
+            remove(tx, id);
+        }
+    }
+}
+
 /// Whether an action took the right to invite from a member who may have seen the link.
 fn takes_right_of_reader(
     tx: &Transaction<'_>,
@@ -157,8 +189,6 @@ fn takes_right_of_reader(
         }
         GroupAction::ChangeRules(change) => is_news && change.invite.is_some() && !is_for_members(),
         GroupAction::Transfer { .. } => is_news && !is_for_members(),
-        // The banned user may have made a link whose maker is not known.
-        GroupAction::Ban { .. } => is_news && MAKERS.get(tx, &key(&[group.as_str()])).is_none(),
         _ => false,
     }
 }
@@ -188,6 +218,9 @@ fn remove(tx: &mut Transaction<'_>, group: &GroupId) {
     if let Some(link) = LINKS.get(tx, &name) {
         GROUPS.remove(tx, &key(&[&link.code]));
         LINKS.remove(tx, &name);
+    }
+    if SEEN_BY_LEAVER.get(tx, &name).is_some() {
+        SEEN_BY_LEAVER.remove(tx, &name);
     }
     if let Some(maker) = MAKERS.get(tx, &name) {
         MAKERS.remove(tx, &name);

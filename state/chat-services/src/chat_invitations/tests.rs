@@ -220,14 +220,14 @@ fn the_link_of_a_private_channel_ends_when_a_member_is_removed_from_its_communit
         kind: GroupKind::Community,
         info: im::group::GroupInfo::default(),
         rules: None,
-        members: [user("pupil"), user("parent")].into(),
+        members: [user("pupil"), user("parent"), user("stranger")].into(),
     };
     let staff = NewChannel {
         key: ClientKey([3; 16]),
         community: "town".parse().unwrap(),
         info: im::group::GroupInfo::default(),
         is_private: true,
-        members: [user("parent")].into(),
+        members: [user("parent"), user("stranger")].into(),
     };
     in_group(&mut replica, "town", GroupAction::Create(Box::new(town)));
     in_group(&mut replica, "staff", GroupAction::CreateChannel(Box::new(staff)));
@@ -236,13 +236,41 @@ fn the_link_of_a_private_channel_ends_when_a_member_is_removed_from_its_communit
         by: None,
         code: Some("a".into()),
     };
-    replica.apply::<ChatInvitations>(&ChatInvitationCommand::Link(link)).unwrap();
+    let make_link = ChatInvitationCommand::Link(link);
+    replica.apply::<ChatInvitations>(&make_link).unwrap();
 
     let remove = |name| GroupAction::Remove { users: [user(name)].into(), ban_until: None };
     in_group(&mut replica, "town", remove("pupil"));
     assert!(admits(&replica, "a"), "the pupil has never seen it");
+    in_group(&mut replica, "town", remove("stranger"));
+    assert!(!admits(&replica, "a"));
+
+    replica.apply::<ChatInvitations>(&make_link).unwrap();
+    let group = "staff".parse().unwrap();
+    act(&mut replica, "parent", im::ChatAction::Group { group, action: GroupAction::Leave });
+    assert!(admits(&replica, "a"), "leaving alone ends nothing");
     in_group(&mut replica, "town", remove("parent"));
     assert!(!admits(&replica, "a"));
+}
+
+#[test]
+fn a_link_ends_when_a_former_member_is_banned_but_not_a_later_link() {
+    let ban_until = Some(proto::time::LogTime(u64::MAX));
+    for ban in [
+        GroupAction::Ban { user: user("pupil"), until: None },
+        GroupAction::Remove { users: [user("pupil")].into(), ban_until },
+    ] {
+        let mut replica = school();
+        set_link(&mut replica, "teacher", "a").unwrap();
+        let group = "class".parse().unwrap();
+        act(&mut replica, "pupil", im::ChatAction::Group { group, action: GroupAction::Leave });
+        in_class(&mut replica, ban.clone());
+        assert!(!admits(&replica, "a"));
+
+        set_link(&mut replica, "teacher", "b").unwrap();
+        in_class(&mut replica, ban);
+        assert!(admits(&replica, "b"));
+    }
 }
 
 #[test]
