@@ -241,6 +241,9 @@ pub(crate) fn transfer(
     if open.group.owner.as_ref() == Some(to) {
         return Ok(ChatReply::Done);
     }
+    if tx.level >= Level::RELEASE_0_4 {
+        crate::actor::active(tx, to)?;
+    }
     channel::check_new_owner(tx, open.id, to)?;
     set_owner(tx, open, to);
     Ok(ChatReply::Done)
@@ -253,6 +256,11 @@ pub(crate) fn set_owner(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, to: &UserI
     if let Some(mut heir) = tx.read(&row(to)) {
         if heir.role == Role::Admin {
             open.head.admins -= 1;
+        }
+        // No member outranks the owner, so none could lift the mute.
+        if tx.level >= Level::RELEASE_0_4 && heir.muted_until > tx.at {
+            heir.muted_until = LogTime(0);
+            tx.changed(to, Entity::Conversation(conversation.clone()));
         }
         heir.role = Role::Owner;
         tx.put(row(to), &heir);

@@ -315,6 +315,18 @@ fn the_longest_member_inherits_who_is_neither_disabled_nor_muted() {
 }
 
 #[test]
+fn a_group_is_not_transferred_to_a_disabled_account() {
+    let disabled = Reject::AccountDisabled { user: user("cyd") };
+    for (level, refusal) in [(Level::STORE, None), (Level::RELEASE_0_4, Some(disabled))] {
+        let mut world = club(GroupKind::Public);
+        world.level = level;
+        world.account("cyd", AccountAction::SetState { state: AccountState::Disabled }).unwrap();
+        let transfer = GroupAction::Transfer { to: user("cyd") };
+        assert_eq!(world.on_group("ada", "club", transfer).err(), refusal);
+    }
+}
+
+#[test]
 fn leaving_just_before_a_removal_does_not_escape_its_ban() {
     let until = LogTime(START.0 + 1_000);
     let banned = Reject::Banned { user: user("cyd"), until: Some(until) };
