@@ -46,7 +46,7 @@ fn run_due(tx: &mut Tx<'_>, wheel: u8, budget: usize) -> usize {
         if left == 0 {
             break;
         }
-        let (used, finished) = work(tx, &task, left);
+        let (used, finished) = work(tx, &task, due, left);
         if finished {
             unschedule(tx, due, &task);
         }
@@ -70,7 +70,7 @@ fn due_tasks(tx: &Tx<'_>, wheel: u8, limit: usize) -> Vec<(LogTime, ExpiryTask)>
 }
 
 /// Works on a task; returns how many rows that took, and whether it is finished.
-fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
+fn work(tx: &mut Tx<'_>, task: &ExpiryTask, due: LogTime, budget: usize) -> (usize, bool) {
     match task {
         ExpiryTask::FriendRequest { requester, recipient } => {
             relation::drop_request(tx, requester, recipient);
@@ -107,7 +107,7 @@ fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
             (group::channel::fill(tx, channel, Some(after), budget), true)
         }
         ExpiryTask::JoinChannels { community, user } => {
-            (group::channel::join_all(tx, community, user), true)
+            (group::channel::join_all(tx, community, user, due), true)
         }
         ExpiryTask::Scheduled { user, key } => (scheduled::on_due(tx, user, *key), true),
     }

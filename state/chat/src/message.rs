@@ -95,7 +95,10 @@ pub(crate) fn send(
     };
     let sender_read = (read < seq).then_some(read);
     append(tx, conversation, &mut head, envelope, send.content.clone(), sender_read);
-    if sender_read.is_some() || timing == Timing::Scheduled {
+    // Housekeeping may yet bring a sender into a channel, with a cursor before this message.
+    let is_channel = |group| tx.has(&key::channel(group));
+    let may_arrive = member.is_none() && conversation.group().is_some_and(is_channel);
+    if sender_read.is_some() || timing == Timing::Scheduled || may_arrive {
         exempt_from_own_unread(tx, &head, user, send);
     }
 

@@ -6,8 +6,8 @@ use core::time::Duration;
 use proto::{
     im::{
         Actor, Answer, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind,
-        Reject, Role, UserId,
-        command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, Send},
+        Reject, Role, Sequence, UserId,
+        command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, NewMember, Send},
         group::GroupInfo,
         limit::{CHANNELS_MAX, GROUPS_MAX},
         query::GroupView,
@@ -47,6 +47,11 @@ fn town() -> World {
 
 fn in_town(world: &mut World, action: GroupAction) {
     world.act(BACKEND, ChatAction::Group { group: group("town"), action }).unwrap();
+}
+
+fn close_history(world: &mut World) {
+    let change = GroupRulesChange { open_history: Some(false), ..GroupRulesChange::default() };
+    in_town(world, GroupAction::ChangeRules(Box::new(change)));
 }
 
 /// The members of a group, an owner with `*` and an administrator with `+`.
@@ -136,6 +141,33 @@ fn history_and_retention_follow_the_community() {
     world.later(2 * 86_400_000);
     world.keep_house();
     assert_eq!(world.history(Some("ada"), &news).len(), 0);
+}
+
+#[test]
+fn an_imported_date_of_joining_opens_no_closed_history() {
+    let mut world = town();
+    close_history(&mut world);
+    world.say("ada", &of_group("news"), "early").unwrap();
+
+    let eve = NewMember {
+        user: user("eve"),
+        role: Role::Member,
+        joined_at: LogTime(1),
+        muted_until: LogTime(0),
+        card: String::new(),
+    };
+    in_town(&mut world, GroupAction::Import { members: Vec::from([eve]) });
+    assert_eq!(world.history(Some("eve"), &of_group("news")).len(), 0);
+}
+
+#[test]
+fn a_new_owner_is_muted_neither_in_the_community_nor_in_its_channels() {
+    let mut world = town();
+    in_town(&mut world, GroupAction::Mute { user: user("dan"), until: FOR_EVER });
+    in_town(&mut world, GroupAction::Transfer { to: user("dan") });
+    for id in ["town", "news", "back"] {
+        world.say("dan", &of_group(id), "x").unwrap();
+    }
 }
 
 #[test]
@@ -281,6 +313,8 @@ fn many_members_come_in_by_housekeeping_and_leave_at_once() {
         listed(world, "ada").iter().map(|view| view.head.members).collect::<Vec<_>>()
     };
     let mut world = town();
+    close_history(&mut world);
+    world.say("ada", &of_group("news"), "early").unwrap();
     let crowd: BTreeSet<UserId> = (0..300).map(|number| user(&format!("u{number}"))).collect();
     for user in &crowd {
         run(&mut world, &create(user.as_str()));
@@ -290,9 +324,24 @@ fn many_members_come_in_by_housekeeping_and_leave_at_once() {
     world.later(1);
     run(&mut world, &by_backend("more", new_channel("town", None)));
     assert_eq!(sizes(&world), [254, 3, 83]);
+    for id in ["news", "more"] {
+        world.say("ada", &of_group(id), "meanwhile").unwrap();
+    }
+    let options = MessageOptions::default();
+    let send = Send { conversation: of_group("more"), key: key(9), content: text("own"), options };
+    let as_bot = Actor::Backend { user: Some(user("u98")) };
+    world.act(as_bot, ChatAction::Send(Box::new(send))).unwrap();
+    run(&mut world, &by_backend("town", GroupAction::Mute { user: user("u99"), until: FOR_EVER }));
+    world.later(1);
+
     let expire = ChatCommand { actor: BACKEND, action: ChatAction::Expire { rows: 1_000 } };
     while run(&mut world, &expire) != (ChatReply::Expired { rows: 0 }) {}
     assert_eq!(sizes(&world), [304, 3, 304]);
+    for (id, read) in [("news", Sequence(1)), ("more", Sequence(0))] {
+        let last = ChatRows(&world.rows).member(&of_group(id), &user("u99")).unwrap();
+        assert_eq!((last.read, last.visible_from), (read, read.next()), "{id}");
+        assert_eq!(last.muted_until, FOR_EVER);
+    }
 
     let users = crowd.into_iter().take(100).collect();
     run(&mut world, &by_backend("town", GroupAction::Remove { users, ban_until: None }));

@@ -17,6 +17,7 @@ use proto::{
         reject::{LimitKind, Part},
     },
     level::Level,
+    time::LogTime,
 };
 
 use super::rules;
@@ -25,8 +26,10 @@ use crate::{
     actor::VerifiedActor,
     check,
     community::{channels_of, community_of},
+    conversation::counted_at,
     expiry::{self, ExpiryTask},
     group::{GroupContext, info, join, member},
+    guard::last_stored_by,
     key,
     tx::Tx,
 };
@@ -43,6 +46,17 @@ const REMOVALS_AT_ONCE_MAX: usize = 1_000;
 struct ChangedUsers {
     joined: Vec<UserId>,
     others: BTreeSet<UserId>,
+}
+
+/// When members of a community come into an open channel that lacks them.
+#[derive(Clone, Copy)]
+enum Arrival {
+    /// By a task of housekeeping, which knows since when they belong there.
+    Later,
+    /// After the channel's last message.
+    Now,
+    /// As of their joining, but not before this time, since an import may name any date.
+    Backdated { earliest: LogTime },
 }
 
 /// Has channels follow what a command did to them or to their communities.
@@ -85,9 +99,13 @@ fn follow_community(tx: &mut Tx<'_>, community: &GroupId, users: ChangedUsers) {
     let Some(at_once) = JOINS_AT_ONCE_MAX.checked_div(channels.len()) else { return };
 
     let mut joined = users.joined.into_iter();
-    let now: Vec<UserId> = joined.by_ref().take(at_once).chain(users.others).collect();
+    let now: Vec<UserId> = joined.by_ref().take(at_once).collect();
+    let others: Vec<UserId> = users.others.into_iter().collect();
     for channel in &channels {
-        follow(tx, channel, &now);
+        follow_and_admit(tx, channel, &now, Arrival::Now);
+        if !others.is_empty() {
+            follow(tx, channel, &others);
+        }
     }
     for user in joined {
         let task = ExpiryTask::JoinChannels { community: community.clone(), user };
@@ -119,11 +137,13 @@ pub(crate) fn rows_of_leaving(tx: &Tx<'_>, group: &GroupId) -> usize {
     channels_of(tx, community.as_ref().unwrap_or(group)).len() * ROWS_EACH
 }
 
-/// Brings a member of a community into its channels; returns how many rows that took.
-pub(crate) fn join_all(tx: &mut Tx<'_>, community: &GroupId, user: &UserId) -> usize {
+/// Brings a member of a community into its channels, as of the time `at` of the command that added
+/// them. Returns how many rows that took.
+pub(crate) fn join_all(tx: &mut Tx<'_>, community: &GroupId, user: &UserId, at: LogTime) -> usize {
     let channels = channels_of(tx, community);
     for channel in &channels {
-        follow(tx, channel, core::slice::from_ref(user));
+        let arrival = Arrival::Backdated { earliest: at };
+        follow_and_admit(tx, channel, core::slice::from_ref(user), arrival);
     }
     channels.len() * ROWS_EACH
 }
@@ -135,7 +155,7 @@ pub(crate) fn fill(tx: &mut Tx<'_>, id: &GroupId, after: Option<&UserId>, budget
     let count = (budget / ROWS_EACH).max(1);
     let users = ChatRows(tx).members(&ConversationId::Group(channel.community), after, count);
 
-    follow(tx, id, &users);
+    follow_and_admit(tx, id, &users, Arrival::Backdated { earliest: LogTime(0) });
     if let Some(last) = users.last().filter(|_| users.len() == count) {
         let task = ExpiryTask::FillChannel { channel: id.clone(), after: last.clone() };
         expiry::schedule(tx, tx.at, &task);
@@ -143,9 +163,13 @@ pub(crate) fn fill(tx: &mut Tx<'_>, id: &GroupId, after: Option<&UserId>, budget
     users.len() * ROWS_EACH
 }
 
-/// Gives a channel its community's end, owner, rules and mute, and these users' memberships. It
-/// changes nothing that is equal already.
+/// Gives a channel its community's end, owner, rules and mute, and updates or ends these users'
+/// memberships. It changes nothing that is equal already.
 pub(crate) fn follow(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId]) {
+    follow_and_admit(tx, id, users, Arrival::Later);
+}
+
+fn follow_and_admit(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId], arrival: Arrival) {
     let Some(channel) = tx.read(&key::channel(id)) else { return };
     let backend = VerifiedActor::backend();
     let Ok(mut open) = GroupContext::new(tx, &backend, id) else {
@@ -165,7 +189,7 @@ pub(crate) fn follow(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId]) {
         info::apply_retention(tx, &mut open);
         open.changed(tx, GroupPart::Info, None);
     }
-    follow_members(tx, &mut open, &community, users, channel.is_private);
+    follow_members(tx, &mut open, &community, users, channel.is_private, arrival);
     open.save(tx);
 }
 
@@ -191,7 +215,11 @@ fn follow_owner(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, community: &GroupC
     let Ok(original) = community.member_of(tx, owner) else { return };
 
     if open.member_of(tx, owner).is_err() {
-        add(tx, open, owner, &Member { role: Role::Member, ..original });
+        let mut new = new_member(tx, open, &original, open.head.head);
+        if original.joined_at <= open.group.created_at {
+            new.visible_from = Sequence(1);
+        }
+        add(tx, open, owner, &Member { role: Role::Member, ..new });
         emit_joined(tx, open, Vec::from([owner.clone()]));
     }
     member::set_owner(tx, open, owner);
@@ -203,6 +231,7 @@ fn follow_members(
     community: &GroupContext<'_>,
     users: &[UserId],
     is_private: bool,
+    arrival: Arrival,
 ) {
     let mut joined = Vec::new();
     let mut left = Vec::new();
@@ -213,8 +242,11 @@ fn follow_members(
             (Ok(original), Err(_))
                 if !is_private && join::check_capacity(tx, open, user).is_ok() =>
             {
-                add(tx, open, user, &original);
-                joined.push(user.clone());
+                if let Some(last) = last_before(tx, open, &original, arrival) {
+                    let new = new_member(tx, open, &original, last);
+                    add(tx, open, user, &new);
+                    joined.push(user.clone());
+                }
             }
             (Err(_), Ok(copy)) => {
                 member::remove_membership(tx, open, user, &copy);
@@ -243,20 +275,42 @@ fn with_standing(copy: Member, original: &Member) -> Member {
     }
 }
 
-fn add(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, original: &Member) {
-    let sees_all = open.group.rules.open_history || original.joined_at <= open.group.created_at;
+/// A channel's last message before a member's arrival. `None`: they do not come in yet.
+fn last_before(
+    tx: &Tx<'_>,
+    open: &GroupContext<'_>,
+    original: &Member,
+    arrival: Arrival,
+) -> Option<Sequence> {
+    let joined_at = match arrival {
+        Arrival::Later => return None,
+        Arrival::Now => return Some(open.head.head),
+        Arrival::Backdated { earliest } => original.joined_at.max(earliest),
+    };
+    if joined_at <= open.group.created_at {
+        return Some(Sequence(0));
+    }
+    Some(last_stored_by(tx, &open.conversation, &open.head, open.head.head, joined_at))
+}
+
+/// A channel's copy of a member who arrives after the message `last`.
+fn new_member(tx: &Tx<'_>, open: &GroupContext<'_>, original: &Member, last: Sequence) -> Member {
     let new = Member {
         joined_at: original.joined_at.max(open.group.created_at),
-        visible_from: if sees_all { Sequence(1) } else { open.head.head.next() },
-        read: open.head.head,
-        read_counted: open.head.counted,
-        delivered: open.head.head,
+        visible_from: if open.group.rules.open_history { Sequence(1) } else { last.next() },
+        read: last,
+        read_counted: counted_at(tx, &open.conversation, &open.head, last),
+        delivered: last,
         ..Member::default()
     };
+    with_standing(new, original)
+}
+
+fn add(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, new: &Member) {
     // A mute from an earlier membership may have been lifted in the community since.
     tx.remove(key::mute(open.id, user));
-    join::write_member(tx, open, user, &with_standing(new, original));
-    open.head.admins += u32::from(original.role == Role::Admin);
+    join::write_member(tx, open, user, new);
+    open.head.admins += u32::from(new.role == Role::Admin);
 }
 
 fn update(
