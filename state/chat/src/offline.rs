@@ -215,6 +215,20 @@ impl ChatRows<'_> {
         tx::read(self.0, &key::own(user, conversation))
     }
 
+    /// Whether a user has hidden a message, or has cleared or hidden the conversation since.
+    #[must_use]
+    pub fn has_hidden(self, user: &UserId, conversation: &ConversationId, seq: Sequence) -> bool {
+        self.hidden_up_to(user, conversation) >= seq
+            || self.0.get(key::hidden(user, conversation, seq).bytes()).is_some()
+    }
+
+    /// The last message of a conversation when a user last cleared or hid it, or else 0.
+    #[must_use]
+    pub fn hidden_up_to(self, user: &UserId, conversation: &ConversationId) -> Sequence {
+        let own = self.own(user, conversation);
+        own.map_or(Sequence(0), |own| own.cleared.max(own.hidden.unwrap_or(Sequence(0))))
+    }
+
     /// What a conversation adds to a user's unread total, if the user is in it.
     #[must_use]
     pub fn unread(self, user: &UserId, conversation: &ConversationId) -> Option<Unread> {

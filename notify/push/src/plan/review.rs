@@ -1,6 +1,6 @@
 //! Reads what devices should show after a change that is no news.
 
-use proto::im::{ConversationId, Sequence, UserId};
+use proto::im::{ConversationId, UserId};
 use state_chat_services::push::{self, Target};
 
 use super::Pass;
@@ -74,7 +74,7 @@ impl Pass<'_> {
 
     fn read_state(&self, conversation: &ConversationId, user: &UserId) -> ReadState {
         let chat = self.chat();
-        let hidden = chat.own(user, conversation).and_then(|own| own.hidden).unwrap_or(Sequence(0));
+        let hidden = chat.hidden_up_to(user, conversation);
         let head = chat.head(conversation);
         let gone_up_to = head.as_ref().map_or(hidden, |head| head.first.previous().max(hidden));
         let member = head.and_then(|_| chat.member(conversation, user));

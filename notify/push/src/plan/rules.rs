@@ -31,7 +31,7 @@ impl Recipient<'_> {
         digest: &Digest,
     ) -> Result<PushSubject, Skip> {
         let member = self.chat.member(conversation, self.user).ok_or(Skip::Read)?;
-        let is_new = |item: &Item| self.is_new(item, &member, member.read);
+        let is_new = |item: &Item| self.is_new(conversation, item, &member, member.read);
         let counted = digest.latest.find(is_new);
         let (named_in_reply, reply) = self.unread_replies(conversation, digest, &member);
 
@@ -68,12 +68,19 @@ impl Recipient<'_> {
     }
 
     /// Whether a message is news to a member whose cursor is `read`.
-    fn is_new(&self, item: &Item, member: &Member, read: Sequence) -> bool {
+    fn is_new(
+        &self,
+        conversation: &ConversationId,
+        item: &Item,
+        member: &Member,
+        read: Sequence,
+    ) -> bool {
         let is_unread = item.seq > read && item.seq >= member.visible_from;
         is_unread
             && item.at >= self.since
             && item.sender != *self.user
             && !self.chat.has_blocked(self.user, &item.sender)
+            && !self.chat.has_hidden(self.user, conversation, item.seq)
     }
 
     /// Of the unread replies in the threads that the user follows: the newest that names the user,
@@ -92,7 +99,7 @@ impl Recipient<'_> {
         cursors.retain(|(root, cursor)| cursor.following && digest.replies.contains_key(root));
         let newest_unread = |of_thread: &dyn Fn(Sequence) -> Option<&'d NewestBySender>| {
             newest(cursors.iter().filter_map(|(root, cursor)| {
-                of_thread(*root)?.find(|item| self.is_new(item, member, cursor.read))
+                of_thread(*root)?.find(|item| self.is_new(conversation, item, member, cursor.read))
             }))
         };
         let named = newest_unread(&|root| digest.named_in_thread.get(&(self.user.clone(), root)));

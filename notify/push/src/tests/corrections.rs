@@ -134,6 +134,28 @@ fn what_the_user_does_on_another_device_corrects_notification_and_badge_with_one
 }
 
 #[test]
+fn hiding_or_clearing_a_reply_prevents_its_push_or_withdraws_it() {
+    let reply = MessageOptions { thread: Some(Sequence(1)), ..MessageOptions::default() };
+    let with_reply = || {
+        let mut world = World::new();
+        world.send("bob", PRIVATE, "root");
+        world.send_with("ada", PRIVATE, "reply", reply.clone());
+        world
+    };
+    let hide = ConversationAction::Hide { clear: false };
+    for action in [hide_message(2), hide, ConversationAction::Clear] {
+        let mut world = with_reply();
+        world.change("bob", PRIVATE, action.clone());
+        assert_eq!(world.pass(10), NONE, "{action:?}");
+
+        let mut world = with_reply();
+        assert_eq!(world.pass(5), ["alert Message reply"]);
+        world.change("bob", PRIVATE, action.clone());
+        assert_eq!(world.pass(10), ["withdraw"], "{action:?}");
+    }
+}
+
+#[test]
 fn the_badge_rises_when_a_mute_is_lifted_or_runs_out() {
     let mut world = with_three_messages(Kind::Apns);
     world.change("bob", PRIVATE, mute_until(LogTime(u64::MAX)));
