@@ -47,6 +47,9 @@ impl Holder {
                     self.withdraw_inherited(conversation, user, now);
                 }
             }
+            ChatEvent::ThreadRead { conversation, user, .. } => {
+                self.withdraw_inherited(conversation, user, now);
+            }
             ChatEvent::Changed { user, entity: Entity::RequestIn(asker), .. } => {
                 self.add(PushWork::FriendRequest { user, asker }, now);
             }

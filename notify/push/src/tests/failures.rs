@@ -1,6 +1,6 @@
 //! Services that are down, changes of holder, and overload.
 
-use proto::im::{ChatEvent, GroupKind};
+use proto::im::{ChatEvent, GroupKind, MessageOptions, Sequence, command::ConversationAction};
 use state_chat_services::push::{self, Kind};
 
 use super::{
@@ -85,6 +85,22 @@ fn the_next_holder_withdraws_what_its_predecessor_pushed_and_nothing_that_came_l
     world.send("ada", PRIVATE, "read at once");
     world.read_all("bob", PRIVATE);
     assert_eq!(world.pass(5), NONE);
+}
+
+#[test]
+fn the_next_holder_withdraws_a_reply_whose_thread_is_read_after_its_conversation() {
+    let mut world = World::new();
+    world.send("bob", PRIVATE, "root");
+    let root = Sequence(1);
+    let reply = MessageOptions { thread: Some(root), ..MessageOptions::default() };
+    world.send_with("ada", PRIVATE, "reply", reply);
+    assert_eq!(world.pass(5), ["alert Message reply"]);
+
+    world.take_over();
+    world.read_all("bob", PRIVATE);
+    assert_eq!(world.pass(5), NONE);
+    world.change("bob", PRIVATE, ConversationAction::ReadThread { root, seq: Sequence(2) });
+    assert_eq!(world.pass(5), ["withdraw"]);
 }
 
 #[test]
