@@ -46,7 +46,6 @@ use tokio::{
 };
 
 use crate::{
-    guest_shares::GuestShares,
     mint::Mint,
     review::{Reviewer, order::ReviewOrder},
 };
@@ -78,7 +77,6 @@ pub struct Inner {
     pub(crate) entries: RequestLimits,
     /// Wrong passwords and refresh tokens, by network.
     pub(crate) failures: RequestLimits,
-    pub(crate) guest_shares: Arc<GuestShares>,
     pub(crate) replays: IdempotencyCache,
     requests: Requests,
     hub: Mutex<Hub>,
@@ -124,7 +122,6 @@ impl Chat {
             hasher: Hasher::new(processors),
             mint,
             attempts: RequestLimits::default(),
-            guest_shares: Arc::default(),
             entries: RequestLimits::default(),
             failures: RequestLimits::default(),
             replays: IdempotencyCache::default(),

@@ -17,7 +17,6 @@ mod chat;
 mod context;
 mod device_prober;
 mod gifts;
-mod guest_shares;
 mod hold;
 mod live_moderation;
 pub mod log;

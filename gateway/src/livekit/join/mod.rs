@@ -130,7 +130,14 @@ async fn admit(
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
     let mut visit = AuthorizedJoin::read_current(shared, parts).await?;
-    let permit = shared.limiter.socket()?;
+    let mut permit = shared.limiter.socket()?;
+    // Stoa has signed it, so no back end decides how many such tokens one person gets.
+    if visit.caller.token.lineage().is_some() {
+        let AuthorizedJoin { room, identity, .. } = &visit;
+        let client = address(&parts.extensions);
+        shared.limiter.charge_guest(&mut permit, room.as_str(), identity.as_str(), client)?;
+    }
+
     let limit = shared.config.limits.frame_bytes_max;
     let upgrade = upgrade
         .max_message_size(limit)

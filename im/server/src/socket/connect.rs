@@ -21,7 +21,7 @@ use super::{
     guest::Guest,
     session::ChatConnection,
 };
-use crate::{chat::Chat, guest_shares::GuestPermit};
+use crate::chat::Chat;
 
 /// Runs a socket to its end.
 pub(super) async fn enter(
@@ -29,11 +29,11 @@ pub(super) async fn enter(
     mut frame_socket: FrameSocket,
     who: Option<Principal>,
     address: IpAddr,
-    permit: SocketPermit,
+    mut permit: SocketPermit,
 ) {
     // Boxed, so that an idle session does not hold the handshake's state.
-    match Box::pin(admit(&chat, &mut frame_socket, who, address)).await {
-        Ok((admitted, _guest_permit)) => {
+    match Box::pin(admit(&chat, &mut frame_socket, who, address, &mut permit)).await {
+        Ok(admitted) => {
             ChatConnection::new(chat, frame_socket, admitted).run(permit).await;
         }
         Err((close, error)) => {
@@ -58,7 +58,8 @@ async fn admit(
     frame_socket: &mut FrameSocket,
     who: Option<Principal>,
     address: IpAddr,
-) -> Result<(ConnectedClient, Option<Box<GuestPermit>>), HandshakeRefusal> {
+    permit: &mut SocketPermit,
+) -> Result<ConnectedClient, HandshakeRefusal> {
     let (rid, connect) = first_frame(chat, frame_socket).await?;
     let who = match who {
         Some(who) if connect.token.is_empty() => who,
@@ -67,14 +68,10 @@ async fn admit(
     let mut user = match who {
         Principal::User(user) => user,
         Principal::Guest(guest) => {
-            let sockets_max = chat.shared.limiter.limits.get().sockets_max;
-            let permit =
-                chat.guest_shares.take(&guest.room, &guest.speaker.id, address, sockets_max);
-            let permit = permit.map_err(|error| (Close::TooFast, Some(error)))?;
-            return Ok((
-                admit_guest(chat, frame_socket, rid, guest).await?,
-                Some(Box::new(permit)),
-            ));
+            let room = guest.room.to_string();
+            let share = chat.shared.limiter.charge_guest(permit, &room, &guest.speaker.id, address);
+            share.map_err(|error| (Close::TooFast, Some(error)))?;
+            return admit_guest(chat, frame_socket, rid, guest).await;
         }
     };
     // Another node may have ended the login a moment ago.
@@ -107,7 +104,7 @@ async fn admit(
         }
     }
     // A socket that broke meanwhile is noticed by the session, which then waits for the next one.
-    Ok((admitted, None))
+    Ok(admitted)
 }
 
 /// Admits a guest with a room token. There is nothing to load or resume, and no presence.

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use serde_json::{Value, json};
 
 use super::support::{beside_a_talk, connect_request, number, online, send};
-use crate::harness::{ChatSocket, SECOND, join_token, pass, simulate};
+use crate::harness::{ChatSocket, SECOND, SignalSocket, join_token, pass, simulate};
 
 /// Sends `count` messages at once, and returns the errors.
 async fn flood(socket: &ChatSocket, count: usize) -> Vec<Value> {
@@ -107,5 +107,30 @@ fn one_guest_and_the_guests_of_one_address_leave_sockets_to_others() {
         drop(sockets);
         pass(SECOND).await;
         connect("eve", "192.0.2.1").await;
+    });
+}
+
+#[test]
+fn the_calls_and_the_chat_of_a_links_guests_count_against_one_share() {
+    simulate(async |world| {
+        let node = world.node(json!({ "limit": { "sockets_max": 4 } })).await;
+        let bearer = |answer: Value| node.anonymous().with_token(answer["token"].as_str().unwrap());
+        let admin = node.room_admin("hall");
+        let link = admin.post("/v1/rooms/hall/invite-links", json!({ "role": "host" })).ok().await;
+        let link = bearer(link);
+        let knock = async |name: &str| {
+            let body = json!({ "name": name, "device": format!("the secret of {name}'s phone") });
+            bearer(link.post("/v1/rooms/hall/knock", body).ok().await)
+        };
+
+        let eve = knock("Eve").await;
+        let _call = SignalSocket::open(&eve).await.unwrap();
+        let chat = ChatSocket::open(&node.anonymous()).await;
+        chat.ok(connect_request(&eve)).await;
+
+        let bob = knock("Bob").await;
+        assert_eq!(SignalSocket::open(&bob).await.err().expect("a refusal").status, 503);
+        let _elsewhere = SignalSocket::open(&bob.with_address("192.0.2.77")).await.unwrap();
+        let _of_backend = SignalSocket::join(&node, &join_token("yard", "ada")).await;
     });
 }

@@ -1,5 +1,6 @@
 //! Rate limits (token buckets) and resource limits for clients.
 
+mod guest_shares;
 mod requests;
 
 use std::{
@@ -16,6 +17,7 @@ use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use tokio::time::Instant;
 
+use self::guest_shares::{GuestPermit, GuestShares};
 pub use self::requests::RequestLimits;
 use crate::Error;
 
@@ -194,6 +196,7 @@ pub struct RequestLimiter {
     /// The limits in force.
     pub limits: Reloadable<Limits>,
     sockets: Arc<AtomicUsize>,
+    guests: Arc<GuestShares>,
     joins: Mutex<TokenBuckets<IpAddr>>,
 }
 
@@ -204,6 +207,7 @@ impl RequestLimiter {
         Self {
             limits: Reloadable::new(limits),
             sockets: Arc::default(),
+            guests: Arc::default(),
             joins: Mutex::new(TokenBuckets::new(ADDRESSES_MAX)),
         }
     }
@@ -216,10 +220,28 @@ impl RequestLimiter {
         let most = self.limits.get().sockets_max;
         let taken =
             self.sockets.fetch_update(Relaxed, Relaxed, |open| (open < most).then_some(open + 1));
-        taken.map(|_| SocketPermit(Arc::clone(&self.sockets))).map_err(|_| {
+        taken.map(|_| SocketPermit { open: Arc::clone(&self.sockets), guest: None }).map_err(|_| {
             metrics::counter!("stoa_gateway_sockets_refused_total").increment(1);
             Error::Overloaded
         })
+    }
+
+    /// Also counts a socket against the shares of a guest and of its network.
+    ///
+    /// # Errors
+    /// One of them is used up.
+    pub fn charge_guest(
+        &self,
+        permit: &mut SocketPermit,
+        room: &str,
+        identity: &str,
+        address: IpAddr,
+    ) -> Result<(), Error> {
+        if permit.guest.is_none() {
+            let share = self.guests.take(room, identity, address, self.limits.get().sockets_max)?;
+            permit.guest = Some(Box::new(share));
+        }
+        Ok(())
     }
 
     /// Counts a join from `address`.
@@ -240,11 +262,14 @@ impl RequestLimiter {
 
 /// Counts as one open socket until it is dropped.
 #[derive(Debug)]
-pub struct SocketPermit(Arc<AtomicUsize>);
+pub struct SocketPermit {
+    open: Arc<AtomicUsize>,
+    guest: Option<Box<GuestPermit>>,
+}
 
 impl Drop for SocketPermit {
     fn drop(&mut self) {
-        self.0.fetch_sub(1, Relaxed);
+        self.open.fetch_sub(1, Relaxed);
     }
 }
 

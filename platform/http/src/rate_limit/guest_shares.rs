@@ -1,10 +1,11 @@
-//! The shares that guests have of a node's sockets. Those of an account are bounded by its devices.
+//! The shares that guests have of a node's sockets. Calls and chat count together.
 
 use std::{collections::HashMap, net::IpAddr, sync::Arc};
 
 use parking_lot::Mutex;
-use platform_http::{Error, rate_limit::network_of};
-use proto::im::LiveChatId;
+
+use super::network_of;
+use crate::Error;
 
 /// Most sockets of one identity in one room. Lost ones count until they time out.
 const SOCKETS_OF_GUEST_MAX: usize = 64;
@@ -21,24 +22,25 @@ enum Holder {
 
 /// The open sockets of guests, by holder.
 #[derive(Debug, Default)]
-pub(crate) struct GuestShares(Mutex<HashMap<Holder, usize>>);
+pub(super) struct GuestShares(Mutex<HashMap<Holder, usize>>);
 
 /// Counts as one socket of a guest until it is dropped.
-pub(crate) struct GuestPermit {
+#[derive(Debug)]
+pub(super) struct GuestPermit {
     shares: Arc<GuestShares>,
     holders: [Holder; 2],
 }
 
 impl GuestShares {
     /// Room for one more socket. The guests of one network get half of the node's `sockets_max`.
-    pub(crate) fn take(
+    pub(super) fn take(
         self: &Arc<Self>,
-        room: &LiveChatId,
+        room: &str,
         identity: &str,
         address: IpAddr,
         sockets_max: usize,
     ) -> Result<GuestPermit, Error> {
-        let person = Holder::Guest { room: room.to_string(), identity: identity.to_owned() };
+        let person = Holder::Guest { room: room.to_owned(), identity: identity.to_owned() };
         let network = Holder::Network(network_of(address));
 
         let mut open = self.0.lock();
