@@ -11,10 +11,10 @@ use proto::{
     time::LogTime,
 };
 use state_library::library;
-use state_machine::State;
+use state_machine::{State, application_table};
 use state_streams::{
     recordings::{self, FileKind},
-    stream_details, stream_sessions,
+    stream_bans, stream_details, stream_sessions,
 };
 use state_telephony::trunks;
 
@@ -27,22 +27,33 @@ pub(crate) fn name_in_use(
     state: &State,
     application: &ApplicationName,
 ) -> Option<(&'static str, String)> {
+    if application_table::was_forgotten(rows, application) {
+        return Some(("forgotten application", application.to_string()));
+    }
+
     let prefix = application.prefix();
     let mut names = first_in_chat(rows, &prefix);
 
     let of_ingresses = state.ingresses.ingresses().map(|ingress| &ingress.guest.room);
-    names.extend(
-        state.rooms_of(application).chain(of_ingresses).map(|room| ("room", room.to_string())),
-    );
+    let of_egresses = state.egresses.egresses().map(|egress| &egress.room);
+    let rooms = state.rooms_of(application).chain(of_ingresses).chain(of_egresses);
+    names.extend(rooms.map(|room| ("room", room.to_string())));
 
     let live = stream_sessions::open_sessions(rows).into_iter().map(|session| session.stream);
     let described = stream_details::page(rows, &prefix, "", 1).into_iter().map(|card| card.stream);
     names.extend(live.chain(described).map(|stream| ("stream", stream.to_string())));
 
+    let bans = stream_bans::page_with_prefix(rows, &prefix, &[], 1);
+    names.extend(bans.iter().map(|ban| ("banned stream", ban.target.stream.to_string())));
+
+    // Targets, pulls, failovers and requested recordings wait as jobs with their stream's name.
+    let jobs = state.jobs.all().filter(|job| !job.is_finished() && application.owns(&job.id.name));
+    names.extend(jobs.map(|job| ("job", job.id.name.clone())));
+
     let files = FileKind::ALL.map(|kind| recordings::list(rows, kind, &prefix, "", 1)).concat();
     names.extend(files.into_iter().map(|entry| ("recording", entry.file.name)));
 
-    // A forgotten application has left these behind. Every change of an asset or task is an event.
+    // Every change of an asset or task is an event.
     let has_library = library::newest_event(rows, &application.library()) > 0;
     names.extend(has_library.then(|| ("library", application.library())));
     names.extend(trunks::entries(rows).into_iter().map(|entry| ("trunk or rule", entry.id)));

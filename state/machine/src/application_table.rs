@@ -26,6 +26,8 @@ const ANNOUNCED_SHARES: [u8; 2] = [80, 100];
 
 /// By name.
 const APPLICATIONS: Table<Application> = Table::with_tag(TAG, 0);
+/// By name: when an application was last forgotten. Its links and other rows outlast it.
+const FORGOTTEN: Table<LogTime> = Table::with_tag(TAG, 1);
 
 /// What the configuration says of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -157,6 +159,12 @@ impl ApplicationTable {
     }
 }
 
+/// Whether an application of this name was ever forgotten.
+#[must_use]
+pub fn was_forgotten(rows: &dyn View, name: &ApplicationName) -> bool {
+    FORGOTTEN.get(rows, name.as_str().as_bytes()).is_some()
+}
+
 /// Writes an application, unless it is unchanged.
 pub(crate) fn put(tx: &mut Transaction<'_>, application: Application) {
     let name = application.name.clone();
@@ -167,6 +175,8 @@ pub(crate) fn put(tx: &mut Transaction<'_>, application: Application) {
 }
 
 pub(crate) fn remove(tx: &mut Transaction<'_>, name: &ApplicationName) {
+    let now = tx.at;
+    FORGOTTEN.put(tx, name.as_str().as_bytes(), &now);
     APPLICATIONS.remove(tx, name.as_str().as_bytes());
     Arc::make_mut(&mut tx.state_mut().applications.0).remove(name);
 }

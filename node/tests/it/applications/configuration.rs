@@ -288,3 +288,31 @@ fn a_key_that_is_left_without_its_section_changes_no_secret() {
         log_in_across().await;
     });
 }
+
+#[test]
+fn the_name_of_a_forgotten_application_is_taken_again_only_with_adopt() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        let node = world.node(config.clone()).await;
+        until_shop_is_served(&node).await;
+        node.reload(json!({})).await;
+        node.operator().delete("/v1/applications/shop").ok().await;
+        node.restart().await;
+
+        assert_invalid(&node, config.clone(), "the forgotten application \"shop\"").await;
+        config["applications"]["shop"]["adopt"] = true.into();
+        node.reload(config).await;
+        until_shop_is_served(&node).await;
+    });
+}
+
+#[test]
+fn the_settings_of_a_stream_that_is_not_live_hold_its_prefix() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let video = json!({ "roomCreate": true, "roomList": true, "roomRecord": true });
+        let backend = node.anonymous().with_claims(json!({ "library": "admin", "video": video }));
+        backend.put("/v1/streams/shop--show/failover", json!({})).ok().await;
+        assert_invalid(&node, two_applications(), "the job \"shop--show\"").await;
+    });
+}
