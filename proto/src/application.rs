@@ -18,7 +18,7 @@ const SEPARATOR: &str = "--";
 /// stream of a recording, and for the room of a mix.
 const MARKS: [&str; 3] = [RoomName::STREAM_PREFIX, "stoa.rec.", "stoa-mix-"];
 /// The names of recordings by which time shift finds them.
-const USUAL_FILE_NAMES: &str = "{streamId}_{startTime}_{endTime}";
+pub const USUAL_FILE_NAMES: &str = "{streamId}_{startTime}_{endTime}";
 
 /// The application that owns a name, provided that the cluster has one that is called so.
 #[must_use]

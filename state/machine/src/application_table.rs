@@ -2,12 +2,13 @@
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
+    format,
     string::String,
     sync::Arc,
 };
 
 use proto::{
-    application::{Limit, LimitReached, claimant},
+    application::{Limit, LimitReached, USUAL_FILE_NAMES, claimant},
     id::ApplicationName,
     store::View,
     time::LogTime,
@@ -157,6 +158,34 @@ impl ApplicationTable {
     pub fn prefix_of(&self, name: &str) -> String {
         self.owner_name(name).map(ApplicationName::prefix).unwrap_or_default()
     }
+
+    /// A pattern for the recordings of a room or a stream, changed so that the files have the same
+    /// owner as that `source`. An empty one stands for the node's.
+    #[must_use]
+    pub fn file_names(&self, source: &str, pattern: &str, input_name: &str) -> String {
+        if let Some(owner) = self.owner_name(source) {
+            let has_prefix = owner.owns(input_name) && input_name.starts_with(&owner.prefix());
+            let inherits_prefix = has_prefix && pattern.starts_with("{inputName}");
+            return if inherits_prefix { pattern.into() } else { owner.file_names(pattern) };
+        }
+
+        match pattern {
+            "" if self.may_be_owned(input_name) => USUAL_FILE_NAMES.into(),
+            _ if self.may_be_owned(&pattern.replace("{inputName}", input_name)) => {
+                format!("_{pattern}")
+            }
+            _ => pattern.into(),
+        }
+    }
+
+    /// Whether a pattern could give the name of an application's file.
+    fn may_be_owned(&self, pattern: &str) -> bool {
+        // The second file of one name gets this suffix.
+        let name = format!("{pattern}-2");
+        let Some(head) = claimant(&name).filter(|head| !head.contains('_')) else { return false };
+        let Some((fixed, _)) = head.split_once('{') else { return self.get(head).is_some() };
+        self.all().any(|application| application.name.as_str().starts_with(fixed))
+    }
 }
 
 /// Whether an application of this name was ever forgotten.
@@ -179,4 +208,38 @@ pub(crate) fn remove(tx: &mut Transaction<'_>, name: &ApplicationName) {
     FORGOTTEN.put(tx, name.as_str().as_bytes(), &now);
     APPLICATIONS.remove(tx, name.as_str().as_bytes());
     Arc::make_mut(&mut tx.state_mut().applications.0).remove(name);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recordings_have_the_owner_of_their_source() {
+        let shop = Application {
+            name: "shop1".into(),
+            terms: ApplicationTerms::default(),
+            exhausted: BTreeMap::new(),
+            announced: BTreeMap::new(),
+        };
+        let rows = BTreeMap::from([(shop.name.clone(), Arc::new(shop))]);
+        let table = ApplicationTable(Arc::new(rows));
+
+        for (source, pattern, input, expected) in [
+            ("shop1--hall", "talk", "", "shop1--talk"),
+            ("shop1--hall", "{inputName}", "shop1--a", "{inputName}"),
+            ("shop1--hall", "{inputName}", "blog--a", "shop1--{inputName}"),
+            ("hall", "shop1--talk", "", "_shop1--talk"),
+            ("hall", "_shop1--talk", "", "_shop1--talk"),
+            ("hall", "shop1--", "", "_shop1--"),
+            ("hall", "shop{number}--talk", "", "_shop{number}--talk"),
+            ("hall", "{inputName}-talk", "shop1-", "_{inputName}-talk"),
+            ("hall", "{inputName}--talk", "hall", "{inputName}--talk"),
+            ("hall", "", "shop1--a", USUAL_FILE_NAMES),
+            ("hall", "", "hall", ""),
+        ] {
+            assert_eq!(table.file_names(source, pattern, input), expected);
+            assert_eq!(ApplicationTable::default().file_names(source, pattern, input), pattern);
+        }
+    }
 }

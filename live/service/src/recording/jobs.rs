@@ -243,7 +243,7 @@ impl RecordingJobs {
 
     fn recorder(&self, stream: &StreamName, spec: RecordingSpec) -> Recorder {
         let state = self.log.state();
-        let options = spec.clone().options(state.applications.owner_name(stream.as_str()));
+        let options = spec.clone().options(stream, &state.applications);
         let recording = self.recordings.start(stream, options);
         let every = spec.screenshots_every();
         let _screenshots = every.and_then(|every| self.thumbnailer.start_job(stream, every));

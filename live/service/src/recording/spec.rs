@@ -4,9 +4,10 @@ use std::{ops::RangeInclusive, time::Duration};
 
 use live_core::record::{Rules, Template};
 use live_origin::record::RecordingOptions;
-use proto::{egress::recording::is_pattern, id::ApplicationName};
+use proto::{egress::recording::is_pattern, id::StreamName};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use state_machine::application_table::ApplicationTable;
 
 use crate::mint::random_suffix;
 
@@ -62,8 +63,8 @@ impl RecordingSpec {
         self.screenshots.map(|shots| Duration::from_secs(shots.every_seconds.max(1).into()))
     }
 
-    pub(super) fn options(self, owner: Option<&ApplicationName>) -> RecordingOptions {
-        let names = owner.map_or_else(|| self.names.clone(), |owner| owner.file_names(&self.names));
+    pub(super) fn options(self, stream: &StreamName, applications: &ApplicationTable) -> RecordingOptions {
+        let names = applications.file_names(stream.as_str(), &self.names, &self.input_name);
         let usual = Rules::default();
         let minutes = self.file_minutes.map(|minutes| u64::from(minutes.clamp(1, 1_440)) * 60);
         let file_for = minutes.map_or(usual.file_for, Duration::from_secs);

@@ -11,8 +11,8 @@ use proto::{
 
 use crate::Transaction;
 
-/// Checks the application's limits, and returns the command with names of recordings that the
-/// application owns. `None`: the command stays as it is.
+/// Checks the application's limits, and returns the command with names of recordings that have the
+/// room's owner. `None`: the command stays as it is.
 pub(super) fn confine(
     tx: &Transaction<'_>,
     command: &EgressCommand,
@@ -37,7 +37,6 @@ pub(super) fn confine(
         (EgressAction::Start(_), Some(known)) => &known.room,
         _ => return Ok(None),
     };
-    let Some(owner) = state.applications.owner_name(room.as_str()) else { return Ok(None) };
 
     let mut command = command.clone();
     let recording = match &mut command.action {
@@ -47,10 +46,6 @@ pub(super) fn confine(
     };
     let Some(recording) = recording else { return Ok(None) };
     let input = if recording.input_name.is_empty() { room.as_str() } else { &recording.input_name };
-    let has_prefix = input.strip_prefix(owner.prefix().as_str()).is_some_and(|it| !it.is_empty());
-    let inherits_prefix = has_prefix && recording.names.starts_with("{inputName}");
-    if !inherits_prefix {
-        recording.names = owner.file_names(&recording.names);
-    }
+    recording.names = state.applications.file_names(room.as_str(), &recording.names, input);
     Ok(Some(command))
 }
