@@ -1,7 +1,7 @@
 // Two applications on one node, with public SDKs and real media.
 
 import { strict as assert } from "node:assert";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after } from "node:test";
 
@@ -193,6 +193,21 @@ scenario("an upload is in the application's library, which SubAppId chooses", sh
   assert.deepEqual(await findings(), [false, true, false, refused]);
   assert.deepEqual(await findings(SHOP.apiKey), [true, true, refused, refused]);
   assert.deepEqual(await findings(BLOG.apiKey), [false, refused, false, refused]);
+});
+
+scenario("a limit that refuses new tasks refuses a restart too", shared, async () => {
+  const [shop] = await backends();
+  const { id: asset } = await shop.upload(shared.video, { name: "Trailer" });
+  const { id } = await shop.ask("POST", "/v1/tasks", { input: { asset }, steps: [{ kind: "adaptive" }] });
+  await shop.send("DELETE", `/v1/tasks/${id}`);
+
+  const file = join(shared.node.data, "stoa.toml");
+  const line = `sub_app_id = ${SUB_APP_IDS.shop}`;
+  const config = await readFile(file, "utf8");
+  await writeFile(file, config.replace(line, `${line}\nlimits.transcoding_minutes_a_month = 0`));
+  const operator = new LibraryClient(shared.node, chatToken({ sub: "operator", im: undefined, nodeAdmin: true }));
+  await operator.ask("POST", "/v1/config/reload");
+  assert.equal((await shop.send("POST", `/v1/tasks/${id}/restart`)).body.code, 1073);
 });
 
 extended("a recording outlasts the rotation of its key, and is billed once with its asset", {}, async ({ later }) => {

@@ -39,6 +39,9 @@ use crate::{
 const PAGE_USUAL: usize = 50;
 pub(crate) const PAGE_MAX: usize = 100;
 
+/// The limits of an application that refuse a task which transcodes.
+const TRANSCODING_LIMITS: [Limit; 2] = [Limit::TranscodingMinutes, Limit::StoredBytes];
+
 const STATES: [TaskState; 5] = [
     TaskState::Waiting,
     TaskState::Running,
@@ -71,7 +74,7 @@ impl Tasks {
         id: &str,
         task: NewTask,
     ) -> Result<(Task, bool), Error> {
-        self.create_within(&[Limit::TranscodingMinutes, Limit::StoredBytes], scope, id, task).await
+        self.create_within(&TRANSCODING_LIMITS, scope, id, task).await
     }
 
     /// As [`Self::create`], for a task that finishes work under way. No limit of an application
@@ -100,9 +103,7 @@ impl Tasks {
             return Ok((self.show(&known), false));
         }
         let spec = self.with_catalog(scope, |catalog| plan::task(catalog, task)).await??;
-        if spec.steps.iter().any(|step| step.is_metered()) {
-            limits.iter().try_for_each(|limit| self.context.check_limit(scope, *limit))?;
-        }
+        self.check_limits(limits, scope, &spec)?;
         self.check_outputs(scope, &spec).await?;
         self.check_runnable(&spec)?;
         for input in spec.inputs().iter().filter(|input| **input != spec.input) {
@@ -114,6 +115,13 @@ impl Tasks {
         let command = TaskCommand::Create(Box::new(row));
         let is_new = self.context.submit::<rows::Tasks>(&command).await?;
         Ok((self.show(&self.find(scope, id).await?), is_new))
+    }
+
+    fn check_limits(&self, limits: &[Limit], scope: &Scope, spec: &TaskSpec) -> Result<(), Error> {
+        if spec.steps.iter().any(StepSpec::is_metered) {
+            limits.iter().try_for_each(|limit| self.context.check_limit(scope, *limit))?;
+        }
+        Ok(())
     }
 
     /// A task, with the progress of its running steps.
@@ -176,10 +184,14 @@ impl Tasks {
     /// Repeats the steps that failed or were cancelled.
     ///
     /// # Errors
-    /// The library has no such task, or it has neither failed nor been cancelled.
+    /// The library has no such task, it has neither failed nor been cancelled, or a limit of the
+    /// application is reached.
     pub async fn restart(&self, scope: &Scope, id: &str) -> Result<Task, Error> {
         self.until_current().await?;
         let task = self.find(scope, id).await?;
+        if !task.spec.is_preparation() {
+            self.check_limits(&TRANSCODING_LIMITS, scope, &task.spec)?;
+        }
         if !matches!(task.status.state(), TaskState::Failed | TaskState::Cancelled) {
             let message = "only a task that has failed or was cancelled can be restarted";
             return Err(NodeError::new(ErrorCode::TaskStateWrong, message).into());

@@ -26,6 +26,7 @@ use rooms_signal::{
     },
     node_api::{self, JoinedSession},
 };
+use state_machine::application_limits::is_counted;
 use tokio::sync::mpsc;
 
 use super::{
@@ -251,9 +252,15 @@ impl AuthorizedJoin {
     /// The log decides between joins that come at once. This spares it the others.
     fn check_application_limits(&self, shared: &GatewayState) -> Result<(), Error> {
         let Self { room, identity, caller, .. } = self;
+        let state = shared.log.state();
+        let is_owned = state.applications.owner(room.as_str()).is_some();
+        if is_owned && !is_counted(room, caller.grant.kind) {
+            let message = "only the server adds the inputs of a mix";
+            return Err(NodeError::new(ErrorCode::NotForApplications, message).into());
+        }
+
         let now = shared.log.log_time();
-        let checked =
-            shared.log.state().check_limits_of_join(room, identity, caller.grant.kind, now);
+        let checked = state.check_limits_of_join(room, identity, caller.grant.kind, now);
         Ok(checked.map_err(platform_log::limit_refusal)?)
     }
 

@@ -191,3 +191,14 @@ fn a_full_store_refuses_each_way_to_store_more() {
         assert_eq!(backend.patch(egress, json!({ "recording": {} })).refused().await, (403, 1073));
     });
 }
+
+#[test]
+fn no_token_joins_uncounted_as_the_input_of_a_mix() {
+    simulate(async |world| {
+        let (config, _receiver) = limited(json!({ "participants": 0 })).await;
+        let node = world.node(config).await;
+        let video = json!({ "roomJoin": true, "room": "stoa-mix-shop--hall" });
+        let token = SHOP.sign(json!({ "sub": "ada", "kind": "ingress", "video": video }));
+        assert!(SignalSocket::refused(&node, &token).await.text().contains("NotForApplications"));
+    });
+}
