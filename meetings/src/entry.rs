@@ -146,6 +146,7 @@ async fn host(
     request: ApiRequest<ChatCaller>,
 ) -> Result<Json<OwnerToken>, Error> {
     let owner = request.caller.acting_user()?;
+    request.caller.check_application(&meetings.chat)?;
     let login = request.caller.token().and_then(|token| token.login);
     let seen = meetings.change(&request.caller, &room, OwnedRoomAction::Host(login)).await?.seen;
 

@@ -132,7 +132,10 @@ impl ChatCaller {
     }
 
     /// Logins outlast their application, and a key of the cluster would sign for their calls.
-    pub(super) fn check_application(&self, chat: &Chat) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// No user acts, or the user's application was removed.
+    pub fn check_application(&self, chat: &Chat) -> Result<(), Error> {
         let state = chat.shared.log.state();
         let application = state.applications.owner(self.acting_user()?.as_str());
         if application.is_some_and(|own| own.has_ended(|key| chat.shared.keys.contains(key))) {
