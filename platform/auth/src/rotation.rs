@@ -130,7 +130,9 @@ impl Token {
 
 #[cfg(test)]
 mod tests {
-    use super::{KEY_SETS_MAX, KeyHistory};
+    use serde_json::json;
+
+    use super::{KEY_SETS_MAX, KeyHistory, Lineage, Token};
 
     fn with(history: &KeyHistory, keys: &[(&str, &str)]) -> KeyHistory {
         history.with(&keys.iter().map(|(key, secret)| ((*key).into(), (*secret).into())).collect())
@@ -149,6 +151,14 @@ mod tests {
             history = with(&history, keys);
             assert_eq!(history.secrets().collect::<Vec<_>>(), secrets);
         }
+    }
+
+    #[test]
+    fn the_token_that_outlasts_a_rotation_keeps_all_its_sources_but_the_key() {
+        let claim = json!({ "sources": ["ada"], "key": { "name": "old", "fingerprint": "x" } });
+        let lineage: Lineage = serde_json::from_value(claim).unwrap();
+        let token = Token::join("bob", "hall", 1).with_lineage(&lineage).for_room_only();
+        assert_eq!(token.lineage(), Some(Lineage { key: None, ..lineage }));
     }
 
     #[test]

@@ -13,6 +13,7 @@ use super::{
 use crate::{
     harness::{Client, Node, SignalSocket, pass},
     rights::{
+        exchanges::sign_in,
         sequences::{
             PAUSE_AFTER_STEP, Probe, assert_as_promised, is_accepted, run_sequences, string,
         },
@@ -23,6 +24,8 @@ use crate::{
 
 const STEPS: usize = 20;
 const LOGIN_DEVICES: [&str; 2] = ["laptop", "phone"];
+/// All who act in the owner's name share one login.
+const ADMINS_LOGIN: &str = "login of the admins";
 
 struct OwnedMeeting<'a> {
     node: &'a Node,
@@ -38,6 +41,10 @@ struct OwnedMeeting<'a> {
     logins: BTreeMap<&'static str, (Client, String)>,
     /// The login by which the owner has joined last.
     login_of_visit: String,
+    /// The name and the session of the operator who acts in the owner's name.
+    admin: Option<(String, Client)>,
+    /// `ADMINS_LOGIN`, from its first token to its end.
+    admins_login: Option<&'static str>,
     visits: BTreeMap<String, SignalSocket>,
     is_marked: bool,
     is_disabled: bool,
@@ -81,6 +88,8 @@ impl<'a> OwnedMeeting<'a> {
             void: Vec::new(),
             logins: BTreeMap::new(),
             login_of_visit: String::new(),
+            admin: None,
+            admins_login: None,
             visits: BTreeMap::new(),
             is_marked: true,
             is_disabled: false,
@@ -93,7 +102,7 @@ impl<'a> OwnedMeeting<'a> {
         if !self.is_usable() && self.rng.random_bool(0.6) {
             return self.switch_right(!self.is_marked).await;
         }
-        match self.rng.random_range(0..49) {
+        match self.rng.random_range(0..55) {
             0..7 => self.fetch_token().await,
             7..12 => self.open_short_link().await,
             12..17 => self.make_link().await,
@@ -104,6 +113,8 @@ impl<'a> OwnedMeeting<'a> {
             38..40 => self.log_out().await,
             40..42 => self.end_all_logins().await,
             step @ 42..44 => self.switch_right(step == 42).await,
+            44..47 => self.fetch_token_as_admin().await,
+            47..50 => self.disable_admin().await,
             _ => self.make_pin().await,
         }
     }
@@ -144,6 +155,34 @@ impl<'a> OwnedMeeting<'a> {
         Some(format!("the {device} gets the owner's token"))
     }
 
+    async fn fetch_token_as_admin(&mut self) -> Option<String> {
+        if !self.is_usable() {
+            return None;
+        }
+        if self.admin.is_none() {
+            let name = format!("admin-{}", self.rng.random::<u32>());
+            let session = sign_in(self.node, &name, "admin").await;
+            self.admin = Some((name, session));
+        }
+
+        let (name, session) = self.admin.as_ref()?;
+        let path = format!("/v1/owned-rooms/{}/token?as={}", self.room, self.owner);
+        let token = string(&session.post(&path, Value::Null).ok().await["token"]);
+        let login = Credential::signed(String::new(), ADMINS_LOGIN).of_operator();
+        let token = login.derive(token, Kind::Derived(MAIN_ROOM), &self.owner);
+        self.model.credentials.push(token.with_host(true));
+        self.admins_login = Some(ADMINS_LOGIN);
+        Some(format!("{name} gets the owner's token"))
+    }
+
+    async fn disable_admin(&mut self) -> Option<String> {
+        let (name, _) = self.admin.take()?;
+        let path = format!("/v1/operators/{name}");
+        self.node.operator().patch(&path, json!({ "disabled": true })).ok().await;
+        self.model.end_operator();
+        Some(format!("{name} is disabled"))
+    }
+
     async fn open_short_link(&mut self) -> Option<String> {
         let code = self.codes.last().filter(|_| self.is_usable())?;
         let opened = self.node.anonymous().post("/v1/short-links/open", json!({ "code": code }));
@@ -169,7 +208,7 @@ impl<'a> OwnedMeeting<'a> {
     /// The owner's PIN stands for the short link, and another host's for a link of their own.
     async fn make_pin(&mut self) -> Option<String> {
         let host = self.pick_valid(|one| one.is_host && one.kind != Kind::Link);
-        let host = host.filter(|host| self.model.may_make_link(host))?;
+        let host = host.filter(|host| self.model.may_make_link(host) && host.chain[0] != ADMINS_LOGIN)?;
         let client = self.client(&host.token);
         let link = if host.bearer() == self.owner {
             self.codes.last()?.clone()
@@ -244,6 +283,9 @@ impl<'a> OwnedMeeting<'a> {
 
         for (_, name) in mem::take(&mut self.logins).into_values() {
             self.end_login(&name).await;
+        }
+        if let Some(login) = self.admins_login.take() {
+            self.end_login(login).await;
         }
         Some(format!("all logins end, by a new password: {is_reset}"))
     }
