@@ -125,7 +125,7 @@ impl Tasks {
                 context: asset.task_context.clone(),
                 ..NewTask::new(MediaInput::Asset(asset.id.clone()), Vec::new())
             };
-            let id = id::derived("TK", &[asset.id.as_bytes(), &number.to_be_bytes()]);
+            let id = automatic_task_id(asset, &number.to_be_bytes());
             let file = source_file(record);
             let row = self.triggered_row((&id, &record.scope), request, file, bytes_left).await?;
             bytes_left = bytes_left.saturating_sub(row.spec.json.len() + row.spec.sealed.len());
@@ -151,10 +151,15 @@ impl Tasks {
     }
 }
 
-/// That of the review which starts by itself. A task outlives its asset, whose id may come back:
-/// the mirror derives it from a path.
+/// That of the review which starts by itself.
 pub(crate) fn review_id(asset: &Asset) -> String {
-    id::derived("TK", &[asset.id.as_bytes(), b"review", &asset.created_at.0.to_be_bytes()])
+    automatic_task_id(asset, b"review")
+}
+
+/// The id of a task that an asset starts. A task outlives its asset, whose id comes back if it is
+/// derived from an idempotency key or a mirrored path.
+fn automatic_task_id(asset: &Asset, purpose: &[u8]) -> String {
+    id::derived("TK", &[asset.id.as_bytes(), purpose, &asset.created_at.0.to_be_bytes()])
 }
 
 /// The same for the same originals.
