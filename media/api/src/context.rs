@@ -85,6 +85,16 @@ impl MediaContext {
         Scope { library: application.library(), key }
     }
 
+    /// A stored scope as it holds now: an application's first key stands in for a removed one.
+    #[must_use]
+    pub fn current_scope(&self, stored: &Scope) -> Scope {
+        let is_removed = !stored.key.is_empty() && !self.keys.contains(&stored.key);
+        let application = stored.application().filter(|_| is_removed);
+        let successor = application.and_then(|name| self.keys.first_of(name.as_str()));
+        let key = successor.unwrap_or_else(|| stored.key.clone());
+        Scope { library: stored.library.clone(), key }
+    }
+
     /// The scope of a stream's recordings: that of the stream's application, whose keys come and
     /// go, or else that of the `key` that has asked for them. The empty key is nobody's.
     #[must_use]

@@ -118,7 +118,7 @@ impl Sources {
     /// # Errors
     /// The location is unknown, `scope` may not use it, or the path leaves it.
     pub fn check_object(&self, scope: &Scope, object: &ObjectPath) -> Result<(), FieldError> {
-        self.locations.check(scope, object)
+        self.locations.check(&self.context.current_scope(scope), object)
     }
 
     /// Copies an object to a local file. After a fault there is no file.

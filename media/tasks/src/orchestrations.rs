@@ -131,8 +131,10 @@ impl Tasks {
         let watched = object
             .map(|it| Folder { location: it.location.clone(), path: names::normalised(&it.path) });
         let document = self.seal(&new, DEFINITION_BYTES_MAX)?;
-        let stored =
-            self.define(Definition { unique_name: new.name, document, watched, ..row }).await?;
+        let is_orphan = !row.key.is_empty() && !self.context.keys.contains(&row.key);
+        let key = if is_orphan { scope.key.clone() } else { row.key };
+        let row = Definition { key, unique_name: new.name, document, watched, ..row };
+        let stored = self.define(row).await?;
         // Files that arrive after the answer must not be taken for those that were there before.
         let _ = tokio::time::timeout(WATCHING_WITHIN, self.until_watching(number)).await;
         Ok(stored)

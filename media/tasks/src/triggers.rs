@@ -61,6 +61,7 @@ impl Watcher {
         let (mut memory, mut is_first) = (WatchMemory::default(), attempt.checkpoint.is_none());
         memory.remember(tasks.read(move |view| rows::marks(view, id)).await?);
         let since = sightings::watched_since(watch.since, tasks.context.log.now(), is_first);
+        let mut is_paused = false;
         loop {
             let objects = tasks.parts.sources.list(&folder).await?;
             let listing: Vec<_> = objects.iter().map(|it| Sighting::of(it, is_bucket)).collect();
@@ -73,7 +74,12 @@ impl Watcher {
             let unknown: Vec<_> = listing.into_iter().filter(|file| !memory.knows(file)).collect();
             let is_new = |file: &Sighting| !file.was_there(since, is_first, is_bucket);
             for files in unknown.chunks(MARKS_MAX) {
-                self.take(watch, files, &is_new, &mut memory).await?;
+                let may_read = self.take(watch, files, &is_new, &mut memory).await?;
+                if !may_read && !is_paused {
+                    let orchestration = watch.number;
+                    tracing::warn!(orchestration, "a trigger may no longer read its location");
+                }
+                is_paused = !may_read;
             }
             if std::mem::take(&mut is_first) {
                 attempt.save(&()).await?;
@@ -82,14 +88,15 @@ impl Watcher {
         }
     }
 
-    /// Starts the tasks of files that the watch does not know, and marks the files.
+    /// Starts the tasks of files that the watch does not know, and marks the files. Returns
+    /// `false` if new files must wait, because the orchestration may not read them.
     async fn take(
         &self,
         watch: &Watch,
         files: &[Sighting],
         is_new: &(impl Fn(&Sighting) -> bool + Sync),
         memory: &mut WatchMemory,
-    ) -> Result<(), NodeError> {
+    ) -> Result<bool, NodeError> {
         let (tasks, own) = (&self.0, watch.clone());
         let paths: Vec<_> = files.iter().map(|file| file.path.clone()).collect();
         // Tasks mark their files before they write them, so this read shows those marks.
@@ -98,16 +105,23 @@ impl Watcher {
                 paths.iter().filter_map(|it| rows::mark(view, own.id, it)).collect();
             (marks, rows::definition(view, &own.library, ORCHESTRATION, own.number))
         };
-        let (marks, Some(row)) = tasks.read(look).await? else { return Ok(()) };
+        let (marks, Some(row)) = tasks.read(look).await? else { return Ok(true) };
         memory.remember(marks);
         let trigger =
             store::parse::<Orchestration>(&row.document.json)?.trigger.unwrap_or_default();
-        let (scope, mut put) = (Scope { library: row.library, key: row.key }, Vec::new());
+        let scope = tasks.context.current_scope(&Scope { library: row.library, key: row.key });
+        let may_read = self.may_read(watch, &scope);
+
+        let mut put = Vec::new();
         for file in files {
             if memory.knows(file) {
                 continue;
             }
             if is_new(file) && InputName::of_path(&file.path).is_among(&trigger.extensions) {
+                if !may_read {
+                    // Without a mark, the file gets its task when the right is back.
+                    continue;
+                }
                 self.start(watch, &scope, file).await?;
             }
             put.push(file.mark(tasks.context.log.now()));
@@ -118,7 +132,15 @@ impl Watcher {
                 .await?;
         }
         memory.remember(put);
-        Ok(())
+        Ok(may_read)
+    }
+
+    /// Whether the location still admits the orchestration's key, and its application has a key.
+    fn may_read(&self, watch: &Watch, scope: &Scope) -> bool {
+        let Folder { location, path } = watch.folder.clone();
+        let folder = ObjectPath { location, path: format!("{path}/") };
+        let has_owner = scope.application().is_none() || self.0.context.keys.contains(&scope.key);
+        has_owner && self.0.parts.sources.check_object(scope, &folder).is_ok()
     }
 
     async fn start(&self, watch: &Watch, scope: &Scope, file: &Sighting) -> Result<(), NodeError> {
