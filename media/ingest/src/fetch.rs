@@ -200,7 +200,8 @@ impl Fetcher {
             (Temporary(blobs.temporary().await?), self.service.progress.track(asset));
         match &source {
             Source::Url(url) => {
-                sources.fetch(url, &file.0, &progress, &CancellationToken::new()).await?;
+                let cancel = CancellationToken::new();
+                sources.fetch(url, &file.0, &progress, &cancel).await?.require_whole()?;
             }
             Source::Object(object) => sources.get_with_progress(object, &file.0, &progress).await?,
         }

@@ -35,6 +35,18 @@ pub struct Outline {
     pub playlists: Vec<String>,
     /// Where the segments of the main rendition are in the file.
     pub segments: Vec<Range<u64>>,
+    /// Why the file does not play as its source does. It can still be inspected.
+    pub defect: Option<Fault>,
+}
+
+impl Outline {
+    /// Refuses a file of which a part would not play.
+    ///
+    /// # Errors
+    /// A segment held no media, or its timestamps went back.
+    pub fn require_whole(&self) -> Result<(), Fault> {
+        self.defect.clone().map_or(Ok(()), Err)
+    }
 }
 
 /// A new file, which is removed unless it is finished.

@@ -89,6 +89,7 @@ scenario("an endless stream, a huge file and a dead link each end with a named f
     TooLarge: (_, response) => response.writeHead(200, { "content-length": BYTES_MAX + 1 }).write("x"),
     SourceGone: (_, response) => response.writeHead(404).end(),
     SourceRefused: (request, response) => response.writeHead(302, { location: request.url }).end(),
+    Truncated: (_, response) => response.end("#EXTM3U\n#EXTINF:2,\nlive\n#EXT-X-ENDLIST\n"),
     Unsupported: (_, response) => response.end('<?xml version="1.0"?><MPD><Period/><Period/></MPD>'),
   };
   const server = later(await origin({

@@ -1,5 +1,6 @@
 //! The segments of an HLS or DASH source as one file: decrypted, and one after the other.
 
+mod continuity;
 pub(crate) mod mp4;
 
 use std::ops::Range;
@@ -12,7 +13,7 @@ use media_model::{Fault, FaultKind};
 use reqwest::Url;
 use tokio::sync::watch;
 
-use self::mp4::AudioJoiner;
+use self::{continuity::Continuity, mp4::AudioJoiner};
 use crate::{
     http::{Client, download::Download},
     target::{Target, report},
@@ -113,6 +114,7 @@ pub(crate) async fn write(
     }
     all.sort_by(|(one, ..), (other, ..)| one.total_cmp(other));
     let count = all.len() as u64;
+    let mut continuity = Continuity::default();
     for (done, (_, resource, joiner, is_optional)) in (1..).zip(all) {
         let reader = if joiner.is_some() { &mut of_audio } else { &mut of_main };
         let mut segment = match reader.read(resource).await {
@@ -124,6 +126,9 @@ pub(crate) async fn write(
         }
         if let Some(joiner) = joiner {
             joiner.renumber(&mut segment).ok_or_else(|| damaged("segment"))?;
+        }
+        if !is_optional && target.outline.defect.is_none() {
+            target.outline.defect = continuity.check(&segment).err();
         }
         let start = target.written();
         target.write(&segment).await?;

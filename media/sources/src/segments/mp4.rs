@@ -88,6 +88,21 @@ pub fn indexed_segments(index: &[u8], offset: u64) -> Option<Vec<(f64, Range<u64
     Some(segments).filter(|segments| !segments.is_empty())
 }
 
+/// The track and the decode time of each fragment of a segment (section 8.8.12).
+pub(super) fn decode_times(segment: &[u8]) -> Vec<(u32, i64)> {
+    let read = |traf: &Mp4Box<'_>| {
+        let track = number(only(traf.body, &[b"tfhd"])?.body, 4)?;
+        let tfdt = only(traf.body, &[b"tfdt"])?.body;
+        // Signed, because some packagers begin the audio before zero.
+        let time = match tfdt.first()? {
+            0 => i64::from(number(tfdt, 4)?),
+            _ => i64::from_be_bytes(*tfdt.get(4..)?.first_chunk()?),
+        };
+        Some((track, time))
+    };
+    find(segment, &[b"moof", b"traf"]).iter().filter_map(read).collect()
+}
+
 /// A box that extends to the end of its container would take in what is joined behind it.
 const fn has_size(found: &Mp4Box<'_>) -> bool {
     found.header.size.is_some()
@@ -123,7 +138,7 @@ fn put(bytes: &mut [u8], at: usize, number: u32) -> Option<()> {
     Some(())
 }
 
-fn boxed(kind: &[u8; 4], content: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn boxed(kind: &[u8; 4], content: &[u8]) -> Option<Vec<u8>> {
     let size = u32::try_from(content.len() + 8).ok()?;
     Some([&size.to_be_bytes(), kind, content].concat())
 }

@@ -149,6 +149,9 @@ async fn process(
     if step.step == Step::Probe {
         return Ok(Results::default());
     }
+    if !matches!(step.step, Step::Inspect(_)) {
+        input.file.outline.require_whole()?;
+    }
     // The results of an encoding are about as large as its input.
     attempt.tasks.parts.blobs.require_room(if step.is_encoding() {
         source.info.bytes
@@ -158,6 +161,7 @@ async fn process(
     let mut further = Vec::new();
     for named in media_steps::inputs(&step.step) {
         let input = attempt.input(task, &named).await?;
+        input.file.outline.require_whole()?;
         further.push((named, input));
     }
     let inputs = further.iter().map(|(named, it)| (named.clone(), it.file.path.clone())).collect();
@@ -171,7 +175,8 @@ async fn process(
     let work = StepWork { workspace, source: &source, pieces: &[], inputs: &inputs, export: None };
     let mut results = process_video(attempt, task, step, (named, &input), work).await?;
     results.note_source(&input);
-    if step.is_metered() {
+    // Parts and reels are not among the listed files, and have been counted.
+    if step.is_metered() && results.made.scenes.is_none() {
         let outputs = results.made.files.iter().filter_map(|file| file.info.as_ref());
         results.transcoded = outputs.map(|info| info.duration.duration()).sum();
     }
@@ -296,7 +301,7 @@ async fn run(
             return run_on_words(attempt, step, TextWork::spoken(work)).await;
         }
         Step::Inspect(inspect) => {
-            let Outline { playlists, segments } = &*input.file.outline;
+            let Outline { playlists, segments, .. } = &*input.file.outline;
             media_inspect::run(inspect, HlsSource { playlists, segments }, work).await
         }
         _ => media_steps::run(step, work).await,
