@@ -96,7 +96,10 @@ pub fn read_playlist(text: &str) -> Result<Playlist, PlaylistError> {
     }
 
     // Reversed, so that the first of equal variants wins.
-    let best = variants.into_iter().rev().max_by_key(|(variant, _)| bandwidth(*variant));
+    let best = variants
+        .into_iter()
+        .rev()
+        .max_by_key(|(variant, _)| (!is_audio_only(*variant), bandwidth(*variant)));
     let Some((variant, address)) = best else { return Ok(Playlist::Media(media)) };
     let audio = attribute(variant, "AUDIO").and_then(|group| audio_of(group, &renditions));
     Ok(Playlist::Multivariant { stream: address.to_owned(), audio: audio.map(str::to_owned) })
@@ -107,6 +110,16 @@ fn audio_of<'a>(group: &str, renditions: &[Tag<'a>]) -> Option<&'a str> {
     let ours = || renditions.iter().filter(|tag| attribute(**tag, "GROUP-ID") == Some(group));
     let default = ours().find(|tag| attribute(**tag, "DEFAULT") == Some("YES"));
     attribute(*default.or_else(|| ours().next())?, "URI")
+}
+
+/// Whether a variant has no resolution, and names only codecs of audio.
+fn is_audio_only(variant: Tag<'_>) -> bool {
+    let is_audio = |codec: &str| {
+        let family = codec.trim().split('.').next().unwrap_or(codec).to_ascii_lowercase();
+        matches!(family.as_str(), "mp4a" | "ac-3" | "ec-3" | "ac-4" | "opus" | "flac" | "alac")
+    };
+    attribute(variant, "RESOLUTION").is_none()
+        && attribute(variant, "CODECS").is_some_and(|codecs| codecs.split(',').all(is_audio))
 }
 
 /// The bits a second of a variant, 0 if it states none.
