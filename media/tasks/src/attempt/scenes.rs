@@ -41,10 +41,14 @@ pub(super) async fn perform(
     work: &StepWork<'_>,
 ) -> Result<Results, Fault> {
     let made = find(attempt, task, step, named, work).await?;
-    let (results, scenes) = match step.export() {
+    let videos = made.passages.iter().chain(&made.reel).filter_map(|it| it.video.as_ref());
+    let transcoded = videos.filter_map(|it| Some(it.info.as_ref()?.duration.duration())).sum();
+
+    let (mut results, scenes) = match step.export() {
         Some(folder) => export_scenes(attempt, task, &folder.location, work, made).await?,
         None => keep_scenes(attempt, task, step, input, work, made).await?,
     };
+    results.transcoded = transcoded;
 
     Ok(results.with_scenes(scenes.abridged(task.spec.scenes_bytes_max())))
 }

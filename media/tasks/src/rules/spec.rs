@@ -246,6 +246,9 @@ impl StepSpec {
         match &self.step {
             Step::Transcode(own) if own.remove_video => own.audio.codec != Some(AudioCodec::Copy),
             Step::Transcode(own) => own.video.codec != Some(VideoCodec::Copy),
+            Step::Edit(own) => !own.at_key_frames,
+            Step::Split(own) => !own.list_only,
+            Step::Highlights(own) => !own.list_only && (own.clips || own.reel != Some(false)),
             step => matches!(step, Step::Adaptive(_)),
         }
     }

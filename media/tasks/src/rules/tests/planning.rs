@@ -158,3 +158,18 @@ fn secrets_are_taken_out_and_survive_a_patch_that_repeats_what_was_shown() {
     secrets::patch(&mut patched, &json!({ "callback": { "url": "https://b.example/" } }));
     assert_eq!(patched["callback"], json!({ "url": "https://b.example/", "key": "hunter2" }));
 }
+
+#[test]
+fn edits_parts_and_reels_are_metered_if_they_are_encoded() {
+    for (kind, parameters, is_metered) in [
+        ("edit", json!({ "clips": [{ "start": 1 }] }), true),
+        ("edit", json!({ "clips": [{ "start": 1 }], "atKeyFrames": true }), false),
+        ("split", json!({}), true),
+        ("split", json!({ "listOnly": true }), false),
+        ("highlights", json!({}), true),
+        ("highlights", json!({ "listOnly": true }), false),
+    ] {
+        let task = spec(&json!([{ "kind": kind, "parameters": parameters }]));
+        assert_eq!(task.steps[0].is_metered(), is_metered, "{kind} {parameters}");
+    }
+}
