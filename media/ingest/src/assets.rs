@@ -172,7 +172,12 @@ impl Service {
             file_name.clone_into(&mut asset.name);
         }
         check_new(&asset, self.context.now()).map_err(invalid)?;
-        self.context.check_limit(scope, Limit::StoredBytes)?;
+        // A repeated request makes nothing new.
+        if let Err(refusal) = self.context.check_limit(scope, Limit::StoredBytes)
+            && self.library.find(scope, id).await.is_err()
+        {
+            return Err(refusal);
+        }
         if let Some((look_up, number)) = self.orchestrations.get().zip(asset.orchestration) {
             look_up(scope.clone(), number).await.map_err(|error| match error.code() {
                 ErrorCode::OrchestrationNotFound => Error::field("orchestration", error),

@@ -2,6 +2,7 @@
 
 mod configuration;
 mod isolation;
+mod library;
 mod limits;
 mod masking;
 mod ownership;
