@@ -76,7 +76,7 @@ impl From<Error> for Failure {
             }
             ErrorCode::RequestTooLarge => "RequestSizeLimitExceeded",
             ErrorCode::RateLimited => "RequestLimitExceeded",
-            ErrorCode::TooMany => "LimitExceeded",
+            ErrorCode::TooMany | ErrorCode::ApplicationLimitReached => "LimitExceeded",
             ErrorCode::TooManyTasks => "LimitExceeded.CreateTask",
             ErrorCode::TaskNotFound => "ResourceNotFound.TaskNotFound",
             ErrorCode::TemplateNotFound => "ResourceNotFound.TemplateNotExist",

@@ -81,4 +81,13 @@ scenario("a film is pulled, processed, played, changed, found and deleted", shar
   await vod.call("DeleteMedia", { FileId: other.FileId });
   assert.match(await vod.refusal("DeleteMedia", { FileId: other.FileId }), /^ResourceNotFound/);
   assert.equal((await vod.call("SearchMedia", {})).TotalCount, 1);
+
+  await library().ask("PUT", `/v1/assets/${FileId}/review`, { verdict: "block" });
+  assert.equal((await basicInfo(FileId)).Status, "Forbidden");
+  await vod.call("DeleteMedia", { FileId });
+  assert.equal((await pulled(request)).FileId, FileId);
+  await until("the procedure to run for the id that has come back", async () => {
+    const { files } = await library().ask("GET", `/v1/assets/${FileId}/files`);
+    return files.some(({ role }) => role === "transcode");
+  });
 });

@@ -93,6 +93,7 @@ impl Media<'_> {
     fn basic_info(&self) -> Value {
         let Asset { name, description, tags, context, info, source, .. } = &self.record.asset;
         let source = SOURCES.iter().find(|(_, own)| own.contains(source)).map(|(name, _)| *name);
+        let status = if self.record.asset.is_withheld() { "Forbidden" } else { "Normal" };
         let mut basic = json!({
             "Name": name,
             "Description": description,
@@ -104,7 +105,7 @@ impl Media<'_> {
             "SourceInfo": {"SourceType": source, "SourceContext": context},
             "TagSet": tags,
             "Category": info.as_ref().map(kind),
-            "Status": "Normal",
+            "Status": status,
             "StorageClass": "STANDARD",
         });
         set(&mut basic, "", self.classes.of_asset(self.record.asset.category.as_deref()));
