@@ -8,6 +8,7 @@ use media_library::{AssetRecord, Change, blobs::Blob, check_version};
 use media_model::{
     Fault, FaultKind,
     asset::{Asset, AssetFile, AssetSource, AssetState, FileRole, NewAsset},
+    encryption::Encryption,
     info::MediaInfo,
     passage::Scenes,
     step::Step,
@@ -197,6 +198,16 @@ impl Results {
             whole.and_then(|whole| tracks::lacking_stream(whole, info))
         };
         self.made.warnings.extend(warning);
+    }
+
+    /// Sets the encryption of an asset, and warns if it had other settings.
+    async fn encrypt(&mut self, attempt: &Attempt, asset: String, encryption: Encryption) {
+        let record = attempt.tasks.parts.library.record(&asset).await;
+        if record.is_ok_and(|record| record.encryption.is_some_and(|old| old != encryption)) {
+            let warning = "the step's encryption has replaced the asset's earlier settings";
+            self.made.warnings.push(warning.into());
+        }
+        self.effects.library.push(Change::Encrypt { asset, encryption: Some(encryption) });
     }
 
     /// Lets an asset that holds `whole` play the transcode among its new files.
@@ -392,7 +403,7 @@ pub(super) async fn made(
         results.play(&asset, input, whole.as_ref().unwrap_or(info))?;
     }
     if let Some(encryption) = step.encryption().cloned() {
-        results.effects.library.push(Change::Encrypt { asset, encryption: Some(encryption) });
+        results.encrypt(attempt, asset, encryption).await;
     }
     Ok(results)
 }
