@@ -41,6 +41,8 @@ struct RtspTrack {
     late: Option<i64>,
     /// When its last frame was decoded.
     last: u64,
+    /// What its RTP clock says where its timeline begins; never above 0.
+    base: i64,
 }
 
 impl Timing {
@@ -50,10 +52,15 @@ impl Timing {
         Self::default()
     }
 
-    /// Resets the timeline after the server's clocks restarted.
-    pub fn restart(&mut self) {
-        let order = PresentationOrder { depth: self.order.depth, ..PresentationOrder::default() };
-        *self = Self { order, ..Self::default() };
+    /// Resets a track whose clock has stepped back to `at`, so that [`Self::place`] takes that
+    /// time, even if it lies before the connection's start.
+    pub fn restart(&mut self, kind: MediaKind, at: i64) {
+        self.origin = None;
+        *self.track(kind) = RtspTrack { base: at.clamp(-TIME_MAX, 0), ..RtspTrack::default() };
+        if kind == MediaKind::Video {
+            let depth = self.order.depth;
+            self.order = PresentationOrder { depth, ..PresentationOrder::default() };
+        }
     }
 
     /// Takes what the video's parameter sets say: how many frames may be decoded before one that is
@@ -66,8 +73,8 @@ impl Timing {
     /// microseconds.
     pub fn handle_report(&mut self, kind: MediaKind, wall: i64, at: i64) {
         let believed = |time: i64| time.clamp(-TIME_MAX, TIME_MAX);
-        let zero = believed(wall) - believed(at);
         let track = self.track(kind);
+        let zero = believed(wall) - (believed(at) - track.base);
         let (first, late) = (track.late.is_none(), track.late.unwrap_or_default());
         let origin = self.origin.unwrap_or(zero - late);
         let off = zero - origin - late;
@@ -87,7 +94,7 @@ impl Timing {
     pub fn place(&mut self, kind: MediaKind, at: i64) -> Option<(Time, Time)> {
         let track = self.track(kind);
         let late = track.late.unwrap_or_default();
-        let shown = at.clamp(-TIME_MAX, TIME_MAX) + late + BEGINS_AT;
+        let shown = at.clamp(-TIME_MAX, TIME_MAX) - track.base + late + BEGINS_AT;
         if shown < i64::try_from(track.last).unwrap_or(i64::MAX) - CLOCK_JUMP {
             return None;
         }
@@ -223,11 +230,41 @@ mod tests {
         let mut timing = Timing::new();
         assert!(timing.place(MediaKind::Audio, 10_000_000).is_some());
         assert_eq!(timing.place(MediaKind::Audio, 0), None);
-        timing.restart();
+        timing.restart(MediaKind::Audio, 0);
         assert!(timing.place(MediaKind::Audio, 0).is_some());
     }
 
+    #[test]
+    fn both_tracks_go_on_in_step_after_their_clocks_fall_before_the_start() {
+        let mut timing = Timing::new();
+        let kinds = [MediaKind::Video, MediaKind::Audio];
+        let hour_ago = -3_600_000_000;
+        for kind in kinds {
+            assert_eq!(timing.place(kind, hour_ago), None);
+            timing.restart(kind, hour_ago);
+        }
+
+        for kind in kinds {
+            timing.handle_report(kind, 7_000_000, hour_ago);
+            assert_eq!(timing.place(kind, hour_ago + VIDEO).unwrap().1, Time(1_040_000));
+        }
+    }
+
     proptest! {
+        #[test]
+        fn no_frame_is_refused_after_a_restart(
+            frames in prop::collection::vec((any::<bool>(), any::<i64>()), 1..50),
+        ) {
+            let mut timing = Timing::new();
+            for (is_video, at) in frames {
+                let kind = if is_video { MediaKind::Video } else { MediaKind::Audio };
+                if timing.place(kind, at).is_none() {
+                    timing.restart(kind, at);
+                    prop_assert!(timing.place(kind, at).is_some());
+                }
+            }
+        }
+
         #[test]
         fn time_never_goes_back_whatever_a_server_says(
             said in prop::collection::vec((any::<bool>(), any::<bool>(), any::<i64>(), any::<i64>()), 1..200),

@@ -6,7 +6,7 @@ use live_core::ts::{Demuxer, DroppedTrack, Losses};
 use tokio::time::Instant;
 
 /// Loss stays a fault until none has happened for this long.
-const LOSS_SHOWN_FOR: Duration = Duration::from_secs(30);
+pub(crate) const LOSS_SHOWN_FOR: Duration = Duration::from_secs(30);
 /// The fault changes no more often, since each new one is logged and sent as a webhook.
 const CHANGE_EVERY_MIN: Duration = Duration::from_secs(5);
 const LOSS: &str = "packets of the transport stream are lost; video skips to the next key frame";

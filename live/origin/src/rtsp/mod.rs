@@ -30,11 +30,11 @@ use retina::{
     codec::{CodecItem, FrameFormat, ParametersRef, VideoFrame, VideoParametersCodec},
     rtcp::ReceivedCompoundPacket,
 };
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use url::Url;
 
 use self::{audio::AudioEncoding, local_proxy::LocalProxy};
-use crate::connect::Dialer;
+use crate::{connect::Dialer, ts_monitor::LOSS_SHOWN_FOR};
 
 /// A server must have begun to send within this time.
 const BEGINS_WITHIN: Duration = Duration::from_secs(10);
@@ -42,6 +42,7 @@ const BEGINS_WITHIN: Duration = Duration::from_secs(10);
 const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
 /// The name of an encoding is the server's text, and is cut to this length in a fault.
 const ENCODING_CHARS_MAX: usize = 20;
+const LOSS: &str = "RTP packets of the source are lost; video skips to the next key frame";
 
 /// Why a stream cannot be played, or no further. Messages are human-readable and omit addresses and
 /// passwords.
@@ -95,6 +96,9 @@ pub struct Player {
     timing: Timing,
     /// Frames before it cannot be decoded.
     had_keyframe: bool,
+    /// Video packets were lost since the last key frame.
+    is_damaged: bool,
+    lost_at: Option<Instant>,
     ready: VecDeque<Demuxed>,
 }
 
@@ -146,6 +150,8 @@ impl Player {
             dropped_audio,
             timing: Timing::new(),
             had_keyframe: false,
+            is_damaged: false,
+            lost_at: None,
             ready: VecDeque::new(),
         };
         // The library keeps one PPS, so the first frame may displace that of the description.
@@ -175,10 +181,11 @@ impl Player {
         }
     }
 
-    /// Why the stream's audio is not passed on, if it is not.
+    /// Why some of the stream is not passed on.
     #[must_use]
-    pub fn dropped_audio(&self) -> Option<&str> {
-        self.dropped_audio.as_deref()
+    pub fn fault(&self) -> Option<&str> {
+        let is_losing = self.lost_at.is_some_and(|at| at.elapsed() < LOSS_SHOWN_FOR);
+        if is_losing { Some(LOSS) } else { self.dropped_audio.as_deref() }
     }
 
     fn take(&mut self, item: CodecItem) {
@@ -207,8 +214,14 @@ impl Player {
         if frame.has_new_parameters() || !self.had_keyframe {
             self.emit_video_config(frame.stream_id());
         }
+
+        if self.had_keyframe && frame.loss() > 0 {
+            self.is_damaged = true;
+            self.lost_at = Some(Instant::now());
+        }
+        self.is_damaged &= !keyframe;
         self.had_keyframe |= keyframe;
-        if self.had_keyframe {
+        if self.had_keyframe && !self.is_damaged {
             let at = micros(frame.timestamp());
             self.push(MediaKind::Video, at, keyframe, frame.into_data().into());
         }
@@ -235,7 +248,7 @@ impl Player {
     fn place(&mut self, kind: MediaKind, at: i64) -> Option<(Time, Time)> {
         self.timing.place(kind, at).or_else(|| {
             // The camera restarted; the stream's time goes on all the same.
-            self.timing.restart();
+            self.timing.restart(kind, at);
             self.timing.place(kind, at)
         })
     }

@@ -222,3 +222,46 @@ async fn no_connection_goes_to_the_base_that_a_server_names() {
     };
     assert!(!is_connected, "a connection went past the guard");
 }
+
+/// An interleaved RTP packet with a whole picture of H.264, whose last byte is its number.
+fn picture(number: u8, is_key: bool, ticks: u32) -> Vec<u8> {
+    let mut packet = vec![b'$', 0, 0, 15, 0x80, 0xe0, 0, number];
+    packet.extend(ticks.to_be_bytes());
+    packet.extend([0, 0, 0, 1, if is_key { 0x65 } else { 0x41 }, 0x88, number]);
+    packet
+}
+
+#[tokio::test]
+async fn video_goes_on_after_a_step_of_its_clock_and_from_the_key_frame_after_a_loss() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let at = listener.local_addr().unwrap();
+    let camera = async {
+        let mut socket = BufReader::new(listener.accept().await.unwrap().0);
+        let sdp = "v=0\r\no=- 1 1 IN IP4 0.0.0.0\r\ns=-\r\nt=0 0\r\nm=video 0 RTP/AVP 96\r\n\
+            a=rtpmap:96 H264/90000\r\na=control:video\r\na=fmtp:96 packetization-mode=1;\
+            sprop-parameter-sets=Z0LACtkEJsBEAAADAAQAAAMAyDxImSA=,aMuDyyA=\r\n";
+        let session = "Session: 1\r\nTransport: RTP/AVP/TCP;unicast;interleaved=0-1\r\n";
+        exchange(&mut socket, "200 OK", "Content-Type: application/sdp\r\n", sdp).await;
+        exchange(&mut socket, "200 OK", session, "").await;
+        exchange(&mut socket, "200 OK", "Session: 1\r\n", "").await;
+        socket
+    };
+    let url = format!("rtsp://{at}/lobby");
+    let (mut socket, player) = tokio::join!(camera, open(&url, at));
+    let mut player = player.unwrap();
+
+    // The clock steps back by a minute at 12, and 13 is lost.
+    for number in [11_u8, 12, 14, 15, 16, 17] {
+        let ticks = if number == 11 { 60 * 90_000 } else { u32::from(number) * 3_600 };
+        socket.write_all(&picture(number, matches!(number, 11 | 16), ticks)).await.unwrap();
+    }
+    let mut numbers = Vec::new();
+    while numbers.len() < 4 {
+        if let Unit::Frame(frame) = player.next().await.unwrap().unwrap().into_unit().unwrap() {
+            numbers.push(*frame.data.last().unwrap());
+        }
+    }
+
+    assert_eq!(numbers, [11, 12, 16, 17]);
+    assert!(player.fault().unwrap().contains("lost"));
+}

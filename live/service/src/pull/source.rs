@@ -205,7 +205,7 @@ impl PullReader {
             Self::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
             Self::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
             Self::Hls(segments) => segments.left_out(),
-            Self::Rtsp(player) => player.dropped_audio().map(str::to_owned),
+            Self::Rtsp(player) => player.fault().map(str::to_owned),
         }
     }
 
