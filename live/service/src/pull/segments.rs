@@ -1,7 +1,7 @@
 //! HLS pull: polls the playlist, fetches new segments and forwards them in real time. A separate
 //! audio rendition is fetched alongside the video.
 
-use std::{collections::VecDeque, time::Duration};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use live_core::{
     hls::{PLAYLIST_BYTES_MAX, Playlist, PlaylistError, PlaylistReader, read_playlist},
@@ -9,12 +9,13 @@ use live_core::{
     ts::Demuxer,
 };
 use live_origin::TsMonitor;
+use parking_lot::Mutex;
 use proto::media::MediaKind;
-use reqwest::{Response, Url};
+use reqwest::{Response, StatusCode, Url};
 use tokio::{
     sync::mpsc,
     task::JoinSet,
-    time::{Instant, sleep_until},
+    time::{Instant, sleep, sleep_until},
 };
 
 use super::source::{PullError, http_get};
@@ -25,6 +26,16 @@ const WAITING_MAX: usize = 64;
 const LOOK_EVERY_MIN: Duration = Duration::from_millis(500);
 /// A stream in whose playlist nothing is new for so long has gone.
 const STILL_FOR_MAX: Duration = Duration::from_secs(30);
+/// The waits before a failed request is repeated.
+const RETRY_AFTER: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(1)];
+
+/// The numbers of the segments that a pull fetches next. Its attempts share them.
+#[derive(Clone, Default)]
+pub(super) struct HlsPosition {
+    main: Arc<Mutex<Option<u64>>>,
+    /// In a separate audio rendition.
+    audio: Arc<Mutex<Option<u64>>>,
+}
 
 /// A stream that is pulled by HLS.
 pub struct Segments {
@@ -35,6 +46,7 @@ pub struct Segments {
     renditions: Option<Renditions>,
     inside: bool,
     follower: PlaylistReader,
+    position: HlsPosition,
     began_at: Instant,
     waiting: VecDeque<Url>,
     segment: Option<Response>,
@@ -54,6 +66,7 @@ impl Segments {
             renditions: None,
             inside,
             follower: PlaylistReader::default(),
+            position: HlsPosition::default(),
             began_at: now,
             waiting: VecDeque::new(),
             segment: None,
@@ -68,6 +81,12 @@ impl Segments {
     /// Has a playlist that has ended played from its beginning. Called before the first unit.
     pub(super) fn play_whole(&mut self) {
         self.follower = PlaylistReader::playing_whole();
+    }
+
+    /// Leaves out what earlier attempts have fetched. Called before the first unit.
+    pub(super) fn resume(&mut self, position: HlsPosition) {
+        self.follower.resume(*position.main.lock());
+        self.position = position;
     }
 
     /// Why some of the stream is left out, if it is.
@@ -102,7 +121,11 @@ impl Segments {
                 continue;
             }
             match self.waiting.pop_front() {
-                Some(url) => self.segment = Some(http_get(url, self.inside).await?),
+                Some(url) => {
+                    // First, so that a missing segment does not stop the next attempt too.
+                    self.save_position();
+                    self.segment = Some(get_with_retries(url, self.inside).await?);
+                }
                 None if self.ended => {
                     // Only now is it certain that the last frame is whole.
                     self.demuxer.finish()?;
@@ -111,6 +134,20 @@ impl Segments {
                 None => self.look().await?,
             }
         }
+    }
+
+    fn save_position(&self) {
+        let waiting = self.waiting.len() as u64;
+        let next = self.follower.next_number().map(|next| next.saturating_sub(waiting));
+        *self.position.main.lock() = next;
+    }
+
+    /// The reader of one rendition, which keeps its position in `next`.
+    fn rendition(&self, playlist: Url, next: &Arc<Mutex<Option<u64>>>) -> Self {
+        let follower = self.follower;
+        let mut reader = Self { is_chosen: true, follower, ..Self::new(playlist, self.inside) };
+        reader.resume(HlsPosition { main: Arc::clone(next), audio: Arc::default() });
+        reader
     }
 
     async fn wait(&mut self, demuxed: &Demuxed) {
@@ -123,7 +160,7 @@ impl Segments {
     /// Reads the playlist when it may have changed.
     async fn look(&mut self) -> Result<(), PullError> {
         sleep_until(self.look_at).await;
-        let mut response = http_get(self.playlist.clone(), self.inside).await?;
+        let mut response = get_with_retries(self.playlist.clone(), self.inside).await?;
         let (base, mut text) = (response.url().clone(), Vec::new());
         while let Some(bytes) = response.chunk().await? {
             text.extend_from_slice(&bytes);
@@ -137,10 +174,8 @@ impl Segments {
             Playlist::Multivariant { stream, audio } => {
                 (self.playlist, self.is_chosen) = (join(&stream)?, true);
                 if let Some(audio) = audio {
-                    let [video, audio] = [self.playlist.clone(), join(&audio)?].map(|playlist| {
-                        let follower = self.follower;
-                        Self { is_chosen: true, follower, ..Self::new(playlist, self.inside) }
-                    });
+                    let video = self.rendition(self.playlist.clone(), &self.position.main);
+                    let audio = self.rendition(join(&audio)?, &self.position.audio);
                     self.renditions = Some(Renditions::fetch(video, audio));
                 }
                 Ok(())
@@ -160,6 +195,20 @@ impl Segments {
             }
         }
     }
+}
+
+/// Requests a playlist or a segment, and again if the server is busy or does not have it yet.
+async fn get_with_retries(url: Url, inside: bool) -> Result<Response, PullError> {
+    for wait in RETRY_AFTER {
+        match http_get(url.clone(), inside).await {
+            Err(PullError::Status(status))
+                if status.is_server_error() || status == StatusCode::NOT_FOUND => {}
+            Err(PullError::Http(error)) if !error.is_timeout() => {}
+            answer => return answer,
+        }
+        sleep(wait).await;
+    }
+    http_get(url, inside).await
 }
 
 /// Video and audio of a stream that are fetched apart, until this is dropped.
@@ -226,6 +275,46 @@ async fn pass(mut from: Segments, kind: MediaKind, out: mpsc::Sender<RenditionPi
         let piece = RenditionPiece { kind, demuxed, fault: from.left_out() };
         if out.send(piece).await.is_err() || ends {
             return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::{
+        io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
+        net::TcpListener,
+    };
+
+    use super::{HlsPosition, PullError, Segments};
+
+    async fn answer(listener: &TcpListener, status: u16, body: &str) {
+        let mut socket = BufReader::new(listener.accept().await.unwrap().0);
+        let mut request = String::new();
+        while !request.ends_with("\r\n\r\n") {
+            assert_ne!(socket.read_line(&mut request).await.unwrap(), 0);
+        }
+        let text = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        socket.write_all(text.as_bytes()).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_busy_server_is_asked_again_and_the_next_attempt_repeats_no_segment() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/a.m3u8", listener.local_addr().unwrap());
+        tokio::spawn(async move {
+            let playlist = "#EXTM3U\n#EXTINF:2,\na.ts\n#EXT-X-ENDLIST\n";
+            for (status, body) in [(200, playlist), (503, ""), (200, ""), (200, playlist)] {
+                answer(&listener, status, body).await;
+            }
+        });
+
+        let position = HlsPosition::default();
+        for _ in 0..2 {
+            let mut segments = Segments::new(url.parse().unwrap(), true);
+            segments.resume(position.clone());
+            let error = segments.next().await.err();
+            assert!(matches!(error, Some(PullError::Ended)), "{error:?}");
         }
     }
 }

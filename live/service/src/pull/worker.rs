@@ -22,7 +22,8 @@ use tokio::{
 
 use super::{
     seal::{Sealed, SealingKeys},
-    source::{PullError, PullUrl},
+    segments::HlsPosition,
+    source::{PullError, PullReader, PullUrl},
 };
 
 /// Faults are cut to this length: they may quote the other server.
@@ -109,10 +110,11 @@ impl PullWorker {
         let Attempt { name: stream, cancel, log, .. } = attempt;
         let failures = metrics::counter!("stoa_live_pull_failures_total");
         let mut supervisor = Supervisor::new(RestartPolicy::NETWORK, failures);
+        let position = HlsPosition::default();
         while supervisor.start(cancel.cancelled()).await {
             // When it is dropped, viewers wait a while for the next attempt, on any node.
             let mut publisher = None;
-            let fetching = self.fetch(stream, source, state, &mut publisher);
+            let fetching = self.fetch(stream, source, state, &position, &mut publisher);
             let Some(fetched) = cancel.run_until_cancelled(fetching).await else {
                 let is_removed = log.state().jobs.get(&JobId::of::<PullJob>(stream)).is_none();
                 if let Some(publisher) = publisher.filter(|_| is_removed) {
@@ -135,9 +137,14 @@ impl PullWorker {
         stream: &str,
         source: &PullUrl,
         state: &watch::Sender<PullState>,
+        position: &HlsPosition,
         publisher: &mut Option<Publisher>,
     ) -> Result<(), PullError> {
         let mut reader = source.open(&self.dialer, *self.allows_private.get()).await?;
+        if let PullReader::Hls(segments) = &mut reader {
+            segments.resume(position.clone());
+        }
+
         let mut demuxed = reader.next_demuxed().await?;
         let publisher = publisher.insert(self.acquire(&stream.into()).await?);
         tracing::info!(%stream, %source, "pull connected");

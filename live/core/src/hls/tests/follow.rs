@@ -20,6 +20,8 @@ fn each_segment_is_fetched_once_and_who_is_far_behind_begins_again() {
     assert_eq!(new(10, 5), "13 14", "near the end");
     assert_eq!(new(10, 5), "");
     assert_eq!(new(12, 5), "15 16");
+    assert_eq!(new(11, 5), "", "a cache's older copy");
+    assert_eq!(new(13, 5), "17");
     assert_eq!(new(100, 3), "101 102");
     assert_eq!(new(0, 1), "0", "the server was started anew");
     // Input from a malicious server.
@@ -36,4 +38,16 @@ fn frames_go_on_at_their_pace_and_a_stall_is_not_made_up_for() {
     assert_eq!(due(3_500, 9_040), 3_090, "a little late");
     assert_eq!([due(9_000, 9_080), due(9_000, 9_120)], [10_000, 10_040]);
     assert_eq!(due(10_000, 60_000), 11_000, "a jump");
+}
+
+#[test]
+fn a_later_attempt_repeats_nothing_and_begins_near_the_end() {
+    let segments = ["10", "11", "12", "13"].map(String::from).into();
+    let media = MediaPlaylist { target: Duration::from_secs(2), first: 10, segments, ended: true };
+
+    for (next, expected) in [(14, ""), (13, "13"), (10, "12 13"), (500, "12 13")] {
+        let mut reader = PlaylistReader::default();
+        reader.resume(Some(next));
+        assert_eq!(reader.take(&media).join(" "), expected, "{next}");
+    }
 }
