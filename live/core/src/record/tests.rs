@@ -440,4 +440,11 @@ fn what_follows_an_outage_keeps_its_time_of_day_in_growing_finished_and_repaired
         assert_eq!(ranges(&between(22, 60).unwrap()), ranges(&all)[2..]);
         assert_eq!(between(5, 21), None);
     }
+
+    let enclosed = VodSegmentIndex::new(head.clone());
+    let files = [
+        PlaylistFile { uri: "a.mp4", chapters: &walked, grows: true },
+        PlaylistFile { uri: "b.mp4", chapters: &enclosed, grows: false },
+    ];
+    assert!(!playlist(&files, 0, u64::MAX, "").unwrap().contains("ENDLIST"));
 }

@@ -185,8 +185,11 @@ pub fn playlist(
         return None;
     }
     let ends_ms = |file: &PlaylistFile<'_>| file.chapters.wall_ms(file.chapters.ends, u64::MAX);
+    // Files of two nodes may overlap.
+    let latest = files.iter().max_by_key(|&file| ends_ms(file));
+    let is_open = |file: &PlaylistFile<'_>| file.grows && ends_ms(file) < until_ms;
     let grows = text.len() < PLAYLIST_BYTES_MAX
-        && files.last().is_some_and(|file| file.grows && ends_ms(file) < until_ms);
+        && (files.last().is_some_and(is_open) || latest.is_some_and(is_open));
     let (kind, end) = if grows { ("EVENT", "") } else { ("VOD", "#EXT-X-ENDLIST\n") };
     let head = format!(
         "#EXTM3U\n#EXT-X-VERSION:7\n#EXT-X-TARGETDURATION:{target_s}\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:{kind}\n#EXT-X-INDEPENDENT-SEGMENTS\n"

@@ -79,6 +79,11 @@ impl RecordingTask {
                     }
                     self.interrupt().await;
                 }
+                // Continued later, the waiting file would enclose that of the other node.
+                Err(_) if self.shared.registry.announced_by(&self.stream).is_some() => {
+                    self.recorder.end(unix_ms());
+                    self.write().await;
+                }
                 Err(_) => {
                     self.recorder.expire(unix_ms());
                     self.write().await;

@@ -198,7 +198,7 @@ impl Recordings {
 
         let wanted = first..=named(until_ms);
         parts.retain(|start, _| wanted.contains(start));
-        drop_ended(&mut parts, named(from_ms));
+        drop_ended(&mut parts, &named(from_ms));
         Ok(parts)
     }
 
@@ -280,12 +280,13 @@ fn part(stream: &str, location: Location) -> Option<(String, Location)> {
     Some((started(stream, location.name())?.to_owned(), location))
 }
 
-/// Of the files that had begun by a time, keeps only the last: it has ended the others.
-fn drop_ended(parts: &mut Parts, time: String) {
-    let current = parts.range(..=time).next_back().map(|(start, _)| start.clone());
-    if let Some(current) = current {
-        *parts = parts.split_off(&current);
-    }
+/// Of the files that had begun by a time, keeps the last, and those that may go on beyond it.
+fn drop_ended(parts: &mut Parts, time: &str) {
+    let Some(last) = parts.keys().rfind(|start| start.as_str() <= time).cloned() else { return };
+    let goes_on = |name: &str| {
+        name.ends_with(PARTIAL_SUFFIX) || name.rsplit_once('_').is_some_and(|(_, end)| end >= time)
+    };
+    parts.retain(|start, location| *start >= last || goes_on(location.name()));
 }
 
 /// Whether an address names a file by such a time: nothing else is asked of a store.
@@ -311,8 +312,23 @@ mod tests {
         let part = |start: &str| (start.to_owned(), Location::Folder(String::new()));
         let mut parts = Parts::from(starts.map(part));
 
-        drop_ended(&mut parts, "20261217-063000".to_owned());
+        drop_ended(&mut parts, "20261217-063000");
         assert_eq!(parts.into_keys().collect::<Vec<_>>(), ["20261217-060000", "20261217-070000"]);
+    }
+
+    #[test]
+    fn a_file_that_encloses_another_is_kept_until_its_own_end() {
+        for (end, kept) in
+            [("20261217-062000.mp4", 1), ("20261217-070000.mp4", 2), ("{endTime}.mp4.part", 2)]
+        {
+            let files = [("20261217-050000", end), ("20261217-060000", "20261217-060005.mp4")];
+            let mut parts = Parts::from(files.map(|(start, end)| {
+                (start.to_owned(), Location::Folder(format!("show_{start}_{end}")))
+            }));
+
+            drop_ended(&mut parts, "20261217-063000");
+            assert_eq!(parts.len(), kept, "{end}");
+        }
     }
 
     #[test]
