@@ -5,9 +5,10 @@ use proto::recorded_file::is_name;
 
 const EXTENSIONS: [&str; 7] = ["mp4", "ogg", "webm", "mp3", "m3u8", "m4s", "jpeg"];
 
-/// Whether an egress may have written this key.
-pub(crate) fn is_export(key: &str) -> bool {
-    has_extension(key, &EXTENSIONS)
+/// Whether an egress may have written this key. Unless the store has a folder of its own, the
+/// bucket's folders may belong to other programs.
+pub(crate) fn is_export(key: &str, has_own_folder: bool) -> bool {
+    has_extension(key, &EXTENSIONS) && (has_own_folder || !key.contains('/'))
 }
 
 /// Whether a running egress may write this key again and again.
@@ -38,10 +39,11 @@ mod tests {
     #[test]
     fn exports_have_folders_and_any_characters() {
         for key in ["talks/one.mp4", "a b+#ü.mp3", "shop/a.m3u8", "a_00000.m4s", "~61.jpeg"] {
-            assert!(is_export(key), "{key}");
+            assert!(is_export(key, true), "{key}");
             assert_eq!(decode(&encode(key)), key);
         }
-        assert!(!is_export(".stoa-cluster") && !is_export("talks/notes.txt"));
+        assert!(!is_export(".stoa-cluster", true) && !is_export("talks/notes.txt", true));
+        assert!(is_export("a b.mp3", false) && !is_export("scans/passport.jpeg", false));
         assert_eq!([encode("talk.mp4"), encode("a/b")], ["talk.mp4", "~612f62"]);
     }
 }

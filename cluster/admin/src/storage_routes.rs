@@ -282,7 +282,7 @@ async fn uploaded(
 
     let (recordings, exports) = listed
         .into_iter()
-        .filter(|file| is_name(&file.name) || is_export(&file.name))
+        .filter(|file| is_name(&file.name) || is_export(&file.name, bucket.has_folder()))
         .map(|file| UploadedRecording { name: file.name, bytes: file.bytes, tag: file.tag })
         .partition(|file| is_name(&file.name));
     Ok(Json(UploadedPage { recordings, exports, next }))
@@ -295,7 +295,8 @@ async fn uploaded_recording(
 ) -> Result<Response, Error> {
     let Path(name) = name.map_err(|error| malformed(error.body_text()))?;
     let name = export_key::decode(&name);
-    let bucket = admin.recordings_bucket.as_ref().filter(|_| is_name(&name) || is_export(&name));
+    let bucket = admin.recordings_bucket.as_ref();
+    let bucket = bucket.filter(|bucket| is_name(&name) || is_export(&name, bucket.has_folder()));
     let bucket = bucket.ok_or(ErrorCode::FileNotFound)?.with_exact_names();
 
     let bytes = bucket.len(&name).await.map_err(of_bucket)?;

@@ -172,6 +172,12 @@ impl Bucket {
         Self { folder: self.key("").to_string(), has_exact_keys: true, ..self.clone() }
     }
 
+    /// Whether the files are in a folder, and not at the bucket's root.
+    #[must_use]
+    pub fn has_folder(&self) -> bool {
+        !self.folder.trim_matches('/').is_empty()
+    }
+
     fn key(&self, name: &str) -> Key {
         let key = format!("{}/{name}", self.folder);
         let exact = Key::parse(&key).ok().filter(|_| self.has_exact_keys);
