@@ -192,14 +192,15 @@ pub fn space(path: &Path) -> io::Result<Space> {
     let existing = path.ancestors().find(|path| path.exists());
     let disk = rustix::fs::statvfs(existing.unwrap_or_else(|| Path::new(".")))?;
     let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
-    let free = usable_bytes(bytes(disk.f_bavail), disk.f_favail);
+    let free = usable_bytes(bytes(disk.f_bavail), disk.f_favail, disk.f_files);
     Ok(Space { free, total: bytes(disk.f_blocks) })
 }
 
 /// File systems without a limit on inodes report 0 free ones. Where there really are none, no
-/// file can be made anyway.
-fn usable_bytes(free_bytes: u64, free_inodes: u64) -> u64 {
-    if (1..=RESERVED_INODES).contains(&free_inodes) { 0 } else { free_bytes }
+/// file can be made anyway. Some shared folders of virtual machines always report 1000 of 1000.
+fn usable_bytes(free_bytes: u64, free_inodes: u64, total_inodes: u64) -> u64 {
+    let reserve = RESERVED_INODES.min(total_inodes / 2);
+    if (1..=reserve).contains(&free_inodes) { 0 } else { free_bytes }
 }
 
 /// A writer of a file of unknown length, which stops before the disk's reserve.
@@ -266,6 +267,8 @@ mod tests {
 
     #[test]
     fn a_disk_with_few_inodes_has_no_room_for_files() {
-        assert_eq!([60, 2_048, 2_049, 0].map(|inodes| usable_bytes(900, inodes)), [0, 0, 900, 900]);
+        let usable = [60, 2_048, 2_049, 0].map(|free| usable_bytes(900, free, 65_536));
+        assert_eq!(usable, [0, 0, 900, 900]);
+        assert_eq!([500, 1_000].map(|free| usable_bytes(900, free, 1_000)), [0, 900]);
     }
 }
