@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::File;
-use crate::{time::LogTime, utc::Utc};
+use crate::{level::Level, time::LogTime, utc::Utc};
 
 /// Longest path, in bytes. S3 takes keys of 1024, and suffixes follow.
 pub const PATH_BYTES_MAX: usize = 900;
@@ -177,12 +177,30 @@ impl Exports {
         }
     }
 
+    /// Like [`Self::bind`], for a name that may be too long. Such names often differ only at their
+    /// end, so a hash stands for what is cut.
+    pub fn bind_name(&mut self, variable: &str, name: &str, level: Level) {
+        if level >= Level::RELEASE_0_4 && name.chars().count() > VALUE_CHARS_MAX {
+            self.bind_with_hash(variable, name);
+        } else {
+            self.bind(variable, name);
+        }
+    }
+
+    /// Like [`Self::bind`], but the value ends with the FNV-1a hash of the whole name.
+    pub fn bind_with_hash(&mut self, variable: &str, name: &str) {
+        const OFFSET_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
+        const PRIME: u64 = 0x0100_0000_01b3;
+
+        let mix = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(PRIME);
+        let suffix = format!("-{:016x}", name.bytes().fold(OFFSET_BASIS, mix));
+        let head: String = name.chars().take(VALUE_CHARS_MAX - suffix.len()).collect();
+        self.bind(variable, &format!("{head}{suffix}"));
+    }
+
     /// Puts a value in place of `{variable}`. Whatever it is, it stays within its folder.
     pub fn bind(&mut self, variable: &str, value: &str) {
-        let is_dots = value.chars().all(|c| c == '.');
-        let plain =
-            |c: char| if is_dots || c.is_control() || "/\\{}#".contains(c) { '_' } else { c };
-        let value: String = value.chars().take(VALUE_CHARS_MAX).map(plain).collect();
+        let value = path_value(value);
         let variable = format!("{{{variable}}}");
 
         let file = self.file.iter_mut().map(|file| &mut file.path);
@@ -275,6 +293,14 @@ impl Suffix {
     }
 }
 
+/// A variable's value as a path has it. Different values may come out the same.
+#[must_use]
+pub fn path_value(value: &str) -> String {
+    let is_dots = value.chars().all(|c| c == '.');
+    let plain = |c: char| if is_dots || c.is_control() || "/\\{}#".contains(c) { '_' } else { c };
+    value.chars().take(VALUE_CHARS_MAX).map(plain).collect()
+}
+
 /// Whether a path is a key that stays below its beginning, and has no variable left.
 #[must_use]
 pub fn is_path(path: &str) -> bool {
@@ -290,7 +316,7 @@ pub fn is_path(path: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Container, Exports, FileExport, is_path};
+    use super::{Container, Exports, FileExport, Level, is_path};
 
     #[test]
     fn a_value_cannot_leave_its_folder_or_become_a_variable() {
@@ -307,6 +333,20 @@ mod tests {
             assert_eq!(exports.paths().next().unwrap(), path);
             assert!(is_path(path));
         }
+    }
+
+    #[test]
+    fn only_a_name_that_is_cut_gets_a_hash_and_only_from_level_5_on() {
+        let path_of = |length: usize, level: Level| {
+            let file = FileExport { bucket: None, path: "{who}".into(), container: Container::Ogg };
+            let mut exports = Exports { file: Some(file), ..Exports::default() };
+            exports.bind_name("who", &"a".repeat(length), level);
+            exports.file.unwrap().path
+        };
+        assert_eq!(path_of(129, Level::STORE), "a".repeat(128));
+        assert_eq!(path_of(128, Level::RELEASE_0_4), "a".repeat(128));
+        assert_eq!(path_of(129, Level::RELEASE_0_4).len(), 128);
+        assert_ne!(path_of(129, Level::RELEASE_0_4), path_of(130, Level::RELEASE_0_4));
     }
 
     #[test]

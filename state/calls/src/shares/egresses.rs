@@ -81,7 +81,7 @@ fn check_shares(
 ) -> Result<(), NodeError> {
     let state = tx.state();
     let mut trial = state.egresses.clone();
-    trial.apply(snapshot::now(tx), &state.rooms, command)?;
+    trial.apply_at_level(snapshot::now(tx), tx.level, &state.rooms, command)?;
 
     let of_meeting = trial.of_meeting(&start.room);
     check_share("the meeting", &of_meeting.collect::<Vec<_>>(), KEPT_OF_MEETING_MAX, start)?;

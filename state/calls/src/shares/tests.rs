@@ -235,6 +235,43 @@ fn a_breakout_room_with_the_automatic_egress_of_its_main_room_writes_another_fil
 }
 
 #[test]
+fn identities_that_are_alike_in_a_path_are_recorded_into_files_of_their_own() {
+    let mut replica = school();
+    let file =
+        FileExport { bucket: None, path: "{publisher_identity}".into(), container: Container::Mp4 };
+    let spec = EgressSpec {
+        recording: Some(Recording::default()),
+        exports: Box::new(Exports { file: Some(file), ..Exports::default() }),
+        ..EgressSpec::default()
+    };
+    let action = EgressAction::Automate(Box::new(AutoEgress {
+        room: "yard".into(),
+        stream: "yard".into(),
+        account: "school".into(),
+        quota: QUOTA,
+        composite: None,
+        participant: Some(spec),
+        track: None,
+    }));
+    replica.apply::<Egresses>(&egress::EgressCommand { egress: "yard".into(), action }).unwrap();
+
+    for (index, name) in ["sales/1", "sales_1"].into_iter().enumerate() {
+        let participant = Box::new(Participant::new(format!("PA_{index}").into(), name.into()));
+        let join = RoomAction::Join { room_sid: "RM_1".into(), create: None, participant };
+        replica.room("yard", join).unwrap();
+        let microphone =
+            Publication::new(format!("TR_{index}").into(), MediaKind::Audio, Source::Microphone);
+        let action = ParticipantAction::publish(microphone);
+        let publish = RoomAction::Participant { identity: name.into(), sid: None, action };
+        replica.room("yard", publish).unwrap();
+    }
+
+    let egresses = replica.machine.state().egresses.egresses();
+    let paths: BTreeSet<_> = egresses.flat_map(|egress| egress.spec.exports.paths()).collect();
+    assert!(paths.len() == 2 && paths.iter().any(|path| *path == "sales_1"), "{paths:?}");
+}
+
+#[test]
 fn each_stay_of_a_moved_track_is_recorded_into_a_file_of_its_own() {
     let mut replica = school();
     let file =

@@ -6,10 +6,11 @@ use proto::{
     egress::{
         AutoEgress, Egress, EgressCommand, EgressSpec, Reject, Selection,
         command::{EgressAction, Start, StreamNaming},
+        export::path_value,
         model::NAME_RESERVED_FOR,
         selection::is_recordable,
     },
-    id::{EgressId, RoomName, TrackSid},
+    id::{EgressId, Identity, RoomName, TrackSid},
     level::Level,
     room::{self, event::EventKind},
     store::View,
@@ -85,8 +86,8 @@ fn start_for_track(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, t
     let Some((owner, _)) = found.filter(|(owner, track)| is_recordable(owner, track)) else {
         return;
     };
-    let session = owner.sid.clone();
-    let person = Selection::Participant { identity: owner.identity.clone(), screen_share: false };
+    let (session, identity) = (owner.sid.clone(), owner.identity.clone());
+    let person = Selection::Participant { identity: identity.clone(), screen_share: false };
 
     let is_moved_in = moved_participants::contains(tx, &session);
     let is_copy = tx.level >= Level::RELEASE_0_4 && owner.kind.is_forwarded();
@@ -114,6 +115,9 @@ fn start_for_track(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, t
         if !has_time && may_have_been_recorded(tx, &auto.room, &person) {
             spec.exports.keep_apart_by("{utc}");
         }
+        if tx.level >= Level::RELEASE_0_4 && is_path_taken(tx, &auto.room, &identity) {
+            spec.exports.bind_with_hash("publisher_identity", identity.as_str());
+        }
         start(tx, id, auto, session.as_str(), EgressSpec { selection: Some(person), ..spec });
     }
     if let Some(spec) = auto.track.clone().map(apart_from_other_rooms) {
@@ -137,6 +141,15 @@ fn may_have_been_recorded(tx: &Transaction<'_>, room: &RoomName, person: &Select
     let is_old =
         state.rooms.room(room).is_some_and(|it| it.created_at + NAME_RESERVED_FOR <= tx.at);
     is_old || state.egresses.of_room(room).any(|it| it.spec.selection.as_ref() == Some(person))
+}
+
+/// Whether somebody else was recorded whose identity is the same in a path, as `a/b` and `a_b` are.
+fn is_path_taken(tx: &Transaction<'_>, room: &RoomName, own: &Identity) -> bool {
+    let value = path_value(own.as_str());
+    tx.state().egresses.of_room(room).any(|egress| {
+        matches!(&egress.spec.selection, Some(Selection::Participant { identity, .. })
+            if identity != own && path_value(identity.as_str()) == value)
+    })
 }
 
 /// Starts the egress of the participant or track with this `sid`, or reports that it cannot.

@@ -119,9 +119,9 @@ fn change(tx: &mut Transaction<'_>, command: &EgressCommand) -> Result<(), Rejec
     }
     let of_application = applications::confine(tx, command)?;
     let command = of_application.as_ref().unwrap_or(command);
-    let at = tx.at;
+    let (at, level) = (tx.at, tx.level);
     let State { rooms, egresses, .. } = tx.state_mut();
-    let events = egresses.apply(at, rooms, command)?;
+    let events = egresses.apply_at_level(at, level, rooms, command)?;
     commit(tx, events);
     Ok(())
 }

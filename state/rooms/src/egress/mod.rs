@@ -31,6 +31,7 @@ use proto::{
         outputs::FINALIZE_TIMEOUT,
     },
     id::{EgressId, RoomName, StreamName},
+    level::Level,
     room,
     time::LogTime,
 };
@@ -73,10 +74,24 @@ impl Egresses {
     /// # Errors
     /// A [`Reject`] says why the command was refused; nothing but the time was changed by it.
     pub fn apply(&mut self, at: LogTime, rooms: &Rooms, command: &EgressCommand) -> Outcome {
+        self.apply_at_level(at, Level::MAX, rooms, command)
+    }
+
+    /// Like [`Self::apply`], by the rules of a cluster's feature level instead of the newest.
+    ///
+    /// # Errors
+    /// As [`Self::apply`].
+    pub fn apply_at_level(
+        &mut self,
+        at: LogTime,
+        level: Level,
+        rooms: &Rooms,
+        command: &EgressCommand,
+    ) -> Outcome {
         self.at = self.at.max(at);
         let id = &command.egress;
         match &command.action {
-            EgressAction::Start(start) => self.start(id, start, rooms),
+            EgressAction::Start(start) => self.start(id, start, rooms, level),
             EgressAction::Update { version, spec } => self.update(id, *version, spec),
             EgressAction::Stop => {
                 let egress = self.known(id)?;
@@ -179,13 +194,13 @@ impl Egresses {
         self.egresses.get(id).ok_or_else(|| Reject::EgressNotFound { egress: id.clone() })
     }
 
-    fn start(&mut self, id: &EgressId, start: &Start, rooms: &Rooms) -> Outcome {
+    fn start(&mut self, id: &EgressId, start: &Start, rooms: &Rooms, level: Level) -> Outcome {
         if self.egresses.contains_key(id) {
             return Ok(Vec::new());
         }
         check::id(id.as_str())?;
         check::id(&start.account)?;
-        let spec = selection::resolve(start, rooms, self.at)?;
+        let spec = selection::resolve(start, rooms, self.at, level)?;
         check::spec(&spec)?;
         if rooms.room(&start.room).is_none() {
             return Err(Reject::RoomNotFound { room: start.room.clone() });

@@ -8,6 +8,7 @@ use proto::{
         Selection, VideoSpec, command::Start, reject::Fault, selection::is_recordable,
     },
     id::{EgressId, RoomName, TrackSid},
+    level::Level,
     media::{Codec, MediaKind, Source},
     room::{self, Participant, Publication, event::EventKind},
     time::LogTime,
@@ -63,7 +64,12 @@ fn loss(egress: &Egress, rooms: &Rooms) -> Option<EndReason> {
 }
 
 /// The spec of a new egress, with what follows from its room and the time.
-pub(super) fn resolve(start: &Start, rooms: &Rooms, at: LogTime) -> Result<EgressSpec, Reject> {
+pub(super) fn resolve(
+    start: &Start,
+    rooms: &Rooms,
+    at: LogTime,
+    level: Level,
+) -> Result<EgressSpec, Reject> {
     let mut spec = start.spec.clone();
     if !spec.ends_with_room() {
         return Ok(spec);
@@ -72,7 +78,7 @@ pub(super) fn resolve(start: &Start, rooms: &Rooms, at: LogTime) -> Result<Egres
     let room = rooms.room(name).ok_or_else(|| Reject::RoomNotFound { room: name.clone() })?;
 
     let now = Utc::from_unix_ms(at.0);
-    spec.exports.bind("room_name", name.as_str());
+    spec.exports.bind_name("room_name", name.as_str(), level);
     spec.exports.bind("room_id", room.sid.as_str());
     spec.exports.bind("time", &now.dashed());
     spec.exports.bind("utc", &now.digits());
@@ -84,7 +90,7 @@ pub(super) fn resolve(start: &Start, rooms: &Rooms, at: LogTime) -> Result<Egres
             if rooms.participant(name, identity).ok_or_else(absent)?.permission.hidden {
                 return Err(Reject::SpecInvalid(Fault::Selection));
             }
-            spec.exports.bind("publisher_identity", identity.as_str());
+            spec.exports.bind_name("publisher_identity", identity.as_str(), level);
         }
         Some(Selection::Tracks { audio, video }) => {
             for (sid, kind) in [(video, MediaKind::Video), (audio, MediaKind::Audio)] {
@@ -97,11 +103,12 @@ pub(super) fn resolve(start: &Start, rooms: &Rooms, at: LogTime) -> Result<Egres
                 if kind == MediaKind::Video {
                     spec.layout = Layout::Single { identity: Some(owner.identity.clone()) };
                 }
-                spec.exports.bind("publisher_identity", owner.identity.as_str());
+                spec.exports.bind_name("publisher_identity", owner.identity.as_str(), level);
             }
         }
         Some(Selection::Track(sid)) => {
             let (owner, track) = find_track(rooms, name, sid)?;
+            spec.exports.bind_name("publisher_identity", owner.identity.as_str(), level);
             pass_through(&mut spec, owner, track);
         }
     }
@@ -137,7 +144,6 @@ fn pass_through(spec: &mut EgressSpec, owner: &Participant, track: &Publication)
         file.container = container;
     }
 
-    spec.exports.bind("publisher_identity", owner.identity.as_str());
     spec.exports.bind("track_id", track.sid.as_str());
     spec.exports.bind("track_type", kind);
     spec.exports.bind("track_source", source_name(track.source));

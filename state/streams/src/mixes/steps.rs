@@ -49,7 +49,8 @@ fn rehearse(tx: &Transaction<'_>, steps: &[Step]) -> Result<(), NodeError> {
                 rooms.apply_at_level(at, tx.level, &room::RoomCommand { room, action })?;
             }
             Step::Egress(egress, action) => {
-                egresses.apply(at, rooms, &egress::EgressCommand { egress, action })?;
+                let command = egress::EgressCommand { egress, action };
+                egresses.apply_at_level(at, tx.level, rooms, &command)?;
             }
             Step::Ingress(ingress, action) => {
                 ingresses.apply(at, &ingress::IngressCommand { ingress, action })?;
