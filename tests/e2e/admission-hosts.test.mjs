@@ -219,11 +219,15 @@ extended(
     await teacher.press("Join Room 1");
     await pupil.isWith("teacher");
 
+    const draft = () => pupil.page.$eval(".chat-form textarea", ({ value }) => value);
+    await pupil.page.$eval(".chat-form textarea", (field) => (field.value = "for the group"));
     await pupil.press("Return to main room");
     await pupil.press("Chat");
     await shows(pupil, ".chat-text", ["in the main room"]);
+    assert.equal(await draft(), "");
     await pupil.press("Return to Room 1");
     await shows(pupil, ".chat-text", ["in the first room"]);
+    assert.equal(await draft(), "for the group");
 
     await teacher.close();
     await manage(shared.node, room, "PATCH", "breakouts", { closesIn: 1 });

@@ -42,6 +42,8 @@ export class ChatView {
   private room: string | undefined;
   /** The logs of the other rooms of the meeting in which the user has been, by room. */
   private readonly otherLogs = new Map<string, Shown[]>();
+  /** What the user had begun to write in those rooms. It is not meant for the people of this one. */
+  private readonly drafts = new Map<string | undefined, string>();
   private roleOf: ChatAudience["roleOf"];
   private deleteMessage: ChatAudience["deleteMessage"];
   private wasTooLong = false;
@@ -64,9 +66,14 @@ export class ChatView {
     this.element = h("div", { class: "chat" }, this.label, this.empty, this.log, this.failure, this.onAirNote, this.closedNote, form);
   }
 
-  /** Shows the log of a room, and keeps that of the last one for a return. */
+  /** Shows the log and the draft of a room, and keeps those of the last one for a return. */
   showRoom(room: string): void {
     if (this.room !== undefined && this.room !== room) {
+      // The field keeps the focus: elsewhere, the next letters would switch the microphone and the camera.
+      this.drafts.set(this.room, this.input.value);
+      this.input.value = this.drafts.get(room) ?? "";
+      this.onInput();
+
       this.otherLogs.set(this.room, this.shown);
       this.shown = this.otherLogs.get(room) ?? [];
       this.otherLogs.delete(room);
@@ -205,6 +212,7 @@ export class ChatView {
   private async submit(): Promise<void> {
     const text = tidyMessage(this.input.value);
     if (text === undefined || !this.checkLength()) return;
+    const { room } = this;
     this.input.value = "";
     this.grow();
     try {
@@ -212,7 +220,8 @@ export class ChatView {
       show(this.failure, false);
     } catch {
       // Give the words back, unless new ones were begun.
-      if (this.input.value === "") this.input.value = text;
+      if (room !== this.room) this.drafts.set(room, this.drafts.get(room) || text);
+      else if (this.input.value === "") this.input.value = text;
       setText(this.failure, t("notSent"));
       show(this.failure, true);
     }
@@ -221,6 +230,8 @@ export class ChatView {
 
   private grow(): void {
     this.input.style.height = "auto";
+    // A closed panel has nothing to measure.
+    if (this.input.scrollHeight === 0) return;
     this.input.style.height = `${Math.min(this.input.scrollHeight + 2, 120)}px`;
   }
 }

@@ -75,6 +75,13 @@ export class Broadcast {
     this.again(hasFailed);
   }
 
+  /** Drops what is known of the last room, and the answers about it that are in flight. */
+  forget(): void {
+    this.turn += 1;
+    this.audience = undefined;
+    this.mix = undefined;
+  }
+
   /** Looks more closely while a host does. */
   watch(on: boolean): void {
     this.watched = on;

@@ -60,6 +60,7 @@ export class LiveControls implements Feature {
 
   /** One is in another room now. A recording of the last one has not stopped for that. */
   moved(): void {
+    this.broadcast.forget();
     this.wasRecording = false;
     this.isNews = false;
     this.changed();

@@ -1,11 +1,15 @@
 // Tests of a meeting's pure parts: hands, zoom, captions, notices and what counts as live.
 
 import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
 import { test } from "node:test";
+import type { CallContext } from "../call/features";
 import { handPlaces, nextTicket } from "../call/hands";
 import { type CaptionLine, freshLines, LINE_CHARS_MAX, LINE_STAYS_MS, withLine } from "../call/meeting/caption_lines";
 import { Digest } from "../call/meeting/digest";
+import { notices } from "../call/meeting/notices";
 import { frameOf, moved, SCALE_MAX, WHOLE } from "../call/zoom";
+import { Broadcast } from "../live/broadcast";
 import { isLive, type Mix, onlyRecords, RECORDING_ALONE_NAMES } from "../live/model";
 
 const order = (tickets: Record<string, string | undefined>) => [
@@ -72,6 +76,35 @@ test("fifty arrivals make two sentences", ({ mock }) => {
   mock.timers.tick(10_000);
   digest.add("teacher");
   assert.deepEqual(said, ["pupil-1 1", "pupil-2 49", "teacher 1"]);
+});
+
+test("somebody who is moved is not told that the others have left or joined", async () => {
+  const room = Object.assign(new EventEmitter(), { engine: new EventEmitter(), localParticipant: {} });
+  room.engine.on("roomMoved", () => {
+    room.emit("participantDisconnected", { name: "teacher" });
+    room.emit("participantConnected", { name: "Ann" });
+  });
+  const said: string[] = [];
+  const feature = notices({ room, say: (text: string) => said.push(text) } as unknown as CallContext);
+
+  room.engine.emit("roomMoved");
+  await Promise.resolve();
+  room.emit("participantDisconnected", { name: "Ann" });
+  feature.close?.();
+  assert.deepEqual(said, ["Ann left"]);
+});
+
+test("a late answer about the last room's recording does not count after a move", async ({ mock }) => {
+  mock.method(globalThis, "fetch", async () => Response.json({ recording: true }));
+  const text = () => "";
+  const no = () => false;
+  const broadcast = new Broadcast(text, text, no, no, no);
+
+  const looked = broadcast.look();
+  broadcast.forget();
+  await looked;
+  broadcast.close();
+  assert.equal(broadcast.audience, undefined);
 });
 
 test("a call is live from the start of a broadcast, and never by a recording alone", () => {

@@ -16,8 +16,11 @@ export class Digest {
     if (this.timer === undefined) this.flush();
   }
 
-  close(): void {
+  /** Drops what is not yet said. */
+  clear(): void {
     clearTimeout(this.timer);
+    this.timer = undefined;
+    this.names = [];
   }
 
   private flush(): void {

@@ -14,8 +14,26 @@ export function notices({ room, say, people }: CallContext): Feature {
   const left = new Digest((name, count) => say(count === 1 ? t("left", { name }) : t("manyLeft", { count })));
   const raised = new Digest((name, count) => say(count === 1 ? t("raised", { name }) : t("manyRaised", { count })));
 
-  room.on(RoomEvent.ParticipantConnected, (participant) => joined.add(displayName(participant)));
-  room.on(RoomEvent.ParticipantDisconnected, (participant) => left.add(displayName(participant)));
+  const clear = () => {
+    for (const digest of [joined, left, raised]) digest.clear();
+  };
+
+  // At a move, the SDK reports all of the last room as gone and all of the next as new, partly before `Moved`.
+  let isMoving = false;
+  room.engine.prependListener("roomMoved", () => {
+    clear();
+    isMoving = true;
+    queueMicrotask(() => {
+      isMoving = false;
+    });
+  });
+
+  room.on(RoomEvent.ParticipantConnected, (participant) => {
+    if (!isMoving) joined.add(displayName(participant));
+  });
+  room.on(RoomEvent.ParticipantDisconnected, (participant) => {
+    if (!isMoving) left.add(displayName(participant));
+  });
   room.on(RoomEvent.ParticipantAttributesChanged, (changed, participant) => {
     if (!changed[HAND] || participant.isLocal) return;
 
@@ -42,8 +60,6 @@ export function notices({ room, say, people }: CallContext): Feature {
       const hands = people().filter((person) => person.hand !== undefined && !person.local).length;
       return hands > 0 ? `✋ ${hands}` : undefined;
     },
-    close: () => {
-      for (const digest of [joined, left, raised]) digest.close();
-    },
+    close: clear,
   };
 }
