@@ -8,12 +8,14 @@ import { language } from "./words";
 
 /** No answer within this: the node counts as not reachable. */
 const ANSWER_MS = 4_000;
+/** An application has reached a limit. The server's words for that name keys of its configuration. */
+const LIMIT_REACHED = "1073";
 
-let showsServerWords = language() === "en";
+let isForOperator = false;
 
 /** Has refusals keep the server's English on a translated page. Operators need its details. */
 export function keepServerWords(): void {
-  showsServerWords = true;
+  isForOperator = true;
 }
 
 /** A failed request, with a user-facing message. */
@@ -121,6 +123,7 @@ function unreachable(): Refusal {
 export function refusal(status: number, text: string): Refusal {
   const told = parse(text) as { title?: string; detail?: string; action?: string; code?: number | string; msg?: string; meta?: { code?: string } };
   const code = told.meta?.code ?? (told.code === undefined ? undefined : String(told.code));
+  const showsServerWords = isForOperator || (language() === "en" && code !== LIMIT_REACHED);
   if (!showsServerWords) return new Refusal(status, code, code === undefined ? t("httpAnswer", { status }) : translatedRefusal(code), "");
 
   const title = sentence(told.detail ?? told.msg ?? told.title ?? t("httpAnswer", { status }));

@@ -15,6 +15,7 @@ const CAUSES = {
   1011: "tooLarge",
   1012: "tooOften",
   1013: "gone",
+  1073: "limitReached",
   2001: "gone",
   3004: "accessEnded",
   3007: "notAllowed",

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConnectionError, DisconnectReason } from "livekit-client";
+import { keepServerWords, refusal } from "../core/api";
 import { captureProblem, deviceProblem, tokenProblem } from "../core/problem";
 import { endProblem, endsForGood, joinProblem } from "../join/problem";
 
@@ -64,4 +65,15 @@ test("only an end that nobody meant leads to joining again", () => {
   assert.equal(endsForGood(DisconnectReason.SERVER_SHUTDOWN), false);
   assert.equal(endsForGood(undefined), false);
   assert.match(endProblem(DisconnectReason.DUPLICATE_IDENTITY).title, /somewhere else/);
+});
+
+test("somebody whose room is deleted is not told that all have left", () => {
+  assert.equal(endProblem(DisconnectReason.ROOM_DELETED).advice, "The meeting is over.");
+});
+
+test("only an operator reads which limit an application has reached", () => {
+  const body = JSON.stringify({ code: 1073, detail: "the application has reached its limit stored_bytes" });
+  assert.equal(refusal(429, body).message, "This service has reached its usage limit.");
+  keepServerWords();
+  assert.match(refusal(429, body).message, /stored_bytes/);
 });

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readAnswer } from "../watch/availability";
+import { titleOf } from "../watch/details";
 import { delayText, droppedText, pictureText } from "../watch/stats";
 import { behindText } from "../watch/past";
 import { attempts, parsePlace, recordedUrl, signed, streamUrl, watchLink, WAYS, waysToTry } from "../watch/place";
@@ -79,4 +80,11 @@ test("the offer of WHEP asks for stereo, once and only of Opus", () => {
   const offer = (opus: string) => `a=rtpmap:63 red/48000/2\r\na=fmtp:63 111/111\r\na=rtpmap:111 opus/48000/2\r\na=fmtp:111 ${opus}\r\n`;
   assert.equal(withStereo(offer("minptime=10")), offer("stereo=1;minptime=10"));
   assert.equal(withStereo(offer("minptime=10;stereo=1")), offer("minptime=10;stereo=1"));
+});
+
+test("the random name of an owned room is no title", () => {
+  const owned = { title: "", call: true, room: `school--stoa-room-${"0".repeat(32)}` };
+  const all = [owned, { ...owned, title: "Maths" }, { ...owned, room: "class" }, undefined];
+  const titles = all.map((details) => titleOf("show", details));
+  assert.deepEqual(titles, [undefined, "Maths", "class", "show"]);
 });

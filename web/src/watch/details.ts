@@ -70,6 +70,13 @@ export function detailsPath(place: Place): string {
   return `/v1/streams/${encodeURIComponent(place.stream)}/card`;
 }
 
+/** The stream's title, or else its name or its call's. Undefined for an owned room, whose name is random. */
+export function titleOf(stream: string, details?: Pick<StreamDetails, "title" | "call" | "room">): string | undefined {
+  if (details?.title) return details.title;
+  const name = details?.call && !details.room.startsWith("stoa.stream.") ? details.room : stream;
+  return name.includes("stoa-room-") ? undefined : name;
+}
+
 /** The newest details. They are read again while the page is in sight, and at once when `occasion` changes. */
 export function useDetails(place: Place, occasion: string): StreamDetails | undefined {
   const [details, setDetails] = useState<StreamDetails>();

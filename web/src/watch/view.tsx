@@ -7,7 +7,7 @@ import { brand, languagePicker } from "../core/parts";
 import { Icon } from "../core/preact";
 import type { Ticket } from "../core/ticket";
 import { t } from "../words/watch";
-import { type StreamDetails, useDetails } from "./details";
+import { type StreamDetails, titleOf, useDetails } from "./details";
 import type { Chat } from "./chat/chat";
 import { LinkedText } from "./linked_text";
 import { durationText } from "./notice";
@@ -41,8 +41,7 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
   const { kind } = playback.player.state;
   const [edits, setEdits] = useState(0);
   const details = useDetails(place, `${kind} ${edits}`);
-  const title =
-    details?.title || (details?.call && !details.room.startsWith("stoa.stream.") ? details.room : place.stream);
+  const title = titleOf(place.stream, details) ?? t("liveVideo");
   useEffect(() => {
     document.title = [title, ...(kind === "playing" ? [t("live")] : []), brandName()].join(" · ");
   }, [title, kind]);

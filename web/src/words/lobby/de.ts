@@ -56,7 +56,7 @@ export const words: Translation<typeof en> = {
   elsewhere: "Sie sind von woanders beigetreten.",
   elsewhereAdvice: "Sie können nur einmal in einem Raum sein. Der Anruf geht im anderen Tab oder Gerät weiter.",
   closed: "Der Raum wurde geschlossen.",
-  closedAdvice: "Alle haben ihn verlassen. Mit einem Beitritt öffnen Sie ihn wieder.",
+  closedAdvice: "Das Meeting ist zu Ende.",
   shutdown: "Der Server wird heruntergefahren.",
   shutdownAdvice: "Treten Sie gleich erneut bei.",
   lost: "Die Verbindung wurde unterbrochen.",

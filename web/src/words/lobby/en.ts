@@ -52,7 +52,7 @@ export const en = {
   elsewhere: "You joined from somewhere else.",
   elsewhereAdvice: "You can be in a room only once, so the call goes on in the other tab or device.",
   closed: "The room was closed.",
-  closedAdvice: "Everybody has left it. You can open it again by joining.",
+  closedAdvice: "The meeting is over.",
   shutdown: "The server is going down.",
   shutdownAdvice: "Join again in a moment.",
   lost: "The connection was lost.",

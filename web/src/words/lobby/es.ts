@@ -55,7 +55,7 @@ export const words: Translation<typeof en> = {
   elsewhere: "Te has unido desde otro lugar.",
   elsewhereAdvice: "Solo puedes estar una vez en una sala, así que la llamada sigue en la otra pestaña o dispositivo.",
   closed: "La sala se ha cerrado.",
-  closedAdvice: "Todos han salido. Puedes abrirla de nuevo al unirte.",
+  closedAdvice: "La reunión ha terminado.",
   shutdown: "El servidor se está apagando.",
   shutdownAdvice: "Vuelve a unirte en un momento.",
   lost: "Se perdió la conexión.",

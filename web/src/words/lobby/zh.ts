@@ -55,7 +55,7 @@ export const words: Translation<typeof en> = {
   elsewhere: "你已在其他地方加入。",
   elsewhereAdvice: "同一房间只能加入一次，通话将在另一个标签页或设备上继续。",
   closed: "房间已关闭。",
-  closedAdvice: "所有人都已离开，再次加入即可重新开启。",
+  closedAdvice: "会议已结束。",
   shutdown: "服务器正在关闭。",
   shutdownAdvice: "请稍后重新加入。",
   lost: "连接已断开。",

@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   tooLarge: "الحجم كبير جدًا.",
   tooOften: "الطلبات كثيرة جدًا. انتظر قليلًا.",
   gone: "هذا غير موجود أو لم يعد موجودًا.",
+  limitReached: "بلغت هذه الخدمة حد الاستخدام.",
   tooMany: "تم بلوغ الحد الأقصى.",
   notMember: "هذا الحساب ليس عضوًا في المجموعة.",
   alreadyMember: "هذا الحساب عضو بالفعل.",

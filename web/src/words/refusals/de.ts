@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   tooLarge: "Das ist zu groß.",
   tooOften: "Zu viele Anfragen. Warten Sie einen Moment.",
   gone: "Das gibt es nicht oder nicht mehr.",
+  limitReached: "Dieser Dienst hat sein Nutzungslimit erreicht.",
   tooMany: "Die Höchstzahl ist erreicht.",
   notMember: "Dieses Konto ist kein Mitglied der Gruppe.",
   alreadyMember: "Dieses Konto ist bereits Mitglied.",

@@ -8,6 +8,7 @@ export const en = {
   tooLarge: "This is too large.",
   tooOften: "Too many requests. Wait a moment.",
   gone: "This does not exist, or no longer.",
+  limitReached: "This service has reached its usage limit.",
   tooMany: "The limit for these is reached.",
   notMember: "This account is not a member of the group.",
   alreadyMember: "This account is a member already.",

@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   tooLarge: "Es demasiado grande.",
   tooOften: "Demasiadas solicitudes. Espere un momento.",
   gone: "No existe o ya no existe.",
+  limitReached: "Este servicio alcanzó su límite de uso.",
   tooMany: "Se alcanzó el límite.",
   notMember: "Esta cuenta no es miembro del grupo.",
   alreadyMember: "Esta cuenta ya es miembro.",

@@ -11,6 +11,7 @@ export const words: Translation<typeof en> = {
   tooLarge: "内容过大。",
   tooOften: "请求过多，请稍候。",
   gone: "该内容不存在或已被删除。",
+  limitReached: "此服务已达到用量上限。",
   tooMany: "数量已达上限。",
   notMember: "该账号不是群成员。",
   alreadyMember: "该账号已是群成员。",
