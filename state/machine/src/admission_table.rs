@@ -2,6 +2,7 @@
 
 use proto::{
     id::{Identity, RoomName},
+    level::Level,
     room::Participant,
     store::View,
     time::LogTime,
@@ -75,11 +76,23 @@ impl AdmissionTable {
         of_main_room.or_else(|| self.admissions.get(room))
     }
 
-    /// Whether a room must stay open, because people will come back from its breakout rooms.
-    pub(crate) fn keeps_open(&self, room: &RoomName, rooms: &state_rooms::Rooms) -> bool {
-        let mut breakouts =
-            self.admissions.get(room).into_iter().flat_map(|admission| &admission.breakouts);
-        breakouts.any(|breakout| rooms.room(&breakout.room).is_some())
+    /// Whether an empty room must stay open, because people may come back from another room of its
+    /// meeting. When all are due, the breakout rooms close first, and then the main room.
+    pub(crate) fn keeps_open(
+        &self,
+        room: &RoomName,
+        rooms: &state_rooms::Rooms,
+        now: LogTime,
+        level: Level,
+    ) -> bool {
+        let Some(admission) = self.of(room) else { return false };
+        let is_open = |name: &RoomName| rooms.room(name).is_some();
+        if admission.room == *room {
+            return admission.breakouts.iter().any(|breakout| is_open(&breakout.room));
+        }
+
+        level >= Level::RELEASE_0_4
+            && admission.rooms().any(|name| is_open(name) && !rooms.is_due(name, now, level))
     }
 
     /// Whether a room has the name of a breakout room, and its meeting does not list it.

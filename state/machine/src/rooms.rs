@@ -120,8 +120,9 @@ impl Domain for Rooms {
     fn due(tick: &Tick<'_>) -> Vec<RoomCommand> {
         let rooms = &tick.state.rooms;
         let due = rooms.due(tick.now, tick.level);
-        let due =
-            due.filter(|room| !tick.state.admissions.keeps_open(room, rooms)).take(EXPIRIES_MAX);
+        let due = due
+            .filter(|room| !tick.state.admissions.keeps_open(room, rooms, tick.now, tick.level))
+            .take(EXPIRIES_MAX);
         due.map(|room| RoomCommand { room: room.clone(), action: RoomAction::Expire }).collect()
     }
 }
@@ -224,11 +225,11 @@ fn check_application_limits(tx: &Transaction<'_>, command: &RoomCommand) -> Resu
     Ok(())
 }
 
-/// Whether a breakout room has opened since the leader found its empty main room due.
+/// Whether another room of its meeting has come into use since the leader found a room due.
 fn is_stale_expiry(tx: &Transaction<'_>, command: &RoomCommand) -> bool {
     matches!(command.action, RoomAction::Expire)
         && tx.level >= Level::RELEASE_0_4
-        && tx.state().admissions.keeps_open(&command.room, &tx.state().rooms)
+        && tx.state().admissions.keeps_open(&command.room, &tx.state().rooms, tx.at, tx.level)
 }
 
 /// Whether a room has the name of a mix's.

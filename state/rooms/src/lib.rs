@@ -371,7 +371,9 @@ impl Rooms {
         filed.map(|(_, room)| room).filter(move |room| self.is_due(room, at, level))
     }
 
-    fn is_due(&self, name: &RoomName, at: LogTime, level: Level) -> bool {
+    /// Whether a room is among those that are [`Self::due`].
+    #[must_use]
+    pub fn is_due(&self, name: &RoomName, at: LogTime, level: Level) -> bool {
         self.rooms.get(name).is_some_and(|room| room.is_due(at, level))
     }
 

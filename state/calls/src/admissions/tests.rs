@@ -389,6 +389,38 @@ fn an_expiry_that_comes_late_spares_a_main_room_whose_breakout_room_is_in_use() 
     assert_eq!(replica.machine.state().rooms.count(), 2);
 }
 
+/// Lets time pass, tries to expire a breakout room and then "class", and counts the open rooms.
+fn open_after(replica: &mut Replica, seconds: u64, breakout: &RoomName, level: Level) -> usize {
+    replica.at = replica.at + Duration::from_secs(seconds);
+    for room in [breakout.clone(), "class".into()] {
+        let expiry = room::RoomCommand { room, action: RoomAction::Expire };
+        replica.apply_at::<Rooms>(level, &expiry).unwrap();
+    }
+    replica.machine.state().rooms.count()
+}
+
+#[test]
+fn an_empty_breakout_room_stays_open_as_long_as_its_meeting() {
+    let mut replica = Replica::new(DOMAINS);
+    let [red, _] = open_breakouts(&mut replica);
+    transfer(&mut replica, "class", "teacher", red.as_str());
+    transfer(&mut replica, red.as_str(), "teacher", "class");
+    assert_eq!(open_after(&mut replica, 3_600, &red, Level::MAX), 2);
+
+    leave(&mut replica, "class", "teacher", LeaveReason::ClientInitiated);
+    assert_eq!(open_after(&mut replica, 5, &red, Level::MAX), 2, "the teacher may be reloading");
+    assert_eq!(open_after(&mut replica, 3_600, &red, Level::MAX), 0);
+}
+
+#[test]
+fn an_empty_breakout_room_closes_at_the_level_of_the_last_release() {
+    let mut replica = Replica::new(DOMAINS);
+    let [red, _] = open_breakouts(&mut replica);
+    join(&mut replica, red.as_str(), "pupil-1");
+    leave(&mut replica, red.as_str(), "pupil-1", LeaveReason::ClientInitiated);
+    assert_eq!(open_after(&mut replica, 3_600, &red, Level::STORE), 1);
+}
+
 #[test]
 fn an_unlisted_room_from_before_the_upgrade_goes_on_until_it_closes() {
     let mut replica = Replica::new(DOMAINS);
@@ -412,6 +444,18 @@ impl Dice {
     }
 }
 
+/// No room of a meeting expires while somebody is in any of them.
+fn expire_and_check(replica: &mut Replica, room: &RoomName) {
+    let state = replica.machine.state();
+    let open_before = state.rooms.count();
+    let meeting = state.admissions.of(room);
+    let is_attended =
+        meeting.is_some_and(|meeting| meeting.rooms().any(|name| state.rooms.keepers(name) > 0));
+
+    replica.room(room.as_str(), RoomAction::Expire).ok();
+    assert!(!is_attended || replica.machine.state().rooms.count() == open_before, "{room:?}");
+}
+
 /// Applies any command to the meeting "class" or to "yard". Many are refused.
 fn take_random_step(replica: &mut Replica, dice: &mut Dice, sid: &str) {
     let breakouts = [0, 1, 2].map(|number| RoomName::from("class").breakout(number));
@@ -432,7 +476,8 @@ fn take_random_step(replica: &mut Replica, dice: &mut Dice, sid: &str) {
         7 => RoomAction::Lose { node: NodeId(0), until: replica.at },
         8 => {
             replica.at = replica.at + Duration::from_secs(600);
-            RoomAction::Expire
+            expire_and_check(replica, &room.into());
+            return;
         }
         9..=11 => {
             try_transfer(replica, other, identity, room, sid).ok();

@@ -261,7 +261,7 @@ impl<'a> Meeting<'a> {
         }
         while self.leave().await.is_some() {}
         self.porter.leave("CLIENT_INITIATED").await;
-        // Empty breakout rooms close, and their chats with them.
+        // The model does not follow the chats of breakout rooms through a recess.
         for (credential, chat) in self.model.credentials.iter().zip(&mut self.chats) {
             chat.take_if(|_| credential.room() != Some(MAIN_ROOM));
         }
