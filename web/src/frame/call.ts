@@ -8,6 +8,7 @@ import { parseOptions, tidyName } from "../core/options";
 import { tokenClaims, tokenRoom } from "../core/token";
 import { endedView } from "../ended";
 import type { JoinFailure, Patience } from "../join/admission";
+import { forgetGuests } from "../join/guests";
 import { noteTitle, roomTitle } from "../join/owned_room";
 import { endsForGood } from "../join/problem";
 import { refusalProblem } from "../join/refusals";
@@ -150,6 +151,7 @@ class CallFrame {
 
     this.stop();
     await this.calls.hangUp();
+    forgetGuests();
     if (this.login.owner !== undefined) return restartAfter(this.askedAfter);
     mount(loggedOutView(), "ended");
     report({ event: "loggedOut" });

@@ -1,5 +1,5 @@
 // Who uses this browser as the bearer of a link. The server derives an identity from a secret, and people share
-// browsers, so a secret belongs to one person in one room. Only a link loads this module.
+// browsers, so a secret belongs to one person in one room. Only links and frames load this module.
 
 import { randomCode } from "../core/random";
 import { recall, remember } from "../core/remember";
@@ -65,6 +65,11 @@ export function forgetGuest(guest: Guest): void {
   forgetTokens();
   forgetLink(guest.room);
   remember("name", "");
+}
+
+/** Forgets the guests of all rooms, as a logout must. */
+export function forgetGuests(): void {
+  for (const guest of read("call.guests")) forgetGuest(guest);
 }
 
 function forgetSecret({ room, secret }: Guest): void {

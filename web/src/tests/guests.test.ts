@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { beforeEach, test } from "node:test";
-import { forgetGuest, keepGuest, keptOutGuest, knownGuest, newGuest, renameGuest, setKeptOut } from "../join/guests";
+import { forgetGuest, forgetGuests, keepGuest, keptOutGuest, knownGuest, newGuest, renameGuest, setKeptOut } from "../join/guests";
 
 const stored = new Map<string, string>();
 const value = { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored) };
@@ -35,4 +35,14 @@ test("the secret of an older page is that of its last user, until another comes"
 
   assert.notEqual(newGuest("a", "Bob").secret, "older");
   assert.equal(knownGuest("a", "Alice"), undefined);
+});
+
+test("a logout forgets the guests of all rooms, but not that one is kept out", () => {
+  const removed = newGuest("c", "Bob");
+  for (const guest of [newGuest("a", "Alice"), newGuest("b", "Alice"), removed]) keepGuest(guest);
+  setKeptOut(removed, true);
+
+  forgetGuests();
+  assert.doesNotMatch([...stored.values()].join(), /Alice/);
+  assert.deepEqual(keptOutGuest("c"), removed);
 });
