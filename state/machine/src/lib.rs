@@ -47,7 +47,7 @@ pub mod jobs;
 pub mod losses;
 mod machine;
 pub mod makers;
-mod moved_participants;
+pub mod moved_participants;
 pub mod operator_table;
 pub mod outbox;
 pub mod owned_room_table;

@@ -19,6 +19,8 @@ pub(crate) fn forget(tx: &mut Transaction<'_>, sid: &ParticipantSid) {
     }
 }
 
-pub(crate) fn contains(tx: &Transaction<'_>, sid: &ParticipantSid) -> bool {
+/// Whether the participant with this sid came by a move.
+#[must_use]
+pub fn contains(tx: &Transaction<'_>, sid: &ParticipantSid) -> bool {
     tx.level >= Level::RELEASE_0_4 && MOVED_IN.get(tx, sid.as_str().as_bytes()).is_some()
 }

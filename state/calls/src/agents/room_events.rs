@@ -8,7 +8,7 @@ use proto::{
     level::Level,
     room::{self, LeaveReason, Participant, event::EventKind},
 };
-use state_machine::{Transaction, agent_table};
+use state_machine::{Transaction, agent_table, moved_participants};
 
 use super::{
     Job, Outcome, Presence, REJOIN_WITHIN, Status, WorkerSocket, creation, dialled_rooms,
@@ -157,7 +157,7 @@ fn on_person_joined(tx: &mut Transaction<'_>, room: &RoomName, person: &Particip
             // Somebody has decided that this agent goes.
             Status::Ended { outcome: Outcome::Cancelled(_), .. } => {}
             Status::Ended { .. } => remove_job(tx, &job.key),
-            _ if has_closed_session(tx, &job) => {
+            _ if is_deaf_to(tx, &job, person) => {
                 lifecycle::stop(tx, job, Duration::ZERO);
                 tx.wake_leader();
             }
@@ -199,9 +199,16 @@ fn serves_only(job: &Job, person: &Participant, is_alone: bool) -> bool {
 }
 
 /// By default, the framework closes its session when the person hangs up. The agent then stays in
-/// the room, deaf, and shows nothing of that.
-fn has_closed_session(tx: &Transaction<'_>, job: &Job) -> bool {
-    let Some(assignment) = job.running().filter(|run| run.saw_hang_up) else { return false };
+/// the room, deaf, and shows nothing of that. After any other departure the session waits for the
+/// same identity, which is of no use to the next telephone call.
+fn is_deaf_to(tx: &Transaction<'_>, job: &Job, person: &Participant) -> bool {
+    let is_next_call = tx.level >= Level::RELEASE_0_4
+        && job.participant.is_none()
+        && person.kind == ParticipantKind::Sip
+        && !moved_participants::contains(tx, &person.sid);
+    let Some(assignment) = job.running().filter(|run| run.saw_hang_up || is_next_call) else {
+        return false;
+    };
     let agent = tx.state().rooms.participant(&job.key.room, &assignment.identity);
     agent.is_some_and(|agent| {
         agent.attributes.contains_key(SESSION_ATTRIBUTE)

@@ -78,6 +78,10 @@ impl Hall {
         if identity == "callee" {
             participant.kind = ParticipantKind::Sip;
         }
+        if identity == "caller" {
+            participant.kind = ParticipantKind::Sip;
+            participant.attributes.insert("sip.ruleID".into(), "SDR_1".into());
+        }
         let create = Some(RoomSettings::default());
         let join = RoomAction::Join {
             room_sid: "RM_1".into(),
@@ -441,6 +445,21 @@ fn an_agent_whose_session_closed_with_a_hang_up_is_replaced_when_the_person_is_b
         hall.join("ada");
         hall.pass(0);
         assert_eq!((hall.job().is_waiting(), hall.has("bot")), (is_replaced, !is_replaced));
+    }
+}
+
+#[test]
+fn the_next_caller_gets_a_new_agent_however_the_person_before_has_left() {
+    for reason in [LeaveReason::Removed, LeaveReason::Moved, LeaveReason::MediaFailed] {
+        let mut hall = Hall::talking(RestartPolicy::OnFailure);
+        let attributes = [("lk.agent.state".into(), "listening".into())].into();
+        let update =
+            ParticipantAction::Update { name: None, metadata: None, attributes, by_self: false };
+        hall.act("bot", update);
+        hall.leave("ada", reason);
+        hall.join("caller");
+        hall.pass(0);
+        assert!(hall.job().is_waiting() && !hall.has("bot"), "{reason:?}");
     }
 }
 
