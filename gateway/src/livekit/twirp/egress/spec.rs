@@ -121,7 +121,10 @@ fn audio_coding(request: &EgressRequest<'_>, spec: &EgressSpec) -> Result<AudioC
     let container = spec.exports.file.as_ref().map(|file| file.container);
     let is_ogg = container == Some(Container::Ogg);
     if is_ogg && !request.audio_only {
-        return Err(TwirpError::invalid("an OGG file holds no video; ask for audio only, or MP4"));
+        return Err(TwirpError::invalid(
+            "an OGG file holds no video; ask for MP4, a room composite with audio_only, \
+             or an egress of the audio track",
+        ));
     }
     let needs_aac = !spec.targets.is_empty() || spec.exports.segments.is_some();
     let is_mp3 = container == Some(Container::Mp3);

@@ -122,6 +122,7 @@ async fn an_output_that_cannot_be_made_is_refused_with_its_field() {
         (json!({"file": {"gcp": {"bucket": "b"}}}), "gcp"),
         (json!({"file": {"fileType": "MP3"}}), "file_type"),
         (json!({"file": ogg}), "holds no video"),
+        (json!({"file": ogg}), "an egress of the audio track"),
         (json!({"file": {"filepath": "../a.ogg"}, "audioOnly": true}), "filepath"),
         (json!({"file": ogg, "audioOnly": true, "streamOutputs": stream}), "need AAC"),
         (json!({"fileOutputs": [ogg, ogg]}), "file_outputs"),
