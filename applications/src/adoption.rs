@@ -10,6 +10,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use state_calls::call_history;
 use state_library::library;
 use state_machine::{State, application_table};
 use state_streams::{
@@ -38,6 +39,9 @@ pub(crate) fn name_in_use(
     let of_egresses = state.egresses.egresses().map(|egress| &egress.room);
     let rooms = state.rooms_of(application).chain(of_ingresses).chain(of_egresses);
     names.extend(rooms.map(|room| ("room", room.to_string())));
+
+    let past = call_history::call_with_prefix(rows, &prefix);
+    names.extend(past.map(|call| ("earlier call", call.room.to_string())));
 
     let live = stream_sessions::open_sessions(rows).into_iter().map(|session| session.stream);
     let described = stream_details::page(rows, &prefix, "", 1).into_iter().map(|card| card.stream);

@@ -6,8 +6,8 @@ use super::{NAME_NOT_OWNED, SHOP, two_applications};
 use crate::{
     chat::support::{assert_says, column, table},
     harness::{
-        API_KEY, API_SECRET, ChatSocket, Client, Node, SECOND, pass, secret_of, simulate, text,
-        until,
+        API_KEY, API_SECRET, ChatSocket, Client, Node, SECOND, SignalSocket, join_token, pass,
+        secret_of, simulate, text, until,
     },
 };
 
@@ -237,6 +237,7 @@ fn a_returning_node_leaves_an_application_pending_whose_prefix_was_taken_meanwhi
         returning.restart().await;
         until_warned(&returning, "blog--ada").await;
         until_shop_is_served(&returning).await;
+        until_warned(&returning, "shop counts as removed").await;
         let list = leader.operator().get("/v1/applications").ok().await;
         assert_eq!(column(&list["applications"], "name"), json!(["shop"]));
         let blog = super::BLOG.backend(&returning);
@@ -314,5 +315,17 @@ fn the_settings_of_a_stream_that_is_not_live_hold_its_prefix() {
         let backend = node.anonymous().with_claims(json!({ "library": "admin", "video": video }));
         backend.put("/v1/streams/shop--show/failover", json!({})).ok().await;
         assert_invalid(&node, two_applications(), "the job \"shop--show\"").await;
+    });
+}
+
+#[test]
+fn a_call_in_the_history_holds_its_prefix() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let _ada = SignalSocket::join(&node, &join_token("shop--hall", "ada")).await;
+        let hall = json!({ "room": "shop--hall" });
+        node.room_admin("shop--hall").twirp("RoomService/DeleteRoom", hall).ok().await;
+        pass(5 * SECOND).await;
+        assert_invalid(&node, two_applications(), "the earlier call \"shop--hall\"").await;
     });
 }

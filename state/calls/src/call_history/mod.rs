@@ -35,7 +35,7 @@ pub use self::{
         Call, CallHistoryCommand, Departure, Evicted, NodeFate, Report, Session, SessionReport,
         Settings, Stay,
     },
-    queries::{CallFilter, Page, call, calls, session, sessions, settings},
+    queries::{CallFilter, Page, call, call_with_prefix, calls, session, sessions, settings},
     samples::{SAMPLES_MAX, Sample},
 };
 

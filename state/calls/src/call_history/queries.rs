@@ -54,6 +54,12 @@ pub fn call(view: &dyn View, id: &str) -> Option<Call> {
     rows::call(view, CALL_IDS.get(view, id.as_bytes())?)
 }
 
+/// Any call in a room whose name begins with `prefix`.
+#[must_use]
+pub fn call_with_prefix(view: &dyn View, prefix: &str) -> Option<Call> {
+    rows::call(view, CALLS_BY_ROOM.list(view, prefix.as_bytes(), 1).pop()?)
+}
+
 /// At most `limit` calls, the newest first.
 #[must_use]
 pub fn calls(view: &dyn View, filter: &CallFilter, after: Option<u64>, limit: usize) -> Page<Call> {
