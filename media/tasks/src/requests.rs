@@ -118,8 +118,11 @@ impl Tasks {
     }
 
     fn check_limits(&self, limits: &[Limit], scope: &Scope, spec: &TaskSpec) -> Result<(), Error> {
-        if spec.steps.iter().any(StepSpec::is_metered) {
-            limits.iter().try_for_each(|limit| self.context.check_limit(scope, *limit))?;
+        let transcodes = spec.steps.iter().any(StepSpec::is_metered);
+        for &limit in limits {
+            if transcodes || (limit == Limit::StoredBytes && spec.stores_media()) {
+                self.context.check_limit(scope, limit)?;
+            }
         }
         Ok(())
     }

@@ -201,7 +201,12 @@ impl Tasks {
         let event = serde_json::to_string(event).map_err(unreadable)?;
         let request =
             self.seal(&CallbackRequest { callback: callback.clone(), event }, usize::MAX)?;
-        Ok(Callback { id, key: self.context.current_scope(scope).key, subject: subject.to_owned(), request })
+        Ok(Callback {
+            id,
+            key: self.context.current_scope(scope).key,
+            subject: subject.to_owned(),
+            request,
+        })
     }
 
     /// An asset fails with its preparation.

@@ -86,6 +86,16 @@ impl TaskSpec {
         self.steps.iter().any(|step| step.step.kind() == StepKind::Prepare)
     }
 
+    /// Whether it adds a video or an input from outside to the library, even without encoding.
+    pub(crate) fn stores_media(&self) -> bool {
+        let is_from_outside = matches!(self.input, MediaInput::Url(_) | MediaInput::Object(_));
+        self.steps.iter().filter(|step| step.export().is_none()).any(|step| match step.step {
+            Step::Probe => false,
+            Step::Transcode(_) | Step::Edit(_) => true,
+            _ => is_from_outside,
+        })
+    }
+
     /// What nodes below feature level 4 would not understand of it.
     pub(crate) fn level_4_field(&self) -> Option<&'static str> {
         self.steps.iter().find_map(|step| step.step.level_4_field())

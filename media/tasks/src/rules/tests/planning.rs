@@ -160,6 +160,17 @@ fn secrets_are_taken_out_and_survive_a_patch_that_repeats_what_was_shown() {
 }
 
 #[test]
+fn an_input_from_outside_is_stored_unless_it_is_only_probed() {
+    let stores = |kind: &str| {
+        let input = json!({ "url": "https://example.org/a.mp4" });
+        planned(&json!({ "input": input, "steps": [{ "kind": kind }] })).unwrap().stores_media()
+    };
+    assert!(stores("sprites"));
+    assert!(!stores("probe"));
+    assert!(!spec(&json!([{ "kind": "sprites" }])).stores_media());
+}
+
+#[test]
 fn edits_parts_and_reels_are_metered_if_they_are_encoded() {
     for (kind, parameters, is_metered) in [
         ("edit", json!({ "clips": [{ "start": 1 }] }), true),
