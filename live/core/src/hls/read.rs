@@ -47,6 +47,9 @@ pub enum PlaylistError {
     /// Its segments are fragments of MP4.
     #[error("the stream's segments are MP4, only MPEG-TS is read")]
     Mp4,
+    /// Its segments are parts of files.
+    #[error("the stream's segments are byte ranges, only whole files are read")]
+    ByteRanges,
 }
 
 /// Reads a playlist.
@@ -90,6 +93,7 @@ pub fn read_playlist(text: &str) -> Result<Playlist, PlaylistError> {
                 return Err(PlaylistError::Encrypted);
             }
             "EXT-X-MAP" => return Err(PlaylistError::Mp4),
+            "EXT-X-BYTERANGE" => return Err(PlaylistError::ByteRanges),
             "EXT-X-ENDLIST" => media.ended = true,
             _ => {}
         }

@@ -34,7 +34,8 @@ pub(crate) async fn fetch(
                 None => (video, None),
             }
         }
-        Ok(Playlist::Media(_)) | Err(PlaylistError::Encrypted | PlaylistError::Mp4) => {
+        Ok(Playlist::Media(_))
+        | Err(PlaylistError::Encrypted | PlaylistError::Mp4 | PlaylistError::ByteRanges) => {
             (first, None)
         }
         Err(PlaylistError::NotHls) => return Err(damaged("playlist")),

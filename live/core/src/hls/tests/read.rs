@@ -47,6 +47,7 @@ fn what_cannot_be_followed_is_refused_with_its_reason() {
         ("#EXTM3U\n#EXT-X-TARGETDURATION:1e99\n", PlaylistError::NotHls),
         ("#EXTM3U\n#EXT-X-KEY:METHOD=AES-128,URI=\"k\"\n", PlaylistError::Encrypted),
         ("#EXTM3U\n#EXT-X-MAP:URI=\"init.mp4\"\n", PlaylistError::Mp4),
+        ("#EXTM3U\n#EXT-X-BYTERANGE:188@0\nall.ts\n", PlaylistError::ByteRanges),
     ] {
         assert_eq!(read_playlist(text), Err(error), "{text}");
     }
