@@ -136,7 +136,8 @@ pub(crate) struct ReadState {
     /// Messages up to here are read, trimmed or hidden with the conversation. `None` if the user
     /// is not in it.
     pub(crate) done_up_to: Option<Sequence>,
-    /// Messages up to here are trimmed, cleared or hidden. Unlike reading, that covers replies too.
+    /// Messages up to here are trimmed, cleared or hidden. Unlike reading, that covers replies
+    /// too.
     pub(crate) gone_up_to: Sequence,
     /// The user's cursors in its threads, by root.
     pub(crate) threads: Vec<(Sequence, ThreadCursor)>,

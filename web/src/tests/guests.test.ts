@@ -1,6 +1,15 @@
 import { strict as assert } from "node:assert";
 import { beforeEach, test } from "node:test";
-import { forgetGuest, forgetGuests, keepGuest, keptOutGuest, knownGuest, newGuest, renameGuest, setKeptOut } from "../join/guests";
+import {
+  forgetGuest,
+  forgetGuests,
+  keepGuest,
+  keptOutGuest,
+  knownGuest,
+  newGuest,
+  renameGuest,
+  setKeptOut,
+} from "../join/guests";
 
 const stored = new Map<string, string>();
 const value = { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored) };

@@ -63,7 +63,11 @@ impl RecordingSpec {
         self.screenshots.map(|shots| Duration::from_secs(shots.every_seconds.max(1).into()))
     }
 
-    pub(super) fn options(self, stream: &StreamName, applications: &ApplicationTable) -> RecordingOptions {
+    pub(super) fn options(
+        self,
+        stream: &StreamName,
+        applications: &ApplicationTable,
+    ) -> RecordingOptions {
         let names = applications.file_names(stream.as_str(), &self.names, &self.input_name);
         let usual = Rules::default();
         let minutes = self.file_minutes.map(|minutes| u64::from(minutes.clamp(1, 1_440)) * 60);

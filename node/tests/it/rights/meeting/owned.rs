@@ -208,7 +208,8 @@ impl<'a> OwnedMeeting<'a> {
     /// The owner's PIN stands for the short link, and another host's for a link of their own.
     async fn make_pin(&mut self) -> Option<String> {
         let host = self.pick_valid(|one| one.is_host && one.kind != Kind::Link);
-        let host = host.filter(|host| self.model.may_make_link(host) && host.chain[0] != ADMINS_LOGIN)?;
+        let host =
+            host.filter(|host| self.model.may_make_link(host) && host.chain[0] != ADMINS_LOGIN)?;
         let client = self.client(&host.token);
         let link = if host.bearer() == self.owner {
             self.codes.last()?.clone()

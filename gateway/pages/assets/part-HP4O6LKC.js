@@ -1,1 +1,0 @@
-import{a,b,c,d,e,f}from"./part-AKWWPMIJ.js";import"./part-ZSHVO6OF.js";import"./part-4HB2H4F6.js";import"./part-EGUVEDQW.js";import"./part-H44G45S2.js";export{c as checkSetupLink,f as finishAtProvider,d as setUp,b as signInByPassword,a as signInMethods,e as startAtProvider};
