@@ -235,3 +235,22 @@ extended(
     assert.deepEqual(pupil.errors(), []);
   },
 );
+
+scenario("a guest whose device is slow to publish is muted on entry all the same", shared, async ({ room, later }) => {
+  await manage(shared.node, room, "PATCH", "admission", { mutedOnEntry: true });
+  const pupil = later(await attend(room, "guest", "pupil"));
+  await pupil.reads("Guests join this call muted.");
+
+  // The SDK finishes publishing only after the node's mute, and after its one repetition.
+  await pupil.page.evaluate(() => {
+    const { engine } = window.stoa.room;
+    let mutes = 0;
+    const repeated = new Promise((done) => engine.on("remoteMute", () => ++mutes === 2 && done()));
+    const negotiate = engine.negotiate.bind(engine);
+    engine.negotiate = () => negotiate().then(() => repeated);
+  });
+  await pupil.press("Microphone");
+  await until("the microphone to be published and muted", () =>
+    pupil.page.evaluate(() => window.stoa.room.localParticipant.getTrackPublication("microphone")?.isMuted),
+  );
+});

@@ -11,6 +11,7 @@ import type { StatsCollector } from "../stats/collect";
 import { t } from "../words/call";
 import { type CallActions, REACTION_TOPIC } from "./actions";
 import type { CallDevices, Publications, Use } from "./devices";
+import { replayEarlyMutes } from "./early_mutes";
 import { HAND, nextTicket } from "./hands";
 import { displayName, maySend } from "./snapshot";
 
@@ -67,6 +68,7 @@ export function controls(room: Room, devices: CallDevices<LocalVideoTrack, Local
     const source = local.trackPublications.get(sid)?.source;
     if (muted && (source === SOURCES.camera || source === SOURCES.microphone)) keepSwitch(source, false);
   });
+  replayEarlyMutes(room);
 
   return {
     toggleMicrophone: () => toggle("microphone", "audioinput"),
