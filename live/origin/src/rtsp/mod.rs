@@ -42,6 +42,9 @@ const BEGINS_WITHIN: Duration = Duration::from_secs(10);
 const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
 /// The name of an encoding is the server's text, and is cut to this length in a fault.
 const ENCODING_CHARS_MAX: usize = 20;
+/// After a loss, video waits at most this long for a key frame. With intra refresh none comes, and
+/// a longer pause would make the publisher count as silent.
+const SKIP_MICROS_MAX: u64 = 4_000_000;
 const LOSS: &str = "RTP packets of the source are lost; video skips to the next key frame";
 
 /// Why a stream cannot be played, or no further. Messages are human-readable and omit addresses and
@@ -96,8 +99,8 @@ pub struct Player {
     timing: Timing,
     /// Frames before it cannot be decoded.
     had_keyframe: bool,
-    /// Video packets were lost since the last key frame.
-    is_damaged: bool,
+    /// The video's time at the first loss since the last key frame.
+    damaged_at: Option<i64>,
     lost_at: Option<Instant>,
     ready: VecDeque<Demuxed>,
 }
@@ -150,7 +153,7 @@ impl Player {
             dropped_audio,
             timing: Timing::new(),
             had_keyframe: false,
-            is_damaged: false,
+            damaged_at: None,
             lost_at: None,
             ready: VecDeque::new(),
         };
@@ -215,14 +218,18 @@ impl Player {
             self.emit_video_config(frame.stream_id());
         }
 
+        let at = micros(frame.timestamp());
         if self.had_keyframe && frame.loss() > 0 {
-            self.is_damaged = true;
+            self.damaged_at = self.damaged_at.or(Some(at));
             self.lost_at = Some(Instant::now());
         }
-        self.is_damaged &= !keyframe;
-        self.had_keyframe |= keyframe;
-        if self.had_keyframe && !self.is_damaged {
-            let at = micros(frame.timestamp());
+        if keyframe {
+            self.damaged_at = None;
+            self.had_keyframe = true;
+        }
+
+        let is_skipped = self.damaged_at.is_some_and(|since| at.abs_diff(since) < SKIP_MICROS_MAX);
+        if self.had_keyframe && !is_skipped {
             self.push(MediaKind::Video, at, keyframe, frame.into_data().into());
         }
     }

@@ -255,13 +255,18 @@ async fn video_goes_on_after_a_step_of_its_clock_and_from_the_key_frame_after_a_
         let ticks = if number == 11 { 60 * 90_000 } else { u32::from(number) * 3_600 };
         socket.write_all(&picture(number, matches!(number, 11 | 16), ticks)).await.unwrap();
     }
+    // 18 is lost too, and no key frame follows.
+    for (number, seconds) in [(19, 1), (20, 4), (21, 6)] {
+        socket.write_all(&picture(number, false, seconds * 90_000)).await.unwrap();
+    }
+
     let mut numbers = Vec::new();
-    while numbers.len() < 4 {
+    while numbers.len() < 5 {
         if let Unit::Frame(frame) = player.next().await.unwrap().unwrap().into_unit().unwrap() {
             numbers.push(*frame.data.last().unwrap());
         }
     }
 
-    assert_eq!(numbers, [11, 12, 16, 17]);
+    assert_eq!(numbers, [11, 12, 16, 17, 21]);
     assert!(player.fault().unwrap().contains("lost"));
 }
