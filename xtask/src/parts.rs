@@ -364,7 +364,7 @@ pub(crate) const PARTS: &[Part] = &[
         ],
         scenarios: &[
             "e2e/library/recordings.", "e2e/live/recording", "e2e/reference.",
-            "solo/live/egress-exports.",
+            "solo/live/egress-exports.", "solo/live/egress-recording.",
         ],
     },
     Part {

@@ -1,7 +1,7 @@
 // Recordings: of mixes, of streams, of single tracks as they were sent; killed nodes, full disks and a real S3 server.
 
 import { strict as assert } from "node:assert";
-import { readdir, stat } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { EgressClient, EgressStatus } from "livekit-server-sdk";
@@ -9,11 +9,12 @@ import { EgressClient, EgressStatus } from "livekit-server-sdk";
 import { Cluster } from "../../harness/cluster.mjs";
 import { KEY, OPEN_STREAMS, SECRET, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { joinToken, token } from "../../harness/token.mjs";
+import { joinToken } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Volume } from "../../harness/volume.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
 import { endMix, goLive } from "./kit/egress.mjs";
+import { bearer, folderOf, growing, hears, probeRecording } from "./kit/recorded.mjs";
 import { Store } from "./kit/store.mjs";
 import { faults, probe, push } from "./kit/stream.mjs";
 
@@ -26,8 +27,6 @@ const shared = stage({
   },
 });
 
-const bearer = async () => `Bearer ${await token({ roomRecord: true }, { identity: "recorder" })}`;
-
 /** A request about recordings. */
 async function recordings(node, path = "", request = {}) {
   const headers = { authorization: await bearer() };
@@ -36,55 +35,8 @@ async function recordings(node, path = "", request = {}) {
 
 const list = async (node, prefix) => (await (await recordings(node, `?prefix=${prefix}`)).json()).recordings;
 
-/** What ffprobe makes of all of a recording. */
-async function probeRecording(node, name) {
-  const seen = await probe(`${node.http}/v1/recordings/${name}`, 600, ["-headers", `Authorization: ${await bearer()}\r\n`]);
-  assert.deepEqual(seen.log, [], name);
-  return seen;
-}
-
-/** The file of a stream that is being written, once it is long enough to be worth something. */
-function growing(folder, stream, bytes = 100_000) {
-  return until(`${stream} to be recorded`, async () => {
-    const name = (await readdir(folder)).find((name) => name.startsWith(stream) && name.endsWith(".part"));
-    return name && (await stat(join(folder, name))).size > bytes && name;
-  });
-}
-
-const folderOf = (node) => join(node.data, "data/recordings");
-
 /** The recordings on a node's disk: those in its folder, and its copies in the store. */
 const onDisk = async (node) => (await readdir(folderOf(node), { recursive: true })).filter((path) => /\.mp4|RC_/.test(path));
-
-/** What back ends were told of recordings, with what only we tell of them. */
-function toldOf(webhooks, event, wanted) {
-  const all = webhooks.raw.map(({ body }) => JSON.parse(body)).filter((told) => told.event === event);
-  return all.map(({ recording, egressInfo }) => ({ ...recording, egressInfo })).find(wanted);
-}
-
-const hears = (webhooks, event, wanted) => until(`the webhook ${event}`, () => toldOf(webhooks, event, wanted));
-
-scenario("an egress is recorded, and back ends are told where the file is", shared, async ({ room, later }) => {
-  const { node, webhooks, chromium } = shared;
-  later(await chromium.join(node, room, "ana", { publish: ["camera", "microphone"] }));
-  const video = { width: 640, height: 360 };
-  const { id, stream } = await goLive(node, room, { recording: { names: "{inputName}_{number}" }, screenshots: { everySeconds: 1 }, video });
-  await growing(folderOf(node), room);
-  const shot = await hears(webhooks, "screenshot_taken", ({ bypass }) => bypass === id);
-  const [picture] = (await probeRecording(node, shot.name)).streams;
-  assert.deepEqual([picture.codec_name, picture.width, picture.height], ["mjpeg", 640, 360]);
-  const headers = { authorization: `Bearer ${await joinToken(room, "host", { roomRecord: true })}` };
-  await fetch(`${node.http}/v1/rooms/${room}/egress`, { method: "DELETE", headers });
-  const file = await hears(webhooks, "recording_finished", ({ bypass }) => bypass === id);
-  assert.deepEqual([file.name, file.stream, file.room], [`${room}_1.mp4`, stream, room]);
-  assert.equal(file.egressInfo.fileResults[0].filename, file.name);
-  const ended = await until("the webhook egress_ended", () => webhooks.of("egress_ended").find(({ egressInfo }) => egressInfo.egressId === id));
-  const [images] = ended.egressInfo.imageResults;
-  assert.ok(images.imageCount >= 1n && shot.name.startsWith(images.filenamePrefix), `${images.imageCount} ${images.filenamePrefix}`);
-  const seen = await probeRecording(node, file.name);
-  assert.deepEqual(seen.streams.map(({ codec_name }) => codec_name), ["h264", "aac"]);
-  assert.deepEqual([...faults(seen.video, 0.1), ...faults(seen.audio, 0.05)], []);
-});
 
 scenario("screenshots are taken of what an encoder pushes, and back ends are told of each", shared, async ({ room, later }) => {
   const { node, webhooks } = shared;
