@@ -37,7 +37,7 @@ pub struct FolderConfig {
     pub name: String,
     /// The folder's absolute path. It is required.
     pub path: PathBuf,
-    /// The API keys that may use the folder. Empty allows all.
+    /// The API keys that may use the folder. Empty allows all but those of applications.
     pub keys: Vec<String>,
     /// Whether writing to the folder is refused.
     pub read_only: bool,
@@ -67,7 +67,7 @@ pub struct BucketConfig {
     pub access_key: String,
     /// The secret of the access key. Set both or neither.
     pub secret_key: String,
-    /// The API keys that may use the bucket. Empty allows all.
+    /// The API keys that may use the bucket. Empty allows all but those of applications.
     pub keys: Vec<String>,
     /// Whether writing to the bucket is refused.
     pub read_only: bool,

@@ -16,5 +16,5 @@ pub use self::service::Css;
 
 /// The API's `X-TC-Version`.
 pub(crate) const VERSION: &str = "2018-08-01";
-/// The only application that encoders can publish to.
+/// The `AppName` of every stream in this API.
 const APP_NAME: &str = "live";
