@@ -27,6 +27,7 @@ const NAMED_MAX: usize = 8;
 /// they lift a mute, remove a role, admit all users, or give an old message today's date. An
 /// unknown key may have been meant for one of them.
 const DECIDING: &[(&str, &[&str])] = &[
+    ("ChannelCreate", &["private"]),
     ("ContactRules", &["friends", "messages", "invitations"]),
     ("ContactRulesSet", &["rules"]),
     ("EditOptions", &["mentions", "clearMentions", "mentionAll", "data"]),
@@ -361,4 +362,21 @@ fn check_base64(text: &str) -> Result<(), FieldError> {
     let read: Result<BytesDeserialize<Vec<u8>>, value::Error> =
         BytesDeserialize::deserialize(text.into_deserializer());
     read.map(|_| ()).map_err(|_| FieldError::here("this is not base64"))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Map, Value};
+
+    use super::{Transport, normalise_fields};
+
+    #[test]
+    fn a_channel_is_not_made_open_by_another_name_for_private() {
+        for (key, is_taken) in [("private", true), ("isPrivate", false), ("visibility", false)] {
+            let mut fields = Map::new();
+            fields.insert(key.to_owned(), Value::Bool(true));
+            let result = normalise_fields("ChannelCreate", &mut fields, Transport::Socket);
+            assert_eq!(result.is_ok(), is_taken, "{key}");
+        }
+    }
 }
