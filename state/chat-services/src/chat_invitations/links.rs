@@ -118,7 +118,7 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     if let ChatAction::Group { group, action } = &change.command.action
         && matches!(action, GroupAction::Remove { .. } | GroupAction::Ban { .. })
         && tx.level >= Level::RELEASE_0_4
-        && !change.events.is_empty()
+        && (!change.events.is_empty() || bans_deleted_account(tx, action))
     {
         end_links_of_leavers(tx, group);
     }
@@ -151,6 +151,14 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
             _ => {}
         }
     }
+}
+
+/// Such a ban has no event, but the person may come back with another account.
+fn bans_deleted_account(rows: &dyn View, action: &GroupAction) -> bool {
+    let GroupAction::Remove { users, ban_until: Some(_) } = action else { return false };
+    users.iter().any(|user| {
+        ChatRows(rows).account(user).is_some_and(|account| account.state == AccountState::Deleted)
+    })
 }
 
 /// Only a link with a row of its maker is marked, so nothing is written below level 5.

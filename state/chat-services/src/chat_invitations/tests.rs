@@ -311,3 +311,19 @@ fn a_link_ends_for_good_however_its_maker_loses_the_right_to_invite() {
         assert!(!admits(&replica, "a"), "{command:?}");
     }
 }
+
+#[test]
+fn deleting_an_account_does_not_save_the_link_from_its_ban() {
+    let mut replica = school();
+    set_link(&mut replica, "teacher", "a").unwrap();
+    let delete = im::ChatAction::Account { user: user("pupil"), action: AccountAction::Delete };
+    for action in [delete, im::ChatAction::Expire { rows: 1_000 }] {
+        let command = im::ChatCommand { actor: Actor::Backend { user: None }, action };
+        replica.apply::<Chat>(&command).unwrap();
+    }
+    assert!(admits(&replica, "a"));
+
+    let ban_until = Some(proto::time::LogTime(u64::MAX));
+    in_class(&mut replica, GroupAction::Remove { users: [user("pupil")].into(), ban_until });
+    assert!(!admits(&replica, "a"));
+}
