@@ -73,7 +73,17 @@ pub(crate) fn remove_membership(
     match member.role {
         Role::Member => {}
         Role::Admin => open.head.admins -= 1,
-        Role::Owner => open.group.owner = None,
+        Role::Owner => remove_owner(tx, open),
+    }
+}
+
+/// A group that goes on without an owner is unmuted, since no member could do that later.
+fn remove_owner(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) {
+    open.group.owner = None;
+    let goes_on = open.policy.owner_may_leave && open.head.members > 0;
+    if tx.level >= Level::RELEASE_0_4 && goes_on && open.head.muted {
+        open.head.muted = false;
+        open.changed(tx, GroupPart::Info, None);
     }
 }
 

@@ -439,3 +439,14 @@ fn strangers_see_the_endpoint_sign_only() {
         assert!(world.ask(Some(id), ask.clone()).is_err(), "{id} asks {ask:?}");
     }
 }
+
+#[test]
+fn the_mute_of_a_private_group_ends_when_its_owner_leaves() {
+    for (level, may_write) in [(Level::STORE, false), (Level::RELEASE_0_4, true)] {
+        let mut world = club(GroupKind::Private);
+        world.level = level;
+        world.on_group("ada", "club", GroupAction::MuteAll { on: true }).unwrap();
+        world.on_group("ada", "club", GroupAction::Leave).unwrap();
+        assert_eq!(world.say("cyd", &of_group("club"), "x").is_ok(), may_write);
+    }
+}
