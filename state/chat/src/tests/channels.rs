@@ -49,6 +49,28 @@ fn in_town(world: &mut World, action: GroupAction) {
     world.act(BACKEND, ChatAction::Group { group: group("town"), action }).unwrap();
 }
 
+/// For crowds, where checking all rows after each command would take too long.
+fn run(world: &mut World, command: &ChatCommand) -> ChatReply {
+    let mut batch = Batch::new();
+    let output = crate::apply(&world.rows, world.at, command, &mut batch).unwrap();
+    world.rows.write(batch);
+    output.reply
+}
+
+fn by_backend(id: &str, action: GroupAction) -> ChatCommand {
+    ChatCommand { actor: BACKEND, action: ChatAction::Group { group: group(id), action } }
+}
+
+fn old_member(id: &str) -> NewMember {
+    NewMember {
+        user: user(id),
+        role: Role::Member,
+        joined_at: LogTime(1),
+        muted_until: LogTime(0),
+        card: String::new(),
+    }
+}
+
 fn close_history(world: &mut World) {
     let change = GroupRulesChange { open_history: Some(false), ..GroupRulesChange::default() };
     in_town(world, GroupAction::ChangeRules(Box::new(change)));
@@ -149,13 +171,7 @@ fn an_imported_date_of_joining_opens_no_closed_history() {
     close_history(&mut world);
     world.say("ada", &of_group("news"), "early").unwrap();
 
-    let eve = NewMember {
-        user: user("eve"),
-        role: Role::Member,
-        joined_at: LogTime(1),
-        muted_until: LogTime(0),
-        card: String::new(),
-    };
+    let eve = old_member("eve");
     in_town(&mut world, GroupAction::Import { members: Vec::from([eve]) });
     assert_eq!(world.history(Some("eve"), &of_group("news")).len(), 0);
 }
@@ -298,17 +314,6 @@ fn housekeeping_counts_the_channels_that_a_deleted_account_leaves() {
 
 #[test]
 fn many_members_come_in_by_housekeeping_and_leave_at_once() {
-    // Checking all rows after each command would take too long.
-    fn run(world: &mut World, command: &ChatCommand) -> ChatReply {
-        let mut batch = Batch::new();
-        let output = crate::apply(&world.rows, world.at, command, &mut batch).unwrap();
-        world.rows.write(batch);
-        output.reply
-    }
-    let by_backend = |id: &str, action| ChatCommand {
-        actor: BACKEND,
-        action: ChatAction::Group { group: group(id), action },
-    };
     let sizes = |world: &World| {
         listed(world, "ada").iter().map(|view| view.head.members).collect::<Vec<_>>()
     };
@@ -347,4 +352,33 @@ fn many_members_come_in_by_housekeeping_and_leave_at_once() {
     run(&mut world, &by_backend("town", GroupAction::Remove { users, ban_until: None }));
     assert_eq!(sizes(&world), [204, 3, 204]);
     assert_eq!(check_invariants(&world.rows), Ok(()));
+}
+
+#[test]
+fn members_who_wait_for_a_channel_see_it_from_their_import_on() {
+    let import = |world: &mut World, prefix: &str, count: u32| {
+        let members: Vec<NewMember> =
+            (0..count).rev().map(|number| old_member(&format!("{prefix}{number}"))).collect();
+        for member in &members {
+            run(world, &create(member.user.as_str()));
+        }
+        run(world, &by_backend("town", GroupAction::Import { members }));
+    };
+    let mut world = town();
+    close_history(&mut world);
+    import(&mut world, "u", 90);
+    run(&mut world, &by_backend("more", new_channel("town", None)));
+    world.say("ada", &of_group("more"), "early").unwrap();
+    world.later(1);
+    import(&mut world, "v", 170);
+    world.later(1);
+    world.say("ada", &of_group("more"), "meanwhile").unwrap();
+    run(&mut world, &by_backend("town", GroupAction::Transfer { to: user("v1") }));
+
+    let expire = ChatCommand { actor: BACKEND, action: ChatAction::Expire { rows: 1_000 } };
+    while run(&mut world, &expire) != (ChatReply::Expired { rows: 0 }) {}
+    for (id, first) in [("u9", 1), ("v0", 2), ("v1", 2)] {
+        let member = ChatRows(&world.rows).member(&of_group("more"), &user(id)).unwrap();
+        assert_eq!(member.visible_from, Sequence(first), "{id}");
+    }
 }

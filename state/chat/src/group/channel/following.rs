@@ -152,10 +152,15 @@ pub(crate) fn join_all(tx: &mut Tx<'_>, community: &GroupId, user: &UserId, at: 
 /// many rows that took.
 pub(crate) fn fill(tx: &mut Tx<'_>, id: &GroupId, after: Option<&UserId>, budget: usize) -> usize {
     let Some(channel) = tx.read(&key::channel(id)) else { return 1 };
+    let Some(group) = tx.read(&key::group(id)) else { return 1 };
+    let waiting = expiry::waiting_for_channels(tx, &channel.community, group.created_at);
     let count = (budget / ROWS_EACH).max(1);
     let users = ChatRows(tx).members(&ConversationId::Group(channel.community), after, count);
 
-    follow_and_admit(tx, id, &users, Arrival::Backdated { earliest: LogTime(0) });
+    // Later members are left to their own tasks, which know when they really came.
+    let earlier: Vec<UserId> =
+        users.iter().filter(|user| !waiting.contains_key(*user)).cloned().collect();
+    follow_and_admit(tx, id, &earlier, Arrival::Backdated { earliest: group.created_at });
     if let Some(last) = users.last().filter(|_| users.len() == count) {
         let task = ExpiryTask::FillChannel { channel: id.clone(), after: last.clone() };
         expiry::schedule(tx, tx.at, &task);
@@ -181,7 +186,7 @@ fn follow_and_admit(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId], arrival: Ar
         return unlink(tx, id, &channel);
     };
 
-    follow_owner(tx, &mut open, &community);
+    follow_owner(tx, &mut open, &community, channel.is_private);
     follow_mute(tx, &mut open, &channel);
     let rules = rules(&community.group, channel.is_private);
     if open.group.rules != rules {
@@ -209,14 +214,26 @@ pub(super) fn follow_mute(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, channel:
 }
 
 /// A group cannot be without its owner, who therefore is in private channels too.
-fn follow_owner(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, community: &GroupContext<'_>) {
+fn follow_owner(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    community: &GroupContext<'_>,
+    is_private: bool,
+) {
     let is_new = community.group.owner != open.group.owner;
     let Some(owner) = community.group.owner.as_ref().filter(|_| is_new) else { return };
     let Ok(original) = community.member_of(tx, owner) else { return };
 
     if open.member_of(tx, owner).is_err() {
-        let mut new = new_member(tx, open, &original, open.head.head);
-        if original.joined_at <= open.group.created_at {
+        let waits_since = if is_private {
+            None
+        } else {
+            expiry::waiting_for_channels(tx, community.id, open.group.created_at).remove(owner)
+        };
+        let last = waits_since
+            .and_then(|earliest| last_before(tx, open, &original, Arrival::Backdated { earliest }));
+        let mut new = new_member(tx, open, &original, last.unwrap_or(open.head.head));
+        if last.is_none() && original.joined_at <= open.group.created_at {
             new.visible_from = Sequence(1);
         }
         add(tx, open, owner, &Member { role: Role::Member, ..new });
