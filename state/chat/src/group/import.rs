@@ -16,7 +16,13 @@ use proto::{
 };
 
 use super::{GroupContext, create, join};
-use crate::{actor::VerifiedActor, check, community::channels_of, key, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    check,
+    community::{channels_of, community_of},
+    key,
+    tx::Tx,
+};
 
 /// Makes a group as it was, unless there is one of that id.
 pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
@@ -147,6 +153,7 @@ fn admit(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, members: &[NewMember]) ->
 fn admit_one(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, new: &NewMember) -> Result<(), Reject> {
     join::check_invited(tx, open, &new.user)?;
     check::within(Part::Name, new.card.len(), LABEL_BYTES_MAX)?;
+    check_follows_community(tx, open.id, new)?;
     match new.role {
         Role::Member => {}
         Role::Admin if !open.policy.has_admins => return Err(Reject::KindForbids),
@@ -171,4 +178,15 @@ fn admit_one(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, new: &NewMember) -> R
     }
     join::write_member(tx, open, &new.user, &member);
     Ok(())
+}
+
+/// Refuses a role, card or mute for a channel that its community would overwrite.
+fn check_follows_community(tx: &Tx<'_>, id: &GroupId, new: &NewMember) -> Result<(), Reject> {
+    let Some(community) = community_of(tx, id) else { return Ok(()) };
+    let row = key::member(&ConversationId::Group(community.clone()), &new.user);
+    let original = tx.read(&row).unwrap_or_default();
+    let agrees = (new.role == Role::Member || new.role == original.role)
+        && (new.card.is_empty() || new.card == original.card)
+        && (new.muted_until <= tx.at || new.muted_until == original.muted_until);
+    if agrees { Ok(()) } else { Err(Reject::FollowsCommunity { community }) }
 }

@@ -8,6 +8,7 @@ use proto::{
         Actor, Answer, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind,
         Reject, Role, Sequence, UserId,
         command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, NewMember, Send},
+        event::ImportResult,
         group::GroupInfo,
         limit::{CHANNELS_MAX, GROUPS_MAX},
         query::GroupView,
@@ -380,5 +381,20 @@ fn members_who_wait_for_a_channel_see_it_from_their_import_on() {
     for (id, first) in [("u9", 1), ("v0", 2), ("v1", 2)] {
         let member = ChatRows(&world.rows).member(&of_group("more"), &user(id)).unwrap();
         assert_eq!(member.visible_from, Sequence(first), "{id}");
+    }
+}
+
+#[test]
+fn an_import_into_a_channel_refuses_what_its_community_decides() {
+    let mut world = town();
+    let refused = || ImportResult::Refused(Reject::FollowsCommunity { community: group("town") });
+    for (dan, result) in [
+        (NewMember { role: Role::Admin, ..old_member("dan") }, refused()),
+        (NewMember { card: "Dan".into(), ..old_member("dan") }, refused()),
+        (NewMember { muted_until: FOR_EVER, ..old_member("dan") }, refused()),
+        (old_member("dan"), ImportResult::Created),
+    ] {
+        let import = by_backend("back", GroupAction::Import { members: Vec::from([dan]) });
+        assert_eq!(run(&mut world, &import), ChatReply::Imported(Vec::from([result])));
     }
 }
