@@ -130,6 +130,9 @@ fn read_message(tx: &Transaction<'_>, complaint: &Complaint) -> Result<(UserId, 
     }
     if tx.level >= Level::RELEASE_0_4 {
         check_reporter(tx, &complaint.reporter)?;
+        if message.sender.as_ref().is_some_and(|sender| state_chat::is_erased(tx, sender)) {
+            return Err(gone);
+        }
     }
 
     let sender = message.sender.clone().filter(|sender| *sender != complaint.reporter);

@@ -230,3 +230,15 @@ fn a_removal_in_a_community_closes_the_reports_in_its_channels_and_no_others() {
         .unwrap();
     assert_eq!(page(&replica.rows, 0, 5).iter().map(|one| one.id).collect::<Vec<_>>(), [3]);
 }
+
+#[test]
+fn a_recalled_message_of_an_erased_sender_is_not_reported() {
+    let mut replica = school();
+    let seq = say(&mut replica);
+    change(&mut replica, true, seq, MessageAction::Withdraw { how: RemovalReason::Recalled });
+    let mut batch = proto::store::Batch::new();
+    state_chat::mark_erased(&user("teacher"), &mut batch);
+    replica.rows.write(batch);
+
+    assert_eq!(report(&mut replica, "pupil", seq), Err(ErrorCode::MessageNotFound));
+}
