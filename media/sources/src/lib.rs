@@ -172,6 +172,11 @@ impl Sources {
         self.locations.put(file, object, media_type, self.limits.reserve_bytes).await
     }
 
+    /// Whether there is a file at a path. One that the node cannot look at counts as absent.
+    pub async fn exists(&self, object: &ObjectPath) -> bool {
+        self.locations.exists(object).await
+    }
+
     /// Tries to write below a path, before any work is done.
     ///
     /// # Errors

@@ -250,6 +250,19 @@ scenario("a missing input fails at once with the steps that follow, and a callba
   assert.deepEqual([own().map(({ event }) => event), hooks.refused], [["task_changed", "task_finished"], []]);
 });
 
+scenario("an export never replaces its input, and warns if it replaces another file", shared, async () => {
+  const master = join(FOLDER, "masters/talk.mp4");
+  await mkdir(join(FOLDER, "masters"));
+  await copyFile(shared.film, master);
+  const input = { object: { location: "drop", path: "/masters/talk.mp4" } };
+  const remux = async (main) => (await client().task({ input, steps: [{ ...REMUX, names: { main } }] })).steps[0];
+
+  assert.equal((await remux("{inputName}")).fault?.kind, "OutputRefused");
+  assert.deepEqual(await readFile(master), await readFile(shared.film));
+  assert.equal((await remux("copy")).warnings, undefined);
+  assert.deepEqual((await remux("copy")).warnings, ["the export replaced the file masters/copy.mp4"]);
+});
+
 extended("exports have the caller's names letter by letter, in a bucket and in a folder", shared, async () => {
   const bucket = `${shared.store.url}/lives`;
   await fetch(`${bucket}/input/AnimalWorldE01.mp4`, { method: "PUT", body: await readFile(shared.film), headers: { "x-amz-acl": "public-read" } });

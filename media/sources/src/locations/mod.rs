@@ -142,6 +142,11 @@ impl Locations {
         ))
     }
 
+    pub(crate) async fn exists(&self, object: &ObjectPath) -> bool {
+        let Ok((store, path)) = self.resolve(object, Access::Read) else { return false };
+        store.describe(&path).await.is_ok()
+    }
+
     pub(crate) async fn check_writable(&self, folder: &ObjectPath) -> Result<(), Fault> {
         let (store, path) = self.resolve(folder, Access::Write)?;
         store.test_write(&path).await.map_err(|error| fault(folder, Access::Write, &error))

@@ -4,14 +4,16 @@ use std::{fs::File, io::Read as _, path::PathBuf};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use md5::{Digest as _, Md5};
-use media_model::{Fault, FaultKind, location::ObjectPath, task::StepFile};
+use media_model::{Fault, FaultKind, location::{MediaInput, ObjectPath}, task::StepFile};
 use media_steps::{MadeFile, StepOutcome};
 
 use super::Attempt;
-use crate::{rules::status::StepProducts, store::StoredTask};
+use crate::{rules::{names::normalised, status::StepProducts}, store::StoredTask};
 
 /// The files of one step that are written at once.
 const WRITES_MAX: usize = 4;
+/// The files of one step that are looked for beforehand. Numbered ones collide from the first on.
+const LOOKUPS_MAX: usize = 16;
 const READ_BYTES: usize = 256 << 10;
 
 /// Fails before any work is done if the results could not be written.
@@ -35,6 +37,10 @@ pub(super) async fn write(
         |file: &MadeFile| ObjectPath { location: location.into(), path: file.name.clone() };
     let objects: Vec<_> = outcome.files.iter().map(object).collect();
     objects.iter().try_for_each(|object| check_path(attempt, task, object))?;
+    check_spares_inputs(task, &objects)?;
+    let listed = outcome.files.iter().filter(|file| !file.is_part).map(object).collect();
+    let replaced = replacement_warning(attempt, listed).await;
+
     attempt.tasks.mark_written(&objects).await?;
     // A node that was cut off must not overwrite the files of the node that took over.
     attempt.tasks.until_current().await?;
@@ -48,7 +54,8 @@ pub(super) async fn write(
         let written: Vec<_> = stream::iter(writes).buffered(WRITES_MAX).try_collect().await?;
         files.extend(written.into_iter().flatten());
     }
-    let StepOutcome { report, warnings, erased, found, .. } = outcome;
+    let StepOutcome { report, mut warnings, erased, found, .. } = outcome;
+    warnings.extend(replaced);
     Ok(StepProducts { files, report, warnings, erased, found, ..StepProducts::default() })
 }
 
@@ -66,6 +73,29 @@ fn wave_of(file: &MadeFile) -> u8 {
 fn check_path(attempt: &Attempt, task: &StoredTask, object: &ObjectPath) -> Result<(), Fault> {
     let checked = attempt.tasks.parts.sources.check_object(&task.scope, object);
     checked.map_err(|error| Fault::new(FaultKind::OutputRefused, error))
+}
+
+/// An input may be the only copy of its video.
+fn check_spares_inputs(task: &StoredTask, results: &[ObjectPath]) -> Result<(), Fault> {
+    for input in task.spec.inputs() {
+        let MediaInput::Object(input) = input else { continue };
+        let path = normalised(&input.path);
+        if results.iter().any(|it| it.location == input.location && normalised(&it.path) == path) {
+            let message = format!("a result would replace the input {path}; name it apart");
+            return Err(Fault::new(FaultKind::OutputRefused, message));
+        }
+    }
+    Ok(())
+}
+
+/// Names the first of the results whose path is taken already.
+async fn replacement_warning(attempt: &Attempt, results: Vec<ObjectPath>) -> Option<String> {
+    for object in results.into_iter().take(LOOKUPS_MAX) {
+        if attempt.tasks.parts.sources.exists(&object).await {
+            return Some(format!("the export replaced the file {}", normalised(&object.path)));
+        }
+    }
+    None
 }
 
 /// Returns the file as its step lists it, unless it is a part.
