@@ -63,6 +63,8 @@ pub struct StepOutcome {
     /// Of `prepare`: the source plays as it is. Otherwise `files` has a `main`, unless it is an
     /// image.
     pub source_is_playable: bool,
+    /// Of `prepare`: the source has video or audio tracks that are not offered.
+    pub has_omitted_tracks: bool,
     /// What the caller should know although the step is done, such as a track that the results
     /// lack, or that nothing was found to erase.
     pub warnings: Vec<String>,

@@ -244,6 +244,16 @@ extended("HLS exports of HEVC have fragmented MP4, clear or encrypted", shared, 
   assert.ok(!readFileSync(playlists[1].replace(".m3u8", "_0_1.m4s")).includes("moof"), "a segment is clear");
 });
 
+scenario("an original stays if it has the only copy of a second video track", shared, async () => {
+  const hasOriginal = async (id) => (await client().ask("GET", `/v1/assets/${id}/files`)).files.some(({ role }) => role === "original");
+  const single = await uploaded(await make("one-track.mkv", plain("bt601"), H264));
+  const dual = await uploaded(await make("two-tracks.mkv", plain("bt601"), "-map 0 -map 0", H264));
+  assert.deepEqual([await hasOriginal(single.id), await hasOriginal(dual.id)], [false, true]);
+
+  const { tasks } = await client().ask("GET", `/v1/tasks?prepare=true&asset=${dual.id}`);
+  assert.match(`${tasks[0].steps[0].warnings}`, /^1 of 2 video tracks are offered/);
+});
+
 scenario("viewers get an original without its place, and back ends get it as it came", shared, async () => {
   const place = "+48.8577+002.2950/";
   const tagged = `${plain("bt601")} ${H264} -metadata location=${place}`;

@@ -57,7 +57,19 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
     warnings.extend(of_chapters);
     warnings.extend(audio_tracks::undecoded(work).await?);
     files.extend(subtitles.into_iter().chain(chapters));
-    Ok(StepOutcome { files, source_is_playable, warnings, ..StepOutcome::default() })
+    let has_omitted_tracks = video_count(source) > 1 || audio_count < source.traits.audio_streams;
+    Ok(StepOutcome {
+        files,
+        source_is_playable,
+        has_omitted_tracks,
+        warnings,
+        ..StepOutcome::default()
+    })
+}
+
+/// The tiles and thumbnails of an image are no tracks.
+fn video_count(source: &Source) -> usize {
+    if source.info.is_image() { 0 } else { source.info.video.len() }
 }
 
 /// The warnings for a source of which so many tracks are offered.
@@ -68,9 +80,10 @@ fn left_out(source: &Source, audio_count: usize, subtitle_count: usize) -> Vec<S
     let audio_causes = "the others are empty, undecodable, of other programmes, or too many";
     let text_causes = "the others are empty, unreadable, images, GPS positions, or too many";
 
+    let video = warning("video", video_count(source), 1, "the others stay in the original");
     let audio = warning("audio", source.traits.audio_streams, audio_count, audio_causes);
     let text = warning("text", source.traits.subtitle_streams, subtitle_count, text_causes);
-    audio.into_iter().chain(text).collect()
+    video.into_iter().chain(audio).chain(text).collect()
 }
 
 async fn convert(work: &StepWork<'_>, further_audio: &[FurtherAudio]) -> Result<Source, Fault> {

@@ -325,8 +325,11 @@ pub(super) async fn prepared(
     let made = outcome.files.iter().find(|file| file.role == FileRole::Main).map(|it| &it.info);
     let main = made.or_else(|| record.files_of(FileRole::Main).next().map(|it| &it.file.info));
     let is_joined = originals.len() > 1;
-    // An original that some browsers play stays beside its fallback in H.264.
-    let is_kept = attempt.tasks.parts.keep_original || outcome.source_is_playable;
+    // An original that some browsers play stays beside its fallback in H.264. So does the only
+    // copy of a track.
+    let is_kept = attempt.tasks.parts.keep_original
+        || outcome.source_is_playable
+        || outcome.has_omitted_tracks;
     let is_dropped = main.is_some() && (is_joined || !is_kept);
     results.effects.library.extend(originals.into_iter().map(|file| {
         let (asset, info, playable) = (asset.clone(), source.clone(), outcome.source_is_playable);
