@@ -156,6 +156,10 @@ extended("DASH becomes one film: by a timeline, by numbers, by a list of byte ra
     assert.deepEqual([state, fault, (await library.original(id))?.name], ["ready", undefined, "a.mp4"], form);
     assert.deepEqual(await packets(await library.link(id)), [video, form === "timeline" ? undefined : audio], form);
   }
+
+  // No rounding explains that a whole segment is missing.
+  writeFileSync(numbers, readFileSync(numbers, "utf8").replace("PT3.1S", "PT4S"));
+  assert.equal(await library.faultOf({ url: `${server.url}/numbers/a.mpd` }), "SourceGone");
 });
 
 scenario("a folder's file is fetched, and no path or link leads out of the folder", shared, async () => {

@@ -18,6 +18,8 @@ const URI_BYTES_MAX: usize = 8 << 10;
 const URIS_BYTES_MAX: usize = 32 << 20;
 /// The widest number in a template.
 const DIGITS_MAX: usize = 32;
+/// A period may outlast a track by less than this: it is rounded up, or as long as another track.
+const OVERHANG_S_MAX: f64 = 1.0;
 
 /// A representation, its adaptation set and its period. Each inherits from the next.
 #[derive(Clone, Copy)]
@@ -79,7 +81,9 @@ impl Levels<'_> {
             }
             media.push((time.saturating_sub(offset) as f64 / timescale, Part { uri, range: None }));
         }
-        let is_count_estimated = given.child("SegmentTimeline").is_none();
+        let last_s = seconds.zip(media.last()).map(|(end, (start, _))| end - *start);
+        let is_count_estimated = given.child("SegmentTimeline").is_none()
+            && last_s.is_some_and(|last_s| last_s < OVERHANG_S_MAX);
         Ok(Addressing::Listed { media, is_count_estimated })
     }
 

@@ -19,8 +19,7 @@ pub(super) struct Continuity {
 impl Continuity {
     /// Checks the next segment. Times may go back in MPEG-TS, where FFmpeg mends them.
     pub(super) fn check(&mut self, segment: &[u8]) -> Result<(), Fault> {
-        let is_page = |text: &str| !text.contains('\0') && !without_bom(text).starts_with("WEBVTT");
-        if std::str::from_utf8(segment).is_ok_and(is_page) {
+        if is_page(segment) {
             let message = "a segment of the source is empty, or holds text instead of media";
             return Err(Fault::new(FaultKind::Truncated, message));
         }
@@ -37,6 +36,11 @@ impl Continuity {
         self.starts.extend(times.into_iter().rev());
         Ok(())
     }
+}
+
+/// Whether an answer is empty, or text other than subtitles. All media has bytes of zero.
+pub(super) fn is_page(answer: &[u8]) -> bool {
+    !answer.contains(&0) && !without_bom(&String::from_utf8_lossy(answer)).starts_with("WEBVTT")
 }
 
 #[cfg(test)]
@@ -65,6 +69,7 @@ mod tests {
     fn an_empty_answer_or_an_error_page_is_no_segment() {
         let mut continuity = Continuity::default();
         continuity.check(&[0x47, 0x40, 0x00, 0x10]).unwrap();
+        assert_eq!(continuity.check(b"<p>Ung\xfcltig").unwrap_err().kind, FaultKind::Truncated);
         for answer in ["", "<html>Not found</html>"] {
             assert_eq!(continuity.check(answer.as_bytes()).unwrap_err().kind, FaultKind::Truncated);
         }

@@ -119,6 +119,7 @@ pub(crate) async fn write(
         let reader = if joiner.is_some() { &mut of_audio } else { &mut of_main };
         let mut segment = match reader.read(resource).await {
             Err(Fault { kind: FaultKind::SourceGone, .. }) if is_optional => continue,
+            Ok(answer) if is_optional && continuity::is_page(&answer) => continue,
             read => read?,
         };
         if main.segments.map.is_some() {
