@@ -122,7 +122,7 @@ fn is_audio_only(variant: Tag<'_>) -> bool {
         let family = codec.trim().split('.').next().unwrap_or(codec).to_ascii_lowercase();
         matches!(family.as_str(), "mp4a" | "ac-3" | "ec-3" | "ac-4" | "opus" | "flac" | "alac")
     };
-    attribute(variant, "RESOLUTION").is_none()
+    attribute(variant, "RESOLUTION").is_none_or(|size| size == "0x0")
         && attribute(variant, "CODECS").is_some_and(|codecs| codecs.split(',').all(is_audio))
 }
 

@@ -57,6 +57,7 @@ fn what_cannot_be_followed_is_refused_with_its_reason() {
 fn a_variant_with_video_beats_audio_of_a_higher_bandwidth() {
     let text = "#EXTM3U\n#EXT-X-STREAM-INF:BANDWIDTH=900,CODECS=\"mp4a.40.2\"\naudio.m3u8\n\
         #EXT-X-STREAM-INF:BANDWIDTH=500,CODECS=\"mp4a.40.2,avc1.42c00c\"\nvideo.m3u8\n";
+    assert_eq!(read_playlist(&text.replace("=900", "=900,RESOLUTION=0x0")), read_playlist(text));
     let stream = "video.m3u8".into();
     assert_eq!(read_playlist(text), Ok(Playlist::Multivariant { stream, audio: None }));
 }
