@@ -48,6 +48,9 @@ scenario("public films play from the old server at first and from the library wi
   const { assets } = await new LibraryClient(shared.node).ask("GET", "/v1/assets?sort=name");
   assert.deepEqual(assets.map(({ name, description }) => [name, description]), [["My talk.mp4", "2026/My talk.mp4"], ["show.m3u8", "show.m3u8"]]);
 
+  await new LibraryClient(shared.node).ask("PUT", `/v1/assets/${assets[0].id}/encryption`, {});
+  assert.match(await leadsTo(films[0]), /^\/library\/AS_[^/]+\/index\.m3u8/);
+
   await new LibraryClient(shared.node).ask("PUT", `/v1/assets/${assets[0].id}/review`, { verdict: "block" });
   assert.equal((await fetch(mirrored(films[0]), { redirect: "manual" })).status, 403);
 });

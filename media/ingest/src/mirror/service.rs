@@ -93,14 +93,15 @@ impl Mirror {
         }
     }
 
+    /// HLS stands in for a form that encryption rules out, since the old server's copy is clear.
     fn url_in(&self, record: &AssetRecord, form: Form) -> Option<String> {
         let mut urls = self.parts.playback.urls(record, "").ok()?;
         match form {
             Form::Hls => urls.hls,
-            Form::Dash => urls.dash,
+            Form::Dash => urls.dash.or(urls.hls),
             Form::File => {
                 let original = record.originals().next().map(|stored| &stored.file.id);
-                original.and_then(|id| urls.files.remove(id)).or(urls.mp4)
+                original.and_then(|id| urls.files.remove(id)).or(urls.mp4).or(urls.hls)
             }
         }
     }
