@@ -27,7 +27,7 @@ pub fn to_chapters(
     duration_ms: Option<u64>,
 ) -> Result<String, SubtitleError> {
     let text = decode(file, hints)?;
-    let is_list = SubtitleFormat::of(&text) == SubtitleFormat::Srt && !text.contains("-->");
+    let is_list = SubtitleFormat::of(&text) == SubtitleFormat::Srt && !text.lines().any(is_timing);
     if is_list {
         return write(read_list(&text, duration_ms)?);
     }
@@ -51,6 +51,11 @@ pub fn to_chapters(
 pub fn write_chapters(chapters: &[(Range<u64>, String)]) -> Result<String, SubtitleError> {
     let cues = chapters.iter().map(|(time, title)| chapter(time.clone(), &markup::escape(title)));
     write(cues.collect())
+}
+
+/// Whether a line has the arrow of a cue. One that follows a word belongs to a title.
+fn is_timing(line: &str) -> bool {
+    line.split_once("-->").is_some_and(|(before, _)| !before.contains(char::is_alphabetic))
 }
 
 fn write(mut cues: Vec<Cue>) -> Result<String, SubtitleError> {
@@ -176,6 +181,7 @@ mod tests {
             ("0:10 -1 as index", "01:40", "-1 as index"),
             ("0:10 - -v is loud", "01:40", "-v is loud"),
             ("0:10- -v is loud", "01:40", "-v is loud"),
+            ("0:10 DNA --> RNA", "01:40", "DNA --&gt; RNA"),
             ("0:10 -Intro", "01:40", "Intro"),
             ("0:10 |1 more", "01:40", "1 more"),
             ("0:10 - 1:1 at half time", "01:40", "1:1 at half time"),
