@@ -156,10 +156,17 @@ extended("DASH becomes one film: by a timeline, by numbers, by a list of byte ra
     assert.deepEqual([state, fault, (await library.original(id))?.name], ["ready", undefined, "a.mp4"], form);
     assert.deepEqual(await packets(await library.link(id)), [video, form === "timeline" ? undefined : audio], form);
   }
+});
 
-  // No rounding explains that a whole segment is missing.
-  writeFileSync(numbers, readFileSync(numbers, "utf8").replace("PT3.1S", "PT4S"));
-  assert.equal(await library.faultOf({ url: `${server.url}/numbers/a.mpd` }), "SourceGone");
+scenario("DASH without a timeline fails if its last segment is missing", shared, async ({ later }) => {
+  const folder = join(scratch, "lacking");
+  mkdirSync(folder);
+  await ffmpeg("-i", await short, ..."-map 0:v -c copy -f dash -use_timeline 0 -seg_duration 1".split(" "), join(folder, "a.mpd"));
+  const server = later(await origin({
+    "/chunk-stream0-00003.m4s": (_, response) => response.writeHead(404).end(),
+    "*": (request, response) => sendFile(request, response, readFileSync(join(folder, request.url))),
+  }));
+  assert.equal(await client().faultOf({ url: `${server.url}/a.mpd` }), "SourceGone");
 });
 
 scenario("a folder's file is fetched, and no path or link leads out of the folder", shared, async () => {
