@@ -112,6 +112,11 @@ fn admit(
     signed_in: SignedIn,
     rights_since_s: u64,
 ) -> Result<(), Error> {
+    if access::OUTLASTING.contains(&action) {
+        let message = "no role may do this, since it would outlast the operator; use an API key";
+        return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
+    }
+
     let role = signed_in.operator.role;
     let (needed, grants) = access::needs_of(action);
     if role < needed {
