@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{sequences::string, validate};
-use crate::harness::{API_SECRET, Client, Node, simulate};
+use crate::harness::{API_SECRET, Client, Node, SignalSocket, simulate};
 
 fn config(keys: &Value) -> Value {
     json!({ "meetings": { "owners": "all" }, "keys": keys })
@@ -70,5 +70,19 @@ fn room_tokens_end_with_the_admin_who_acted_in_the_users_name() {
 
         node.operator().delete("/v1/operators/leaving").ok().await;
         assert_statuses(&node, &tokens, 401).await;
+    });
+}
+
+#[test]
+fn a_password_reset_spares_no_host_in_the_owners_room() {
+    simulate(async |world| {
+        let node = world.node(config(&json!({}))).await;
+        let [owner, host, _] = room_tokens(&node, &node.backend(), "?as=ada").await;
+        let visit = SignalSocket::join(&node, &host).await;
+
+        let password = json!({ "newPassword": "a long password" });
+        node.backend().put("/v1/accounts/ada/password", password).ok().await;
+        visit.told("leave", |_| true).await;
+        assert_statuses(&node, &[owner, host], 401).await;
     });
 }

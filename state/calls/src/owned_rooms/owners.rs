@@ -1,7 +1,8 @@
 //! Who may own rooms, and what ends when an owner loses a login or that right.
 //!
 //! The end of a login ends the tokens, the links and the visit that came from it, and the others go
-//! on. The loss of the right suspends the room: its meeting ends, and nobody is spared.
+//! on. Revoking all logins ends the meeting, and nobody is spared. The loss of the right does the
+//! same, and suspends the room.
 
 use alloc::vec::Vec;
 
@@ -124,7 +125,12 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
         match event {
             ChatEvent::AccountChanged { user, state: AccountState::Deleted, .. } => erase(tx, user),
             // The tokens that back ends have signed for the account are revoked.
-            ChatEvent::AccountChanged { user, .. } => {
+            ChatEvent::AccountChanged { user, state, .. } => {
+                let account = ChatRows(tx).account(user);
+                let has_login = account.is_some_and(|account| !account.sessions.is_empty());
+                if *state == AccountState::Active && !has_login {
+                    end_meetings_of(tx, user);
+                }
                 review_rooms_of(tx, user);
                 end_login(tx, user, None);
             }
@@ -146,6 +152,17 @@ pub(super) fn end_meeting(tx: &mut Transaction<'_>, room: &RoomName) {
     egress::stop_all(tx, room);
     ingress::end_with_makers(tx, room);
     standing_table::announce_change(tx, room, None);
+}
+
+/// Whoever had a stolen login may be in a call as another host, whom the end of that login spares.
+fn end_meetings_of(tx: &mut Transaction<'_>, owner: &UserId) {
+    for room in owned_room_table::names_of_owner(tx, owner) {
+        let ownership = tx.state().owned_rooms.get(room.as_str());
+        let Some(ownership) = ownership.filter(|own| !own.is_suspended).cloned() else { continue };
+        let ended_at = Some(standing_table::next_ending(tx));
+        owned_room_table::save(tx, Ownership { ended_at, ..ownership });
+        end_meeting(tx, &room);
+    }
 }
 
 /// Removes all that a deleted account has here.

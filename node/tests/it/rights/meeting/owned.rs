@@ -35,7 +35,7 @@ struct OwnedMeeting<'a> {
     codes: Vec<String>,
     model: Model,
     pins: Pins,
-    /// All that was signed before the room's last suspension, or its deletion.
+    /// What was signed before the room's last suspension, its deletion, or the end of all logins.
     void: Vec<Credential>,
     /// By device: the owner's login, and its name in the model.
     logins: BTreeMap<&'static str, (Client, String)>,
@@ -43,8 +43,6 @@ struct OwnedMeeting<'a> {
     login_of_visit: String,
     /// The name and the session of the operator who acts in the owner's name.
     admin: Option<(String, Client)>,
-    /// `ADMINS_LOGIN`, from its first token to its end.
-    admins_login: Option<&'static str>,
     visits: BTreeMap<String, SignalSocket>,
     is_marked: bool,
     is_disabled: bool,
@@ -89,7 +87,6 @@ impl<'a> OwnedMeeting<'a> {
             logins: BTreeMap::new(),
             login_of_visit: String::new(),
             admin: None,
-            admins_login: None,
             visits: BTreeMap::new(),
             is_marked: true,
             is_disabled: false,
@@ -171,7 +168,6 @@ impl<'a> OwnedMeeting<'a> {
         let login = Credential::signed(String::new(), ADMINS_LOGIN).of_operator();
         let token = login.derive(token, Kind::Derived(MAIN_ROOM), &self.owner);
         self.model.credentials.push(token.with_host(true));
-        self.admins_login = Some(ADMINS_LOGIN);
         Some(format!("{name} gets the owner's token"))
     }
 
@@ -282,12 +278,8 @@ impl<'a> OwnedMeeting<'a> {
         };
         request.ok().await;
 
-        for (_, name) in mem::take(&mut self.logins).into_values() {
-            self.end_login(&name).await;
-        }
-        if let Some(login) = self.admins_login.take() {
-            self.end_login(login).await;
-        }
+        self.logins.clear();
+        self.end_everything().await;
         Some(format!("all logins end, by a new password: {is_reset}"))
     }
 
