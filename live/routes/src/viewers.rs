@@ -251,6 +251,7 @@ async fn audience(
         mixing_disabled: api.config.is_mixing_disabled,
         on_air: egresses.iter().any(Egress::is_on_air),
         recording: has_recorder || egresses.iter().any(records),
+        pushed: egresses.iter().any(|egress| egress.runs() && !egress.spec.targets.is_empty()),
         ..pb::Audience::default()
     };
 
@@ -265,14 +266,7 @@ async fn audience(
     let origin = api.config.origin.as_ref();
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(&egress.stream));
     let viewers = viewers.into_iter().fold(0, u32::saturating_add);
-    let pushed = !egress.spec.targets.is_empty();
-    Ok(ProtoJson(pb::Audience {
-        live: true,
-        since: egress.created_at.0,
-        viewers,
-        pushed,
-        ..not_live
-    }))
+    Ok(ProtoJson(pb::Audience { live: true, since: egress.created_at.0, viewers, ..not_live }))
 }
 
 /// Admits those who take part in a room, run it, record it or watch it.
@@ -290,5 +284,7 @@ fn require_presence(caller: &Caller, room: &RoomName) -> Result<(), Error> {
 
 /// Whether an egress keeps what it gets, or is about to.
 fn records(egress: &Egress) -> bool {
-    egress.runs() && (egress.spec.recording.is_some() || !egress.spec.exports.is_empty())
+    let spec = &egress.spec;
+    let keeps = spec.recording.is_some() || spec.screenshots.is_some() || !spec.exports.is_empty();
+    egress.runs() && keeps
 }

@@ -86,7 +86,8 @@ export function onlyRecords(mix: Mix | undefined): boolean {
 
 /** Whether to say that the room is live. `mix` is what a host knows. */
 export function isLive(audience: Audience | undefined, mix: Mix | undefined): boolean {
-  return (runs(mix) && !onlyRecords(mix)) || audience?.live === true || audience?.onAir === true;
+  const isSent = audience?.live === true || audience?.onAir === true || audience?.pushed === true;
+  return isSent || (runs(mix) && !onlyRecords(mix));
 }
 
 /** Parses one URL per line. Throws a user-facing error for an invalid one. */

@@ -123,4 +123,5 @@ test("a call is live from the start of a broadcast, and never by a recording alo
   const beside: Mix = { ...alone, spec: { onAir: true, recording: {} } };
   assert.deepEqual([alone, beside, { ...alone, targets: [{ url: "" }] }].map(onlyRecords), [true, false, false]);
   assert.deepEqual([isLive(recorded, alone), isLive(recorded, beside)], [false, true]);
+  assert.equal(isLive({ pushed: true }, undefined), true, "one participant is sent to another platform");
 });

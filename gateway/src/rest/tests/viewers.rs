@@ -169,3 +169,15 @@ async fn only_a_host_of_the_room_lets_viewers_in() {
         assert_eq!(api.ask(Method::DELETE, path, &token, json!({})).await.0, 403);
     }
 }
+
+#[tokio::test]
+async fn targets_and_screenshots_are_announced_although_the_room_is_not_live() {
+    let api = Api::new().await;
+    let token = testing::recorder(Some("hall"));
+    let spec = json!({"targets": ["rtmp://a.example/live/k"], "screenshots": {"everySeconds": 5}});
+    assert_eq!(api.ask(Method::POST, "/rooms/hall/egress", &token, spec).await.0, 201);
+
+    let (_, audience) = api.ask(Method::GET, "/rooms/hall/audience", &token, json!({})).await;
+    let flags = ["live", "pushed", "recording"].map(|flag| audience[flag].as_bool());
+    assert_eq!(flags, [None, Some(true), Some(true)]);
+}
