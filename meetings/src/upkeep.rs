@@ -79,7 +79,7 @@ impl Meetings {
         self.submit(&OwnedRoomCommand::RecordingDeleted { due_at: *due_at, egress }).await.map(drop)
     }
 
-    /// The files of a recording, also those that were finished after it was discarded.
+    /// The files and screenshots of a recording, also those finished after it was discarded.
     async fn file_names(&self, recording: &HostedRecording) -> Result<BTreeSet<String>, NodeError> {
         let mut names: BTreeSet<String> = recording.files.iter().cloned().collect();
         if let Some(egress) = self.log().state().egresses.egress(&recording.egress) {
@@ -87,11 +87,13 @@ impl Meetings {
         }
 
         // The name of a file that has expired may be another recording's by now.
-        let own = Some(recording.egress.clone());
+        let (stream, own) = (recording.stream.clone(), recording.egress.clone());
         let read = self.log().read(move |rows| {
             names.retain(|name| {
-                recordings::get(rows, name).is_none_or(|entry| entry.file.source.egress == own)
+                recordings::get(rows, name)
+                    .is_none_or(|entry| entry.file.source.egress.as_ref() == Some(&own))
             });
+            names.extend(recordings::screenshots_of(rows, &stream, &own));
             names
         });
         read.await

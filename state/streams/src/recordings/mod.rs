@@ -27,7 +27,7 @@ pub use self::{
     },
     rows::{
         check_room, check_room_for_part, expired, fingerprint, get, list, open_parts, part,
-        pending_uploads,
+        pending_uploads, screenshots_of,
     },
 };
 

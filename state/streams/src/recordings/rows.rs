@@ -4,6 +4,7 @@ use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
+    id::{EgressId, StreamName},
     store::View,
     time::LogTime,
 };
@@ -52,6 +53,14 @@ pub fn list(
     let mut from = name_key(kind, after);
     from.push(0);
     FILES.page(rows, &name_key(kind, prefix), &from, limit)
+}
+
+/// The names of the screenshots that an egress has taken of its stream.
+#[must_use]
+pub fn screenshots_of(rows: &dyn View, stream: &StreamName, egress: &EgressId) -> Vec<String> {
+    let prefix = name_key(FileKind::Screenshot, &format!("{}_", stream.as_str()));
+    let files = FILES.list(rows, &prefix, usize::MAX).into_iter().map(|entry| entry.file);
+    files.filter(|file| file.source.egress.as_ref() == Some(egress)).map(|file| file.name).collect()
 }
 
 /// At most `limit` files of a kind that are not in the bucket, oldest first, from behind `after`.

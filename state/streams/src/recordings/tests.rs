@@ -24,7 +24,7 @@ use state_storage::objects::{self, Objects};
 
 use super::{
     CatalogEntry, FileKind, NewFile, OPEN_PARTS_MAX, Outcome, PartHeader, RecordingCommand,
-    Recordings, Upload, expired, get, list, open_parts, part, pending_uploads,
+    Recordings, Upload, expired, get, list, open_parts, part, pending_uploads, screenshots_of,
 };
 
 const WRITER: NodeId = NodeId(1);
@@ -296,4 +296,14 @@ fn an_egress_names_a_part_that_is_lost_or_never_delivered() {
     replica.tick(&[3]);
     let gap = "the recording breaks off at 0 s: node 1 has not delivered its file";
     assert_eq!(result(&replica).1, [gap, pause]);
+}
+
+#[test]
+fn the_screenshots_of_an_egress_are_not_those_of_another_with_the_same_stream() {
+    let mut replica = Replica::new(DOMAINS);
+    assert_eq!(add(&mut replica, 1, "show_1.jpg", 1, WRITER), listed("show_1.jpg"));
+
+    let of = |egress: &str| screenshots_of(&replica.rows, &"show".into(), &egress.into());
+    assert_eq!(of("MX_1"), ["show_1.jpg"]);
+    assert!(of("MX_2").is_empty());
 }
