@@ -48,17 +48,19 @@ impl PlaylistReader {
         self.is_resuming = true;
     }
 
-    /// The number of the first segment that was not taken yet.
-    #[must_use]
-    pub const fn next_number(&self) -> Option<u64> {
-        self.next
+    /// Sets the duration of the longest segment, which bounds how long a frame may wait.
+    pub const fn set_target(&mut self, target: Duration) {
+        self.target = target;
     }
 
     /// Takes a playlist, and returns which of its segments are new. Sequence numbers that decrease
     /// by more than a cache explains mean that the server restarted.
     pub fn take<'m>(&mut self, media: &'m MediaPlaylist) -> &'m [String] {
-        self.target = media.target;
         let count = media.segments.len();
+        if count == 0 && self.next.is_some() {
+            return &[];
+        }
+
         let end = media.first.saturating_add(count as u64);
         let lacking = self.next.and_then(|next| usize::try_from(next.checked_sub(end)?).ok());
         // The playlist of a server that has just restarted is short.
@@ -72,6 +74,16 @@ impl PlaylistReader {
         let first = if self.plays_whole && media.ended { count } else { BEHIND };
         let known = count.saturating_sub(new.unwrap_or(first));
         media.segments.get(known..).unwrap_or_default()
+    }
+
+    /// When to forward a frame of another rendition, so that it keeps to this one's pace and
+    /// catches up if it is late. `None`: there is no pace yet, or the timestamps are unrelated.
+    #[must_use]
+    pub fn due_beside(&self, now: Instant, time: Time) -> Option<Instant> {
+        let (at, first) = self.pace?;
+        let due = i128::from(at.0) + i128::from(time.0) - i128::from(first.0);
+        let is_near = due.abs_diff(i128::from(now.0)) <= WAIT_MAX.max(self.target * 2).as_micros();
+        is_near.then_some(u64::try_from(due).map_or(now, Instant))
     }
 
     /// When to forward a frame with this timestamp, for real-time pacing.

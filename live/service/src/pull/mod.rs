@@ -4,6 +4,7 @@
 //! HLS; `http` the endpoints; `ingress_url` the pulls of ingresses, which may also play an
 //! `mp4_file` that is a `remote_file`; this file starts, lists and ends the jobs.
 
+mod downloader;
 mod http;
 mod ingress_url;
 mod mp4_file;

@@ -1,35 +1,35 @@
-//! HLS pull: polls the playlist, fetches new segments and forwards them in real time. A separate
-//! audio rendition is fetched alongside the video.
+//! HLS pull: demuxes downloaded segments and forwards them in real time. A separate audio rendition
+//! is fetched alongside the video.
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use live_core::{
-    hls::{PLAYLIST_BYTES_MAX, Playlist, PlaylistError, PlaylistReader, read_playlist},
-    media::{Demuxed, Unit},
+    hls::PlaylistReader,
+    media::{Demuxed, Time, Unit},
     ts::Demuxer,
 };
 use live_origin::TsMonitor;
 use parking_lot::Mutex;
 use proto::media::MediaKind;
-use reqwest::{Response, StatusCode, Url};
+use reqwest::Url;
 use tokio::{
     sync::mpsc,
     task::JoinSet,
-    time::{Instant, sleep, sleep_until},
+    time::{Instant, sleep_until},
 };
 
-use super::source::{PullError, http_get};
+use super::{
+    downloader::{DOWNLOADS_MAX, Download, Downloader},
+    source::PullError,
+};
 
 /// Units that may wait between a rendition and the stream.
 const WAITING_MAX: usize = 64;
-/// Playlists are not read more often.
-const LOOK_EVERY_MIN: Duration = Duration::from_millis(500);
-/// A stream in whose playlist nothing is new for so long has gone.
-const STILL_FOR_MAX: Duration = Duration::from_secs(30);
-/// The waits before a failed request is repeated.
-const RETRY_AFTER: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(1)];
+/// Missed segments are a fault for this long.
+const MISSED_SHOWN_FOR: Duration = Duration::from_secs(30);
+const MISSED: &str = "segments of the source were missed: it delivers them too slowly";
 
-/// The numbers of the segments that a pull fetches next. Its attempts share them.
+/// The numbers of the segments that a pull plays next. Its attempts share them.
 #[derive(Clone, Default)]
 pub(super) struct HlsPosition {
     main: Arc<Mutex<Option<u64>>>,
@@ -48,18 +48,21 @@ pub struct Segments {
     follower: PlaylistReader,
     position: HlsPosition,
     began_at: Instant,
-    waiting: VecDeque<Url>,
-    segment: Option<Response>,
+    pace: Arc<Mutex<PlaylistReader>>,
+    /// The pace of the video, if this is its audio rendition.
+    video_pace: Option<Arc<Mutex<PlaylistReader>>>,
+    /// `None` before the first unit is asked for.
+    downloads: Option<mpsc::Receiver<Download>>,
+    downloader: JoinSet<()>,
     demuxer: Demuxer,
     monitor: TsMonitor,
-    look_at: Instant,
-    news_at: Instant,
-    ended: bool,
+    /// The number of the segment that is being played.
+    playing: Option<u64>,
+    missed_at: Option<Instant>,
 }
 
 impl Segments {
     pub(super) fn new(playlist: Url, inside: bool) -> Self {
-        let now = Instant::now();
         Self {
             playlist,
             is_chosen: false,
@@ -67,14 +70,15 @@ impl Segments {
             inside,
             follower: PlaylistReader::default(),
             position: HlsPosition::default(),
-            began_at: now,
-            waiting: VecDeque::new(),
-            segment: None,
+            began_at: Instant::now(),
+            pace: Arc::default(),
+            video_pace: None,
+            downloads: None,
+            downloader: JoinSet::new(),
             demuxer: Demuxer::default(),
             monitor: TsMonitor::default(),
-            look_at: now,
-            news_at: now,
-            ended: false,
+            playing: None,
+            missed_at: None,
         }
     }
 
@@ -83,7 +87,7 @@ impl Segments {
         self.follower = PlaylistReader::playing_whole();
     }
 
-    /// Leaves out what earlier attempts have fetched. Called before the first unit.
+    /// Leaves out what earlier attempts have played. Called before the first unit.
     pub(super) fn resume(&mut self, position: HlsPosition) {
         self.follower.resume(*position.main.lock());
         self.position = position;
@@ -94,6 +98,9 @@ impl Segments {
         match &self.renditions {
             Some(Renditions { video_fault, audio_fault, .. }) => {
                 audio_fault.as_ref().or(video_fault.as_ref()).cloned()
+            }
+            None if self.missed_at.is_some_and(|at| at.elapsed() < MISSED_SHOWN_FOR) => {
+                Some(MISSED.to_owned())
             }
             None => self.monitor.fault(),
         }
@@ -106,40 +113,58 @@ impl Segments {
                 return renditions.next().await;
             }
             if let Some(demuxed) = self.demuxer.poll() {
-                self.wait(&demuxed).await;
+                if let Some(dts) = demuxed.dts() {
+                    let due = self.due(dts);
+                    sleep_until(due).await;
+                }
                 return Ok(demuxed);
             }
-            if let Some(segment) = &mut self.segment {
-                match segment.chunk().await? {
-                    Some(bytes) => self.demuxer.handle_input(&bytes)?,
-                    None => {
-                        self.segment = None;
-                        self.demuxer.end_segment()?;
-                    }
-                }
-                self.monitor.check(&mut self.demuxer);
-                continue;
-            }
-            match self.waiting.pop_front() {
-                Some(url) => {
-                    // First, so that a missing segment does not stop the next attempt too.
-                    self.save_position();
-                    self.segment = Some(get_with_retries(url, self.inside).await?);
-                }
-                None if self.ended => {
+
+            let download = self.downloads().recv().await;
+            match download {
+                Some(Download::Renditions { video, audio }) => self.split(video, audio),
+                Some(Download::SegmentStart { number, target }) => self.begin(number, target),
+                Some(Download::Block(bytes)) => self.demuxer.handle_input(&bytes)?,
+                Some(Download::SegmentEnd) => self.demuxer.end_segment()?,
+                Some(Download::Failed(error)) => return Err(error),
+                None => {
                     // Only now is it certain that the last frame is whole.
                     self.demuxer.finish()?;
                     return self.demuxer.poll().ok_or(PullError::Ended);
                 }
-                None => self.look().await?,
             }
+            self.monitor.check(&mut self.demuxer);
         }
     }
 
-    fn save_position(&self) {
-        let waiting = self.waiting.len() as u64;
-        let next = self.follower.next_number().map(|next| next.saturating_sub(waiting));
-        *self.position.main.lock() = next;
+    /// The downloader's output. The first call starts it.
+    fn downloads(&mut self) -> &mut mpsc::Receiver<Download> {
+        self.downloads.get_or_insert_with(|| {
+            let (out, downloads) = mpsc::channel(DOWNLOADS_MAX);
+            let playlist = self.playlist.clone();
+            let downloader =
+                Downloader { playlist, is_chosen: self.is_chosen, follower: self.follower, out };
+            self.downloader.spawn(spawn::boxed(downloader.run(self.inside)));
+            downloads
+        })
+    }
+
+    /// Notes that the segment of this number is played next.
+    fn begin(&mut self, number: u64, target: Duration) {
+        if self.playing.replace(number).is_some_and(|last| number.saturating_sub(last) > 1) {
+            self.missed_at = Some(Instant::now());
+        }
+        *self.position.main.lock() = Some(number.saturating_add(1));
+        self.pace.lock().set_target(target);
+    }
+
+    /// Goes on with separate playlists for video and audio, on one clock.
+    fn split(&mut self, video: Url, audio: Url) {
+        let video = self.rendition(video, &self.position.main);
+        let mut audio = self.rendition(audio, &self.position.audio);
+        audio.began_at = video.began_at;
+        audio.video_pace = Some(Arc::clone(&video.pace));
+        self.renditions = Some(Renditions::fetch(video, audio));
     }
 
     /// The reader of one rendition, which keeps its position in `next`.
@@ -150,65 +175,14 @@ impl Segments {
         reader
     }
 
-    async fn wait(&mut self, demuxed: &Demuxed) {
-        let Some(dts) = demuxed.dts() else { return };
-        let now = u64::try_from(self.began_at.elapsed().as_micros()).unwrap_or(u64::MAX);
-        let due = self.follower.due(proto::time::Instant(now), dts);
-        sleep_until(self.began_at + Duration::from_micros(due.0)).await;
+    /// When a frame is forwarded.
+    fn due(&self, dts: Time) -> Instant {
+        let micros = u64::try_from(self.began_at.elapsed().as_micros()).unwrap_or(u64::MAX);
+        let now = proto::time::Instant(micros);
+        let with_video = self.video_pace.as_ref().and_then(|pace| pace.lock().due_beside(now, dts));
+        let due = with_video.unwrap_or_else(|| self.pace.lock().due(now, dts));
+        self.began_at + Duration::from_micros(due.0)
     }
-
-    /// Reads the playlist when it may have changed.
-    async fn look(&mut self) -> Result<(), PullError> {
-        sleep_until(self.look_at).await;
-        let mut response = get_with_retries(self.playlist.clone(), self.inside).await?;
-        let (base, mut text) = (response.url().clone(), Vec::new());
-        while let Some(bytes) = response.chunk().await? {
-            text.extend_from_slice(&bytes);
-            if text.len() > PLAYLIST_BYTES_MAX {
-                return Err(PlaylistError::NotHls.into());
-            }
-        }
-        let join = |address: &str| base.join(address).map_err(|_| PlaylistError::NotHls);
-        match read_playlist(&String::from_utf8_lossy(&text))? {
-            Playlist::Multivariant { .. } if self.is_chosen => Err(PlaylistError::NotHls.into()),
-            Playlist::Multivariant { stream, audio } => {
-                (self.playlist, self.is_chosen) = (join(&stream)?, true);
-                if let Some(audio) = audio {
-                    let video = self.rendition(self.playlist.clone(), &self.position.main);
-                    let audio = self.rendition(join(&audio)?, &self.position.audio);
-                    self.renditions = Some(Renditions::fetch(video, audio));
-                }
-                Ok(())
-            }
-            Playlist::Media(media) => {
-                for address in self.follower.take(&media) {
-                    self.waiting.push_back(join(address)?);
-                }
-                let now = Instant::now();
-                if !self.waiting.is_empty() {
-                    self.news_at = now;
-                }
-                self.ended = media.ended;
-                self.look_at = now + (media.target / 2).max(LOOK_EVERY_MIN);
-                let is_still = now - self.news_at > STILL_FOR_MAX;
-                if is_still && !self.ended { Err(PullError::Stalled) } else { Ok(()) }
-            }
-        }
-    }
-}
-
-/// Requests a playlist or a segment, and again if the server is busy or does not have it yet.
-async fn get_with_retries(url: Url, inside: bool) -> Result<Response, PullError> {
-    for wait in RETRY_AFTER {
-        match http_get(url.clone(), inside).await {
-            Err(PullError::Status(status))
-                if status.is_server_error() || status == StatusCode::NOT_FOUND => {}
-            Err(PullError::Http(error)) if !error.is_timeout() => {}
-            answer => return answer,
-        }
-        sleep(wait).await;
-    }
-    http_get(url, inside).await
 }
 
 /// Video and audio of a stream that are fetched apart, until this is dropped.
@@ -216,6 +190,7 @@ struct Renditions {
     pieces: mpsc::Receiver<RenditionPiece>,
     video_fault: Option<String>,
     audio_fault: Option<String>,
+    had_audio: bool,
     _tasks: JoinSet<()>,
 }
 
@@ -232,7 +207,7 @@ impl Renditions {
         let mut tasks = JoinSet::new();
         tasks.spawn(spawn::boxed(pass(video, MediaKind::Video, out.clone())));
         tasks.spawn(spawn::boxed(pass(audio, MediaKind::Audio, out)));
-        Self { pieces, video_fault: None, audio_fault: None, _tasks: tasks }
+        Self { pieces, video_fault: None, audio_fault: None, had_audio: false, _tasks: tasks }
     }
 
     async fn next(&mut self) -> Result<Demuxed, PullError> {
@@ -243,11 +218,12 @@ impl Renditions {
                 MediaKind::Video => self.video_fault = fault,
                 MediaKind::Audio => self.audio_fault = fault,
             }
+            self.had_audio |= kind == MediaKind::Audio && demuxed.is_ok();
 
             match demuxed {
-                // It will never be readable; the video is.
+                // Audio that was readable before is worth another attempt; this never was.
                 Err(error @ (PullError::Segment(_) | PullError::Playlist(_)))
-                    if kind == MediaKind::Audio =>
+                    if kind == MediaKind::Audio && !self.had_audio =>
                 {
                     self.audio_fault = Some(format!("the audio cannot be fetched: {error}"));
                 }
@@ -284,9 +260,13 @@ mod tests {
     use tokio::{
         io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
         net::TcpListener,
+        time::timeout,
     };
 
-    use super::{HlsPosition, PullError, Segments};
+    use super::{Duration, HlsPosition, MISSED, PullError, Segments};
+
+    /// A body that is shorter than its response says.
+    const CUT_OFF: &str = "cut off";
 
     async fn answer(listener: &TcpListener, status: u16, body: &str) {
         let mut socket = BufReader::new(listener.accept().await.unwrap().0);
@@ -294,8 +274,31 @@ mod tests {
         while !request.ends_with("\r\n\r\n") {
             assert_ne!(socket.read_line(&mut request).await.unwrap(), 0);
         }
-        let text = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        let length = if body == CUT_OFF { 188 } else { body.len() };
+        let headers = format!("Connection: close\r\nContent-Length: {length}");
+        let text = format!("HTTP/1.1 {status} -\r\n{headers}\r\n\r\n{body}");
         socket.write_all(text.as_bytes()).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn downloads_run_ahead_of_playback_through_bad_answers_and_a_gap_is_a_fault() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/a.m3u8", listener.local_addr().unwrap());
+        let first = "#EXTM3U\n#EXT-X-TARGETDURATION:1\n#EXTINF:1,\na.ts\n";
+        let last = "#EXTM3U\n#EXT-X-MEDIA-SEQUENCE:5\n#EXTINF:1,\nf.ts\n#EXT-X-ENDLIST\n";
+        let mut segments = Segments::new(url.parse().unwrap(), true);
+
+        segments.downloads();
+        // The second empty answer is a playlist; the others are segments.
+        for body in [first, CUT_OFF, "", "", last, ""] {
+            timeout(Duration::from_secs(20), answer(&listener, 200, body)).await.unwrap();
+        }
+        assert_eq!(*segments.position.main.lock(), None, "nothing is played yet");
+
+        let error = segments.next().await.err();
+        assert!(matches!(error, Some(PullError::Ended)), "{error:?}");
+        assert_eq!(*segments.position.main.lock(), Some(6));
+        assert_eq!(segments.left_out().as_deref(), Some(MISSED));
     }
 
     #[tokio::test]

@@ -254,16 +254,28 @@ pub(super) async fn http_get(url: Url, inside: bool) -> Result<Response, PullErr
 
 /// The same from an offset on, if there is one.
 pub(super) async fn http_get_from(
-    mut url: Url,
+    url: Url,
     inside: bool,
     offset: Option<u64>,
 ) -> Result<Response, PullError> {
+    http_get_with(&http_client(inside)?, url, offset).await
+}
+
+/// A client for [`http_get_with`], which keeps its connections between requests.
+pub(super) fn http_client(inside: bool) -> Result<GuardedClient, PullError> {
     let builder = platform_outbound::client_builder()
         .connect_timeout(CONNECTS_WITHIN)
         .read_timeout(SILENT_FOR_MAX);
     // Redirects are followed here, so that each server has the whole time.
-    let client = GuardedClient::new(builder, Reach::direct(inside), 0)?;
+    Ok(GuardedClient::new(builder, Reach::direct(inside), 0)?)
+}
 
+/// As [`http_get_from`], with a client that the caller keeps.
+pub(super) async fn http_get_with(
+    client: &GuardedClient,
+    mut url: Url,
+    offset: Option<u64>,
+) -> Result<Response, PullError> {
     for _ in 0..=REDIRECTS_MAX {
         let request = client.request(Method::GET, url.clone());
         let mut request = request.map_err(|PrivateAddress| PullError::PrivateAddress)?;

@@ -21,6 +21,7 @@ fn each_segment_is_fetched_once_and_who_is_far_behind_begins_again() {
     assert_eq!(new(10, 5), "");
     assert_eq!(new(12, 5), "15 16");
     assert_eq!(new(11, 5), "", "a cache's older copy");
+    assert_eq!(new(0, 0), "", "an empty playlist keeps the position");
     assert_eq!(new(13, 5), "17");
     assert_eq!(new(100, 3), "101 102");
     assert_eq!(new(0, 1), "0", "the server was started anew");
@@ -38,6 +39,17 @@ fn frames_go_on_at_their_pace_and_a_stall_is_not_made_up_for() {
     assert_eq!(due(3_500, 9_040), 3_090, "a little late");
     assert_eq!([due(9_000, 9_080), due(9_000, 9_120)], [10_000, 10_040]);
     assert_eq!(due(10_000, 60_000), 11_000, "a jump");
+}
+
+#[test]
+fn a_late_audio_rendition_catches_up_with_the_video() {
+    let mut video = PlaylistReader::default();
+    video.due(Instant(0), Time::from_ms(60_000));
+
+    let audio = |ms| video.due_beside(Instant(7_000_000), Time::from_ms(ms)).map(|due| due.0);
+    assert_eq!(audio(62_000), Some(3_000_000), "4 s late");
+    assert_eq!(audio(67_000), Some(8_000_000));
+    assert_eq!([audio(0), audio(600_000)], [None, None], "another timeline");
 }
 
 #[test]
