@@ -23,7 +23,7 @@ use tokio::time::sleep;
 use super::{
     PRIVATE_SOURCE, PullError, PullReader, PullUrl, Pulls,
     mp4_file::Mp4Reader,
-    source::{is_web, read_url, resolve_url},
+    source::{PullInput, is_web, read_url, resolve_url},
     worker::PullWorker,
 };
 
@@ -71,7 +71,7 @@ impl IngressSource {
 impl IngressReader {
     /// Whether its units come as fast as a web server can send them.
     const fn needs_pacing(&self) -> bool {
-        matches!(self, Self::Mp4(_) | Self::Stream(PullReader::Flv(_)))
+        matches!(self, Self::Mp4(_) | Self::Stream(PullReader { input: PullInput::Flv(_), .. }))
     }
 
     async fn next(&mut self) -> Result<Demuxed, PullError> {
@@ -119,7 +119,7 @@ impl UrlWorker {
             }
             IngressSource::Stream(url) => {
                 let mut reader = url.open(&self.pulls.dialer, allows_private).await?;
-                if let PullReader::Hls(segments) = &mut reader {
+                if let PullInput::Hls(segments) = &mut reader.input {
                     segments.play_whole();
                 }
                 Ok(IngressReader::Stream(reader))

@@ -14,6 +14,7 @@ mod segments;
 mod source;
 #[cfg(test)]
 mod tests;
+mod watchdog;
 mod worker;
 
 use std::{collections::BTreeMap, fmt, io, path::Path, sync::Arc};

@@ -38,7 +38,7 @@ pub(super) struct HlsPosition {
 }
 
 /// A stream that is pulled by HLS.
-pub struct Segments {
+pub(super) struct Segments {
     playlist: Url,
     /// It was chosen of several.
     is_chosen: bool,

@@ -18,8 +18,12 @@ use live_origin::{
 };
 use platform_outbound::{GuardedClient, PrivateAddress, Reach, ResolveError};
 use reqwest::{Method, Response, StatusCode, Url, header};
+use tokio::time::{Instant, timeout};
 
-use super::segments::Segments;
+use super::{
+    segments::Segments,
+    watchdog::{FRAMELESS_FOR_MAX, FrameWatchdog},
+};
 
 /// A server must be connected and answer within this time.
 const CONNECTS_WITHIN: Duration = Duration::from_secs(10);
@@ -82,6 +86,8 @@ pub enum PullError {
     Ended,
     #[error("the playlist has no new segments")]
     Stalled,
+    #[error("frames of the source have stayed away for {} s", FRAMELESS_FOR_MAX.as_secs())]
+    NoFrames,
     #[error(transparent)]
     Refused(#[from] StreamError),
     #[error("another publisher has taken the stream over")]
@@ -165,29 +171,41 @@ impl PullUrl {
     /// # Errors
     /// The address is not allowed, or its server does not serve the stream.
     pub async fn open(&self, dialer: &Dialer, inside: bool) -> Result<PullReader, PullError> {
+        let input = self.connect(dialer, inside).await?;
+        let watchdog = FrameWatchdog::new(matches!(input, PullInput::Rtsp(_)));
+        Ok(PullReader { input, watchdog })
+    }
+
+    async fn connect(&self, dialer: &Dialer, inside: bool) -> Result<PullInput, PullError> {
         match &self.way {
             PullProtocol::Rtmp(target) => {
                 let at = resolve(&target.host, target.port, inside).await?;
                 let player = rtmp::Player::open(dialer, target.clone(), &at).await?;
-                Ok(PullReader::Rtmp(Box::new(player)))
+                Ok(PullInput::Rtmp(Box::new(player)))
             }
             PullProtocol::Rtsp(url) => {
                 let at = resolve_url(url, inside).await?;
-                Ok(PullReader::Rtsp(Box::new(rtsp::Player::open(dialer, url, &at).await?)))
+                Ok(PullInput::Rtsp(Box::new(rtsp::Player::open(dialer, url, &at).await?)))
             }
             PullProtocol::Flv(url) => {
                 let response = http_get(url.clone(), inside).await?;
-                Ok(PullReader::Flv(Box::new((response, Demuxer::default()))))
+                Ok(PullInput::Flv(Box::new((response, Demuxer::default()))))
             }
             PullProtocol::Hls(url) => {
-                Ok(PullReader::Hls(Box::new(Segments::new(url.clone(), inside))))
+                Ok(PullInput::Hls(Box::new(Segments::new(url.clone(), inside))))
             }
         }
     }
 }
 
 /// An open source stream.
-pub enum PullReader {
+pub struct PullReader {
+    pub(super) input: PullInput,
+    watchdog: FrameWatchdog,
+}
+
+/// The reader of a source's protocol.
+pub(super) enum PullInput {
     /// By RTMP.
     Rtmp(Box<rtmp::Player>),
     /// By RTSP.
@@ -201,11 +219,11 @@ pub enum PullReader {
 impl PullReader {
     /// Why some of the stream is not passed on.
     pub(super) fn left_out(&self) -> Option<String> {
-        match self {
-            Self::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
-            Self::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
-            Self::Hls(segments) => segments.left_out(),
-            Self::Rtsp(player) => player.fault().map(str::to_owned),
+        match &self.input {
+            PullInput::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
+            PullInput::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
+            PullInput::Hls(segments) => segments.left_out(),
+            PullInput::Rtsp(player) => player.fault().map(str::to_owned),
         }
     }
 
@@ -230,6 +248,21 @@ impl PullReader {
 
     /// The next piece of the stream.
     pub(super) async fn next_demuxed(&mut self) -> Result<Demuxed, PullError> {
+        // Segments may be longer than the watchdog waits; their playlist is watched instead.
+        if matches!(self.input, PullInput::Hls(_)) {
+            return self.input.next().await;
+        }
+
+        let asked_at = Instant::now();
+        let piece = timeout(self.watchdog.remaining(), self.input.next()).await;
+        let piece = piece.map_err(|_| PullError::NoFrames)??;
+        self.watchdog.handle_piece(&piece, asked_at.elapsed());
+        Ok(piece)
+    }
+}
+
+impl PullInput {
+    async fn next(&mut self) -> Result<Demuxed, PullError> {
         match self {
             Self::Rtmp(player) => player.next().await?.ok_or(PullError::Ended),
             Self::Rtsp(player) => player.next().await?.ok_or(PullError::Ended),

@@ -23,7 +23,7 @@ use tokio::{
 use super::{
     seal::{Sealed, SealingKeys},
     segments::HlsPosition,
-    source::{PullError, PullReader, PullUrl},
+    source::{PullError, PullInput, PullUrl},
 };
 
 /// Faults are cut to this length: they may quote the other server.
@@ -141,7 +141,7 @@ impl PullWorker {
         publisher: &mut Option<Publisher>,
     ) -> Result<(), PullError> {
         let mut reader = source.open(&self.dialer, *self.allows_private.get()).await?;
-        if let PullReader::Hls(segments) = &mut reader {
+        if let PullInput::Hls(segments) = &mut reader.input {
             segments.resume(position.clone());
         }
 
