@@ -69,9 +69,7 @@ impl StreamRegistry {
         stream: &StreamName,
         input: Input,
     ) -> Result<Publisher, StreamError> {
-        if let Some(check) = self.shared.source_limit.get() {
-            check(self, stream).map_err(StreamError::Refused)?;
-        }
+        self.check_source(stream)?;
 
         let version = self.shared.failovers.version.load(Ordering::Relaxed);
         let mut publisher = self.acquire(&self.destination(stream, input)).await?;
@@ -83,6 +81,15 @@ impl StreamRegistry {
             moved: Mutex::new(None),
         }));
         Ok(publisher)
+    }
+
+    /// Checks that the stream's application may have an encoder or a pull publish it.
+    ///
+    /// # Errors
+    /// [`StreamError::Refused`].
+    pub fn check_source(&self, stream: &StreamName) -> Result<(), StreamError> {
+        let Some(check) = self.shared.source_limit.get() else { return Ok(()) };
+        check(self, stream).map_err(StreamError::Refused)
     }
 
     /// How the encoder of an input is connected, on whichever node.

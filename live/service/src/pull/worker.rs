@@ -140,13 +140,18 @@ impl PullWorker {
         position: &HlsPosition,
         publisher: &mut Option<Publisher>,
     ) -> Result<(), PullError> {
+        // A pull that would be refused leaves its source alone.
+        let name = StreamName::from(stream);
+        self.registry.check_source(&name)?;
+        self.registry.check_ban(&name)?;
+
         let mut reader = source.open(&self.dialer, *self.allows_private.get()).await?;
         if let PullInput::Hls(segments) = &mut reader.input {
             segments.resume(position.clone());
         }
 
         let mut demuxed = reader.next_demuxed().await?;
-        let publisher = publisher.insert(self.acquire(&stream.into()).await?);
+        let publisher = publisher.insert(self.acquire(&name).await?);
         tracing::info!(%stream, %source, "pull connected");
         state.send_replace(PullState::Live);
         let mut left_out = None;
