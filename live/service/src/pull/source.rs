@@ -33,7 +33,8 @@ const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
 const REDIRECTS_MAX: usize = 5;
 /// Longest address.
 const URL_BYTES_MAX: usize = 2_048;
-const NO_SOURCE: &str = "source is neither rtmp://, rtmps://, rtsp://, rtsps:// nor an address of FLV or HLS by http:// or https://";
+const NO_SOURCE: &str = "source is neither rtmp://, rtmps://, rtsp://, rtsps:// nor an \
+                         http:// or https:// address of a .flv or .m3u8, without name and password";
 
 /// The address of a stream of another server. What it prints is without the stream's name and what
 /// follows: that is most often a secret.
