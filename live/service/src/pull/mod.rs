@@ -1,8 +1,9 @@
 //! Stream pulls from other servers: jobs that are started on request and retried until stopped.
 //!
-//! Codemap: `worker` the job; `seal` encryption of its URL; `source` URLs and readers; `segments`
-//! HLS; `http` the endpoints; `ingress_url` the pulls of ingresses, which may also play an
-//! `mp4_file` that is a `remote_file`; this file starts, lists and ends the jobs.
+//! Codemap: `worker` the job; `seal` encryption of its URL; `source` URLs and readers; `watchdog`
+//! sources without frames; `downloader` and `segments` HLS; `http` the endpoints; `ingress_url` the
+//! pulls of ingresses, which may also play an `mp4_file` that is a `remote_file`; this file
+//! starts, lists and ends the jobs.
 
 mod downloader;
 mod http;

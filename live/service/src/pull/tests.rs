@@ -89,6 +89,18 @@ async fn streams_are_fetched_by_rtmp_and_by_http_until_somebody_ends_that() {
 }
 
 #[tokio::test]
+async fn a_refused_pull_does_not_ask_its_source() {
+    let server = Server::new().await;
+    let data = tempfile::tempdir().unwrap();
+    let (pulls, here) = open(&memory_log().1, data.path(), "secret", true);
+    here.limit_sources(|_, _| Err("the application was removed".to_owned()));
+
+    // The source would answer that it has no such stream.
+    assert_eq!(begin(&pulls, &server.url("show")).await, StartResult::Started);
+    fails(&pulls, "was removed").await;
+}
+
+#[tokio::test]
 async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
     let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
     let (pulls, _) = open(&memory_log().1, data.path(), "secret", true);
