@@ -145,14 +145,9 @@ const MODERATOR: &[(&str, Grants)] = &[
     ("RoomService/RemoveParticipant", EVERY_ROOM),
 ];
 
-/// Refused to every role: what these make does not record its operator, so it would go on working
-/// for one who has left. The console uses none of them.
-pub(crate) const OUTLASTING: &[&str] = &[
-    "POST /v1/groups/{group}/link",
-    "POST /v1/join-tokens",
-    "POST /v1/scheduled",
-    "PUT /v1/push/targets/{device}",
-];
+/// Refused to every role: the target would go on getting a user's messages after the operator has
+/// left.
+pub(crate) const REGISTER_PUSH_TARGET: &str = "PUT /v1/push/targets/{device}";
 
 /// Whether a request would do something that others take for a user's own doing. Reading and ending
 /// logins use `as` only to name the account.

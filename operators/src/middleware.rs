@@ -112,7 +112,7 @@ fn admit(
     signed_in: SignedIn,
     rights_since_s: u64,
 ) -> Result<(), Error> {
-    if access::OUTLASTING.contains(&action) {
+    if action == access::REGISTER_PUSH_TARGET {
         let message = "no role may do this, since it would outlast the operator; use an API key";
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
     }

@@ -10,8 +10,8 @@ pub(crate) struct History {
     /// The days for which a participant's session is kept after it has ended. 0 turns the history
     /// off, and deletes the sessions that have ended.
     pub(crate) retention_days: u16,
-    /// The most sessions that are kept; those that ended first give way. Each takes about 3 KB on
-    /// every node.
+    /// The most sessions that are kept; those that ended first give way, beginning with a meeting
+    /// or an identity that has over a tenth. Each takes about 3 KB on every node.
     pub(crate) sessions_max: u32,
     /// Whether the end of a call causes the webhook `call_summary`.
     pub(crate) webhook: bool,

@@ -111,7 +111,7 @@ fn a_moderator_is_refused_on_every_route_that_is_not_listed() {
 }
 
 #[test]
-fn an_admin_makes_no_push_target_join_token_group_link_or_scheduled_message() {
+fn an_admin_removes_push_targets_but_registers_none() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         add_operator(&node, "lead", "admin").await;
@@ -119,11 +119,8 @@ fn an_admin_makes_no_push_target_join_token_group_link_or_scheduled_message() {
 
         for (action, is_refused) in [
             ("PUT /v1/push/targets/phone?as=ada", true),
-            ("POST /v1/join-tokens", true),
-            ("POST /v1/groups/staff/link", true),
-            ("POST /v1/scheduled?as=ada", true),
             ("DELETE /v1/push/targets/phone?as=ada", false),
-            ("DELETE /v1/groups/staff/link", false),
+            ("POST /v1/join-tokens", false),
         ] {
             assert_eq!(lacks_role(&admin, action).await, is_refused, "{action}");
         }
