@@ -80,7 +80,8 @@ async function soak({ later }) {
     await crowd.progress("after the kills", crowd.people, 1);
   }
   for (const [index, machine] of fleet.machines.entries()) {
-    faults.push(...leaks(held[0][index], held.at(-1)[index]).map((leak) => `${machine}: ${leak}`));
+    const leaked = leaks(held[0][index], held.at(-1)[index], PERIODS * PERIOD_MINUTES);
+    faults.push(...leaked.map((leak) => `${machine}: ${leak}`));
   }
 
   await Promise.all([traffic.close(), writers.stop()]);

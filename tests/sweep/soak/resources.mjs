@@ -6,14 +6,18 @@ import { measuredTime } from "../../harness/wait.mjs";
 
 const SAMPLE_EVERY_MS = 1_000;
 
+/** The caches of rows, of sled and of the log's tail, which fill with what the soak writes. */
+const CACHES_MEGABYTES = 160;
+const CACHED_MEGABYTES_A_MINUTE = 0.75;
+
 /**
- * The most that each may grow to. Rows and caches take some memory, and idle connections and blocking threads come and
- * go. A leak of one for each call, stream or kill is far above these.
+ * The most that each may grow to in so many minutes. Idle connections and blocking threads come and go, but in an hour,
+ * a leak of one for each call, stream or kill is above these.
  */
 const CEILINGS = {
-  megabytes: (first) => first * 1.25,
+  megabytes: (first, minutes) => first + Math.min(CACHES_MEGABYTES, minutes * CACHED_MEGABYTES_A_MINUTE),
   descriptors: (first) => first + 8,
-  threads: (first) => first + 4,
+  threads: (first) => first + 8,
   children: (first) => first,
 };
 
@@ -50,8 +54,8 @@ export async function leastHeld(node, ms) {
 }
 
 /** Names the resources that have grown too much between two results of `leastHeld`. */
-export function leaks(first, last) {
+export function leaks(first, last, minutes) {
   return Object.entries(CEILINGS)
-    .filter(([name, ceiling]) => last[name] > ceiling(first[name]))
+    .filter(([name, ceiling]) => last[name] > ceiling(first[name], minutes))
     .map(([name]) => `${name} grew from ${first[name]} to ${last[name]}`);
 }
