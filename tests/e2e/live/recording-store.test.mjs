@@ -189,6 +189,7 @@ scenario("another node uploads the file of a node that died before the bucket an
   const [other, , writer] = cluster.all;
   await recordBriefly(writer, stream, later);
   const { name, bytes } = await hears("recording_finished", stream);
+  assert.equal((await ask(other, "DELETE", "/recordings/earlier.mp4")).status, 503, "the bucket may have it");
   await writer.end("SIGKILL");
   await store.start();
   assert.equal((await hears("recording_stored", stream)).location, `s3://lives/calls/${name}`);

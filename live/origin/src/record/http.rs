@@ -16,6 +16,7 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use storage_io::Bucket;
 
 use super::{
     Label, RecordedFile, Recordings, RecordingsInner, download, location::retry_if_moved,
@@ -157,6 +158,7 @@ impl Recordings {
                     here.or_else(missing).map_err(|error| failed(&error))?;
                     store.delete(name).await
                 }
+                (_, Err(error)) if !Bucket::is_refusal(&error) => return Err(unavailable(&error)),
                 (Ok(()), Err(error)) => missing(error),
                 (Err(error), Err(_)) => Err(error),
             },
@@ -234,6 +236,12 @@ fn missing(error: io::Error) -> io::Result<()> {
 /// Nothing but recordings is ever looked for on the disk.
 fn known(name: &str) -> Result<(), Error> {
     if is_name(name) { Ok(()) } else { Err(Error::not_found()) }
+}
+
+fn unavailable(error: &io::Error) -> Error {
+    tracing::warn!(%error, "the bucket of recordings does not answer");
+    let code = ErrorCode::StorageUnavailable;
+    Error::new(StatusCode::SERVICE_UNAVAILABLE, code, code.text())
 }
 
 pub(super) fn failed(error: &io::Error) -> Error {

@@ -76,7 +76,7 @@ async fn own_name(shared: &RecordingsInner, store: &Bucket, claim: Claim) -> io:
     let bytes = tokio::fs::metadata(&path).await?.len();
     // An object of the same size is this file, whose marker was not written. Write-only credentials
     // see no objects.
-    let is_taken = store.len(&name).await.is_ok_and(|there| there != bytes);
+    let is_taken = store.len_if_visible(&name).await?.is_some_and(|there| there != bytes);
     if !is_taken {
         return Ok(claim);
     }

@@ -298,6 +298,18 @@ impl Bucket {
         Ok(self.find(name, |key| async move { self.objects.head(&key).await }).await?.size)
     }
 
+    /// As [`Self::len`], to ask before a write. `None`: the file is absent, or the store refuses to
+    /// tell, as S3 does for an absent file unless the credentials may list.
+    ///
+    /// # Errors
+    /// The store does not answer, so the file may be there.
+    pub async fn len_if_visible(&self, name: &str) -> io::Result<Option<u64>> {
+        match self.len(name).await {
+            Err(error) if Self::is_refusal(&error) => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
     /// A part of a file, from a byte to the one before another, piece by piece.
     pub fn read(
         &self,
@@ -435,6 +447,8 @@ mod tests {
             match uri.path() {
                 "/calls/new" | "/127/calls/old" => (StatusCode::OK, "bytes"),
                 "/calls/lost" => (StatusCode::NOT_FOUND, ""),
+                // A failure that the client does not retry, unlike 503.
+                "/calls/failing" => (StatusCode::BAD_REQUEST, ""),
                 _ => (StatusCode::FORBIDDEN, ""),
             }
         });
@@ -454,6 +468,10 @@ mod tests {
 
         assert_eq!(bucket.len("old").await.unwrap(), 5);
         assert_eq!(bucket.len("lost").await.unwrap_err().kind(), io::ErrorKind::NotFound);
+        for (name, bytes) in [("new", Some(5)), ("lost", None), ("forbidden", None)] {
+            assert_eq!(bucket.len_if_visible(name).await.unwrap(), bytes, "{name}");
+        }
+        assert!(bucket.len_if_visible("failing").await.is_err());
         bucket.delete("new").await.unwrap();
         assert!(bucket.delete("forbidden").await.is_err());
     }

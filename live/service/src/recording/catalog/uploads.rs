@@ -128,7 +128,7 @@ impl Uploader<'_> {
 
     /// Whether the bucket has another file of this name. Write-only credentials see no objects.
     async fn is_name_taken(&self, file: &RecordedFile, sha256: &[u8; 32]) -> io::Result<bool> {
-        let Ok(bytes) = self.bucket.len(&file.name).await else { return Ok(false) };
+        let Some(bytes) = self.bucket.len_if_visible(&file.name).await? else { return Ok(false) };
         if bytes != file.bytes {
             return Ok(true);
         }
