@@ -212,4 +212,8 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   assert.ok((await fetch(`${store.url}/lives/new/talk.mp4`, { method: "PUT", headers: { authorization }, body: "cut" })).ok);
   const again = ["restore", folder, "--data", join(cluster.dir, "again")];
   assert.match(await succeeds(again, restoring(folder, restored)[1]), /^warning: .*talk\.mp4 is shorter than in the backup/m);
+
+  assert.ok((await fetch(`${store.url}/lives/old/talk.mp4`, { method: "DELETE", headers: { authorization } })).ok);
+  assert.ok((await exported("old", { method: "DELETE" })).ok);
+  assert.match(await succeeds(["backup", "--url", node.http, "--to", folder, "--keep", "14"]), /^warning: .*the new one has none/m);
 });

@@ -49,6 +49,7 @@ pub(super) async fn prune(
     let files = new.needs().await.context(NOT_WHOLE)?;
     if expects_uploaded && !has_uploaded(&files) && !location.list(UPLOADED).await?.is_empty() {
         kept.extend(take_last_with_uploaded(&mut old).await);
+        warn_of_missing_uploaded(&kept).await;
     }
     if !old.is_empty() {
         let faults = new.verify_as_stored(&to_verify(location, &files, &old).await).await?;
@@ -102,7 +103,7 @@ async fn split_kept(
             foreign += 1;
             kept.push(stored);
         } else if still_wanted > 0 {
-            still_wanted -= usize::from(stored.backup.was_good());
+            still_wanted -= usize::from(stored.backup.was_good() && is_readable(&stored).await);
             kept.push(stored);
         } else {
             old.push(stored);
@@ -119,19 +120,35 @@ async fn split_kept(
     Ok((kept, old))
 }
 
+/// Whether a backup's own files are still sound. Its shared files are not read.
+async fn is_readable(stored: &Stored) -> bool {
+    // `needs` reads the rows of a plain backup only.
+    stored.needs().await.is_ok()
+        && (stored.backup.encoding.is_plain()
+            || stored.verify_as_stored(&[]).await.is_ok_and(|faults| faults.is_empty()))
+}
+
 /// A wiped bucket, or a node without `live.store`, must not cost the last copy of the recordings.
 async fn take_last_with_uploaded(old: &mut Vec<Stored>) -> Option<Stored> {
     for index in (0..old.len()).rev() {
         if old.get(index)?.needs().await.is_ok_and(|files| has_uploaded(&files)) {
-            let last = old.remove(index);
-            warn(&format!(
-                "the backup {} stays, because it has recordings of the bucket and the new one has none. Check the node's live.store and its bucket. If they were deleted on purpose, back up once with --skip-uploaded",
-                last.backup.name
-            ));
-            return Some(last);
+            return Some(old.remove(index));
         }
     }
     None
+}
+
+/// Names the first of the `kept` backups that has recordings.
+async fn warn_of_missing_uploaded(kept: &[Stored]) {
+    for stored in kept {
+        if stored.needs().await.is_ok_and(|files| has_uploaded(&files)) {
+            warn(&format!(
+                "the backup {} stays, because it has recordings of the bucket and the new one has none. Check the node's live.store and its bucket. If they were deleted on purpose, back up with --skip-uploaded until that backup is gone",
+                stored.backup.name
+            ));
+            return;
+        }
+    }
 }
 
 fn has_uploaded(files: &[SharedFile]) -> bool {

@@ -10,7 +10,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use super::{
-    catalog::Catalog,
+    catalog::{Catalog, OwnFile},
     contents::{Contents, Source},
     create::commit,
     encoding::{Encoder, Identities},
@@ -218,6 +218,19 @@ async fn only_confirmed_and_whole_backups_count_as_kept() {
     ];
     vault.prune(2, false).await.unwrap();
     assert_eq!(vault.names().await, kept);
+}
+
+#[tokio::test]
+async fn a_backup_that_has_lost_one_of_its_own_files_does_not_count_as_kept() {
+    for file in [OwnFile::Rows, OwnFile::Uploaded, OwnFile::Files, OwnFile::Manifest] {
+        let vault = Vault::new();
+        let kept = [vault.add(1, &[]).await, vault.add(2, &[]).await, vault.add(3, &[]).await];
+        let key = file.key(&kept[1], vault.encoder.encoding());
+        fs::remove_file(vault.folder.path().join(&key)).unwrap();
+
+        vault.prune(2, false).await.unwrap();
+        assert_eq!(vault.names().await, kept, "{key}");
+    }
 }
 
 #[tokio::test]
