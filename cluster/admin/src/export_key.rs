@@ -11,6 +11,11 @@ pub(crate) fn is_export(key: &str, has_own_folder: bool) -> bool {
     has_extension(key, &EXTENSIONS) && (has_own_folder || !key.contains('/'))
 }
 
+/// Whether only the lack of such a folder keeps this key from counting as an export.
+pub(crate) fn is_skipped(key: &str, has_own_folder: bool) -> bool {
+    is_export(key, true) && !is_export(key, has_own_folder)
+}
+
 /// Whether a running egress may write this key again and again.
 pub(crate) fn is_rewritten(key: &str) -> bool {
     has_extension(key, &["m3u8", "jpeg"])
@@ -34,7 +39,13 @@ fn has_extension(key: &str, extensions: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{decode, encode, is_export};
+    use super::{decode, encode, is_export, is_skipped};
+
+    #[test]
+    fn only_media_files_in_folders_of_a_shared_bucket_count_as_skipped() {
+        assert!(is_skipped("shop/a.mp4", false) && !is_skipped("shop/a.mp4", true));
+        assert!(!is_skipped("a.mp4", false) && !is_skipped("shop/notes.txt", false));
+    }
 
     #[test]
     fn exports_have_folders_and_any_characters() {

@@ -202,6 +202,9 @@ pub(crate) struct UploadedPage {
     /// The other files of egresses, whose names may have folders and any characters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) exports: Vec<UploadedRecording>,
+    /// How many media files in folders this page leaves out because `live.store.folder` is empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) skipped: Option<usize>,
     /// The `after` of the next page; `None` at the end.
     pub(crate) next: Option<String>,
 }

@@ -30,7 +30,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Admin,
     api::{AdminApi, Refusal, answers_accepted},
-    export_key::{self, is_export},
+    export_key::{self, is_export, is_skipped},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
     routes::{RETRY_AFTER, listed, refused, unchanged},
 };
@@ -279,13 +279,15 @@ async fn uploaded(
     let listed = bucket.list("", &after, UPLOADED_PAGE_MAX).await.map_err(of_bucket)?;
     let last = listed.last().filter(|_| listed.len() == UPLOADED_PAGE_MAX);
     let next = last.map(|last| export_key::encode(&last.name));
+    let skipped = listed.iter().filter(|file| is_skipped(&file.name, bucket.has_folder())).count();
+    let skipped = (skipped > 0).then_some(skipped);
 
     let (recordings, exports) = listed
         .into_iter()
         .filter(|file| is_name(&file.name) || is_export(&file.name, bucket.has_folder()))
         .map(|file| UploadedRecording { name: file.name, bytes: file.bytes, tag: file.tag })
         .partition(|file| is_name(&file.name));
-    Ok(Json(UploadedPage { recordings, exports, next }))
+    Ok(Json(UploadedPage { recordings, exports, skipped, next }))
 }
 
 async fn uploaded_recording(

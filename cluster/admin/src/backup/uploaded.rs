@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use anyhow::Context as _;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use storage_io::Bucket;
@@ -59,6 +60,7 @@ impl UploadedRecordings {
     ) -> anyhow::Result<()> {
         let progress = Progress::default();
         let mut after = Some(String::new());
+        let mut skipped = 0;
 
         while let Some(last) = after {
             // A bucket that cannot be listed must not cost the backup of everything else.
@@ -71,6 +73,7 @@ impl UploadedRecordings {
                 }
             };
             after = page.next;
+            skipped += page.skipped.unwrap_or(0);
 
             for recording in page.recordings.into_iter().chain(page.exports) {
                 let saved = quantity(self.recordings.len(), "recording");
@@ -83,6 +86,15 @@ impl UploadedRecordings {
                     }
                 }
             }
+        }
+
+        drop(progress);
+        // This is no omission, because the files may be another program's.
+        if skipped > 0 {
+            warn(&format!(
+                "this backup leaves out {} in folders of the bucket, because live.store.folder is empty. Outputs of egresses there need a backup of their own",
+                quantity(skipped, "media file")
+            ));
         }
         Ok(())
     }
@@ -113,7 +125,8 @@ impl UploadedRecordings {
                 continue;
             };
             // A recording that is there may be a longer version, or a later one of that name.
-            if let Ok(bytes) = bucket.len(&recording.name).await {
+            let found = bucket.len_if_visible(&recording.name).await;
+            if let Some(bytes) = found.with_context(|| format!("restoring {}", recording.name))? {
                 if bytes < recording.bytes {
                     warn(&format!(
                         "{} is shorter than in the backup, and was left as it is. If it is damaged, delete it and restore again into an empty data folder",
