@@ -34,6 +34,12 @@ pub(crate) fn find(config: &Config) -> Vec<String> {
         ));
     }
 
+    if config.source.ignores("key_grants") {
+        defects.push(
+            "[key_grants] in keys_file limits no key: move it to the configuration file".to_owned(),
+        );
+    }
+
     // A bare name is looked up in PATH.
     let worker = &config.egress.worker;
     let is_program = || worker.is_file() && access(worker, Access::EXEC_OK).is_ok();

@@ -7,6 +7,7 @@ use figment::{
     Figment,
     error::{Actual, Kind},
     providers::{Format as _, Toml},
+    value::Dict,
 };
 
 /// The configuration file of the Debian package.
@@ -48,6 +49,24 @@ pub(super) fn keys(
     let keys = keys.with_context(|| format!("reading keys_file {}", file.display()))?;
     anyhow::ensure!(!keys.is_empty(), "keys_file {} has no key", file.display());
     Ok(keys)
+}
+
+/// The entries that stand beside `[keys]` in `keys_file` and have no effect. The file may be a
+/// whole configuration, so those that one of `settings` has as well are left out.
+pub(super) fn ignored_beside_keys(
+    file: &Path,
+    settings: [&Figment; 2],
+) -> anyhow::Result<Vec<String>> {
+    let text = read("keys_file", file)?;
+    // Lines of `name: secret` are not TOML, and have no other entries.
+    let mut entries: Dict = Figment::from(Toml::string(&text)).extract().unwrap_or_default();
+    if entries.remove("keys").is_none() {
+        return Ok(Vec::new());
+    }
+    for given in settings {
+        entries.retain(|name, value| !given.find_value(name).is_ok_and(|given| given == *value));
+    }
+    Ok(entries.into_keys().collect())
 }
 
 /// An error without the value or the line that it quotes.

@@ -30,9 +30,21 @@ pub(super) fn parse(
                 "The line of API key {name:?} is not read as YAML: quotes, braces, commas and comments are part of its name and secret. If that is meant, write the key as TOML."
             ));
         }
-        keys.insert(name.to_owned(), secret.to_owned());
+        warnings.extend(insert(&mut keys, name, secret));
     }
     Ok(keys)
+}
+
+/// Adds a key, and returns a warning if that replaces another secret.
+pub(super) fn insert(
+    keys: &mut BTreeMap<String, String>,
+    name: &str,
+    secret: &str,
+) -> Option<String> {
+    let earlier = keys.insert(name.to_owned(), secret.to_owned())?;
+    (earlier != secret).then(|| {
+        format!("API key {name:?} has two secrets, and only the later one works. Give each its own name, or remove the earlier one.")
+    })
 }
 
 /// A generated secret may begin with `#`, so only one that stands apart is surely a comment.
@@ -62,6 +74,14 @@ mod tests {
         assert_eq!(keys, [("a".into(), "b#:".into()), ("c".into(), "null and d".into())].into());
         assert!(warnings.is_empty(), "{warnings:?}");
         assert!(parse("nonsense", &mut warnings).is_err());
+    }
+
+    #[test]
+    fn a_second_secret_of_one_name_wins_with_a_warning() {
+        let mut warnings = Vec::new();
+        let keys = parse("a: b\na: b\na: c", &mut warnings).unwrap();
+        assert_eq!(keys, [("a".into(), "c".into())].into());
+        assert!(matches!(&warnings[..], [one] if one.contains("two secrets")), "{warnings:?}");
     }
 
     #[test]

@@ -78,6 +78,15 @@ pub(crate) struct Source {
     pub(crate) flags: Flags,
     /// Warnings about how the text was written, which its values no longer show.
     warnings: Vec<String>,
+    /// The top-level entries of `keys_file` that have no effect.
+    ignored: Vec<String>,
+}
+
+impl Source {
+    /// Whether this section stands in `keys_file`, where it has no effect.
+    pub(crate) fn ignores(&self, section: &str) -> bool {
+        self.ignored.iter().any(|name| name == section)
+    }
 }
 
 impl Config {
@@ -128,11 +137,12 @@ impl Config {
         let defaults = Figment::from(Serialized::defaults(Self::default()));
         let known: Dict = defaults.extract().context("reading the defaults")?;
         let mut figment = defaults;
+        let mut written = Figment::new();
         // A variable that a template left empty names no file.
         let file = file.filter(|file| !file.as_os_str().is_empty());
         if let Some(file) = file {
             // The library's errors do not say why a file is unreadable.
-            files::read("configuration file", file)?;
+            written = Figment::from(Toml::string(&files::read("configuration file", file)?));
             figment = figment.merge(CurrentKeys(Toml::file_exact(file)));
         }
         figment = figment.merge(CurrentKeys(environment::Variables { known: &known }));
@@ -144,9 +154,12 @@ impl Config {
             config.log.level = level;
         }
         let mut warnings = Vec::new();
+        let mut ignored = Vec::new();
         if !config.keys_file.as_os_str().is_empty() {
             let folder = file.and_then(Path::parent).unwrap_or_else(|| Path::new(""));
-            for (key, secret) in files::keys(&folder.join(&config.keys_file), &mut warnings)? {
+            let keys_file = folder.join(&config.keys_file);
+            ignored = files::ignored_beside_keys(&keys_file, [&written, &figment])?;
+            for (key, secret) in files::keys(&keys_file, &mut warnings)? {
                 if *config.keys.entry(key.clone()).or_insert_with(|| secret.clone()) != secret {
                     bail!("API key {key:?} has one secret in [keys] and another in keys_file");
                 }
@@ -154,9 +167,12 @@ impl Config {
         }
         if let Ok(keys) = std::env::var("STOA_KEYS") {
             let keys = key_lines::parse(&keys, &mut warnings).context("reading STOA_KEYS")?;
-            config.keys.extend(keys);
+            for (name, secret) in keys {
+                warnings.extend(key_lines::insert(&mut config.keys, &name, &secret));
+            }
         }
-        config.source = Source { file: file.map(Path::to_owned), flags: flags.clone(), warnings };
+        config.source =
+            Source { file: file.map(Path::to_owned), flags: flags.clone(), warnings, ignored };
         config.override_by(flags);
         config.key_history = config.key_history.with(&config.keys_of_cluster());
         Ok(config)
@@ -167,6 +183,12 @@ impl Config {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = secrets::warnings(self);
         warnings.extend_from_slice(&self.source.warnings);
+        if !self.source.ignored.is_empty() {
+            warnings.push(format!(
+                "Only [keys] is read from keys_file, so this is ignored there: {}. Settings belong in the configuration file, and API keys below [keys].",
+                self.source.ignored.join(", ")
+            ));
+        }
         // Only an edge has no API keys.
         warnings.extend(self.key_settings().warning().filter(|_| !self.keys.is_empty()));
         warnings.extend(self.log.filter().ok().and_then(|filter| filter.warning));
@@ -238,6 +260,9 @@ impl Config {
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
         self.key_settings().check()?;
+        if self.source.ignores("applications") {
+            bail!("[applications] in keys_file limits no key: move it to the configuration file");
+        }
         self.check_applications()?;
         self.log.filter()?;
         if self.port_base == 0 || self.port_base > u16::MAX - 32 {

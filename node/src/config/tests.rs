@@ -194,6 +194,30 @@ fn a_keys_file_is_read_as_people_write_it() {
 }
 
 #[test]
+fn what_has_no_effect_in_a_keys_file_is_named() {
+    let dir = tempfile::tempdir().unwrap();
+    let [main, keys] = ["stoa.toml", "keys.toml"].map(|name| dir.path().join(name));
+    let pointer = "keys_file = 'keys.toml'";
+    std::fs::write(&main, pointer).unwrap();
+    let read = |file: &Path, beside: &str| {
+        std::fs::write(&keys, format!("{beside}\n[keys]\na = 'b'\nc = 'd'")).unwrap();
+        Config::load(Some(file), Flags::default())
+    };
+
+    let error = read(&main, "applications.shop.keys = ['c']").unwrap_err().to_string();
+    assert!(error.contains("[applications] in keys_file"), "{error}");
+    let grants = "key_grants.c = ['roomJoin']";
+    assert_eq!(crate::defects::find(&read(&main, grants).unwrap()).len(), 1);
+
+    let config = read(&main, "above = 'hunter2'\nchat.sign_up = true").unwrap();
+    assert!(config.warnings().concat().contains("ignored there: above, chat."));
+    assert_eq!(crate::defects::find(&config), [""; 0]);
+
+    let whole = read(&keys, &format!("{pointer}\n{grants}\nchat.sign_up = true")).unwrap();
+    assert_eq!(whole.source.ignored, [""; 0]);
+}
+
+#[test]
 fn turning_tls_on_or_off_and_moving_its_port_need_a_restart() {
     let [off, on] = ["", "tls.domains = ['a.test']"].map(|text| load(text).unwrap());
     assert_eq!(off.changes(&on).unwrap(), ["tls.domains"]);
