@@ -460,10 +460,26 @@ fn reject_unknown(figment: &Figment, known: &Dict) -> anyhow::Result<()> {
         bail!("unknown configuration key {path} (from the variable {variable}){}", hint(meant));
     }
 
+    if let Some(advice) = instead_of_livekit_key(&path) {
+        bail!("unknown configuration key {path}; {advice}");
+    }
+
     // `port` is more likely `port_base` cut short than another section's key.
     let is_cut_short = nearest.as_ref().is_some_and(|nearest| nearest.starts_with(&path));
     let meant = if is_cut_short { nearest } else { in_other_section(&path, known).or(nearest) };
     bail!("unknown configuration key {path}{}", hint(meant))
+}
+
+/// Advice for those of `livekit.yaml`'s keys whose nearest name would mislead.
+fn instead_of_livekit_key(path: &str) -> Option<&'static str> {
+    Some(match path {
+        "redis" | "psrpc" | "signal_relay" => "remove it, as nodes form a cluster by themselves",
+        "prometheus_port" => "/metrics is on the HTTP port",
+        "rtc.use_external_ip" => "rtc.stun_servers finds the public address",
+        "rtc.turn_servers" => "did you mean rtc.ice_servers?",
+        "rtc.port_range_start" | "rtc.port_range_end" => "the media ports follow from port_base",
+        _ => return None,
+    })
 }
 
 /// Where a key belongs that has a right name, unless many sections have that name.

@@ -218,6 +218,12 @@ fn what_has_no_effect_in_a_keys_file_is_named() {
 }
 
 #[test]
+fn a_key_of_livekit_is_answered_with_what_takes_its_place() {
+    let error = load("rtc.use_external_ip = true").unwrap_err().to_string();
+    assert!(error.contains("rtc.stun_servers"), "{error}");
+}
+
+#[test]
 fn turning_tls_on_or_off_and_moving_its_port_need_a_restart() {
     let [off, on] = ["", "tls.domains = ['a.test']"].map(|text| load(text).unwrap());
     assert_eq!(off.changes(&on).unwrap(), ["tls.domains"]);
