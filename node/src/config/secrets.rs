@@ -26,6 +26,16 @@ const WELL_KNOWN: [&str; 12] = [
     "secret",
     "yoursecret",
 ];
+/// Parts of the examples in this and earlier manuals, written like [`WELL_KNOWN`].
+const EXAMPLE_PHRASES: [&str; 7] = [
+    "32bytesforyou",
+    "32bytesfortheshop",
+    "replacethis",
+    "replacewith",
+    "thecurrentkey",
+    "thepreviouskey",
+    "thesameoneverynode",
+];
 /// What a template leaves where a variable was to be.
 const UNFILLED: [&str; 5] = ["${", "{{", "$(", "<%", "openssl rand"];
 
@@ -58,6 +68,21 @@ fn secrets(config: &Config) -> Vec<Secret<'_>> {
         .collect()
 }
 
+/// Those whose own sections say how long they must be, and whether they may be empty.
+fn other_secrets(config: &Config) -> Vec<Secret<'_>> {
+    let mut all = vec![
+        ("library.secret".to_owned(), config.library.secret.as_str()),
+        ("live.srt_passphrase".to_owned(), config.live.srt_passphrase.0.as_str()),
+    ];
+    for key in &config.library.play.keys {
+        all.push(("a key of library.play.keys".to_owned(), key.as_str()));
+    }
+    for carrier in &config.sms.carriers {
+        all.push(("sms.carriers.callback_secret".to_owned(), carrier.callback_secret.as_str()));
+    }
+    all
+}
+
 /// Refuses secrets and names of keys that are blank, as they come out of a template whose variable
 /// is not set.
 pub(super) fn check(config: &Config) -> anyhow::Result<()> {
@@ -76,7 +101,8 @@ pub(super) fn check(config: &Config) -> anyhow::Result<()> {
 pub(super) fn warnings(config: &Config) -> Vec<String> {
     let is_of_development = |secret: &str| config.dev && secret == "secret";
     let own = secrets(config).into_iter().filter(|(_, secret)| !is_of_development(secret));
-    let weak = own.filter_map(|(name, secret)| {
+    let copied = other_secrets(config).into_iter().filter(|(_, it)| placeholder(it).is_some());
+    let weak = own.chain(copied).filter_map(|(name, secret)| {
         let why = weakness(secret)?;
         let name = name.replacen("the secret", "The secret", 1).replacen("a key", "A key", 1);
         Some(format!(
@@ -94,14 +120,8 @@ pub(super) fn warnings(config: &Config) -> Vec<String> {
 }
 
 fn weakness(secret: &str) -> Option<String> {
-    if UNFILLED.iter().any(|mark| secret.contains(mark)) {
-        return Some("is a template that was not filled in".to_owned());
-    }
-    let letters = secret.chars().filter(char::is_ascii_alphanumeric);
-    let plain: String = letters.map(|letter| letter.to_ascii_lowercase()).collect();
-    let repeats = |word: &&str| plain.replace(*word, "").is_empty();
-    if !plain.is_empty() && WELL_KNOWN.iter().any(repeats) {
-        return Some("is in many examples".to_owned());
+    if let Some(why) = placeholder(secret) {
+        return Some(why.to_owned());
     }
     if secret.len() < SECRET_BYTES_MIN {
         return Some(format!("has {} bytes, fewer than {SECRET_BYTES_MIN}", secret.len()));
@@ -110,9 +130,81 @@ fn weakness(secret: &str) -> Option<String> {
     (different.len() < DIFFERENT_BYTES_MIN).then(|| "repeats a few letters".to_owned())
 }
 
+/// Why this text only stands for a secret, if it does.
+fn placeholder(secret: &str) -> Option<&'static str> {
+    if UNFILLED.iter().any(|mark| secret.contains(mark)) {
+        return Some("is a template that was not filled in");
+    }
+    let letters = secret.chars().filter(char::is_ascii_alphanumeric);
+    let plain: String = letters.map(|letter| letter.to_ascii_lowercase()).collect();
+    if EXAMPLE_PHRASES.iter().any(|phrase| plain.contains(phrase)) {
+        return Some("is an example from the manual");
+    }
+    let repeats = |word: &&str| plain.replace(*word, "").is_empty();
+    (!plain.is_empty() && WELL_KNOWN.iter().any(repeats)).then_some("is in many examples")
+}
+
 #[cfg(test)]
 mod tests {
-    use super::weakness;
+    use std::path::{Path, PathBuf};
+
+    use serde_json::Value;
+
+    use super::{Config, warnings, weakness};
+    use crate::config::Flags;
+
+    /// Endings of settings that hold the name of a key or a file, or what another service issues.
+    const NO_OWN_SECRETS: [&str; 9] = [
+        "access_key",
+        "api_key",
+        "applications.shop.keys",
+        "buckets.keys",
+        "client_secret",
+        "folders.keys",
+        "secret_key",
+        "server_key",
+        "tls.key",
+    ];
+
+    #[test]
+    fn every_example_secret_of_the_manual_is_warned_of() {
+        let docs = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap()).join("../docs");
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let mut found = 0;
+        for block in toml_blocks(&docs) {
+            let example: Value = toml::from_str(&block).unwrap();
+            let count = count_secrets("", &example);
+            if count == 0 {
+                continue;
+            }
+            std::fs::write(&file, &block).unwrap();
+            let config = Config::read(Some(file.path()), Flags::default()).unwrap();
+            assert_eq!(warnings(&config).len(), count, "{block}");
+            found += count;
+        }
+        assert!(found >= 15, "{found}");
+    }
+
+    fn toml_blocks(path: &Path) -> Vec<String> {
+        if let Ok(entries) = path.read_dir() {
+            return entries.flat_map(|entry| toml_blocks(&entry.unwrap().path())).collect();
+        }
+        let page = std::fs::read_to_string(path).unwrap_or_default();
+        page.split("```").filter_map(|it| it.strip_prefix("toml\n")).map(str::to_owned).collect()
+    }
+
+    fn count_secrets(path: &str, value: &Value) -> usize {
+        if let Some(table) = value.as_object() {
+            return table.iter().map(|(key, it)| count_secrets(&format!("{path}.{key}"), it)).sum();
+        }
+        if let Some(list) = value.as_array() {
+            return list.iter().map(|it| count_secrets(path, it)).sum();
+        }
+        let ends_with_any = |endings: &[&str]| endings.iter().any(|end| path.ends_with(end));
+        let is_secret =
+            path.starts_with(".keys.") || ends_with_any(&["key", "keys", "passphrase", "secret"]);
+        usize::from(value.is_string() && is_secret && !ends_with_any(&NO_OWN_SECRETS))
+    }
 
     #[test]
     fn a_secret_that_can_be_guessed_has_a_weakness() {
@@ -121,6 +213,8 @@ mod tests {
             "Change-Me",
             "x",
             "hunter2",
+            "a-secret-of-at-least-32-bytes-for-you",
+            "another-secret-of-32-bytes-for-the-shop",
             "${API_SECRET}",
             "{{ .Values.secret }}",
             "a secret made by `openssl rand -hex 32`",
