@@ -5,6 +5,8 @@ import "../harness/own-network.mjs";
 import { strict as assert } from "node:assert";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
 
 import { chatToken, ok } from "../harness/chat.mjs";
 import { Cluster, stoa } from "../harness/cluster.mjs";
@@ -159,12 +161,18 @@ extended("nodes with a shared secret follow a new list, and a wrong cluster.addr
 
   await third.end();
   delete third.env.STOA_CLUSTER__ADDRESS;
-  third.env.STOA_CLUSTER__HTTP = "https://c.example.org";
+  // It answers like a node with other API keys.
+  const refuser = createServer((_, response) => response.writeHead(401, { connection: "close" }).end());
+  await once(refuser.listen(0, "127.0.0.1"), "listening");
+  later({ close: async () => refuser.close() });
+  const url = `http://127.0.0.1:${refuser.address().port}`;
+  third.env.STOA_CLUSTER__HTTP = url;
   await third.spawn();
   await until("the new URL", async () => {
     const text = await cluster.status(first);
-    return new RegExp(`${meshAddress(third)} +https://c.example.org`).test(text) && !/warning: Node \d+ /.test(text);
+    return new RegExp(`${meshAddress(third)} +${url}`).test(text) && !/warning: Node \d+ /.test(text);
   });
+  await until("one warning of other keys", async () => (await cluster.status(first)).match(/does not take the API key/g)?.length === 1);
 });
 
 extended("nodes that bind :: advertise both families, and link in either", {}, async ({ later }) => {

@@ -13,6 +13,8 @@ use crate::model::Status;
 const TOKEN_LIVES_S: u64 = 600;
 /// A node that does not take a connection by then is not there.
 const CONNECT_WITHIN: Duration = Duration::from_secs(5);
+/// How long a command waits for a node that it was not sent to.
+const PROBE_WITHIN: Duration = Duration::from_secs(1);
 /// Nodes answer at once how they are.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
@@ -89,6 +91,16 @@ impl Client {
             }
             return Ok((url, answer));
         }
+    }
+
+    /// Whether another node knows the API key, if it answers. The token has no grants, because the
+    /// operator has not chosen this address.
+    pub(crate) async fn is_key_known_at(&self, url: &str) -> Option<bool> {
+        let exp = Some(self.clock.now().as_secs() + TOKEN_LIVES_S);
+        let signed = self.keys.sign(None, &Token { exp, ..Token::default() }).ok()?;
+        let url = format!("{}/v1/nodes", whole_url(url).trim_end_matches('/'));
+        let request = connections().ok()?.get(url).bearer_auth(signed).timeout(PROBE_WITHIN);
+        Some(request.send().await.ok()?.status() != StatusCode::UNAUTHORIZED)
     }
 
     pub(crate) async fn status(&self) -> anyhow::Result<Status> {

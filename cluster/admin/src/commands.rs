@@ -3,9 +3,10 @@
 use std::{convert::Infallible, io::Write as _, path::Path, time::Duration};
 
 use anyhow::bail;
+use futures_util::future::join_all;
 use mesh::pki::Authority;
 use proto::id::NodeId;
-use reqwest::{Method, StatusCode};
+use reqwest::Method;
 
 use crate::{
     client::{ANSWER_WITHIN, Client, refusal},
@@ -16,12 +17,16 @@ use crate::{
 /// Polling interval for a new node's progress.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// Shows the nodes.
+/// Shows the nodes, and warns of those that refuse the API key.
 ///
 /// # Errors
 /// The node does not answer or refuses.
 pub async fn status(target: &Client) -> anyhow::Result<()> {
-    show(&target.status().await?)
+    let status = target.status().await?;
+    show(&status)?;
+    let others = status.nodes.iter().filter(|other| other.linked && other.node != status.node);
+    let asked = join_all(others.map(|other| compare_keys(target, other.node, &other.http)));
+    asked.await.into_iter().flatten().try_for_each(|warning| say(&warning))
 }
 
 /// Shows the jobs.
@@ -88,7 +93,9 @@ pub async fn add(target: &Client, newcomer: &AddNodeRequest) -> anyhow::Result<(
         never = report_join_progress(target, node) => match never {},
     };
     say(&format!("node {node} is part of the cluster"))?;
-    compare_keys(target, node, &newcomer.http).await;
+    if let Some(warning) = compare_keys(target, node, &newcomer.http).await {
+        let _closed = writeln!(std::io::stderr(), "{warning}");
+    }
     Ok(())
 }
 
@@ -109,20 +116,15 @@ async fn add_until_caught_up(target: &Client, newcomer: Vec<u8>) -> anyhow::Resu
     }
 }
 
-/// Warns when a new node has other API keys: it works, and refuses the back ends of the others.
-async fn compare_keys(target: &Client, node: u16, http: &str) {
-    if http.is_empty() {
-        return;
-    }
-    let there = Client { url: http.to_owned(), ..target.clone() };
-    let asked = there.send(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await;
+/// A warning if a node has other API keys: it works, and refuses the back ends of the others.
+async fn compare_keys(target: &Client, node: u16, http: &str) -> Option<String> {
     // Its address for clients may be none for this machine.
-    if asked.is_ok_and(|(_, answer)| answer.status() == StatusCode::UNAUTHORIZED) {
-        let _closed = writeln!(
-            std::io::stderr(),
-            "warning: node {node} does not take the API key of this command: give every node the same keys"
-        );
+    if http.is_empty() || target.is_key_known_at(http).await? {
+        return None;
     }
+    Some(format!(
+        "warning: node {node} does not take the API key of this command: give every node the same keys"
+    ))
 }
 
 /// Whether a refusal only says that the cluster is not there yet.
