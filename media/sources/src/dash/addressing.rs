@@ -18,7 +18,7 @@ const URI_BYTES_MAX: usize = 8 << 10;
 const URIS_BYTES_MAX: usize = 32 << 20;
 /// The widest number in a template.
 const DIGITS_MAX: usize = 32;
-/// A period may outlast a track by less than this: it is rounded up, or as long as another track.
+/// A period may outlast its video by less than this, because its duration is rounded up.
 const OVERHANG_S_MAX: f64 = 1.0;
 
 /// A representation, its adaptation set and its period. Each inherits from the next.
@@ -83,8 +83,14 @@ impl Levels<'_> {
         }
         let last_s = seconds.zip(media.last()).map(|(end, (start, _))| end - *start);
         let is_count_estimated = given.child("SegmentTimeline").is_none()
-            && last_s.is_some_and(|last_s| last_s < OVERHANG_S_MAX);
+            && (self.is_audio() || last_s.is_some_and(|last_s| last_s < OVERHANG_S_MAX));
         Ok(Addressing::Listed { media, is_count_estimated })
+    }
+
+    /// Whether this is audio, which may end seconds before the video and the period.
+    fn is_audio(self) -> bool {
+        let media_type = self.0.into_iter().find_map(|level| level.attribute("mimeType"));
+        media_type.is_some_and(|media_type| media_type.starts_with("audio"))
     }
 
     /// Replaces identifiers such as `$Number%05d$`.

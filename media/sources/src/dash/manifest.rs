@@ -42,7 +42,7 @@ pub enum Addressing {
     Listed {
         /// At least one, each with its start in seconds.
         media: Vec<(f64, Part)>,
-        /// Whether the last may not exist, because it follows from a rounded duration alone.
+        /// Whether the last may not exist, because it follows from the period's duration alone.
         is_count_estimated: bool,
     },
     /// These bytes of the file at the base URL are an index of them.

@@ -80,3 +80,16 @@ fn durations_have_any_of_their_units() {
     let read = ["PT1H2M3.5S", "P0Y0M1DT0H0M0.000S", "PT90S", "90", "PTinfS"].map(duration);
     assert_eq!(read, [Some(3_723.5), Some(86_400.0), Some(90.0), None, None]);
 }
+
+#[test]
+fn only_the_audio_may_lack_a_long_last_segment() {
+    let period = r#"<SegmentTemplate duration="4" initialization="init" media="$Number$"/>
+        <AdaptationSet mimeType="video/mp4"><Representation id="v"/></AdaptationSet>
+        <AdaptationSet mimeType="audio/mp4"><Representation id="a"/></AdaptationSet>"#;
+    let Presentation { main, audio } =
+        read(r#"mediaPresentationDuration="PT10S""#, period).unwrap();
+
+    let may_lack = [main, audio.unwrap()]
+        .map(|it| matches!(it.addressing, Addressing::Listed { is_count_estimated: true, .. }));
+    assert_eq!(may_lack, [false, true]);
+}
