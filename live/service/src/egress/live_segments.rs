@@ -32,6 +32,8 @@ pub(super) struct SegmentUploader {
     bucket: Bucket,
     /// Where the recorder writes.
     folder: PathBuf,
+    /// What the names of its pieces begin with.
+    piece_prefix: String,
     /// Whether the bucket may have a playlist of an earlier holder that is not read yet.
     may_resume: bool,
     /// Whether no node has run the egress before.
@@ -61,6 +63,7 @@ impl SegmentUploader {
             egress: egress.id.clone(),
             bucket: context.buckets.get(&export.bucket)?.clone(),
             folder: context.recordings.config().folder.clone(),
+            piece_prefix: piece_prefix(&egress.spec.recording.as_ref()?.names, &egress.id),
             may_resume: egress.state != EgressState::Starting,
             is_first_holder: egress.state == EgressState::Starting,
             playlist: SegmentPlaylist::new(export.duration),
@@ -110,15 +113,15 @@ impl SegmentUploader {
         self.upload_playlists().await
     }
 
-    /// The name of the piece that the recorder writes: the egress's id, and then its time.
+    /// The name of the piece that the recorder writes. Names differ only in their time.
     async fn growing_name(&self) -> io::Result<Option<String>> {
-        let prefix = format!("{}-", self.egress);
+        let prefix = self.piece_prefix.as_str();
         let mut entries = fs::read_dir(&self.folder).await?;
         let mut newest: Option<String> = None;
         while let Some(entry) = entries.next_entry().await? {
             let name = entry.file_name().into_string().ok();
             let is_piece =
-                |name: &String| name.starts_with(&prefix) && name.ends_with(PARTIAL_SUFFIX);
+                |name: &String| name.starts_with(prefix) && name.ends_with(PARTIAL_SUFFIX);
             newest = newest.max(name.filter(is_piece));
         }
         Ok(newest)
@@ -179,6 +182,12 @@ impl SegmentUploader {
     }
 }
 
+/// What the pieces with this pattern of `names` begin with: any application's prefix, and the id.
+fn piece_prefix(names: &str, egress: &EgressId) -> String {
+    let application = names.split_once("{taskId}").map_or("", |(before, _)| before);
+    format!("{application}{egress}-")
+}
+
 async fn upload(
     bucket: &Bucket,
     key: &str,
@@ -188,4 +197,20 @@ async fn upload(
     let piece = Arc::clone(piece);
     let bytes = spawn::blocking(move || piece.read(range)).await??;
     bucket.put_bytes(key, bytes.into(), "video/mp4").await
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::id::ApplicationName;
+
+    use super::piece_prefix;
+
+    #[test]
+    fn the_pieces_of_an_application_are_sought_under_its_prefix() {
+        let names = "{taskId}-{startTime}";
+        assert_eq!(piece_prefix(names, &"MX_1".into()), "MX_1-");
+
+        let names = ApplicationName::from("shop").file_names(names);
+        assert_eq!(piece_prefix(&names, &"MX_1".into()), "shop--MX_1-");
+    }
 }

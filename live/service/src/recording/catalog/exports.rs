@@ -245,9 +245,9 @@ impl ExportWorker {
     ) -> io::Result<String> {
         // Another attempt finds the file by this id. Without a source it is no piece.
         let id = derived_id(&file.name, egress.id.as_str());
-        let owner = self.catalog.log.state().applications.owner_name(egress.room.as_str()).cloned();
+        let room = egress.room.as_str();
         let name = flat_name(&file.name);
-        let name = owner.map_or_else(|| name.clone(), |owner| owner.prefixed(&name));
+        let name = self.catalog.log.state().applications.file_names(room, &name, room);
         let queued = QueuedFile {
             path: path.to_owned(),
             file: RecordedFile { name, ..file.clone() },
