@@ -3,7 +3,7 @@
 use alloc::{format, vec::Vec};
 use core::time::Duration;
 
-use proto::{egress::File, id::EgressId};
+use proto::{egress::File, id::EgressId, level::Level};
 use state_machine::{Transaction, egress::edit_files};
 
 use super::{CatalogEntry, FileKind, Part, PartState, Upload};
@@ -15,6 +15,15 @@ pub(super) fn list(tx: &mut Transaction<'_>, entry: &CatalogEntry, location_pref
     let location = format!("{location_prefix}{}", entry.file.name);
     let file = File { location, ..entry.file.to_egress_file(is_uploading) };
     edit_files(tx, egress, |files| put(files, file));
+}
+
+/// Whether the egress of `entry` lists another file under this name. It goes on listing those that
+/// have left the catalog for a bucket.
+pub(super) fn lists_another(tx: &Transaction<'_>, entry: &CatalogEntry, name: &str) -> bool {
+    let egress = egress_of(entry).and_then(|id| tx.state().egresses.egress(id));
+    let is_other = |file: &File| file.name == name && file.began_at != entry.file.began_at;
+    tx.level >= Level::RELEASE_0_4
+        && egress.is_some_and(|egress| egress.outputs.files.iter().any(is_other))
 }
 
 /// Changes a file that is listed.

@@ -125,7 +125,7 @@ fn add(tx: &mut Transaction<'_>, new: &NewFile) -> Result<Outcome, NodeError> {
     } else {
         // An operator may bring back a file that was deleted, under the same id.
         rows::remove_part(tx, entry.id);
-        let name = free_name(tx, &entry.file.name, entry.id);
+        let name = free_name(tx, &entry.file.name, entry);
         if is_lost(tx, &name, entry.id)
             && let Some(lost) = get(tx, &name)
         {
@@ -182,14 +182,18 @@ fn is_lost(rows: &dyn View, name: &str, id: u64) -> bool {
     get(rows, name).is_some_and(|entry| entry.id == id && losses::is_lost(rows, &entry.blob))
 }
 
-/// The first of `show.mp4`, `show-2.mp4` and so on that is free, or that the file `id` has already.
-fn free_name(rows: &dyn View, wish: &str, id: u64) -> String {
+/// The first of `show.mp4`, `show-2.mp4` and so on that is free, or that `entry` has already.
+fn free_name(tx: &Transaction<'_>, wish: &str, entry: &CatalogEntry) -> String {
+    let id = entry.id;
     let (stem, ending) = wish.rsplit_once('.').unwrap_or((wish, "mp4"));
     let stem = stem.get(..STEM_BYTES_MAX).unwrap_or(stem);
     let numbered = (2..=NAME_NUMBER_MAX).map(|number| format!("{stem}-{number}.{ending}"));
 
     let own = Some(String::from(wish)).filter(|wish| wish.len() <= NAME_BYTES_MAX);
     let mut names = own.into_iter().chain(numbered);
-    let free = names.find(|name| get(rows, name).is_none_or(|entry| entry.id == id));
+    let free = names.find(|name| match get(tx, name) {
+        Some(holder) => holder.id == id,
+        None => !egress_files::lists_another(tx, entry, name),
+    });
     free.unwrap_or_else(|| format!("{stem}-{id:016x}.{ending}"))
 }

@@ -61,7 +61,7 @@ pub(super) fn add(tx: &mut Transaction<'_>, new: &NewFile) -> Outcome {
 
     let (saved, outcome) = match earlier {
         None => {
-            let name = free_name(tx, &file.name, new.entry.id);
+            let name = free_name(tx, &file.name, &new.entry);
             insert(tx, new, &name, new.entry.upload);
             (version_of(new, name.clone()), Outcome::Listed(name))
         }
@@ -96,7 +96,7 @@ fn extend(tx: &mut Transaction<'_>, new: &NewFile, earlier: &SavedVersion) -> Sa
     if let Some(listed) = &listed {
         delete(tx, listed);
     }
-    let name = free_name(tx, &earlier.name, id);
+    let name = free_name(tx, &earlier.name, &new.entry);
     let is_uploaded = earlier.is_uploaded && !earlier.is_deleted && name == earlier.name;
 
     // An upload under way keeps its node, so that the shorter version cannot arrive last.

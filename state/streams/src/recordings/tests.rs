@@ -307,3 +307,21 @@ fn the_screenshots_of_an_egress_are_not_those_of_another_with_the_same_stream() 
     assert_eq!(of("MX_1"), ["show_1.jpg"]);
     assert!(of("MX_2").is_empty());
 }
+
+#[test]
+fn a_file_that_is_only_in_the_bucket_keeps_its_name_in_the_result_of_its_egress() {
+    let mut replica = after_failover();
+    let upload = |replica: &mut Replica, name: &str| {
+        let file = get(&replica.rows, name).unwrap().version();
+        let location = format!("s3://b/{name}");
+        run(replica, &RecordingCommand::Uploaded { file, location, keep: false });
+    };
+
+    upload(&mut replica, "second.mp4");
+    assert_eq!(add(&mut replica, 1, "second.mp4", 20, MIRROR), listed("second-2.mp4"));
+
+    upload(&mut replica, "second-2.mp4");
+    let longer = add(&mut replica, 1, "second.mp4", 25, WRITER);
+    assert_eq!(longer, Outcome::Extended("second-2.mp4".into()));
+    assert_eq!(result(&replica).0, ["second-2.mp4", "second.mp4"]);
+}

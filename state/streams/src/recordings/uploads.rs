@@ -31,7 +31,7 @@ pub(super) fn rename(tx: &mut Transaction<'_>, file: &FileVersion, to: &str) -> 
         return Outcome::Unchanged;
     };
     rows::remove(tx, &entry);
-    let name = free_name(tx, to, entry.id);
+    let name = free_name(tx, to, &entry);
     let mut renamed = entry.clone();
     renamed.file.name.clone_from(&name);
     rows::insert(tx, &renamed);
