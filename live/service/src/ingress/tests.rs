@@ -27,7 +27,7 @@ use rooms_signal::node_api::{JoinedSession, Leave, SessionEvent, SessionMessage}
 use state_machine::ingress::Ingresses;
 use tokio::{sync::mpsc, time::timeout};
 
-use super::start;
+use super::{start, targets};
 use crate::{
     live_to_rtp::Transcoders,
     testing::{WITHIN, memory_log, until},
@@ -222,4 +222,38 @@ async fn a_deleted_ingress_leaves_its_room() {
     house.published().await;
     house.submit(IngressAction::Delete);
     house.leaves().await;
+}
+
+#[tokio::test]
+async fn a_track_that_was_taken_away_comes_back_with_the_permission() {
+    let mut house = House::new();
+    house.plan("stage");
+    let publisher = house.send(0);
+    let (sid, events) = house.admit().await;
+    let publication = Publication { sid: "TR_1".into(), ..house.published().await };
+
+    events.try_send(SessionEvent::Published { cid: "pictures".into(), publication }).unwrap();
+    events.try_send(SessionEvent::Unpublished { track: "TR_1".into() }).unwrap();
+    events.try_send(SessionEvent::Permission(Participant::new(sid, "stage".into()))).unwrap();
+    until("the events to be read", || events.capacity() == events.max_capacity()).await;
+
+    let dts = Time::from_ms(400);
+    let data = Bytes::from_static(&[9]);
+    let frame = Frame { kind: MediaKind::Video, dts, pts: dts, keyframe: true, data };
+    publisher.push(Unit::Frame(frame));
+    assert_eq!(house.published().await.kind, MediaKind::Video);
+}
+
+#[tokio::test]
+async fn a_new_label_changes_no_target() {
+    let house = House::new();
+    house.plan("stage");
+    until("the ingress", || house.state().is_some()).await;
+    let before = targets::all(&house.log.state());
+
+    let stored = || house.log.state().ingresses.ingress(&"IN_1".into()).unwrap().guest.clone();
+    let guest = Box::new(IngressParticipant { label: "Camera".into(), ..stored() });
+    house.submit(IngressAction::Update { guest });
+    until("the label", || stored().label == "Camera").await;
+    assert_eq!(targets::all(&house.log.state()), before);
 }

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
-    id::{IngressId, ParticipantSid},
+    id::{IngressId, ParticipantSid, TrackSid},
     ingress::{self, IngressAction, IngressCommand, IngressFault, IngressParticipant},
     media::{Codec, Encoding, MediaKind, Quality, Source},
     room::{LeaveReason, Publication},
@@ -64,8 +64,53 @@ struct Member {
 
 #[derive(Default)]
 struct Track {
-    is_published: bool,
+    state: TrackState,
     feed: Option<InjectedTrack>,
+}
+
+#[derive(Default, PartialEq, Eq)]
+enum TrackState {
+    /// It is published as soon as the stream has it.
+    #[default]
+    Due,
+    Requested,
+    Published(TrackSid),
+    /// The room has refused or ended it, and it waits for a new permission.
+    Withheld,
+}
+
+impl Track {
+    /// Notes that its publication is requested, if that is due.
+    fn request_if_due(&mut self) -> bool {
+        let is_due = self.state == TrackState::Due;
+        if is_due {
+            self.state = TrackState::Requested;
+        }
+        is_due
+    }
+
+    fn on_event(&mut self, event: &SessionEvent, kind: MediaKind, source: Source) {
+        match event {
+            SessionEvent::Published { publication, .. } if publication.kind == kind => {
+                self.state = TrackState::Published(publication.sid.clone());
+            }
+            SessionEvent::PublishRefused { cid, .. } if cid == track_name(kind) => {
+                self.state = TrackState::Withheld;
+            }
+            SessionEvent::Unpublished { track }
+                if self.state == TrackState::Published(track.clone()) =>
+            {
+                *self = Self { state: TrackState::Withheld, feed: None };
+            }
+            // An encoder has no button with which to publish again.
+            SessionEvent::Permission(own)
+                if self.state == TrackState::Withheld && own.permission.allows_source(source) =>
+            {
+                self.state = TrackState::Due;
+            }
+            _ => {}
+        }
+    }
 }
 
 impl IngressWorker {
@@ -163,11 +208,11 @@ impl IngressWorker {
         let Some(member) = &mut self.member else { return };
         let mut new = Vec::new();
         if let Some(video_spec) = video_spec
-            && !std::mem::replace(&mut member.video.is_published, true)
+            && member.video.request_if_due()
         {
             new.push(camera(video_spec));
         }
-        if audio && !std::mem::replace(&mut member.audio.is_published, true) {
+        if audio && member.audio.request_if_due() {
             new.push(microphone());
         }
         let session = member.sid.clone();
@@ -253,7 +298,13 @@ impl IngressWorker {
 async fn left(member: &mut Option<Member>) -> Leave {
     let Some(member) = member else { return std::future::pending().await };
     loop {
-        match member.events.recv().await {
+        let event = member.events.recv().await;
+        if let Some(event) = &event {
+            member.video.on_event(event, MediaKind::Video, Source::Camera);
+            member.audio.on_event(event, MediaKind::Audio, Source::Microphone);
+        }
+
+        match event {
             Some(SessionEvent::Leave(leave)) => return leave,
             Some(SessionEvent::Moved(moved)) => member.sid = moved.participant.sid,
             Some(SessionEvent::PublishRefused { cid, refusal }) => {
