@@ -272,6 +272,40 @@ fn identities_that_are_alike_in_a_path_are_recorded_into_files_of_their_own() {
 }
 
 #[test]
+fn the_track_of_a_hidden_participant_is_recorded_once_they_are_shown() {
+    let mut replica = school();
+    let file = FileExport { bucket: None, path: "{track_id}".into(), container: Container::Mp4 };
+    let track = EgressSpec {
+        recording: Some(Recording::default()),
+        exports: Box::new(Exports { file: Some(file), ..Exports::default() }),
+        ..EgressSpec::default()
+    };
+    let action = EgressAction::Automate(Box::new(AutoEgress {
+        room: "yard".into(),
+        stream: "yard".into(),
+        account: "school".into(),
+        quota: QUOTA,
+        composite: None,
+        participant: None,
+        track: Some(track),
+    }));
+    replica.apply::<Egresses>(&egress::EgressCommand { egress: "yard".into(), action }).unwrap();
+
+    let mut participant = Box::new(Participant::new("PA_1".into(), "ada".into()));
+    let permission = participant.permission.clone();
+    participant.permission.hidden = true;
+    let join = RoomAction::Join { room_sid: "RM_1".into(), create: None, participant };
+    replica.room("yard", join).unwrap();
+    let of_ada = |action| RoomAction::Participant { identity: "ada".into(), sid: None, action };
+    let microphone = Publication::new("TR_1".into(), MediaKind::Audio, Source::Microphone);
+    replica.room("yard", of_ada(ParticipantAction::publish(microphone))).unwrap();
+    assert_eq!(replica.machine.state().egresses.egresses().count(), 0);
+
+    replica.room("yard", of_ada(ParticipantAction::SetPermission { permission })).unwrap();
+    assert_eq!(replica.machine.state().egresses.egresses().count(), 1);
+}
+
+#[test]
 fn each_stay_of_a_moved_track_is_recorded_into_a_file_of_its_own() {
     let mut replica = school();
     let file =

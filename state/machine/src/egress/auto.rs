@@ -10,7 +10,7 @@ use proto::{
         model::NAME_RESERVED_FOR,
         selection::is_recordable,
     },
-    id::{EgressId, Identity, RoomName, TrackSid},
+    id::{EgressId, Identity, ParticipantSid, RoomName, TrackSid},
     level::Level,
     room::{self, event::EventKind},
     store::View,
@@ -21,6 +21,9 @@ use crate::{Table, Transaction, moved_participants, outbox};
 
 /// By room, with what the ids of its egresses begin with.
 const AUTOMATIC: Table<(EgressId, AutoEgress)> = Table::of::<Egresses>(0);
+/// The participants whose egresses wait until they are shown, by sid and room. From feature level 5
+/// on.
+const HIDDEN: Table<()> = Table::of::<Egresses>(1);
 
 /// Whether a room starts egresses by itself.
 #[must_use]
@@ -72,16 +75,52 @@ pub(super) fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
                 }
             }
             EventKind::RoomClosed(..) if is_automated(tx, &event.room) => AUTOMATIC.remove(tx, key),
-            // A forwarded copy has the same sid.
-            EventKind::ParticipantLeft(who, _) if !who.kind.is_forwarded() => {
-                moved_participants::forget(tx, &who.sid);
+            EventKind::ParticipantChanged(who) if !who.permission.hidden => {
+                if take_hidden(tx, &event.room, &who.sid)
+                    && let Some((id, auto)) = AUTOMATIC.get(tx, key)
+                {
+                    for track in who.publications.keys() {
+                        start_for_track(tx, &id, &auto, track);
+                    }
+                }
+            }
+            EventKind::ParticipantLeft(who, _) => {
+                take_hidden(tx, &event.room, &who.sid);
+                // A forwarded copy has the same sid.
+                if !who.kind.is_forwarded() {
+                    moved_participants::forget(tx, &who.sid);
+                }
             }
             _ => {}
         }
     }
 }
 
+/// Notes the owner of a track if they are hidden, because no event says that somebody was.
+fn note_hidden(tx: &mut Transaction<'_>, room: &RoomName, track: &TrackSid) {
+    let Some((owner, _)) = tx.state().rooms.track(room, track) else { return };
+    if tx.level >= Level::RELEASE_0_4 && owner.permission.hidden {
+        let key = hidden_key(room, &owner.sid);
+        HIDDEN.put(tx, &key, &());
+    }
+}
+
+/// Forgets that a participant was noted as hidden, and returns whether they were.
+fn take_hidden(tx: &mut Transaction<'_>, room: &RoomName, sid: &ParticipantSid) -> bool {
+    let key = hidden_key(room, sid);
+    let was_hidden = tx.level >= Level::RELEASE_0_4 && HIDDEN.get(tx, &key).is_some();
+    if was_hidden {
+        HIDDEN.remove(tx, &key);
+    }
+    was_hidden
+}
+
+fn hidden_key(room: &RoomName, sid: &ParticipantSid) -> Vec<u8> {
+    format!("{sid}/{room}").into_bytes()
+}
+
 fn start_for_track(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, track: &TrackSid) {
+    note_hidden(tx, &auto.room, track);
     let found = tx.state().rooms.track(&auto.room, track);
     let Some((owner, _)) = found.filter(|(owner, track)| is_recordable(owner, track)) else {
         return;
