@@ -2,6 +2,7 @@
 
 import { isTyping } from "../core/dom";
 import { letterOf } from "../core/keys";
+import { meansText, watchTyping } from "./typing";
 
 /** A shorter press of Space on the microphone's button is a press of that button. */
 const TAP_MS = 300;
@@ -24,6 +25,7 @@ export class Keys {
   private isPointing = false;
 
   constructor(private readonly page: KeyPage) {
+    watchTyping();
     const options = { signal: this.listening.signal };
     document.addEventListener("keydown", (event) => this.onDown(event), options);
     document.addEventListener("keyup", (event) => this.onUp(event), { ...options, capture: true });
@@ -42,7 +44,7 @@ export class Keys {
     if (event.key === "Escape") this.page.escape();
 
     const isEditing = isTyping(event) || (event.target instanceof HTMLElement && event.target.isContentEditable);
-    if (event.ctrlKey || event.metaKey || event.altKey || isEditing) return;
+    if (event.ctrlKey || event.metaKey || event.altKey || isEditing || meansText()) return;
 
     if (event.key === " ") this.hold(event);
     else this.press(event);
