@@ -12,6 +12,7 @@ import { BreakoutDialog } from "./breakouts";
 import css from "./admission.css" with { type: "text" };
 import { DialInSection } from "./dial_in";
 import { GuestInvite, HostInvite } from "./invite";
+import { breakoutLeaveWarning } from "./leave_warning";
 import { ShortLinkInvite } from "./short_link";
 import { AdmissionState, titleOf } from "./state";
 import { WaitingList, WaitingNotice } from "./waiting";
@@ -53,6 +54,8 @@ export function admissionFeature(call: CallContext): Feature {
       const count = state.admission.waiting?.length ?? 0;
       return count > 0 ? t("manyWait", { count }) : undefined;
     },
+    leaveWarning: () =>
+      state.ownRoom() && breakoutLeaveWarning(call.room.name, [...call.room.remoteParticipants.values()]),
     close: () => state.close(),
   };
 }

@@ -54,6 +54,8 @@ export const words: Translation<typeof en> = {
   saveBoard: "احفظ سبورتك قبل ذلك.",
   closeRooms: "إغلاق جميع الغرف",
   roomTitle: "الغرفة {number}",
+  allBoardsEnd: "عندما يغادر آخر شخص الاجتماع، تُحذف سبورات جميع الغرف.",
+  breakoutBoardsEnd: "عندما يغادر آخر شخص الاجتماع، تُحذف سبورات الغرف الفرعية.",
   mainRoom: "الغرفة الرئيسية",
   visit: "انضمام",
   visitNamed: "انضمام إلى {room}",

@@ -52,6 +52,9 @@ export const words: Translation<typeof en> = {
   saveBoard: "Sichern Sie vorher Ihr Whiteboard.",
   closeRooms: "Alle Räume schließen",
   roomTitle: "Raum {number}",
+  allBoardsEnd: "Wenn die letzte Person die Besprechung verlässt, werden die Whiteboards aller Räume gelöscht.",
+  breakoutBoardsEnd:
+    "Wenn die letzte Person die Besprechung verlässt, werden die Whiteboards der Gruppenräume gelöscht.",
   mainRoom: "Hauptraum",
   visit: "Beitreten",
   visitNamed: "{room} beitreten",

@@ -48,6 +48,8 @@ export const en = {
   saveBoard: "Save your whiteboard before then.",
   closeRooms: "Close all rooms",
   roomTitle: "Room {number}",
+  allBoardsEnd: "When the last person leaves the meeting, the whiteboards of all its rooms are deleted.",
+  breakoutBoardsEnd: "When the last person leaves the meeting, the whiteboards of its breakout rooms are deleted.",
   mainRoom: "Main room",
   visit: "Join",
   visitNamed: "Join {room}",

@@ -52,6 +52,8 @@ export const words: Translation<typeof en> = {
   saveBoard: "Guarda tu pizarra antes.",
   closeRooms: "Cerrar todas las salas",
   roomTitle: "Sala {number}",
+  allBoardsEnd: "Cuando la última persona sale de la reunión, se borran las pizarras de todas las salas.",
+  breakoutBoardsEnd: "Cuando la última persona sale de la reunión, se borran las pizarras de las salas para grupos.",
   mainRoom: "Sala principal",
   visit: "Unirse",
   visitNamed: "Unirse a {room}",

@@ -49,6 +49,8 @@ export const words: Translation<typeof en> = {
   saveBoard: "请在此之前保存白板。",
   closeRooms: "关闭所有房间",
   roomTitle: "房间 {number}",
+  allBoardsEnd: "最后一人离开会议后，所有房间的白板将被删除。",
+  breakoutBoardsEnd: "最后一人离开会议后，分组讨论室的白板将被删除。",
   mainRoom: "主房间",
   visit: "加入",
   visitNamed: "加入{room}",
