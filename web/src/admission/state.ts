@@ -4,12 +4,13 @@ import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
 import { roleOf } from "../call/host_role";
 import { MEETING_TOPIC } from "../call/meeting/roles";
-import { problemOf, Refusal } from "../core/api";
+import { problemOf } from "../core/api";
 import { homeRoom } from "../core/token";
 import { keepForTab, keptForTab } from "../join/invitation";
 import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
 import { askRoom, decide } from "./hosts";
+import { withRetries } from "./retry";
 
 /** The server sends this to all participants when anything about admission has changed. */
 const CHANGED_TOPIC = "stoa.door_changed";
@@ -18,9 +19,6 @@ const ADMISSION_ROUTE = "door";
 const OWN_MESSAGE = "breakout-message";
 /** Hosts also ask this often: no message tells that somebody gave up waiting, or that one was lost. */
 const ASK_EVERY_MS = 5_000;
-/** The pause after a request that was over the rate limit. */
-const LIMITED_PAUSE_MS = 500;
-const ATTEMPTS_MAX = 10;
 
 /** The server leaves out fields that are empty or false. */
 export type Visitor = Schemas["DoorVisitor"];
@@ -90,7 +88,7 @@ export class AdmissionState {
   }
 
   async admit(visitors: Visitor[], admitted: boolean): Promise<void> {
-    for (const { identity } of visitors) await withinLimit(() => decide(this.call, identity, { admitted }));
+    for (const { identity } of visitors) await withRetries(() => decide(this.call, identity, { admitted }));
     await this.refresh();
   }
 
@@ -164,7 +162,7 @@ export class AdmissionState {
   }
 
   private async assign(identity: string, room: string): Promise<void> {
-    await withinLimit(() =>
+    await withRetries(() =>
       askRoom(this.call, "PUT", `breakouts/participants/${encodeURIComponent(identity)}`, { room }),
     );
   }
@@ -218,18 +216,5 @@ export class AdmissionState {
     const isAstray = !this.hasLookedForOwnRoom && assigned !== undefined && assigned !== this.call.room.name;
     this.hasLookedForOwnRoom = true;
     if (isAstray) this.report(this.assign(this.call.room.localParticipant.identity, assigned));
-  }
-}
-
-/** Repeats a request that is over the rate limit, which a host reaches by acting on a whole class. */
-async function withinLimit(request: () => Promise<unknown>): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      await request();
-      return;
-    } catch (error) {
-      if (!(error instanceof Refusal) || error.status !== 429 || attempt === ATTEMPTS_MAX) throw error;
-      await new Promise((resolve) => setTimeout(resolve, LIMITED_PAUSE_MS));
-    }
   }
 }

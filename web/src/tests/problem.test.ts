@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConnectionError, DisconnectReason } from "livekit-client";
+import { withRetries } from "../admission/retry";
 import { keepServerWords, refusal } from "../core/api";
 import { captureProblem, deviceProblem, tokenProblem } from "../core/problem";
 import { endProblem, endsForGood, joinProblem } from "../join/problem";
@@ -76,4 +77,10 @@ test("only an operator reads which limit an application has reached", () => {
   assert.equal(refusal(429, body).message, "This service has reached its usage limit.");
   keepServerWords();
   assert.match(refusal(429, body).message, /stored_bytes/);
+});
+
+test("a host's request is repeated if it got no answer, but not if it was refused", async () => {
+  const statuses = [0, 403, 500];
+  const request = () => Promise.reject(refusal(statuses.shift() ?? 500, ""));
+  await assert.rejects(withRetries(request), { status: 403 });
 });

@@ -14,7 +14,7 @@ export const words: Translation<typeof en> = {
   wentWrong: "حدث خطأ ما.",
   unexpected: "حدث أمر غير متوقع.",
   noNode: "لا تستجيب أي عقدة.",
-  noNodeAdvice: "تحقق من أن العقد تعمل وأن هذا المتصفح يصل إليها، وستُعاد المحاولة تلقائيًا.",
+  noNodeAdvice: "تحقق من أن العقد تعمل وأن هذا المتصفح يصل إليها.",
   httpAnswer: "ردّت العقدة بالرمز HTTP {status}.",
   rightsAdvice: "استخدم رمزًا يملك الصلاحيات الناقصة.",
   goneAdvice: "لم يعد موجودًا. أعد تحميل القائمة.",

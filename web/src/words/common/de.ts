@@ -14,7 +14,7 @@ export const words: Translation<typeof en> = {
   wentWrong: "Etwas ist schiefgegangen.",
   unexpected: "Etwas Unerwartetes ist passiert.",
   noNode: "Kein Knoten antwortet.",
-  noNodeAdvice: "Prüfen Sie, ob die Knoten laufen und dieser Browser sie erreicht. Es wird von selbst erneut versucht.",
+  noNodeAdvice: "Prüfen Sie, ob die Knoten laufen und dieser Browser sie erreicht.",
   httpAnswer: "Der Knoten hat mit HTTP {status} geantwortet.",
   rightsAdvice: "Verwenden Sie ein Token mit den fehlenden Rechten.",
   goneAdvice: "Das gibt es nicht mehr. Laden Sie die Liste neu.",

@@ -11,7 +11,7 @@ export const en = {
   wentWrong: "Something went wrong.",
   unexpected: "Something unexpected happened.",
   noNode: "No node answers.",
-  noNodeAdvice: "Check that the nodes run and that this browser reaches them; it is tried again by itself.",
+  noNodeAdvice: "Check that the nodes run and that this browser reaches them.",
   httpAnswer: "The node answered with HTTP {status}.",
   rightsAdvice: "Use a token with the rights that are missing.",
   goneAdvice: "It is not there any more; load the list again.",

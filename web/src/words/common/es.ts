@@ -14,7 +14,7 @@ export const words: Translation<typeof en> = {
   wentWrong: "Algo salió mal.",
   unexpected: "Ocurrió algo inesperado.",
   noNode: "Ningún nodo responde.",
-  noNodeAdvice: "Comprueba que los nodos funcionan y que este navegador llega a ellos; se reintenta automáticamente.",
+  noNodeAdvice: "Comprueba que los nodos funcionan y que este navegador llega a ellos.",
   httpAnswer: "El nodo respondió con HTTP {status}.",
   rightsAdvice: "Usa un token con los permisos que faltan.",
   goneAdvice: "Ya no existe; vuelve a cargar la lista.",

@@ -14,7 +14,7 @@ export const words: Translation<typeof en> = {
   wentWrong: "出了点问题。",
   unexpected: "发生了意外情况。",
   noNode: "没有节点响应。",
-  noNodeAdvice: "请检查节点是否在运行，以及此浏览器能否访问它们；系统会自动重试。",
+  noNodeAdvice: "请检查节点是否在运行，以及此浏览器能否访问它们。",
   httpAnswer: "节点返回了 HTTP {status}。",
   rightsAdvice: "请使用具有所需权限的令牌。",
   goneAdvice: "该项已不存在，请重新加载列表。",
