@@ -1,1 +1,0 @@
-import{a,b,c,d,e,f}from"./part-H3EKAPCR.js";import"./part-ZSHVO6OF.js";import"./part-SMJVO2XA.js";import"./part-EGUVEDQW.js";import"./part-H44G45S2.js";export{c as checkSetupLink,f as finishAtProvider,d as setUp,b as signInByPassword,a as signInMethods,e as startAtProvider};
