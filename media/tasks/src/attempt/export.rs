@@ -4,11 +4,18 @@ use std::{fs::File, io::Read as _, path::PathBuf};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use md5::{Digest as _, Md5};
-use media_model::{Fault, FaultKind, location::{MediaInput, ObjectPath}, task::StepFile};
+use media_model::{
+    Fault, FaultKind,
+    location::{MediaInput, ObjectPath},
+    task::StepFile,
+};
 use media_steps::{MadeFile, StepOutcome};
 
 use super::Attempt;
-use crate::{rules::{names::normalised, status::StepProducts}, store::StoredTask};
+use crate::{
+    rules::{names::normalised, status::StepProducts},
+    store::StoredTask,
+};
 
 /// The files of one step that are written at once.
 const WRITES_MAX: usize = 4;
