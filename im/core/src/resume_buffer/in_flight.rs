@@ -6,12 +6,7 @@ use platform_http::Error;
 use proto::im::ChatReply;
 
 use super::ResumeBuffer;
-use crate::{
-    node_api::RequestError,
-    requests::output,
-    send_queue::QueueItem,
-    wire::pb::{self, server_frame::Body},
-};
+use crate::{node_api::RequestError, requests::output, wire::pb::server_frame::Body};
 
 /// Reply handle of a session's command: the reply goes into the resume buffer. Dropping it reports
 /// an unknown outcome.
@@ -52,10 +47,9 @@ impl InFlight {
             Ok(reply) => output::reply(reply, &self.subject),
             Err(refused) => Body::Error(output::error(&Error::from(refused))),
         };
-        let frame = pb::ServerFrame { rid: self.rid, push: 0, body: Some(body) };
-        let is_first = self.resume_buffer.socket() == self.socket
-            && self.resume_buffer.put(QueueItem::Control(self.resume_buffer.codec.encode(&frame)));
-        if is_first {
+        let is_first = self.resume_buffer.put_answer_for(self.socket, self.rid, body);
+        // A later socket gets no answer, but may wait for fewer to be in flight.
+        if is_first || self.resume_buffer.socket() != self.socket {
             self.resume_buffer.wake.notify_one();
         }
     }

@@ -184,17 +184,7 @@ impl ResumeBuffer {
     /// ([`Self::wake_for_items`]), but not before everything else for it is in as well: what
     /// waits leaves in one write. A client that cannot keep up even so is closed.
     pub fn put(&self, item: QueueItem) -> bool {
-        let mut inner = self.lock();
-        if inner.closed.is_some_and(|closed| !closed.resumable()) {
-            return false;
-        }
-        let is_first = inner.send_queue.is_empty();
-        if inner.send_queue.push(item).is_err() {
-            metrics::counter!("stoa_im_sessions_slow_total").increment(1);
-            inner.closed = Some(Close::TooSlow);
-            return true;
-        }
-        is_first
+        self.lock().put(item)
     }
 
     /// Wakes the session unless it has taken everything meanwhile.
@@ -213,10 +203,17 @@ impl ResumeBuffer {
         self.wake.notify_one();
     }
 
-    /// Puts an answer in, for the session itself, which is awake.
+    /// Puts an answer in for whichever socket has the session, and does not wake it.
     pub fn put_answer(&self, rid: u32, body: Body) {
-        let frame = pb::ServerFrame { rid, push: 0, body: Some(body) };
-        self.put(QueueItem::Control(self.codec.encode(&frame)));
+        self.put_answer_for(self.socket(), rid, body);
+    }
+
+    /// Puts an answer in, unless another socket has taken over from the one that asked. True: the
+    /// session must be woken, as after [`Self::put`].
+    pub fn put_answer_for(&self, socket: u64, rid: u32, body: Body) -> bool {
+        let frame = self.codec.encode(&pb::ServerFrame { rid, push: 0, body: Some(body) });
+        let mut inner = self.lock();
+        inner.socket == socket && inner.put(QueueItem::Control(frame))
     }
 
     /// Closes the session. The first reason wins, unless it is a resumable one.
@@ -296,6 +293,8 @@ impl ResumeBuffer {
         if inner.closed.is_some_and(Close::resumable) {
             inner.closed = None;
         }
+        // The new socket may use the same request ids for other requests.
+        inner.send_queue.drop_answers();
         inner.socket += 1;
         let socket = inner.socket;
         drop(inner);
@@ -315,6 +314,19 @@ impl ResumeBuffer {
 }
 
 impl Inner {
+    fn put(&mut self, item: QueueItem) -> bool {
+        if self.closed.is_some_and(|closed| !closed.resumable()) {
+            return false;
+        }
+        let is_first = self.send_queue.is_empty();
+        if self.send_queue.push(item).is_err() {
+            metrics::counter!("stoa_im_sessions_slow_total").increment(1);
+            self.closed = Some(Close::TooSlow);
+            return true;
+        }
+        is_first
+    }
+
     fn keep(&mut self, frame: Bytes, now: Instant) {
         self.ring_bytes += frame.len();
         self.ring.push_back(RetainedPush { push: self.pushed, at: now, frame });

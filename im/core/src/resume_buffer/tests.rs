@@ -1,13 +1,18 @@
 //! Tests of the resume buffer.
 
-use std::time::Duration;
+use std::{
+    pin::pin,
+    sync::Arc,
+    task::{Context, Waker},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use prost::Message as _;
 use proto::im::id::Sequence;
 use tokio::time::Instant;
 
-use super::{Close, Owner, RING_FRAMES_MAX, RING_KEPT, ResumeBuffer};
+use super::{Close, Owner, RING_FRAMES_MAX, RING_KEPT, ResumeBuffer, in_flight::InFlight};
 use crate::{
     send_queue::{FRAMES_MAX, QueueItem},
     wire::{
@@ -114,4 +119,38 @@ fn a_lost_socket_can_be_taken_over() {
     resume_buffer.reopen();
     assert_eq!(resume_buffer.closed(), None);
     assert_eq!(read(&resume_buffer.take(Instant::now()).unwrap()), [(1, 1)]);
+}
+
+#[test]
+fn a_new_socket_gets_no_answer_to_an_earlier_one() {
+    let resume_buffer = resume_buffer();
+    let done = || Body::Done(pb::Done {});
+    let earlier = resume_buffer.reopen();
+    resume_buffer.put_answer_for(earlier, 1, done());
+    resume_buffer.push(message(1));
+
+    let later = resume_buffer.reopen();
+    resume_buffer.put_answer_for(earlier, 2, done());
+    assert_eq!(read(&resume_buffer.take(Instant::now()).unwrap()), [(1, 1)]);
+
+    assert!(resume_buffer.put_answer_for(later, 3, done()), "nothing else waits");
+    let answer = resume_buffer.take(Instant::now()).unwrap();
+    assert_eq!(pb::ServerFrame::decode(answer.as_ref()).unwrap().rid, 3);
+}
+
+#[test]
+fn the_end_of_a_change_of_an_earlier_socket_only_wakes_the_new_one() {
+    let resume_buffer = Arc::new(resume_buffer());
+    let is_woken = || {
+        let notified = pin!(resume_buffer.wake.notified());
+        notified.poll(&mut Context::from_waker(Waker::noop())).is_ready()
+    };
+    let change = InFlight::new(&resume_buffer, (resume_buffer.reopen(), 1), String::new());
+    resume_buffer.reopen();
+    assert!(is_woken());
+    assert!(!is_woken());
+
+    drop(change);
+    assert!(is_woken());
+    assert_eq!(resume_buffer.take(Instant::now()), None);
 }

@@ -22,7 +22,7 @@ pub const BYTES_MAX: usize = 1024 * 1024;
 /// What a frame is, and so what may happen to it. Ordered: what leaves first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum QueueItem {
-    /// An answer or something as important. Never dropped.
+    /// An answer. Never dropped while its socket has the session.
     Control(Bytes),
     /// Rows of the user's change log, up to this one.
     Change(Bytes, UserSeq),
@@ -118,7 +118,7 @@ pub struct QueueOverflow;
 /// What was dropped or folded so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DropCounts {
-    /// Frames of live chats, and typing.
+    /// Frames of live chats, typing, and answers to an earlier socket.
     pub dropped: u64,
     /// Frames that became a hint or a sync.
     pub folded: u64,
@@ -178,6 +178,11 @@ impl SendQueue {
             }
         }
         None
+    }
+
+    /// Drops the answers that wait.
+    pub(crate) fn drop_answers(&mut self) {
+        self.drop_where(SendClass::Control, |_| true);
     }
 
     /// Whether nothing waits.

@@ -142,7 +142,7 @@ impl ChatConnection {
             }
             // An answer and what came with it leave in one write.
             while let Some(Some((rid, body))) = self.answers.next().now_or_never() {
-                self.resume_buffer.put_answer(rid, body);
+                self.put_answer(rid, body);
             }
             if let Some(frame) = self.resume_buffer.take(Instant::now()) {
                 if let Err(close) = self.write(frame).await {
@@ -164,7 +164,7 @@ impl ChatConnection {
             tokio::select! {
                 () = self.resume_buffer.wake.notified() => {}
                 Some((rid, body)) = self.answers.next(), if !self.answers.is_empty() => {
-                    self.resume_buffer.put_answer(rid, body);
+                    self.put_answer(rid, body);
                 }
                 incoming = self.frame_socket.next(), if may_read => {
                     if let Err(close) = self.on_incoming(incoming).await {
@@ -178,6 +178,11 @@ impl ChatConnection {
                 }
             }
         }
+    }
+
+    /// Queues an answer for this socket, whose task is awake.
+    fn put_answer(&self, rid: u32, body: ServerBody) {
+        self.resume_buffer.put_answer_for(self.socket, rid, body);
     }
 
     /// Writes a frame. A session that ends meanwhile does not wait for a client that does not read.
@@ -296,7 +301,7 @@ impl ChatConnection {
         };
         if batch.frames.len() > BATCH_FRAMES_MAX {
             let error = Error::Malformed("a batch has more than 64 frames");
-            self.resume_buffer.put_answer(frame.rid, ServerBody::Error(output::error(&error)));
+            self.put_answer(frame.rid, ServerBody::Error(output::error(&error)));
             return Ok(());
         }
         for frame in batch.frames {
@@ -327,7 +332,7 @@ impl ChatConnection {
     ) -> Result<(), Close> {
         match result {
             Ok(None) => {}
-            Ok(Some(response)) => self.resume_buffer.put_answer(rid, response),
+            Ok(Some(response)) => self.put_answer(rid, response),
             Err(error) => {
                 if matches!(error, Error::RateLimited { .. }) {
                     self.rates.refused += 1;
@@ -335,7 +340,7 @@ impl ChatConnection {
                         return Err(Close::TooFast);
                     }
                 }
-                self.resume_buffer.put_answer(rid, ServerBody::Error(output::error(&error)));
+                self.put_answer(rid, ServerBody::Error(output::error(&error)));
             }
         }
         Ok(())
