@@ -59,7 +59,7 @@ impl Interruption {
     }
 
     /// Writes a copy with the bytes that the finished file will have, and returns its path. The
-    /// copy lasts until the interruption is over.
+    /// copy stays there until the interruption is dropped.
     ///
     /// # Errors
     /// The disk is full or failed, or the file was finished meanwhile.
@@ -83,8 +83,14 @@ impl Interruption {
     /// Puts the copy in place of the finished file, which has the same bytes, so that the recording
     /// shares them with the library. A failure only costs space.
     pub(super) fn replace(&self, finished: &Path) {
-        if self.is_copied.load(Ordering::Acquire) {
-            let _ = fs::rename(&self.copy, finished);
+        if !self.is_copied.load(Ordering::Acquire) {
+            return;
+        }
+
+        // The copy keeps its own name, by which the library may be storing it right now.
+        let link = self.copy.with_extension(format!("link{JOINING}"));
+        if fs::hard_link(&self.copy, &link).and_then(|()| fs::rename(&link, finished)).is_err() {
+            let _ = fs::remove_file(&link);
         }
     }
 }
@@ -101,5 +107,39 @@ impl Recordings {
     #[must_use]
     pub fn interruptions(&self) -> broadcast::Receiver<Arc<Interruption>> {
         self.shared.interruptions.subscribe()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
+
+    use super::{DiskReserve, Finalization, Interruption, RecordingSource};
+
+    #[test]
+    fn the_copy_stays_readable_when_its_recording_is_finished() {
+        let folder = tempfile::tempdir().unwrap();
+        let growing = folder.path().join("show.mp4.part");
+        let finished = folder.path().join("show.mp4");
+        fs::write(&growing, "....media").unwrap();
+        let ending = Finalization {
+            name: "show.mp4".into(),
+            index: "index".into(),
+            lasts_at: 0,
+            lasts_ms: 7,
+            began_s: 0,
+        };
+        let source = RecordingSource::default();
+        let interruption = Interruption::new(source, &growing, 9, ending, DiskReserve::default());
+        interruption.write_copy().unwrap();
+
+        fs::rename(&growing, &finished).unwrap();
+        interruption.replace(&finished);
+        let inode = |path: &Path| fs::metadata(path).unwrap().ino();
+        assert_eq!(inode(&interruption.copy), inode(&finished));
+
+        drop(interruption);
+        assert_eq!(fs::read(&finished).unwrap(), b"\0\0\0\x07mediaindex");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
     }
 }
