@@ -60,7 +60,9 @@ function trafficFaults(run, outcomes) {
     run.note(`${whole} of ${all.length} ${kind}s were whole`);
     if (whole === 0) faults.push(`no ${kind} was whole`);
   }
-  for (const fault of faults) run.note(fault);
+  for (const { error, hasMetKill } of outcomes) {
+    if (error) run.note(`${hasMetKill ? "beside a kill" : "without a kill"}: ${error.message.replaceAll("\n", " ")}`);
+  }
   return faults;
 }
 

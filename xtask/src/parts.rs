@@ -386,6 +386,7 @@ pub(crate) const PARTS: &[Part] = &[
             "e2e/guides/video-site.", "e2e/library/bad-input.", "e2e/library/busy.",
             "e2e/library/catalog.", "e2e/library/fetch.", "e2e/library/mirror.", "e2e/library/s3.",
             "e2e/library/storage.", "e2e/library/tasks.", "e2e/library/upload.", "e2e/reference.",
+            "e2e/library/watch-keys.",
         ],
     },
     Part {

@@ -7,7 +7,7 @@ import { BACKEND_GRANTS, SHOP } from "../../harness/applications.mjs";
 import { chatToken } from "../../harness/chat.mjs";
 import { EAGER, film, LibraryClient, LOCAL_URLS, scratch } from "../../harness/library.mjs";
 import { StoaNode } from "../../harness/node.mjs";
-import { extended } from "../../harness/scenario.mjs";
+import { scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
 
@@ -20,7 +20,7 @@ const WITH_NEW_KEY = `${WITHOUT_SHOP}\nkeys.shop-1 = "${SHOP.apiKey.secret}"`;
 const BEFORE_ROTATION = `${WITH_NEW_KEY}\nkeys.old = "${OLD_SECRET}"\napplications.shop.keys = ["old", "shop-1"]`;
 const AFTER_ROTATION = `${WITH_NEW_KEY}\n${SHOP.section}`;
 
-extended("a watch outlasts its key, and pauses while its application is removed", {}, async ({ later }) => {
+scenario("a watch outlasts its key, and pauses while its application is removed", {}, async ({ later }) => {
   await mkdir(FOLDER);
   const video = await film("clip.mp4", { seconds: 1, size: "96x54" });
   const node = await StoaNode.start({ config: BEFORE_ROTATION, env: { ...EAGER, ...LOCAL_URLS } });
