@@ -4449,8 +4449,10 @@ export interface components {
             tag: string;
         };
         UploadedRecordingList: {
+            exports?: components["schemas"]["UploadedRecording"][];
             next?: string | null;
             recordings: components["schemas"]["UploadedRecording"][];
+            skipped?: number | null;
         };
         Upright: {
             blur?: number | null;

@@ -52,9 +52,8 @@ export const words: Translation<typeof en> = {
   saveBoard: "Sichern Sie vorher Ihr Whiteboard.",
   closeRooms: "Alle Räume schließen",
   roomTitle: "Raum {number}",
-  allBoardsEnd: "Wenn die letzte Person die Besprechung verlässt, werden die Whiteboards aller Räume gelöscht.",
-  breakoutBoardsEnd:
-    "Wenn die letzte Person die Besprechung verlässt, werden die Whiteboards der Gruppenräume gelöscht.",
+  allBoardsEnd: "Wenn die letzte Person das Meeting verlässt, werden die Whiteboards aller Räume gelöscht.",
+  breakoutBoardsEnd: "Wenn die letzte Person das Meeting verlässt, werden die Whiteboards der Gruppenräume gelöscht.",
   mainRoom: "Hauptraum",
   visit: "Beitreten",
   visitNamed: "{room} beitreten",
