@@ -17,6 +17,11 @@ export interface Rights {
   admit: boolean;
 }
 
+/** What is read of an answer to `ListEgress`. */
+interface EgressList {
+  items?: { egressId: string; streamResults?: unknown[] }[];
+}
+
 /** The rights a token says it gives. The server looks for itself. */
 export function rightsOf(token: string): Rights {
   const { roomAdmin, roomRecord } = claims(token);
@@ -120,6 +125,15 @@ export class Broadcast {
 
   async stop(): Promise<void> {
     this.mix = await this.api().ask<Mix>("DELETE", this.path("egress"));
+    await this.look();
+  }
+
+  /** Stops every egress that has targets. `stop` reaches neither an older one nor that of one participant. */
+  async stopPushes(): Promise<void> {
+    const running = { roomName: this.room(), active: true };
+    const { items = [] } = await this.api().ask<EgressList>("POST", "/twirp/livekit.Egress/ListEgress", running);
+    const pushes = items.filter(({ streamResults = [] }) => streamResults.length > 0);
+    await Promise.all(pushes.map(({ egressId }) => this.api().ask("DELETE", this.path(`egress/${egressId}`))));
     await this.look();
   }
 

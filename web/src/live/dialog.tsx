@@ -85,6 +85,11 @@ export function LiveForm({ broadcast }: { broadcast: Broadcast }): JSX.Element {
       ) : (
         <During mix={mix} stop={() => void attempt(() => broadcast.stop())} />
       )}
+      {mix === undefined && broadcast.audience?.pushed === true && (
+        <div class="live-part">
+          <EndButton stop={() => void attempt(() => broadcast.stopPushes())} />
+        </div>
+      )}
       <ProblemBox problem={problem} />
     </form>
   );
@@ -188,8 +193,6 @@ function Before({
 function During({ mix, stop }: { mix: Mix; stop(): void }): JSX.Element {
   const { stream, targets = [] } = mix;
   const playback = mix.spec?.onAir === false ? undefined : mix.playback;
-  // What cannot be taken back wants a second press.
-  const [isSure, setSure] = useFading<true>(SURE_MS);
 
   return (
     <div class="live-part">
@@ -217,10 +220,19 @@ function During({ mix, stop }: { mix: Mix; stop(): void }): JSX.Element {
         ))}
       </ul>
       {mix.spec?.recording !== undefined && <p class="note">{t("endsRecording")}</p>}
-      <button type="button" class={isSure ? "quiet sure" : "quiet"} onClick={() => (isSure ? stop() : setSure(true))}>
-        {t(isSure ? "reallyEnd" : "endStream")}
-      </button>
+      <EndButton stop={stop} />
     </div>
+  );
+}
+
+function EndButton({ stop }: { stop(): void }): JSX.Element {
+  // What cannot be taken back wants a second press.
+  const [isSure, setSure] = useFading<true>(SURE_MS);
+
+  return (
+    <button type="button" class={isSure ? "quiet sure" : "quiet"} onClick={() => (isSure ? stop() : setSure(true))}>
+      {t(isSure ? "reallyEnd" : "endStream")}
+    </button>
   );
 }
 

@@ -107,6 +107,20 @@ test("a late answer about the last room's recording does not count after a move"
   assert.equal(broadcast.audience, undefined);
 });
 
+test("ending the pushes stops each egress with targets, and spares a recording", async ({ mock }) => {
+  const items = [{ egressId: "a", streamResults: [{}] }, { egressId: "b" }, { egressId: "c", streamResults: [{}] }];
+  const stopped: string[] = [];
+  mock.method(globalThis, "fetch", async (url: unknown, init?: RequestInit) => {
+    if (init?.method === "DELETE") stopped.push(String(url));
+    return Response.json({ items });
+  });
+  const text = () => "hall";
+  const no = () => false;
+
+  await new Broadcast(text, text, no, no, no).stopPushes();
+  assert.deepEqual(stopped, ["/v1/rooms/hall/egress/a", "/v1/rooms/hall/egress/c"]);
+});
+
 test("a call is live from the start of a broadcast, and never by a recording alone", () => {
   const recorded = { recording: true };
   assert.deepEqual(
