@@ -261,6 +261,11 @@ scenario("an export never replaces its input, and warns if it replaces another f
   assert.deepEqual(await readFile(master), await readFile(shared.film));
   assert.equal((await remux("copy")).warnings, undefined);
   assert.deepEqual((await remux("copy")).warnings, ["the export replaced the file masters/copy.mp4"]);
+
+  const hls = { ...REMUX, parameters: { container: "hls" } };
+  const segment = async (main) => (await client().task({ input, steps: [{ ...hls, names: { main, segment: "part_{number}" } }] })).steps[0];
+  await segment("one");
+  assert.match(String((await segment("two")).warnings), /the export replaced the file masters\/part_/);
 });
 
 extended("exports have the caller's names letter by letter, in a bucket and in a folder", shared, async () => {

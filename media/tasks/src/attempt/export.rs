@@ -19,7 +19,8 @@ use crate::{
 
 /// The files of one step that are written at once.
 const WRITES_MAX: usize = 4;
-/// The files of one step that are looked for beforehand. Numbered ones collide from the first on.
+/// How many of a step's listed files, and of its parts, are looked for beforehand. Numbered ones
+/// collide from the first on.
 const LOOKUPS_MAX: usize = 16;
 const READ_BYTES: usize = 256 << 10;
 
@@ -45,8 +46,12 @@ pub(super) async fn write(
     let objects: Vec<_> = outcome.files.iter().map(object).collect();
     objects.iter().try_for_each(|object| check_path(attempt, task, object))?;
     check_spares_inputs(task, &objects)?;
-    let listed = outcome.files.iter().filter(|file| !file.is_part).map(object).collect();
-    let replaced = replacement_warning(attempt, listed).await;
+    let mut first = Vec::new();
+    for is_part in [false, true] {
+        let files = outcome.files.iter().filter(|file| file.is_part == is_part);
+        first.extend(files.take(LOOKUPS_MAX).map(object));
+    }
+    let replaced = replacement_warning(attempt, first).await;
 
     attempt.tasks.mark_written(&objects).await?;
     // A node that was cut off must not overwrite the files of the node that took over.
@@ -97,7 +102,7 @@ fn check_spares_inputs(task: &StoredTask, results: &[ObjectPath]) -> Result<(), 
 
 /// Names the first of the results whose path is taken already.
 async fn replacement_warning(attempt: &Attempt, results: Vec<ObjectPath>) -> Option<String> {
-    for object in results.into_iter().take(LOOKUPS_MAX) {
+    for object in results {
         if attempt.tasks.parts.sources.exists(&object).await {
             return Some(format!("the export replaced the file {}", normalised(&object.path)));
         }
