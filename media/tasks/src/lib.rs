@@ -29,6 +29,7 @@ mod templates;
 mod triggers;
 
 pub use self::{
+    rules::names::{INPUT_FOLDER, OUTPUT_FOLDER},
     config::Config,
     requests::TaskQuery,
     service::{CallbackEvent, MpsWriter, Parts, Tasks},

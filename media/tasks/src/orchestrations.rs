@@ -8,7 +8,10 @@ use media_model::{
     location::{MediaInput, MediaOutput, ObjectPath},
     task::{NewTask, Orchestration, Trigger},
 };
-use proto::error::{ErrorCode, NodeError};
+use proto::{
+    error::{ErrorCode, NodeError},
+    level::Level,
+};
 use serde_json::Value;
 use state_library::tasks::{Definition, Folder, FolderWatch};
 use state_machine::jobs::{JobId, Jobs};
@@ -124,7 +127,14 @@ impl Tasks {
         let old = serde_json::from_str::<Orchestration>(&row.document.json).ok();
         let created_at = old.map_or(updated_at, |old| old.created_at);
         let name = given.name.trim().to_owned();
-        let new = Orchestration { number, name, preset: false, created_at, updated_at, ..given };
+        let mut new =
+            Orchestration { number, name, preset: false, created_at, updated_at, ..given };
+        if self.context.log.level() < Level::RELEASE_0_4 {
+            // A node of 0.3.0 would take the variables for the names of folders.
+            let watched = new.trigger.as_ref().and_then(|it| it.object.as_ref());
+            let folder = watched.map_or("", |it| it.path.as_str());
+            names::resolve_folders(new.output.as_mut(), &mut new.steps, folder);
+        }
         self.check_orchestration(scope, &new).await?;
         let object =
             new.trigger.as_ref().and_then(|it| it.object.as_ref()).filter(|_| !new.disabled);

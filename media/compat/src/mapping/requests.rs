@@ -134,6 +134,10 @@ pub(crate) fn process_media(reader: Reader<'_>, given: &Value) -> Result<NewTask
         return Err(Failure::missing("MediaProcessTask"));
     }
     let beside = match &task.input {
+        // The bucket is left to `inherit_storage`.
+        _ if task.orchestration.is_some() && task.output.is_none() => {
+            Some(ObjectPath { location: String::new(), path: String::new() })
+        }
         MediaInput::Object(ObjectPath { location, path }) => {
             let path = path.rsplit_once('/').map_or("", |(folder, _)| folder);
             Some(ObjectPath { location: location.clone(), path: format!("{path}/") })
@@ -150,6 +154,24 @@ pub(crate) fn process_media(reader: Reader<'_>, given: &Value) -> Result<NewTask
     }
     note_provider(&mut task.labels, given);
     Ok(task)
+}
+
+/// Gives an `OutputDir` without `OutputStorage` the bucket of its schedule, or else of its input.
+pub(crate) fn inherit_storage(
+    task: &mut NewTask,
+    of_schedule: Option<&MediaOutput>,
+) -> Result<(), Failure> {
+    if let Some(MediaOutput::Export(folder)) = &mut task.output
+        && folder.location.is_empty()
+    {
+        let ((Some(MediaOutput::Export(inherited)), _) | (_, MediaInput::Object(inherited))) =
+            (of_schedule, &task.input)
+        else {
+            return Err(Failure::missing("OutputStorage"));
+        };
+        folder.location.clone_from(&inherited.location);
+    }
+    Ok(())
 }
 
 /// The task of `EditMedia`.

@@ -5,6 +5,7 @@ use media_model::{
     location::{MediaOutput, ObjectPath},
     task::{Orchestration, Trigger},
 };
+use media_tasks::{INPUT_FOLDER, OUTPUT_FOLDER};
 use serde_json::{Value, json};
 
 use super::{
@@ -96,7 +97,9 @@ pub(crate) fn change(
     }
     let inherited: Option<ObjectPath> = match &old.output {
         Some(MediaOutput::Export(folder)) => Some(folder.clone()),
-        _ => trigger.and_then(|trigger| trigger.object),
+        _ => trigger
+            .and_then(|trigger| trigger.object)
+            .map(|watched| ObjectPath { path: INPUT_FOLDER.into(), ..watched }),
     };
     let graph = get(given, "Activities");
     let mut steps = if is_empty(graph) {
@@ -106,6 +109,14 @@ pub(crate) fn change(
     };
     let mut output = json::read(&remove(&mut patch, "output"))?;
     place(&mut output, &mut steps, field(given, "OutputDir")?, inherited.as_ref())?;
+    // Activities follow a later `OutputDir`, but the library has no path that could keep one.
+    if output.as_ref().or(old.output.as_ref()) != Some(&MediaOutput::Library) {
+        for step in &mut steps {
+            if let Some(MediaOutput::Export(folder)) = &mut step.output {
+                folder.path = OUTPUT_FOLDER.into();
+            }
+        }
+    }
     if output.is_some() {
         set(&mut patch, "output", json!(output));
     }
@@ -124,7 +135,9 @@ pub(crate) fn describe(buckets: &dyn Buckets, orchestration: &Orchestration) -> 
         notify
     });
     let folder = match &orchestration.output {
-        Some(MediaOutput::Export(folder)) => Writer::folder(&folder.path),
+        Some(MediaOutput::Export(folder)) if folder.path != INPUT_FOLDER => {
+            Writer::folder(&folder.path)
+        }
         _ => String::new(),
     };
     json!({

@@ -304,6 +304,35 @@ fn a_schedule_is_a_graph_whose_later_subtasks_read_a_transcoding() {
 }
 
 #[test]
+fn a_schedule_leaves_its_default_folders_to_each_task() {
+    let storage = json!({"Type": "COS", "CosOutputStorage": {"Bucket": "films-125"}});
+    let video = json!({"TranscodeTask": {"Definition": 1, "OutputStorage": storage}});
+    let mut given = schedule(json!([
+        {"ActivityType": "input", "ReardriveIndex": [1]},
+        {"ActivityType": "action-trans", "ReardriveIndex": [2], "ActivityPara": video},
+        {"ActivityType": "output"},
+    ]));
+    given.as_object_mut().unwrap().remove("OutputDir");
+    given["OutputStorage"] = storage;
+    let made = schedules::create(READER, &given).unwrap();
+    assert_eq!(made.output, export("{inputFolder}"));
+    assert_eq!(made.steps[0].output, export("{outputFolder}"));
+    assert_eq!(schedules::describe(&OneBucket, &made)["OutputDir"], "");
+}
+
+#[test]
+fn a_folder_alone_is_in_the_bucket_of_the_schedule_or_else_of_the_input() {
+    let other = |path: &str| {
+        MediaOutput::Export(ObjectPath { location: "other".into(), path: path.into() })
+    };
+    for (of_schedule, wanted) in [(Some(other("/o/")), Some(other("/u/"))), (None, export("/u/"))] {
+        let mut task = task(&request(json!({"ScheduleId": 1, "OutputDir": "/u/"})));
+        requests::inherit_storage(&mut task, of_schedule.as_ref()).unwrap();
+        assert_eq!(task.output, wanted);
+    }
+}
+
+#[test]
 fn task_ids_map_both_ways() {
     for (kind, own) in [(TaskType::Schedule, "TK_0a1b"), (TaskType::Live, "LT_0a1b")] {
         assert_eq!(TaskType::parse(&kind.external(own)), Ok((kind, own.into())));

@@ -40,6 +40,10 @@ impl Compat {
         mut task: NewTask,
         kind: TaskType,
     ) -> Result<Value, Failure> {
+        if let Some(number) = task.orchestration.filter(|_| task.output.is_some()) {
+            let schedule = self.tasks.orchestration(scope, number).await?;
+            requests::inherit_storage(&mut task, schedule.output.as_ref())?;
+        }
         let id = self.new_id(scope, kind, &task.labels).await?;
         requests::name_files(&mut task, &kind.external(&id), self.context.now());
         let (_, is_new) = self.tasks.create(scope, &id, task).await?;

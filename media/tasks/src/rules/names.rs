@@ -1,7 +1,15 @@
 //! The names of inputs.
 
-use media_model::location::ObjectPath;
+use media_model::{
+    location::{MediaOutput, ObjectPath},
+    task::NewStep,
+};
 use url::Url;
+
+/// In the path of an export, it stands for the folder of the task's input.
+pub const INPUT_FOLDER: &str = "{inputFolder}";
+/// As the path of a step's export, it stands for the path of the task's export.
+pub const OUTPUT_FOLDER: &str = "{outputFolder}";
 
 /// Longer names are cut, so that the names made from them stay valid file names.
 const NAME_BYTES_MAX: usize = 160;
@@ -66,6 +74,31 @@ fn file_name(path: &str) -> &str {
 pub(crate) fn folder_of(object: &ObjectPath) -> ObjectPath {
     let folder = object.path.rsplit_once('/').map_or("", |(folder, _)| folder);
     ObjectPath { location: object.location.clone(), path: format!("{folder}/") }
+}
+
+/// Puts folders in the place of [`INPUT_FOLDER`] and [`OUTPUT_FOLDER`].
+pub(crate) fn resolve_folders(
+    output: Option<&mut MediaOutput>,
+    steps: &mut [NewStep],
+    input_folder: &str,
+) {
+    let resolved = |path: &str| {
+        if !path.contains(INPUT_FOLDER) {
+            return path.to_owned();
+        }
+        format!("{}/", normalised(&path.replace(INPUT_FOLDER, input_folder)))
+    };
+    let output_folder = match output {
+        Some(MediaOutput::Export(folder)) => {
+            folder.path = resolved(&folder.path);
+            folder.path.as_str()
+        }
+        _ => input_folder,
+    };
+    for step in steps {
+        let Some(MediaOutput::Export(ObjectPath { path, .. })) = &mut step.output else { continue };
+        *path = if *path == OUTPUT_FOLDER { output_folder.to_owned() } else { resolved(path) };
+    }
 }
 
 /// A path without empty parts and `.`, so that equal paths compare equal.

@@ -60,8 +60,13 @@ impl From<FieldError> for Refusal {
 
 /// The task that a request asks for.
 pub(crate) fn task(catalog: &dyn Catalog, request: NewTask) -> Result<TaskSpec, Refusal> {
-    let request = with_orchestration(catalog, request)?;
+    let mut request = with_orchestration(catalog, request)?;
     check_request(&request)?;
+    let input_folder = match &request.input {
+        MediaInput::Object(object) => names::folder_of(object).path,
+        _ => String::new(),
+    };
+    names::resolve_folders(request.output.as_mut(), &mut request.steps, &input_folder);
     let (output, off_peak) = (output(&request), request.off_peak);
     let NewTask {
         input, steps: requested, orchestration, priority, callback, context, labels, ..

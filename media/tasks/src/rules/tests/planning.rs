@@ -33,6 +33,26 @@ fn overrides_and_watermark_templates_are_merged_into_the_tasks_copy() {
 }
 
 #[test]
+fn the_folder_of_the_input_keeps_files_of_one_name_apart() {
+    let export = |path: &str| json!({ "export": { "location": "films", "path": path } });
+    let steps = json!([
+        { "kind": "transcode", "template": 100_010 },
+        { "kind": "transcode", "template": 875, "output": export("{outputFolder}") },
+    ]);
+    for (path, output, wanted) in [
+        ("in/ann/v.mp4", "{inputFolder}", "in/ann/"),
+        ("/in/bob/v.mp4", "/out/{inputFolder}", "out/in/bob/"),
+        ("in/bob/v.mp4", "/in/", "/in/"),
+    ] {
+        let input = json!({ "object": { "location": "drop", "path": path } });
+        let request = json!({ "input": input, "output": export(output), "steps": steps });
+        for step in planned(&request).unwrap().steps {
+            assert_eq!(step.export().unwrap().path, wanted);
+        }
+    }
+}
+
+#[test]
 fn a_refusal_names_the_field() {
     let unknown = json!({ "picture": { "watermarks": [{ "template": 8 }] } });
     for (request, field) in [
