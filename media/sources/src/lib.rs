@@ -213,13 +213,15 @@ impl Sources {
     }
 
     /// The location that stands for a bucket of this name, or else is a bucket and has the name.
+    /// Those that `scope` may use come first.
     #[must_use]
-    pub fn location_of_bucket(&self, bucket: &str) -> Option<String> {
-        let buckets = || self.locations.buckets();
-        let found = buckets().find(|known| known.bucket == bucket);
-        found
-            .or_else(|| buckets().find(|known| known.name == bucket))
-            .map(|known| known.name.clone())
+    pub fn location_of_bucket(&self, scope: &Scope, bucket: &str) -> Option<String> {
+        let named = self.locations.buckets().filter(|it| it.bucket == bucket || it.name == bucket);
+        let best = named.min_by_key(|known| {
+            let root = ObjectPath { location: known.name.clone(), path: String::new() };
+            (self.check_object(scope, &root).is_err(), known.bucket != bucket)
+        });
+        best.map(|known| known.name.clone())
     }
 
     /// The location of the bucket that `scope` may write to, if there is exactly one.

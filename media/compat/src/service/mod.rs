@@ -122,10 +122,11 @@ impl Compat {
             let permitted = self.context.keys.require_grant(authorization.key, grant);
             permitted.map_err(|error| Failure::new("AuthFailure.UnauthorizedOperation", error))
         };
+        let buckets = CallerBuckets { sources: &self.sources, scope };
         let version = header(&headers, "x-tc-version");
         if version == Some(css::VERSION) {
             require(KeyGrant::RoomRecord)?;
-            let action = css::Action::read(&self.sources, name, &body)?;
+            let action = css::Action::read(&buckets, name, &body)?;
             return self
                 .css
                 .carry_out(&Reach::of_key(scope.application()), &host_name(&headers), action)
@@ -136,12 +137,12 @@ impl Compat {
         require(KeyGrant::LibraryRead)?;
         match version {
             Some(VERSION) => {
-                let action = Action::read(&self.sources, name, &body)?;
+                let action = Action::read(&buckets, name, &body)?;
                 require(action.grant())?;
                 self.carry_out(scope, action).await
             }
             Some(vod::VERSION) => {
-                let action = vod::Action::read(&self.sources, name, &body)?;
+                let action = vod::Action::read(&buckets, name, &body)?;
                 require(action.grant())?;
                 self.vod.carry_out(scope, &origin(&headers), action).await
             }
@@ -202,9 +203,25 @@ impl FromRef<Compat> for MediaContext {
     }
 }
 
+/// The buckets as one caller names them. Several locations may share a bucket.
+struct CallerBuckets<'a> {
+    sources: &'a Sources,
+    scope: &'a Scope,
+}
+
+impl Buckets for CallerBuckets<'_> {
+    fn location(&self, bucket: &str) -> Option<String> {
+        self.sources.location_of_bucket(self.scope, bucket)
+    }
+
+    fn bucket(&self, location: &str) -> (String, String) {
+        Buckets::bucket(self.sources, location)
+    }
+}
+
 impl Buckets for Sources {
     fn location(&self, bucket: &str) -> Option<String> {
-        self.location_of_bucket(bucket)
+        self.location_of_bucket(&Scope::default(), bucket)
     }
 
     fn bucket(&self, location: &str) -> (String, String) {

@@ -10,7 +10,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::Compat;
+use super::{CallerBuckets, Compat};
 use crate::{
     mapping::pages::{self, PageRequest},
     procedure::orchestration_named,
@@ -73,7 +73,8 @@ async fn act(
 ) -> Result<Json<PageActionStatus>, Error> {
     let scope = request.caller.scope();
     let default_bucket = compat.sources.only_writable_bucket(scope);
-    let reader = Reader::new(&compat.sources);
+    let buckets = CallerBuckets { sources: &compat.sources, scope };
+    let reader = Reader::new(&buckets);
     let fields = Value::Object(request.fields.clone());
     let asked = pages::request(reader, &fields, default_bucket.as_deref())?;
     if !matches!(asked, PageRequest::Describe(_)) {

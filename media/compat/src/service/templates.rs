@@ -5,7 +5,7 @@ use media_model::task::Template;
 use proto::error::ErrorCode;
 use serde_json::{Value, json};
 
-use super::Compat;
+use super::{CallerBuckets, Compat};
 use crate::{
     Failure,
     mapping::{listing::Listing, schedules, templates::TemplateType},
@@ -64,7 +64,8 @@ impl Compat {
         given: &Value,
     ) -> Result<Value, Failure> {
         let old = self.tasks.orchestration(scope, number).await?;
-        let patch = schedules::change(Reader::new(&self.sources), given, &old)?;
+        let buckets = CallerBuckets { sources: &self.sources, scope };
+        let patch = schedules::change(Reader::new(&buckets), given, &old)?;
         self.tasks.patch_orchestration(scope, number, &patch).await?;
         Ok(json!({}))
     }
