@@ -3,16 +3,18 @@
 import { strict as assert } from "node:assert";
 import { before } from "node:test";
 
+import { EgressClient, EncodingOptions, StreamOutput } from "livekit-server-sdk";
+
 import { Attendee, PHONE } from "../harness/attendee.mjs";
 import { Browser, voice } from "../harness/browser.mjs";
-import { OWN_ADDRESS } from "../harness/node.mjs";
+import { KEY, OPEN_STREAMS, OWN_ADDRESS, SECRET } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { soundServer } from "../harness/sound-server.mjs";
 import { token } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
 import { goLive, mixOf } from "./live/kit/egress.mjs";
 
-const shared = stage({ node: { env: { ...OWN_ADDRESS, STOA_LIVE__PLAY__OPEN: "true" } } });
+const shared = stage({ node: { env: { ...OWN_ADDRESS, ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true" } } });
 before(async () => {
   shared.chromium = await Browser.lightChromium([
     "--use-fake-device-for-media-stream=fps=3,device-count=2",
@@ -352,4 +354,20 @@ extended("a host in Firefox joins, raises a hand and mutes", shared, async (call
   await teacher.finds("[aria-label=Microphone][aria-pressed=true]");
   await teacher.press("Microphone");
   await teacher.reads("You are muted");
+});
+
+scenario("a host sees that one participant is streamed to a target, and ends that", shared, async (call) => {
+  const { node } = shared;
+  const teacher = await attend(call, "teacher", { host: true });
+  const egresses = new EgressClient(node.http, KEY, SECRET);
+  const stream = new StreamOutput({ urls: [`rtmp://127.0.0.1:${node.base + 11}/live/${call.room}`] });
+  const encodingOptions = new EncodingOptions({ width: 160, height: 90, framerate: 5 });
+  await egresses.startParticipantEgress(call.room, "teacher", { stream }, { encodingOptions });
+
+  await teacher.finds(".live-mark");
+  await teacher.choose("More", "Live stream");
+  await teacher.press("End the stream");
+  await teacher.press("Really end it for all who watch?");
+  await teacher.finds(".live-mark", false);
+  await until("its end", async () => (await egresses.listEgress({ roomName: call.room, active: true })).length === 0);
 });
