@@ -143,7 +143,7 @@ async fn warn_of_missing_uploaded(kept: &[Stored]) {
     for stored in kept {
         if stored.needs().await.is_ok_and(|files| has_uploaded(&files)) {
             warn(&format!(
-                "the backup {} stays, because it has recordings of the bucket and the new one has none. Check the node's live.store and its bucket. If they were deleted on purpose, back up with --skip-uploaded until that backup is gone",
+                "the backup {} has recordings of the bucket, and the new one has none. It is spared only until a newer one has some. Check the node's live.store and its bucket. If they were deleted on purpose, back up with --skip-uploaded until that backup is gone",
                 stored.backup.name
             ));
             return;
