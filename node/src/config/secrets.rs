@@ -1,6 +1,8 @@
 //! Checks of secrets. An empty one lets anyone sign tokens, so a node does not start with it;
 //! one that can be guessed gets a warning.
 
+use std::path::Path;
+
 use anyhow::bail;
 
 use super::Config;
@@ -38,6 +40,10 @@ const EXAMPLE_PHRASES: [&str; 7] = [
 ];
 /// What a template leaves where a variable was to be.
 const UNFILLED: [&str; 5] = ["${", "{{", "$(", "<%", "openssl rand"];
+/// What other services call the public half of a key, written like [`WELL_KNOWN`].
+const IDENTIFIER_LABELS: [&str; 2] = ["accesskeyid", "secretid"];
+/// The comment signs of other formats, a byte order mark, and curly quotes.
+const STRAY_MARKS: [char; 5] = ['/', ';', '\u{feff}', '\u{2018}', '\u{201c}'];
 
 /// A configured secret: where it is written, and what it is.
 type Secret<'c> = (String, &'c str);
@@ -83,6 +89,17 @@ fn other_secrets(config: &Config) -> Vec<Secret<'_>> {
     all
 }
 
+/// The cluster's shared secret, from either of its settings. The section reports its own errors.
+fn cluster_secret(config: &Config) -> Option<String> {
+    let section = serde_json::to_value(&config.cluster).ok()?;
+    let file = Path::new(section.get("secret_file")?.as_str()?);
+    // Reading a pipe would take the secret away from the cluster.
+    if file.is_file() {
+        return std::fs::read_to_string(file).ok();
+    }
+    section.get("secret")?.as_str().map(str::to_owned)
+}
+
 /// Refuses secrets and names of keys that are blank, as they come out of a template whose variable
 /// is not set.
 pub(super) fn check(config: &Config) -> anyhow::Result<()> {
@@ -101,7 +118,10 @@ pub(super) fn check(config: &Config) -> anyhow::Result<()> {
 pub(super) fn warnings(config: &Config) -> Vec<String> {
     let is_of_development = |secret: &str| config.dev && secret == "secret";
     let own = secrets(config).into_iter().filter(|(_, secret)| !is_of_development(secret));
-    let copied = other_secrets(config).into_iter().filter(|(_, it)| placeholder(it).is_some());
+    let shared = cluster_secret(config).unwrap_or_default();
+    let mut others = other_secrets(config);
+    others.push(("the secret of the cluster".to_owned(), shared.trim()));
+    let copied = others.into_iter().filter(|(_, it)| placeholder(it).is_some());
     let weak = own.chain(copied).filter_map(|(name, secret)| {
         let why = weakness(secret)?;
         let name = name.replacen("the secret", "The secret", 1).replacen("a key", "A key", 1);
@@ -110,6 +130,7 @@ pub(super) fn warnings(config: &Config) -> Vec<String> {
         ))
     });
     let mut warnings: Vec<String> = weak.collect();
+    warnings.extend(config.keys.keys().map(String::as_str).filter_map(name_warning));
 
     if config.live.push.keys.iter().any(|key| config.live.play.keys.contains(key)) {
         warnings.push(
@@ -117,6 +138,30 @@ pub(super) fn warnings(config: &Config) -> Vec<String> {
         );
     }
     warnings
+}
+
+/// A warning if the name suggests that its line was not meant as this API key.
+fn name_warning(name: &str) -> Option<String> {
+    let plain = plain_letters(name);
+    if IDENTIFIER_LABELS.iter().any(|label| plain.ends_with(label)) {
+        return Some(format!(
+            "API key {name:?} seems to have an identifier as its secret: anyone who knows that has all its rights. Remove it, and write the pair as one key, with the identifier as its name."
+        ));
+    }
+    name.starts_with(STRAY_MARKS).then(|| {
+        format!("API key {name:?} works, and its first character is part of its name. Remove the key or that character.")
+    })
+}
+
+fn plain_letters(text: &str) -> String {
+    let letters = text.chars().filter(char::is_ascii_alphanumeric);
+    letters.map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
+/// Whether the text is `%NAME%` or `$NAME`.
+fn is_variable(text: &str) -> bool {
+    let name = text.strip_prefix('$').or_else(|| text.strip_prefix('%')?.strip_suffix('%'));
+    name.is_some_and(|name| name.chars().all(|it| matches!(it, 'A'..='Z' | '0'..='9' | '_')))
 }
 
 fn weakness(secret: &str) -> Option<String> {
@@ -132,11 +177,10 @@ fn weakness(secret: &str) -> Option<String> {
 
 /// Why this text only stands for a secret, if it does.
 fn placeholder(secret: &str) -> Option<&'static str> {
-    if UNFILLED.iter().any(|mark| secret.contains(mark)) {
+    if is_variable(secret) || UNFILLED.iter().any(|mark| secret.contains(mark)) {
         return Some("is a template that was not filled in");
     }
-    let letters = secret.chars().filter(char::is_ascii_alphanumeric);
-    let plain: String = letters.map(|letter| letter.to_ascii_lowercase()).collect();
+    let plain = plain_letters(secret);
     if EXAMPLE_PHRASES.iter().any(|phrase| plain.contains(phrase)) {
         return Some("is an example from the manual");
     }
@@ -185,6 +229,37 @@ mod tests {
         assert!(found >= 15, "{found}");
     }
 
+    fn count_warnings(text: &str) -> usize {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        warnings(&Config::read(Some(file.path()), Flags::default()).unwrap()).len()
+    }
+
+    #[test]
+    fn a_placeholder_as_the_secret_of_the_cluster_is_warned_of() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let from_file = format!("cluster.secret_file = '{}'", file.path().display());
+        for (secret, count) in [
+            ("the output of openssl rand -hex 32", 1),
+            ("%STOA_PRODUCTION_CLUSTER_SHARED_SECRET%", 1),
+            ("9f1c2d6a7b3e4f50817263544a5b6c7d", 0),
+        ] {
+            std::fs::write(&file, format!("{secret}\n")).unwrap();
+            assert_eq!(count_warnings(&from_file), count, "{secret}");
+            assert_eq!(count_warnings(&format!("cluster.secret = '{secret}'")), count, "{secret}");
+        }
+    }
+
+    #[test]
+    fn a_label_or_a_comment_as_the_name_of_a_key_is_warned_of() {
+        for (name, count) in
+            [("SecretId", 1), ("aws_access_key_id", 1), ("// old", 1), ("; old", 1), ("AKIDx", 0)]
+        {
+            let text = format!("[keys]\n'{name}' = '9f1c2d6a7b3e4f50817263544a5b6c7d'");
+            assert_eq!(count_warnings(&text), count, "{name}");
+        }
+    }
+
     fn toml_blocks(path: &Path) -> Vec<String> {
         if let Ok(entries) = path.read_dir() {
             return entries.flat_map(|entry| toml_blocks(&entry.unwrap().path())).collect();
@@ -216,6 +291,8 @@ mod tests {
             "a-secret-of-at-least-32-bytes-for-you",
             "another-secret-of-32-bytes-for-the-shop",
             "${API_SECRET}",
+            "%STOA_PRODUCTION_BACKEND_API_SECRET%",
+            "$STOA_PRODUCTION_BACKEND_API_SECRET",
             "{{ .Values.secret }}",
             "a secret made by `openssl rand -hex 32`",
             "0123456789abcdef0123456789abcdef",
