@@ -127,8 +127,8 @@ pub(super) fn variable(key: &str) -> String {
 /// Whether Kubernetes or Docker made a variable for a Service. `name` is in capitals and without
 /// the prefix.
 fn is_of_a_service(name: &str, value: &str) -> bool {
-    // The names of API keys are the operator's own.
-    if name.starts_with("KEYS__") {
+    // The names of API keys and applications are the operator's own.
+    if ["KEYS__", "KEY_GRANTS__", "APPLICATIONS__"].iter().any(|table| name.starts_with(table)) {
         return false;
     }
     // The prefix took the last underscore with it: `STOA_PORT` is `PORT` here, and `STOA_WEB_PORT`
@@ -228,6 +228,8 @@ mod tests {
             ("DAAT", "/var/lib/stoa"),
             ("WEBHOOK__URLS", "[\"http://127.0.0.1:1/\"]"),
             ("PORT_BASE_TCP", "1"),
+            ("KEY_GRANTS__TEST_ENV_1", "chat"),
+            ("APPLICATIONS__TEST_ENV_1__KEYS", "test"),
             ("KEYS__WEB_SERVICE_HOST", "a secret"),
             ("NAME", "stoa"),
         ] {
