@@ -4,6 +4,7 @@ import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
 import { roleOf } from "../call/host_role";
 import { MEETING_TOPIC } from "../call/meeting/roles";
+import { arrive } from "../call/way_back";
 import { problemOf } from "../core/api";
 import { homeRoom } from "../core/token";
 import { keepForTab, keptForTab } from "../join/invitation";
@@ -214,6 +215,7 @@ export class AdmissionState {
     // After a reload one arrives in the main room.
     const { assigned } = this.breakouts;
     const isAstray = !this.hasLookedForOwnRoom && assigned !== undefined && assigned !== this.call.room.name;
+    if (assigned === undefined || assigned === this.call.room.name) arrive(this.call.room);
     this.hasLookedForOwnRoom = true;
     if (isAstray) this.report(this.assign(this.call.room.localParticipant.identity, assigned));
   }

@@ -30,6 +30,7 @@ import { askToLeave } from "./leaving/ask";
 import type { Meeting } from "./meeting/start";
 import { displayName, maySend, snapshot } from "./snapshot";
 import { CallView, type Kept } from "./view";
+import { wayBack } from "./way_back";
 
 /**
  * The largest incoming stream of data, in bytes. More than a chat message, for tests and for who plays in the console.
@@ -212,6 +213,10 @@ function ending(room: Room, devices: Devices): Promise<Omit<Ending, "kept">> {
 
 /** Sends the camera and the microphone, as far as they are wanted and allowed. */
 async function publish(room: Room, devices: Devices, { captures, wanted, devices: chosen }: JoinRequest, view: CallView): Promise<void> {
+  devices.heldUntil = wayBack(room, () => {
+    devices.stop();
+    view.toasts.say(t("stillInMain"));
+  });
   if (room.localParticipant.permissions?.canPublish === false) {
     devices.stop();
     view.toasts.say(t("onlyWatching"));

@@ -37,6 +37,8 @@ export interface DeviceEvents {
  * here.
  */
 export class CallDevices<V extends Stoppable, A extends Stoppable> {
+  /** Nothing is published before this resolves. */
+  heldUntil: Promise<void> | undefined;
   private over = false;
   /** Devices whose answer is being waited for: one of several waits publishes it. */
   private readonly awaited = new Set<Use>();
@@ -109,6 +111,7 @@ export class CallDevices<V extends Stoppable, A extends Stoppable> {
     // What failed before the call was shown there.
     if (!capture.wanted || this.awaited.has(use)) return;
     this.awaited.add(use);
+    await this.heldUntil;
     // It may have been started again by the time this goes on.
     do await capture.settled();
     while (capture.state.kind === "starting");

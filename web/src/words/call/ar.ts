@@ -16,6 +16,7 @@ export const words: Translation<typeof en> = {
   alone: "لا يوجد أحد غيرك بعد.",
   reconnecting: "جارٍ إعادة الاتصال…",
   turnOnAudio: "تشغيل الصوت",
+  stillInMain: "أنت في الغرفة الرئيسية. الميكروفون والكاميرا متوقفان.",
   onlyWatching: "يمكنك المشاهدة والاستماع هنا دون إرسال شيء.",
   notLoaded: "تعذّر تحميل جزء من الصفحة. أعد تحميلها.",
   microphone: "الميكروفون",

@@ -16,6 +16,7 @@ export const words: Translation<typeof en> = {
   alone: "Noch ist niemand sonst hier.",
   reconnecting: "Verbindung wird wiederhergestellt …",
   turnOnAudio: "Ton einschalten",
+  stillInMain: "Sie sind im Hauptraum. Mikrofon und Kamera sind aus.",
   onlyWatching: "Sie können hier zusehen und zuhören, aber nichts senden.",
   notLoaded: "Ein Teil der Seite wurde nicht geladen. Laden Sie die Seite neu.",
   microphone: "Mikrofon",

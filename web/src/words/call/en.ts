@@ -13,6 +13,7 @@ export const en = {
   alone: "Nobody else is here yet.",
   reconnecting: "Reconnecting…",
   turnOnAudio: "Turn on audio",
+  stillInMain: "You are in the main room. Your microphone and camera are off.",
   onlyWatching: "You can watch and listen here, but send nothing.",
   notLoaded: "A part of the page did not load. Reload the page.",
   microphone: "Microphone",

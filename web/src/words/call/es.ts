@@ -16,6 +16,7 @@ export const words: Translation<typeof en> = {
   alone: "Aún no hay nadie más.",
   reconnecting: "Reconectando…",
   turnOnAudio: "Activar el sonido",
+  stillInMain: "Estás en la sala principal. Tu micrófono y tu cámara están apagados.",
   onlyWatching: "Aquí puedes ver y escuchar, pero no enviar nada.",
   notLoaded: "Una parte de la página no se cargó. Recarga la página.",
   microphone: "Micrófono",
