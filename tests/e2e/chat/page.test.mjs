@@ -408,6 +408,7 @@ extended("a draft keeps its reply, and a translated page names limits and refusa
   await desk.page.keyboard.type("Page 12");
   await desk.page.reload();
   await desk.reads("Is there homework?", ".compose .aside");
+  assert.doesNotMatch(await desk.page.evaluate(() => localStorage.getItem("stoa.messages.drafts")), /homework/);
   await desk.page.focus(".compose textarea");
   await desk.key("Enter");
   const sent = await until(

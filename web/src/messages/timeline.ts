@@ -112,6 +112,7 @@ export class Timeline {
 
   /** Draws what there is now. */
   render(): void {
+    this.compose.renderReply();
     // Messages that come in or leave above must not move what the reader looks at.
     const anchor = this.isFollowing ? undefined : this.rowInSight();
     const focused = this.log.contains(document.activeElement) ? (document.activeElement as HTMLElement) : undefined;

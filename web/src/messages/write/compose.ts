@@ -6,7 +6,8 @@ import { setIcon } from "../../core/icons";
 import { isComposing, isTouch, sends } from "../../core/keys";
 import { withWords } from "../../core/words";
 import { failureText } from "../failure";
-import { lineText, messageText } from "../format";
+import { messageText } from "../format";
+import { quote } from "../layout";
 import type { Chosen } from "./chosen";
 import type { Caption } from "../captions";
 import { later, loadLater } from "../load_later";
@@ -102,21 +103,32 @@ export class Compose {
   /** Answers a message. */
   answer(message: Message): void {
     this.plain();
-    this.replyTo({ seq: message.seq, note: t("replyingTo", { name: this.client.name(message.sender), text: lineText(message, (user) => this.client.name(user)).slice(0, 80) }) });
+    this.replyTo(message);
     this.focus();
   }
 
   /** Changes a message of one's own. */
   change(message: Message): void {
+    const { reply } = this.drafts;
     this.plain();
+    this.replying = undefined;
+    this.drafts.reply = reply;
     const { mentions, mentionAll } = message.options;
     this.resume({ seq: message.seq, text: messageText(message), mentions, mentionAll });
     this.focus();
   }
 
-  private replyTo(reply: Reply): void {
-    this.replying = this.drafts.reply = reply;
-    this.note(reply.note);
+  /** Quotes the answered message as it is now: it may have been changed or deleted. */
+  renderReply(): void {
+    if (this.replying === undefined) return;
+    const { who, words } = quote(this.client, this.conversation, this.replying.seq);
+    setText(this.asideText, who === "" ? words : t("replyingTo", { name: who, text: words }));
+    show(this.aside, true);
+  }
+
+  private replyTo({ seq }: Reply): void {
+    this.replying = this.drafts.reply = { seq };
+    this.renderReply();
   }
 
   private resume(edit: Edit): void {
@@ -270,16 +282,18 @@ export class Compose {
     this.grow();
   }
 
-  /** Neither an answer nor a change any more. */
+  /** Ends an answer or a change. After a change, the draft is back with what it answered. */
   private plain(): void {
+    const reply = this.editing && this.drafts.reply;
     if (this.editing !== undefined) {
       this.input.value = this.begun;
       this.drafts.edit = undefined;
     }
     this.editing = undefined;
     this.begun = "";
-    this.replying = this.drafts.reply = undefined;
+    this.replying = this.drafts.reply = reply;
     show(this.aside, false);
+    this.renderReply();
     this.matches?.close();
     this.grow();
   }

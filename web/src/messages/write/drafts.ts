@@ -10,10 +10,9 @@ export interface Edit extends Pick<Options, "mentions" | "mentionAll"> {
   text: string;
 }
 
-/** The message that a draft answers, and the line that says so. */
+/** The message that a draft answers. */
 export interface Reply {
   seq: number;
-  note: string;
 }
 
 type Change = (text: string) => string;
