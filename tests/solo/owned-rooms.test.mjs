@@ -135,6 +135,7 @@ scenario(
     await ada.press("Play", "dialog[open]");
     const player = await (await ada.page.waitForSelector("dialog iframe")).contentFrame();
     await until("the recording to load", () => player.$eval(">>> video", (video) => video.duration > 0));
+    await player.waitForSelector("stoa-player[autoplay]");
     await player.$eval(">>> video", (video) => Object.assign(video, { muted: true }).play());
     const hasAdvanced = (video) => video.currentTime > 0 && video.getVideoPlaybackQuality().totalVideoFrames > 1;
     await until("the recording to play", () => player.$eval(">>> video", hasAdvanced));

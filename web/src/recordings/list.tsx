@@ -110,10 +110,10 @@ function RecordingRow({ recording, ask, remove }: RowProps): JSX.Element {
       {expiresAt != null && (
         <span class="note">{t("keptUntil", { date: new Date(expiresAt).toLocaleDateString(locale()) })}</span>
       )}
-      {playing.map(({ player, name }) => (
+      {playing.map(({ player, name }, index) => (
         <iframe
           key={player}
-          src={player}
+          src={index === 0 ? `${player}${player.includes("?") ? "&" : "?"}autoplay` : player}
           title={name}
           allow="autoplay; encrypted-media; fullscreen; picture-in-picture"
         />
