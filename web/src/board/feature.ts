@@ -2,6 +2,7 @@
 
 import { RoomEvent, Track, type TrackPublication } from "livekit-client";
 import type { CallContext, Feature, MenuItem } from "../call/features";
+import type { Refusal } from "../core/api";
 import { withWords } from "../core/words";
 import type { Schemas } from "../schemas";
 import { t } from "../words/board-menu";
@@ -36,11 +37,16 @@ export function boardFeature(call: CallContext): Feature {
   const ask = (): void => {
     if (starting !== undefined || room.state !== "connected") return;
     const answer = call.api().get<Schemas["BoardState"]>(boardPath(room.name));
-    answer.then(({ version }) => version && follow()).catch(() => {});
+    answer.then(({ version }) => version && follow()).catch(({ status }: Refusal) => {
+      if (status === 0 || status >= 500) askLater();
+    });
+  };
+  const askLater = (): void => {
+    clearTimeout(timer);
+    if (!isOver) timer = setTimeout(ask, ASK_AGAIN_MS);
   };
   const look = (): void => {
-    clearTimeout(timer);
-    timer = setTimeout(ask, ASK_AGAIN_MS);
+    askLater();
     ask();
   };
 
