@@ -1,1 +1,0 @@
-var e="stoa.reaction";export{e as a};
