@@ -156,7 +156,7 @@ pub(crate) fn process_media(reader: Reader<'_>, given: &Value) -> Result<NewTask
     Ok(task)
 }
 
-/// Gives an `OutputDir` without `OutputStorage` the bucket of its schedule, or else of its input.
+/// Gives an `OutputDir` without `OutputStorage` the bucket of its input, or else of its schedule.
 pub(crate) fn inherit_storage(
     task: &mut NewTask,
     of_schedule: Option<&MediaOutput>,
@@ -164,7 +164,7 @@ pub(crate) fn inherit_storage(
     if let Some(MediaOutput::Export(folder)) = &mut task.output
         && folder.location.is_empty()
     {
-        let ((Some(MediaOutput::Export(inherited)), _) | (_, MediaInput::Object(inherited))) =
+        let ((_, MediaInput::Object(inherited)) | (Some(MediaOutput::Export(inherited)), _)) =
             (of_schedule, &task.input)
         else {
             return Err(Failure::missing("OutputStorage"));

@@ -321,14 +321,12 @@ fn a_schedule_leaves_its_default_folders_to_each_task() {
 }
 
 #[test]
-fn a_folder_alone_is_in_the_bucket_of_the_schedule_or_else_of_the_input() {
-    let other = |path: &str| {
-        MediaOutput::Export(ObjectPath { location: "other".into(), path: path.into() })
-    };
-    for (of_schedule, wanted) in [(Some(other("/o/")), Some(other("/u/"))), (None, export("/u/"))] {
+fn a_folder_alone_is_in_the_bucket_of_the_input_even_with_a_schedule() {
+    let other = MediaOutput::Export(ObjectPath { location: "other".into(), path: "/o/".into() });
+    for of_schedule in [Some(other), None] {
         let mut task = task(&request(json!({"ScheduleId": 1, "OutputDir": "/u/"})));
         requests::inherit_storage(&mut task, of_schedule.as_ref()).unwrap();
-        assert_eq!(task.output, wanted);
+        assert_eq!(task.output, export("/u/"));
     }
 }
 
