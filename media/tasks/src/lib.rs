@@ -29,8 +29,8 @@ mod templates;
 mod triggers;
 
 pub use self::{
-    rules::names::{INPUT_FOLDER, OUTPUT_FOLDER},
     config::Config,
     requests::TaskQuery,
+    rules::names::{INPUT_FOLDER, OUTPUT_FOLDER},
     service::{CallbackEvent, MpsWriter, Parts, Tasks},
 };

@@ -37,9 +37,11 @@ export function boardFeature(call: CallContext): Feature {
   const ask = (): void => {
     if (starting !== undefined || room.state !== "connected") return;
     const answer = call.api().get<Schemas["BoardState"]>(boardPath(room.name));
-    answer.then(({ version }) => version && follow()).catch(({ status }: Refusal) => {
-      if (status === 0 || status >= 500) askLater();
-    });
+    answer
+      .then(({ version }) => version && follow())
+      .catch(({ status }: Refusal) => {
+        if (status === 0 || status >= 500) askLater();
+      });
   };
   const askLater = (): void => {
     clearTimeout(timer);

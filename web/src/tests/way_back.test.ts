@@ -16,7 +16,11 @@ async function join(last: string | undefined) {
   Object.assign(globalThis, { sessionStorage: { getItem: () => last, setItem: () => {} } });
   const room = Object.assign(new EventEmitter(), { name: "class" }) as unknown as Room;
   const sent: Stoppable[] = [];
-  const capture = () => new Capture<Stoppable>(async () => ({ stop: () => {} }), () => ({ title: "", advice: "" }));
+  const capture = () =>
+    new Capture<Stoppable>(
+      async () => ({ stop: () => {} }),
+      () => ({ title: "", advice: "" }),
+    );
   const publications = { microphone: async (track: Stoppable) => sent.push(track), isPublished: () => false };
   const devices = new CallDevices(
     { camera: capture(), microphone: capture() },
