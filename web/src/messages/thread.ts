@@ -75,7 +75,8 @@ export class ThreadView {
 
   /** Whether opening it again would lose nothing that the user has begun. A thread comes back with its draft. */
   get isUntouched(): boolean {
-    return this.conversation.draft === "";
+    // An open menu or dialog would go on acting on the view that was closed.
+    return this.conversation.draft === "" && document.querySelector("dialog[open]") === null;
   }
 
   /** Takes it away. */
