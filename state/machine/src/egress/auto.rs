@@ -23,7 +23,7 @@ use crate::{Table, Transaction, moved_participants, outbox};
 const AUTOMATIC: Table<(EgressId, AutoEgress)> = Table::of::<Egresses>(0);
 /// The participants whose egresses wait until they are shown, by sid and room. From feature level 5
 /// on.
-const HIDDEN: Table<()> = Table::of::<Egresses>(1);
+const HIDDEN: Table<()> = Table::of::<Egresses>(3);
 
 /// Whether a room starts egresses by itself.
 #[must_use]
