@@ -8,12 +8,15 @@ import { agentStatus, enter, onlyJob, Worker } from "../../harness/agents.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { KEY, SECRET } from "../../harness/node.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
-import { until } from "../../harness/wait.mjs";
+import { until, WITHIN_MS } from "../../harness/wait.mjs";
 
 const AGENT = "tutor";
 const ROOMS = 200;
 
-const dispatch = (node, room) => new AgentDispatchClient(node.http, KEY, SECRET).createDispatch(room, AGENT);
+/** By default the SDK gives up after 10 s, which the last requests of a burst exceed on a busy machine. */
+const PATIENT = { requestTimeout: WITHIN_MS / 1_000 };
+
+const dispatch = (node, room) => new AgentDispatchClient(node.http, KEY, SECRET, PATIENT).createDispatch(room, AGENT);
 
 /** Starts a cluster, and returns its nodes with the leader first. */
 async function startNodes(later) {
