@@ -20,9 +20,6 @@ use url::Url;
 pub(crate) const CALLS_MAX: usize = 50;
 /// The largest answer that is read.
 const ANSWER_BYTES_MAX: usize = 256 << 10;
-/// Shorter than the five seconds after which Node.js and Apache close an idle connection: a request
-/// that meets the close would fail.
-const IDLE_MAX: Duration = Duration::from_secs(4);
 
 /// Why a call failed, for operators. It holds no URL.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -94,8 +91,7 @@ impl Client {
 
     /// The HTTP client.
     pub(crate) fn http(&self) -> Result<&reqwest::Client, Failure> {
-        let build =
-            || Ok(platform_outbound::client_builder().pool_idle_timeout(IDLE_MAX).build()?);
+        let build = || Ok(platform_outbound::client_builder().build()?);
         self.http.get_or_init(build).as_ref().map_err(Clone::clone)
     }
 

@@ -81,7 +81,9 @@ impl Provider {
     /// The system's certificates cannot be read.
     pub fn new(config: Registration) -> reqwest::Result<Self> {
         // The operator has named the provider, which often is in a private network.
-        let client = platform_outbound::client_builder().timeout(ANSWER_WITHIN).build()?;
+        let builder = platform_outbound::client_builder().timeout(ANSWER_WITHIN);
+        // A code can be sent only once, so it never goes over a connection that may be closing.
+        let client = builder.pool_max_idle_per_host(0).build()?;
         Ok(Self { config, client, requests: Semaphore::new(REQUESTS_MAX) })
     }
 

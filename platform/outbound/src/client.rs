@@ -1,12 +1,18 @@
 //! HTTP clients: the settings that all of them share, and the guard for URLs that callers choose.
 
-use std::sync::{Arc, OnceLock};
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url, redirect::Policy};
 
 use crate::address::{GuardedResolver, PrivateAddress, has_private_host};
 
 const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
+/// How long a connection is kept for the next request. Node.js, Uvicorn and Apache close an idle
+/// one after five seconds, and a request that meets the close fails.
+const IDLE_MAX: Duration = Duration::from_secs(4);
 
 /// The start of every HTTP client. It has no timeout, and follows no redirect, since signatures and
 /// credentials are for one address.
@@ -14,7 +20,7 @@ const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 /// Built as it is, it reaches any address and uses the environment's proxies. That suits servers
 /// that the operator has named; for other URLs, build a [`GuardedClient`] of it.
 pub fn client_builder() -> ClientBuilder {
-    Client::builder().user_agent(USER_AGENT).redirect(Policy::none())
+    Client::builder().user_agent(USER_AGENT).redirect(Policy::none()).pool_idle_timeout(IDLE_MAX)
 }
 
 /// The client of a service that may never send a request. It is built for the first one, because
@@ -142,6 +148,25 @@ mod tests {
         assert!(client.get().is_ok());
         assert!(clone.get().is_ok());
         assert_eq!(BUILDS.load(Ordering::Relaxed), 2);
+    }
+
+    #[tokio::test]
+    async fn a_connection_that_was_idle_for_five_seconds_carries_no_further_request() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        tokio::spawn(async move {
+            while let Ok((mut socket, _)) = listener.accept().await {
+                let _ = socket.read(&mut [0; 1_024]).await.unwrap();
+                socket.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").await.unwrap();
+                // The server closes just as the next request arrives.
+                let _ = socket.read(&mut [0; 1_024]).await;
+            }
+        });
+
+        let client = client_builder().no_proxy().build().unwrap();
+        assert_eq!(client.post(&url).send().await.unwrap().status(), 204);
+        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+        assert_eq!(client.post(&url).send().await.unwrap().status(), 204);
     }
 
     #[tokio::test]

@@ -35,6 +35,8 @@ const ANSWER_BYTES_MAX: usize = 4_096;
 const WEBHOOK_ANSWER_BYTES_MAX: usize = 16_384;
 /// Most idle HTTP/1.1 connections to one host.
 const IDLE_CONNECTIONS_MAX: usize = 16;
+/// How long a connection to a push service is kept, which spares a notification the handshakes.
+const IDLE_MAX: Duration = Duration::from_secs(90);
 /// Longest `Retry-After` that is obeyed.
 const RETRY_AFTER_MAX: Duration = Duration::from_hours(24);
 /// How long an HTTP/2 connection may be silent before it is pinged.
@@ -165,7 +167,8 @@ impl Client {
                 .http2_prior_knowledge()
                 .http2_keep_alive_while_idle(true)
                 .pool_idle_timeout(None),
-            Peer::Public | Peer::Trusted | Peer::Webhook => builder,
+            Peer::Public | Peer::Trusted => builder.pool_idle_timeout(IDLE_MAX),
+            Peer::Webhook => builder,
         };
 
         let reach = if self.peer == Peer::Public { Reach::Public } else { Reach::AnyWithProxies };
