@@ -104,6 +104,16 @@ scenario("on a full disk uploads get 507 and a fetch fails as DiskFull; an uploa
   assert.ok(await node.counted("stoa_library_refused_total", "reason", "space"));
 });
 
+scenario("an upload keeps its length when its original is converted and dropped", shared, async ({ later }) => {
+  const node = await StoaNode.start({ env: { ...EAGER, STOA_LIBRARY__KEEP_ORIGINAL: "false" } });
+  later({ close: () => node.stop() });
+  const [library, bytes] = [new IngestClient(node), await readFile(await film("dropped.mkv", { seconds: 1 }))];
+  const id = await library.begin(bytes.length);
+  assert.equal(await library.patch(id, 0, bytes), 204);
+  assert.notEqual(Number((await library.prepared(id)).bytes), bytes.length);
+  assert.equal(await library.offset(id), bytes.length);
+});
+
 scenario("an upload that nobody continues is deleted with its asset", shared, async ({ later }) => {
   const node = await StoaNode.start({ env: { STOA_LIBRARY__INGEST__IDLE_S: "2" } });
   later({ close: () => node.stop() });

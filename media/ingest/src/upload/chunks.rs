@@ -213,12 +213,12 @@ impl Service {
                 upload.map(UploadStage::Incomplete).ok_or_else(unknown)
             }
             (AssetSource::Upload, _) => {
-                // Without the original, any offset that equals the length tells that all is there.
                 let original =
                     record.files.iter().find(|stored| stored.file.role == FileRole::Original);
-                Ok(UploadStage::Complete(
-                    original.map_or(record.asset.bytes, |stored| stored.file.bytes),
-                ))
+                // The asset's description is that of the upload, and outlasts the original.
+                let described = record.asset.info.as_ref().map(|info| info.bytes);
+                let length = original.map(|stored| stored.file.bytes).or(described);
+                Ok(UploadStage::Complete(length.unwrap_or(record.asset.bytes)))
             }
             _ => Err(unknown()),
         }
