@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import type { Schemas } from "../schemas";
+import { t as common } from "../words/console";
 import { t } from "../words/console-phone";
 import { timeColumn } from "./kit/format";
 import { countColumn, facts, listed, numbered, proseColumn } from "./kit/parts";
@@ -13,11 +14,17 @@ type Refusal = Schemas["RefusedSipCall"] & { place: string };
 
 export function TelephoneTab({ api, showProblem }: TabProps): JSX.Element {
   const [list] = usePolled(() => api.get<Schemas["SipCallList"]>("/v1/sip/calls"), [], showProblem);
-  if (list?.enabled === false) return <p>{t("off")}</p>;
+  if (list?.enabled === false) {
+    return (
+      <section aria-label={common("tabTelephone")}>
+        <p>{t("off")}</p>
+      </section>
+    );
+  }
   const unreached = list?.unreachedNodes ?? [];
 
   return (
-    <section>
+    <section aria-label={common("tabTelephone")}>
       <h2>{t("current")}</h2>
       <Table
         label={t("current")}

@@ -87,6 +87,7 @@ export function LiveForm({ broadcast }: { broadcast: Broadcast }): JSX.Element {
       )}
       {mix === undefined && broadcast.audience?.pushed === true && (
         <div class="live-part">
+          {broadcast.audience.recording === true && <p class="note">{t("mayEndRecording")}</p>}
           <EndButton stop={() => void attempt(() => broadcast.stopPushes())} />
         </div>
       )}

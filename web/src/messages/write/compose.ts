@@ -122,7 +122,7 @@ export class Compose {
   renderReply(): void {
     if (this.replying === undefined) return;
     const { who, words } = quote(this.client, this.conversation, this.replying.seq);
-    setText(this.asideText, who === "" ? words : t("replyingTo", { name: who, text: words }));
+    setText(this.asideText, who === "" ? t("replyingToEarlier") : t("replyingTo", { name: who, text: words }));
     show(this.aside, true);
   }
 

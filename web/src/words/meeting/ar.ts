@@ -103,6 +103,7 @@ export const words: Translation<typeof en> = {
   copied: "تم النسخ",
   copyByHand: "انسخه يدويًا",
   endsRecording: "إنهاء البث يوقف التسجيل أيضًا.",
+  mayEndRecording: "قد يؤدي إنهاء البث إلى إيقاف التسجيل أيضًا.",
   endStream: "إنهاء البث",
   reallyEnd: "هل تريد إنهاءه لكل المشاهدين؟",
   received: "المستلَم",

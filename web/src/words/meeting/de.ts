@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   copied: "Kopiert",
   copyByHand: "Von Hand kopieren",
   endsRecording: "Mit dem Stream endet auch die Aufzeichnung.",
+  mayEndRecording: "Mit dem Stream kann auch die Aufzeichnung enden.",
   endStream: "Stream beenden",
   reallyEnd: "Wirklich für alle beenden, die zusehen?",
   received: "Empfangen",

@@ -83,6 +83,7 @@ export const en = {
   copied: "Copied",
   copyByHand: "Copy by hand",
   endsRecording: "Ending the stream also stops the recording.",
+  mayEndRecording: "Ending the stream may also stop the recording.",
   endStream: "End the stream",
   reallyEnd: "Really end it for all who watch?",
   received: "Received",

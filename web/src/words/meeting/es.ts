@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   copied: "Copiado",
   copyByHand: "Cópiala a mano",
   endsRecording: "Al terminar la emisión también se detiene la grabación.",
+  mayEndRecording: "Al terminar la emisión también puede detenerse la grabación.",
   endStream: "Terminar la emisión",
   reallyEnd: "¿Terminarla para todos los espectadores?",
   received: "Recibido",

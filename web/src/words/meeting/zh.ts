@@ -84,6 +84,7 @@ export const words: Translation<typeof en> = {
   copied: "已复制",
   copyByHand: "请手动复制",
   endsRecording: "结束直播也会停止录制。",
+  mayEndRecording: "结束直播可能也会停止录制。",
   endStream: "结束直播",
   reallyEnd: "确定为所有观众结束直播吗？",
   received: "接收",

@@ -178,6 +178,7 @@ export const words: Translation<typeof en> = {
   send: "إرسال",
   emoji: "رموز تعبيرية",
   replyingTo: "رد على {name}: {text}",
+  replyingToEarlier: "رد على رسالة سابقة",
   editing: "عدّل رسالتك",
   everybody: "كل من هنا",
   attach: "إرفاق",

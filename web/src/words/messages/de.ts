@@ -161,6 +161,7 @@ export const words: Translation<typeof en> = {
   send: "Senden",
   emoji: "Emoji",
   replyingTo: "Antwort an {name}: {text}",
+  replyingToEarlier: "Antwort auf eine frühere Nachricht",
   editing: "Nachricht bearbeiten",
   everybody: "Alle hier",
   attach: "Anhängen",

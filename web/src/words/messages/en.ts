@@ -152,6 +152,7 @@ export const en = {
   send: "Send",
   emoji: "Emoji",
   replyingTo: "Reply to {name}: {text}",
+  replyingToEarlier: "Reply to an earlier message",
   editing: "Change your message",
   everybody: "Everybody here",
   attach: "Attach",

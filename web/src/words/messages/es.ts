@@ -158,6 +158,7 @@ export const words: Translation<typeof en> = {
   send: "Enviar",
   emoji: "Emojis",
   replyingTo: "Respuesta a {name}: {text}",
+  replyingToEarlier: "Respuesta a un mensaje anterior",
   editing: "Edita tu mensaje",
   everybody: "Todos los presentes",
   attach: "Adjuntar",

@@ -155,6 +155,7 @@ export const words: Translation<typeof en> = {
   send: "发送",
   emoji: "表情",
   replyingTo: "回复 {name}：{text}",
+  replyingToEarlier: "回复较早的消息",
   editing: "编辑你的消息",
   everybody: "所有人",
   attach: "添加附件",
