@@ -59,7 +59,7 @@ fn target_of(ingress: &Ingress) -> Option<IngressTarget> {
     let has_lost_access =
         matches!(ingress.input, Input::ViewedStream { .. }) && ingress.is_finished();
     let stream = ingress.stream().filter(|_| ingress.guest.enabled && !has_lost_access)?;
-    // A changed target joins anew, and the room never sees the label.
+    // A changed target joins again, and the room never sees the label.
     let guest = IngressParticipant { label: String::new(), ..ingress.guest.clone() };
     Some(IngressTarget { stream, key: ingress.key().cloned(), guest })
 }
