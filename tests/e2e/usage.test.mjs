@@ -146,15 +146,17 @@ async function exerciseLibrary(node, video) {
 }
 
 /**
- * Reads a stream to its end, and adds the bytes to those of their minute.
+ * Reads a stream to its end, and adds the bytes to those of their minute. What arrives in a minute's first second may
+ * have been sent in the minute before, and is also added to that one in `inFlight`.
  *
- * @type {(response: Response, now: Clock, minutes: Map<number, number>) => Promise<void>}
+ * @type {(response: Response, now: Clock, minutes: Map<number, number>, inFlight: Map<number, number>) => Promise<void>}
  */
-async function watch(response, now, minutes) {
+async function watch(response, now, minutes, inFlight) {
   try {
     for await (const chunk of response.body) {
       const minute = Math.floor(now() / 60);
       minutes.set(minute, (minutes.get(minute) ?? 0) + chunk.length);
+      if (now() - minute * 60 < 1) inFlight.set(minute - 1, (inFlight.get(minute - 1) ?? 0) + chunk.length);
     }
   } catch {
     // Its node was killed.
@@ -196,17 +198,17 @@ const sum = (values) => values.reduce((total, value) => total + value, 0);
  * @param {Awaited<ReturnType<typeof startBeforeMidnight>>} cluster
  * @param {string} video
  * @param {Later} later
- * @returns {Promise<{counted: Record<string, number>, mayLack: Record<string, number>, secondsBefore: number}>}
+ * @returns {Promise<Record<"counted" | "mayLack" | "mayExceed", Record<string, number>> & {secondsBefore: number}>}
  */
 async function runLoad({ nodes, edge, now }, video, later) {
   const shop = SHOP.client(nodes[0]);
   const { pushUrl, flvPath } = await streamLinks(shop, "shop--show");
   const encoder = later(passOnForever(video, pushUrl));
   await until("the stream", async () => (await shop.ask("GET", "/v1/streams")).lives[0]);
-  const minutes = new Map();
+  const [minutes, inFlight] = [new Map(), new Map()];
   const responses = await Promise.all([...nodes, edge].map(({ http }) => fetch(http + flvPath)));
   assert.ok(responses.every(({ ok }) => ok));
-  const viewers = responses.map((response) => watch(response, now, minutes));
+  const viewers = responses.map((response) => watch(response, now, minutes, inFlight));
 
   const people = await Promise.all(nodes.map((node) => attend(node, now, later)));
   const speaker = people[0].person;
@@ -254,6 +256,7 @@ async function runLoad({ nodes, edge, now }, video, later) {
       callBytes: (lost.bytes * 60) / lost.seconds,
       viewerBytes: peakBytes / viewers.length,
     },
+    mayExceed: { viewerPeakBps: (Math.max(0, ...inFlight.values()) * 8) / 60 },
     secondsBefore: -sum(people.map(({ joinedAt }) => joinedAt)),
   };
 }
@@ -284,7 +287,7 @@ extended(
       );
       // The report rounds each day down.
       return (
-        metered > counted ||
+        metered > counted + (load.mayExceed[meter] ?? 0) ||
         metered < 0.98 * counted - (load.mayLack[meter] ?? 0) - (meter in load.counted ? days.length : 0)
       );
     });

@@ -227,8 +227,13 @@ extended("of seven nodes that join at once, five vote", {}, async ({ later }) =>
   await Promise.all(others.map((node) => admit(node, first)));
 
   await until("two standbys", () => logged(cluster, "the node stands by") >= 2);
-  const { nodes } = await ask(first, "GET", "/nodes");
-  assert.deepEqual([nodes.length, nodes.filter(({ role }) => role === "voter").length], [7, 5]);
+  // On busy processors a newcomer seems far, and stands by until its round trip has been measured again.
+  const counts = await until("the votes to be given", async () => {
+    const { nodes, change } = await ask(first, "GET", "/nodes");
+    const voters = nodes.filter(({ role }) => role === "voter");
+    return !change && voters.length >= 5 && [nodes.length, voters.length];
+  });
+  assert.deepEqual(counts, [7, 5]);
 });
 
 extended("a cluster with more voters than the limit keeps them, also when one is replaced", {}, async ({ later }) => {

@@ -19,7 +19,8 @@ const PAGE = "docs/guides/go-live.md";
 const WIDTH = 640;
 const [publish, probe, startRecording, stopRecording, download, sign, ...untried] = codeBlocks(PAGE, "sh");
 
-const shared = stage({ node: { dev: true, env: EAGER }, chromium: true });
+// Signatures derive from all API keys, so the node has only the one that the guide names.
+const shared = stage({ node: { dev: true, env: { ...EAGER, STOA_KEYS: undefined } }, chromium: true });
 
 /** Runs the guide's encoder until it is closed; `url` replaces the one that it publishes to. */
 function startEncoder(node, url = "rtmp://127.0.0.1:1935/live/show") {
