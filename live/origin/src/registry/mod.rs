@@ -430,6 +430,15 @@ impl StreamRegistry {
         Ok(Viewer::new(self.clone(), self.watched(name)?, ReaderKind::Serve))
     }
 
+    /// Reads a stream for a task, wherever it is published. The task is no viewer, but another
+    /// node's stream is fetched for as long as it reads.
+    ///
+    /// # Errors
+    /// There is nothing to read.
+    pub fn read_for_task(&self, name: &StreamName) -> Result<Viewer, StreamError> {
+        Ok(Viewer::new(self.clone(), self.watched(name)?, ReaderKind::Task))
+    }
+
     /// Follows a stream that is published here frame by frame, for an internal component that
     /// passes each on at once. Is no viewer, and has no limit.
     ///

@@ -105,7 +105,7 @@ impl Publisher {
         }
     }
 
-    /// Whether the stream has local viewers.
+    /// Whether the stream has viewers, edges or tasks on this node.
     #[must_use]
     pub fn is_watched(&self) -> bool {
         self.stream.is_watched(self.registry.shared.clock.now())

@@ -83,8 +83,8 @@ pub(super) struct Stream {
     /// Whether its newest publisher brings it from another node.
     pub(super) is_copy: AtomicBool,
     pub(super) viewers: AtomicUsize,
-    /// The edges that pull it.
-    pub(super) edges: AtomicUsize,
+    /// The edges that pull it and the tasks that read it. They keep a copy alive as viewers do.
+    pub(super) holders: AtomicUsize,
     /// Viewers without a connection: they ask for playlists.
     pub(super) hls_viewers: Mutex<ViewerEstimate>,
     /// Its viewers by protocol, and their bytes.
@@ -117,7 +117,7 @@ impl Stream {
             claimed_at_ms: AtomicU64::new(0),
             is_copy: AtomicBool::new(false),
             viewers: AtomicUsize::new(0),
-            edges: AtomicUsize::new(0),
+            holders: AtomicUsize::new(0),
             hls_viewers: Mutex::new(hls_viewers),
             audience: AudienceMeter::default(),
             srt_health: Mutex::new(None),
@@ -186,7 +186,7 @@ impl Stream {
         // The switcher of a failover reads its inputs for the viewers of the stream.
         let is_switched = || Input::split(self.name.as_str()).is_some();
         self.count(now) > 0
-            || self.edges.load(Ordering::Relaxed) > 0
+            || self.holders.load(Ordering::Relaxed) > 0
             || (self.frames.receiver_count() > 0 && is_switched())
     }
 

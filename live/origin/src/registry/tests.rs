@@ -255,6 +255,26 @@ async fn a_stream_of_another_node_is_fetched_once_for_all_who_watch() {
 }
 
 #[tokio::test]
+async fn a_task_keeps_a_copy_without_viewers_and_has_an_interrupted_one_fetched_again() {
+    let registry = StreamRegistry::new(Config::default());
+    let mut fetches = registry.remote_pulls();
+    registry.set_remote_streams(BTreeMap::from([(show(), NodeId(2))]));
+    let task = registry.read_for_task(&show()).unwrap();
+    let copy = fetches.try_recv().unwrap().into;
+    begin(&copy);
+    play(&copy, 0, 120);
+    assert!(copy.is_watched());
+    assert_eq!(registry.info(&show()).unwrap().viewers, 0);
+
+    drop(copy);
+    registry.pull_interrupted();
+    let copy = fetches.try_recv().unwrap().into;
+    assert!(copy.is_watched());
+    drop(task);
+    assert!(!copy.is_watched());
+}
+
+#[tokio::test]
 async fn what_is_fetched_is_for_viewers_alone_and_gives_way_to_a_push() {
     let registry = StreamRegistry::new(Config::default());
     let mut fetches = registry.remote_pulls();

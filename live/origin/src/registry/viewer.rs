@@ -32,6 +32,8 @@ pub(super) enum ReaderKind {
     Serve,
     /// Sends it to an edge, which keeps a copy alive as a viewer does.
     Edge,
+    /// A task on any node, which keeps a copy alive too.
+    Task,
     /// Work done once for each stream, such as recording or forwarding. Only on its origin node.
     Keep,
 }
@@ -66,6 +68,9 @@ pub struct Viewer {
 
 impl Viewer {
     pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
+        if purpose == ReaderKind::Task {
+            stream.holders.fetch_add(1, Ordering::Relaxed);
+        }
         let news = stream.updates.subscribe();
         let (cursor, behind) = (ViewerCursor::START, Duration::ZERO);
         Self {
@@ -238,6 +243,8 @@ impl Drop for Viewer {
         if self.purpose == ReaderKind::Watch {
             self.stream.viewers.fetch_sub(1, Ordering::Relaxed);
             self.registry.shared.viewers.fetch_sub(1, Ordering::Relaxed);
+        } else if self.purpose == ReaderKind::Task {
+            self.stream.holders.fetch_sub(1, Ordering::Relaxed);
         }
     }
 }
@@ -260,7 +267,7 @@ pub struct FrameReader {
 impl FrameReader {
     pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
         if purpose == ReaderKind::Edge {
-            stream.edges.fetch_add(1, Ordering::Relaxed);
+            stream.holders.fetch_add(1, Ordering::Relaxed);
         }
         let news = stream.frames.subscribe();
         Self { registry, stream, tail: UnitReader::default(), news, purpose }
@@ -301,7 +308,7 @@ impl FrameReader {
 impl Drop for FrameReader {
     fn drop(&mut self) {
         if self.purpose == ReaderKind::Edge {
-            self.stream.edges.fetch_sub(1, Ordering::Relaxed);
+            self.stream.holders.fetch_sub(1, Ordering::Relaxed);
         }
     }
 }

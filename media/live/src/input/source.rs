@@ -82,7 +82,7 @@ impl Source {
         let (input, first) = match self {
             Self::Stream(name) => {
                 let gone = |cause: &dyn std::fmt::Display| Fault::new(FaultKind::SourceGone, cause);
-                let viewer = node.registry.read_for_viewers(name).map_err(|error| gone(&error))?;
+                let viewer = node.registry.read_for_task(name).map_err(|error| gone(&error))?;
                 let mut viewer = if has_waited { viewer.from_its_beginning() } else { viewer };
                 let chunk = viewer.next().await.ok_or_else(|| gone(&"the stream has ended"))?;
                 (Input::Viewer(viewer), chunk.units().to_vec())
