@@ -125,6 +125,10 @@ impl Segmenter {
                 "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"{name}{}\"",
                 QuerySuffix(carried)
             );
+        } else if self.listed().any(names_parts) {
+            // If a playlist with parts ends with a URI, hls.js takes that for the next segment's
+            // too, and gives up when the next playlist names another.
+            out.push_str("# The next segment has no parts.\n");
         }
         if self.edge().ended {
             out.push_str("#EXT-X-ENDLIST\n");
