@@ -79,6 +79,18 @@ fn a_pause_of_the_audio_becomes_silence_in_the_segments_of_its_time() {
 }
 
 #[test]
+fn the_segment_after_a_gap_between_frames_is_announced_without_parts() {
+    let gap = Time::from_ms(4_490)..Time::from_ms(4_550);
+    let mut units = stream(7, 25, 50);
+    units.retain(|unit| !matches!(unit, Unit::Frame(frame) if gap.contains(&frame.dts)));
+    let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
+    play(&mut segmenter, &mut Watcher::default(), units);
+
+    let playlist = segmenter.playlist("").unwrap();
+    assert!(playlist.ends_with(".m4s\n# The next segment has no parts.\n"), "{playlist}");
+}
+
+#[test]
 fn a_stream_that_ends_early_can_be_watched_to_its_end() {
     let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
     play(&mut segmenter, &mut Watcher::default(), stream(1, 25, 50));

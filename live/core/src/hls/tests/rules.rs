@@ -134,6 +134,9 @@ impl Watcher {
         let back: f64 =
             back.lines().next().and_then(|value| value.parse().ok()).ok_or("no hold back")?;
         ensure(back >= 3.0 * target, "a part hold back below three parts")?;
+        // No rule of the standard, but hls.js stops after such a playlist.
+        let ends_with_uri = text.lines().last().is_some_and(|line| !line.starts_with('#'));
+        ensure(!(ends_with_uri && text.contains("#EXT-X-PART:")), "parts, and a URI at the end")?;
         Ok(target)
     }
 
