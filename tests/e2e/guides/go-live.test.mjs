@@ -7,8 +7,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { codeBlocks, forNode, shell } from "../../harness/guide.mjs";
-import { EAGER, ffprobe, LibraryClient, run } from "../../harness/library.mjs";
-import { ROOT, StoaNode } from "../../harness/node.mjs";
+import { EAGER, ffprobe, LibraryClient, libraryToken, run } from "../../harness/library.mjs";
+import { DEV_KEY, ROOT, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { isLive } from "../live/kit/stream.mjs";
@@ -70,7 +70,8 @@ extended("the guide's stream is watched in every way, recorded, and signed for",
   await shell(stopRecording + download, node, withToken);
   const recording = await ffprobe(join(node.data, "show.mp4"));
   assert.deepEqual([recording.video.width, recording.audio.codec_name], [WIDTH, "aac"]);
-  const library = new LibraryClient(node);
+  const [key, secret] = DEV_KEY;
+  const library = new LibraryClient(node, libraryToken("read", { key, secret }));
   await until(
     "the recording's asset",
     async () => (await library.ask("GET", "/v1/assets?stream=show&state=ready")).total,

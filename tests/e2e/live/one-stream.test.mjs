@@ -102,7 +102,7 @@ extended("HLS with parts, renditions and captions plays through nginx and HAProx
   }
 
   const index = (node, viewer, more = "") => fetch(`${node.http}/live/${room}/index.m3u8?${signature(room, viewer)}${more}`);
-  const [, next] = /-(\d+)\.\d+\.m4s[^\n]*\n$/.exec(await (await index(edge, 0)).text());
+  const [, next] = await until("a hinted part", async () => /-(\d+)\.\d+\.m4s[^\n]*\n$/.exec(await (await index(edge, 0)).text()));
   const viewers = Array.from({ length: 20 }, (_, viewer) => viewer);
   const asked = await counter(edge, "stoa_hls_relay_requests_total");
   const reloads = await Promise.all(viewers.map(async (viewer) => (await index(edge, viewer, `&_HLS_msn=${Number(next) + 1}`)).text()));
