@@ -14,7 +14,7 @@ const PLAYERS = {
     return () => hls.destroy();
   },
 
-  "dash.js": (video, url, { rotates }, fail) => {
+  "dash.js": (video, url, { rotates }, fail, finish) => {
     const player = dashjs.MediaPlayer().create();
     const abr = { autoSwitchBitrate: { video: Boolean(rotates), audio: false }, rules: { abandonRequestsRule: { active: false } } };
     player.updateSettings({ streaming: { abr, buffer: { fastSwitchEnabled: false } } });
@@ -28,6 +28,12 @@ const PLAYERS = {
     };
     const rule = { getClassName: () => "Rotation", getSwitchRequest: next, reset: () => {} };
     player.addABRCustomRule("qualitySwitchRules", "Rotation", () => ({ create: () => rule }));
+    // If its own timer sees the end before the element does, dash.js seeks back and pauses, and `ended` never fires.
+    player.on("playbackEnded", () => {
+      const reached = video.played.end(video.played.length - 1);
+      if (reached > video.duration - 0.1) finish();
+      else fail(`it ended at ${reached} of ${video.duration} s`);
+    });
     player.initialize(video, url, false);
     return () => player.destroy();
   },
@@ -58,7 +64,7 @@ export async function play(name, url, { rate = 1, ...options } = {}) {
   video.addEventListener("playing", () => (video.playbackRate = rate));
   video.addEventListener("error", () => fail(video.error.message));
   video.addEventListener("ended", resolve);
-  const stop = await PLAYERS[name](video, url, options, fail);
+  const stop = await PLAYERS[name](video, url, options, fail, resolve);
   await ended;
   const frames = video.getVideoPlaybackQuality().totalVideoFrames;
   const result = { ...seen, frames, duration: video.duration, gaps: video.buffered.length - 1, isDecrypted: Boolean(video.mediaKeys), audioBytes: video.webkitAudioDecodedByteCount };
