@@ -149,7 +149,10 @@ async function exerciseLibrary(node, video) {
  * Reads a stream to its end, and adds the bytes to those of their minute. What arrives in a minute's first second may
  * have been sent in the minute before, and is also added to that one in `inFlight`.
  *
- * @type {(response: Response, now: Clock, minutes: Map<number, number>, inFlight: Map<number, number>) => Promise<void>}
+ * @param {Response} response
+ * @param {Clock} now
+ * @param {Map<number, number>} minutes
+ * @param {Map<number, number>} inFlight
  */
 async function watch(response, now, minutes, inFlight) {
   try {
