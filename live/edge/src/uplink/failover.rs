@@ -24,6 +24,9 @@ use crate::wire::{HEARTBEAT_EVERY, SILENCE_MAX};
 const HEAD_START: Duration = Duration::from_millis(400);
 /// Interval for trying the upstreams that come before a ready one.
 const FAIL_BACK_EVERY: Duration = Duration::from_secs(10);
+/// Such an upstream must be ready again after this long. One that was frozen answers before it has
+/// caught up, and would begin its streams with the frames from before the freeze.
+const FAIL_BACK_DELAY: Duration = SILENCE_MAX;
 /// The edges behind this one stay while it finds a new link within this time.
 const RELINK_GRACE: Duration = Duration::from_millis(500);
 
@@ -125,7 +128,12 @@ async fn better_link(state: &UplinkState, current: usize) -> Link {
         // The URL in use is tried too, because it may be a balancer's.
         let mut upstreams = state.upstreams.clone();
         upstreams.retain(|upstream| !is_ready || upstream.rank < current);
-        if let Some(link) = first_link(state, &upstreams, Requirement::Ready).await {
+        let mut found = first_link(state, &upstreams, Requirement::Ready).await;
+        if is_ready && found.take().is_some() {
+            sleep(FAIL_BACK_DELAY).await;
+            found = first_link(state, &upstreams, Requirement::Ready).await;
+        }
+        if let Some(link) = found {
             return link;
         }
         tried_at = Instant::now();
