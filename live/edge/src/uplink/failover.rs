@@ -129,15 +129,23 @@ async fn better_link(state: &UplinkState, current: usize) -> Link {
         let mut upstreams = state.upstreams.clone();
         upstreams.retain(|upstream| !is_ready || upstream.rank < current);
         let mut found = first_link(state, &upstreams, Requirement::Ready).await;
-        if is_ready && found.take().is_some() {
-            sleep(FAIL_BACK_DELAY).await;
-            found = first_link(state, &upstreams, Requirement::Ready).await;
+        if let Some(upstream) = found.take_if(|_| is_ready).map(|link| link.upstream()) {
+            found = link_after_delay(state, upstream).await;
         }
         if let Some(link) = found {
             return link;
         }
         tried_at = Instant::now();
     }
+}
+
+/// Links to an upstream after [`FAIL_BACK_DELAY`], or once the present one is no longer ready.
+async fn link_after_delay(state: &UplinkState, upstream: Arc<Upstream>) -> Option<Link> {
+    let due = Instant::now() + FAIL_BACK_DELAY;
+    while Instant::now() < due && state.is_upstream_ready.load(Ordering::Relaxed) {
+        sleep(RETRY_AFTER).await;
+    }
+    first_link(state, &[upstream], Requirement::Ready).await
 }
 
 /// Tries each upstream once. The next attempt begins when one fails or has had its head start.
