@@ -24,7 +24,7 @@ const HEAD_START_US: u64 = 500_000;
 const HELD_KEY_FRAMES: u32 = 6;
 /// Audio that is this far past the source's video, in microseconds, goes on without it. The
 /// source's segments get a still picture from then on, and so do the rendition's.
-const VIDEO_PAUSE_US_MAX: u64 = 5_000_000;
+const VIDEO_PAUSE_US_MAX: u64 = live_core::mp4::GAP_US_MAX;
 /// So many frames of audio show that it has not paused with the video, which would be about to
 /// come.
 const AUDIO_ALONE_MIN: usize = 25;

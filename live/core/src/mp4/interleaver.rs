@@ -29,12 +29,12 @@ const LATE_US_MAX: u64 = 10_000_000;
 const BACK_US_MAX: u64 = 1_000_000;
 /// In segments, a longer pause of all or of one kind, in microseconds, is a discontinuity, if the
 /// stream does not always pause like that.
-const GAP_US_MAX: u64 = 5_000_000;
+pub const GAP_US_MAX: u64 = 5_000_000;
 /// Audio waits this long, in microseconds, for video that a still picture can replace: until that
 /// is known to have stopped.
 const STILL_PATIENCE_US: u64 = GAP_US_MAX + 500_000;
-/// Beside video whose frames are further apart than this, in microseconds, only audio does that
-/// comes after the next frame was due. Otherwise all parts would be late.
+/// Video whose frames are further apart than this, in microseconds, is a slide show. Audio waits
+/// for it only once the next slide is overdue, or else all parts would be late.
 const FLUENT_STEP_US_MAX: u64 = 500_000;
 /// Most frames that wait.
 const PENDING_MAX: usize = 2_048;

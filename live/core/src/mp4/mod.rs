@@ -23,7 +23,7 @@ pub use self::{
     fragment::{Fragment, Fragmenter},
     index::{INDEX_END_BYTES, Index},
     init_segment::{DURATION_BYTES, InitSegment},
-    interleaver::{InterleavedUnit, Interleaver, Purpose},
+    interleaver::{GAP_US_MAX, InterleavedUnit, Interleaver, Purpose},
 };
 use crate::{
     media::{AudioConfig, VideoConfig},
