@@ -368,12 +368,12 @@ proptest! {
     #[test]
     fn tracks_whose_last_frames_come_only_after_their_pause_stay_in_sync(
         pause_s in 2_u64..100,
-        kept_video in 0_u64..4,
+        kept_video in prop_oneof![0_u64..4, 40_u64..60],
         // `None`: the audio does not pause.
-        kept_audio in prop::option::of(0_u64..20),
+        kept_audio in prop::option::of(prop_oneof![0_u64..20, 40_u64..60]),
         jump_s in prop::sample::select(vec![-300_i64, 0, 300]),
     ) {
-        let (from, until) = (2 * SECOND, (2 + pause_s) * SECOND);
+        let (from, until) = (4 * SECOND, (4 + pause_s) * SECOND);
         let says = |_, at: u64| {
             let jump_s = if at > from + SECOND { jump_s } else { 0 };
             at + 1_000_u64.saturating_add_signed(jump_s) * SECOND
@@ -382,11 +382,35 @@ proptest! {
             VIDEO => at < from - kept_video * 40_000,
             AUDIO => kept_audio.is_none_or(|frames| at < from - frames * 40_000),
         };
-        let before = both(0, 2 + pause_s, says).filter(is_sent);
-        let kept = both(0, 2, says).filter(|frame| !is_sent(frame));
+        let before = both(0, 4 + pause_s, says).filter(is_sent);
+        let kept = both(0, 4, says).filter(|frame| !is_sent(frame));
         let kept = kept.map(|(kind, _, at)| (kind, until, at));
 
-        let all = send(before.chain(kept).chain(both(2 + pause_s, 4 + pause_s, says)));
+        let all = send(before.chain(kept).chain(both(4 + pause_s, 6 + pause_s, says)));
         prop_assert_eq!(times(&all, VIDEO).pop(), times(&all, AUDIO).pop());
+    }
+
+    /// Each slide comes when the next one begins, as from MPEG-TS, or all come at once from a file.
+    #[test]
+    fn slides_beside_audio_keep_their_times(
+        gaps_s in prop::collection::vec(1_u64..40, 1..6),
+        is_paced: bool,
+    ) {
+        let mut shown = vec![2 * SECOND];
+        for gap_s in gaps_s {
+            shown.push(shown[shown.len() - 1] + gap_s * SECOND);
+        }
+        let end = shown[shown.len() - 1];
+        shown.extend([end + 40_000, end + 80_000, end + 120_000]);
+
+        let sent_at = |pair: &[u64]| (VIDEO, if is_paced { pair[1] } else { pair[0] }, pair[0]);
+        let audio = both(2, end / SECOND + 1, |_, at| at).filter(|(kind, ..)| *kind == AUDIO);
+        let mut frames: Vec<_> = audio.chain(shown.windows(2).map(sent_at)).collect();
+        frames.sort_by_key(|(_, sent_at, _)| *sent_at);
+        let frames = both(0, 2, |_, at| at).chain(frames);
+        let all = send(frames.map(|(kind, came_at, at)| (kind, came_at * u64::from(is_paced), at)));
+
+        let expected: Vec<u64> = shown.windows(2).map(|pair| pair[0] / 1_000).collect();
+        prop_assert_eq!(&times(&all, VIDEO)[50..], expected);
     }
 }

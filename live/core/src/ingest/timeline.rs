@@ -71,6 +71,9 @@ impl Timeline {
     /// not go back within a kind.
     pub(super) fn place(&mut self, now: Instant, kind: MediaKind, at: Time) -> Time {
         let clock = match self.clocks(kind) {
+            (Some(clock), Some(other)) if clock.leaps_as_did(&other, at) => {
+                self.begin_clock(now, Some(clock), Some(other), at)
+            }
             (Some(clock), _) if clock.goes_on(now, at) || clock.follows_outlier(at) => {
                 clock.confirm_or_revert(now, at)
             }
@@ -83,7 +86,8 @@ impl Timeline {
         let was_kept = late_us > BACK_US_MAX && clock.kept_media_us < KEPT_MEDIA_US_MAX;
         let clock = Clock {
             kept_us: if was_kept { late_us } else { 0 },
-            kept_media_us: if was_kept {
+            // A pause between two frames is no media that was kept.
+            kept_media_us: if was_kept && advance_us <= BACK_US_MAX {
                 clock.kept_media_us.saturating_add(advance_us)
             } else {
                 0
@@ -158,11 +162,7 @@ impl Timeline {
         let Some(other) = other else {
             return new(self.first.filter(|_| before.is_none()).unwrap_or(at), expected);
         };
-        let by_other = other.read(at);
-        let is_shared = at.0.abs_diff(other.last_theirs.0) <= APART_US_MAX
-            && by_other.0.abs_diff(expected.0) <= APART_US_MAX
-            && by_other.0.saturating_add(BACK_US_MAX) >= last_ours.0;
-        if is_shared { new(other.theirs, other.ours) } else { new(at, expected) }
+        if other.suits(at, last_ours) { new(other.theirs, other.ours) } else { new(at, expected) }
     }
 }
 
@@ -182,6 +182,22 @@ impl Clock {
         let waited = self.waited_us(now);
         self.last_theirs.since(at) <= BACK_US_MAX
             && at.since(self.last_theirs) <= AHEAD_US_MAX.saturating_add(waited)
+    }
+
+    /// Whether a frame of the other kind, whose last one was placed at `last_ours`, can be timed by
+    /// this clock.
+    fn suits(&self, at: Time, last_ours: Time) -> bool {
+        at.0.abs_diff(self.last_theirs.0) <= APART_US_MAX
+            && last_ours.since(self.read(at)) <= BACK_US_MAX
+    }
+
+    /// Whether a frame ends a gap that the other kind has taken for a jump of the clock, and
+    /// closed. Each kind alone cannot always tell a jump from a pause, so the first one decides
+    /// for both.
+    fn leaps_as_did(&self, other: &Self, at: Time) -> bool {
+        at.since(self.last_theirs) > BACK_US_MAX
+            && other.read(at) < self.read(at)
+            && other.suits(at, self.last_ours)
     }
 
     /// Whether only the last frame was dated ahead. A new clock would then keep the kind late for
