@@ -141,7 +141,8 @@ extended(
     };
     await teacher.isWith("pupil-1");
 
-    // Who is asked about a reload and declines stays in the call.
+    // Who is asked about a reload and declines stays in the call. A page asks only once it knows that it is not alone.
+    await pupil.isWith("teacher");
     await pupil.press("Raise hand");
     let hasDeclined = false;
     pupil.page.once("dialog", async (dialog) => {
