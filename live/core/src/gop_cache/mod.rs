@@ -27,6 +27,9 @@ pub const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// network pauses. It is longer than a stream may wait for its other kind before it begins, and
 /// then comes all at once: recordings have that, too.
 pub const KEPT_FOR: Duration = Duration::from_secs(5);
+/// What comes at once, as after a stall of the publisher's network, stays for [`KEPT_FOR`] from its
+/// arrival, because no reader has had the time to take it. It is at most this much of the stream.
+const BURST_MAX: Duration = Duration::from_secs(40);
 /// This long after the publisher is interrupted, new viewers find the stream ended; current viewers
 /// wait as long.
 pub const BROKEN_FOR_MAX: Duration = Duration::from_secs(7);
@@ -89,7 +92,8 @@ pub struct GopCache {
     life: PublishState,
     /// Longest chunk, in microseconds of the stream's time.
     chunk_us: u64,
-    chunks: VecDeque<Arc<GopChunk>>,
+    /// Each with the time at which its last frame arrived.
+    chunks: VecDeque<(Instant, Arc<GopChunk>)>,
     /// Index of the first chunk kept.
     first: u64,
     /// Index of the first chunk since the latest interruption: earlier ones would only give a new
@@ -253,7 +257,7 @@ impl GopCache {
         let chunk = chunk.numbered_from(self.frames);
         self.frames = chunk.frames().end;
         self.bytes += chunk.bytes();
-        self.chunks.push_back(Arc::new(chunk.of_slate(self.is_slate)));
+        self.chunks.push_back((self.heard_at, Arc::new(chunk.of_slate(self.is_slate))));
         self.open = OpenChunk::after(self.video.clone(), self.audio.clone());
         self.evict();
         true
@@ -261,14 +265,13 @@ impl GopCache {
 
     /// Evicts chunks that no viewer starts from and few still need.
     fn evict(&mut self) {
-        let Some(last) = self.chunks.back().map(|chunk| chunk.until()) else { return };
-        let kept_us = u64::try_from(KEPT_FOR.as_micros()).unwrap_or(u64::MAX);
-        loop {
-            let newer_start = self.chunks.iter().skip(1).any(|chunk| chunk.is_start());
-            let Some(oldest) = self.chunks.front() else { return };
+        while let Some((came_at, oldest)) = self.chunks.front() {
             // It lasts until the next one comes, which may take its time.
-            let old = self.chunks.get(1).is_some_and(|next| last.since(next.until()) > kept_us);
-            if !(newer_start && old) && self.bytes <= KEPT_BYTES_MAX {
+            let age = self.chunks.get(1).map_or(Duration::ZERO, |(_, next)| self.since(next));
+            let was_readable = self.heard_at.since(*came_at) > KEPT_FOR;
+            let is_old = age > if was_readable { KEPT_FOR } else { BURST_MAX };
+            let has_newer_start = || self.chunks.iter().skip(1).any(|(_, chunk)| chunk.is_start());
+            if !(is_old && has_newer_start()) && self.bytes <= KEPT_BYTES_MAX {
                 return;
             }
             self.bytes = self.bytes.saturating_sub(oldest.bytes());
@@ -328,11 +331,12 @@ impl GopCache {
     }
 
     fn chunk(&self, at: u64) -> Option<&Arc<GopChunk>> {
-        self.chunks.get(usize::try_from(at.checked_sub(self.first)?).ok()?)
+        let (_, chunk) = self.chunks.get(usize::try_from(at.checked_sub(self.first)?).ok()?)?;
+        Some(chunk)
     }
 
     fn newest_start(&self) -> Option<u64> {
-        let from_end = self.chunks.iter().rev().position(|chunk| chunk.is_start())?;
+        let from_end = self.chunks.iter().rev().position(|(_, chunk)| chunk.is_start())?;
         let newest = self.first + (self.chunks.len() - 1 - from_end) as u64;
         (newest >= self.unbroken).then_some(newest)
     }

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use proptest::prelude::*;
 use proto::{media::MediaKind, time::Instant};
 
 use super::{
@@ -36,11 +37,17 @@ fn frame(kind: MediaKind, ms: u64, keyframe: bool, len: usize) -> Unit {
     Unit::Frame(Frame { kind, dts: at, pts: at, keyframe, data: vec![0; len].into() })
 }
 
-/// Frames every 40 ms, a key frame every second, with audio.
+/// Frames every 40 ms, a key frame every second, with audio. All arrive at once.
 fn run(log: &mut GopCache, from_ms: u64, until_ms: u64) {
+    run_arriving(log, from_ms, until_ms, |_| 0);
+}
+
+/// The same frames; `arrives_ms` says when.
+fn run_arriving(log: &mut GopCache, from_ms: u64, until_ms: u64, arrives_ms: impl Fn(u64) -> u64) {
     for ms in (from_ms..until_ms).step_by(40) {
-        log.push(BEGAN, frame(MediaKind::Video, ms, ms % 1_000 == 0, 1_000));
-        log.push(BEGAN, frame(MediaKind::Audio, ms, true, 100));
+        let now = BEGAN + Duration::from_millis(arrives_ms(ms));
+        log.push(now, frame(MediaKind::Video, ms, ms % 1_000 == 0, 1_000));
+        log.push(now, frame(MediaKind::Audio, ms, true, 100));
     }
 }
 
@@ -98,11 +105,44 @@ fn a_viewer_that_is_late_goes_on_at_the_newest_key_frame() {
     run(&mut log, 0, 1_000);
     let mut cursor = ViewerCursor::START;
     read_all(&log, &mut cursor);
-    run(&mut log, 1_000, 20_400);
+    run_arriving(&mut log, 1_000, 20_400, |ms| ms);
     let (chunks, skipped) = read_all(&log, &mut cursor);
     assert!(skipped);
     assert!(matches!(chunks[0].units()[0], Unit::Video(_)));
     assert_eq!(times(&chunks)[0], 20_000);
+}
+
+proptest! {
+    /// The publisher stalls, and then sends all that it has held back.
+    #[test]
+    fn a_reader_that_is_less_than_five_seconds_late_misses_nothing_of_a_burst(
+        stall_s in 0_u64..31,
+        late_s in 0_u64..5,
+    ) {
+        let (mut log, mut cursor) = (log(), ViewerCursor::START);
+        run_arriving(&mut log, 0, 1_000, |ms| ms);
+        let mut seen = times(&read_all(&log, &mut cursor).0);
+
+        let (resumes_ms, until_ms) = ((1 + stall_s) * 1_000, (1 + stall_s + late_s) * 1_000);
+        run_arriving(&mut log, 1_000, until_ms, |ms| ms.max(resumes_ms));
+        log.on_ended(BEGAN + Duration::from_millis(until_ms));
+        seen.extend(times(&read_all(&log, &mut cursor).0));
+
+        prop_assert_eq!(seen, (0..until_ms).step_by(40).collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn a_burst_is_kept_up_to_forty_seconds_of_it_and_for_five_seconds() {
+    let oldest_s =
+        |log: &GopCache| times(&read_all(log, &mut ViewerCursor::ALL.clone()).0)[0] / 1_000;
+    let mut log = log();
+
+    run(&mut log, 0, 100_500);
+    assert_eq!(oldest_s(&log), 61);
+
+    run_arriving(&mut log, 100_520, 106_500, |ms| ms - 100_500);
+    assert_eq!(oldest_s(&log), 102);
 }
 
 #[test]
@@ -316,7 +356,7 @@ fn who_follows_frame_by_frame_gets_each_at_once_and_none_twice() {
         assert_eq!((ms_of(&next), next.len()), (vec![ms], 2));
     }
     assert!(log.follow(BEGAN, &mut tail).unwrap().is_empty());
-    run(&mut log, 9_000, 20_400);
+    run_arriving(&mut log, 9_000, 20_400, |ms| ms);
     let late = log.follow(BEGAN, &mut tail).unwrap().units;
     assert_eq!((&late[0], ms_of(&late)[0]), (&video_config(640), 20_000));
     log.on_ended(BEGAN);
@@ -380,7 +420,7 @@ fn a_recording_has_a_live_from_its_first_frame_on_and_what_runs_from_its_newest_
         assert_eq!(times(&chunks)[0], 1_400);
     }
     assert_eq!(times(&read_all(&log, &mut log.from_now()).0)[0], 3_000);
-    run(&mut log, 3_400, 20_000);
+    run_arriving(&mut log, 3_400, 20_000, |ms| ms);
     assert_eq!(times(&read_all(&log, &mut ViewerCursor::ALL.clone()).0)[0], 15_000);
 }
 
