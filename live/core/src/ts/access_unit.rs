@@ -1,7 +1,8 @@
 //! Finds the access units of H.264 and HEVC in their byte stream, wherever PES packets cut it.
 //!
 //! An access unit is passed on with the first bytes that prove its end: the next delimiter, or the
-//! header of the next picture's first slice. The end of a PES packet proves nothing.
+//! header of the next picture's first slice. The end of a PES packet proves nothing, but a pause of
+//! the video does.
 
 use super::{BYTES_MAX, TsError, clock::Timestamps};
 use crate::nal::{NalCodec, NalRole};
@@ -126,6 +127,18 @@ impl AccessUnitSplitter {
             self.cut(end, on_unit);
         }
         self.discard();
+    }
+
+    /// The video pauses, so the picture that came last is whole, unless the muxer keeps the end of
+    /// one for the packet of the next.
+    pub(super) fn on_pause(&mut self, on_unit: &mut impl FnMut(AccessUnit<'_>)) {
+        if self.cuts_anywhere || self.slices_at.is_none() {
+            return;
+        }
+        self.scan(0, on_unit);
+        if self.slices_at.is_some() {
+            self.cut(self.next_at.unwrap_or(self.data.len()), on_unit);
+        }
     }
 
     /// Drops the access unit in progress. Returns whether there was one.

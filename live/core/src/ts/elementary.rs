@@ -137,6 +137,15 @@ impl ElementaryStream {
         self.counter.restart();
     }
 
+    /// Nothing of this stream has come for a while, in which the other one went on.
+    pub(super) fn on_pause(&mut self, output: &mut Output) {
+        if let Reader::Video(video) = &mut self.reader
+            && !self.pes.would_break(true)
+        {
+            video.on_pause(output);
+        }
+    }
+
     /// Passes on what came last.
     pub(super) fn finish(&mut self, output: &mut Output) {
         if self.pes.would_break(true) {

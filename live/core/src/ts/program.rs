@@ -1,5 +1,7 @@
 //! Follows one program through the changes of its tables, and chooses its video and its audio.
 
+use std::ops::RangeInclusive;
+
 use proto::media::MediaKind;
 
 use super::{
@@ -9,9 +11,13 @@ use super::{
     section::SectionAssembler,
     tables::{self, ProgramEntry, StreamEntry, StreamType},
 };
+use crate::media::{Demuxed, Time, Unit};
 
 /// The PID of the program association table.
 pub(super) const PAT_PID: u16 = 0;
+/// The video pauses if so much audio, in microseconds, comes without a packet of it. More at once
+/// is a jump of the clock.
+const VIDEO_PAUSE_US: RangeInclusive<u64> = 1_000_000..=10_000_000;
 
 /// The first program of a transport stream.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +27,8 @@ pub(super) struct Program {
     entry: Option<ProgramEntry>,
     video: Option<ElementaryStream>,
     audio: Option<ElementaryStream>,
+    /// The time of the first audio after the latest packet of video.
+    audio_alone_since: Option<Time>,
     /// A track that is missing because of its codec.
     unsupported: Option<DroppedTrack>,
 }
@@ -40,10 +48,28 @@ impl Program {
                 let entries = tables::streams(&section, program.number).unwrap_or_default();
                 self.choose_streams(&entries, output)?;
             }
-        } else if let Some(stream) = self.streams().find(|stream| stream.entry.pid == packet.pid) {
-            stream.handle_packet(packet, output)?;
+        } else if let Some(video) = self.video.as_mut().filter(|it| it.entry.pid == packet.pid) {
+            video.handle_packet(packet, output)?;
+            self.audio_alone_since = None;
+        } else if let Some(audio) = self.audio.as_mut().filter(|it| it.entry.pid == packet.pid) {
+            let known = output.demuxed.len();
+            audio.handle_packet(packet, output)?;
+            if let Some(at) = output.demuxed.range(known..).rev().find_map(time_of) {
+                self.on_audio(at, output);
+            }
         }
         Ok(())
+    }
+
+    fn on_audio(&mut self, at: Time, output: &mut Output) {
+        let since = self.audio_alone_since.get_or_insert(at);
+        let alone_us = at.0.abs_diff(since.0);
+        if alone_us >= *VIDEO_PAUSE_US.start() {
+            *since = at;
+        }
+        if let Some(video) = self.video.as_mut().filter(|_| VIDEO_PAUSE_US.contains(&alone_us)) {
+            video.on_pause(output);
+        }
     }
 
     /// Packets of any stream may be missing before the next one.
@@ -121,6 +147,14 @@ impl Program {
         replace_stream(&mut self.video, video, output);
         replace_stream(&mut self.audio, audio, output);
         Ok(())
+    }
+}
+
+const fn time_of(demuxed: &Demuxed) -> Option<Time> {
+    match demuxed {
+        Demuxed::Unit(Unit::Frame(frame)) => Some(frame.dts),
+        Demuxed::LegacyAudio(audio) => Some(audio.pts),
+        Demuxed::Unit(_) => None,
     }
 }
 

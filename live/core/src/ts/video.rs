@@ -79,6 +79,11 @@ impl VideoReader {
         self.splitter.push(part.data, &mut |unit| self.frames.read(unit, output))
     }
 
+    /// Passes on the frame that came last, which would otherwise wait for the end of the pause.
+    pub(super) fn on_pause(&mut self, output: &mut Output) {
+        self.splitter.on_pause(&mut |unit| self.frames.read(unit, output));
+    }
+
     /// The stream has ended, so what came last is whole.
     pub(super) fn finish(&mut self, output: &mut Output) {
         self.splitter.finish(&mut |unit| self.frames.read(unit, output));

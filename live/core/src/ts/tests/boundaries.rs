@@ -5,7 +5,8 @@ use proto::media::MediaKind;
 use super::{
     Outcome,
     muxer::{
-        FRAME_TICKS, H264, IDR, INTER, Muxer, SETS, VIDEO, from_bits, pes, picture, sized_pes,
+        AAC, AUDIO, FRAME_TICKS, H264, IDR, INTER, Muxer, SETS, VIDEO, adts, from_bits, pes,
+        picture, sized_pes,
     },
 };
 use crate::{
@@ -40,6 +41,49 @@ fn slice(is_idr: bool, frame_number: u8, structure: &str, order: u8) -> Vec<u8> 
     let (header, idr_id) = if is_idr { (0x65, "1") } else { (0x41, "") };
     let bits = from_bits(&format!("1 1 1 {frame_number:04b} {structure} {idr_id} {order:04b} 1"));
     [&DELIMITER[..], &[0, 0, 1, header], &bits, &[0x80]].concat()
+}
+
+/// The pictures that come out before the end of the stream, if so many frame periods of audio
+/// follow.
+fn pictures_before_the_end(muxer: &mut Muxer, periods: u64) -> Vec<u8> {
+    for number in 0..periods {
+        muxer.write(AUDIO, &sized_pes(number * FRAME_TICKS, &adts(0, 9)));
+    }
+    let mut demuxer = Demuxer::default();
+    demuxer.handle_input(&muxer.bytes()).unwrap();
+    let demuxed = std::iter::from_fn(|| demuxer.poll()).collect();
+    Outcome { demuxed, losses: demuxer.take_losses(), dropped_track: None }.video()
+}
+
+#[test]
+fn the_last_picture_before_a_pause_comes_out_after_a_second_of_audio() {
+    for (periods, expected) in [(24, &[0][..]), (27, &[0, 1]), (90, &[0, 1])] {
+        let mut muxer = Muxer::with(&[H264, AAC]);
+        muxer.frames(0..2);
+        assert_eq!(pictures_before_the_end(&mut muxer, periods), expected);
+
+        muxer.frames(2..4);
+        let outcome = Outcome::of(&muxer.bytes());
+        assert_eq!(times(&outcome), [(0, 0), (1, 1), (2, 2), (3, 3)]);
+        assert_eq!(outcome.losses, Losses::default());
+    }
+}
+
+#[test]
+fn a_picture_whose_end_may_be_outstanding_waits_through_a_pause() {
+    let [first, second] = [picture(&SETS, IDR, 0, 9), picture(&DELIMITER, INTER, 1, 400)];
+
+    let mut unfinished = Muxer::with(&[H264, AAC]);
+    unfinished.video(0, &first);
+    unfinished.write(VIDEO, &sized_pes(FRAME_TICKS, &second)[..184]);
+    assert_eq!(pictures_before_the_end(&mut unfinished, 90), [0]);
+
+    let stream = [first, second, picture(&DELIMITER, INTER, 2, 400)].concat();
+    let mut cut_anywhere = Muxer::with(&[H264, AAC]);
+    for (number, part) in (0..).zip([0..45, 45..300, 300..700]) {
+        cut_anywhere.video(number, &stream[part]);
+    }
+    assert_eq!(pictures_before_the_end(&mut cut_anywhere, 90), [0, 1]);
 }
 
 #[test]
