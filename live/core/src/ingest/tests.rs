@@ -390,6 +390,23 @@ proptest! {
         prop_assert_eq!(times(&all, VIDEO).pop(), times(&all, AUDIO).pop());
     }
 
+    #[test]
+    fn a_track_that_pauses_follows_a_jump_of_the_clock_in_its_pause(
+        paused in prop::sample::select(vec![VIDEO, AUDIO]),
+        pause_s in 2_u64..40,
+        jump_s in prop_oneof![-40_i64..-1, 0_i64..40],
+    ) {
+        let says = |_, at: u64| {
+            let jump_s = if at >= 5 * SECOND { jump_s } else { 0 };
+            at + 100_u64.saturating_add_signed(jump_s) * SECOND
+        };
+        let pause = 4 * SECOND..(4 + pause_s) * SECOND;
+        let is_sent = |(kind, at, _): &(_, u64, _)| *kind != paused || !pause.contains(at);
+
+        let all = send(both(0, 6 + pause_s, says).filter(is_sent));
+        prop_assert_eq!(times(&all, VIDEO).pop(), times(&all, AUDIO).pop());
+    }
+
     /// Each slide comes when the next one begins, as from MPEG-TS, or all come at once from a file.
     #[test]
     fn slides_beside_audio_keep_their_times(

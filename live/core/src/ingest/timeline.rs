@@ -71,7 +71,7 @@ impl Timeline {
     /// not go back within a kind.
     pub(super) fn place(&mut self, now: Instant, kind: MediaKind, at: Time) -> Time {
         let clock = match self.clocks(kind) {
-            (Some(clock), Some(other)) if clock.leaps_as_did(&other, at) => {
+            (Some(clock), Some(other)) if clock.has_missed_jump(&other, now, at) => {
                 self.begin_clock(now, Some(clock), Some(other), at)
             }
             (Some(clock), _) if clock.goes_on(now, at) || clock.follows_outlier(at) => {
@@ -191,12 +191,13 @@ impl Clock {
             && last_ours.since(self.read(at)) <= BACK_US_MAX
     }
 
-    /// Whether a frame ends a gap that the other kind has taken for a jump of the clock, and
-    /// closed. Each kind alone cannot always tell a jump from a pause, so the first one decides
-    /// for both.
-    fn leaps_as_did(&self, other: &Self, at: Time) -> bool {
-        at.since(self.last_theirs) > BACK_US_MAX
-            && other.read(at) < self.read(at)
+    /// Whether a frame ends a gap in which the other kind has met a jump of their clock. A kind
+    /// that pauses cannot tell that by itself, but the other's clock puts the frame nearer to
+    /// the present.
+    fn has_missed_jump(&self, other: &Self, now: Instant, at: Time) -> bool {
+        let off_us = |clock: &Self| clock.read(at).0.abs_diff(other.last_ours.0);
+        at.since(self.last_theirs).max(self.waited_us(now)) > BACK_US_MAX
+            && off_us(other) < off_us(self)
             && other.suits(at, self.last_ours)
     }
 
