@@ -102,6 +102,24 @@ fn a_clock_that_jumps_leaves_no_trace() {
 }
 
 #[test]
+fn a_frame_that_was_kept_through_a_step_back_keeps_its_time() {
+    let says = |_, at| at + if at < 12 * SECOND { 8 * SECOND } else { 0 };
+    let last = 10 * SECOND - 40_000;
+    let before = both(0, 15, says).filter(|(kind, at, _)| *kind == AUDIO || *at < last);
+    let kept = (VIDEO, 15 * SECOND, says(VIDEO, last));
+
+    let all = send(before.chain([kept]).chain(both(15, 17, says)));
+    assert_eq!(times(&all, VIDEO)[249..251], [9_960, 15_000]);
+}
+
+#[test]
+fn a_pause_leaves_each_kind_the_clock_that_it_had() {
+    let says = |kind, at| at + if kind == AUDIO || at < 4 * SECOND { 3 * SECOND } else { 0 };
+    let all = send(both(0, 10, says).chain(both(15, 17, says)));
+    assert_eq!(times(&all, VIDEO), times(&all, AUDIO));
+}
+
+#[test]
 fn a_single_frame_that_is_dated_ahead_does_not_keep_its_kind_late() {
     let says = |kind, at| if (kind, at) == (VIDEO, 2 * SECOND) { 5 * SECOND } else { at };
     let all = send(both(0, 8, says));

@@ -48,6 +48,8 @@ struct Clock {
     previous_theirs: Time,
     /// If the last frame began this clock: `theirs` and `ours` of the frame before, by its clock.
     former: Option<(Time, Time)>,
+    /// The offset that both kinds had when a jump last parted this one from the other.
+    left_offset_us: Option<u64>,
 }
 
 impl Timeline {
@@ -147,6 +149,8 @@ impl Timeline {
             (None, None) => self.begins,
         };
         let last_ours = before.map(|clock| clock.last_ours).unwrap_or_default();
+        let shared_us = before.map(|clock| clock.offset_us());
+        let shared_us = shared_us.filter(|_| shared_us == other.map(|clock| clock.offset_us()));
         let new = |theirs, ours| Clock {
             theirs,
             ours,
@@ -158,6 +162,7 @@ impl Timeline {
             step_us: 0,
             previous_theirs: at,
             former: before.map(|clock| (clock.last_theirs, clock.read(clock.last_theirs))),
+            left_offset_us: shared_us.or_else(|| before?.left_offset_us),
         };
         let Some(other) = other else {
             return new(self.first.filter(|_| before.is_none()).unwrap_or(at), expected);
@@ -169,6 +174,11 @@ impl Timeline {
 impl Clock {
     fn read(&self, at: Time) -> Time {
         Time(self.ours.0.saturating_add(at.0).saturating_sub(self.theirs.0))
+    }
+
+    /// Equal for clocks that read alike.
+    const fn offset_us(&self) -> u64 {
+        self.ours.0.wrapping_sub(self.theirs.0)
     }
 
     /// How long ago the last frame was sent, in microseconds.
@@ -192,12 +202,16 @@ impl Clock {
     }
 
     /// Whether a frame ends a gap in which the other kind has met a jump of their clock. A kind
-    /// that pauses cannot tell that by itself, but the other's clock puts the frame nearer to
-    /// the present.
+    /// that pauses cannot tell that by itself, but the other's clock puts the frame nearer to the
+    /// present.
     fn has_missed_jump(&self, other: &Self, now: Instant, at: Time) -> bool {
-        let off_us = |clock: &Self| clock.read(at).0.abs_diff(other.last_ours.0);
-        at.since(self.last_theirs).max(self.waited_us(now)) > BACK_US_MAX
-            && off_us(other) < off_us(self)
+        let (own, by_other, present) = (self.read(at), other.read(at), other.last_ours);
+        // A frame that was kept from before a step back would land in the future.
+        let is_from_before = by_other > own && by_other.since(present) > BACK_US_MAX;
+        other.left_offset_us == Some(self.offset_us())
+            && at.since(self.last_theirs).max(self.waited_us(now)) > BACK_US_MAX
+            && by_other.0.abs_diff(present.0) < own.0.abs_diff(present.0)
+            && !is_from_before
             && other.suits(at, self.last_ours)
     }
 
