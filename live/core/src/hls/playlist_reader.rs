@@ -18,6 +18,9 @@ const STALE_MAX: usize = 3;
 const AHEAD: Duration = Duration::from_secs(1);
 /// Nothing waits longer than this, or than two of the longest segments, whatever its time says.
 const WAIT_MAX: Duration = Duration::from_secs(10);
+/// A frame that is at most so many microseconds before the latest one trails it, as the picture
+/// before a pause does. It is not late, and needs no rebuffering.
+const TRAILING_US_MAX: u64 = 3_000_000;
 
 /// The read position in a pulled HLS stream.
 #[derive(Clone, Copy, Debug, Default)]
@@ -26,6 +29,8 @@ pub struct PlaylistReader {
     next: Option<u64>,
     /// Pacing anchor: when a frame was forwarded, and its timestamp.
     pace: Option<(Instant, Time)>,
+    /// The latest timestamp that was paced.
+    latest: Time,
     /// The longest segment.
     target: Duration,
     /// Whether a playlist that has ended is read from its first segment.
@@ -88,6 +93,10 @@ impl PlaylistReader {
 
     /// When to forward a frame with this timestamp, for real-time pacing.
     pub fn due(&mut self, now: Instant, time: Time) -> Instant {
+        let is_trailing = self.latest.since(time) <= TRAILING_US_MAX;
+        let time = if is_trailing { time.max(self.latest) } else { time };
+        self.latest = time;
+
         let due = self.pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));
         let wait_max = WAIT_MAX.max(self.target * 2);
         let is_near = |due: &Instant| now.since(*due) <= AHEAD && due.since(now) <= wait_max;

@@ -11,7 +11,7 @@ use super::{
     section::SectionAssembler,
     tables::{self, ProgramEntry, StreamEntry, StreamType},
 };
-use crate::media::{Demuxed, Time, Unit};
+use crate::media::{Demuxed, Time};
 
 /// The PID of the program association table.
 pub(super) const PAT_PID: u16 = 0;
@@ -54,7 +54,7 @@ impl Program {
         } else if let Some(audio) = self.audio.as_mut().filter(|it| it.entry.pid == packet.pid) {
             let known = output.demuxed.len();
             audio.handle_packet(packet, output)?;
-            if let Some(at) = output.demuxed.range(known..).rev().find_map(time_of) {
+            if let Some(at) = output.demuxed.range(known..).rev().find_map(Demuxed::dts) {
                 self.on_audio(at, output);
             }
         }
@@ -147,14 +147,6 @@ impl Program {
         replace_stream(&mut self.video, video, output);
         replace_stream(&mut self.audio, audio, output);
         Ok(())
-    }
-}
-
-const fn time_of(demuxed: &Demuxed) -> Option<Time> {
-    match demuxed {
-        Demuxed::Unit(Unit::Frame(frame)) => Some(frame.dts),
-        Demuxed::LegacyAudio(audio) => Some(audio.pts),
-        Demuxed::Unit(_) => None,
     }
 }
 

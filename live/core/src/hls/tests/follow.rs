@@ -39,6 +39,8 @@ fn frames_go_on_at_their_pace_and_a_stall_is_not_made_up_for() {
     assert_eq!(due(3_500, 9_040), 3_090, "a little late");
     assert_eq!([due(9_000, 9_080), due(9_000, 9_120)], [10_000, 10_040]);
     assert_eq!(due(10_000, 60_000), 11_000, "a jump");
+    assert_eq!(due(11_000, 61_500), 12_500);
+    assert_eq!([due(12_500, 60_000), due(12_500, 61_520)], [12_500, 12_520], "a slide trails");
 }
 
 #[test]
