@@ -24,6 +24,12 @@ use crate::{
     nal::NalCodec,
 };
 
+/// The payloads of packets without stuffing: alone, behind flags, and behind a clock reference.
+const FULL_PAYLOAD_BYTES: [usize; 3] = [184, 182, 176];
+/// After a full packet more of its picture may follow, so the pause must last this long, in
+/// microseconds. Tracks that are further apart are not kept in step anyway.
+const UNSTUFFED_PAUSE_US: u64 = 3_000_000;
+
 /// The video or the audio of a program.
 #[derive(Clone, Debug)]
 pub(super) struct ElementaryStream {
@@ -33,6 +39,8 @@ pub(super) struct ElementaryStream {
     reader: Reader,
     /// Its latest packet was.
     is_scrambled: bool,
+    /// Its latest packet was filled up, as only the last of a PES packet needs to be.
+    is_stuffed: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -91,6 +99,7 @@ impl ElementaryStream {
             pes: PesReader::new(kind),
             reader,
             is_scrambled: false,
+            is_stuffed: false,
         })
     }
 
@@ -115,6 +124,7 @@ impl ElementaryStream {
             self.discard(output);
         }
 
+        self.is_stuffed = !FULL_PAYLOAD_BYTES.contains(&packet.payload.len());
         let Some(part) = self.pes.read(packet.payload, packet.is_unit_start) else {
             output.losses.gaps += 1;
             self.discard(output);
@@ -137,9 +147,10 @@ impl ElementaryStream {
         self.counter.restart();
     }
 
-    /// Nothing of this stream has come for a while, in which the other one went on.
-    pub(super) fn on_pause(&mut self, output: &mut Output) {
+    /// Nothing of this stream has come while the other one went on for so many microseconds.
+    pub(super) fn on_pause(&mut self, pause_us: u64, output: &mut Output) {
         if let Reader::Video(video) = &mut self.reader
+            && (self.is_stuffed || pause_us >= UNSTUFFED_PAUSE_US)
             && !self.pes.would_break(true)
         {
             video.on_pause(output);

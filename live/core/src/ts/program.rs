@@ -64,11 +64,11 @@ impl Program {
     fn on_audio(&mut self, at: Time, output: &mut Output) {
         let since = self.audio_alone_since.get_or_insert(at);
         let alone_us = at.0.abs_diff(since.0);
-        if alone_us >= *VIDEO_PAUSE_US.start() {
+        if alone_us > *VIDEO_PAUSE_US.end() {
             *since = at;
         }
         if let Some(video) = self.video.as_mut().filter(|_| VIDEO_PAUSE_US.contains(&alone_us)) {
-            video.on_pause(output);
+            video.on_pause(alone_us, output);
         }
     }
 

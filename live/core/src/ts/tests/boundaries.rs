@@ -70,6 +70,15 @@ fn the_last_picture_before_a_pause_comes_out_after_a_second_of_audio() {
 }
 
 #[test]
+fn a_picture_that_fills_its_last_packet_waits_for_three_seconds_of_audio() {
+    for (periods, expected) in [(70, &[][..]), (80, &[0])] {
+        let mut muxer = Muxer::with(&[H264, AAC]);
+        muxer.write(VIDEO, &pes(at_frame(0), &picture(&SETS, IDR, 0, 400))[..368]);
+        assert_eq!(pictures_before_the_end(&mut muxer, periods), expected);
+    }
+}
+
+#[test]
 fn a_picture_whose_end_may_be_outstanding_waits_through_a_pause() {
     let [first, second] = [picture(&SETS, IDR, 0, 9), picture(&DELIMITER, INTER, 1, 400)];
 
