@@ -69,7 +69,11 @@ impl StillPicture {
     fn on_video(&mut self, frame: &Frame) {
         self.video_at = frame.dts;
         if frame.keyframe {
-            self.keyframe = self.stands_alone(frame).then(|| frame.clone());
+            // With B-frames, the first frames after a pause are decoded before it and shown after
+            // it. Repeats with such an offset would be shown later than the video that follows.
+            let former_us = self.keyframe.as_ref().map_or(u64::MAX, |it| it.pts.since(it.dts));
+            let pts = Time(frame.dts.0.saturating_add(former_us)).min(frame.pts);
+            self.keyframe = self.stands_alone(frame).then(|| Frame { pts, ..frame.clone() });
         }
     }
 
@@ -112,4 +116,25 @@ fn repeats(missing: MissingVideo, keyframe_at: Time) -> impl Iterator<Item = Tim
     let until =
         if missing.repeated_at.is_some() { missing.until } else { missing.until.max(first) };
     iter::successors(Some(first), move |at| Some(next(at))).take_while(move |at| *at <= until)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Frame, MediaKind, StillPicture, Time};
+
+    #[test]
+    fn the_offset_of_a_key_frame_that_spans_a_pause_is_not_repeated() {
+        let mut still = StillPicture::default();
+        for (dts_ms, pts_ms) in [(6_000, 6_080), (7_920, 20_080)] {
+            let (dts, pts) = (Time::from_ms(dts_ms), Time::from_ms(pts_ms));
+            still.on_video(&Frame {
+                kind: MediaKind::Video,
+                dts,
+                pts,
+                keyframe: true,
+                data: "".into(),
+            });
+        }
+        assert_eq!(still.keyframe.unwrap().pts, Time::from_ms(8_000));
+    }
 }
