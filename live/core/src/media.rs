@@ -251,6 +251,16 @@ impl Demuxed {
             Self::Unit(_) | Self::LegacyAudio(_) => None,
         }
     }
+
+    /// The track that it belongs to. Script data goes with the video.
+    #[must_use]
+    pub const fn kind(&self) -> MediaKind {
+        match self {
+            Self::Unit(Unit::Frame(frame)) => frame.kind,
+            Self::Unit(Unit::Video(_) | Unit::Data(_)) => MediaKind::Video,
+            Self::Unit(Unit::Audio(_)) | Self::LegacyAudio(_) => MediaKind::Audio,
+        }
+    }
 }
 
 impl From<Unit> for Demuxed {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::time::Instant;
+use proto::{media::MediaKind, time::Instant};
 
 use super::MediaPlaylist;
 use crate::media::Time;
@@ -18,9 +18,6 @@ const STALE_MAX: usize = 3;
 const AHEAD: Duration = Duration::from_secs(1);
 /// Nothing waits longer than this, or than two of the longest segments, whatever its time says.
 const WAIT_MAX: Duration = Duration::from_secs(10);
-/// A frame that is at most so many microseconds before the latest one trails it, as the picture
-/// before a pause does. It is not late, and needs no rebuffering.
-const TRAILING_US_MAX: u64 = 3_000_000;
 
 /// The read position in a pulled HLS stream.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,8 +26,10 @@ pub struct PlaylistReader {
     next: Option<u64>,
     /// Pacing anchor: when a frame was forwarded, and its timestamp.
     pace: Option<(Instant, Time)>,
-    /// The latest timestamp that was paced.
-    latest: Time,
+    /// The timestamp that sets the pace, and the last one of each track.
+    leading: Time,
+    last_video: Time,
+    last_audio: Time,
     /// The longest segment.
     target: Duration,
     /// Whether a playlist that has ended is read from its first segment.
@@ -91,11 +90,16 @@ impl PlaylistReader {
         is_near.then_some(u64::try_from(due).map_or(now, Instant))
     }
 
-    /// When to forward a frame with this timestamp, for real-time pacing.
-    pub fn due(&mut self, now: Instant, time: Time) -> Instant {
-        let is_trailing = self.latest.since(time) <= TRAILING_US_MAX;
-        let time = if is_trailing { time.max(self.latest) } else { time };
-        self.latest = time;
+    /// When to forward a frame with this timestamp, for real-time pacing. The leading track sets
+    /// the pace: a frame that trails it, as a slide does, is not late.
+    pub fn due(&mut self, now: Instant, kind: MediaKind, time: Time) -> Instant {
+        let last = match kind {
+            MediaKind::Video => &mut self.last_video,
+            MediaKind::Audio => &mut self.last_audio,
+        };
+        let has_stepped_back = time < std::mem::replace(last, time);
+        let time = if has_stepped_back { time } else { time.max(self.leading) };
+        self.leading = time;
 
         let due = self.pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));
         let wait_max = WAIT_MAX.max(self.target * 2);

@@ -143,7 +143,7 @@ impl UrlWorker {
         loop {
             if let (Some(pace), Some(dts)) = (&mut pace, demuxed.dts()) {
                 let now = clock.now();
-                sleep(pace.due(now, dts).since(now)).await;
+                sleep(pace.due(now, demuxed.kind(), dts).since(now)).await;
             }
             if !publisher.ingest(demuxed) {
                 return Err(PullError::TakenOver);

@@ -114,7 +114,7 @@ impl Segments {
             }
             if let Some(demuxed) = self.demuxer.poll() {
                 if let Some(dts) = demuxed.dts() {
-                    let due = self.due(dts);
+                    let due = self.due(demuxed.kind(), dts);
                     sleep_until(due).await;
                 }
                 return Ok(demuxed);
@@ -176,11 +176,11 @@ impl Segments {
     }
 
     /// When a frame is forwarded.
-    fn due(&self, dts: Time) -> Instant {
+    fn due(&self, kind: MediaKind, dts: Time) -> Instant {
         let micros = u64::try_from(self.began_at.elapsed().as_micros()).unwrap_or(u64::MAX);
         let now = proto::time::Instant(micros);
         let with_video = self.video_pace.as_ref().and_then(|pace| pace.lock().due_beside(now, dts));
-        let due = with_video.unwrap_or_else(|| self.pace.lock().due(now, dts));
+        let due = with_video.unwrap_or_else(|| self.pace.lock().due(now, kind, dts));
         self.began_at + Duration::from_micros(due.0)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::time::Instant;
+use proto::{media::MediaKind, time::Instant};
 
 use crate::{
     hls::{MediaPlaylist, PlaylistReader},
@@ -33,20 +33,34 @@ fn each_segment_is_fetched_once_and_who_is_far_behind_begins_again() {
 #[test]
 fn frames_go_on_at_their_pace_and_a_stall_is_not_made_up_for() {
     let mut follower = PlaylistReader::default();
-    let mut due =
-        |now_ms: u64, ms| follower.due(Instant(now_ms * 1_000), Time::from_ms(ms)).0 / 1_000;
+    let mut due = |now_ms: u64, ms| {
+        follower.due(Instant(now_ms * 1_000), MediaKind::Video, Time::from_ms(ms)).0 / 1_000
+    };
     assert_eq!([due(50, 7_000), due(50, 7_040), due(50, 9_000)], [1_050, 1_090, 3_050]);
     assert_eq!(due(3_500, 9_040), 3_090, "a little late");
     assert_eq!([due(9_000, 9_080), due(9_000, 9_120)], [10_000, 10_040]);
     assert_eq!(due(10_000, 60_000), 11_000, "a jump");
-    assert_eq!(due(11_000, 61_500), 12_500);
-    assert_eq!([due(12_500, 60_000), due(12_500, 61_520)], [12_500, 12_520], "a slide trails");
+    assert_eq!([due(13_000, 0), due(14_000, 40)], [14_000, 14_040], "a restart");
+}
+
+#[test]
+fn slides_that_trail_their_audio_do_not_slow_it_down() {
+    for trailing_ms in [0, 1_500, 6_000, 60_000] {
+        let (mut reader, mut now) = (PlaylistReader::default(), Instant(0));
+        for ms in (100_000..=120_000).step_by(20) {
+            now = now.max(reader.due(now, MediaKind::Audio, Time::from_ms(ms)));
+            if ms % 2_000 == 0 {
+                now = now.max(reader.due(now, MediaKind::Video, Time::from_ms(ms - trailing_ms)));
+            }
+        }
+        assert_eq!(now, Instant(21_000_000), "{trailing_ms} ms");
+    }
 }
 
 #[test]
 fn a_late_audio_rendition_catches_up_with_the_video() {
     let mut video = PlaylistReader::default();
-    video.due(Instant(0), Time::from_ms(60_000));
+    video.due(Instant(0), MediaKind::Video, Time::from_ms(60_000));
 
     let audio = |ms| video.due_beside(Instant(7_000_000), Time::from_ms(ms)).map(|due| due.0);
     assert_eq!(audio(62_000), Some(3_000_000), "4 s late");
