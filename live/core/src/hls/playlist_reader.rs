@@ -98,7 +98,10 @@ impl PlaylistReader {
             MediaKind::Audio => &mut self.last_audio,
         };
         let has_stepped_back = time < std::mem::replace(last, time);
-        let time = if has_stepped_back { time } else { time.max(self.leading) };
+        // A picture that was kept from before a restart of the clock must not stay in the lead.
+        let is_apart =
+            kind == MediaKind::Audio && Duration::from_micros(self.leading.since(time)) > WAIT_MAX;
+        let time = if has_stepped_back || is_apart { time } else { time.max(self.leading) };
         self.leading = time;
 
         let due = self.pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));

@@ -58,6 +58,16 @@ fn slides_that_trail_their_audio_do_not_slow_it_down() {
 }
 
 #[test]
+fn audio_keeps_its_pace_after_a_picture_from_before_a_restart() {
+    let (mut reader, mut now) = (PlaylistReader::default(), Instant(0));
+    now = reader.due(now, MediaKind::Video, Time::from_ms(1_000_000));
+    for ms in (2_000..=22_000).step_by(20) {
+        now = now.max(reader.due(now, MediaKind::Audio, Time::from_ms(ms)));
+    }
+    assert!(now >= Instant(20_000_000), "{now:?}");
+}
+
+#[test]
 fn a_late_audio_rendition_catches_up_with_the_video() {
     let mut video = PlaylistReader::default();
     video.due(Instant(0), MediaKind::Video, Time::from_ms(60_000));
