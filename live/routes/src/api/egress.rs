@@ -64,7 +64,7 @@ pub(crate) fn minted(prefix: &str, bytes: &[u8]) -> String {
     prefix.chars().chain(bytes.iter().filter_map(digit)).collect()
 }
 
-/// Whether the name of a broadcast has the form of [`minted_stream_name`], and so was not chosen.
+/// Whether the name of a broadcast has the form of a minted one, and so was not chosen.
 pub(crate) fn is_minted(applications: &ApplicationTable, name: &StreamName) -> bool {
     let name =
         applications.owner(name.as_str()).map_or(name.as_str(), |_| without_prefix(name.as_str()));
