@@ -104,7 +104,8 @@ impl PlaylistReader {
         let time = if has_stepped_back || is_apart { time } else { time.max(self.leading) };
         self.leading = time;
 
-        let due = self.pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));
+        let pace = self.pace.filter(|(_, first)| Duration::from_micros(first.since(time)) <= AHEAD);
+        let due = pace.map(|(at, first)| at + Duration::from_micros(time.since(first)));
         let wait_max = WAIT_MAX.max(self.target * 2);
         let is_near = |due: &Instant| now.since(*due) <= AHEAD && due.since(now) <= wait_max;
         due.filter(is_near).unwrap_or_else(|| {
