@@ -30,6 +30,8 @@ pub struct PlaylistReader {
     leading: Time,
     last_video: Time,
     last_audio: Time,
+    /// Since when all frames have been more than [`WAIT_MAX`] behind the leading timestamp.
+    far_behind_since: Option<Time>,
     /// The longest segment.
     target: Duration,
     /// Whether a playlist that has ended is read from its first segment.
@@ -98,10 +100,8 @@ impl PlaylistReader {
             MediaKind::Audio => &mut self.last_audio,
         };
         let has_stepped_back = time < std::mem::replace(last, time);
-        // A picture that was kept from before a restart of the clock must not stay in the lead.
-        let is_apart =
-            kind == MediaKind::Audio && Duration::from_micros(self.leading.since(time)) > WAIT_MAX;
-        let time = if has_stepped_back || is_apart { time } else { time.max(self.leading) };
+        let takes_lead = self.has_gone_on_alone(time) || has_stepped_back;
+        let time = if takes_lead { time } else { time.max(self.leading) };
         self.leading = time;
 
         let pace = self.pace.filter(|(_, first)| Duration::from_micros(first.since(time)) <= AHEAD);
@@ -112,5 +112,13 @@ impl PlaylistReader {
             let (due, _) = *self.pace.insert((now + AHEAD, time));
             due
         })
+    }
+
+    /// Notes a frame, and says whether frames have been far behind the lead for [`AHEAD`]. Then the
+    /// lead is from before a restart of the clock, and would let all that follows through unpaced.
+    fn has_gone_on_alone(&mut self, time: Time) -> bool {
+        let is_far_behind = Duration::from_micros(self.leading.since(time)) > WAIT_MAX;
+        self.far_behind_since = is_far_behind.then(|| self.far_behind_since.unwrap_or(time));
+        self.far_behind_since.is_some_and(|since| Duration::from_micros(time.since(since)) >= AHEAD)
     }
 }

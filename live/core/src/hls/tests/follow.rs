@@ -58,13 +58,35 @@ fn slides_that_trail_their_audio_do_not_slow_it_down() {
 }
 
 #[test]
-fn audio_keeps_its_pace_after_a_picture_from_before_a_restart() {
-    let (mut reader, mut now) = (PlaylistReader::default(), Instant(0));
-    now = reader.due(now, MediaKind::Video, Time::from_ms(1_000_000));
-    for ms in (2_000..=22_000).step_by(20) {
-        now = now.max(reader.due(now, MediaKind::Audio, Time::from_ms(ms)));
+fn two_tracks_keep_their_pace_however_far_apart_they_are() {
+    for audio_from_ms in [40_000, 89_000, 95_000, 100_000, 105_000, 111_000, 160_000] {
+        let (mut reader, mut now) = (PlaylistReader::default(), Instant(0));
+        let mut forward = |from_ms: u64, until_ms: u64| {
+            for ms in (from_ms..until_ms).step_by(40) {
+                now = now.max(reader.due(now, MediaKind::Video, Time::from_ms(100_000 + ms)));
+                now = now.max(reader.due(now, MediaKind::Audio, Time::from_ms(audio_from_ms + ms)));
+            }
+            now
+        };
+
+        let settled = forward(0, 1_000);
+        let took = forward(1_000, 21_000).since(settled);
+        assert_eq!(took, Duration::from_secs(20), "audio from {audio_from_ms} ms");
     }
-    assert!(now >= Instant(20_000_000), "{now:?}");
+}
+
+#[test]
+fn a_track_keeps_its_pace_after_the_other_has_ended_before_a_restart() {
+    for (ended, goes_on) in
+        [(MediaKind::Video, MediaKind::Audio), (MediaKind::Audio, MediaKind::Video)]
+    {
+        let mut reader = PlaylistReader::default();
+        let mut now = reader.due(Instant(0), ended, Time::from_ms(1_000_000));
+        for ms in (2_000..=22_000).step_by(20) {
+            now = now.max(reader.due(now, goes_on, Time::from_ms(ms)));
+        }
+        assert_eq!(now, Instant(21_000_000), "{goes_on:?}");
+    }
 }
 
 #[test]
