@@ -3,9 +3,9 @@
 //! A [`Segmenter`] holds the last minute of one stream as [segments](SEGMENT) made of parts. A file
 //! name is never reused for other bytes, even after a restart, so any cache may keep a file; a
 //! playlist is a pure function of the state. [`LiveEdge::availability`] decides whether a playlist
-//! request must block. [`ViewerEstimate`] counts viewers. [`read_playlist`] and [`PlaylistReader`]
-//! are for pulling from other servers, and [`Tag`] is for every reader of playlists. A [`Follower`]
-//! keeps a rendition in step with its source.
+//! request must block. [`ViewerEstimate`] counts viewers. [`read_playlist`], [`PlaylistReader`] and
+//! [`Pacer`] are for pulling from other servers, and [`Tag`] is for every reader of playlists. A
+//! [`Follower`] keeps a rendition in step with its source.
 //!
 //! Segments start with key frames as long as these arrive in time. Parts are offered while a frame
 //! arrives at least every [`STEP_US_MAX`] microseconds; sparser frames cannot be cut into
@@ -13,6 +13,7 @@
 
 mod follower;
 mod frame_rate;
+mod pacer;
 mod playlist;
 mod playlist_reader;
 mod query;
@@ -27,6 +28,7 @@ use std::time::Duration;
 
 pub use self::{
     follower::Follower,
+    pacer::Pacer,
     playlist::Variant,
     playlist_reader::PlaylistReader,
     query::{Availability, BlockingReload, LiveEdge, PROPAGATED_BYTES_MAX, Query, QueryError},

@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use live_core::{hls::PlaylistReader, media::Demuxed, mp4::OpenDemuxer};
+use live_core::{hls::Pacer, media::Demuxed, mp4::OpenDemuxer};
 use live_origin::{clock::Clock, registry::Publisher};
 use platform_auth::{Keys, stream_keys};
 use platform_log::{
@@ -135,7 +135,7 @@ impl UrlWorker {
         publisher: &mut Option<Publisher>,
     ) -> Result<Infallible, PullError> {
         let mut reader = self.connect(source).await?;
-        let mut pace = reader.needs_pacing().then(PlaylistReader::default);
+        let mut pace = reader.needs_pacing().then(Pacer::default);
         let clock = Clock::start();
 
         let mut demuxed = reader.next().await?;

@@ -4,7 +4,7 @@
 use std::{sync::Arc, time::Duration};
 
 use live_core::{
-    hls::PlaylistReader,
+    hls::{Pacer, PlaylistReader},
     media::{Demuxed, Time, Unit},
     ts::Demuxer,
 };
@@ -48,13 +48,15 @@ pub(super) struct Segments {
     follower: PlaylistReader,
     position: HlsPosition,
     began_at: Instant,
-    pace: Arc<Mutex<PlaylistReader>>,
+    pace: Arc<Mutex<Pacer>>,
     /// The pace of the video, if this is its audio rendition.
-    video_pace: Option<Arc<Mutex<PlaylistReader>>>,
+    video_pace: Option<Arc<Mutex<Pacer>>>,
     /// `None` before the first unit is asked for.
     downloads: Option<mpsc::Receiver<Download>>,
     downloader: JoinSet<()>,
     demuxer: Demuxer,
+    /// The demuxer has been told that nothing follows.
+    has_ended: bool,
     monitor: TsMonitor,
     /// The number of the segment that is being played.
     playing: Option<u64>,
@@ -76,6 +78,7 @@ impl Segments {
             downloads: None,
             downloader: JoinSet::new(),
             demuxer: Demuxer::default(),
+            has_ended: false,
             monitor: TsMonitor::default(),
             playing: None,
             missed_at: None,
@@ -127,10 +130,11 @@ impl Segments {
                 Some(Download::Block(bytes)) => self.demuxer.handle_input(&bytes)?,
                 Some(Download::SegmentEnd) => self.demuxer.end_segment()?,
                 Some(Download::Failed(error)) => return Err(error),
+                None if self.has_ended => return Err(PullError::Ended),
                 None => {
                     // Only now is it certain that the last frame is whole.
                     self.demuxer.finish()?;
-                    return self.demuxer.poll().ok_or(PullError::Ended);
+                    self.has_ended = true;
                 }
             }
             self.monitor.check(&mut self.demuxer);
@@ -221,6 +225,8 @@ impl Renditions {
             self.had_audio |= kind == MediaKind::Audio && demuxed.is_ok();
 
             match demuxed {
+                // The other rendition may be longer. The channel closes when both have ended.
+                Err(PullError::Ended) => {}
                 // Audio that was readable before is worth another attempt; this never was.
                 Err(error @ (PullError::Segment(_) | PullError::Playlist(_)))
                     if kind == MediaKind::Audio && !self.had_audio =>
@@ -257,13 +263,17 @@ async fn pass(mut from: Segments, kind: MediaKind, out: mpsc::Sender<RenditionPi
 
 #[cfg(test)]
 mod tests {
+    use live_core::media::Frame;
     use tokio::{
         io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
         net::TcpListener,
         time::timeout,
     };
 
-    use super::{Duration, HlsPosition, MISSED, PullError, Segments};
+    use super::{
+        Demuxed, Duration, HlsPosition, JoinSet, MISSED, MediaKind, PullError, RenditionPiece,
+        Renditions, Segments, Time, Unit, mpsc,
+    };
 
     /// A body that is shorter than its response says.
     const CUT_OFF: &str = "cut off";
@@ -319,5 +329,35 @@ mod tests {
             let error = segments.next().await.err();
             assert!(matches!(error, Some(PullError::Ended)), "{error:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn the_end_of_one_rendition_does_not_cut_the_other_off() {
+        let (out, pieces) = mpsc::channel(3);
+        let sound = Demuxed::Unit(Unit::Frame(Frame {
+            kind: MediaKind::Audio,
+            dts: Time(0),
+            pts: Time(0),
+            keyframe: true,
+            data: "".into(),
+        }));
+        for (kind, demuxed) in [
+            (MediaKind::Video, Err(PullError::Ended)),
+            (MediaKind::Audio, Ok(sound.clone())),
+            (MediaKind::Audio, Err(PullError::Ended)),
+        ] {
+            assert!(out.send(RenditionPiece { kind, demuxed, fault: None }).await.is_ok());
+        }
+        drop(out);
+
+        let mut renditions = Renditions {
+            pieces,
+            video_fault: None,
+            audio_fault: None,
+            had_audio: false,
+            _tasks: JoinSet::new(),
+        };
+        assert_eq!(renditions.next().await.ok(), Some(sound));
+        assert!(matches!(renditions.next().await, Err(PullError::Ended)));
     }
 }

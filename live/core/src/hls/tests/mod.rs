@@ -1,6 +1,7 @@
 //! Segmenter tests: every playlist of many kinds of streams is checked for conformance.
 
 mod follow;
+mod pace;
 mod pauses;
 mod read;
 mod rules;
