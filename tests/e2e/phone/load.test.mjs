@@ -14,6 +14,16 @@ const CALLS = 100;
 
 const shared = extendedStage({ node: { config: SIP_SECTION } });
 
+/** A file of a process, or none if that has ended, as a worker does with its last call. */
+function readIfRunning(pid, name) {
+  try {
+    return [readFileSync(`/proc/${pid}/${name}`, "utf8")];
+  } catch (error) {
+    if (error.code === "ENOENT" || error.code === "ESRCH") return [];
+    throw error;
+  }
+}
+
 /** The CPU seconds and the proportional memory of a node and of its workers. */
 function usage(node) {
   const workers = execFileSync("pgrep", ["-P", `${node.pid}`])
@@ -21,7 +31,7 @@ function usage(node) {
     .trim()
     .split("\n");
   const of = (pids) => {
-    const read = (name) => pids.map((pid) => readFileSync(`/proc/${pid}/${name}`, "utf8"));
+    const read = (name) => pids.flatMap((pid) => readIfRunning(pid, name));
     const times = read("stat").flatMap((stat) => stat.split(") ")[1].split(" ").slice(11, 13));
     const kilobytes = read("smaps_rollup").map((text) => /Pss:\s+(\d+)/.exec(text)[1]);
     const sum = (numbers) => numbers.reduce((total, number) => total + Number(number), 0);
