@@ -89,7 +89,7 @@ impl Pacer {
         // A track is only ahead of the lead if the other one has stepped back without it.
         let is_from_before = !steps_back && last.time.since(self.leading) > IN_STEP_US_MAX;
         let jumps_ahead = !is_from_before && time.since(self.leading) > self.step_us_max();
-        let is_apart = is_from_before || self.leading.since(time) > STEP_US_MAX;
+        let is_apart = is_from_before || self.leading.since(time) > self.step_us_max();
 
         if self.has_gone_on_alone(is_apart, time) || jumps_ahead || (steps_back && was_in_step) {
             let next = Time(last.time.0.saturating_add(last.step_us));
@@ -97,6 +97,7 @@ impl Pacer {
             let anchor = self.anchor.map(|anchor| Anchor { time, due_at: anchor.due(expected) });
             self.former_anchor = mem::replace(&mut self.anchor, anchor);
             self.leading = time;
+            self.apart_since = None;
         } else if !is_from_before {
             self.leading = self.leading.max(time);
         }
@@ -105,10 +106,8 @@ impl Pacer {
     /// Notes a frame, and says whether none has been on the lead's clock for a second. Then the
     /// leading track has ended, and would let all that follows through unpaced.
     fn has_gone_on_alone(&mut self, is_apart: bool, time: Time) -> bool {
-        let since = self.apart_since.take().unwrap_or(time);
-        let is_alone = is_apart && time.since(since) >= IN_STEP_US_MAX;
-        self.apart_since = (is_apart && !is_alone).then_some(since);
-        is_alone
+        self.apart_since = is_apart.then(|| self.apart_since.unwrap_or(time));
+        self.apart_since.is_some_and(|since| time.since(since) >= IN_STEP_US_MAX)
     }
 
     fn step_us_max(&self) -> u64 {

@@ -15,7 +15,7 @@ use reqwest::Url;
 use tokio::{
     sync::mpsc,
     task::JoinSet,
-    time::{Instant, sleep_until},
+    time::{Instant, sleep_until, timeout_at},
 };
 
 use super::{
@@ -25,6 +25,8 @@ use super::{
 
 /// Units that may wait between a rendition and the stream.
 const WAITING_MAX: usize = 64;
+/// How long one rendition may go on after the other has ended, as the sound of a last slide does.
+const OUTLASTS_MAX: Duration = Duration::from_secs(30);
 /// Missed segments are a fault for this long.
 const MISSED_SHOWN_FOR: Duration = Duration::from_secs(30);
 const MISSED: &str = "segments of the source were missed: it delivers them too slowly";
@@ -194,7 +196,10 @@ struct Renditions {
     pieces: mpsc::Receiver<RenditionPiece>,
     video_fault: Option<String>,
     audio_fault: Option<String>,
+    had_video: bool,
     had_audio: bool,
+    /// Set when one rendition has ended.
+    ends_at: Option<Instant>,
     _tasks: JoinSet<()>,
 }
 
@@ -211,25 +216,46 @@ impl Renditions {
         let mut tasks = JoinSet::new();
         tasks.spawn(spawn::boxed(pass(video, MediaKind::Video, out.clone())));
         tasks.spawn(spawn::boxed(pass(audio, MediaKind::Audio, out)));
-        Self { pieces, video_fault: None, audio_fault: None, had_audio: false, _tasks: tasks }
+        Self::new(pieces, tasks)
+    }
+
+    const fn new(pieces: mpsc::Receiver<RenditionPiece>, tasks: JoinSet<()>) -> Self {
+        Self {
+            pieces,
+            video_fault: None,
+            audio_fault: None,
+            had_video: false,
+            had_audio: false,
+            ends_at: None,
+            _tasks: tasks,
+        }
     }
 
     async fn next(&mut self) -> Result<Demuxed, PullError> {
         loop {
-            let RenditionPiece { kind, demuxed, fault } =
-                self.pieces.recv().await.ok_or(PullError::Ended)?;
-            match kind {
-                MediaKind::Video => self.video_fault = fault,
-                MediaKind::Audio => self.audio_fault = fault,
-            }
-            self.had_audio |= kind == MediaKind::Audio && demuxed.is_ok();
+            let piece = match self.ends_at {
+                Some(at) => timeout_at(at, self.pieces.recv()).await.ok().flatten(),
+                None => self.pieces.recv().await,
+            };
+            let RenditionPiece { kind, demuxed, fault } = piece.ok_or(PullError::Ended)?;
+            let (own_fault, has_played) = match kind {
+                MediaKind::Video => (&mut self.video_fault, &mut self.had_video),
+                MediaKind::Audio => (&mut self.audio_fault, &mut self.had_audio),
+            };
+            *own_fault = fault;
+            *has_played |= demuxed.is_ok();
+            let has_played = *has_played;
 
             match demuxed {
-                // The other rendition may be longer. The channel closes when both have ended.
-                Err(PullError::Ended) => {}
+                Err(_) if self.ends_at.is_some() => return Err(PullError::Ended),
+                // One that ends with nothing new may be left from before a restart of the source,
+                // and the next attempt must read it again.
+                Err(PullError::Ended) if has_played => {
+                    self.ends_at = Some(Instant::now() + OUTLASTS_MAX);
+                }
                 // Audio that was readable before is worth another attempt; this never was.
                 Err(error @ (PullError::Segment(_) | PullError::Playlist(_)))
-                    if kind == MediaKind::Audio && !self.had_audio =>
+                    if kind == MediaKind::Audio && !has_played =>
                 {
                     self.audio_fault = Some(format!("the audio cannot be fetched: {error}"));
                 }
@@ -271,7 +297,7 @@ mod tests {
     };
 
     use super::{
-        Demuxed, Duration, HlsPosition, JoinSet, MISSED, MediaKind, PullError, RenditionPiece,
+        Duration, HlsPosition, JoinSet, MISSED, MediaKind, OUTLASTS_MAX, PullError, RenditionPiece,
         Renditions, Segments, Time, Unit, mpsc,
     };
 
@@ -331,33 +357,34 @@ mod tests {
         }
     }
 
-    #[tokio::test]
-    async fn the_end_of_one_rendition_does_not_cut_the_other_off() {
-        let (out, pieces) = mpsc::channel(3);
-        let sound = Demuxed::Unit(Unit::Frame(Frame {
-            kind: MediaKind::Audio,
-            dts: Time(0),
-            pts: Time(0),
-            keyframe: true,
-            data: "".into(),
-        }));
-        for (kind, demuxed) in [
-            (MediaKind::Video, Err(PullError::Ended)),
-            (MediaKind::Audio, Ok(sound.clone())),
-            (MediaKind::Audio, Err(PullError::Ended)),
-        ] {
+    /// The kinds of the frames that are played of these, where `false` is a rendition's end.
+    /// Neither rendition says more after them.
+    async fn played(script: &[(MediaKind, bool)]) -> Vec<MediaKind> {
+        let (out, pieces) = mpsc::channel(script.len());
+        for &(kind, is_frame) in script {
+            let frame = Frame { kind, dts: Time(0), pts: Time(0), keyframe: true, data: "".into() };
+            let demuxed = is_frame.then_some(Unit::Frame(frame).into()).ok_or(PullError::Ended);
             assert!(out.send(RenditionPiece { kind, demuxed, fault: None }).await.is_ok());
         }
-        drop(out);
 
-        let mut renditions = Renditions {
-            pieces,
-            video_fault: None,
-            audio_fault: None,
-            had_audio: false,
-            _tasks: JoinSet::new(),
-        };
-        assert_eq!(renditions.next().await.ok(), Some(sound));
-        assert!(matches!(renditions.next().await, Err(PullError::Ended)));
+        let mut renditions = Renditions::new(pieces, JoinSet::new());
+        let mut kinds = Vec::new();
+        loop {
+            match timeout(OUTLASTS_MAX * 2, renditions.next()).await.unwrap() {
+                Ok(demuxed) => kinds.push(demuxed.kind()),
+                Err(PullError::Ended) => return kinds,
+                Err(error) => panic!("{error}"),
+            }
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_rendition_outlasts_the_other_for_a_while_unless_that_had_nothing_new() {
+        let (video, audio) = (MediaKind::Video, MediaKind::Audio);
+        let longer_audio = [(video, true), (video, false), (audio, true), (audio, false)];
+        assert_eq!(played(&longer_audio).await, [video, audio]);
+        let endless_video = [(audio, true), (audio, false), (video, true)];
+        assert_eq!(played(&endless_video).await, [audio, video]);
+        assert_eq!(played(&[(video, false), (audio, true)]).await, []);
     }
 }

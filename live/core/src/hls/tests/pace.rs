@@ -90,6 +90,17 @@ fn an_audio_rendition_is_not_held_up_when_the_video_meets_a_jump_first() {
     }
 }
 
+#[test]
+fn a_picture_that_was_kept_across_a_restart_does_not_bring_the_old_clock_back() {
+    let (mut pacer, mut now) = (Pacer::default(), Instant(0));
+    let (audio, video) = (MediaKind::Audio, MediaKind::Video);
+    let before = [(video, 59_000), (audio, 59_960), (audio, 59_980)];
+    for (kind, ms) in before.into_iter().chain([(audio, 0), (video, 59_500), (audio, 20)]) {
+        now = now.max(pacer.due(now, kind, Time::from_ms(ms)));
+    }
+    assert_eq!(pacer.due(now, video, Time::from_ms(40)), Instant(2_040_000));
+}
+
 /// A piece of a channel with a clock of its own, such as an advertisement.
 #[derive(Clone, Copy, Debug)]
 struct Clip {
