@@ -12,7 +12,7 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-use super::source::{PullError, http_client, http_get_with};
+use super::source::{PullError, http_client, http_get_with, next_chunk};
 
 /// Segments are passed on in blocks of at most this size.
 const BLOCK_BYTES: usize = 64 * 1024;
@@ -133,7 +133,7 @@ impl Downloader {
     async fn send_body(&self, mut body: Response, blocks_sent: &mut u64) -> Result<(), PullError> {
         let mut block = Vec::with_capacity(BLOCK_BYTES);
         let mut blocks_read = 0_u64;
-        while let Some(mut bytes) = body.chunk().await? {
+        while let Some(mut bytes) = next_chunk(&mut body).await? {
             while block.len() + bytes.len() >= BLOCK_BYTES {
                 let rest = bytes.split_to(BLOCK_BYTES - block.len());
                 block.extend_from_slice(&rest);
@@ -166,7 +166,7 @@ fn join(base: &Url, address: &str) -> Result<Url, PlaylistError> {
 async fn get_playlist(client: &GuardedClient, url: &Url) -> Result<(Url, String), PullError> {
     let mut response = get_with_retries(client, url).await?;
     let mut text = Vec::new();
-    while let Some(bytes) = response.chunk().await? {
+    while let Some(bytes) = next_chunk(&mut response).await? {
         text.extend_from_slice(&bytes);
         if text.len() > PLAYLIST_BYTES_MAX {
             return Err(PlaylistError::NotHls.into());

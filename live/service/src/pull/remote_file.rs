@@ -5,7 +5,7 @@ use std::{collections::VecDeque, ops::Range};
 use bytes::{Buf as _, Bytes, BytesMut};
 use reqwest::{Response, StatusCode, Url, header};
 
-use super::source::{PullError, http_get_from};
+use super::source::{PullError, http_get_from, next_chunk};
 
 /// The file is read and kept in blocks of this size.
 const BLOCK_BYTES: u64 = 256 << 10;
@@ -124,7 +124,7 @@ impl Download {
         let mut bytes = BytesMut::with_capacity(length(range.end.saturating_sub(range.start)));
         while self.at < range.end {
             if self.unread.is_empty() {
-                self.unread = self.response.chunk().await?.ok_or(PullError::CutOff)?;
+                self.unread = next_chunk(&mut self.response).await?.ok_or(PullError::CutOff)?;
             }
             let mut part = self.unread.split_to(self.unread.len().min(length(range.end - self.at)));
             let skipped = part.len().min(length(range.start.saturating_sub(self.at)));

@@ -2,6 +2,7 @@
 
 use std::{fmt, io, net::SocketAddr, str::FromStr, time::Duration};
 
+use bytes::Bytes;
 use live_core::{
     flv::{Demuxer, FlvError},
     hls::PlaylistError,
@@ -69,6 +70,8 @@ pub enum PullError {
     Http(#[source] reqwest::Error),
     #[error("the server answers {0}")]
     Status(StatusCode),
+    #[error("the server has sent nothing for {} s", SILENT_FOR_MAX.as_secs())]
+    Silent,
     #[error("could not follow the server's redirects")]
     Redirected,
     #[error(transparent)]
@@ -274,7 +277,7 @@ impl PullInput {
                     if let Some(demuxed) = demuxer.poll()? {
                         return Ok(demuxed);
                     }
-                    demuxer.handle_input(&response.chunk().await?.ok_or(PullError::Ended)?);
+                    demuxer.handle_input(&next_chunk(response).await?.ok_or(PullError::Ended)?);
                 }
             }
         }
@@ -297,9 +300,7 @@ pub(super) async fn http_get_from(
 
 /// A client for [`http_get_with`], which keeps its connections between requests.
 pub(super) fn http_client(inside: bool) -> Result<GuardedClient, PullError> {
-    let builder = platform_outbound::client_builder()
-        .connect_timeout(CONNECTS_WITHIN)
-        .read_timeout(SILENT_FOR_MAX);
+    let builder = platform_outbound::client_builder().connect_timeout(CONNECTS_WITHIN);
     // Redirects are followed here, so that each server has the whole time.
     Ok(GuardedClient::new(builder, Reach::direct(inside), 0)?)
 }
@@ -316,7 +317,8 @@ pub(super) async fn http_get_with(
         if let Some(offset) = offset {
             request = request.header(header::RANGE, format!("bytes={offset}-"));
         }
-        let response = request.send().await?;
+        let response = timeout(SILENT_FOR_MAX, request.send()).await;
+        let response = response.map_err(|_| PullError::Silent)??;
         let status = response.status();
         if status.is_success() {
             return Ok(response);
@@ -326,6 +328,12 @@ pub(super) async fn http_get_with(
         url = next.ok_or(PullError::Status(status))?;
     }
     Err(PullError::Redirected)
+}
+
+/// The next bytes of a response. Only the wait for them counts as silence: reqwest's own timeout
+/// would also count the time in which the previous bytes were played.
+pub(super) async fn next_chunk(response: &mut Response) -> Result<Option<Bytes>, PullError> {
+    Ok(timeout(SILENT_FOR_MAX, response.chunk()).await.map_err(|_| PullError::Silent)??)
 }
 
 pub(super) async fn resolve_url(url: &Url, inside: bool) -> Result<Vec<SocketAddr>, PullError> {
@@ -345,9 +353,37 @@ async fn resolve(host: &str, port: u16, inside: bool) -> Result<Vec<SocketAddr>,
 
 #[cfg(test)]
 mod tests {
-    use tokio::net::TcpListener;
+    use tokio::{
+        io::{AsyncReadExt as _, AsyncWriteExt as _},
+        net::TcpListener,
+        time,
+    };
 
-    use super::{PullError, PullUrl, http_get};
+    use super::{PullError, PullUrl, SILENT_FOR_MAX, http_get, next_chunk};
+
+    #[tokio::test]
+    async fn a_server_is_silent_only_while_it_is_waited_for() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/a.flv", listener.local_addr().unwrap()).parse().unwrap();
+        let serve = async {
+            let (mut socket, _) = listener.accept().await.unwrap();
+            socket.read_u8().await.unwrap();
+            socket.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\na").await.unwrap();
+            socket
+        };
+        let (mut socket, response) = tokio::join!(serve, http_get(url, true));
+        let mut response = response.unwrap();
+        assert_eq!(next_chunk(&mut response).await.unwrap().unwrap(), "a");
+
+        time::pause();
+        time::sleep(SILENT_FOR_MAX * 2).await;
+        time::resume();
+        socket.write_all(b"b").await.unwrap();
+        assert_eq!(next_chunk(&mut response).await.unwrap().unwrap(), "b");
+
+        time::pause();
+        assert!(matches!(next_chunk(&mut response).await, Err(PullError::Silent)));
+    }
 
     #[tokio::test]
     async fn a_private_server_is_refused_by_name_and_by_address() {
