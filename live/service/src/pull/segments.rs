@@ -26,6 +26,7 @@ use super::{
 /// Units that may wait between a rendition and the stream.
 const WAITING_MAX: usize = 64;
 /// How long one rendition may go on after the other has ended, as the sound of a last slide does.
+/// The pull then begins again, and so finds a source that has restarted.
 const OUTLASTS_MAX: Duration = Duration::from_secs(30);
 /// Missed segments are a fault for this long.
 const MISSED_SHOWN_FOR: Duration = Duration::from_secs(30);
@@ -48,6 +49,8 @@ pub(super) struct Segments {
     renditions: Option<Renditions>,
     inside: bool,
     follower: PlaylistReader,
+    /// It is played once, and each rendition to its own end.
+    plays_whole: bool,
     position: HlsPosition,
     began_at: Instant,
     pace: Arc<Mutex<Pacer>>,
@@ -73,6 +76,7 @@ impl Segments {
             renditions: None,
             inside,
             follower: PlaylistReader::default(),
+            plays_whole: false,
             position: HlsPosition::default(),
             began_at: Instant::now(),
             pace: Arc::default(),
@@ -87,9 +91,11 @@ impl Segments {
         }
     }
 
-    /// Has a playlist that has ended played from its beginning. Called before the first unit.
+    /// Has a playlist that has ended played from its beginning, and cuts no rendition short. Called
+    /// before the first unit.
     pub(super) fn play_whole(&mut self) {
         self.follower = PlaylistReader::playing_whole();
+        self.plays_whole = true;
     }
 
     /// Leaves out what earlier attempts have played. Called before the first unit.
@@ -170,7 +176,7 @@ impl Segments {
         let mut audio = self.rendition(audio, &self.position.audio);
         audio.began_at = video.began_at;
         audio.video_pace = Some(Arc::clone(&video.pace));
-        self.renditions = Some(Renditions::fetch(video, audio));
+        self.renditions = Some(Renditions::fetch(video, audio, self.plays_whole));
     }
 
     /// The reader of one rendition, which keeps its position in `next`.
@@ -198,7 +204,8 @@ struct Renditions {
     audio_fault: Option<String>,
     had_video: bool,
     had_audio: bool,
-    /// Set when one rendition has ended.
+    plays_whole: bool,
+    /// Set when one rendition has ended, unless they are played whole.
     ends_at: Option<Instant>,
     _tasks: JoinSet<()>,
 }
@@ -211,21 +218,26 @@ struct RenditionPiece {
 }
 
 impl Renditions {
-    fn fetch(video: Segments, audio: Segments) -> Self {
+    fn fetch(video: Segments, audio: Segments, plays_whole: bool) -> Self {
         let (out, pieces) = mpsc::channel(WAITING_MAX);
         let mut tasks = JoinSet::new();
         tasks.spawn(spawn::boxed(pass(video, MediaKind::Video, out.clone())));
         tasks.spawn(spawn::boxed(pass(audio, MediaKind::Audio, out)));
-        Self::new(pieces, tasks)
+        Self::new(pieces, tasks, plays_whole)
     }
 
-    const fn new(pieces: mpsc::Receiver<RenditionPiece>, tasks: JoinSet<()>) -> Self {
+    const fn new(
+        pieces: mpsc::Receiver<RenditionPiece>,
+        tasks: JoinSet<()>,
+        plays_whole: bool,
+    ) -> Self {
         Self {
             pieces,
             video_fault: None,
             audio_fault: None,
             had_video: false,
             had_audio: false,
+            plays_whole,
             ends_at: None,
             _tasks: tasks,
         }
@@ -234,7 +246,9 @@ impl Renditions {
     async fn next(&mut self) -> Result<Demuxed, PullError> {
         loop {
             let piece = match self.ends_at {
-                Some(at) => timeout_at(at, self.pieces.recv()).await.ok().flatten(),
+                Some(at) => {
+                    timeout_at(at, self.pieces.recv()).await.map_err(|_| PullError::Outlasted)?
+                }
                 None => self.pieces.recv().await,
             };
             let RenditionPiece { kind, demuxed, fault } = piece.ok_or(PullError::Ended)?;
@@ -247,10 +261,11 @@ impl Renditions {
             let has_played = *has_played;
 
             match demuxed {
-                Err(_) if self.ends_at.is_some() => return Err(PullError::Ended),
+                // The channel closes when both have ended.
+                Err(PullError::Ended) if self.plays_whole => {}
                 // One that ends with nothing new may be left from before a restart of the source,
                 // and the next attempt must read it again.
-                Err(PullError::Ended) if has_played => {
+                Err(PullError::Ended) if has_played && self.ends_at.is_none() => {
                     self.ends_at = Some(Instant::now() + OUTLASTS_MAX);
                 }
                 // Audio that was readable before is worth another attempt; this never was.
@@ -293,12 +308,12 @@ mod tests {
     use tokio::{
         io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
         net::TcpListener,
-        time::timeout,
+        time::{sleep, timeout},
     };
 
     use super::{
-        Duration, HlsPosition, JoinSet, MISSED, MediaKind, OUTLASTS_MAX, PullError, RenditionPiece,
-        Renditions, Segments, Time, Unit, mpsc,
+        Duration, HlsPosition, JoinSet, MISSED, MediaKind, PullError, RenditionPiece, Renditions,
+        Segments, Time, Unit, mpsc,
     };
 
     /// A body that is shorter than its response says.
@@ -357,34 +372,76 @@ mod tests {
         }
     }
 
-    /// The kinds of the frames that are played of these, where `false` is a rendition's end.
-    /// Neither rendition says more after them.
-    async fn played(script: &[(MediaKind, bool)]) -> Vec<MediaKind> {
-        let (out, pieces) = mpsc::channel(script.len());
-        for &(kind, is_frame) in script {
-            let frame = Frame { kind, dts: Time(0), pts: Time(0), keyframe: true, data: "".into() };
-            let demuxed = is_frame.then_some(Unit::Frame(frame).into()).ok_or(PullError::Ended);
-            assert!(out.send(RenditionPiece { kind, demuxed, fault: None }).await.is_ok());
-        }
+    const VIDEO: MediaKind = MediaKind::Video;
+    const AUDIO: MediaKind = MediaKind::Audio;
+    const FRAME: Option<PullError> = None;
+    const END: Option<PullError> = Some(PullError::Ended);
 
-        let mut renditions = Renditions::new(pieces, JoinSet::new());
+    /// The kinds of the frames that are played, and the error after them. Each step of the script
+    /// waits for its seconds first.
+    async fn played<const N: usize>(
+        plays_whole: bool,
+        script: [(u64, MediaKind, Option<PullError>); N],
+    ) -> (Vec<MediaKind>, PullError) {
+        let (out, pieces) = mpsc::channel(N);
+        let mut tasks = JoinSet::new();
+        tasks.spawn(async move {
+            for (seconds, kind, error) in script {
+                sleep(Duration::from_secs(seconds)).await;
+                let (dts, pts) = (Time(0), Time(0));
+                let frame = Frame { kind, dts, pts, keyframe: true, data: "".into() };
+                let demuxed = error.map_or_else(|| Ok(Unit::Frame(frame).into()), Err);
+                assert!(out.send(RenditionPiece { kind, demuxed, fault: None }).await.is_ok());
+            }
+        });
+
+        let mut renditions = Renditions::new(pieces, tasks, plays_whole);
         let mut kinds = Vec::new();
         loop {
-            match timeout(OUTLASTS_MAX * 2, renditions.next()).await.unwrap() {
+            match renditions.next().await {
                 Ok(demuxed) => kinds.push(demuxed.kind()),
-                Err(PullError::Ended) => return kinds,
-                Err(error) => panic!("{error}"),
+                Err(error) => return (kinds, error),
             }
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_rendition_outlasts_the_other_for_a_while_unless_that_had_nothing_new() {
-        let (video, audio) = (MediaKind::Video, MediaKind::Audio);
-        let longer_audio = [(video, true), (video, false), (audio, true), (audio, false)];
-        assert_eq!(played(&longer_audio).await, [video, audio]);
-        let endless_video = [(audio, true), (audio, false), (video, true)];
-        assert_eq!(played(&endless_video).await, [audio, video]);
-        assert_eq!(played(&[(video, false), (audio, true)]).await, []);
+    async fn a_rendition_outlasts_the_other_for_30_s_or_to_its_end_if_it_is_played_whole() {
+        for (plays_whole, frames, end) in
+            [(false, 2, PullError::Outlasted), (true, 3, PullError::Ended)]
+        {
+            let script = [
+                (0, VIDEO, FRAME),
+                (0, VIDEO, END),
+                (29, AUDIO, FRAME),
+                (2, AUDIO, FRAME),
+                (0, AUDIO, END),
+            ];
+            let (kinds, error) = played(plays_whole, script).await;
+            assert_eq!(kinds, [VIDEO, AUDIO, AUDIO][..frames]);
+            assert_eq!(error.to_string(), end.to_string());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_rendition_with_nothing_new_ends_the_other_unless_that_is_played_whole() {
+        for (plays_whole, frames) in [(false, 0), (true, 1)] {
+            let script = [(0, VIDEO, END), (0, AUDIO, FRAME), (0, AUDIO, END)];
+            let (kinds, error) = played(plays_whole, script).await;
+            assert_eq!(kinds, [AUDIO][..frames]);
+            assert!(matches!(error, PullError::Ended), "{error}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_rendition_that_fails_after_the_other_has_ended_is_no_normal_end() {
+        for plays_whole in [false, true] {
+            let stalls = Some(PullError::Stalled);
+            let script =
+                [(0, AUDIO, FRAME), (0, AUDIO, END), (1, VIDEO, FRAME), (1, VIDEO, stalls)];
+            let (kinds, error) = played(plays_whole, script).await;
+            assert_eq!(kinds, [AUDIO, VIDEO]);
+            assert!(matches!(error, PullError::Stalled), "{error}");
+        }
     }
 }

@@ -88,6 +88,8 @@ pub enum PullError {
     CutOff,
     #[error("the source stream has ended")]
     Ended,
+    #[error("one rendition of the source has ended, and the other was cut off")]
+    Outlasted,
     #[error("the playlist has no new segments")]
     Stalled,
     #[error("frames of the source have stayed away for {} s", FRAMELESS_FOR_MAX.as_secs())]

@@ -113,7 +113,7 @@ impl Reader {
                 }
                 Input::Pull(reader) => {
                     return reader.next().await.map_err(|error| match error {
-                        PullError::Ended => End::Over,
+                        PullError::Ended | PullError::Outlasted => End::Over,
                         _ => End::Broken,
                     });
                 }
