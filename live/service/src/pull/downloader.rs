@@ -29,8 +29,9 @@ const RETRY_AFTER: [Duration; 2] = [Duration::from_millis(250), Duration::from_s
 pub(super) enum Download {
     /// The stream has these two playlists. Nothing follows.
     Renditions { video: Url, audio: Url },
-    /// A segment begins. `target` is the longest duration of one.
-    SegmentStart { number: u64, target: Duration },
+    /// A segment begins. `target` is the longest duration of one, and a playlist is finite if it
+    /// has `EXT-X-ENDLIST`.
+    SegmentStart { number: u64, target: Duration, is_finite: bool },
     /// The segment's next bytes.
     Block(Vec<u8>),
     /// The segment is whole.
@@ -107,9 +108,10 @@ impl Downloader {
     ) -> Result<bool, PullError> {
         let new = self.follower.take(media);
         let mut number = media.first.saturating_add((media.segments.len() - new.len()) as u64);
+        let (target, is_finite) = (media.target, media.ended);
         for address in new {
             // First, so that a missing segment does not stop the next attempt too.
-            self.send(Download::SegmentStart { number, target: media.target }).await?;
+            self.send(Download::SegmentStart { number, target, is_finite }).await?;
             self.download_segment(client, &join(base, address)?).await?;
             number = number.saturating_add(1);
         }

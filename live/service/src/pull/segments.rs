@@ -25,8 +25,8 @@ use super::{
 
 /// Units that may wait between a rendition and the stream.
 const WAITING_MAX: usize = 64;
-/// How long one rendition may go on after the other has ended, as the sound of a last slide does.
-/// The pull then begins again, and so finds a source that has restarted.
+/// How long a live rendition may go on after the other has ended, as the sound of a last slide
+/// does. If it goes on longer, the source may have restarted, which only a new attempt finds.
 const OUTLASTS_MAX: Duration = Duration::from_secs(30);
 /// Missed segments are a fault for this long.
 const MISSED_SHOWN_FOR: Duration = Duration::from_secs(30);
@@ -49,8 +49,6 @@ pub(super) struct Segments {
     renditions: Option<Renditions>,
     inside: bool,
     follower: PlaylistReader,
-    /// It is played once, and each rendition to its own end.
-    plays_whole: bool,
     position: HlsPosition,
     began_at: Instant,
     pace: Arc<Mutex<Pacer>>,
@@ -65,6 +63,8 @@ pub(super) struct Segments {
     monitor: TsMonitor,
     /// The number of the segment that is being played.
     playing: Option<u64>,
+    /// That segment's playlist lists all that will follow.
+    is_finite: bool,
     missed_at: Option<Instant>,
 }
 
@@ -76,7 +76,6 @@ impl Segments {
             renditions: None,
             inside,
             follower: PlaylistReader::default(),
-            plays_whole: false,
             position: HlsPosition::default(),
             began_at: Instant::now(),
             pace: Arc::default(),
@@ -87,15 +86,14 @@ impl Segments {
             has_ended: false,
             monitor: TsMonitor::default(),
             playing: None,
+            is_finite: false,
             missed_at: None,
         }
     }
 
-    /// Has a playlist that has ended played from its beginning, and cuts no rendition short. Called
-    /// before the first unit.
+    /// Has a playlist that has ended played from its beginning. Called before the first unit.
     pub(super) fn play_whole(&mut self) {
         self.follower = PlaylistReader::playing_whole();
-        self.plays_whole = true;
     }
 
     /// Leaves out what earlier attempts have played. Called before the first unit.
@@ -107,8 +105,8 @@ impl Segments {
     /// Why some of the stream is left out, if it is.
     pub(super) fn left_out(&self) -> Option<String> {
         match &self.renditions {
-            Some(Renditions { video_fault, audio_fault, .. }) => {
-                audio_fault.as_ref().or(video_fault.as_ref()).cloned()
+            Some(Renditions { video, audio, .. }) => {
+                audio.fault.as_ref().or(video.fault.as_ref()).cloned()
             }
             None if self.missed_at.is_some_and(|at| at.elapsed() < MISSED_SHOWN_FOR) => {
                 Some(MISSED.to_owned())
@@ -134,7 +132,10 @@ impl Segments {
             let download = self.downloads().recv().await;
             match download {
                 Some(Download::Renditions { video, audio }) => self.split(video, audio),
-                Some(Download::SegmentStart { number, target }) => self.begin(number, target),
+                Some(Download::SegmentStart { number, target, is_finite }) => {
+                    self.is_finite = is_finite;
+                    self.begin(number, target);
+                }
                 Some(Download::Block(bytes)) => self.demuxer.handle_input(&bytes)?,
                 Some(Download::SegmentEnd) => self.demuxer.end_segment()?,
                 Some(Download::Failed(error)) => return Err(error),
@@ -176,7 +177,7 @@ impl Segments {
         let mut audio = self.rendition(audio, &self.position.audio);
         audio.began_at = video.began_at;
         audio.video_pace = Some(Arc::clone(&video.pace));
-        self.renditions = Some(Renditions::fetch(video, audio, self.plays_whole));
+        self.renditions = Some(Renditions::fetch(video, audio));
     }
 
     /// The reader of one rendition, which keeps its position in `next`.
@@ -200,14 +201,18 @@ impl Segments {
 /// Video and audio of a stream that are fetched apart, until this is dropped.
 struct Renditions {
     pieces: mpsc::Receiver<RenditionPiece>,
-    video_fault: Option<String>,
-    audio_fault: Option<String>,
-    had_video: bool,
-    had_audio: bool,
-    plays_whole: bool,
-    /// Set when one rendition has ended, unless they are played whole.
-    ends_at: Option<Instant>,
+    video: RenditionState,
+    audio: RenditionState,
     _tasks: JoinSet<()>,
+}
+
+/// What the pieces of one rendition have said so far.
+#[derive(Default)]
+struct RenditionState {
+    fault: Option<String>,
+    has_played: bool,
+    is_finite: bool,
+    ended_at: Option<Instant>,
 }
 
 /// What one rendition has read next, and why it leaves something out, if it does.
@@ -215,64 +220,62 @@ struct RenditionPiece {
     kind: MediaKind,
     demuxed: Result<Demuxed, PullError>,
     fault: Option<String>,
+    is_finite: bool,
 }
 
 impl Renditions {
-    fn fetch(video: Segments, audio: Segments, plays_whole: bool) -> Self {
+    fn fetch(video: Segments, audio: Segments) -> Self {
         let (out, pieces) = mpsc::channel(WAITING_MAX);
         let mut tasks = JoinSet::new();
         tasks.spawn(spawn::boxed(pass(video, MediaKind::Video, out.clone())));
         tasks.spawn(spawn::boxed(pass(audio, MediaKind::Audio, out)));
-        Self::new(pieces, tasks, plays_whole)
+        Self::new(pieces, tasks)
     }
 
-    const fn new(
-        pieces: mpsc::Receiver<RenditionPiece>,
-        tasks: JoinSet<()>,
-        plays_whole: bool,
-    ) -> Self {
-        Self {
-            pieces,
-            video_fault: None,
-            audio_fault: None,
-            had_video: false,
-            had_audio: false,
-            plays_whole,
-            ends_at: None,
-            _tasks: tasks,
-        }
+    fn new(pieces: mpsc::Receiver<RenditionPiece>, tasks: JoinSet<()>) -> Self {
+        let (video, audio) = Default::default();
+        Self { pieces, video, audio, _tasks: tasks }
+    }
+
+    /// When the remaining rendition is cut off, if one has ended and the other is live.
+    fn cut_at(&self) -> Option<Instant> {
+        let pairs = [(&self.video, &self.audio), (&self.audio, &self.video)];
+        let ended_at =
+            pairs.iter().find_map(|(one, other)| one.ended_at.filter(|_| !other.is_finite))?;
+        Some(ended_at + OUTLASTS_MAX)
     }
 
     async fn next(&mut self) -> Result<Demuxed, PullError> {
         loop {
-            let piece = match self.ends_at {
+            let piece = match self.cut_at() {
                 Some(at) => {
                     timeout_at(at, self.pieces.recv()).await.map_err(|_| PullError::Outlasted)?
                 }
                 None => self.pieces.recv().await,
             };
-            let RenditionPiece { kind, demuxed, fault } = piece.ok_or(PullError::Ended)?;
-            let (own_fault, has_played) = match kind {
-                MediaKind::Video => (&mut self.video_fault, &mut self.had_video),
-                MediaKind::Audio => (&mut self.audio_fault, &mut self.had_audio),
+            let RenditionPiece { kind, demuxed, fault, is_finite } =
+                piece.ok_or(PullError::Ended)?;
+            let (own, other) = match kind {
+                MediaKind::Video => (&mut self.video, &self.audio),
+                MediaKind::Audio => (&mut self.audio, &self.video),
             };
-            *own_fault = fault;
-            *has_played |= demuxed.is_ok();
-            let has_played = *has_played;
+            own.fault = fault;
+            own.is_finite = is_finite;
+            own.has_played |= demuxed.is_ok();
 
             match demuxed {
-                // The channel closes when both have ended.
-                Err(PullError::Ended) if self.plays_whole => {}
+                // A source may mark the end in only one of its playlists.
+                Err(PullError::Ended | PullError::Stalled) if other.ended_at.is_some() => {
+                    return Err(PullError::Ended);
+                }
                 // One that ends with nothing new may be left from before a restart of the source,
                 // and the next attempt must read it again.
-                Err(PullError::Ended) if has_played && self.ends_at.is_none() => {
-                    self.ends_at = Some(Instant::now() + OUTLASTS_MAX);
-                }
+                Err(PullError::Ended) if own.has_played => own.ended_at = Some(Instant::now()),
                 // Audio that was readable before is worth another attempt; this never was.
                 Err(error @ (PullError::Segment(_) | PullError::Playlist(_)))
-                    if kind == MediaKind::Audio && !has_played =>
+                    if kind == MediaKind::Audio && !own.has_played =>
                 {
-                    self.audio_fault = Some(format!("the audio cannot be fetched: {error}"));
+                    own.fault = Some(format!("the audio cannot be fetched: {error}"));
                 }
                 demuxed => return demuxed,
             }
@@ -295,7 +298,8 @@ async fn pass(mut from: Segments, kind: MediaKind, out: mpsc::Sender<RenditionPi
         }
 
         let ends = demuxed.is_err();
-        let piece = RenditionPiece { kind, demuxed, fault: from.left_out() };
+        let piece =
+            RenditionPiece { kind, demuxed, fault: from.left_out(), is_finite: from.is_finite };
         if out.send(piece).await.is_err() || ends {
             return;
         }
@@ -349,6 +353,7 @@ mod tests {
         let error = segments.next().await.err();
         assert!(matches!(error, Some(PullError::Ended)), "{error:?}");
         assert_eq!(*segments.position.main.lock(), Some(6));
+        assert!(segments.is_finite);
         assert_eq!(segments.left_out().as_deref(), Some(MISSED));
     }
 
@@ -378,9 +383,9 @@ mod tests {
     const END: Option<PullError> = Some(PullError::Ended);
 
     /// The kinds of the frames that are played, and the error after them. Each step of the script
-    /// waits for its seconds first.
+    /// waits for its seconds first. `finite` are the kinds whose playlists are.
     async fn played<const N: usize>(
-        plays_whole: bool,
+        finite: Vec<MediaKind>,
         script: [(u64, MediaKind, Option<PullError>); N],
     ) -> (Vec<MediaKind>, PullError) {
         let (out, pieces) = mpsc::channel(N);
@@ -391,11 +396,13 @@ mod tests {
                 let (dts, pts) = (Time(0), Time(0));
                 let frame = Frame { kind, dts, pts, keyframe: true, data: "".into() };
                 let demuxed = error.map_or_else(|| Ok(Unit::Frame(frame).into()), Err);
-                assert!(out.send(RenditionPiece { kind, demuxed, fault: None }).await.is_ok());
+                let is_finite = finite.contains(&kind);
+                let piece = RenditionPiece { kind, demuxed, fault: None, is_finite };
+                assert!(out.send(piece).await.is_ok());
             }
         });
 
-        let mut renditions = Renditions::new(pieces, tasks, plays_whole);
+        let mut renditions = Renditions::new(pieces, tasks);
         let mut kinds = Vec::new();
         loop {
             match renditions.next().await {
@@ -406,42 +413,47 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_rendition_outlasts_the_other_for_30_s_or_to_its_end_if_it_is_played_whole() {
-        for (plays_whole, frames, end) in
-            [(false, 2, PullError::Outlasted), (true, 3, PullError::Ended)]
-        {
-            let script = [
-                (0, VIDEO, FRAME),
-                (0, VIDEO, END),
-                (29, AUDIO, FRAME),
-                (2, AUDIO, FRAME),
-                (0, AUDIO, END),
-            ];
-            let (kinds, error) = played(plays_whole, script).await;
-            assert_eq!(kinds, [VIDEO, AUDIO, AUDIO][..frames]);
-            assert_eq!(error.to_string(), end.to_string());
-        }
-    }
+    async fn a_live_rendition_outlasts_the_other_for_30_s_and_a_finite_one_to_its_end() {
+        for (short, long) in [(VIDEO, AUDIO), (AUDIO, VIDEO)] {
+            let script = || {
+                [
+                    (0, short, FRAME),
+                    (0, short, END),
+                    (29, long, FRAME),
+                    (2, long, FRAME),
+                    (0, long, END),
+                ]
+            };
 
-    #[tokio::test(start_paused = true)]
-    async fn a_rendition_with_nothing_new_ends_the_other_unless_that_is_played_whole() {
-        for (plays_whole, frames) in [(false, 0), (true, 1)] {
-            let script = [(0, VIDEO, END), (0, AUDIO, FRAME), (0, AUDIO, END)];
-            let (kinds, error) = played(plays_whole, script).await;
-            assert_eq!(kinds, [AUDIO][..frames]);
+            let (kinds, error) = played(vec![short], script()).await;
+            assert_eq!(kinds, [short, long]);
+            assert!(matches!(error, PullError::Outlasted), "{error}");
+
+            let (kinds, error) = played(vec![short, long], script()).await;
+            assert_eq!(kinds, [short, long, long]);
             assert!(matches!(error, PullError::Ended), "{error}");
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_rendition_that_fails_after_the_other_has_ended_is_no_normal_end() {
-        for plays_whole in [false, true] {
-            let stalls = Some(PullError::Stalled);
+    async fn a_rendition_that_ends_with_nothing_new_ends_the_other() {
+        let (kinds, error) = played(vec![VIDEO], [(0, VIDEO, END), (0, AUDIO, FRAME)]).await;
+        assert_eq!(kinds, []);
+        assert!(matches!(error, PullError::Ended), "{error}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_remaining_rendition_ends_normally_if_it_stops_and_not_if_it_fails() {
+        for (last, expected) in [
+            (PullError::Ended, PullError::Ended),
+            (PullError::Stalled, PullError::Ended),
+            (PullError::Silent, PullError::Silent),
+        ] {
             let script =
-                [(0, AUDIO, FRAME), (0, AUDIO, END), (1, VIDEO, FRAME), (1, VIDEO, stalls)];
-            let (kinds, error) = played(plays_whole, script).await;
+                [(0, AUDIO, FRAME), (0, AUDIO, END), (1, VIDEO, FRAME), (1, VIDEO, Some(last))];
+            let (kinds, error) = played(vec![AUDIO], script).await;
             assert_eq!(kinds, [AUDIO, VIDEO]);
-            assert!(matches!(error, PullError::Stalled), "{error}");
+            assert_eq!(error.to_string(), expected.to_string());
         }
     }
 }
