@@ -69,7 +69,7 @@ impl Domain for StreamSessions {
         let is_in_app = |change: &Change| matches!(change.kind, ChangeKind::LiveInApp(..));
         match command {
             StreamSessionCommand::Report { changes, .. } if changes.iter().any(is_in_app) => {
-                Rule::StreamInputs.level()
+                Rule::SessionApps.level()
             }
             _ => Rule::StreamSessions.level(),
         }

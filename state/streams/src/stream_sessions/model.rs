@@ -265,7 +265,7 @@ impl ChangeKind {
     #[must_use]
     pub fn live(mut feed: Feed, level: Level) -> Self {
         let client_name = feed.source.as_mut().and_then(|source| source.client_name.take());
-        match client_name.filter(|_| level.has(Rule::StreamInputs)) {
+        match client_name.filter(|_| level.has(Rule::SessionApps)) {
             Some(client_name) => Self::LiveInApp(feed, client_name),
             None => Self::Live(feed),
         }

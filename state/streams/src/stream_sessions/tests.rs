@@ -127,7 +127,7 @@ fn a_session_keeps_the_application_of_its_latest_encoder() {
     assert_eq!(ChangeKind::live(in_app.clone(), Level(5)), live(), "older nodes must read it");
 
     let mut cluster = Cluster::new();
-    cluster.report(1, ChangeKind::live(in_app, Rule::StreamInputs.level()));
+    cluster.report(1, ChangeKind::live(in_app, Rule::SessionApps.level()));
     cluster.report(1, STOPPED);
     assert_eq!([&cluster.last()["app"], &cluster.last()["streamInApp"]], ["shop", "cam"]);
 

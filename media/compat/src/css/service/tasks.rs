@@ -22,7 +22,7 @@ impl Css {
     ) -> Result<Value, Failure> {
         let log = &self.context.log;
         // An older node would not record a stream that is published to it.
-        if !log.level().has(Rule::StreamInputs) {
+        if !log.level().has(Rule::TencentTasks) {
             let cause = "tasks of recording and pulling need feature level 6; finish the upgrade";
             return Err(Failure::new("ResourceUnavailable", cause));
         }
