@@ -104,6 +104,7 @@ metrics! {
         Histogram stoa_raft_write_seconds() "From proposing a command to applying it here."
         Counter stoa_wal_entries_total() "Entries written to the write-ahead log."
         Counter stoa_wal_fsyncs_total() "Syncs of the write-ahead log."
+        Histogram stoa_wal_fsync_seconds() "From writing to the write-ahead log to the end of its sync."
         Counter stoa_wal_written_bytes_total() "Bytes written to the write-ahead log."
         Gauge stoa_row_segments() "Files that hold the rows of messages."
         Gauge stoa_row_segments_bytes() "Size of the files that hold the rows of messages."
