@@ -50,6 +50,10 @@ pub enum Service {
     Addresses = 15,
     /// The state of a node's log, rows and disk.
     Checkup = 16,
+    /// The leaderships that have written a node's log.
+    Lineage = 17,
+    /// An operator's request to set log time back.
+    TimeReset = 18,
 }
 
 impl Service {
@@ -71,6 +75,8 @@ impl Service {
             14 => Self::Level,
             15 => Self::Addresses,
             16 => Self::Checkup,
+            17 => Self::Lineage,
+            18 => Self::TimeReset,
             _ => return None,
         })
     }

@@ -83,6 +83,7 @@ impl Server {
             Service::Snapshot => self.snapshot(sender, receiver).await,
             // The mesh serves these itself.
             Service::Channel | Service::Line => Ok(()),
+            Service::Lineage | Service::TimeReset => Ok(()),
             Service::Hello => {
                 let Some(()) = receiver.receive_value().await? else { return Ok(()) };
                 answer(sender, self.upgrader.hello()).await
