@@ -73,6 +73,7 @@ metrics! {
         Gauge stoa_data_free_bytes() "Free disk space under the data folder."
         Gauge stoa_data_size_bytes() "Size of that file system."
         Gauge stoa_data_needed_bytes() "Free disk space below which that file system counts as full."
+        Gauge stoa_findings(kind, severity) "What is wrong, as the health says: at this node, or with the whole cluster."
         Gauge stoa_data_faults(kind) "What is wrong with the data, disk and links, or was in the last day."
         Counter stoa_log_lines_suppressed_total() "Repeated warnings and refusals not logged."
         Counter stoa_config_reloads_total(outcome) "Reloads: ok or failed."
