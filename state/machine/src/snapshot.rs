@@ -1,8 +1,10 @@
 //! The part of the replicated state that is kept in memory, as an immutable snapshot.
 
 use alloc::{sync::Arc, vec::Vec};
+use core::time::Duration;
 
 use proto::{
+    level::Rule,
     store::{Direction, ScanControl, View, space},
     time::LogTime,
 };
@@ -44,6 +46,10 @@ pub(crate) const REVOKED: &[u8] = &[space::ROOMS, 9];
 pub(crate) const ROOM_HEAD: &[u8] = &[space::ROOMS, 10];
 /// Prefix of the rows of members; room and identity follow, with 0xff between them.
 pub(crate) const MEMBER: &[u8] = &[space::ROOMS, 11];
+
+/// A command that is so much earlier than the last one follows a reset of log time. A smaller step
+/// comes from the rehearsal of a command by a node's own clock.
+const RESET_FROM: Duration = Duration::from_secs(10);
 
 /// What is read too often to be decoded from rows. A clone shares its contents.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -141,7 +147,9 @@ impl State {
 
 /// The time of the next command of rooms, egress or ingress.
 pub fn now(tx: &Transaction<'_>) -> LogTime {
-    tx.state().position.at.max(tx.at)
+    let latest = tx.state().position.at;
+    let was_reset = tx.level.has(Rule::TimeReset) && latest.since(tx.at) >= RESET_FROM;
+    if was_reset { tx.at } else { latest.max(tx.at) }
 }
 
 /// Counts a command of rooms, egress or ingress, and returns its time. They share one clock, so
@@ -149,7 +157,12 @@ pub fn now(tx: &Transaction<'_>) -> LogTime {
 pub fn advance(tx: &mut Transaction<'_>) -> LogTime {
     let position = Position { at: now(tx), count: tx.state().position.count + 1 };
     tx.at = position.at;
-    tx.state_mut().position = position;
+    let state = tx.state_mut();
+    if position.at < state.position.at {
+        state.rooms.set_time_back(position.at);
+        state.egresses.set_time_back(position.at);
+    }
+    state.position = position;
     tx.set_row(POSITION, &[], Some(table::encode(&position)));
     position.at
 }

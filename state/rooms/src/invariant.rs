@@ -55,9 +55,6 @@ pub enum Violation {
     /// A forwarded participant has no session, or shows other tracks than its session has.
     #[error("the forwarding of participant {sid} is misfiled")]
     ForwardMisfiled { sid: ParticipantSid },
-    /// Something in a room lies after the last command.
-    #[error("room {room} has a time that has not come")]
-    TimeAhead { room: RoomName },
     /// The counts of a room are not those of its roster.
     #[error("the counts of room {room} are wrong")]
     Miscounted { room: RoomName },
@@ -106,9 +103,6 @@ impl Rooms {
         let is_filed = |at| self.expiries.contains(&(at, name.clone()));
         if !room.expires_at().is_none_or(is_filed) {
             return Err(Violation::ExpiryMisfiled { room: name.clone() });
-        }
-        if room.created_at.max(room.last_left_at.unwrap_or_default()) > self.at {
-            return Err(Violation::TimeAhead { room: name.clone() });
         }
         within(room.roster.len(), MEMBERS_MAX)?;
         let mut counts = MemberCounts::default();

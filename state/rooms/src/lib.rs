@@ -150,6 +150,11 @@ impl Rooms {
         Self::default()
     }
 
+    /// Follows a log time that the operator has set back.
+    pub const fn set_time_back(&mut self, to: LogTime) {
+        self.at = to;
+    }
+
     /// [`Rooms::apply_at_level`] with the rules of [`Level::MAX`].
     ///
     /// # Errors

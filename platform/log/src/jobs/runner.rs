@@ -10,7 +10,7 @@ use std::{
 use futures_util::{FutureExt as _, future::BoxFuture};
 use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{
-    AttemptReport, Job, JobAction, JobCommand, JobId, JobKind, JobStatus, Jobs, Leased as _,
+    AttemptReport, Job, JobAction, JobCommand, JobId, JobKind, Jobs, Leased as _,
 };
 use tokio::{sync::Notify, task::JoinSet};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -269,7 +269,7 @@ impl Attempts {
     }
 
     fn may_claim(&self, job: &Job) -> bool {
-        let JobStatus::Queued { not_before } = job.status else { return false };
+        let Some(not_before) = job.free_from(self.log.log_time()) else { return false };
         if !self.keeper.is_active() || !self.worker.accepts(job) {
             return false;
         }

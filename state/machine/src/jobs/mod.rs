@@ -175,7 +175,9 @@ fn queue(
 
 fn claim(tx: &mut Transaction<'_>, job: Job, node: NodeId, instead_of: Option<u64>) -> Job {
     let is_free = match job.status {
-        JobStatus::Queued { not_before } => instead_of.is_none() && not_before <= tx.at,
+        JobStatus::Queued { .. } => {
+            instead_of.is_none() && job.free_from(tx.at).is_some_and(|from| from <= tx.at)
+        }
         JobStatus::Running(lease) => instead_of == Some(lease.epoch),
         JobStatus::Finished { .. } => false,
     };

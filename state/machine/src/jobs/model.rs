@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::table::encode;
 
+/// No node's clock is so far behind the leader's.
+const CLOCKS_APART_MAX: Duration = Duration::from_secs(60);
+
 /// The types of one kind of job. Their encodings are stored: a changed type is a new kind.
 pub trait JobKind: 'static {
     /// Its name in rows, logs and metrics.
@@ -115,6 +118,15 @@ impl Job {
             JobStatus::Running(lease) => Some(lease),
             JobStatus::Queued { .. } | JobStatus::Finished { .. } => None,
         }
+    }
+
+    /// The end of its back-off, while it is queued. One that lies further ahead than its policy
+    /// allows is from before a reset of log time, and has passed.
+    #[must_use]
+    pub fn free_from(&self, now: LogTime) -> Option<LogTime> {
+        let JobStatus::Queued { not_before } = self.status else { return None };
+        let is_stale = not_before > now + self.policy.backoff_max + CLOCKS_APART_MAX;
+        Some(if is_stale { LogTime(0) } else { not_before })
     }
 
     /// Whether it is over.

@@ -86,6 +86,18 @@ fn the_backoff_doubles_up_to_its_limit_and_the_last_failure_is_the_result() {
 }
 
 #[test]
+fn a_back_off_from_before_a_reset_of_log_time_has_passed() {
+    let mut replica = Replica::with_job(JobPolicy::default());
+    replica.at = LogTime(0) + Duration::from_hours(24);
+    let epoch = replica.claim(1).unwrap();
+    replica.report(epoch, AttemptReport::Failed("no sheep".into()));
+    assert_eq!(replica.claim(1), None);
+
+    replica.at = LogTime(0);
+    assert_eq!(replica.claim(1), Some(epoch + 1));
+}
+
+#[test]
 fn a_deadline_fails_a_running_job_and_its_result_is_forgotten_later() {
     let policy = JobPolicy { deadline: Some(LogTime(100)), ..JobPolicy::default() };
     let mut replica = Replica::with_job(policy);

@@ -114,6 +114,11 @@ impl Egresses {
         }
     }
 
+    /// Follows a log time that the operator has set back.
+    pub const fn set_time_back(&mut self, to: LogTime) {
+        self.at = to;
+    }
+
     /// Takes note of what happened to rooms: their egresses wait for them for a while.
     pub fn follow(&mut self, at: LogTime, events: &[room::RoomEvent]) -> Vec<EgressEvent> {
         self.at = self.at.max(at);
