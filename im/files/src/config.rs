@@ -67,7 +67,7 @@ pub enum ConfigError {
     },
     /// The S3 client refuses its settings.
     #[error("files.store is invalid: {0}")]
-    Store(#[source] io::Error),
+    Store(io::Error),
     /// Files would stay on disk, although S3 was meant.
     #[error("files.store has an endpoint or a key, but no bucket")]
     BucketMissing,

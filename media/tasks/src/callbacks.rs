@@ -189,7 +189,7 @@ impl CallbackSender {
         }
         Ok(match Span::client("task-callback").send(request.body(body)).await {
             Ok(answer) => (Outcome::of(answer.status()), answer.status().to_string()),
-            Err(error) => (Outcome::Failed, error.without_url().to_string()),
+            Err(error) => (Outcome::Failed, platform_outbound::root_cause(error)),
         })
     }
 

@@ -1,6 +1,6 @@
 //! Signed requests to a back end, and the record of the latest ones.
 
-use std::{collections::VecDeque, error::Error as _, sync::OnceLock, time::Duration};
+use std::{collections::VecDeque, sync::OnceLock, time::Duration};
 
 use parking_lot::Mutex;
 use platform_auth::{Keys, Reloadable};
@@ -39,8 +39,7 @@ impl Failure {
 impl From<reqwest::Error> for Failure {
     fn from(error: reqwest::Error) -> Self {
         let what = if error.is_connect() { "no connection" } else { "the request failed" };
-        let cause = std::iter::successors(error.source(), |cause| (*cause).source()).last();
-        Self(cause.map_or_else(|| what.to_owned(), |cause| format!("{what}: {cause}")))
+        Self(format!("{what}: {}", platform_outbound::root_cause(error)))
     }
 }
 

@@ -201,8 +201,8 @@ impl Provider {
             return Err(Error::Overloaded);
         };
         let unreachable = |error: reqwest::Error| {
-            let error = error.without_url();
-            tracing::warn!(?error, part, "no answer of the identity provider");
+            let error = platform_outbound::root_cause(error);
+            tracing::warn!(error, part, "no answer of the identity provider");
             failure(format_args!("{part} cannot be reached"))
         };
 

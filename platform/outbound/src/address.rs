@@ -69,7 +69,7 @@ pub enum ResolveError {
     Private(#[source] PrivateAddress),
     /// The look-up failed. It may succeed later.
     #[error("host name does not resolve: {0}")]
-    Unknown(#[source] io::Error),
+    Unknown(io::Error),
 }
 
 impl ResolveError {
@@ -85,12 +85,14 @@ impl ResolveError {
 /// `is_allowed` accepts. An IPv6 address is written without brackets.
 ///
 /// # Errors
-/// The host has no such address, or none at all.
+/// The host has no such address, or none at all. In a [`crate::trial`] no host has one.
 pub async fn resolve(
     host: &str,
     port: u16,
     is_allowed: impl Fn(SocketAddr) -> bool,
 ) -> Result<Vec<SocketAddr>, ResolveError> {
+    crate::trial::check().map_err(|refused| ResolveError::Unknown(refused.into()))?;
+
     let found = timeout(RESOLVES_WITHIN, lookup_host((host, port))).await;
     let found = found.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
     let found = found.map_err(ResolveError::Unknown)?;

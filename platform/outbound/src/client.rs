@@ -7,7 +7,10 @@ use std::{
 
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url, redirect::Policy};
 
-use crate::address::{GuardedResolver, PrivateAddress, has_private_host};
+use crate::{
+    address::{GuardedResolver, PrivateAddress, has_private_host},
+    trial::CheckLayer,
+};
 
 const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 /// How long a connection is kept for the next request. Node.js, Uvicorn and Apache close an idle
@@ -15,12 +18,16 @@ const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 const IDLE_MAX: Duration = Duration::from_secs(4);
 
 /// The start of every HTTP client. It has no timeout, and follows no redirect, since signatures and
-/// credentials are for one address.
+/// credentials are for one address. In a [`crate::trial`] it connects to nobody.
 ///
 /// Built as it is, it reaches any address and uses the environment's proxies. That suits servers
 /// that the operator has named; for other URLs, build a [`GuardedClient`] of it.
 pub fn client_builder() -> ClientBuilder {
-    Client::builder().user_agent(USER_AGENT).redirect(Policy::none()).pool_idle_timeout(IDLE_MAX)
+    Client::builder()
+        .user_agent(USER_AGENT)
+        .redirect(Policy::none())
+        .pool_idle_timeout(IDLE_MAX)
+        .connector_layer(CheckLayer)
 }
 
 /// The client of a service that may never send a request. It is built for the first one, because

@@ -2,18 +2,22 @@
 //!
 //! Codemap: `client` HTTP clients; `address` the guard of addresses that callers choose; [`sign`]
 //! the signature of webhooks and callbacks; [`delivery`] the loop that empties an outbox;
-//! `schedule` which of its queues is next; `response` bodies and causes of failure.
+//! `schedule` which of its queues is next; `response` bodies; `cause` why there was none; [`trial`]
+//! the state in which nothing leaves.
 
 mod address;
+mod cause;
 mod client;
 pub mod delivery;
 mod response;
 mod schedule;
 mod signature;
+pub mod trial;
 
 pub use self::{
     address::{PrivateAddress, ResolveError, is_private, resolve},
+    cause::{explain, root_cause},
     client::{GuardedClient, LazyClient, Reach, client_builder},
-    response::{read_body, retry_after, root_cause},
+    response::{read_body, retry_after},
     signature::sign,
 };

@@ -1,6 +1,6 @@
-//! Reads what another server has answered, or why it has not.
+//! Reads what another server has answered.
 
-use std::{error::Error, iter, time::Duration};
+use std::time::Duration;
 
 use reqwest::{Response, header::RETRY_AFTER};
 
@@ -26,12 +26,4 @@ pub async fn read_body(
 #[must_use]
 pub fn retry_after(response: &Response) -> Option<Duration> {
     response.headers().get(RETRY_AFTER)?.to_str().ok()?.parse().ok().map(Duration::from_secs)
-}
-
-/// The innermost cause of a failed request, without the URL, which may hold a secret.
-#[must_use]
-pub fn root_cause(error: reqwest::Error) -> String {
-    let error = error.without_url();
-    let causes = iter::successors(Some(&error as &dyn Error), |&error| error.source());
-    causes.last().map(ToString::to_string).unwrap_or_default()
 }

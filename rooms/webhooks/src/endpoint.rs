@@ -342,7 +342,7 @@ async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
             tracing::warn!(url, event, %status, "a webhook event was refused");
             return Answer::Refused;
         }
-        Err(error) => (Answer::Failed, error.without_url().to_string()),
+        Err(error) => (Answer::Failed, platform_outbound::root_cause(error)),
     };
     tracing::debug!(url, error, "a webhook attempt failed");
     answer

@@ -53,6 +53,7 @@ impl Endpoint {
     }
 
     pub(super) async fn dial(self) -> io::Result<Box<dyn TcpOrTls>> {
+        platform_outbound::trial::check()?;
         let tcp = TcpStream::connect((self.host.as_str(), self.port)).await?;
         tcp.set_nodelay(true)?;
         let Some(tls) = self.tls else { return Ok(Box::new(tcp)) };

@@ -90,6 +90,9 @@ fn identifier(stored: &Certificate) -> Result<CertificateIdentifier<'static>> {
 }
 
 fn builder(config: &Config) -> Result<AccountBuilder> {
+    // The library has an HTTP client of its own.
+    platform_outbound::trial::check()?;
+
     if config.directory_ca.as_os_str().is_empty() {
         return Account::builder().context("loading the system's root certificates");
     }
