@@ -173,7 +173,8 @@ pub fn apply(
 }
 
 /// Applies a committed command. `view` shows the rows before it, with or without what `batch` holds
-/// already; its own changes are added to `batch`. `at` is the log's time and must not go back.
+/// already; its own changes are added to `batch`. `at` is the log's time, which only an
+/// operator's reset sets back.
 ///
 /// # Errors
 /// A [`Reject`] says why the command was refused; `batch` is as it was.

@@ -57,7 +57,8 @@ const RETRIES_PER_READ: usize = 500;
 /// At a handover, requests under way get this long, and then the last settlement.
 const FINISH_WITHIN: Duration = Duration::from_secs(1);
 /// A wall clock that is set back further ends the lease. The holder's timers would all wait that
-/// much longer, whereas the next holder sets them again from the rows.
+/// much longer, whereas the next holder sets them again from the rows. A reset of log time ends it
+/// too.
 const CLOCK_SETBACK_MAX: Duration = Duration::from_secs(5);
 
 /// Tasks whose failure ends the attempt.
@@ -123,9 +124,10 @@ async fn run(worker: &DispatchWorker, attempt: Attempt<Dispatch>) -> Result<(), 
     let dispatcher = Arc::new(Dispatcher::take_over(service, attempt).await?);
     running.set(Arc::downgrade(&dispatcher));
     let (mut batches, mut settling) = (Tasks::new(), Tasks::new());
-    let mut latest = dispatcher.log.now();
-    while latest <= dispatcher.log.now() + CLOCK_SETBACK_MAX {
-        latest = latest.max(dispatcher.log.now());
+    let log = &dispatcher.log;
+    let (mut wall, mut log_time) = (log.now(), log.log_time());
+    while wall.since(log.now()).max(log_time.since(log.log_time())) <= CLOCK_SETBACK_MAX {
+        (wall, log_time) = (wall.max(log.now()), log_time.max(log.log_time()));
         tokio::select! {
             biased;
             () = dispatcher.cancel.cancelled() => break,
@@ -147,6 +149,8 @@ impl Dispatcher {
     async fn take_over(service: &Service, attempt: Attempt<Dispatch>) -> Result<Self, NodeError> {
         let Attempt { log, epoch, cancel, .. } = attempt;
         let (settled, claims) = log.read(|rows| (push::settled(rows), push::claims(rows))).await?;
+        // It lies ahead after a reset of log time.
+        let settled = settled.min(log.log_time() + Duration::from_millis(1));
         let job = Dispatch::job(&log.state()).cloned();
         let since = job.as_ref().and_then(Job::lease).map_or(settled, |lease| lease.since);
         // The holder's timers follow the wall clock, which log time may be ahead of.

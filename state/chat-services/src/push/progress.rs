@@ -6,6 +6,7 @@ use alloc::{format, string::String, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{ConversationId, Sequence, UserId},
+    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -157,6 +158,10 @@ pub(super) fn remove_retry(tx: &mut Transaction<'_>, id: &TargetId) {
 /// A claim is about messages that came before it, so it is void once its time is settled.
 fn advance(tx: &mut Transaction<'_>, before: LogTime) {
     let mut progress = progress(tx);
+    if tx.level.has(Rule::TimeReset) && progress.settled > tx.at {
+        // Log time was set back.
+        progress.settled = before;
+    }
     progress.settled = progress.settled.max(before);
     while CLAIMS.get(tx, &progress.first_claim.to_be_bytes()).is_some_and(|(at, _)| at < before) {
         drop_first_claim(tx, &mut progress);

@@ -83,7 +83,7 @@ pub(super) type Limit<'a> = (Scope, Digest, &'a [Window]);
 pub(super) fn check(rows: &dyn View, now: LogTime, limits: &[Limit<'_>]) -> Result<(), Refusal> {
     let mut waits = Vec::new();
     for (scope, subject, windows) in limits.iter().filter(|limit| !longest(limit.2).is_zero()) {
-        let times = WINDOWS.get(rows, now, &window_key(*scope, *subject)).unwrap_or_default();
+        let times = requests(rows, now, &window_key(*scope, *subject));
         for window in *windows {
             let oldest = times.iter().rev().nth((window.count as usize).saturating_sub(1));
             waits.extend(oldest.map(|oldest| (*scope, (*oldest + window.span).since(now))));
@@ -97,11 +97,19 @@ pub(super) fn check(rows: &dyn View, now: LogTime, limits: &[Limit<'_>]) -> Resu
 pub(super) fn count(tx: &mut Transaction<'_>, limits: &[Limit<'_>]) {
     for (scope, subject, windows) in limits.iter().filter(|limit| !longest(limit.2).is_zero()) {
         let (key, span) = (window_key(*scope, *subject), longest(windows));
-        let mut times = WINDOWS.get(tx, tx.at, &key).unwrap_or_default();
+        let mut times = requests(tx, tx.at, &key);
         times.retain(|at| tx.at < *at + span);
         times.push(tx.at);
         WINDOWS.put(tx, &key, times, tx.at + span);
     }
+}
+
+/// The times of counted requests. Those far ahead are from before a reset of log time, and would
+/// hold the limit until then.
+fn requests(rows: &dyn View, now: LogTime, key: &[u8]) -> Vec<LogTime> {
+    let mut times = WINDOWS.get(rows, now, key).unwrap_or_default();
+    times.retain(|at| *at <= now + Duration::from_mins(1));
+    times
 }
 
 fn longest(windows: &[Window]) -> Duration {

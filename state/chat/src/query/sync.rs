@@ -27,7 +27,8 @@ use crate::{
 pub(super) fn answer(reader: &Reader<'_>, from: &SyncFrom) -> Result<Answer, Reject> {
     reader.only(&from.user)?;
 
-    // After a restore, sequence numbers that the device knows are given to other messages.
+    // After a restore, sequence numbers that the device knows are given to other messages. After a
+    // reset of log time, its cursor lies in the future.
     let epoch = epoch(reader);
     let is_of_lost_history = from.heads.epoch != epoch && from.heads != HeadCursor::default();
 
@@ -94,6 +95,11 @@ fn moved(reader: &Reader<'_>, from: &SyncFrom) -> BTreeMap<(LogTime, Conversatio
         at > known.at || (at == known.at && known.after.as_ref().is_none_or(|id| conversation > id))
     };
 
+    // What is dated in the future is from before a reset of log time, and counts as of that reset.
+    // Otherwise it would draw the cursor past all that happens until then.
+    let reset_at = LogTime(epoch(reader));
+    let dated = |at: LogTime| if reset_at.0 > 0 && at > reader.at { reset_at } else { at };
+
     let own = conversation::own_rows(reader, user);
     let mut moved: BTreeMap<_, Moved> = BTreeMap::new();
     let mut peers_at = BTreeMap::new();
@@ -103,18 +109,19 @@ fn moved(reader: &Reader<'_>, from: &SyncFrom) -> BTreeMap<(LogTime, Conversatio
         peers_at
             .extend(tx::rows::<LogTime, _>(reader.view, &prefix, most, |rest| rest.conversation()));
         for (conversation, at) in profile_changes(reader, user, &own) {
+            let at = dated(at);
             if is_news(at, &conversation) {
                 moved.entry((at, conversation.clone())).or_default().profile = true;
             }
             let latest = peers_at.entry(conversation).or_default();
-            *latest = at.max(*latest);
+            *latest = at.max(dated(*latest));
         }
     }
 
     for (conversation, own) in own {
         let Some(head) = reader.read(&key::head(&conversation)) else { continue };
-        let at =
-            head.at.max(own.since).max(peers_at.get(&conversation).copied().unwrap_or_default());
+        let peer_at = peers_at.get(&conversation).copied().unwrap_or_default();
+        let at = dated(head.at).max(dated(own.since)).max(dated(peer_at));
         if is_news(at, &conversation) {
             moved.entry((at, conversation)).or_default().conversation = true;
         }

@@ -154,6 +154,26 @@ fn a_position_from_before_a_restore_is_reset_once() {
     assert!(!world.sync(from(0, HeadCursor::default())).reset);
 }
 
+#[test]
+fn a_message_from_before_a_reset_of_log_time_hides_no_later_one() {
+    let mut world = World::of(["ada", "bob", "cyd"]);
+    let present = world.at;
+    world.at = LogTime(present.0 + 86_400_000);
+    world.say("ada", &between("ada", "bob"), "sent tomorrow").unwrap();
+
+    world.at = present;
+    let mut batch = Batch::new();
+    batch.put(RESTORED_AT_KEY.to_vec(), present.0.to_be_bytes().to_vec());
+    world.rows.write(batch);
+    let first = world.sync(from(0, HeadCursor::default()));
+    assert_eq!((first.heads.len(), first.next_heads.at), (1, present));
+
+    world.at = LogTime(present.0 + 1_000);
+    world.say("cyd", &between("ada", "cyd"), "sent today").unwrap();
+    let second = world.sync(from(first.next.0, first.next_heads));
+    assert!(second.heads.iter().any(|view| view.conversation == between("ada", "cyd")));
+}
+
 /// What a device has put together from the answers it got.
 #[derive(Default)]
 struct Device {
