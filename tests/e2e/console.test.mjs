@@ -454,7 +454,7 @@ extended("an operator forwards a stream, sees its viewers on all nodes and edges
   operator.assertSound();
 });
 
-extended("an operator gives a stream a backup and a slate, reads its history, and disconnects", shared, async ({ room, later }) => {
+extended("an operator gives a stream a backup, a slate and a rerun, reads its history, and disconnects", shared, async ({ room, later }) => {
   const [first, second, third] = cluster.all;
   const slate = await new LibraryClient(first).upload(await film("slate.mp4", { seconds: 1, size: "160x120" }));
   const operator = await Operator.enters(third, later);
@@ -474,6 +474,10 @@ extended("an operator gives a stream a backup and a slate, reads its history, an
   await backup.close();
   await operator.reads("On air: slate");
   later(encoder(first, room));
+  await operator.reads("On air: primary");
+  await operator.submit("Play as stream", { Videos: slate.id, "How often": "in a loop" });
+  await operator.reads("On air: rerun");
+  await operator.pressSurely("End", ".detail:has(#rerun-assets)");
   await operator.reads("On air: primary");
   await operator.reads("Peak: 2", ".plot");
 

@@ -1,7 +1,6 @@
 // A stream's backup encoder and slate.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form, options } from "../kit/controls";
@@ -9,7 +8,7 @@ import { find } from "../kit/pages";
 import { Detail, facts, listed } from "../kit/parts";
 import { word } from "../kit/states";
 import { usePolled } from "../kit/tab";
-import type { Asset } from "../media/model";
+import { useAssetChoices } from "./asset_choices";
 import { streamPath } from "./model";
 import type { StreamProps } from "./parts";
 
@@ -21,20 +20,16 @@ const DEFAULTS: Settings = { backup: true, after: 1, maxDuration: 600, onStop: "
 type Settings = Schemas["FailoverSettings"];
 type Status = Schemas["FailoverStatus"];
 
-export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element | null {
+export function Failover(props: StreamProps): JSX.Element | null {
+  const { api, showProblem, stream } = props;
   const path = `${streamPath(stream)}/failover`;
   const load = async () => (await find<Schemas["Failover"]>(api, path)) ?? { ...DEFAULTS, status: undefined };
   const [failover, reload] = usePolled(load, [stream], showProblem);
-  const [assets, setAssets] = useState<Asset[]>([]);
+  const [assets, loadAssets] = useAssetChoices(props);
   if (failover === undefined) return null;
 
   const { status, ...settings } = failover;
   const change = (method: string, body?: Settings) => api.ask(method, path, body).then(reload);
-  // Offers the newest videos and images. Any other can be named by its id.
-  const suggest = async () => {
-    const newest = await api.get<{ assets: Asset[] }>("/v1/assets?limit=100");
-    setAssets(newest.assets.filter(({ state, info }) => state === "ready" && info?.video.length !== 0));
-  };
   const seconds = (name: "after" | "maxDuration" | "switchBackAfter", min: number, max: number) => (
     <input name={name} type="number" min={min} max={max} step="any" required defaultValue={settings[name]} />
   );
@@ -83,7 +78,7 @@ export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element
             placeholder={t("none")}
             autocomplete="off"
             defaultValue={slateId(settings)}
-            onFocus={() => void suggest().catch(showProblem)}
+            onFocus={loadAssets}
           />
         </Field>
         <Field label={t("slateAfter")}>{seconds("after", 1, 30)}</Field>
@@ -101,7 +96,7 @@ export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element
         </Field>
         <Field label={t("switchBackAfter")}>{seconds("switchBackAfter", 0, 3_600)}</Field>
       </Form>
-      <datalist id="slate-assets">{options(assets.map(({ id, name }) => [id, name]))}</datalist>
+      <datalist id="slate-assets">{options(assets)}</datalist>
     </Detail>
   );
 }

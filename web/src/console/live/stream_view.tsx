@@ -1,4 +1,4 @@
-// One stream, live or not: its publisher, links, health, viewers, bans, targets and failover.
+// One stream, live or not: its publisher, links, health, viewers, bans, targets, failover and rerun.
 
 import type { JSX } from "preact";
 import { t } from "../../words/console-tabs";
@@ -14,6 +14,7 @@ import { Failover } from "./failover";
 import { Health } from "./health";
 import { isOffAir, type LiveStream, roomOfStream, streamPath } from "./model";
 import { LOOKS, StreamButtons, sourceText, stateOf } from "./parts";
+import { Rerun } from "./rerun";
 import { ShareStream } from "./share";
 import { Targets } from "./targets";
 import { Viewers } from "./viewers";
@@ -46,6 +47,7 @@ export function StreamView({ api, showProblem, path: stream, range }: TabProps):
       <Viewers {...shared} live={live} range={range} />
       <Targets {...shared} />
       <Failover {...shared} />
+      <Rerun {...shared} />
       <Bans {...shared} />
       {found && hasRole("moderator") && !isOffAir(stream) && (
         <ChatRestrictions api={api} showProblem={showProblem} room={chatOf(stream, live)} />

@@ -413,6 +413,14 @@ export const words: Translation<typeof en> = {
   endStream: "إنهاء",
   showSlate: "عرض شاشة الانتظار",
   switchBackAfter: "العودة بعد (ث)",
+  rerun: "إعادة البث",
+  noRerun: "لا يُعرض أي فيديو من المكتبة بصفته هذا البث.",
+  playAsStream: "تشغيل كبث",
+  rerunAssets: "الفيديوهات (معرّفاتها في المكتبة)",
+  howOften: "عدد المرات",
+  once: "مرة واحدة",
+  inALoop: "بتكرار",
+  rerunStartsAt: "البداية (فارغ: الآن)",
 
   // The library
   library: "المكتبة",

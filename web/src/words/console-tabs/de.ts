@@ -411,6 +411,14 @@ export const words: Translation<typeof en> = {
   endStream: "beenden",
   showSlate: "Standbild zeigen",
   switchBackAfter: "Zurückschalten nach (s)",
+  rerun: "Wiederholung",
+  noRerun: "Kein Video der Mediathek läuft als dieser Stream.",
+  playAsStream: "Als Stream abspielen",
+  rerunAssets: "Videos (IDs in der Mediathek)",
+  howOften: "Wie oft",
+  once: "einmal",
+  inALoop: "in Schleife",
+  rerunStartsAt: "Beginn (leer: jetzt)",
 
   // The library
   library: "Mediathek",

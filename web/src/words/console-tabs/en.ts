@@ -408,6 +408,14 @@ export const en = {
   endStream: "end",
   showSlate: "show slate",
   switchBackAfter: "Switch back after (s)",
+  rerun: "Rerun",
+  noRerun: "No video of the library plays as this stream.",
+  playAsStream: "Play as stream",
+  rerunAssets: "Videos (ids in the library)",
+  howOften: "How often",
+  once: "once",
+  inALoop: "in a loop",
+  rerunStartsAt: "Start (empty: now)",
 
   // The library
   library: "Library",

@@ -411,6 +411,14 @@ export const words: Translation<typeof en> = {
   endStream: "finalizar",
   showSlate: "mostrar imagen de espera",
   switchBackAfter: "Volver tras (s)",
+  rerun: "Reemisión",
+  noRerun: "Ningún vídeo de la biblioteca se reproduce como esta emisión.",
+  playAsStream: "Reproducir como emisión",
+  rerunAssets: "Vídeos (ids en la biblioteca)",
+  howOften: "Cuántas veces",
+  once: "una vez",
+  inALoop: "en bucle",
+  rerunStartsAt: "Inicio (vacío: ahora)",
 
   // The library
   library: "Biblioteca",

@@ -406,6 +406,14 @@ export const words: Translation<typeof en> = {
   endStream: "结束",
   showSlate: "显示垫片",
   switchBackAfter: "切回延迟（秒）",
+  rerun: "轮播",
+  noRerun: "没有媒体库视频在作为此直播流播放。",
+  playAsStream: "作为直播流播放",
+  rerunAssets: "视频（媒体库中的 ID）",
+  howOften: "播放次数",
+  once: "一次",
+  inALoop: "循环",
+  rerunStartsAt: "开始时间（留空为立即）",
 
   // The library
   library: "媒体库",
