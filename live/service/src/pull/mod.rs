@@ -35,7 +35,6 @@ use state_machine::jobs::{self, Job, JobPolicy};
 
 pub(crate) use self::http::endpoints;
 pub use self::{
-    mp4_file::FileBytes,
     progress::PullProgress,
     reader::PullReader,
     source::{PullError, PullUrl},

@@ -1,8 +1,7 @@
 //! An MP4 file as the source of a stream.
 
-use std::{convert::Infallible, ops::Range, sync::Arc};
+use std::{convert::Infallible, sync::Arc};
 
-use bytes::Bytes;
 use live_core::{media::Unit, mp4::OpenDemuxer};
 use reqwest::Url;
 use tokio::{
@@ -10,7 +9,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::{PullError, PullProgress};
+use super::{PullError, PullProgress, remote_file::RemoteFile};
 
 /// Units that are read ahead, so that a request does not stall the stream: more than a second.
 const AHEAD_MAX: usize = 128;
@@ -18,15 +17,6 @@ const AHEAD_MAX: usize = 128;
 const AHEAD_BYTES_MAX: u32 = 8 << 20;
 /// What the path of such a file ends with.
 const EXTENSIONS: [&str; 4] = ["mp4", "m4a", "m4v", "mov"];
-
-/// The bytes of a file, wherever it is kept.
-pub trait FileBytes: Send + 'static {
-    /// The file's length.
-    fn file_bytes(&self) -> u64;
-
-    /// Exactly the bytes of a range within the file.
-    fn read(&mut self, range: Range<u64>) -> impl Future<Output = Result<Bytes, PullError>> + Send;
-}
 
 /// Reads a file until this is dropped.
 pub(super) struct Mp4Reader {
@@ -51,7 +41,7 @@ impl Mp4Reader {
     }
 
     pub(super) fn start(
-        file: impl FileBytes,
+        file: RemoteFile,
         open_demuxer: OpenDemuxer,
         progress: &PullProgress,
     ) -> Self {
@@ -88,7 +78,7 @@ impl Mp4Reader {
 }
 
 async fn read(
-    mut file: impl FileBytes,
+    mut file: RemoteFile,
     open_demuxer: OpenDemuxer,
     out: &mpsc::Sender<Result<QueuedUnit, PullError>>,
 ) -> Result<Infallible, PullError> {

@@ -5,7 +5,6 @@ use live_core::{
     hls::Pacer,
     ingest::{Ingest, IngestEvent},
     media::{Demuxed, Time, Unit},
-    mp4::OpenDemuxer,
     timeline::Timeline,
 };
 use live_origin::{clock::Clock, rtmp, rtsp};
@@ -13,7 +12,7 @@ use reqwest::Response;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
-    FileBytes, PullError, PullProgress, hls::HlsReader, mp4_file::Mp4Reader, source::next_chunk,
+    PullError, PullProgress, hls::HlsReader, mp4_file::Mp4Reader, source::next_chunk,
     watchdog::FrameWatchdog,
 };
 
@@ -60,14 +59,6 @@ impl PullReader {
             ingest: Box::new(Ingest::new(Time(0))),
             end: None,
         }
-    }
-
-    /// Plays an MP4 file once, from its first frame and in real time. [`Self::next`] gives its
-    /// units, and then [`PullError::Ended`].
-    #[must_use]
-    pub fn play_file(file: impl FileBytes, open_demuxer: OpenDemuxer) -> Self {
-        let progress = PullProgress::default();
-        Self::new(PullInput::Mp4(Mp4Reader::start(file, open_demuxer, &progress)), progress)
     }
 
     /// Plays FLV in real time too, because it may be a file. Called before the first unit.

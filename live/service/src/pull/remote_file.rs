@@ -5,10 +5,7 @@ use std::{collections::VecDeque, ops::Range};
 use bytes::{Buf as _, Bytes, BytesMut};
 use reqwest::{Response, StatusCode, Url, header};
 
-use super::{
-    FileBytes,
-    source::{PullError, http_get_from, next_chunk},
-};
+use super::source::{PullError, http_get_from, next_chunk};
 
 /// The file is read and kept in blocks of this size.
 const BLOCK_BYTES: u64 = 256 << 10;
@@ -82,14 +79,13 @@ impl RemoteFile {
         self.download = download;
         Ok(())
     }
-}
 
-impl FileBytes for RemoteFile {
-    fn file_bytes(&self) -> u64 {
+    pub(super) const fn file_bytes(&self) -> u64 {
         self.download.file_bytes
     }
 
-    async fn read(&mut self, range: Range<u64>) -> Result<Bytes, PullError> {
+    /// Exactly the bytes of a range within the file.
+    pub(super) async fn read(&mut self, range: Range<u64>) -> Result<Bytes, PullError> {
         let mut bytes = BytesMut::new();
         let mut at = range.start;
         while at < range.end {

@@ -132,6 +132,17 @@ fn neither_the_picture_of_a_call_nor_one_that_is_no_intra_picture_is_repeated() 
 }
 
 #[test]
+fn the_picture_of_a_call_is_not_repeated_when_its_opus_has_become_aac() {
+    let window = std::time::Duration::from_secs(120);
+    let mut segmenter = Segmenter::new(Settings { window, ..Settings::default() }, WALL_MS);
+    segmenter.set_from_call(true);
+    for unit in without(stream(20, 50), MediaKind::Video, 5_000..14_000) {
+        segmenter.push(unit, WALL_MS);
+    }
+    assert!(video_leaves_at(&segmenter).is_some());
+}
+
+#[test]
 fn only_a_publisher_who_announces_the_same_video_gets_the_picture_of_the_one_before() {
     let audio = Unit::Audio(audio_config());
     for (configs, keeps_video) in [

@@ -5,7 +5,11 @@ use std::{
     sync::Arc,
 };
 
-use axum::http::{StatusCode, Uri};
+use axum::{
+    body::Body,
+    http::{StatusCode, Uri},
+};
+use futures_util::{StreamExt as _, stream};
 use live_core::{
     media::{Frame, Time, Unit},
     mp4::{SegmentDemuxer, UnplayableFile},
@@ -22,6 +26,7 @@ const BOTH: &str = "#EXTM3U\n#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=a,URI=a.m3u8\n\
     #EXT-X-STREAM-INF:AUDIO=a\nv.m3u8";
 const END: &str = "#EXT-X-ENDLIST";
 const DISCONTINUITY: &str = "#EXT-X-DISCONTINUITY";
+const BROKEN: &str = "broken";
 
 /// The segment `v7` has pictures at 7.0 and 7.5 s, and `a7` has audio there.
 struct TextDemuxer;
@@ -49,7 +54,7 @@ fn playlist(lines: &[&str]) -> String {
 }
 
 /// Serves `index.m3u8`. A path gives its answers in turn, and then the last again; a number is a
-/// status. Any other path answers with its own name.
+/// status, and [`BROKEN`] a download that breaks off. Any other path answers with its own name.
 async fn serve(answers: &[(&str, &str)]) -> Url {
     let mut files: BTreeMap<String, VecDeque<String>> = BTreeMap::new();
     for (path, answer) in answers {
@@ -63,7 +68,13 @@ async fn serve(answers: &[(&str, &str)]) -> Url {
             Some(answers) => answers[0].clone(),
             None => name.to_owned(),
         };
-        std::future::ready((body.parse().unwrap_or(StatusCode::OK), body))
+        let status = body.parse().unwrap_or(StatusCode::OK);
+        // The head must be on its way before the body fails.
+        let failure = stream::iter((body == BROKEN).then_some(())).then(|()| async {
+            tokio::task::yield_now().await;
+            Err(std::io::Error::other(BROKEN))
+        });
+        std::future::ready((status, Body::from_stream(stream::iter([Ok(body)]).chain(failure))))
     };
 
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -231,6 +242,38 @@ async fn audio_that_never_was_readable_is_left_out_with_a_fault() {
         assert_eq!((played.segments().as_str(), played.has_ended()), ("v0 v1", true));
         assert!(played.fault.unwrap().starts_with("the audio cannot be fetched"));
     }
+}
+
+#[tokio::test]
+async fn audio_that_has_played_is_not_left_out_for_one_damaged_segment() {
+    let (video, audio) = (playlist(&["v0", "v1", "v2", END]), playlist(&["a0", "a1", "a2", END]));
+    let url = serve(&[
+        ("index.m3u8", BOTH),
+        ("v.m3u8", &video),
+        ("a.m3u8", &audio),
+        ("a1", "a-damaged"),
+        ("a1", "a-damaged"),
+        ("a1", "a1"),
+    ])
+    .await;
+    let progress = PullProgress::default();
+
+    // The second attempt begins with the damaged segment.
+    for _ in 0..2 {
+        let played = play(&url, &progress).await;
+        assert_eq!((played.has_ended(), played.fault), (false, None));
+    }
+    let played = play(&url, &progress).await;
+    assert!(played.has_ended() && played.segments().contains("a2"), "{}", played.segments());
+}
+
+#[tokio::test]
+async fn a_download_that_breaks_off_is_repeated_once() {
+    let text = playlist(&["v0", "v1", END]);
+    let url = serve(&[("index.m3u8", &text), ("v0", BROKEN), ("v0", "v0"), ("v1", BROKEN)]).await;
+
+    let played = play(&url, &PullProgress::default()).await;
+    assert_eq!((played.segments().as_str(), played.has_ended()), ("v0", false));
 }
 
 #[tokio::test]
