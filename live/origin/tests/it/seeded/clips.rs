@@ -8,6 +8,7 @@ use live_core::{
     media::{AudioConfig, Demuxed, Frame, Time, Unit, VideoCodec},
     ts::Demuxer,
 };
+use tokio::sync::OnceCell;
 
 use crate::parts;
 
@@ -73,6 +74,11 @@ impl Coding {
         if matches!(self, Self::Hevc) { VideoCodec::Hevc } else { VideoCodec::H264 }
     }
 
+    /// FFmpeg's name for such video without a container.
+    pub(super) const fn bare_format(self) -> &'static str {
+        if matches!(self, Self::Hevc) { "hevc" } else { "h264" }
+    }
+
     fn is_parameter_set(self, nal: &[u8]) -> bool {
         match self {
             Self::Baseline | Self::High => matches!(h264::nal_type(nal), h264::SPS | h264::PPS),
@@ -96,7 +102,13 @@ impl Coding {
 }
 
 impl Clips {
-    pub(super) async fn encode() -> Self {
+    /// The clips, which the tests of one process share.
+    pub(super) async fn encoded() -> &'static Self {
+        static CLIPS: OnceCell<Clips> = OnceCell::const_new();
+        CLIPS.get_or_init(Self::encode).await
+    }
+
+    async fn encode() -> Self {
         let mut videos = Vec::new();
         for coding in Coding::ALL {
             let frames = GOPS * GOP_FRAMES;

@@ -12,7 +12,6 @@ use std::{
 use live_core::media::Time;
 
 use super::{
-    clips::Coding,
     outputs::Output,
     test_stream::{Plan, Sound, TestStream},
 };
@@ -37,10 +36,10 @@ pub(super) async fn compare(
     test_stream: &TestStream,
     outputs: &[Output],
 ) -> Result<(), String> {
-    let video: Vec<u8> = test_stream.video.iter().flat_map(|picture| picture.annex_b()).collect();
+    let video = test_stream.annex_b();
     let pieces = outputs.iter().flat_map(|output| &output.pieces);
-    let format = if plan.coding == Coding::Hevc { "hevc" } else { "h264" };
-    let mut listings = decode(format, [&video].into_iter().chain(pieces), &[]).await?.into_iter();
+    let files = [&video].into_iter().chain(pieces);
+    let mut listings = decode(plan.coding.bare_format(), files, &[]).await?.into_iter();
     let sent = sent_frames(plan, test_stream, &listings.next().unwrap());
 
     for output in outputs {
@@ -70,19 +69,20 @@ fn leave_out_repeats(listings: &mut [Listing]) {
 
 /// When the encoder wanted a frame to be shown or heard, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Sent {
-    at: i64,
-    is_after_jump: bool,
+pub(super) struct Sent {
+    pub(super) at: i64,
+    /// Frames of one span keep their distances. A jump or a change of input begins another.
+    pub(super) span: u8,
 }
 
-fn sent_frames(
+pub(super) fn sent_frames(
     plan: &Plan,
     test_stream: &TestStream,
     pictures: &Listing,
 ) -> BTreeMap<FrameKey, Sent> {
     let sent_at = |dts: Time, pts: Time| Sent {
         at: pts.0.cast_signed(),
-        is_after_jump: plan.jumped_us(dts) != 0,
+        span: (plan.jumped_us(dts) != 0).into(),
     };
     let mut shown: Vec<_> =
         test_stream.video.iter().map(|it| sent_at(it.picture.dts, it.picture.pts)).collect();
@@ -107,10 +107,11 @@ fn key_of(packet: &[u8]) -> FrameKey {
     (u32::try_from(packet.len()).unwrap(), high << 16 | low)
 }
 
-fn check_frames(
+/// Checks that each frame is there once and in sync, except for so many that are `lacking`.
+pub(super) fn check_frames(
     sent: &BTreeMap<FrameKey, Sent>,
     listings: &[Listing],
-    dropped: u64,
+    lacking: u64,
 ) -> Result<(), String> {
     let mut missing = sent.clone();
     for listing in listings {
@@ -124,19 +125,16 @@ fn check_frames(
         if shifts.is_empty() {
             return Err("a piece is empty".to_owned());
         }
-        for side in [false, true] {
-            check_shifts(
-                shifts.iter().filter(|it| it.1.is_after_jump == side),
-                OUT_OF_SYNC_US_MAX,
-            )?;
+        for span in shifts.iter().map(|it| it.1.span).collect::<BTreeSet<_>>() {
+            check_shifts(shifts.iter().filter(|it| it.1.span == span), OUT_OF_SYNC_US_MAX)?;
         }
         check_shifts(shifts.iter(), JUMP_GAP_US_MAX)?;
     }
-    if missing.len() as u64 == dropped {
+    if missing.len() as u64 == lacking {
         return Ok(());
     }
     let first = missing.values().map(|frame| frame.at).min();
-    Err(format!("{} frames are missing from {first:?} us on, {dropped} counted", missing.len()))
+    Err(format!("{} frames are missing from {first:?} us on, {lacking} counted", missing.len()))
 }
 
 /// Checks that frames were moved alike, to within so many microseconds.

@@ -6,9 +6,10 @@
 //!
 //! Codemap: `clips` what FFmpeg encodes once; `test_stream` what a seed makes of that; `ways` the
 //! protocols in, with `transport_stream`; `outputs` the node; `judge` FFmpeg's decoding, and the
-//! comparison. `open_gops` is a test of its own with the same parts.
+//! comparison. `inputs` and `open_gops` are tests of their own with the same parts.
 
 mod clips;
+mod inputs;
 mod judge;
 mod open_gops;
 mod outputs;
@@ -58,12 +59,12 @@ fn seeds() -> Range<u64> {
 
 #[tokio::test]
 async fn what_goes_in_comes_out_whole_or_is_counted_as_dropped() {
-    let clips = Clips::encode().await;
+    let clips = Clips::encoded().await;
     let mut failures = Vec::new();
     for seed in seeds() {
         let mut dice = Dice(seed);
         let plan = Plan::draw(seed, &mut dice);
-        let test_stream = TestStream::make(&plan, &clips, &mut dice);
+        let test_stream = TestStream::make(&plan, clips, &mut dice);
         let outputs = outputs::run(ways::send(&plan, &test_stream, &mut dice));
         if let Err(fault) = judge::compare(&plan, &test_stream, &outputs).await {
             failures.push(format!("SEEDS={seed}..{}: {fault}\n  {plan:?}", seed + 1));

@@ -23,26 +23,55 @@ pub(super) struct Output {
     pub(super) dropped: u64,
 }
 
-pub(super) fn run(received: Vec<(Instant, Demuxed)>) -> [Output; 4] {
-    let mut cache = GopCache::new(Instant(0), Duration::from_millis(100));
-    let mut cursor = ViewerCursor::ALL;
-    let mut chunks = Vec::new();
-    let mut read = |cache: &GopCache| {
-        while let CursorRead::Chunk { chunk, .. } = cache.read(Instant(0), &mut cursor) {
-            chunks.push(chunk);
-        }
-    };
-    for (now, demuxed) in received {
-        if let Demuxed::Discontinuity(kind) = demuxed {
-            cache.mark_discontinuity(kind);
-        } else {
-            cache.push(now, demuxed.into_unit().unwrap());
-        }
-        read(&cache);
+/// A stream's cache, with a reader that misses nothing.
+pub(super) struct ReadCache {
+    pub(super) cache: GopCache,
+    cursor: ViewerCursor,
+    chunks: Vec<Arc<GopChunk>>,
+}
+
+impl ReadCache {
+    pub(super) fn new() -> Self {
+        let cache = GopCache::new(Instant(0), Duration::from_millis(100));
+        Self { cache, cursor: ViewerCursor::ALL, chunks: Vec::new() }
     }
-    cache.on_ended(Instant(0));
-    read(&cache);
-    [http_flv(&chunks), target(&chunks), hls(&chunks), recording(&chunks)]
+
+    /// Returns the units that readers get because of this one.
+    pub(super) fn push(&mut self, now: Instant, demuxed: Demuxed) -> Vec<Unit> {
+        if let Demuxed::Discontinuity(kind) = demuxed {
+            self.cache.mark_discontinuity(kind);
+        } else {
+            self.cache.push(now, demuxed.into_unit().unwrap());
+        }
+        self.read()
+    }
+
+    /// Ends the stream, and returns its last units.
+    pub(super) fn end(&mut self) -> Vec<Unit> {
+        self.cache.on_ended(Instant(0));
+        self.read()
+    }
+
+    pub(super) fn outputs(&self) -> [Output; 4] {
+        [http_flv, target, hls, recording].map(|output| output(&self.chunks))
+    }
+
+    fn read(&mut self) -> Vec<Unit> {
+        let known = self.chunks.len();
+        while let CursorRead::Chunk { chunk, .. } = self.cache.read(Instant(0), &mut self.cursor) {
+            self.chunks.push(chunk);
+        }
+        units(&self.chunks[known..]).collect()
+    }
+}
+
+pub(super) fn run(received: Vec<(Instant, Demuxed)>) -> [Output; 4] {
+    let mut stream = ReadCache::new();
+    for (now, demuxed) in received {
+        stream.push(now, demuxed);
+    }
+    stream.end();
+    stream.outputs()
 }
 
 fn units(chunks: &[Arc<GopChunk>]) -> impl Iterator<Item = Unit> {

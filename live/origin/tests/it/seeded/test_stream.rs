@@ -54,6 +54,8 @@ const TURNS: [(Way, bool); 8] = [
     (Way::Rtp, false),
     (Way::Srt, true),
 ];
+/// A second source takes its audio from so many packets later in the clip.
+const SECOND_AUDIO_FROM: usize = 300;
 const FRAME_US: u64 = 40_000;
 const HOUR_US: i64 = 3_600_000_000;
 
@@ -72,6 +74,8 @@ pub(super) struct Plan {
     /// The picture before which the video pauses, and for how many microseconds.
     pub(super) pause: Option<(usize, u64)>,
     pub(super) jump: Option<Jump>,
+    /// It has other colours and other noise, so that its frames are told from a first source's.
+    pub(super) is_second_source: bool,
 }
 
 impl Plan {
@@ -102,6 +106,7 @@ impl Plan {
             mono_from: (is_aac && dice.one_in(3)).then(|| Time(500_000 + dice.us_below_ms(2_500))),
             pause,
             jump: has_jump.then(|| Jump::draw(is_marked, pause, sound, dice)),
+            is_second_source: false,
         }
     }
 
@@ -155,7 +160,7 @@ impl TestPicture {
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct TestStream {
     pub(super) video: Vec<TestPicture>,
     pub(super) audio: Vec<(Arc<AudioConfig>, Frame)>,
@@ -175,17 +180,24 @@ impl TestStream {
         for (index, frame) in stereo.frames.iter().enumerate() {
             let clip = if plan.mono_from.is_some_and(|at| frame.dts >= at) { mono } else { stereo };
             if (first.pts..=last.dts).contains(&frame.dts) {
-                audio.push((Arc::clone(&clip.config), clip.frames[index].clone()));
+                let from = if plan.is_second_source { SECOND_AUDIO_FROM } else { 0 };
+                let data = clip.frames[from + index].data.clone();
+                audio.push((Arc::clone(&clip.config), Frame { data, ..*frame }));
             }
         }
         Self { video, audio }
+    }
+
+    /// Its video without a container.
+    pub(super) fn annex_b(&self) -> Vec<u8> {
+        self.video.iter().flat_map(TestPicture::annex_b).collect()
     }
 }
 
 fn make_video(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Vec<TestPicture> {
     let clips = clips.video(plan.coding);
     let repeats_sets = dice.one_in(2);
-    let mut has_other_pps = false;
+    let mut has_other_pps = plan.is_second_source;
     let mut video: Vec<TestPicture> = Vec::new();
     for index in 0..GOPS * GOP_FRAMES {
         let is_resized = plan.resized_at.is_some_and(|gop| index >= gop * GOP_FRAMES);
