@@ -135,6 +135,12 @@ impl Egress {
         self.runs() && self.is_broadcast()
     }
 
+    /// Whether it is an input of this show now.
+    #[must_use]
+    pub fn joins(&self, show: &StreamName) -> bool {
+        self.runs() && self.spec.joins_show && self.stream == *show
+    }
+
     /// Whether its files are pieces of an export that is still to come.
     #[must_use]
     pub fn awaits_export(&self) -> bool {

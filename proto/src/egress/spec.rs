@@ -67,12 +67,18 @@ pub struct EgressSpec {
     pub exports: Box<Exports>,
     /// Who gets its events besides the configured receivers, at most [`WEBHOOKS_MAX`].
     pub webhooks: Vec<EgressWebhook>,
+    /// Whether it is one input of a show, beside that stream's encoders. The stream's name,
+    /// audience, chat and clips then belong to the show, and not to the egress's room.
+    pub joins_show: bool,
 }
 
 impl EgressSpec {
     /// The feature level from which all nodes read it.
     #[must_use]
     pub fn level(&self) -> Level {
+        if self.joins_show {
+            return Rule::StreamInputs.level();
+        }
         let is_plain = self.audio_coding == AudioCoding::Aac
             && self.audio_mixing == AudioMixing::Together
             && self.selection.is_none()

@@ -34,6 +34,8 @@ pub(super) enum SpecVersion {
     WithImages(Box<SpecV2>, CanvasImages),
     /// One that needs [`Rule::EgressExports`].
     Level4(Box<SpecV2>, CanvasImages, Level4Fields),
+    /// The same of an egress that joins a show, which needs [`Rule::StreamInputs`].
+    JoinsShow(Box<SpecV2>, CanvasImages, Level4Fields),
 }
 
 /// What specs gained with [`Rule::EgressExports`].
@@ -91,6 +93,7 @@ impl From<EgressSpec> for SpecVersion {
             selection,
             exports,
             webhooks,
+            joins_show,
         } = spec;
         let Canvas { background, backdrop, names, watermark, logo } = canvas;
         let canvas = CanvasV1 { background, names, watermark };
@@ -98,7 +101,8 @@ impl From<EgressSpec> for SpecVersion {
             SpecV2 { layout, video, audio, canvas, targets, recording, screenshots, passthrough };
         if level.has(Rule::EgressExports) {
             let fields = Level4Fields { audio_coding, audio_mixing, selection, exports, webhooks };
-            return Self::Level4(Box::new(kept), CanvasImages { backdrop, logo }, fields);
+            let version = if joins_show { Self::JoinsShow } else { Self::Level4 };
+            return version(Box::new(kept), CanvasImages { backdrop, logo }, fields);
         }
         if backdrop.is_none() && logo.is_none() {
             return Self::V2(Box::new(kept));
@@ -109,6 +113,7 @@ impl From<EgressSpec> for SpecVersion {
 
 impl From<SpecVersion> for EgressSpec {
     fn from(stored: SpecVersion) -> Self {
+        let joins_show = matches!(stored, SpecVersion::JoinsShow(..));
         let (layout, rest) = match stored {
             SpecVersion::Grid(rest) => (Layout::Grid, rest),
             SpecVersion::Speaker(rest) => (Layout::Speaker, rest),
@@ -117,10 +122,11 @@ impl From<SpecVersion> for EgressSpec {
             SpecVersion::Custom(regions, rest) => (Layout::Custom(regions), rest),
             SpecVersion::V2(kept) => return kept.with(CanvasImages::default()),
             SpecVersion::WithImages(kept, images) => return kept.with(images),
-            SpecVersion::Level4(kept, images, fields) => {
+            SpecVersion::Level4(kept, images, fields)
+            | SpecVersion::JoinsShow(kept, images, fields) => {
                 let Level4Fields { audio_coding, audio_mixing, selection, exports, webhooks } =
                     fields;
-                let rest = kept.with(images);
+                let rest = Self { joins_show, ..kept.with(images) };
                 return Self { audio_coding, audio_mixing, selection, exports, webhooks, ..rest };
             }
         };

@@ -151,8 +151,12 @@ scenario(
     assert.equal((await ask(node, "POST", of("pass"), { name: "Eve" })).body.room, `stoa.stream.${show}`);
 
     await library.ask("DELETE", egress);
-    const again = await ask(node, "POST", egress, { video: VIDEO }, { room, roomRecord: true });
-    assert.equal(again.body.name, "StreamBusy", "the room's host cannot take the show back");
+    const ofRoom = { room, roomRecord: true };
+    const taken = await ask(node, "POST", egress, { stream: show, video: VIDEO }, ofRoom);
+    assert.equal(taken.body.name, "StreamBusy", "the room's host cannot take the show back");
+    const backstage = await library.ask("POST", egress, { video: VIDEO });
+    assert.notEqual(backstage.stream, show, "an egress that names no stream stays out of the show");
+    await library.ask("DELETE", egress);
     await until("the encoder's return", async () => (await library.ask("GET", of("health"))).onAir === "primary");
     await library.ask("PUT", of("rerun"), { assets: [asset.id], loop: true });
     await Promise.all([viewer.shows("green"), target.shows("green")]);

@@ -177,6 +177,12 @@ impl GopCache {
         self.picture.lacks_keyframe()
     }
 
+    /// Width and height of the video in its own pixels, once it is upright.
+    #[must_use]
+    pub fn upright_size(&self) -> Option<(u32, u32)> {
+        self.configs().0.map(|it| self.picture.orientation().upright_size((it.width, it.height)))
+    }
+
     /// Width and height of the video as it is shown: upright, and in square pixels.
     #[must_use]
     pub fn display_size(&self) -> Option<(u32, u32)> {

@@ -263,7 +263,9 @@ impl CurrentPublisher {
         PublisherStatus {
             source: self.source.clone(),
             on_air: self.on_air,
-            video: video.map(|config| (config.codec, config.width, config.height)),
+            video: video
+                .zip(cache.upright_size())
+                .map(|(config, (width, height))| (config.codec, width, height)),
             audio: audio.map(|config| config.codec),
         }
     }

@@ -126,7 +126,8 @@ impl LiveApi {
         };
         // The state machine says what is wrong with an invalid name.
         let is_invalid = !is_plain_name(stream.as_str());
-        let is_own = self.egresses_for(caller, Some(room)).iter().any(|one| one.stream == *stream);
+        let owns = |one: &Egress| one.stream == *stream && !one.spec.joins_show;
+        let is_own = self.egresses_for(caller, Some(room)).iter().any(owns);
         if is_invalid || is_own || origin.may_own(stream, client) {
             return Ok(());
         }
@@ -135,33 +136,35 @@ impl LiveApi {
         Err(NodeError::new(ErrorCode::StreamDenied, message).into())
     }
 
-    /// Refuses a name that an encoder, or anything else but an egress, publishes, unless the egress
-    /// `may_join` that stream as an input. Between egresses the state machine decides.
-    pub(crate) async fn check_publisher(
+    /// Whether an egress that `may_join` a show has one to join under this name. For any other, it
+    /// refuses a name that an encoder, or anything else but an egress, publishes. Between egresses
+    /// the state machine decides.
+    pub(crate) async fn joins_show(
         &self,
         stream: &StreamName,
         may_join: bool,
-    ) -> Result<(), Error> {
+    ) -> Result<bool, Error> {
         let name = stream.clone();
         let session = self.log.read(move |rows| stream_sessions::session(rows, name.as_str()));
         let is_open = |session: &Session| !matches!(session.state, SessionState::Ended { .. });
-        let Some(Session { state, feed, .. }) = session.await?.filter(is_open) else {
-            return Ok(());
-        };
-        if may_join && feed.takes_inputs() && self.log.level().has(Rule::StreamInputs) {
-            return Ok(());
+        let session = session.await?.filter(is_open);
+
+        // A session hears of its beginning and its end a moment after the nodes do.
+        let origin = self.config.origin.as_ref();
+        let mut streams = origin.iter().flat_map(|origin| origin.streams());
+        let is_published = streams.any(|known| known.live && known.name == *stream);
+        let is_show = session.as_ref().map_or(is_published, |it| it.feed.takes_inputs())
+            || origin.is_some_and(|origin| origin.is_switched(stream));
+        if may_join && is_show && self.log.level().has(Rule::StreamInputs) {
+            return Ok(true);
         }
 
+        let Some(Session { state, feed, .. }) = session else { return Ok(false) };
         // A switched show stays its back end's while it is between two sources.
         let protocol = feed.source.as_ref().map_or("its failover", |source| &source.protocol);
-        if feed.input.is_none() {
-            // A session hears of its end a moment after the nodes do.
-            let mut streams = self.config.origin.iter().flat_map(|origin| origin.streams());
-            let is_live = state == SessionState::Live
-                && streams.any(|known| known.live && known.name == *stream);
-            if !is_live || protocol == "egress" {
-                return Ok(());
-            }
+        let is_live = state == SessionState::Live && is_published;
+        if feed.input.is_none() && (!is_live || protocol == "egress") {
+            return Ok(false);
         }
         let message = format!("stream: {stream} is live, by {protocol}; use another name");
         Err(NodeError::new(ErrorCode::StreamBusy, message).into())
@@ -176,7 +179,8 @@ impl LiveApi {
         Ok(())
     }
 
-    /// Starts an egress for a caller whose grants and choice of name were checked.
+    /// Starts an egress for a caller whose grants and choice of name were checked. The spec's
+    /// `joins_show` allows it to join, which it does if there is a show of that name.
     ///
     /// # Errors
     /// The spec is invalid, the name is taken, or a quota is used up.
@@ -193,13 +197,14 @@ impl LiveApi {
         }
         check_recording_names(caller, &spec)?;
         let is_repeated = self.log.state().egresses.egress(&id).is_some();
+        let may_join = std::mem::take(&mut spec.joins_show);
         if let (StreamNaming::Exactly(name), false) = (&stream, is_repeated) {
             // Only a back end decides what the audience of another room or an encoder sees.
             let is_back_end = caller.grant.room.is_none();
             if !is_back_end {
                 self.check_unreserved(&room, name)?;
             }
-            self.check_publisher(name, is_back_end).await?;
+            spec.joins_show = self.joins_show(name, may_join && is_back_end).await?;
         }
         let account = caller.key.clone();
         spec.targets = self.store_targets(&account, &spec.targets, &[]).await?;

@@ -5,6 +5,7 @@ use proto::{
     egress::{Egress, EgressSpec},
     error::ErrorCode,
     id::{EgressId, StreamName},
+    level::Rule,
 };
 use state_streams::mixes::{self, Mix, MixAction, MixCommand, MixInput, Mixes};
 
@@ -35,13 +36,16 @@ impl LiveApi {
         egress: EgressId,
         stream: StreamName,
         inputs: Vec<MixInput>,
-        spec: Box<EgressSpec>,
+        mut spec: Box<EgressSpec>,
     ) -> Result<Mix, Error> {
         if self.config.is_mixing_disabled {
             return Err(ErrorCode::LiveDisabled.into());
         }
-        // A mix that shows the stream's own encoder is meant for that stream's viewers.
-        self.check_publisher(&stream, inputs.iter().any(|input| input.stream == stream)).await?;
+        // A mix that shows the stream's own encoder is meant for that stream's viewers, also while
+        // that encoder is away.
+        let shows_encoder = inputs.iter().any(|input| input.stream == stream);
+        self.joins_show(&stream, shows_encoder).await?;
+        spec.joins_show = shows_encoder && self.log.level().has(Rule::StreamInputs);
 
         let quota = self.config.quota;
         let room_sid = minted("RM_", &rand::random::<[u8; 12]>()).into();
@@ -53,7 +57,10 @@ impl LiveApi {
     ///
     /// # Errors
     /// The spec is invalid, or the egress is no running mix.
-    pub async fn change_mix(&self, egress: &Egress, action: MixAction) -> Result<Mix, Error> {
+    pub async fn change_mix(&self, egress: &Egress, mut action: MixAction) -> Result<Mix, Error> {
+        if let MixAction::Update { spec, .. } = &mut action {
+            spec.joins_show = egress.spec.joins_show;
+        }
         let stream = egress.stream.clone();
         self.submit::<Mixes>(&MixCommand { stream, egress: egress.id.clone(), action }).await
     }

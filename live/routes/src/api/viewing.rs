@@ -9,7 +9,7 @@ use proto::{
     ingress::ViewerAccess,
 };
 use rooms_signal::streams::{AdmittedViewer, StreamClient};
-use state_streams::{stream_details, stream_sessions};
+use state_streams::stream_details;
 
 use super::LiveApi;
 
@@ -39,13 +39,10 @@ impl LiveApi {
             label,
         };
 
-        let is_meant = |egress: &&Egress| egress.is_on_air() && egress.stream == stream;
-        let mut broadcast = self.log.state().egresses.egresses().find(is_meant).cloned();
-        if let Some(egress) = broadcast.clone()
-            && self.log.read(move |rows| stream_sessions::has_joined_show(rows, &egress)).await?
-        {
-            broadcast = None;
-        }
+        let is_meant = |egress: &&Egress| {
+            egress.is_on_air() && egress.stream == stream && !egress.spec.joins_show
+        };
+        let broadcast = self.log.state().egresses.egresses().find(is_meant).cloned();
         let chat = match &broadcast {
             Some(egress) => egress.room.clone(),
             None => stream_details::room_of(&stream),

@@ -170,6 +170,8 @@ async fn start(
     let new =
         NewEgress { caller: &request.caller, id: &id, room: &room, given: &given, spec: &spec };
     let stream = new.naming(&api, &StreamClient::of(&request.parts))?;
+    // A name that is merely used again may be a show's by now, which nobody meant to take over.
+    spec.joins_show = given.stream.is_some();
     let egress = api.start_egress(&request.caller, id, room.clone(), stream, spec).await?;
     if egress.room != room {
         return Err(Error::KeyReused);

@@ -97,6 +97,9 @@ impl NewEgress<'_> {
 
     /// Whether it goes on under the URLs of the room's last broadcast, which has ended.
     fn resumes(&self, api: &LiveApi, last: &Egress) -> bool {
+        if last.spec.joins_show {
+            return false;
+        }
         let may_mean_recording = self.only_records() && last.spec.recording.is_none();
         if self.caller.participant_room().is_none() {
             return !may_mean_recording;

@@ -193,6 +193,7 @@ fn session_to_wire(session: Session) -> pb::StreamSession {
         protocol: source.protocol,
         address: source.address,
         query: source.query,
+        app: source.client_name.map(|name| name.app).unwrap_or_default(),
         input: session.feed.input.unwrap_or_default(),
         video,
         audio: session.feed.audio.map(|codec| pb::StreamAudio { codec }),

@@ -138,7 +138,7 @@ impl EgressService {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (assigned, held) = watch::channel(AssignedEgresses::new());
         tasks.spawn(spawn::boxed(assignment::follow(log.clone(), assigned, stop.clone())));
-        tasks.spawn(spawn::boxed(run(Arc::new(context), log.clone(), held, tasks.clone())));
+        tasks.spawn(spawn::boxed(run(Arc::new(context), held, tasks.clone())));
         tasks.close();
         Self { stop, tasks }
     }
@@ -153,7 +153,6 @@ impl EgressService {
 /// Gives every held egress a task. They end by themselves.
 async fn run(
     shared: Arc<EgressContext>,
-    log: LogClient,
     mut held: watch::Receiver<AssignedEgresses>,
     tracker: TaskTracker,
 ) {
@@ -164,7 +163,7 @@ async fn run(
         let can = |egress: &&Egress| shared.worker.is_some() || egress.spec.passthrough.is_some();
         for egress in egresses.values().filter(|egress| egress.runs()).filter(can) {
             let Some(holder) = egress.holder else { continue };
-            let task = || EgressTask::new(Arc::clone(&shared), &log, held.clone(), egress, holder);
+            let task = || EgressTask::new(Arc::clone(&shared), held.clone(), egress, holder);
             let name = (egress.id.clone(), holder.epoch);
             tasks.entry(name).or_insert_with(|| tracker.spawn(spawn::boxed(task().run())));
         }

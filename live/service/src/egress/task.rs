@@ -7,20 +7,17 @@ use live_origin::{
     registry::{Publisher, PublisherSource, StreamError},
     supervisor::{PipeEvent, RestartPolicy, Supervisor},
 };
-use platform_log::LogClient;
 use proto::{
     backoff::Backoff,
     egress::{
         Egress, EgressCommand, EgressSpec,
         command::{EgressAction, EgressHealth},
     },
-    id::{EgressId, StreamName},
+    id::EgressId,
     lease::Lease,
-    level::Rule,
 };
 use rooms_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapId};
-use state_streams::stream_sessions::{self, SessionState};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until, timeout},
@@ -51,12 +48,9 @@ const NAME_EVERY: Duration = Duration::from_millis(100);
 /// Watches over one egress.
 pub(super) struct EgressTask {
     shared: Arc<EgressContext>,
-    log: LogClient,
     held: watch::Receiver<AssignedEgresses>,
     id: EgressId,
     epoch: u64,
-    /// Its stream, or that stream's input. It is chosen once, because its outputs read it.
-    published_as: Option<StreamName>,
     /// What was reported last.
     reported: Option<EgressHealth>,
     pushes: Pushes,
@@ -75,7 +69,6 @@ enum WorkerExit {
 impl EgressTask {
     pub(super) fn new(
         shared: Arc<EgressContext>,
-        log: &LogClient,
         held: watch::Receiver<AssignedEgresses>,
         egress: &Egress,
         holder: Lease,
@@ -84,11 +77,9 @@ impl EgressTask {
         let kept = EgressRecording::new(&shared, egress);
         Self {
             shared,
-            log: log.clone(),
             held,
             id: egress.id.clone(),
             epoch: holder.epoch,
-            published_as: None,
             reported: None,
             pushes,
             kept,
@@ -143,13 +134,12 @@ impl EgressTask {
     /// Takes the stream's name or its input, when that is free; `None`: the egress is no longer
     /// held here.
     async fn publish(&mut self, egress: &Egress) -> Option<Publisher> {
+        let Egress { stream, spec, .. } = egress;
+        let name =
+            if spec.joins_show { Input::Egress.of_stream(stream.as_str()) } else { stream.clone() };
         loop {
-            let name = self.published_as.clone().unwrap_or_else(|| self.destination(egress));
             match self.shared.registry.acquire(&name).await {
-                Ok(publisher) => {
-                    self.published_as = Some(name);
-                    return Some(publisher.with_source(PublisherSource::EGRESS));
-                }
+                Ok(publisher) => return Some(publisher.with_source(PublisherSource::EGRESS)),
                 Err(StreamError::Busy | StreamError::Banned) => {}
                 Err(refused) => {
                     tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream");
@@ -157,25 +147,6 @@ impl EgressTask {
             }
             let _ = timeout(NAME_EVERY, self.released()).await;
             self.egress()?;
-        }
-    }
-
-    /// The input of the egress's stream if that has a failover or another source, or else its name.
-    fn destination(&self, Egress { stream, .. }: &Egress) -> StreamName {
-        let registry = &self.shared.registry;
-        // By its session, because the publisher may also be this egress on its former node.
-        let has_encoder = || {
-            let mut session = None;
-            let name = stream.as_str();
-            let _ = self.log.view(&mut |rows| session = stream_sessions::session(rows, name));
-            session.is_some_and(|it| it.state == SessionState::Live && it.feed.takes_inputs())
-        };
-        let is_shared = registry.is_switched(stream)
-            || (registry.is_published_anywhere(stream) && has_encoder());
-        if is_shared && self.log.level().has(Rule::StreamInputs) {
-            Input::Egress.of_stream(stream.as_str())
-        } else {
-            stream.clone()
         }
     }
 

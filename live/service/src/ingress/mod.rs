@@ -54,14 +54,16 @@ struct RunningIngress {
 }
 
 impl IngressContext {
-    /// Whether an ingress would bring its own room's egress back into the room. It then reads the
-    /// stream's encoder, which is how a show's host stays in a call that is on air.
+    /// Whether an ingress could bring its own room's egress back into the room, directly or by
+    /// another show's call. It then reads the stream's encoder, which is how the hosts of shows stay
+    /// in a call that is on air.
     fn would_feed_back(&self, plan: &IngressTarget) -> bool {
         let state = self.log.state();
-        let mut egresses = state.egresses.of_room(&plan.guest.room);
+        let mut of_room = state.egresses.of_room(&plan.guest.room);
         // Until its next key frame, the encoder still publishes under the stream's name.
         let is_encoder = |source| source != PublisherSource::EGRESS;
-        egresses.any(|egress| egress.runs() && egress.stream == plan.stream)
+        of_room.any(|egress| egress.joins(&egress.stream))
+            && state.egresses.egresses().any(|egress| egress.joins(&plan.stream))
             && !self.registry.source_of(&plan.stream).is_some_and(is_encoder)
     }
 }

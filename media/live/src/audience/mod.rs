@@ -24,7 +24,7 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
-use state_streams::{stream_details, stream_sessions::has_joined_show};
+use state_streams::stream_details;
 use tokio::{
     sync::broadcast::{self, error::RecvError},
     time::interval,
@@ -200,17 +200,13 @@ impl Audience {
 /// The call that a stream shows, if an egress makes it.
 pub(crate) fn call_of(context: &MediaContext, stream: &str) -> Option<RoomName> {
     let state = context.log.state();
-    let egresses = state.egresses.egresses().filter(|egress| makes(context, egress, stream));
+    let egresses = state.egresses.egresses().filter(|egress| makes(egress, stream));
     egresses.max_by_key(|egress| egress.runs()).map(|egress| egress.room.clone())
 }
 
 /// Whether a stream is an egress's own, and no show that the egress has joined.
-pub(crate) fn makes(context: &MediaContext, egress: &Egress, stream: &str) -> bool {
-    let mut is_own = egress.stream.as_str() == stream;
-    if is_own {
-        let _ = context.log.view(&mut |rows| is_own = !has_joined_show(rows, egress));
-    }
-    is_own
+pub(crate) fn makes(egress: &Egress, stream: &str) -> bool {
+    egress.stream.as_str() == stream && !egress.spec.joins_show
 }
 
 /// All of a file.

@@ -174,7 +174,7 @@ impl Clips {
         let state = self.context.log.state();
         let mut running = state.egresses.egresses().filter(|egress| egress.runs());
         let egress = running.find(|egress| {
-            audience::makes(&self.context, egress, stream)
+            audience::makes(egress, stream)
                 && egress.spec.recording.is_some()
                 && self.context.scope_of_stream(stream, &egress.account).library == scope.library
         });

@@ -90,6 +90,7 @@ pub(super) fn keeps_fixed(before: &EgressSpec, after: &EgressSpec) -> bool {
         && before.selection == after.selection
         && before.exports == after.exports
         && before.webhooks == after.webhooks
+        && before.joins_show == after.joins_show
         && keeps_inputs
 }
 

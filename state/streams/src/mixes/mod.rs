@@ -248,7 +248,7 @@ fn start(
     egress_start: Start,
     sid: RoomSid,
 ) -> Result<Mix, NodeError> {
-    check_inputs(tx, &mix)?;
+    check_inputs(tx, &mix, &egress_start.spec)?;
     let state = tx.state();
     let earlier = of_stream(tx, &mix.stream);
     if state.egresses.egress(&mix.egress).is_some()
@@ -284,7 +284,7 @@ fn update(
     spec: Box<EgressSpec>,
 ) -> Result<Mix, NodeError> {
     let mix = Mix { inputs, ..before.clone() };
-    check_inputs(tx, &mix)?;
+    check_inputs(tx, &mix, &spec)?;
 
     let state = tx.state();
     let is_gone = |old: &&MixInput| mix.inputs.iter().all(|input| input.stream != old.stream);
@@ -299,20 +299,24 @@ fn update(
     Ok(mix)
 }
 
-fn check_inputs(tx: &Transaction<'_>, mix: &Mix) -> Result<(), NodeError> {
+fn check_inputs(tx: &Transaction<'_>, mix: &Mix, spec: &EgressSpec) -> Result<(), NodeError> {
     let refusal = |message: String| Err(NodeError::new(ErrorCode::MixSpecInvalid, message));
     if !(1..=INPUTS_MAX).contains(&mix.inputs.len()) {
         return refusal(format!("inputs: a mix has 1 to {INPUTS_MAX}"));
     }
 
+    // A mix that joins a show takes the encoder of each show that an egress has joined.
+    let is_joined = |stream: &StreamName| {
+        let joins = |egress: &egress::Egress| egress.joins(stream);
+        *stream == mix.stream || tx.state().egresses.egresses().any(joins)
+    };
     let mut seen = BTreeSet::new();
     for (index, MixInput { stream, .. }) in mix.inputs.iter().enumerate() {
         let fault = if !stream.is_valid() {
             "a stream's name has 1 to 128 letters, digits, _, - and ."
         } else if !seen.insert(stream) {
             "the stream is an input already"
-        } else if *stream == mix.stream && tx.level.has(Rule::StreamInputs) {
-            // Its ingress reads the stream's encoder, and not the mix.
+        } else if spec.joins_show && is_joined(stream) {
             continue;
         } else if carries(tx, stream, &mix.stream) {
             "the mix would contain itself"

@@ -3,7 +3,7 @@
 use alloc::{boxed::Box, format, string::String, vec::Vec};
 
 use proto::{
-    egress::{self, command::Quota},
+    egress::{self, EgressSpec, command::Quota},
     error::{ErrorCode, NodeError},
 };
 use state_machine::{egress::Egresses, testing::Replica};
@@ -27,7 +27,7 @@ fn change(
 fn start(replica: &mut Replica, stream: &str, id: &str, from: &[&str]) -> Result<Mix, NodeError> {
     let action = MixAction::Start {
         inputs: inputs(from),
-        spec: Box::default(),
+        spec: Box::new(EgressSpec { joins_show: from.contains(&stream), ..EgressSpec::default() }),
         account: "shop".into(),
         quota: Quota { egresses: 2, minutes: 0 },
         room_sid: format!("RM_{id}").into(),
@@ -88,11 +88,15 @@ fn a_refused_mix_leaves_no_part() {
 }
 
 #[test]
-fn a_mix_may_show_its_own_streams_encoder_but_no_mix_of_itself() {
+fn two_shows_may_mix_each_others_encoders_but_none_a_mix_of_itself() {
+    let mut replica = Replica::new(DOMAINS);
+    start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
+    let refusal = start(&mut replica, "red", "2", &["red", "duel"]).unwrap_err();
+    assert_eq!(refusal.code, ErrorCode::MixSpecInvalid);
+
     let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "red", "1", &["red", "blue"]).unwrap();
-    let refusal = start(&mut replica, "blue", "2", &["blue", "red"]).unwrap_err();
-    assert_eq!(refusal.code, ErrorCode::MixSpecInvalid);
+    start(&mut replica, "blue", "2", &["blue", "red"]).unwrap();
 }
 
 #[test]

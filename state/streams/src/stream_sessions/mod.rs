@@ -35,7 +35,7 @@ pub use self::{
         Change, ChangeKind, ClientName, EndReason, Feed, ReportId, Session, SessionState, Source,
         StreamSessionCommand, Vacancy, Video,
     },
-    rows::{has_joined_show, open_sessions, session},
+    rows::{open_sessions, session},
     webhooks::WEBHOOK_FIELD,
 };
 use crate::stream_details;
@@ -206,8 +206,15 @@ fn go_on(tx: &mut Transaction<'_>, mut session: Session, reported: Session) {
 
     let is_resumed = session.state != SessionState::Live;
     let is_switched = reported.feed.input.is_some() && reported.feed.input != session.feed.input;
-    // A slate stands in for the encoder before it.
-    let source = reported.feed.source.or(session.feed.source);
+    // A slate, a call and a rerun stand in for the encoder before them. A back end knows the stream
+    // by that encoder's names and query.
+    let stands_in = matches!(reported.feed.input.as_deref(), Some("egress" | "rerun"));
+    let source = match (reported.feed.source, session.feed.source) {
+        (Some(Source { protocol, .. }), Some(encoder)) if stands_in => {
+            Some(Source { protocol, ..encoder })
+        }
+        (source, before) => source.or(before),
+    };
     let session = Session {
         node: reported.node,
         state: SessionState::Live,

@@ -3,7 +3,6 @@
 use alloc::vec::Vec;
 
 use proto::{
-    egress::Egress,
     id::{NodeId, StreamName},
     store::View,
     time::LogTime,
@@ -11,7 +10,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_machine::{Table, Transaction};
 
-use super::{ClientName, ReportId, Session, SessionState, StreamSessions};
+use super::{ClientName, ReportId, Session, StreamSessions};
 
 /// The latest session of each stream, by the stream's name.
 const SESSIONS: Table<Session> = Table::of::<StreamSessions>(0);
@@ -37,17 +36,6 @@ pub(super) struct LatestReport {
 #[must_use]
 pub fn session(rows: &dyn View, stream: &str) -> Option<Session> {
     SESSIONS.get(rows, stream.as_bytes()).map(|session| with_client_name(rows, session))
-}
-
-/// Whether an egress is only an input of a show that began before it. The stream's audience, chat
-/// and clips then belong to that show, and not to the egress's call.
-#[must_use]
-pub fn has_joined_show(rows: &dyn View, egress: &Egress) -> bool {
-    session(rows, egress.stream.as_str()).is_some_and(|show| {
-        let was_over =
-            matches!(show.state, SessionState::Ended { since, .. } if since < egress.created_at);
-        show.started_at <= egress.created_at && !was_over && show.feed.takes_inputs()
-    })
 }
 
 /// The sessions that have not ended, by stream.

@@ -128,6 +128,9 @@ fn a_session_keeps_the_application_of_its_latest_encoder() {
 
     let mut cluster = Cluster::new();
     cluster.report(1, ChangeKind::live(in_app, Rule::SessionApps.level()));
+    let source = Some(Source { protocol: "egress".into(), ..Source::default() });
+    cluster.report(1, ChangeKind::Live(Feed { source, input: Some("egress".into()), ..feed() }));
+    assert_eq!([&cluster.last()["protocol"], &cluster.last()["query"]], ["egress", "a=1"]);
     cluster.report(1, STOPPED);
     assert_eq!([&cluster.last()["app"], &cluster.last()["streamInApp"]], ["shop", "cam"]);
 

@@ -144,8 +144,10 @@ fn a_spec_is_written_as_before_unless_its_canvas_has_pictures() {
     assert_eq!(first(&spec), 5);
     spec.canvas.backdrop = Some("hall.jpg".into());
     assert_eq!(first(&spec), 6);
-    let bytes = postcard::to_allocvec(&spec).unwrap();
-    assert_eq!(postcard::from_bytes(&bytes), Ok(spec));
+    for spec in [EgressSpec { joins_show: true, ..spec.clone() }, spec] {
+        let bytes = postcard::to_allocvec(&spec).unwrap();
+        assert_eq!(postcard::from_bytes(&bytes), Ok(spec));
+    }
 }
 
 #[test]
