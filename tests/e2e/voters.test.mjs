@@ -253,7 +253,7 @@ extended("a cluster with more voters than the limit keeps them, also when one is
 });
 
 scenario("voters that are 250 ms apart take writes, also after their leader has died", {}, async ({ room, later }) => {
-  const cluster = await plan(later, 3, { STOA_CLUSTER__ROUND_TRIP_MS: "250" });
+  const cluster = await plan(later, 3);
   const setRoundTrip = await spreadOut(cluster, later);
   const [first, ...others] = cluster.all;
   await first.spawn();
@@ -272,7 +272,7 @@ scenario("voters that are 250 ms apart take writes, also after their leader has 
 });
 
 extended(
-  "a far learner needs no setting, and a leader that lacks it among far voters says so and gives way",
+  "a far learner needs no setting, and voters that are too far apart for any timing are named",
   {},
   async ({ room, later }) => {
     const cluster = await plan(later, 3);
@@ -284,15 +284,12 @@ extended(
     assert.equal((await rooms(learner).createRoom({ name: room })).name, room);
 
     await setRoundTrip(0);
-    await admit(voter, first, { STOA_CLUSTER__ROUND_TRIP_MS: "250" });
+    await admit(voter, first);
     await hasRoles(first, [1, 3], [2]);
-    await setRoundTrip(250);
+    await setRoundTrip(400);
     await until("a warning", async () =>
-      /voters 1 and 3 are 2\d\d ms apart.*cluster.round_trip_ms/.test(
-        (await ask(first, "GET", "/nodes")).warnings.join(),
-      ),
+      /voters 1 and 3 are [34]\d\d ms apart/.test((await ask(first, "GET", "/nodes")).warnings.join()),
     );
-    await until("the other voter to lead", async () => (await cluster.leader()) === 3);
     await rooms(first).createRoom({ name: `${room}-far` });
   },
 );

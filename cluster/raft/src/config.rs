@@ -5,7 +5,7 @@ use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use mesh::{Connect, MemoryNetwork, pki::Identity};
 use proto::id::NodeId;
 
-use crate::{clock::TimeSource, level::LevelOptions, log, member::Member, raft::Timing, store};
+use crate::{Timing, clock::TimeSource, level::LevelOptions, log, member::Member, store};
 
 /// Where a new node comes from. A node with data goes on with what it has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ pub struct Config {
     pub link: LinkConfig,
     /// Where log time comes from.
     pub time: TimeSource,
-    /// How quickly a dead leader is replaced.
+    /// How quickly a dead leader is replaced, at best. Long links slow it.
     pub timing: Timing,
     /// A command without an outcome by then is refused or unknown.
     pub propose_timeout: Duration,

@@ -31,7 +31,8 @@
 //! `status` cluster status, and `report` its logging; `owner` ownership of the data folder;
 //! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken, and
 //! `copy_writer` how much of the disk they may use; `distance` nodes too far away to vote;
-//! `single_node` and `ticks` the parking of timers; `queue_worker` where the writer and the applier
+//! `election` heartbeats and election timers, and `single_node` their parking; `log_time` the
+//! cluster's clock; `queue_worker` where the writer and the applier
 //! run, and `vital_tasks` the rest; `integrity` and `condition` damaged, old and foreign data, and
 //! sick disks.
 
@@ -42,12 +43,14 @@ mod condition;
 mod config;
 mod copy_writer;
 mod distance;
+mod election;
 mod error;
 mod file;
 mod group_commit;
 mod handle;
 mod hello;
 mod integrity;
+mod latency;
 mod level;
 mod location;
 pub mod log;
@@ -70,7 +73,6 @@ mod skip;
 mod start;
 mod status;
 pub mod store;
-mod ticks;
 mod upgrade;
 mod vital_tasks;
 mod watches;
@@ -88,18 +90,19 @@ pub use self::{
     clock::TimeSource,
     condition::fault::DataFault,
     config::{Config, LinkConfig, Start},
+    election::timer::Timing,
     error::{ProposeError, StartError},
     file::free_bytes,
     handle::{COMMAND_BYTES_MAX, ClusterHandle, LeaderChanges},
     hello::Hello,
     integrity::upkeep::{ReclaimStep, ScrubReport, UpkeepError},
+    latency::{WRITE_BOUNDS_US, WriteLatency},
     level::{Incompatible, LevelOptions, set_hold},
     location::{Advertised, Location, UnreachedAddress},
     member::{Member, Nodes, Role},
     membership::ChangeError,
     owner::{has_data, owner_of},
-    pending_proposals::{WRITE_BOUNDS_US, WriteLatency},
-    raft::{Timing, machine::highest_used_id},
+    raft::machine::highest_used_id,
     report::FREE_BYTES_MIN,
     restore::{
         BackupSummary, Restoring, describe, read_rows, restore, restore_amended, restored_id,

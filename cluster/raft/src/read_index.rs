@@ -5,7 +5,7 @@ use std::time::Duration;
 use openraft::{LinearizerOption, ReadPolicy};
 use serde::{Deserialize, Serialize};
 
-use crate::raft::Raft;
+use crate::{raft::Raft, watches::MAJORITY_WITHIN};
 
 /// A little more than the time between two heartbeats in one region. Polls among far voters still
 /// cause heartbeats: a longer time would delay the news that the majority is lost.
@@ -31,11 +31,12 @@ impl Freshness {
 
 /// The index up to which a read must have applied; `None` when this node does not lead.
 pub(crate) async fn read_index(raft: &Raft, freshness: Freshness) -> Option<u64> {
-    let option = match freshness {
+    let option: LinearizerOption = match freshness {
         Freshness::Linearizable => ReadPolicy::ReadIndex.into(),
         Freshness::Recent => LinearizerOption::new(Some(RECENT_WITHIN), true),
     };
-    let linearizer = raft.get_read_linearizer(option).await.ok()?;
+    let linearizer =
+        raft.get_read_linearizer(option.with_wait_timeout(MAJORITY_WITHIN)).await.ok()?;
     Some(linearizer.read_log_id().index())
 }
 

@@ -31,6 +31,7 @@ use tokio::{
 use crate::{
     addresses::AddressBook,
     condition::recovery::Recovery,
+    election::Elections,
     error::error_chain,
     file::Unfinished,
     group_commit::Submission,
@@ -65,6 +66,7 @@ pub(crate) struct Server {
     pub(crate) mesh: Mesh,
     pub(crate) addresses: Arc<AddressBook>,
     pub(crate) checkups: Arc<Checkups>,
+    pub(crate) elections: Arc<Elections>,
 }
 
 impl Server {
@@ -146,8 +148,8 @@ impl Server {
                     return Ok(());
                 }
                 let voted = match service {
-                    Service::Vote => raft.vote(request).await,
-                    _ => raft.pre_vote(request).await,
+                    Service::Vote => self.elections.vote(request).await,
+                    _ => self.elections.pre_vote(&request).await,
                 };
                 answer(sender, voted).await?;
             }

@@ -23,10 +23,11 @@ use crate::{
     condition::{
         NodeCondition,
         fault::DataFault,
-        recovery::{Marker, Recovery},
+        recovery::Recovery,
     },
     config::{Config, LinkConfig, Start},
     distance::Distances,
+    election::Elections,
     error::{StartError, error_chain},
     group_commit::GroupCommit,
     handle::{ClusterHandle, ClusterInner, ClusterTasks, close_log},
@@ -52,7 +53,6 @@ use crate::{
     report,
     server::Server,
     store::{Flusher, Store},
-    ticks,
     upgrade::Upgrader,
     vital_tasks::VitalTasks,
     watches::{self, CatchUp, ClusterWatches},
@@ -114,9 +114,8 @@ fn build_raft(
 ) -> BoxFuture<'static, Result<Raft, StartError>> {
     let id = u64::from(config.node.0);
     let metrics = Arc::clone(&network.metrics);
-    let timing = config.timing;
     Box::pin(async move {
-        let raft = Raft::build(id, raft::config(timing)?, network, log, host).await?;
+        let raft = Raft::build(id, raft::config()?, network, log, host).await?;
         metrics.get_or_init(|| raft.server_metrics());
         Ok(raft)
     })
@@ -247,9 +246,10 @@ async fn replay<M: StateMachine>(
     let (host, applier) = started.await.map_err(io::Error::other)??;
     let flusher = start_flusher(&folder.store, level.failed.clone())?;
     let running = ClusterTasks { tasks: VitalTasks::new(level.failed.clone()), applier, flusher };
-    let log = LogStore::new(level, Arc::clone(&condition), config.timing);
+    let log = LogStore::new(level, Arc::clone(&condition));
     let (links, snapshots) = (mesh.rpc(), folder.snapshots.clone());
-    let network = Network { links, metrics: ServerMetrics::default(), snapshots, condition };
+    let (metrics, timing) = (ServerMetrics::default(), config.timing);
+    let network = Network { links, metrics, snapshots, condition, timing };
     let raft = match build_raft(config, network, log, host).await {
         Ok(raft) => raft,
         Err(error) => {
@@ -261,7 +261,6 @@ async fn replay<M: StateMachine>(
         tracing::info!("row store rebuilt");
     }
     live.store(true, Ordering::Release);
-    raft.runtime_config().elect(folder.marker == Marker::Absent);
     raft.run();
     Ok((raft, running))
 }
@@ -341,7 +340,13 @@ fn spawn_server(
         administrator.clone(),
         Arc::clone(&clock),
     ));
-    tasks.spawn(ticks::run(raft.clone(), config.timing));
+    let elections = Arc::new(Elections {
+        raft: raft.clone(),
+        mesh: mesh.clone(),
+        condition: Arc::clone(condition),
+        configured: config.timing,
+    });
+    tasks.spawn(Arc::clone(&elections).run());
     tasks.spawn(maintenance::watch_for_failure(raft.clone(), level.failed.clone()));
     let checkups = Arc::new(Checkups {
         raft: raft.clone(),
@@ -354,7 +359,7 @@ fn spawn_server(
     tasks.spawn(administrator.clone().finish_changes());
     tasks.spawn(administrator.clone().yield_if_unknown());
     tasks.spawn(Arc::clone(&clock).run_sync(other_members(config.node, raft.clone()), mesh.rpc()));
-    let (group_commit, submissions) = GroupCommit::new(raft.clone(), Arc::clone(&clock));
+    let (group_commit, submissions) = GroupCommit::new(Arc::clone(&elections), Arc::clone(&clock));
     tasks.spawn(group_commit.run());
     let server = Arc::new(Server {
         raft: raft.clone(),
@@ -367,6 +372,7 @@ fn spawn_server(
         mesh: mesh.clone(),
         addresses: Arc::default(),
         checkups,
+        elections,
     });
     let serving = Arc::clone(&server);
     let handler = move |service, sender, receiver| serving.serve(service, sender, receiver);

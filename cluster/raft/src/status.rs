@@ -10,10 +10,10 @@ use proto::id::NodeId;
 
 use crate::{
     ClusterHandle,
+    latency::WriteLatency,
     log::WalStats,
     member::{Nodes, node_id},
     membership,
-    pending_proposals::WriteLatency,
     store::SegmentStats,
 };
 
@@ -51,6 +51,8 @@ pub struct Status {
     pub segments: SegmentStats,
     /// What the log has written.
     pub log: WalStats,
+    /// How long its syncs took.
+    pub syncs: WriteLatency,
     /// How long commands of this node took.
     pub writes: WriteLatency,
     /// Messages between nodes that were dropped here.
@@ -100,7 +102,7 @@ impl ClusterHandle {
         self.is_near(round_trip).then_some(round_trip)
     }
 
-    /// Whether this node's timing suits voters that are so far apart.
+    /// Whether the configuration allows for voters that are so far apart.
     #[must_use]
     pub fn is_near(&self, round_trip: Duration) -> bool {
         self.shared.administrator.distances.is_near(round_trip)
@@ -146,6 +148,7 @@ impl ClusterHandle {
             disk_bytes: (shared.log.disk_bytes(), shared.store.disk_bytes()),
             segments: shared.store.segment_stats(),
             log: shared.log.stats(),
+            syncs: shared.log.sync_times(),
             writes: shared.pending.times.read(),
             messages_dropped: shared.mesh.messages_dropped(),
         }

@@ -101,6 +101,11 @@ pub(crate) fn has_leader(
 
 /// Whether a majority answered this node as their leader lately.
 pub(crate) fn leads_a_majority(raft: &Raft) -> bool {
+    leads_a_majority_within(raft, MAJORITY_WITHIN)
+}
+
+/// Whether a majority answered a request that this node sent as their leader within that time.
+pub(crate) fn leads_a_majority_within(raft: &Raft, within: Duration) -> bool {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     // A leader that has removed itself may have left one voter too.
@@ -109,7 +114,7 @@ pub(crate) fn leads_a_majority(raft: &Raft) -> bool {
         || metrics
             .last_quorum_acked
             .as_deref()
-            .is_some_and(|acked| openraft::Instant::elapsed(acked) < MAJORITY_WITHIN)
+            .is_some_and(|acked| openraft::Instant::elapsed(acked) < within)
 }
 
 /// Asks the leader again and again whether a majority follows it. Its heartbeats do not say so, and

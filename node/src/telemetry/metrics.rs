@@ -301,9 +301,12 @@ fn collect_raft(scrape: &mut Exposition, status: &Status) {
     ] {
         scrape.count(name, &[], value);
     }
-    let (counts, sum_us) = (&status.writes.buckets, status.writes.sum_us);
-    let writes = Histogram { bounds_us: &WRITE_BOUNDS_US, counts, sum_us };
-    scrape.histogram("stoa_raft_write_seconds", &[], &writes);
+    for (name, times) in
+        [("stoa_raft_write_seconds", &status.writes), ("stoa_wal_fsync_seconds", &status.syncs)]
+    {
+        let (counts, sum_us) = (&times.buckets, times.sum_us);
+        scrape.histogram(name, &[], &Histogram { bounds_us: &WRITE_BOUNDS_US, counts, sum_us });
+    }
 }
 
 fn collect_links(scrape: &mut Exposition, status: &Status, linked: &Peers) {

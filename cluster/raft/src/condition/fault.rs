@@ -49,6 +49,11 @@ pub enum DataFault {
         /// How long it has taken so far.
         seconds: u64,
     },
+    /// The log's syncs have been slow for a while.
+    DiskSlow {
+        /// What one takes.
+        sync_ms: u64,
+    },
     /// The disk has no room for another copy of the rows, which a snapshot or a merge needs.
     DiskFull {
         free_bytes: u64,
@@ -73,6 +78,7 @@ impl DataFault {
             Self::LostByCluster { .. } => "lost_by_cluster",
             Self::RowsDiffer { .. } => "rows_differ",
             Self::DiskHangs { .. } => "disk_hangs",
+            Self::DiskSlow { .. } => "disk_slow",
             Self::DiskFull { .. } => "disk_full",
             Self::Link(LinkConflict::Duplicate { .. }) => "duplicate",
             Self::Link(LinkConflict::RefusedAsDuplicate { .. }) => "clone",
@@ -129,6 +135,10 @@ impl fmt::Display for DataFault {
             Self::DiskHangs { seconds } => write!(
                 f,
                 "A write to the disk has not ended for {seconds} s. Check the disk or its network, or stop the node."
+            ),
+            Self::DiskSlow { sync_ms } => write!(
+                f,
+                "The disk takes {sync_ms} ms to sync the log, so writes and elections are slow. Give the data folder a faster disk, or find what else keeps this one busy."
             ),
             Self::DiskFull { free_bytes, needed_bytes, is_refusing } => write!(
                 f,

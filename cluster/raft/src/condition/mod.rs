@@ -35,6 +35,7 @@ use self::{
 };
 use crate::{
     clock,
+    election::timer::SavedVote,
     log::{EntryId, Log, Vote},
 };
 
@@ -72,6 +73,7 @@ pub(crate) struct Findings {
     pub(crate) rows_differ: Option<DataFault>,
     pub(crate) sums: RecentSums,
     pub(crate) room: Option<DiskRoom>,
+    pub(crate) saved_vote: SavedVote,
     probed_at: Option<Instant>,
 }
 
@@ -99,6 +101,7 @@ impl NodeCondition {
             rows_differ: None,
             sums: RecentSums::default(),
             room: None,
+            saved_vote: SavedVote::default(),
             probed_at: None,
         };
         Self {
@@ -142,6 +145,12 @@ impl NodeCondition {
 
     pub(crate) fn recovery(&self) -> Recovery {
         self.state.lock().recovery
+    }
+
+    /// False while its log may be incomplete, or is of another history than the cluster's.
+    pub(crate) fn may_stand_for_election(&self) -> bool {
+        let state = self.state.lock();
+        state.recovery == Recovery::Done && state.lost_by_cluster.is_none()
     }
 
     /// Whether the node has started with an empty folder, and has not caught up since.
@@ -215,6 +224,16 @@ impl NodeCondition {
             .then_some(DataFault::DiskHangs { seconds: stalled_for.as_secs() })
     }
 
+    /// An idle log tries a suspected disk, or the finding would neither come nor go.
+    fn slow_disk(&self) -> Option<DataFault> {
+        let syncs = self.log.slow_syncs();
+        if syncs.is_suspected() {
+            self.probe_disk();
+        }
+        let sync_ms = u64::try_from(syncs.lasting()?.as_millis()).unwrap_or(u64::MAX);
+        Some(DataFault::DiskSlow { sync_ms })
+    }
+
     /// Why this node must neither serve nor lead.
     pub(crate) fn reason_to_stand_aside(&self) -> Option<DataFault> {
         let hung = self.hung_disk();
@@ -237,7 +256,8 @@ impl NodeCondition {
     }
 
     pub(crate) fn faults(&self) -> Vec<DataFault> {
-        let (hung, conflicts) = (self.hung_disk(), self.transport.conflicts());
+        let sick_disk = self.hung_disk().or_else(|| self.slow_disk());
+        let conflicts = self.transport.conflicts();
         let now = clock::instant();
         let state = self.state.lock();
 
@@ -247,7 +267,7 @@ impl NodeCondition {
             is_refusing: self.is_out_of_space(),
         });
         let present = [
-            hung,
+            sick_disk,
             state.lost_by_cluster.clone(),
             state.rows_differ.clone(),
             full,

@@ -23,6 +23,7 @@ use tokio::{sync::mpsc, time::timeout_at};
 use self::schedule::{GROUP_BATCHES_MAX, GroupSchedule};
 use crate::{
     clock,
+    election::Elections,
     log_time::ClusterClock,
     pending_proposals::Leadership,
     raft::{CommandBatch, Raft, Types},
@@ -42,6 +43,7 @@ pub(crate) struct Submission {
 /// The task that writes submissions to the log, in the order of their arrival.
 pub(crate) struct GroupCommit {
     raft: Raft,
+    elections: Arc<Elections>,
     clock: Arc<ClusterClock>,
     queue: mpsc::Receiver<Submission>,
     schedule: GroupSchedule,
@@ -49,17 +51,21 @@ pub(crate) struct GroupCommit {
 
 impl GroupCommit {
     /// Returns the task, and the sender of its submissions.
-    pub(crate) fn new(raft: Raft, clock: Arc<ClusterClock>) -> (Self, mpsc::Sender<Submission>) {
+    pub(crate) fn new(elections: Arc<Elections>, clock: Arc<ClusterClock>) -> (Self, mpsc::Sender<Submission>) {
         let (submissions, queue) = mpsc::channel(GROUP_BATCHES_MAX);
-        (Self { raft, clock, queue, schedule: GroupSchedule::default() }, submissions)
+        let raft = elections.raft.clone();
+        (Self { raft, elections, clock, queue, schedule: GroupSchedule::default() }, submissions)
     }
 
     /// Runs until raft stops, or every sender is dropped.
     pub(crate) async fn run(mut self) {
         while let Some(group) = self.next_group().await {
+            // A leader that is cut off refuses, so that the proposer knows and can try another.
+            let holds_lease = self.elections.holds_lease();
             // openraft makes one append of the writes that it finds in its queue.
             for Submission { leadership, batch, is_refusing, responder } in group {
-                if is_refusing.load(Ordering::Acquire) {
+                if !holds_lease || is_refusing.load(Ordering::Acquire) {
+                    is_refusing.store(true, Ordering::Release);
                     let refusal = ClientWriteError::ForwardToLeader(ForwardToLeader::empty());
                     responder.on_complete(Err(refusal));
                     continue;

@@ -69,7 +69,6 @@ impl Checkups {
             sleep(LOOK_EVERY).await;
             if self.condition.state.lock().lost_by_cluster.is_some() {
                 // It compares with nobody, and stays as it is until its operator acts.
-                self.raft.runtime_config().elect(false);
                 if self.mark(Marker::LostByCluster).await {
                     return;
                 }
@@ -175,7 +174,6 @@ impl Checkups {
                 Recovery::Done
             }
         };
-        self.raft.runtime_config().elect(next == Recovery::Done);
         let mut state = self.condition.state.lock();
         state.recovery = next;
         state.empty_start = None;

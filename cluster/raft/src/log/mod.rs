@@ -17,6 +17,7 @@ mod recover;
 mod salvage;
 mod segment;
 mod summary;
+mod sync_times;
 #[cfg(test)]
 mod tests;
 mod verify;
@@ -36,12 +37,16 @@ use proto::cluster::ClusterId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 
-use self::{index::Index, wal_writer::WalWriter};
+use self::{index::Index, sync_times::SlowSyncs, wal_writer::WalWriter};
 pub(crate) use self::{
     lock::LogLock,
     salvage::{Salvage, quarantine_path, salvage, write_replacement},
 };
-use crate::{clock::TimeSource, queue_worker};
+use crate::{
+    clock::TimeSource,
+    latency::{LatencyHistogram, WriteLatency},
+    queue_worker,
+};
 
 /// Requests that wait for the writer before `append` waits too.
 const REQUESTS_MAX: usize = 4096;
@@ -173,6 +178,8 @@ pub struct WalStats {
 pub(crate) struct LogInner {
     dir: PathBuf,
     index: Mutex<Index>,
+    sync_times: LatencyHistogram,
+    slow_syncs: Mutex<SlowSyncs>,
 }
 
 impl LogInner {
@@ -208,7 +215,12 @@ impl Log {
         let at = |source| LogError::Io { path: dir.to_owned(), source };
         salvage::adopt_replacement(dir).map_err(at)?;
         let (index, writer) = recover::recover(dir, options)?;
-        let shared = Arc::new(LogInner { dir: dir.to_owned(), index: Mutex::new(index) });
+        let shared = Arc::new(LogInner {
+            dir: dir.to_owned(),
+            index: Mutex::new(index),
+            sync_times: LatencyHistogram::default(),
+            slow_syncs: Mutex::default(),
+        });
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let committer = WalWriter::new(Arc::clone(&shared), queue, writer, lock);
 
@@ -254,6 +266,15 @@ impl Log {
     pub(crate) fn stalled_for(&self) -> Duration {
         let since = self.shared.index().writing_since;
         since.map_or(Duration::ZERO, |since| TimeSource::Machine.monotonic() - since)
+    }
+
+    /// How long the syncs have taken since the log was opened.
+    pub(crate) fn sync_times(&self) -> WriteLatency {
+        self.shared.sync_times.read()
+    }
+
+    pub(crate) fn slow_syncs(&self) -> SlowSyncs {
+        *self.shared.slow_syncs.lock()
     }
 
     /// Appends entries that follow the last one. They can be read at once; `done` is called when

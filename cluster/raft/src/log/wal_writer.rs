@@ -180,11 +180,16 @@ impl WalWriter {
             }
         }
         bytes.resize(group_bytes, 0);
+        let began_at = TimeSource::Machine.monotonic();
         writer.segment.file.write_all_at(bytes, base as u64)?;
         writer.segment.position = base.saturating_add(group.bytes);
         if group.must_sync {
             writer.segment.file.sync_data()?;
             writer.durable = writer.segment.position;
+
+            let now = TimeSource::Machine.monotonic();
+            self.shared.sync_times.record(now - began_at, 1);
+            self.shared.slow_syncs.lock().on_sync(now, now - began_at);
         }
         Ok(offsets)
     }

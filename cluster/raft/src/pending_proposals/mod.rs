@@ -4,7 +4,6 @@
 //! later leadership is applied here, an unapplied batch of an earlier one never will be, and can
 //! safely be resent.
 
-mod latency;
 #[cfg(test)]
 mod tests;
 
@@ -21,9 +20,7 @@ use tokio::{
     time::Instant,
 };
 
-use self::latency::LatencyHistogram;
-pub use self::latency::{WRITE_BOUNDS_US, WriteLatency};
-use crate::clock;
+use crate::{clock, latency::LatencyHistogram};
 
 /// A batch's proposing node, that node's incarnation, and the batch number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

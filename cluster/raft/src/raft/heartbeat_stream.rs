@@ -1,12 +1,15 @@
 //! One stream for all heartbeats to a node. A stream for each would cost both ends several tasks
 //! and packets, and every linearizable read sends heartbeats.
 
-use std::io;
+use std::{io, time::Duration};
 
 use mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
+use tokio::time::{sleep, sleep_until};
+
+use crate::clock;
 
 /// Carries one request at a time.
 #[derive(Default)]
@@ -46,6 +49,26 @@ impl HeartbeatStream {
         let answer = answer.ok_or_else(|| io::Error::from(io::ErrorKind::UnexpectedEof))?;
         *self.idle.get_mut() = Some((sender, receiver));
         Ok(answer)
+    }
+}
+
+/// Sends a heartbeat again and again, each time on a stream of its own, until one is answered.
+///
+/// openraft sends no further heartbeat while it waits for an answer, which a long link or the
+/// follower's disk delays. The follower must not take that for the silence of a dead leader.
+pub(super) async fn repeat_until_answered<A: DeserializeOwned>(
+    links: &RpcClient,
+    node: NodeId,
+    request: &impl Serialize,
+    every: Duration,
+) -> A {
+    sleep(every).await;
+    loop {
+        let next_at = clock::instant() + every;
+        if let Ok(answer) = links.call(node, Service::Heartbeat, request, every).await {
+            return answer;
+        }
+        sleep_until(next_at).await;
     }
 }
 

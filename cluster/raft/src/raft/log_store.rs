@@ -1,21 +1,19 @@
 //! openraft log storage on top of the write-ahead log.
 
-use std::{fmt::Debug, io, ops::RangeBounds, sync::Arc, time::Duration};
+use std::{fmt::Debug, io, ops::RangeBounds, sync::Arc};
 
 use openraft::{
     EntryPayload, LogState, OptionalSend, RaftLogReader,
     storage::{IOFlushed, RaftLogStorage},
 };
-use tokio::{sync::oneshot, time::Instant};
+use tokio::sync::oneshot;
 
-use super::{
-    Timing,
-    types::{
-        LogId, RaftEntry, RaftVote, Types, id_of, log_id_of, raft_entry, raft_vote, stored_entry,
-        stored_vote,
-    },
+use super::types::{
+    LogId, RaftEntry, RaftVote, Types, id_of, log_id_of, raft_entry, raft_vote, stored_entry,
+    stored_vote,
 };
 use crate::{
+    clock,
     condition::NodeCondition,
     level::{self, LocalLevel},
     log::{DurableCallback, Log},
@@ -30,17 +28,11 @@ pub(crate) struct LogStore {
     log: Log,
     level: Arc<LocalLevel>,
     condition: Arc<NodeCondition>,
-    /// How long a candidate waits for a vote, which is synced before it is given.
-    vote_within: Duration,
 }
 
 impl LogStore {
-    pub(crate) fn new(
-        level: Arc<LocalLevel>,
-        condition: Arc<NodeCondition>,
-        timing: Timing,
-    ) -> Self {
-        Self { log: condition.log.clone(), level, condition, vote_within: timing.election.0 }
+    pub(crate) fn new(level: Arc<LocalLevel>, condition: Arc<NodeCondition>) -> Self {
+        Self { log: condition.log.clone(), level, condition }
     }
 
     /// Marks the data before a raise enters the log: after a crash, an older program would replay
@@ -133,17 +125,12 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn save_vote(&mut self, vote: &RaftVote) -> Result<(), io::Error> {
         let (done, outcome) = waited();
-        let began_at = Instant::now();
+        let began_at = clock::instant();
         self.log.save_vote(stored_vote(vote), done).await?;
         outcome.await?;
 
-        let took = began_at.elapsed();
-        if took > self.vote_within {
-            tracing::warn!(
-                ?took,
-                "the disk syncs too slowly for an election; if that lasts, raise cluster.round_trip_ms"
-            );
-        }
+        let now = clock::instant();
+        self.condition.state.lock().saved_vote.on_saved(now, now - began_at, vote.committed);
         Ok(())
     }
 

@@ -13,56 +13,29 @@ pub(crate) mod snapshot;
 mod tests;
 pub(crate) mod types;
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 pub(crate) use self::types::{CommandBatch, Types};
 
 /// The consensus of this node.
 pub(crate) type Raft = openraft::Raft<Types, machine::MachineHost>;
 
-/// Heartbeat interval and election timeout. A dead leader is replaced in about twice the latter.
-#[derive(Clone, Copy, Debug)]
-pub struct Timing {
-    /// The leader's heartbeat interval.
-    pub heartbeat: Duration,
-    /// Minimum and maximum election timeout.
-    pub election: (Duration, Duration),
-}
-
-impl Timing {
-    /// The longest round trip between voters. A follower's read may take three, and has a second.
-    pub const ROUND_TRIP_MAX: Duration = Duration::from_millis(300);
-
-    /// For voters that are up to `round_trip` apart.
-    ///
-    /// openraft gives a heartbeat its interval to be answered, and the leader a lease of the
-    /// longest election timeout, which must outlast a lost heartbeat. Halving the fixed parts would
-    /// be quicker still, and take a node that is short of processors for a dead one.
-    #[must_use]
-    pub fn for_round_trip(round_trip: Duration) -> Self {
-        let election_min = Duration::from_millis(200) + 2 * round_trip;
-        let heartbeat = Duration::from_millis(70) + round_trip;
-        Self { heartbeat, election: (election_min, 2 * election_min) }
-    }
-}
-
-impl Default for Timing {
-    /// For voters in one region.
-    fn default() -> Self {
-        Self::for_round_trip(Duration::ZERO)
-    }
-}
+/// openraft gives up on the answer to a heartbeat after this time.
+const HEARTBEAT_WITHIN_MS: u64 = 1_000;
+/// The same for a vote, and for a handover. It is also openraft's lease of a leader.
+const VOTE_WITHIN_MS: u64 = 10_000;
 
 /// Entries kept behind a snapshot for followers that are a little late.
 pub(crate) const ENTRIES_KEPT: u64 = 10_000;
 
-pub(crate) fn config(timing: Timing) -> Result<Arc<openraft::Config>, openraft::ConfigError> {
-    let ms = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+/// Its times are only upper bounds: [`crate::election`] keeps the timers.
+pub(crate) fn config() -> Result<Arc<openraft::Config>, openraft::ConfigError> {
     let config = openraft::Config {
         cluster_name: "stoa".into(),
-        heartbeat_interval: ms(timing.heartbeat),
-        election_timeout_min: ms(timing.election.0),
-        election_timeout_max: ms(timing.election.1),
+        enable_tick: false,
+        heartbeat_interval: HEARTBEAT_WITHIN_MS,
+        election_timeout_min: VOTE_WITHIN_MS,
+        election_timeout_max: VOTE_WITHIN_MS + 1,
         enable_pre_vote: Some(true),
         // A leader sends entries while it syncs them. One that died before the sync must not lead
         // on in the same term: it would give the names of entries that followers hold to

@@ -34,13 +34,13 @@ use tokio::{
 };
 
 use super::{
-    heartbeat_stream::HeartbeatStream,
+    heartbeat_stream::{HeartbeatStream, repeat_until_answered},
     heartbeats::{Heartbeat, HeartbeatFilter},
     snapshot::{SnapshotFile, Snapshots},
     types::{LogId, RaftVote, Types},
 };
 use crate::{
-    clock,
+    Timing, clock,
     condition::{NodeCondition, fault::DataFault},
     log::Log,
     member::{Member, Role, node_id},
@@ -78,6 +78,7 @@ pub(crate) struct Network {
     pub(crate) metrics: ServerMetrics,
     pub(crate) snapshots: Snapshots,
     pub(crate) condition: Arc<NodeCondition>,
+    pub(crate) timing: Timing,
 }
 
 /// Speaks to one node.
@@ -86,6 +87,7 @@ pub(crate) struct Client {
     metrics: ServerMetrics,
     snapshots: Snapshots,
     condition: Arc<NodeCondition>,
+    timing: Timing,
     target: u64,
     /// The last entry that the target is known to have had.
     acknowledged: Arc<Mutex<Option<LogId>>>,
@@ -103,6 +105,7 @@ impl RaftNetworkFactory<Types> for Network {
             metrics: Arc::clone(&self.metrics),
             snapshots: self.snapshots.clone(),
             condition: Arc::clone(&self.condition),
+            timing: self.timing,
             target,
             acknowledged: Arc::default(),
             heartbeats: None,
@@ -198,8 +201,13 @@ impl Client {
             return Ok(None);
         }
 
-        let answer: AppendEntriesResponse<Types> =
-            self.heartbeat_stream.call(&self.links, node, request).await?;
+        let (links, every) = (&self.links, self.timing.between_heartbeats());
+        let answer: AppendEntriesResponse<Types> = tokio::select! {
+            answer = self.heartbeat_stream.call(links, node, request) => answer?,
+            answer = repeat_until_answered(links, node, request, every), if role == Role::Voter => {
+                answer
+            }
+        };
         let answer = answer.into_stream_result(matching, matching);
         *self.acknowledged.lock() = matching;
         self.reversion_check()(&answer);

@@ -85,7 +85,7 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
             condition: Arc::clone(&condition),
         };
         let (host, _) = machine::start(crate::TimeSource::Machine, Nothing, surroundings).unwrap();
-        Ok((dir, LogStore::new(level, condition, crate::Timing::default()), host))
+        Ok((dir, LogStore::new(level, condition), host))
     }
 }
 
@@ -256,6 +256,7 @@ async fn a_snapshot_that_a_node_does_not_need_leaves_no_file() {
 
     let vote = first.shared.raft.metrics().borrow_watched().vote;
     let mut clients = Network {
+        timing: crate::Timing::default(),
         links: Arc::clone(&first.shared.links),
         metrics: Arc::default(),
         snapshots: first.shared.snapshots.clone(),

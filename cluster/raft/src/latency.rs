@@ -1,5 +1,4 @@
-//! Write latency histogram: the time until a local command is applied here, and thus durable on a
-//! quorum.
+//! Latency histograms: of local commands until they are applied here, and of the log's syncs.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -12,10 +11,10 @@ pub const WRITE_BOUNDS_US: [u64; 12] = [
     5_000_000,
 ];
 
-/// How long commands took.
+/// How long commands or syncs took.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WriteLatency {
-    /// Commands in each bucket of [`WRITE_BOUNDS_US`] and beyond, each counted once.
+    /// Those in each bucket of [`WRITE_BOUNDS_US`] and beyond, each counted once.
     pub buckets: [u64; WRITE_BOUNDS_US.len() + 1],
     /// All of their times, in microseconds.
     pub sum_us: u64,
@@ -28,7 +27,7 @@ pub(crate) struct LatencyHistogram {
 }
 
 impl LatencyHistogram {
-    pub(super) fn record(&self, took: Duration, commands: usize) {
+    pub(crate) fn record(&self, took: Duration, commands: usize) {
         let took_us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         let commands = u64::try_from(commands).unwrap_or(u64::MAX);
         let bucket = WRITE_BOUNDS_US.partition_point(|bound| *bound < took_us);
