@@ -37,6 +37,18 @@ impl TimeSource {
             Self::Runtime { .. } => instant().into_std(),
         }
     }
+
+    /// A number of milliseconds that grows by as much as the machine is suspended, where the system
+    /// tells. Linux counts that time in its uptime, and not in [`Self::monotonic`].
+    pub(crate) fn suspended_ms(self, since: std::time::Instant) -> Option<i64> {
+        if self != Self::Machine {
+            return None;
+        }
+        let uptime = std::fs::read_to_string("/proc/uptime").ok()?;
+        let uptime = Duration::try_from_secs_f64(uptime.split(' ').next()?.parse().ok()?).ok()?;
+        let awake = self.monotonic().saturating_duration_since(since);
+        Some(i64::try_from(uptime.as_millis()).ok()? - i64::try_from(awake.as_millis()).ok()?)
+    }
 }
 
 /// Monotonic time, for deadlines.

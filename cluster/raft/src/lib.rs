@@ -32,9 +32,9 @@
 //! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken, and
 //! `copy_writer` how much of the disk they may use; `distance` nodes too far away to vote;
 //! `election` heartbeats and election timers, and `single_node` their parking; `log_time` the
-//! cluster's clock; `queue_worker` where the writer and the applier
-//! run, and `vital_tasks` the rest; `integrity` and `condition` damaged, old and foreign data, and
-//! sick disks.
+//! cluster's clock; `queue_worker` where the writer and the applier run, and `vital_tasks` the
+//! rest; `integrity` and `condition` damaged, old and foreign data, and sick disks; `lineage` two
+//! histories of one cluster; `kept_backups` a node's own ways back.
 
 mod addresses;
 mod clock;
@@ -50,8 +50,10 @@ mod group_commit;
 mod handle;
 mod hello;
 mod integrity;
+mod kept_backups;
 mod latency;
 mod level;
+mod lineage;
 mod location;
 pub mod log;
 mod log_time;
@@ -154,7 +156,7 @@ pub trait StateMachine: Send + 'static {
 pub struct AppliedCommand<O> {
     /// The entry it was in. Several commands share one.
     pub index: u64,
-    /// Log time: the leader's clock, never earlier than before.
+    /// Log time: the leader's clock, and earlier than before only after an operator's reset.
     pub at: LogTime,
     /// The tag it was proposed under, on the node that did, unless it was called unknown before.
     pub tag: Option<u64>,
@@ -174,8 +176,8 @@ pub enum Event<O> {
         /// Why, and what to do.
         refusal: ProposeError,
     },
-    /// The rows were replaced by those of a snapshot: commands in between are not shown. Read the
-    /// state.
+    /// The rows were replaced by those of a snapshot, and commands in between are not shown; or log
+    /// time was set back. Read the state.
     Restored {
         /// What the rows have been brought to.
         index: u64,

@@ -36,7 +36,8 @@ use crate::{
     file::Unfinished,
     group_commit::Submission,
     integrity::checkup::Checkups,
-    log_time::ClusterClock,
+    log_time::{self, ClusterClock},
+    member::node_id,
     membership::{self, MembershipManager},
     pending_proposals::Leadership,
     raft::{
@@ -85,7 +86,14 @@ impl Server {
             Service::Snapshot => self.snapshot(sender, receiver).await,
             // The mesh serves these itself.
             Service::Channel | Service::Line => Ok(()),
-            Service::Lineage | Service::TimeReset => Ok(()),
+            Service::Lineage => {
+                let Some(index) = receiver.receive_value().await? else { return Ok(()) };
+                answer(sender, self.checkups.histories.own(Some(index)).await).await
+            }
+            Service::TimeReset => {
+                let Some(()) = receiver.receive_value().await? else { return Ok(()) };
+                answer(sender, Ok::<_, LinkError>(log_time::reset(raft, &self.clock).await)).await
+            }
             Service::Hello => {
                 let Some(()) = receiver.receive_value().await? else { return Ok(()) };
                 answer(sender, self.upgrader.hello()).await
@@ -147,11 +155,16 @@ impl Server {
                 {
                     return Ok(());
                 }
-                let voted = match service {
-                    Service::Vote => self.elections.vote(request).await,
-                    _ => self.elections.pre_vote(&request).await,
-                };
-                answer(sender, voted).await?;
+                if service == Service::Vote {
+                    return answer(sender, self.elections.vote(request).await).await;
+                }
+                // A node that hears a leader refuses, so most pre-votes need no comparison.
+                let voted = self.elections.pre_vote(&request).await;
+                let is_granted = voted.as_ref().is_ok_and(|voted| voted.vote_granted);
+                let histories = &self.checkups.histories;
+                if !is_granted || histories.is_shared_with(node_id(vote.node)).await == Some(true) {
+                    answer(sender, voted).await?;
+                }
             }
             _ => {}
         }
@@ -203,7 +216,7 @@ impl Server {
     ) -> Result<(), LinkError> {
         let Some(vote) = receiver.receive_value::<RaftVote>().await? else { return Ok(()) };
         let condition = &self.checkups.condition;
-        if !self.checkups.may_follow_when_empty(stored_vote(&vote)).await
+        if !self.checkups.may_follow(stored_vote(&vote)).await
             || !condition.admits_leader(stored_vote(&vote), std::iter::empty())
         {
             sleep(REFUSE_AFTER).await;
@@ -290,7 +303,7 @@ impl Server {
 
 /// Whether raft may see a leader's request.
 async fn admits(checkups: &Checkups, request: &AppendEntriesRequest<Types>) -> bool {
-    if !checkups.may_follow_when_empty(stored_vote(&request.vote)).await {
+    if !checkups.may_follow(stored_vote(&request.vote)).await {
         return false;
     }
 

@@ -12,7 +12,7 @@ use std::{
 use futures_util::future::BoxFuture;
 use mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
-use proto::{id::NodeId, level::Level};
+use proto::level::Level;
 use tokio::sync::{Mutex, mpsc, watch};
 
 use crate::{
@@ -20,11 +20,7 @@ use crate::{
     addresses::AddressTracker,
     clock,
     compaction::Compaction,
-    condition::{
-        NodeCondition,
-        fault::DataFault,
-        recovery::Recovery,
-    },
+    condition::{NodeCondition, fault::DataFault, recovery::Recovery},
     config::{Config, LinkConfig, Start},
     distance::Distances,
     election::Elections,
@@ -38,6 +34,7 @@ use crate::{
         upkeep::Upkeep,
     },
     level::LocalLevel,
+    lineage::check::Histories,
     log_time::ClusterClock,
     maintenance,
     member::Role,
@@ -265,16 +262,6 @@ async fn replay<M: StateMachine>(
     Ok((raft, running))
 }
 
-/// Lists the current members but this node, voters first.
-fn other_members(me: NodeId, raft: Raft) -> impl Fn() -> Vec<NodeId> {
-    move || {
-        let nodes = membership::nodes(&raft.server_metrics().borrow_watched().membership_config);
-        let mut others: Vec<_> = nodes.into_iter().filter(|(node, _)| *node != me).collect();
-        others.sort_by_key(|(_, (_, role))| *role == Role::Learner);
-        others.into_iter().map(|(node, _)| node).collect()
-    }
-}
-
 /// Starts the tasks that keep the node's files sound and small.
 async fn spawn_upkeep(
     tasks: &mut VitalTasks,
@@ -353,12 +340,13 @@ fn spawn_server(
         mesh: mesh.clone(),
         level: Arc::clone(level),
         condition: Arc::clone(condition),
+        histories: Histories::new(raft.clone(), mesh.clone(), Arc::clone(condition)),
     });
     tasks.spawn(Arc::clone(&checkups).run());
     tasks.spawn(disk::yield_while_sick(raft.clone(), Arc::clone(condition), administrator.clone()));
     tasks.spawn(administrator.clone().finish_changes());
     tasks.spawn(administrator.clone().yield_if_unknown());
-    tasks.spawn(Arc::clone(&clock).run_sync(other_members(config.node, raft.clone()), mesh.rpc()));
+    tasks.spawn(Arc::clone(&clock).run_sync(raft.clone(), mesh.rpc()));
     let (group_commit, submissions) = GroupCommit::new(Arc::clone(&elections), Arc::clone(&clock));
     tasks.spawn(group_commit.run());
     let server = Arc::new(Server {

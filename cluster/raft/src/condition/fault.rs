@@ -1,9 +1,11 @@
-//! What can be wrong with a node's data or disk, in words for its operator.
+//! What can be wrong with a node's data, disk or clock, in words for its operator.
 
-use std::fmt;
+use std::{fmt, time::Duration};
 
 use mesh::LinkConflict;
 use proto::id::NodeId;
+
+use crate::log_time::JUMP_HELD_MS;
 
 /// Something that a node has found. It reads as whole sentences that end with what to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +39,11 @@ pub enum DataFault {
         /// The last entry that this node knows to be committed.
         committed: u64,
     },
+    /// Another node has other committed entries than this one, and no majority confirms those.
+    TwoHistories {
+        /// That node.
+        node: NodeId,
+    },
     /// Other voters have other rows after the same entry.
     RowsDiffer {
         /// Those voters.
@@ -62,6 +69,23 @@ pub enum DataFault {
         /// So many voters are full that new messages are refused.
         is_refusing: bool,
     },
+    /// The other nodes' clocks contradict this one's, which is ignored.
+    ClockWrong {
+        /// Negative if it is behind.
+        ahead_ms: i64,
+    },
+    /// Within the last hour the clock jumped ahead, and there was no other to ask.
+    ClockJumped {
+        /// By how much.
+        ahead: Duration,
+        /// The jump has lasted, and log time has made it too.
+        is_followed: bool,
+    },
+    /// A wrong clock has taken log time ahead of the clock.
+    LogTimeAhead {
+        /// By how much.
+        ahead: Duration,
+    },
     /// A clone or a node of another cluster is on the links.
     Link(LinkConflict),
 }
@@ -76,10 +100,14 @@ impl DataFault {
             Self::Recovering { .. } => "recovering",
             Self::WentBackwards { .. } => "went_backwards",
             Self::LostByCluster { .. } => "lost_by_cluster",
+            Self::TwoHistories { .. } => "two_histories",
             Self::RowsDiffer { .. } => "rows_differ",
             Self::DiskHangs { .. } => "disk_hangs",
             Self::DiskSlow { .. } => "disk_slow",
             Self::DiskFull { .. } => "disk_full",
+            Self::ClockWrong { .. } => "clock_wrong",
+            Self::ClockJumped { .. } => "clock_jumped",
+            Self::LogTimeAhead { .. } => "log_time_ahead",
             Self::Link(LinkConflict::Duplicate { .. }) => "duplicate",
             Self::Link(LinkConflict::RefusedAsDuplicate { .. }) => "clone",
             Self::Link(LinkConflict::OtherCluster { .. }) => "other_cluster",
@@ -94,6 +122,7 @@ impl DataFault {
             self,
             Self::Damaged { .. }
                 | Self::LostByCluster { .. }
+                | Self::TwoHistories { .. }
                 | Self::RowsDiffer { .. }
                 | Self::DiskHangs { .. }
                 | Self::DiskFull { .. }
@@ -123,6 +152,11 @@ impl fmt::Display for DataFault {
                 f,
                 "The cluster has lost acknowledged writes that this node still has, up to log entry {committed}: a majority was started from old data. Save them with `stoa backup --without-leader` at this node. Then restore that backup, or remove the node."
             ),
+            Self::TwoHistories { node } => write!(
+                f,
+                "Node {} has another history than this one, so they refuse each other: a majority was once started from old data. Erase neither. Save each with `stoa backup --without-leader`, and start the voters that are down.",
+                node.0
+            ),
             Self::RowsDiffer { nodes, is_outvoted } => {
                 let nodes: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
                 let remedy = if *is_outvoted {
@@ -147,7 +181,38 @@ impl fmt::Display for DataFault {
                 needed_bytes.div_ceil(1 << 20),
                 if *is_refusing { ", so new messages are refused" } else { "" }
             ),
+            Self::ClockWrong { ahead_ms } => write!(
+                f,
+                "The clock is {} {} the other nodes', so their time is used. Synchronise it by NTP.",
+                roughly(Duration::from_millis(ahead_ms.unsigned_abs())),
+                if *ahead_ms < 0 { "behind" } else { "ahead of" }
+            ),
+            Self::ClockJumped { ahead, is_followed } => write_jump(f, *ahead, *is_followed),
+            Self::LogTimeAhead { ahead } => write!(
+                f,
+                "The cluster's time is {} ahead of the clock, so new messages are dated ahead and timeouts last twice as long. If the clock is behind, correct it. If it is right, run `stoa cluster reset-time`.",
+                roughly(*ahead)
+            ),
             Self::Link(conflict) => conflict.fmt(f),
         }
     }
+}
+
+fn write_jump(f: &mut fmt::Formatter<'_>, ahead: Duration, is_followed: bool) -> fmt::Result {
+    write!(f, "The clock jumped {} ahead", roughly(ahead))?;
+    if is_followed {
+        return f.write_str(
+            ", and the cluster's time has followed. If the clock is wrong, correct it and run `stoa cluster reset-time`.",
+        );
+    }
+    let held_s = JUMP_HELD_MS / 1_000;
+    write!(f, ", which is ignored unless it lasts {held_s} s. Check what sets the clock.")
+}
+
+/// In the largest unit of which there are at least two.
+fn roughly(time: Duration) -> String {
+    let seconds = time.as_secs();
+    let units = [(86_400, "days"), (3_600, "hours"), (60, "minutes")];
+    let (size, unit) = units.into_iter().find(|(size, _)| seconds >= 2 * size).unwrap_or((1, "s"));
+    format!("{} {unit}", (seconds + size / 2) / size)
 }

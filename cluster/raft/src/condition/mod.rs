@@ -24,7 +24,10 @@ use std::{
 
 use mesh::Transport;
 use parking_lot::Mutex;
-use proto::cluster::{ClusterId, ClusterIdentity};
+use proto::{
+    cluster::{ClusterId, ClusterIdentity},
+    id::NodeId,
+};
 use tokio::{sync::Notify, time::Instant};
 
 use self::{
@@ -36,6 +39,7 @@ use self::{
 use crate::{
     clock,
     election::timer::SavedVote,
+    lineage::Lineage,
     log::{EntryId, Log, Vote},
 };
 
@@ -44,6 +48,8 @@ const REMEMBERED_FOR: Duration = Duration::from_hours(24);
 const REMEMBERED_MAX: usize = 16;
 /// A sync takes milliseconds, and on an overloaded disk a second or two.
 const HUNG_AFTER: Duration = Duration::from_secs(5);
+/// A node of another history stands for election more often than this.
+const OTHER_HISTORY_SHOWN_FOR: Duration = Duration::from_secs(15);
 /// While somebody asks whether the node is ready, an idle log tries its disk this often.
 const PROBE_EVERY: Duration = Duration::from_secs(5);
 
@@ -68,6 +74,10 @@ pub(crate) struct Findings {
     pub(crate) recovery: Recovery,
     pub(crate) empty_start: Option<EmptyStart>,
     pub(crate) lost_by_cluster: Option<DataFault>,
+    /// The node that last showed another history, while neither has a majority.
+    other_history: Option<(Instant, NodeId)>,
+    /// As in the rows after the last of `sums`.
+    pub(crate) lineage: Arc<Lineage>,
     /// As in the visible rows. It is kept here, so that asking for it needs no disk.
     pub(crate) identity: Option<ClusterIdentity>,
     pub(crate) rows_differ: Option<DataFault>,
@@ -97,6 +107,8 @@ impl NodeCondition {
                 .then_some(EmptyStart::Unheard),
             lost_by_cluster: (marker == Marker::LostByCluster)
                 .then_some(DataFault::LostByCluster { committed }),
+            other_history: None,
+            lineage: Arc::default(),
             identity: None,
             rows_differ: None,
             sums: RecentSums::default(),
@@ -124,8 +136,32 @@ impl NodeCondition {
         self.log.claim(cluster)
     }
 
-    pub(crate) fn on_applied(&self, sum: SumAt) {
-        self.state.lock().sums.push(sum);
+    pub(crate) fn on_applied(&self, sum: SumAt, lineage: Arc<Lineage>) {
+        let mut state = self.state.lock();
+        state.sums.push(sum);
+        state.lineage = lineage;
+    }
+
+    /// Has the node stand aside for good, with the last copy of entries up to `committed`.
+    pub(crate) fn on_lost_by_cluster(&self, committed: u64) {
+        let fault = DataFault::LostByCluster { committed };
+        let before = self.state.lock().lost_by_cluster.replace(fault.clone());
+        if before.is_none() {
+            tracing::error!(kind = fault.kind(), "{fault}");
+        }
+    }
+
+    pub(crate) fn is_lost_by_cluster(&self) -> bool {
+        self.state.lock().lost_by_cluster.is_some()
+    }
+
+    pub(crate) fn on_other_history(&self, node: NodeId) {
+        let (now, mut state) = (clock::instant(), self.state.lock());
+        if state.two_histories(now).is_none() {
+            let fault = DataFault::TwoHistories { node };
+            tracing::error!(kind = fault.kind(), "{fault}");
+        }
+        state.other_history = Some((now, node));
     }
 
     /// Logs something that is over, and keeps it in the status for a day.
@@ -176,7 +212,7 @@ impl NodeCondition {
     ///
     /// A leader has every committed entry, and terms only rise along a log. So an entry of a later
     /// term at or before a committed one shows that the majority has lost writes. Raft would erase
-    /// the last copy of them.
+    /// the last copy of them. With `Rule::Lineage`, [`crate::lineage`] finds that first.
     pub(crate) fn admits_leader(
         &self,
         vote: Vote,
@@ -188,7 +224,7 @@ impl NodeCondition {
         }
 
         let (own_vote, committed) = (self.log.vote(), self.log.committed());
-        let mut state = self.state.lock();
+        let state = self.state.lock();
         if state.lost_by_cluster.is_some() || !state.recovery.admits_leader(vote) {
             return false;
         }
@@ -200,9 +236,8 @@ impl NodeCondition {
             return true;
         }
 
-        let fault = DataFault::LostByCluster { committed: committed.index };
-        tracing::error!(kind = fault.kind(), "{fault}");
-        state.lost_by_cluster = Some(fault);
+        drop(state);
+        self.on_lost_by_cluster(committed.index);
         false
     }
 
@@ -268,7 +303,7 @@ impl NodeCondition {
         });
         let present = [
             sick_disk,
-            state.lost_by_cluster.clone(),
+            state.lost_by_cluster.clone().or_else(|| state.two_histories(now)),
             state.rows_differ.clone(),
             full,
             state.recovering(),
@@ -284,6 +319,11 @@ impl NodeCondition {
 }
 
 impl Findings {
+    fn two_histories(&self, now: Instant) -> Option<DataFault> {
+        let (_, node) = self.other_history.filter(|(at, _)| now < *at + OTHER_HISTORY_SHOWN_FOR)?;
+        Some(DataFault::TwoHistories { node })
+    }
+
     const fn recovering(&self) -> Option<DataFault> {
         match self.recovery {
             Recovery::Done => None,

@@ -51,7 +51,10 @@ pub(crate) struct GroupCommit {
 
 impl GroupCommit {
     /// Returns the task, and the sender of its submissions.
-    pub(crate) fn new(elections: Arc<Elections>, clock: Arc<ClusterClock>) -> (Self, mpsc::Sender<Submission>) {
+    pub(crate) fn new(
+        elections: Arc<Elections>,
+        clock: Arc<ClusterClock>,
+    ) -> (Self, mpsc::Sender<Submission>) {
         let (submissions, queue) = mpsc::channel(GROUP_BATCHES_MAX);
         let raft = elections.raft.clone();
         (Self { raft, elections, clock, queue, schedule: GroupSchedule::default() }, submissions)
@@ -60,6 +63,7 @@ impl GroupCommit {
     /// Runs until raft stops, or every sender is dropped.
     pub(crate) async fn run(mut self) {
         while let Some(group) = self.next_group().await {
+            let _turn = self.clock.turn_to_date().await;
             // A leader that is cut off refuses, so that the proposer knows and can try another.
             let holds_lease = self.elections.holds_lease();
             // openraft makes one append of the writes that it finds in its queue.

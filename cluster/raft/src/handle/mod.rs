@@ -46,6 +46,8 @@ const LEADER_WAIT: Duration = Duration::from_secs(5);
 /// One call to the leader; a membership change waits for a node to catch up.
 const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(600);
+/// Longer than the leader tries to commit a reset of log time.
+const RESET_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Tasks and threads to stop at shutdown.
 pub(crate) struct ClusterTasks {
@@ -371,6 +373,25 @@ impl ClusterHandle {
     #[must_use]
     pub fn log_time_at(&self, wall: LogTime) -> LogTime {
         LogTime(self.shared.clock.log_time_at(wall.0))
+    }
+
+    /// Sets log time back to [`Self::now`], and returns by how much. That is zero if it was not
+    /// ahead.
+    ///
+    /// # Errors
+    /// There is no leader, or the feature level is too low.
+    pub async fn reset_log_time(&self) -> Result<Duration, ChangeError> {
+        self.linearizable().await.map_err(|_| ChangeError::NoLeader)?;
+        let leader = self.leader().ok_or(ChangeError::NoLeader)?;
+        if !self.level().has(Rule::TimeReset) {
+            let reason =
+                "log time can be set back from feature level 6 on: finish the upgrade first";
+            return Err(ChangeError::Refused(reason.to_owned()));
+        }
+        let answer = self.shared.links.call(leader, Service::TimeReset, &(), RESET_TIMEOUT);
+        let back = answer.await.unwrap_or(Err(ChangeError::NoLeader))?;
+        self.linearizable().await.map_err(|_| ChangeError::NoLeader)?;
+        Ok(back)
     }
 
     /// Writes a backup: the state as this node has applied it. Blocks; call it where blocking is

@@ -18,6 +18,7 @@ use crate::{
         sums,
     },
     level::LocalLevel,
+    lineage::check::Histories,
     log::Vote,
     member::node_id,
     raft::Raft,
@@ -38,6 +39,7 @@ pub(crate) struct Checkups {
     pub(crate) mesh: Mesh,
     pub(crate) level: Arc<LocalLevel>,
     pub(crate) condition: Arc<NodeCondition>,
+    pub(crate) histories: Histories,
 }
 
 impl Checkups {
@@ -57,7 +59,8 @@ impl Checkups {
             voters,
             is_recovering: state.recovery != Recovery::Done,
             is_short_of_space: state.room.is_some_and(|room| room.is_short()),
-            sums: state.sums.to_vec(),
+            // Its entries may have the ids of others, and are no witness against those.
+            sums: if state.lost_by_cluster.is_some() { Vec::new() } else { state.sums.to_vec() },
         }
     }
 
@@ -67,7 +70,7 @@ impl Checkups {
         loop {
             single_node::park(&self.raft).await;
             sleep(LOOK_EVERY).await;
-            if self.condition.state.lock().lost_by_cluster.is_some() {
+            if self.condition.is_lost_by_cluster() {
                 // It compares with nobody, and stays as it is until its operator acts.
                 if self.mark(Marker::LostByCluster).await {
                     return;
@@ -117,7 +120,12 @@ impl Checkups {
         self.on_comparison(sums::compare(&own.sums, &others, voters.len())).await;
     }
 
-    async fn on_comparison(&self, verdict: Option<DataFault>) {
+    async fn on_comparison(&self, mut verdict: Option<DataFault>) {
+        // The rows of another history differ without being wrong, and must not be discarded.
+        if let Some(DataFault::RowsDiffer { nodes, is_outvoted }) = &mut verdict {
+            let shared = nodes.iter().map(|node| self.histories.is_shared_with(*node));
+            *is_outvoted &= join_all(shared).await.iter().all(|shared| *shared == Some(true));
+        }
         let before =
             std::mem::replace(&mut self.condition.state.lock().rows_differ, verdict.clone());
         let Some(fault) = verdict.filter(|fault| before.as_ref() != Some(fault)) else { return };
@@ -179,10 +187,15 @@ impl Checkups {
         state.empty_start = None;
     }
 
+    /// Whether raft may see the requests of a leader, as far as asking that leader tells.
+    pub(crate) async fn may_follow(&self, leader: Vote) -> bool {
+        self.may_follow_when_empty(leader).await && self.histories.admits_leader(leader).await
+    }
+
     /// False for a node that has started with an empty folder, until a leader whom a majority
     /// confirms does not count it as a voter. A deposed leader could make a majority with a voter
     /// that has forgotten its vote, or not know that it is one.
-    pub(crate) async fn may_follow_when_empty(&self, leader: Vote) -> bool {
+    async fn may_follow_when_empty(&self, leader: Vote) -> bool {
         if !self.condition.is_empty_and_unheard() {
             return true;
         }

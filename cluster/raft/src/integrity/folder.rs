@@ -14,6 +14,7 @@ use crate::{
     config::Config,
     error::{StartError, error_chain},
     file::remove_file_if_there,
+    kept_backups::{self, Occasion},
     level::{self, LevelRow},
     log::{self, EntryId, Log, LogError, LogLock, Salvage},
     member::node_id,
@@ -127,10 +128,8 @@ impl<'a> Parts<'a> {
 
         let was_discarded = Marker::read(dir)? == Marker::Discard;
         if was_discarded {
-            self.discard_all(format!(
-                "the rows differed from those of most voters, and are kept in {}/damaged",
-                store_dir(self.config).display()
-            ))?;
+            let kept = self.keep_outvoted_rows()?;
+            self.discard_all(format!("the rows differed from those of most voters, and {kept}"))?;
         }
         self.check_snapshot(cluster)?;
         self.check_log(cluster.is_some())?;
@@ -343,6 +342,18 @@ impl<'a> Parts<'a> {
         }
         self.mended.push(what);
         Ok(log)
+    }
+
+    /// Keeps rows that are about to be discarded, since they may be the last copy of something.
+    /// Returns where they are, in words.
+    fn keep_outvoted_rows(&self) -> Result<String, StartError> {
+        let set_aside = format!("are kept in {}/damaged", store_dir(self.config).display());
+        let Some(applied) = self.applied()? else { return Ok(set_aside) };
+        let occasion = Occasion::Outvoted(applied.index);
+        Ok(match kept_backups::write(&self.store, &self.config.dir, occasion) {
+            Ok(path) => format!("are kept in {}, which `stoa restore` reads", path.display()),
+            Err(error) => format!("{set_aside}; no backup could be made ({})", error_chain(&error)),
+        })
     }
 
     /// Has the node take everything from the others again.

@@ -4,7 +4,7 @@
 use std::{
     fs::{self, File},
     io::{self, BufReader},
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::Arc,
     time::Duration,
 };
@@ -24,6 +24,7 @@ use crate::{
     },
     error::error_chain,
     file::remove_dir_if_there,
+    kept_backups,
     log::quarantine_path,
     owner,
     raft::{
@@ -32,7 +33,6 @@ use crate::{
         types::LogId,
     },
     store::{Store, StoreError},
-    upgrade::BACKUP_PREFIX,
 };
 
 /// How long raft may take for each of its steps.
@@ -215,7 +215,7 @@ impl Upkeep {
         self.renew_log().await?;
 
         let dir = self.condition.dir.clone();
-        for backup in blocking(move || Ok(level_backups(&dir)?)).await? {
+        for backup in blocking(move || Ok(kept_backups::list(&dir)?)).await? {
             on_step(ReclaimStep::RemoveBackup(backup.clone()));
             // Not in steps, which would cut it short for an operator who is copying it.
             blocking(move || Ok(fs::remove_file(&backup)?)).await?;
@@ -361,30 +361,14 @@ fn check_small_files(
     };
     let mut faults: Vec<_> = rewritten.into_iter().map(mended).collect();
 
-    for path in level_backups(dir)? {
+    for path in kept_backups::list(dir)? {
         if let Err(error) = inspect(BufReader::new(File::open(&path)?)) {
             let what = format!("{} is unreadable ({})", path.display(), error_chain(&error));
-            let remedy = "Only a return to the previous program needs it: delete it.".to_owned();
+            let remedy = "The node does not need this backup: delete it.".to_owned();
             faults.push(DataFault::Damaged { what, remedy });
         }
     }
     Ok(faults)
-}
-
-/// The backups that a single node took before it raised its feature level.
-fn level_backups(dir: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut backups = Vec::new();
-    for file in fs::read_dir(dir)? {
-        let file = file?;
-        let name = file.file_name();
-        if name
-            .to_str()
-            .is_some_and(|name| name.starts_with(BACKUP_PREFIX) && name.ends_with(".backup"))
-        {
-            backups.push(file.path());
-        }
-    }
-    Ok(backups)
 }
 
 fn reaches(id: Option<LogId>, index: u64) -> bool {

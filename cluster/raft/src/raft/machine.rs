@@ -6,17 +6,17 @@
 //! ```
 //!
 //! An entry is blank, a membership, a command of the cluster itself (raise the feature level, set
-//! the cluster's id), or a batch of commands for the state machine. A *round* is the entries that
-//! are ready at once, up to [`ROUND_ENTRIES_MAX`] or the next index that 256 divides. Each command
-//! sees the writes of those before it. The [`Header`] says how far the rows are: the last entry,
-//! the membership and the log time.
+//! the cluster's id, reset log time), or a batch of commands for the state machine. A *round* is
+//! the entries that are ready at once, up to [`ROUND_ENTRIES_MAX`] or the next index that 256
+//! divides. Each command sees the writes of those before it. The [`Header`] says how far the rows
+//! are: the last entry, the membership and the log time.
 //!
 //! # Invariants
 //! - All nodes make the same rows of the same entries. So time and feature level come from the log,
-//!   and log time never goes back. A node that cannot read a command, panics over it, or is too old
-//!   for a level stops: it cannot know that the others fail too. Only the operator can skip, on
-//!   every node: what is unreadable with `--skip-entry`, and a panic with `--skip-command`. A
-//!   command that the state machine merely refuses has an ordinary outcome.
+//!   and only a reset sets log time back. A node that cannot read a command, panics over it, or is
+//!   too old for a level stops: it cannot know that the others fail too. Only the operator can
+//!   skip, on every node: what is unreadable with `--skip-entry`, and a panic with
+//!   `--skip-command`. A command that the state machine merely refuses has an ordinary outcome.
 //! - A round and its header become visible together, or not at all. So after a crash the log is
 //!   replayed from exactly where the rows are.
 //! - A round's events leave after its rows are visible, so a caller can read its own write. The
@@ -56,7 +56,7 @@ use proto::{
     cluster::ClusterIdentity,
     id::NodeId,
     level::{Level, Rule},
-    store::{Batch, Direction, ScanControl, View, after_prefix, space},
+    store::{Batch, Direction, RESTORED_AT_KEY, ScanControl, View, after_prefix, space},
     time::LogTime,
 };
 use tokio::sync::{mpsc, oneshot, watch};
@@ -71,6 +71,7 @@ use crate::{
     condition::{NodeCondition, cluster_id, sums::is_checkpoint},
     error::ProposeError,
     level::{Incompatible, LevelRow, LocalLevel},
+    lineage::{self, Lineage},
     log_time::ClusterClock,
     member::{Member, node_id},
     pending_proposals::{Leadership, PendingProposals},
@@ -182,9 +183,10 @@ pub(crate) struct ApplierParts<O> {
 
 impl<O> ApplierParts<O> {
     /// Announces the last applied entry, and records the checksum of the rows after it.
-    fn publish_applied(&self, last: Option<LogId>) {
+    fn publish_applied(&self, last: Option<LogId>, lineage: &Arc<Lineage>) {
         if let Some(last) = last {
-            self.condition.on_applied((types::id_of(last), self.store.totals().hash()));
+            let sum = (types::id_of(last), self.store.totals().hash());
+            self.condition.on_applied(sum, Arc::clone(lineage));
         }
         self.applied.send_replace(last.map(|last| last.index));
     }
@@ -195,6 +197,7 @@ struct Applier<M: StateMachine> {
     machine: M,
     parts: ApplierParts<M::Outcome>,
     shared_header: Arc<Mutex<Header>>,
+    lineage: Arc<Lineage>,
     queue: mpsc::Receiver<ApplierTask>,
 }
 
@@ -214,7 +217,7 @@ pub(crate) fn start<M: StateMachine>(
         snapshots: parts.snapshots.clone(),
     };
 
-    let mut applier = Applier { machine, parts, shared_header, queue };
+    let mut applier = Applier { machine, parts, shared_header, lineage: Arc::default(), queue };
     applier.load_from_rows()?;
     Ok((host, queue_worker::spawn("apply", time, applier)?))
 }
@@ -243,7 +246,8 @@ impl<M: StateMachine> QueueWorker for Applier<M> {
 impl<M: StateMachine> Applier<M> {
     /// Brings all that is kept in memory in line with the rows, at startup and after a snapshot.
     fn load_from_rows(&mut self) -> Result<(), StoreError> {
-        let Self { machine, parts, shared_header, .. } = self;
+        let Self { machine, parts, shared_header, lineage, .. } = self;
+        *lineage = Arc::new(parts.store.read(Lineage::read)?);
         let level = parts.store.read(LevelRow::read)?.level;
         parts.level.enter(level)?;
         if let Some(identity) = parts.store.read(cluster_id::read)? {
@@ -269,13 +273,13 @@ impl<M: StateMachine> Applier<M> {
                 return Err(parts.level.stop(Incompatible::NotSkipped(command)).into());
             }
         }
-        parts.publish_applied(shared_header.lock().last);
+        parts.publish_applied(shared_header.lock().last, lineage);
         Ok(())
     }
 
     /// Applies one round. After an error none of its events is sent.
     fn apply(&mut self, entries: Vec<RaftEntry>) -> Result<(), StoreError> {
-        let Self { machine, parts, shared_header, .. } = self;
+        let Self { machine, parts, shared_header, lineage, .. } = self;
         if let Some(error) = parts.level.incompatible() {
             return Err(io::Error::other(error).into());
         }
@@ -283,15 +287,21 @@ impl<M: StateMachine> Applier<M> {
         let mut header = shared_header.lock().clone();
         let mut level = parts.level.get();
         let live = parts.live.load(Ordering::Acquire);
+        let mut was_reset = false;
         let events = parts.store.change(|draft| {
             let mut events = Vec::new();
             for entry in entries {
                 header.last = Some(entry.log_id);
+                note_reign(draft, lineage, level, &entry)?;
                 match entry.payload {
                     EntryPayload::Blank => {}
                     EntryPayload::Membership(membership) => {
                         header.membership = StoredMembership::new(Some(entry.log_id), membership);
                         draft.take(membership_rows(&header).map_err(io::Error::other)?);
+                    }
+                    EntryPayload::Normal(reset) if reset.resets_time() => {
+                        was_reset = true;
+                        draft.take(reset_time(&mut header, reset.at));
                     }
                     EntryPayload::Normal(commands) => {
                         header.at = header.at.max(commands.at);
@@ -323,7 +333,7 @@ impl<M: StateMachine> Applier<M> {
             let identity = parts.store.read(cluster_id::read)?;
             parts.condition.state.lock().identity = identity;
         }
-        parts.publish_applied(last);
+        parts.publish_applied(last, lineage);
 
         // No entry of an earlier leader can follow this one. So proposals that went to such a
         // leader and are still pending are lost, and can safely be sent again.
@@ -334,7 +344,7 @@ impl<M: StateMachine> Applier<M> {
             // This fails only while the node is stopping.
             let _gone = parts.events.blocking_send(events);
         }
-        Ok(())
+        if was_reset { self.start_afresh() } else { Ok(()) }
     }
 
     /// Replaces all rows by a snapshot from the leader. The entries that it covers get no events,
@@ -350,16 +360,44 @@ impl<M: StateMachine> Applier<M> {
         // The file is kept only after the import, so that a node which crashes in between asks for
         // the snapshot again.
         self.parts.snapshots.keep(&file.path, &header)?;
-        let index = header.last.map(|last| last.index);
         *self.shared_header.lock() = header;
-        self.load_from_rows()?;
+        self.start_afresh()
+    }
 
+    /// Loads the state again, and has all who follow the events do the same.
+    fn start_afresh(&mut self) -> Result<(), StoreError> {
+        self.load_from_rows()?;
         if self.parts.live.load(Ordering::Acquire) {
+            let index = self.shared_header.lock().last.map(|last| last.index);
             let restored = Event::Restored { index: index.unwrap_or_default() };
             let _gone = self.parts.events.blocking_send(vec![restored]);
         }
         Ok(())
     }
+}
+
+/// Adds an entry to the lineage, which changes twice in each leadership.
+fn note_reign(
+    draft: &mut WriteBatch<'_>,
+    lineage: &mut Arc<Lineage>,
+    level: Level,
+    entry: &RaftEntry,
+) -> io::Result<()> {
+    let id = types::id_of(entry.log_id);
+    if level.has(Rule::Lineage) && !lineage.covers(id) {
+        Arc::make_mut(lineage).note(id, lineage::digest(entry));
+        draft.take(lineage.batch()?);
+    }
+    Ok(())
+}
+
+/// Sets log time back, and returns the row that makes devices drop their cursors, which hold it.
+fn reset_time(header: &mut Header, to: u64) -> Batch {
+    tracing::info!(back_s = header.at.saturating_sub(to) / 1_000, "log time was set back");
+    header.at = to;
+    let mut batch = Batch::new();
+    batch.put(RESTORED_AT_KEY.to_vec(), to.to_be_bytes().to_vec());
+    batch
 }
 
 /// Applies an entry that raises the feature level or sets the cluster's id, and returns whether it

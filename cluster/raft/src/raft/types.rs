@@ -52,6 +52,8 @@ const CLUSTER_ORIGIN: BatchId = BatchId { node: 0, incarnation: 0, batch: 0 };
 const RAISE: u8 = 0;
 /// The byte after [`CLUSTER_TAG`] in the entry that gives the cluster its id (`Rule::ClusterId`).
 const NAME: u8 = 1;
+/// The byte after [`CLUSTER_TAG`] in the entry that sets log time back (`Rule::TimeReset`).
+const TIME_RESET: u8 = 2;
 
 impl CommandBatch {
     /// The entry that raises the feature level.
@@ -81,6 +83,18 @@ impl CommandBatch {
     pub(crate) fn names(&self) -> Option<ClusterId> {
         let command = self.batch.strip_prefix(&[0; ORIGIN_BYTES])?;
         command.strip_prefix(&[18, 0, 0, 0, CLUSTER_TAG, NAME])?.try_into().ok().map(ClusterId)
+    }
+
+    /// The entry that sets log time back to `at`.
+    pub(crate) fn time_reset(at: u64) -> Self {
+        let command = Bytes::from(vec![CLUSTER_TAG, TIME_RESET]);
+        Self { at, batch: Self::encode(CLUSTER_ORIGIN, std::iter::once(&command)) }
+    }
+
+    /// Whether this is a [`Self::time_reset`].
+    pub(crate) fn resets_time(&self) -> bool {
+        let command = self.batch.strip_prefix(&[0; ORIGIN_BYTES]);
+        matches!(command, Some([2, 0, 0, 0, CLUSTER_TAG, TIME_RESET]))
     }
 
     /// The proposer's part: where it comes from, then each command with its length.

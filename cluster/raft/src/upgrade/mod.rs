@@ -3,9 +3,8 @@
 
 mod readiness;
 
-use std::{collections::BTreeMap, io, path::Path, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use background::PacedWriter;
 use futures_util::future::join_all;
 use mesh::{Mesh, Peers};
 use parking_lot::Mutex;
@@ -21,8 +20,8 @@ use crate::{
     clock,
     condition::cluster_id,
     error::error_chain,
-    file::{Unfinished, free_bytes, rename_durably},
     hello::{self, Hello},
+    kept_backups::{self, Occasion},
     level::{Incompatible, LevelRow, LocalLevel, set_hold},
     log_time::ClusterClock,
     membership::{self, ChangeError, MembershipManager},
@@ -30,8 +29,6 @@ use crate::{
     store::{Store, StoreError},
 };
 
-/// How the name of the backup before a raise begins.
-pub(crate) const BACKUP_PREFIX: &str = "before-level-";
 const POLL_EVERY: Duration = Duration::from_secs(1);
 const COMMIT_WITHIN: Duration = Duration::from_secs(10);
 const BACKUP_AGAIN_AFTER: Duration = Duration::from_secs(60);
@@ -198,7 +195,7 @@ impl Upgrader {
 
     /// Writes the entry, and returns when this node has applied it.
     pub(crate) async fn commit(&self, to: Level) -> Result<(), ChangeError> {
-        self.write(CommandBatch::raise(self.clock.log_time(), to)).await?;
+        self.write(|at| CommandBatch::raise(at, to)).await?;
         self.name_cluster().await
     }
 
@@ -207,7 +204,7 @@ impl Upgrader {
         if !self.lacks_id() {
             return Ok(());
         }
-        self.write(CommandBatch::name(self.clock.log_time(), cluster_id::draw())).await
+        self.write(|at| CommandBatch::name(at, cluster_id::draw())).await
     }
 
     fn lacks_id(&self) -> bool {
@@ -215,15 +212,26 @@ impl Upgrader {
             && matches!(self.store.read(cluster_id::read), Ok(None))
     }
 
-    async fn write(&self, entry: CommandBatch) -> Result<(), ChangeError> {
-        let written = timeout(COMMIT_WITHIN, self.raft.client_write(entry)).await;
+    async fn write(&self, entry: impl FnOnce(u64) -> CommandBatch) -> Result<(), ChangeError> {
+        let written = async {
+            let turn = self.clock.turn_to_date().await;
+            let entry = entry(self.clock.log_time());
+            drop(turn);
+            self.raft.client_write(entry).await
+        };
+        let written = timeout(COMMIT_WITHIN, written).await;
         written.map_err(|_| ChangeError::NoLeader)?.map(drop).map_err(membership::refused)
     }
 
     /// A single node has no waiting time, so this backup is its way back.
     async fn keep_backup(&self, to: Level) -> Result<(), ChangeError> {
         let (store, dir) = (self.store.clone(), self.local.dir.clone());
-        let kept = blocking(move || write_backup(&store, &dir, to)).await.map_err(|error| {
+        let kept = blocking(move || {
+            let path = kept_backups::write(&store, &dir, Occasion::BeforeLevel(to))?;
+            tracing::info!(path = %path.display(), "kept a backup for the previous program");
+            Ok(())
+        });
+        let kept = kept.await.map_err(|error| {
             tracing::warn!(error, "the feature level stays: its backup failed");
             format!("the backup before level {to} failed: {error}")
         });
@@ -237,18 +245,4 @@ async fn blocking(
 ) -> Result<(), String> {
     let done = spawn::blocking(work).await.map_err(|error| error.to_string())?;
     done.map_err(|error| error_chain(&error))
-}
-
-fn write_backup(store: &Store, dir: &Path, to: Level) -> Result<(), StoreError> {
-    // A full disk would stop the log. A backup has whole keys, so it can be twice the store's size.
-    if free_bytes(dir)? < store.disk_bytes().saturating_mul(4) {
-        return Err(io::Error::from(io::ErrorKind::StorageFull).into());
-    }
-    let path = dir.join(format!("{BACKUP_PREFIX}{to}.backup"));
-    let part = Unfinished::new(path.with_extension("part"));
-    let (file, _) = store.export(PacedWriter::create(&part.path)?, machine::header)?;
-    file.finish()?;
-    rename_durably(&part.path, &path)?;
-    tracing::info!(path = %path.display(), "kept a backup for the previous program");
-    Ok(())
 }

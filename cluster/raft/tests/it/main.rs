@@ -23,6 +23,8 @@ mod peers;
 #[cfg(test)]
 mod readiness;
 #[cfg(test)]
+mod simulated;
+#[cfg(test)]
 mod storage;
 #[cfg(test)]
 mod three;
