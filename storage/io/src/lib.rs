@@ -16,7 +16,10 @@ pub mod permissions;
 pub mod tus;
 
 pub use self::{
-    bucket::{Addressing, Bucket, ForeignBucket, Listed, ListingPage, OwnCluster, Ownership, S3},
+    bucket::{
+        Addressing, Bucket, ForeignBucket, KeptVersions, Listed, ListingPage, OwnCluster,
+        Ownership, S3, kept_versions,
+    },
     download::RangeRequest,
     hashed::Hashed,
 };

@@ -8,15 +8,18 @@ use std::{collections::BTreeSet, io, time::Duration};
 
 use futures_util::future::join_all;
 use parking_lot::Mutex;
+use platform_log::LogClient;
 use proto::{
     backoff::Backoff,
     cluster::{ClusterId, ClusterIdentity},
     error::{ErrorCode, NodeError},
     id::NodeId,
     level::Rule,
+    time::LogTime,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use state_machine::dates::rfc3339;
 use state_storage::objects::{self, ObjectId, Record};
 use storage_io::{Bucket, Ownership};
 use tokio::{
@@ -34,6 +37,9 @@ const SAMPLE_MAX: usize = 256;
 const TRUSTED_FOR: Duration = Duration::from_secs(10);
 /// The time that the status gives a bucket.
 const STAMP_WITHIN: Duration = Duration::from_secs(2);
+/// How often a bucket is asked for unfinished uploads, and the age at which none still runs.
+const UPLOADS_SWEPT_EVERY: Duration = Duration::from_hours(6);
+const UPLOAD_ABANDONED_AFTER_MS: u64 = 48 * 3_600_000;
 
 /// What a take-over has stamped.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -93,7 +99,7 @@ impl StampedBucket {
     }
 }
 
-/// Stamps folders and buckets as soon as the cluster has an id.
+/// Stamps folders and buckets as soon as the cluster has an id, and then tidies the buckets.
 pub(crate) async fn run(store: Store) {
     let log = &store.0.node.log;
     log.until_rule(Rule::ClusterId).await;
@@ -110,9 +116,28 @@ pub(crate) async fn run(store: Store) {
         })
     });
     let buckets = store.0.buckets.iter().map(|stamped| {
-        retry("a bucket was not stamped with the cluster's id", move || stamped.bucket.stamp())
+        let bucket = &stamped.bucket;
+        async move {
+            retry("a bucket was not stamped with the cluster's id", || bucket.stamp()).await;
+            keep_aborting_uploads(bucket, log).await;
+        }
     });
     tokio::join!(join_all(folders), join_all(buckets));
+}
+
+/// A node that is killed during an upload leaves its parts, which no deletion reaches.
+async fn keep_aborting_uploads(bucket: &Bucket, log: &LogClient) {
+    loop {
+        sleep(UPLOADS_SWEPT_EVERY).await;
+        let before = rfc3339(LogTime(log.now().0.saturating_sub(UPLOAD_ABANDONED_AFTER_MS)));
+        // At a bucket's root, the folders may be other programs'.
+        let is_abandoned = |name: &str, begun_at: &str| {
+            begun_at < before.as_str() && (bucket.has_folder() || !name.contains('/'))
+        };
+        if let Err(error) = bucket.abort_uploads(&is_abandoned).await {
+            tracing::debug!(%error, "abandoned uploads were not aborted");
+        }
+    }
 }
 
 async fn retry<F: Future<Output = io::Result<()>>>(failure: &str, attempt: impl Fn() -> F) {

@@ -240,8 +240,9 @@ fn known(name: &str) -> Result<(), Error> {
 
 fn unavailable(error: &io::Error) -> Error {
     tracing::warn!(%error, "the bucket of recordings does not answer");
-    let code = ErrorCode::StorageUnavailable;
-    Error::new(StatusCode::SERVICE_UNAVAILABLE, code, code.text())
+    let detail =
+        "the bucket of live.store refuses or does not answer; the node's log says what to change";
+    Error::new(StatusCode::SERVICE_UNAVAILABLE, ErrorCode::StorageUnavailable, detail)
 }
 
 pub(super) fn failed(error: &io::Error) -> Error {
@@ -263,6 +264,7 @@ pub(super) fn failed(error: &io::Error) -> Error {
         | io::ErrorKind::ResourceBusy => {
             Error::new(StatusCode::CONFLICT, ErrorCode::UnsupportedRequest, error.to_string())
         }
+        _ if Bucket::has_caused(error) => unavailable(error),
         _ => {
             tracing::error!(%error, "recording storage failed");
             Error::new(

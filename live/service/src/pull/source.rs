@@ -70,8 +70,8 @@ pub enum PullError {
     Play(#[from] PlayError),
     #[error(transparent)]
     Rtsp(#[from] RtspError),
-    #[error("{0}")]
-    Http(#[source] reqwest::Error),
+    #[error("{}", platform_outbound::explain(.0))]
+    Http(reqwest::Error),
     #[error("the server answers {0}")]
     Status(StatusCode),
     #[error("the server answers {1} for {0}")]

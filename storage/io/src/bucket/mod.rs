@@ -1,32 +1,39 @@
 //! S3 client for finished files.
 //!
-//! Codemap: `addressing` where requests name the bucket; `transport` their time limits; `listing`
-//! keys that are no paths; `stamp` which cluster may delete.
+//! Codemap: `connection` from settings to clients; `addressing` where requests name the bucket;
+//! `transport` their time limits; `signer` their checksums; `failure` their errors; `listing` keys
+//! that are no paths; `stamp` which cluster may delete; `leftovers` hidden versions and unfinished
+//! uploads; `xml` the store's answers.
 
 mod addressing;
+mod connection;
+mod failure;
+mod leftovers;
 mod listing;
+mod signer;
 mod stamp;
+#[cfg(test)]
+mod tests;
 mod transport;
+mod xml;
 
-use std::{ffi::OsString, fmt, io, ops::Range, sync::Arc, time::Duration};
+use std::{fmt, io, ops::Range, sync::Arc};
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use object_store::{
-    Attribute, Attributes, ClientOptions, ObjectMeta, ObjectStore, ObjectStoreExt as _,
-    RetryConfig,
-    aws::{AmazonS3Builder, AmazonS3ConfigKey},
-    buffered::BufWriter,
+    Attribute, Attributes, ObjectMeta, ObjectStore, ObjectStoreExt as _, buffered::BufWriter,
     path::Path as Key,
 };
 use serde::{Deserialize, Serialize};
 
-use self::transport::Connector;
 pub use self::{
     addressing::Addressing,
+    leftovers::{KeptVersions, kept_versions},
     listing::ListingPage,
     stamp::{ForeignBucket, OwnCluster, Ownership},
 };
+use self::{connection::Connection, failure::StoreError};
 
 /// Bytes sent at once, at least.
 const PART_BYTES: usize = 8 * 1024 * 1024;
@@ -36,8 +43,6 @@ const PARTS_OF_ONE_MAX: u64 = 9_000;
 const PARTS_MAX: usize = 2;
 /// Bytes read at once, so that no request stays open while a slow reader takes its answer.
 const READ_BYTES: u64 = 2 * 1024 * 1024;
-/// A failed request is retried for this long; then the caller gets the error.
-const TRIED_FOR: Duration = Duration::from_secs(20);
 
 /// Where finished files are copied to.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,11 +83,11 @@ impl fmt::Debug for S3 {
 #[derive(Clone, Debug)]
 pub struct Bucket {
     objects: Arc<dyn ObjectStore>,
+    connection: Arc<Connection>,
     bucket: String,
     folder: String,
     has_exact_keys: bool,
-    /// Whether files may lie below a folder of the bucket's name. A client that names the bucket
-    /// in the path, although the endpoint is the bucket's own host, stores them there.
+    /// See [`Connection::may_have_nested_keys`]. Exact keys never are.
     may_have_nested_keys: bool,
     /// `None`: it holds no files of a cluster, and its stamp is not heeded.
     cluster: Option<OwnCluster>,
@@ -106,9 +111,13 @@ impl Bucket {
     /// trying again does not help.
     #[must_use]
     pub fn is_refusal(error: &io::Error) -> bool {
-        use object_store::Error::{NotFound, PermissionDenied, Unauthenticated};
-        let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
-        matches!(cause, Some(NotFound { .. } | PermissionDenied { .. } | Unauthenticated { .. }))
+        matches!(StoreError::status_of(error), Some(401 | 403 | 404))
+    }
+
+    /// Whether an error is one of a store, or of the way to it, and not of a local file.
+    #[must_use]
+    pub fn has_caused(error: &io::Error) -> bool {
+        error.get_ref().is_some_and(|cause| cause.is::<StoreError>())
     }
 
     /// Prepares requests; none is made.
@@ -116,44 +125,14 @@ impl Bucket {
     /// # Errors
     /// The S3 configuration is invalid.
     pub fn open(s3: &S3) -> io::Result<Self> {
-        let retry = RetryConfig { retry_timeout: TRIED_FOR, ..RetryConfig::default() };
-        let builder = environment(s3, std::env::vars_os()).with_bucket_name(&s3.bucket);
-        let mut builder = builder
-            .with_retry(retry)
-            .with_http_connector(Connector { bucket: s3.bucket.clone() })
-            // Files are deleted one by one, and not every store has the call for many.
-            .with_disable_bulk_delete(true);
-        if !s3.region.is_empty() {
-            builder = builder.with_region(&s3.region);
-        }
-        if !s3.access_key.is_empty() {
-            builder = builder.with_access_key_id(&s3.access_key);
-            builder = builder.with_secret_access_key(&s3.secret_key);
-        }
-        if !s3.endpoint.is_empty() {
-            // Without encryption only if the URL says so.
-            let is_plain = s3.endpoint.starts_with("http://");
-            builder = builder.with_endpoint(&s3.endpoint).with_allow_http(is_plain);
-        }
-
-        let endpoint = [AmazonS3ConfigKey::S3Endpoint, AmazonS3ConfigKey::Endpoint]
-            .iter()
-            .find_map(|key| builder.get_config_value(key))
-            .unwrap_or_default();
-        let bucket_url = s3.addressing.bucket_url(&endpoint, &s3.bucket);
-        if let Some(url) = &bucket_url {
-            builder = builder.with_config(AmazonS3ConfigKey::S3Endpoint, url);
-        }
-        if bucket_url.is_some() || s3.addressing != Addressing::Auto {
-            builder = builder.with_virtual_hosted_style_request(s3.addressing != Addressing::Path);
-        }
-
+        let (connection, objects) = Connection::open(s3, &std::env::vars_os().collect::<Vec<_>>())?;
         Ok(Self {
-            objects: Arc::new(builder.build().map_err(io::Error::other)?),
+            objects: Arc::new(objects),
+            may_have_nested_keys: connection.may_have_nested_keys,
+            connection: Arc::new(connection),
             bucket: s3.bucket.clone(),
             folder: s3.folder.clone(),
             has_exact_keys: false,
-            may_have_nested_keys: bucket_url.as_deref() == Some(endpoint.trim_end_matches('/')),
             cluster: None,
         })
     }
@@ -178,10 +157,28 @@ impl Bucket {
         !self.folder.trim_matches('/').is_empty()
     }
 
+    /// The host and port of its store.
+    #[must_use]
+    pub fn host(&self) -> &str {
+        &self.connection.wording.host
+    }
+
     fn key(&self, name: &str) -> Key {
         let key = format!("{}/{name}", self.folder);
         let exact = Key::parse(&key).ok().filter(|_| self.has_exact_keys);
         exact.unwrap_or_else(|| Key::from(key))
+    }
+
+    /// A key without the bucket's folder.
+    fn name_of<'k>(&self, key: &'k str) -> &'k str {
+        // The folder as keys have it, which may differ from how it is configured.
+        let folder = self.key("");
+        key.strip_prefix(folder.as_ref()).unwrap_or(key).trim_start_matches('/')
+    }
+
+    /// Every error of the library leaves through here.
+    fn explain(&self, error: impl Into<io::Error>) -> io::Error {
+        self.connection.wording.explain(error.into())
     }
 
     fn nested_key(&self, name: &str) -> Option<Key> {
@@ -196,20 +193,16 @@ impl Bucket {
     {
         let (first, nested_key) = match (request(self.key(name)).await, self.nested_key(name)) {
             (Err(error), Some(key)) if may_be_absent(&error) => (error, key),
-            (result, _) => return Ok(result?),
+            (result, _) => return result.map_err(|error| self.explain(error)),
         };
 
         let found = request(nested_key).await;
-        Ok(found.map_err(|error| if may_be_absent(&error) { first } else { error })?)
+        found.map_err(|error| self.explain(if may_be_absent(&error) { first } else { error }))
     }
 
     fn listed(&self, meta: ObjectMeta) -> Listed {
-        let key = meta.location.as_ref();
-        // The folder as keys have it, which may differ from how it is configured.
-        let folder = self.key("");
-        let name = key.strip_prefix(folder.as_ref()).unwrap_or(key).trim_start_matches('/');
         Listed {
-            name: name.to_owned(),
+            name: self.name_of(meta.location.as_ref()).to_owned(),
             bytes: meta.size,
             modified_ms: meta.last_modified.timestamp_millis().try_into().unwrap_or(0),
             tag: meta.e_tag.unwrap_or_default(),
@@ -221,7 +214,8 @@ impl Bucket {
     /// # Errors
     /// As [`Self::len`].
     pub async fn describe(&self, name: &str) -> io::Result<Listed> {
-        Ok(self.listed(self.objects.head(&self.key(name)).await?))
+        let meta = self.objects.head(&self.key(name)).await;
+        Ok(self.listed(meta.map_err(|error| self.explain(error))?))
     }
 
     /// Up to `limit` files below a folder, at any depth, whose names come after `after`.
@@ -233,7 +227,8 @@ impl Bucket {
             "" => self.objects.list(Some(&self.key(folder))),
             after => self.objects.list_with_offset(Some(&self.key(folder)), &self.key(after)),
         };
-        Ok(all.take(limit).map_ok(|meta| self.listed(meta)).try_collect().await?)
+        let listed = all.take(limit).map_ok(|meta| self.listed(meta));
+        listed.try_collect().await.map_err(|error| self.explain(error))
     }
 
     /// The location of a file, for users and other programs.
@@ -267,8 +262,8 @@ impl Bucket {
     pub async fn put_bytes(&self, name: &str, bytes: Bytes, mime: &str) -> io::Result<()> {
         let mut attributes = Attributes::new();
         attributes.insert(Attribute::ContentType, mime.to_owned().into());
-        self.objects.put_opts(&self.key(name), bytes.into(), attributes.into()).await?;
-        Ok(())
+        let put = self.objects.put_opts(&self.key(name), bytes.into(), attributes.into()).await;
+        put.map(drop).map_err(|error| self.explain(error))
     }
 
     async fn put_with(
@@ -284,10 +279,10 @@ impl Bucket {
         if let Err(error) = tokio::io::copy(&mut file, &mut writer).await {
             // The parts that were sent would be paid for.
             let _ = writer.abort().await;
-            return Err(error);
+            return Err(self.explain(error));
         }
         // Takes them back by itself when it fails; to abort after it would panic.
-        tokio::io::AsyncWriteExt::shutdown(&mut writer).await
+        tokio::io::AsyncWriteExt::shutdown(&mut writer).await.map_err(|error| self.explain(error))
     }
 
     /// How long a file is, in bytes.
@@ -337,24 +332,29 @@ impl Bucket {
         self.find(name, |key| async move { self.objects.get_range(&key, start..end).await }).await
     }
 
-    /// Deletes a file, if it is there.
+    /// Deletes a file, if it is there. A cluster's own file goes with all its versions, as far as
+    /// the store allows: see [`kept_versions`].
     ///
     /// # Errors
     /// The store does not answer, or as [`Self::check_deletable`].
     pub async fn delete(&self, name: &str) -> io::Result<()> {
         self.check_deletable().await?;
 
-        match self.objects.delete(&self.key(name)).await {
+        let key = self.key(name);
+        match self.objects.delete(&key).await {
             // Stores differ in what they answer for a key that they do not have.
             Ok(()) | Err(object_store::Error::NotFound { .. }) => {}
-            Err(error) => return Err(error.into()),
+            Err(error) => return Err(self.explain(error)),
         }
 
-        let Some(nested_key) = self.nested_key(name) else { return Ok(()) };
-        match self.objects.delete(&nested_key).await {
-            Err(error) if !may_be_absent(&error) => Err(error.into()),
-            _ => Ok(()),
+        if let Some(nested_key) = self.nested_key(name) {
+            match self.objects.delete(&nested_key).await {
+                Ok(()) => self.free_deleted(nested_key.as_ref()).await?,
+                Err(error) if may_be_absent(&error) => {}
+                Err(error) => return Err(self.explain(error)),
+            }
         }
+        self.free_deleted(key.as_ref()).await
     }
 
     /// Names and lengths of up to `limit` files, in order, whose names begin with `prefix`, come
@@ -396,7 +396,7 @@ impl Bucket {
                 let is_meant = is_wanted(name) && name.starts_with(prefix) && name.as_str() > after;
                 std::future::ready(is_meant)
             });
-        Ok(found.take(limit).try_collect().await?)
+        found.take(limit).try_collect().await.map_err(|error| self.explain(error))
     }
 }
 
@@ -410,118 +410,4 @@ const fn may_be_absent(error: &object_store::Error) -> bool {
 /// How many bytes of a file of `len` are sent at once.
 fn part_bytes(len: u64) -> usize {
     usize::try_from(len / PARTS_OF_ONE_MAX).unwrap_or(usize::MAX).max(PART_BYTES)
-}
-
-/// What the `AWS_` variables say; no file of `~/.aws` is read. With keys of one's own nothing
-/// counts that belongs to others: a session token, or the address of another store.
-fn environment(s3: &S3, variables: impl Iterator<Item = (OsString, OsString)>) -> AmazonS3Builder {
-    let is_others = |key: &AmazonS3ConfigKey| match key {
-        AmazonS3ConfigKey::Token => !s3.access_key.is_empty(),
-        AmazonS3ConfigKey::Endpoint | AmazonS3ConfigKey::S3Endpoint => {
-            !s3.access_key.is_empty() || !s3.endpoint.is_empty()
-        }
-        _ => false,
-    };
-    let said = variables.filter_map(|(name, value)| {
-        let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
-        let key: AmazonS3ConfigKey = name.to_ascii_lowercase().parse().ok()?;
-        Some((key, value.into_string().ok()?))
-    });
-    let said = said.filter(|(key, _)| !is_others(key));
-
-    // The library limits a request as a whole, which a slow line exceeds.
-    let options = ClientOptions::new().with_timeout_disabled();
-    let builder = AmazonS3Builder::new().with_client_options(options);
-    said.fold(builder, |builder, (key, value)| builder.with_config(key, value))
-}
-
-#[cfg(test)]
-mod tests {
-    use axum::http::{StatusCode, Uri};
-
-    use super::*;
-
-    #[tokio::test]
-    async fn limited_rights_neither_hide_a_nested_file_nor_fail_a_deletion() {
-        let store = axum::Router::new().fallback(|uri: Uri| async move {
-            match uri.path() {
-                "/calls/new" | "/127/calls/old" => (StatusCode::OK, "bytes"),
-                "/calls/lost" => (StatusCode::NOT_FOUND, ""),
-                // A failure that the client does not retry, unlike 503.
-                "/calls/failing" => (StatusCode::BAD_REQUEST, ""),
-                _ => (StatusCode::FORBIDDEN, ""),
-            }
-        });
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        // With this name, the address is the bucket's own host.
-        let s3 = S3 {
-            bucket: "127".into(),
-            endpoint: format!("http://{}", listener.local_addr().unwrap()),
-            addressing: Addressing::Host,
-            folder: "calls".into(),
-            access_key: "id".into(),
-            secret_key: "secret".into(),
-            ..S3::default()
-        };
-        tokio::spawn(async move { axum::serve(listener, store).await });
-        let bucket = Bucket::open(&s3).unwrap();
-
-        assert_eq!(bucket.len("old").await.unwrap(), 5);
-        assert_eq!(bucket.len("lost").await.unwrap_err().kind(), io::ErrorKind::NotFound);
-        for (name, bytes) in [("new", Some(5)), ("lost", None), ("forbidden", None)] {
-            assert_eq!(bucket.len_if_visible(name).await.unwrap(), bytes, "{name}");
-        }
-        assert!(bucket.len_if_visible("failing").await.is_err());
-        bucket.delete("new").await.unwrap();
-        assert!(bucket.delete("forbidden").await.is_err());
-    }
-
-    #[test]
-    fn keys_of_ones_own_are_not_mixed_with_a_session_of_the_environment() {
-        let said = || {
-            [
-                ("AWS_SESSION_TOKEN", "of somebody's shell"),
-                ("AWS_ENDPOINT_URL", "https://other.example"),
-                ("AWS_REGION", "eu-central-1"),
-            ]
-            .map(|(name, value)| (name.into(), value.into()))
-            .into_iter()
-        };
-        let value = |s3: &S3, key| environment(s3, said()).get_config_value(&key);
-        let own = S3 { access_key: "id".into(), secret_key: "secret".into(), ..S3::default() };
-        assert_eq!(value(&own, AmazonS3ConfigKey::Token), None);
-        assert_eq!(value(&own, AmazonS3ConfigKey::Endpoint), None);
-        assert_eq!(value(&own, AmazonS3ConfigKey::Region).as_deref(), Some("eu-central-1"));
-        let none = S3::default();
-        assert!(value(&none, AmazonS3ConfigKey::Token).is_some());
-        assert!(value(&none, AmazonS3ConfigKey::Endpoint).is_some());
-    }
-
-    #[test]
-    fn a_listed_file_has_its_own_name_however_the_folder_is_written() {
-        for folder in ["", "calls", "/calls/", "a//b", "aufnahmen-ü"] {
-            let s3 = S3 { bucket: "b".into(), folder: folder.into(), ..S3::default() };
-            let bucket = Bucket::open(&s3).unwrap();
-            let meta = ObjectMeta {
-                location: bucket.key("talk.mp4"),
-                last_modified: std::time::UNIX_EPOCH.into(),
-                size: 1,
-                e_tag: None,
-                version: None,
-            };
-            assert_eq!(bucket.listed(meta).name, "talk.mp4", "{folder}");
-
-            let exact = bucket.location("talk.mp4").replace("talk", "a/ü #1");
-            assert_eq!(bucket.with_exact_names().location("a/ü #1.mp4"), exact);
-        }
-    }
-
-    #[test]
-    fn no_file_has_more_parts_than_a_store_takes() {
-        for gigabytes in [1_u64, 78, 500, 5_000] {
-            let len = gigabytes << 30;
-            assert!(len.div_ceil(part_bytes(len) as u64) < 10_000, "{gigabytes} GiB");
-        }
-        assert_eq!(part_bytes(1), PART_BYTES);
-    }
 }

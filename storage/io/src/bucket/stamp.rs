@@ -75,7 +75,7 @@ impl Bucket {
         let stamp = match read.await {
             Err(object_store::Error::NotFound { .. }) => return Ok(Ownership::Unstamped),
             Err(object_store::Error::PermissionDenied { .. }) => return Ok(Ownership::Unreadable),
-            stamp => stamp?,
+            stamp => stamp.map_err(|error| self.explain(error))?,
         };
 
         let owner = String::from_utf8_lossy(&stamp).trim().parse().ok();
@@ -94,7 +94,9 @@ impl Bucket {
         match self.ownership().await? {
             Ownership::Own | Ownership::Foreign(_) => return Ok(()),
             // A store that ignores the condition below would replace a stamp that nobody has seen.
-            Ownership::Unreadable => self.check_readable().await?,
+            Ownership::Unreadable => {
+                self.check_readable().await.map_err(|error| self.explain(error))?;
+            }
             Ownership::Unstamped => {}
         }
 
@@ -102,9 +104,9 @@ impl Bucket {
             Ok(()) | Err(object_store::Error::AlreadyExists { .. }) => Ok(()),
             // Not every store has conditional writes.
             Err(_) if self.ownership().await? == Ownership::Unstamped => {
-                Ok(self.write_stamp(id, PutMode::Overwrite).await?)
+                self.write_stamp(id, PutMode::Overwrite).await.map_err(|error| self.explain(error))
             }
-            Err(error) => Err(error.into()),
+            Err(error) => Err(self.explain(error)),
         }
     }
 
@@ -114,7 +116,7 @@ impl Bucket {
     /// The cluster has no id, or the store does not answer or refuses.
     pub async fn take_over(&self) -> io::Result<()> {
         let id = self.own_id().ok_or_else(|| io::Error::other("the cluster has no id yet"))?;
-        Ok(self.write_stamp(id, PutMode::Overwrite).await?)
+        self.write_stamp(id, PutMode::Overwrite).await.map_err(|error| self.explain(error))
     }
 
     /// Checks that this cluster may delete in the folder. The stamp is read each time, because

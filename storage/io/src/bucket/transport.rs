@@ -1,9 +1,14 @@
-//! The HTTP client under `object_store`: time limits that suit slow lines, and readable listings.
+//! The HTTP client under `object_store`: time limits that suit slow lines, readable listings,
+//! checksums, and no write in the trial of a restore.
 
 use std::{
     collections::BTreeSet,
     io,
     pin::Pin,
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     task::{Context, Poll, ready},
     time::Duration,
 };
@@ -11,7 +16,10 @@ use std::{
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
-use hyper::body::{Body, Frame, SizeHint};
+use hyper::{
+    Method,
+    body::{Body, Frame, SizeHint},
+};
 use object_store::{
     ClientConfigKey, ClientOptions,
     client::{
@@ -22,7 +30,10 @@ use object_store::{
 use parking_lot::Mutex;
 use tokio::time::{Sleep, sleep, timeout};
 
-use super::listing::ListingPage;
+use super::{
+    listing::ListingPage,
+    signer::{Signer, unsent},
+};
 
 /// How long a store may be silent before its answer, and within it.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
@@ -38,27 +49,60 @@ const LOGGED_KEYS_MAX: usize = 100;
 const KEY_CHARS_MAX: usize = 1_024;
 
 /// Makes the clients of one bucket.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Connector {
-    pub(super) bucket: String,
+    bucket: String,
+    last: Arc<Mutex<Option<StoreClient>>>,
+}
+
+/// A client, and what it shares with its bucket.
+#[derive(Debug)]
+pub(super) struct StoreClient {
+    pub(super) client: HttpClient,
+    pub(super) session: Arc<Session>,
+}
+
+/// What a bucket shares with its client.
+#[derive(Debug, Default)]
+pub(super) struct Session {
+    /// The clients that fetch a role's keys have none, and their requests pass as they are.
+    pub(super) signer: OnceLock<Signer>,
+    /// Whether the store has answered a deletion by hiding the file.
+    pub(super) has_versions: AtomicBool,
+}
+
+impl Connector {
+    pub(super) fn new(bucket: &str) -> Self {
+        Self { bucket: bucket.to_owned(), last: Arc::default() }
+    }
+
+    /// The client for the store itself, which the library makes after those for a role's keys.
+    pub(super) fn last(&self) -> Option<StoreClient> {
+        self.last.lock().take()
+    }
 }
 
 impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
         // An operator's `AWS_TIMEOUT` is then the only limit.
         let has_timeout = options.get_config_value(&ClientConfigKey::Timeout).is_some();
-        Ok(HttpClient::new(Transport {
+        let session = Arc::<Session>::default();
+        let client = HttpClient::new(Transport {
             client: ReqwestConnector::default().connect(options)?,
+            session: Arc::clone(&session),
             silence_max: if has_timeout { Duration::MAX } else { SILENCE_MAX },
             bucket: self.bucket.clone(),
             logged_keys: Mutex::default(),
-        }))
+        });
+        *self.last.lock() = Some(StoreClient { client: client.clone(), session });
+        Ok(client)
     }
 }
 
 #[derive(Debug)]
 struct Transport {
     client: HttpClient,
+    session: Arc<Session>,
     silence_max: Duration,
     bucket: String,
     /// A watched folder is listed again and again, and each skipped key is logged once.
@@ -67,7 +111,15 @@ struct Transport {
 
 #[async_trait]
 impl HttpService for Transport {
-    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+    async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        if let Some(signer) = self.session.signer.get().filter(|_| !request.method().is_safe()) {
+            platform_outbound::trial::check().map_err(unsent)?;
+            if request.method() == Method::PUT {
+                signer.add_checksum(&mut request).await?;
+            }
+        }
+
+        let is_deletion = request.method() == Method::DELETE;
         let query = request.uri().query().unwrap_or_default();
         let is_listing = query.split('&').any(|pair| pair == "list-type=2");
         let upload_s = request.body().content_length() as u64 / UPLOAD_BYTES_PER_S_MIN;
@@ -75,6 +127,11 @@ impl HttpService for Transport {
 
         let response = timeout(answer_within, self.client.execute(request)).await;
         let (head, body) = response.map_err(|_| timed_out())??.into_parts();
+        let version = head.headers.get("x-amz-version-id").filter(|id| *id != "null");
+        let marker = head.headers.get("x-amz-delete-marker").filter(|is| *is == "true");
+        if is_deletion && version.or(marker).is_some() {
+            self.session.has_versions.store(true, Ordering::Relaxed);
+        }
 
         let timer = Box::pin(sleep(self.silence_max));
         let mut body =
@@ -88,17 +145,7 @@ impl HttpService for Transport {
 
 impl Transport {
     async fn filter_listing(&self, body: HttpResponseBody) -> Result<HttpResponseBody, HttpError> {
-        let mut xml = Vec::new();
-        let mut chunks = body.bytes_stream();
-        while let Some(chunk) = chunks.try_next().await? {
-            xml.extend_from_slice(&chunk);
-            if xml.len() > LISTING_BYTES_MAX {
-                let cause = io::Error::other("a page of the listing is too long");
-                return Err(HttpError::new(HttpErrorKind::Decode, cause));
-            }
-        }
-
-        let page = ListingPage::filter(&String::from_utf8_lossy(&xml));
+        let page = ListingPage::filter(&read_answer(body).await?);
         let mut logged_keys = self.logged_keys.lock();
         for key in &page.skipped_keys {
             let key: String = key.chars().take(KEY_CHARS_MAX).collect();
@@ -112,6 +159,20 @@ impl Transport {
         }
         Ok(page.xml.into())
     }
+}
+
+/// The text of an answer that is no file.
+pub(super) async fn read_answer(body: HttpResponseBody) -> Result<String, HttpError> {
+    let mut xml = Vec::new();
+    let mut chunks = body.bytes_stream();
+    while let Some(chunk) = chunks.try_next().await? {
+        xml.extend_from_slice(&chunk);
+        if xml.len() > LISTING_BYTES_MAX {
+            let cause = io::Error::other("a page of the listing is too long");
+            return Err(HttpError::new(HttpErrorKind::Decode, cause));
+        }
+    }
+    Ok(String::from_utf8_lossy(&xml).into_owned())
 }
 
 /// An answer's body that may be slow, and fails when it stalls.
@@ -197,6 +258,7 @@ mod tests {
         let pauses = pauses_s.iter().copied().map(Duration::from_secs).collect();
         let transport = Transport {
             client: HttpClient::new(SlowStore { delay: Duration::from_secs(delay_s), pauses }),
+            session: Arc::default(),
             silence_max: SILENCE_MAX,
             bucket: String::new(),
             logged_keys: Mutex::default(),

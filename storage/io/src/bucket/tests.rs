@@ -1,0 +1,284 @@
+//! Buckets against a stand-in that has versions, Object Lock and unfinished uploads.
+
+use std::{collections::BTreeMap, io, sync::Arc};
+
+use axum::{
+    extract::{DefaultBodyLimit, Query, State},
+    http::{HeaderMap, Method, StatusCode, Uri},
+    response::{IntoResponse as _, Response},
+};
+use base64::{Engine as _, prelude::BASE64_STANDARD};
+use bytes::Bytes;
+use md5::{Digest as _, Md5};
+use object_store::ObjectMeta;
+use parking_lot::Mutex;
+
+use super::{Addressing, Bucket, OwnCluster, PART_BYTES, S3, kept_versions, part_bytes};
+
+#[derive(Default)]
+struct Store {
+    /// The key, the id and the size of each version, the oldest first. A marker has no size.
+    versions: Vec<(String, usize, Option<usize>)>,
+    last_id: usize,
+    is_locked: bool,
+    lifecycle: &'static str,
+    uploads: Vec<&'static str>,
+}
+
+impl Store {
+    fn add(&mut self, key: &str, bytes: Option<usize>) {
+        self.last_id += 1;
+        self.versions.push((key.to_owned(), self.last_id, bytes));
+    }
+
+    /// One entry a page, so that every listing has to go on.
+    fn page(&self, query: &BTreeMap<String, String>) -> String {
+        let after = query.get("version-id-marker").map_or(0, |id| id.parse().unwrap());
+        let mut rest = self.versions.iter().filter(|one| one.1 > after);
+        let Some((key, id, bytes)) = rest.find(|one| one.0.starts_with(&query["prefix"])) else {
+            return "<IsTruncated>false</IsTruncated>".into();
+        };
+        let is_latest = !rest.any(|later| later.0 == *key);
+        let (tag, bytes) = bytes.map_or(("DeleteMarker", 0), |bytes| ("Version", bytes));
+        format!(
+            "<IsTruncated>true</IsTruncated><NextKeyMarker>{key}</NextKeyMarker>\
+             <NextVersionIdMarker>{id}</NextVersionIdMarker><{tag}><Key>{key}</Key>\
+             <VersionId>{id}</VersionId><IsLatest>{is_latest}</IsLatest><Size>{bytes}</Size></{tag}>"
+        )
+    }
+
+    fn keys(&self) -> Vec<&str> {
+        self.versions.iter().map(|one| one.0.as_str()).collect()
+    }
+}
+
+async fn answer(
+    State(store): State<Arc<Mutex<Store>>>,
+    Query(query): Query<BTreeMap<String, String>>,
+    method: Method,
+    uri: Uri,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    let mut store = store.lock();
+    let key = uri.path().trim_start_matches("/safe/");
+    let has = |name: &str| query.contains_key(name);
+    match method.as_str() {
+        "PUT" => {
+            let md5 = BASE64_STANDARD.encode(Md5::digest(&body));
+            let is_signed = headers["authorization"].to_str().unwrap().contains("content-md5;");
+            let is_modern = headers.keys().any(|name| name.as_str().starts_with("x-amz-checksum"));
+            if headers.get("content-md5").is_none_or(|sent| *sent != md5) || !is_signed || is_modern
+            {
+                return StatusCode::BAD_REQUEST.into_response();
+            }
+            store.add(key, Some(body.len()));
+            [("etag", "\"1\"")].into_response()
+        }
+        "POST" => "<Result><UploadId>1</UploadId><ETag>1</ETag></Result>".into_response(),
+        "DELETE" if has("uploadId") => store.uploads.retain(|other| *other != key).into_response(),
+        "DELETE" if has("versionId") => {
+            let at = store.versions.iter().position(|one| one.1.to_string() == query["versionId"]);
+            if store.is_locked && store.versions[at.unwrap()].2.is_some() {
+                let refusal = "<Code>AccessDenied</Code><Message>It is locked.</Message>";
+                return (StatusCode::FORBIDDEN, refusal).into_response();
+            }
+            store.versions.remove(at.unwrap());
+            StatusCode::NO_CONTENT.into_response()
+        }
+        "DELETE" => {
+            store.add(key, None);
+            [("x-amz-delete-marker", "true")].into_response()
+        }
+        _ if has("versions") => store.page(&query).into_response(),
+        _ if has("lifecycle") => store.lifecycle.into_response(),
+        _ if has("uploads") => {
+            let fields = "<UploadId>1</UploadId><Initiated>2027</Initiated>";
+            let entry = |key| format!("<Upload><Key>{key}</Key>{fields}</Upload>");
+            store.uploads.iter().map(entry).collect::<Vec<_>>().concat().into_response()
+        }
+        _ => StatusCode::NOT_FOUND.into_response(),
+    }
+}
+
+async fn bucket_at(router: axum::Router, folder: &str) -> Bucket {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let s3 = S3 {
+        endpoint: format!("http://{}", listener.local_addr().unwrap()),
+        region: "here".into(),
+        bucket: "safe".into(),
+        folder: folder.into(),
+        access_key: "id".into(),
+        secret_key: "secret".into(),
+        ..S3::default()
+    };
+    tokio::spawn(async move { axum::serve(listener, router).await });
+    Bucket::open(&s3).unwrap()
+}
+
+async fn versioned(folder: &str) -> (Bucket, Arc<Mutex<Store>>) {
+    let store = Arc::new(Mutex::new(Store::default()));
+    let router = axum::Router::new().fallback(answer).layer(DefaultBodyLimit::disable());
+    (bucket_at(router.with_state(Arc::clone(&store)), folder).await, store)
+}
+
+async fn put(bucket: &Bucket, names: &[&str]) {
+    for name in names {
+        bucket.put_bytes(name, "bytes".into(), "text/plain").await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn every_write_and_every_part_has_the_signed_checksum_that_all_stores_know() {
+    let (bucket, store) = versioned("parts").await;
+    put(&bucket, &["small"]).await;
+    let large = tempfile::tempfile().unwrap();
+    large.set_len(PART_BYTES as u64 + 1).unwrap();
+    bucket.put("large", large.into()).await.unwrap();
+    assert_eq!(store.lock().keys(), ["parts/small", "parts/large", "parts/large"]);
+}
+
+#[tokio::test]
+async fn deleting_a_file_of_the_cluster_frees_all_its_versions_and_no_others() {
+    let (foreign, store) = versioned("own").await;
+    let own = foreign.clone().used_by(OwnCluster::new(|| None));
+    put(&own, &["talk", "talk", "talk-2", "talk-2"]).await;
+    own.delete("talk").await.unwrap();
+    assert_eq!(store.lock().keys(), ["own/talk-2"; 2]);
+
+    foreign.delete("talk-2").await.unwrap();
+    assert_eq!(store.lock().keys(), ["own/talk-2"; 3]);
+}
+
+#[tokio::test]
+async fn a_locked_version_stays_hidden_and_is_told_until_a_rule_expires_it() {
+    let (bucket, store) = versioned("locked").await;
+    let bucket = bucket.used_by(OwnCluster::new(|| None));
+    let told = || kept_versions().into_iter().find(|kept| kept.location == "s3://safe/locked");
+    store.lock().is_locked = true;
+    put(&bucket, &["one", "two"]).await;
+
+    bucket.delete("one").await.unwrap();
+    assert_eq!(store.lock().keys(), ["locked/one", "locked/two", "locked/one"]);
+    let kept = told().unwrap();
+    assert!(kept.bytes == Some(5) && kept.cause.ends_with("locked.\" (AccessDenied)"), "{kept:?}");
+
+    store.lock().lifecycle = "<Rule><Status>Enabled</Status><Prefix>locked/</Prefix>\
+        <NoncurrentVersionExpiration></NoncurrentVersionExpiration></Rule>";
+    bucket.delete("two").await.unwrap();
+    assert_eq!(told(), None);
+}
+
+#[tokio::test]
+async fn a_sweep_spares_current_files_and_whatever_is_not_its_own() {
+    let (bucket, store) = versioned("swept").await;
+    put(&bucket, &["rows/kept", "rows/kept", "rows/old", "rows/theirs", "other"]).await;
+    for name in ["rows/old", "rows/theirs", "other"] {
+        bucket.delete(name).await.unwrap();
+    }
+    let kept = bucket.free_versions(&["rows"], |name| name != "rows/theirs").await.unwrap();
+    assert_eq!(kept, None);
+    let left = ["rows/kept", "rows/theirs", "other", "rows/theirs", "other"];
+    assert_eq!(store.lock().keys(), left.map(|name| format!("swept/{name}")));
+
+    store.lock().uploads = vec!["swept/killed", "swept/running", "swept-2/killed"];
+    assert_eq!(bucket.abort_uploads(&|name, _| name.ends_with("killed")).await.unwrap(), 1);
+    assert_eq!(store.lock().uploads, ["swept/running", "swept-2/killed"]);
+}
+
+#[tokio::test]
+async fn a_refusal_is_one_line_that_says_what_to_change() {
+    for (status, code, remedy) in [
+        (403, "InvalidAccessKeyId", "correct access_key, or the endpoint"),
+        (403, "SignatureDoesNotMatch", "correct secret_key"),
+        (403, "RequestTimeTooSkewed", "correct the clock"),
+        (403, "AccessDenied", "let the key list, read, write and delete there"),
+        (404, "NoSuchBucket", "correct its name, or create it"),
+        (400, "AuthorizationHeaderMalformed", "set region to there"),
+        (301, "PermanentRedirect", "set region to that of the bucket"),
+        (405, "", "check the endpoint and the region"),
+    ] {
+        let fields =
+            format!("<Code>{code}</Code><Message>No,\nno.</Message><Region>there</Region>");
+        let body =
+            if code.is_empty() { "<html>".into() } else { format!("<Error>{fields}</Error>") };
+        let refuse =
+            move || std::future::ready((StatusCode::from_u16(status).unwrap(), body.clone()));
+        let bucket = bucket_at(axum::Router::new().fallback(refuse), "").await;
+
+        let errors = [
+            bucket.put("file", tempfile::tempfile().unwrap().into()).await.unwrap_err(),
+            bucket.list("", "", 1).await.unwrap_err(),
+            bucket.read_range("file", 0..1).await.unwrap_err(),
+        ];
+        for error in errors {
+            let line = error.to_string();
+            assert!(line.ends_with(remedy) && !line.contains(['<', '\n']), "{line}");
+            assert!(std::error::Error::source(&error).is_none(), "{line}");
+            assert_eq!(Bucket::is_refusal(&error), matches!(status, 403 | 404), "{line}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn limited_rights_neither_hide_a_nested_file_nor_fail_a_deletion() {
+    let store = axum::Router::new().fallback(|uri: Uri| async move {
+        match uri.path() {
+            "/calls/new" | "/127/calls/old" => (StatusCode::OK, "bytes"),
+            "/calls/lost" => (StatusCode::NOT_FOUND, ""),
+            // A failure that the client does not retry, unlike 503.
+            "/calls/failing" => (StatusCode::BAD_REQUEST, ""),
+            _ => (StatusCode::FORBIDDEN, ""),
+        }
+    });
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    // With this name, the address is the bucket's own host.
+    let s3 = S3 {
+        bucket: "127".into(),
+        endpoint: format!("http://{}", listener.local_addr().unwrap()),
+        addressing: Addressing::Host,
+        folder: "calls".into(),
+        access_key: "id".into(),
+        secret_key: "secret".into(),
+        ..S3::default()
+    };
+    tokio::spawn(async move { axum::serve(listener, store).await });
+    let bucket = Bucket::open(&s3).unwrap();
+
+    assert_eq!(bucket.len("old").await.unwrap(), 5);
+    assert_eq!(bucket.len("lost").await.unwrap_err().kind(), io::ErrorKind::NotFound);
+    for (name, bytes) in [("new", Some(5)), ("lost", None), ("forbidden", None)] {
+        assert_eq!(bucket.len_if_visible(name).await.unwrap(), bytes, "{name}");
+    }
+    assert!(bucket.len_if_visible("failing").await.is_err());
+    bucket.delete("new").await.unwrap();
+    assert!(bucket.delete("forbidden").await.is_err());
+}
+
+#[test]
+fn a_listed_file_has_its_own_name_however_the_folder_is_written() {
+    for folder in ["", "calls", "/calls/", "a//b", "aufnahmen-ü"] {
+        let s3 = S3 { bucket: "b".into(), folder: folder.into(), ..S3::default() };
+        let bucket = Bucket::open(&s3).unwrap();
+        let meta = ObjectMeta {
+            location: bucket.key("talk.mp4"),
+            last_modified: std::time::UNIX_EPOCH.into(),
+            size: 1,
+            e_tag: None,
+            version: None,
+        };
+        assert_eq!(bucket.listed(meta).name, "talk.mp4", "{folder}");
+
+        let exact = bucket.location("talk.mp4").replace("talk", "a/ü #1");
+        assert_eq!(bucket.with_exact_names().location("a/ü #1.mp4"), exact);
+    }
+}
+
+#[test]
+fn no_file_has_more_parts_than_a_store_takes() {
+    for gigabytes in [1_u64, 78, 500, 5_000] {
+        let len = gigabytes << 30;
+        assert!(len.div_ceil(part_bytes(len) as u64) < 10_000, "{gigabytes} GiB");
+    }
+    assert_eq!(part_bytes(1), PART_BYTES);
+}
