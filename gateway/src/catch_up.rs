@@ -64,6 +64,7 @@ const EXEMPTIONS: &[(&str, CatchUp)] = &[
     // Operators need these most at a node that is sick.
     ("/v1/console/*", CatchUp::BestEffort),
     ("/v1/jobs", CatchUp::BestEffort),
+    ("GET /v1/backup/locations", CatchUp::BestEffort),
     ("/v1/backup*", CatchUp::InHandler),
     ("/v1/level/*", CatchUp::InHandler),
     ("/v1/nodes*", CatchUp::InHandler),

@@ -43,7 +43,7 @@ pub(crate) struct Backup {
     #[command(flatten)]
     target: Target,
     /// Write only the database, without the stored files, to this new file.
-    #[arg(required_unless_present_any = ["to", "check"], conflicts_with_all = ["to", "check"])]
+    #[arg(required_unless_present_any = ["to", "check", "list", "forget"], conflicts_with_all = ["to", "check"])]
     file: Option<PathBuf>,
     /// Back up the database and the stored files into this folder, or to `s3://BUCKET/PREFIX` in
     /// the store of the `AWS_` variables. Only what that location lacks is copied.
@@ -57,6 +57,10 @@ pub(crate) struct Backup {
     /// cluster was restored from.
     #[arg(long, requires = "keep", conflicts_with_all = ["file", "check"])]
     prune_other_clusters: bool,
+    /// Begin anew in a location that has had backups and is empty now. Without it, such a location
+    /// is taken for a volume that is not mounted, and refused.
+    #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
+    new_location: bool,
     /// Leave out the recordings in the bucket of `live.store`.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     skip_uploaded: bool,
@@ -77,7 +81,32 @@ pub(crate) struct Backup {
     /// Also decrypt the backup that is checked, with the secret keys of age in this file.
     #[arg(long, value_name = "FILE", requires = "check", conflicts_with_all = ["file", "to"])]
     identity: Vec<PathBuf>,
+    /// List the backups in this location, which needs no node. Without a location, list those that
+    /// the cluster remembers.
+    #[arg(long, value_name = "LOCATION", num_args = 0..=1, conflicts_with_all = NOT_FOR_LOCATIONS)]
+    list: Option<Option<PathBuf>>,
+    /// Expect no more backups in this location. The backups that it has stay.
+    #[arg(long, value_name = "LOCATION", conflicts_with = "list", conflicts_with_all = NOT_FOR_LOCATIONS)]
+    forget: Option<PathBuf>,
+    /// Forget the location only on this host, as `--list` shows it.
+    #[arg(long, requires = "forget", conflicts_with_all = ["file", "to", "check", "list"])]
+    host: Option<String>,
 }
+
+/// The arguments that make or check a backup.
+const NOT_FOR_LOCATIONS: [&str; 11] = [
+    "file",
+    "to",
+    "keep",
+    "prune_other_clusters",
+    "new_location",
+    "skip_uploaded",
+    "without_leader",
+    "compress",
+    "encrypt_to",
+    "check",
+    "identity",
+];
 
 /// `stoa restore`.
 #[derive(Debug, Args)]
@@ -90,6 +119,14 @@ pub(crate) struct Restore {
     /// Restore although the backup is incomplete. The files that it lacks are lost then.
     #[arg(long)]
     force: bool,
+    /// Mark the data as a test. Its nodes then send no notification, message, webhook, stream or
+    /// call, and change nothing in buckets. Only another restore ends that. A configuration with
+    /// `egress.push_to_targets = false` implies it.
+    #[arg(long)]
+    trial: bool,
+    /// Restore for real, although the configuration has `egress.push_to_targets = false`.
+    #[arg(long, conflicts_with = "trial")]
+    no_trial: bool,
     /// Data directory of the new node; it must have no state.
     #[arg(long)]
     data: Option<PathBuf>,
@@ -199,7 +236,7 @@ pub(crate) enum Level {
 }
 
 impl Backup {
-    /// Writes a backup of a running cluster, or checks one.
+    /// Writes a backup of a running cluster, checks one, or lists or forgets locations.
     ///
     /// # Errors
     /// The node does not answer or refuses, the disk fails, or the backup is not whole.
@@ -207,8 +244,18 @@ impl Backup {
         if let Some(path) = &self.check {
             return backup::check(path, &Identities::read(&self.identity)?).await;
         }
+        if let Some(Some(location)) = &self.list {
+            return backup::list_backups(location).await;
+        }
 
         let client = self.target.client()?;
+        if self.list.is_some() {
+            return backup::list_locations(&client).await;
+        }
+        if let Some(location) = &self.forget {
+            return backup::forget(&client, location, self.host.as_deref()).await;
+        }
+
         let options = backup::Options {
             encoder: Encoder::new(self.compress, &self.encrypt_to)?,
             without_leader: self.without_leader,
@@ -217,6 +264,7 @@ impl Backup {
                 prunes_other_clusters: self.prune_other_clusters,
             }),
             skips_uploaded: self.skip_uploaded,
+            is_new_location: self.new_location,
         };
         match (&self.to, &self.file) {
             (Some(location), _) => backup::write_to(&client, location, &options).await,
@@ -237,6 +285,14 @@ impl Restore {
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         let flags = Flags { dev: self.dev, data: self.data.clone(), ..Flags::default() };
         let config = Config::load(self.config.as_deref(), flags)?;
+        // That key alone is how scripts for earlier releases ask for a trial.
+        let implies_trial = !config.egress.push_to_targets && !self.trial && !self.no_trial;
+        if implies_trial {
+            say(
+                "egress.push_to_targets is false, which implies --trial; a real restore needs --no-trial",
+            )?;
+        }
+
         let restoration = Restoration {
             domains: state_registry::DOMAINS,
             data: config.data.clone(),
@@ -247,6 +303,7 @@ impl Restore {
             recordings_bucket: config.recordings_bucket()?,
             identities: Identities::read(&self.identity)?,
             is_forced: self.force,
+            is_trial: self.trial || implies_trial,
         };
         backup::restore(&self.file, restoration).await
     }

@@ -13,6 +13,17 @@ const ABANDON_WITHIN: Duration = Duration::from_secs(10);
 /// Standard error may be a file on the disk that hangs.
 const LAST_WORDS_WITHIN: Duration = Duration::from_secs(1);
 
+/// An error with its causes. Many errors quote their source, which is then not told again.
+pub(crate) fn describe(error: &anyhow::Error) -> String {
+    let mut text = error.to_string();
+    for cause in error.chain().skip(1).map(ToString::to_string) {
+        if !text.ends_with(&cause) {
+            text = format!("{text}: {cause}");
+        }
+    }
+    text
+}
+
 /// Waits until the log or its disk fails. What the disk holds is then unknown, and a fresh start
 /// reads it.
 pub(crate) async fn of_log(cluster: &ClusterHandle) -> anyhow::Error {
@@ -90,7 +101,13 @@ impl ExitDeadline {
 mod tests {
     use futures_util::FutureExt as _;
 
-    use super::{DataFault, log_error, of_task};
+    use super::{DataFault, describe, log_error, of_task};
+
+    #[test]
+    fn a_cause_that_a_layer_quotes_is_told_once() {
+        let error = anyhow::anyhow!("no route").context("sending: no route").context("backing up");
+        assert_eq!(describe(&error), "backing up: sending: no route");
+    }
 
     #[test]
     fn the_error_of_a_failed_log_names_the_critical_faults() {

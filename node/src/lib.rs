@@ -123,7 +123,7 @@ enum CliCommand {
     Operator(operator::Operator),
     /// Sign the URLs of a live stream.
     Sign(live::sign::Args),
-    /// Back up a running cluster, or check a backup.
+    /// Back up a running cluster, or check or list backups.
     Backup(cli::Backup),
     /// Make a new node's data from a backup.
     Restore(cli::Restore),
@@ -146,7 +146,7 @@ pub fn run_program() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // Logging may not have started yet. A closed standard error is ignored.
-            for line in format!("stoa: {error:#}").lines() {
+            for line in format!("stoa: {}", failure::describe(&error)).lines() {
                 let _ = writeln!(std::io::stderr(), "{}", platform_logging::Escaped(line));
             }
             let is_incompatible = error.chain().any(|cause| {

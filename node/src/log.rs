@@ -104,6 +104,11 @@ impl StateMachine for Domains {
     type Outcome = Outcome;
 
     fn restore(&mut self, rows: &dyn View) -> Result<(), Unreadable> {
+        // Before any service sees these rows, also on a node that gets them by joining.
+        if state_cluster::backups::is_trial(rows) {
+            tracing::info!("this is the trial of a restore: nothing leaves the cluster");
+            platform_outbound::trial::begin();
+        }
         if let Some(feed) = &mut self.feed {
             feed.on_restored();
         }

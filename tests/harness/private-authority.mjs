@@ -18,12 +18,17 @@ async function certify(folder, name, options = []) {
   return { key, pem, der };
 }
 
+/** Writes an authority, and the certificate that it gives to a server at 127.0.0.1. */
+export async function certifyServer(folder) {
+  const authority = await certify(folder, "authority");
+  return { authority, own: await certify(folder, "node", ["-CA", authority.pem, "-CAkey", authority.key, ...OF_A_SERVER]) };
+}
+
 /** Starts it with the account ada: `{url, authority, otherAuthority, close}`. */
 export async function startPrivateNode() {
   const folder = scratch();
-  const authority = await certify(folder, "authority");
+  const { authority, own } = await certifyServer(folder);
   const otherAuthority = await certify(folder, "other");
-  const own = await certify(folder, "node", ["-CA", authority.pem, "-CAkey", authority.key, ...OF_A_SERVER]);
 
   const port = await freeBase();
   const config = `

@@ -16,7 +16,10 @@ use platform_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
-use proto::error::{ErrorCode, Retry};
+use proto::{
+    error::{ErrorCode, Retry},
+    time::LogTime,
+};
 use serde::Deserialize;
 use state_cluster::backups::{BackupCommand, Backups, StoredBackup};
 use storage_io::disk::WithinReserve;
@@ -64,15 +67,43 @@ pub(crate) struct BackupQuery {
 }
 
 pub(crate) fn endpoints() -> Endpoints<AdminApi> {
-    Endpoints::default().serve(ROWS, rows).serve(RECORD, record)
+    Endpoints::default()
+        .serve(ROWS, rows)
+        .serve(RECORD, record)
+        .merge(crate::backup_locations::endpoints())
+}
+
+impl LastBackup {
+    pub(crate) fn new(StoredBackup { at, index }: StoredBackup, now: LogTime) -> Self {
+        Self { at: at.0, age_seconds: now.as_secs().saturating_sub(at.as_secs()), index }
+    }
 }
 
 impl Admin {
     /// The last backup that was reported as stored.
     pub(crate) fn last_backup(&self) -> Option<LastBackup> {
-        let StoredBackup { at, index } = self.log.state().last_backup?;
-        let age_seconds = self.cluster.now().as_secs().saturating_sub(at.as_secs());
-        Some(LastBackup { at: at.0, age_seconds, index })
+        Some(LastBackup::new(self.log.state().last_backup?, self.cluster.now()))
+    }
+
+    /// Checks that a reported backup can be one of this cluster, and returns it with its sum.
+    pub(crate) async fn verify_report(
+        &self,
+        cluster: &str,
+        index: u64,
+        sum: &str,
+    ) -> Result<(StoredBackup, u64), Error> {
+        let sum = if sum.is_empty() { Ok(0) } else { u64::from_str_radix(sum, 16) };
+        let sum = sum.map_err(|_| malformed("sum: up to 16 hexadecimal digits are expected"))?;
+        self.log.linearizable().await?;
+
+        if self.cluster.identity().is_none_or(|identity| identity.id.to_string() != cluster) {
+            return Err(malformed("cluster: this is not the id of this cluster"));
+        }
+        // An index from the future would hide every later backup.
+        if self.cluster.status().last.is_none_or(|last| last < index) {
+            return Err(malformed(format!("index: the log has no entry {index}")));
+        }
+        Ok((StoredBackup { at: self.cluster.now(), index }, sum))
     }
 
     /// Catches up with the leader. The error says why this node's rows may lack something.
@@ -154,19 +185,7 @@ async fn record(
     let body = Bytes::from_request(request.into_http(), &()).await?;
     let BackupReport { cluster, index, sum, incomplete } =
         serde_json::from_slice(&body).map_err(malformed)?;
-    let sum = if sum.is_empty() { Ok(0) } else { u64::from_str_radix(&sum, 16) };
-    let sum = sum.map_err(|_| malformed("sum: up to 16 hexadecimal digits are expected"))?;
-    admin.log.linearizable().await?;
-
-    if admin.cluster.identity().is_none_or(|identity| identity.id.to_string() != cluster) {
-        return Err(malformed("cluster: this is not the id of this cluster").into());
-    }
-    // An index from the future would hide every later backup.
-    if admin.cluster.status().last.is_none_or(|last| last < index) {
-        return Err(malformed(format!("index: the log has no entry {index}")).into());
-    }
-
-    let backup = StoredBackup { at: admin.cluster.now(), index };
+    let (backup, sum) = admin.verify_report(&cluster, index, &sum).await?;
     let record = BackupCommand::Record { backup, sum, is_whole: !incomplete };
     admin.log.submit::<Backups>(&record).await.map_err(Error::from)?;
     Ok(StatusCode::NO_CONTENT)

@@ -12,6 +12,7 @@
 
 mod api;
 pub mod backup;
+mod backup_locations;
 mod backup_routes;
 mod build_info;
 mod cancellation;

@@ -165,6 +165,9 @@ pub(crate) struct Status {
     /// Missing if none is recorded.
     #[serde(default)]
     pub(crate) last_backup: Option<LastBackup>,
+    /// Whether the cluster is the trial of a restore, and so reaches nobody outside.
+    #[serde(default)]
+    pub(crate) trial: bool,
 }
 
 /// The last whole backup that was stored.

@@ -118,6 +118,10 @@ fn show_storage(storage: &storage_store::Status) -> anyhow::Result<()> {
 }
 
 fn show_last_backup(status: &Status) -> anyhow::Result<()> {
+    if status.trial {
+        say("trial: this cluster was restored with --trial, and reaches nobody outside")?;
+    }
+
     match &status.last_backup {
         Some(LastBackup { age_seconds, index, .. }) => {
             let (hours, minutes) = (age_seconds / 3_600, age_seconds / 60 % 60);

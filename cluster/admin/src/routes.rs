@@ -342,6 +342,7 @@ async fn cluster_status(admin: &Admin) -> Status {
         // `stoa backup` takes a node without this field for one that has no store.
         storage: Some(storage.unwrap_or_default()),
         last_backup: admin.last_backup(),
+        trial: platform_outbound::trial::is_on(),
         nodes: status.nodes.into_iter().map(node).collect(),
         level: Some(LevelStatus { current, highest, waits_for }),
     }

@@ -378,9 +378,8 @@ pub(crate) struct EgressConfig {
     /// Whether the targets of streams and egresses, and the webhooks of egresses, may be on this
     /// machine and in private networks. In development mode they always may.
     pub(crate) private_networks: bool,
-    /// Whether this node pushes streams, egresses and page recordings to their RTMP targets. Turn
-    /// it off in the trial of a restore, which would otherwise send to the platforms that
-    /// production sends to.
+    /// Whether this node pushes streams, egresses and page recordings to their RTMP targets. If it
+    /// is off, `stoa restore` makes a trial, unless it has `--no-trial`.
     pub(crate) push_to_targets: bool,
     /// The folder of backgrounds and logos. Empty means `images` in the data folder.
     pub(crate) images: PathBuf,

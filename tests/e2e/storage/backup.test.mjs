@@ -13,29 +13,11 @@ import { scenario } from "../../harness/scenario.mjs";
 import { BUCKET, Seaweed } from "../../harness/seaweed.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Store } from "../live/kit/store.mjs";
-import { assertServed, attempt, copiesIn, damage, dataOf, fetchFile, form, joinAt, machines, storeAsset, storeFile, whole } from "./kit.mjs";
+import { assertServed, attempt, copiesIn, damage, dataOf, fails, fetchFile, form, joinAt, machines, restoring, storeAsset, storeFile, succeeds, whole } from "./kit.mjs";
 
 /** The key pair of age's own tests. */
 const PUBLIC_KEY = "age1t7rxyev2z3rw82stdlrrepyc39nvn86l5078zqkf5uasdy86jp6svpy7pa";
 const SECRET_KEY = "AGE-SECRET-KEY-1GQ9778VQXMMJVE8SK7J6VT8UJ4HDQAJUVSFCWCM02D8GEWQ72PVQ2Y5J33";
-
-async function succeeds(args, env) {
-  const { code, printed } = await attempt(args, env);
-  assert.equal(code, 0, printed);
-  return printed;
-}
-
-async function fails(args, reason, env) {
-  const { code, printed } = await attempt(args, env);
-  assert.equal(code, 1, printed);
-  assert.match(printed, reason);
-}
-
-/** The arguments and variables that restore a backup as a node. */
-const restoring = (backup, node, ...flags) => [
-  ["restore", backup, "--data", dataOf(node), ...flags],
-  { ...node.env, STOA_PORT_BASE: `${node.base}` },
-];
 
 scenario("one command backs up the bytes of all nodes, a second copies only what is new, and one restores them", {}, async ({ later }) => {
   const cluster = later(await machines(5));

@@ -25,6 +25,26 @@ export function attempt(args, env = {}) {
   });
 }
 
+/** Runs `stoa`, which must succeed, and returns what it printed. */
+export async function succeeds(args, env) {
+  const { code, printed } = await attempt(args, env);
+  assert.equal(code, 0, printed);
+  return printed;
+}
+
+/** Runs `stoa`, which must fail for this reason. */
+export async function fails(args, reason, env) {
+  const { code, printed } = await attempt(args, env);
+  assert.equal(code, 1, printed);
+  assert.match(printed, reason);
+}
+
+/** The arguments and variables that restore a backup as a node. */
+export const restoring = (backup, node, ...flags) => [
+  ["restore", backup, "--data", dataOf(node), ...flags],
+  { ...node.env, STOA_PORT_BASE: `${node.base}` },
+];
+
 /** Plans so many machines with these variables, and starts none. */
 export async function machines(count, env = {}) {
   const cluster = await JoiningCluster.plan(count);

@@ -8,19 +8,13 @@ import { backendToken, ok } from "../../harness/chat.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
 import { BUCKET, Seaweed } from "../../harness/seaweed.mjs";
 import { until } from "../../harness/wait.mjs";
-import { assertServed, attempt, copiesIn, dataOf, form, machines, storeFile } from "./kit.mjs";
-
-async function succeeds(args, env) {
-  const { code, printed } = await attempt(args, env);
-  assert.equal(code, 0, printed);
-  return printed;
-}
+import { assertServed, copiesIn, dataOf, form, machines, storeFile, succeeds } from "./kit.mjs";
 
 const storage = (node) => succeeds(["cluster", "storage", "--url", node.http]);
 const deleteFile = (node, { file }) => ok(node, "DELETE", `/files/${file}`, { token: backendToken() });
 
 scenario(
-  "a trial restore deletes nothing in the bucket, and after its take-over the original does not",
+  "a restored cluster deletes nothing in the bucket, and after its take-over the original does not",
   {},
   async ({ later }) => {
     const store = later(await Seaweed.start());

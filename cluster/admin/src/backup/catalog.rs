@@ -195,7 +195,7 @@ fn mark_of(name: &str) -> String {
     OwnFile::Unfinished.key(name, &Encoding::Plain)
 }
 
-fn parse_key(key: &str) -> Option<(&str, OwnFile, Encoding)> {
+pub(super) fn parse_key(key: &str) -> Option<(&str, OwnFile, Encoding)> {
     let file_name = key.strip_prefix(ROWS)?.strip_prefix('/')?;
     OwnFile::parse(file_name).filter(|_| !file_name.contains('/'))
 }

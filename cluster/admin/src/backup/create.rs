@@ -13,10 +13,12 @@ use super::{
     contents::{Contents, Stored},
     encoding::{Checksum, Encoder, Identities, checksum_text},
     fetch::{self, Copied, Fault},
+    leftovers,
     local_file::LocalFile,
     location::{Location, PARTIAL, is_url},
     lock::Lock,
     manifest::Manifest,
+    places::{self, Place},
     position::{Break, Position},
     prune::{Retention, prune},
     reader::SharedFile,
@@ -49,6 +51,8 @@ pub struct Options {
     pub retention: Option<Retention>,
     /// Whether the recordings in the bucket of `live.store` are left out.
     pub skips_uploaded: bool,
+    /// Whether a location that the cluster knows may be empty.
+    pub is_new_location: bool,
 }
 
 /// Writes the rows of a running node to a new file, and says which bytes that leaves out.
@@ -91,8 +95,8 @@ pub async fn write_file(target: &Client, file: &Path, options: &Options) -> anyh
 /// lacks.
 ///
 /// # Errors
-/// The node does not answer or refuses, the location fails or is another cluster's, or some objects
-/// could not be copied.
+/// The node does not answer or refuses, the location fails, has turned up empty or is another
+/// cluster's, or some objects could not be copied.
 pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::Result<()> {
     let location = Location::parse(to)?;
     // The node's own files would pass for copies, and go when users delete them.
@@ -101,8 +105,15 @@ pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::
         "{} is the data folder of a node: back up to another one",
         to.display()
     );
+    let status = target.status().await?;
+    places::refuse_trial(&location, &status).await?;
+    let place = Place::of(&location, &status)?;
+    if let Some(place) = place.as_ref().filter(|_| !options.is_new_location) {
+        place.refuse_if_emptied(target, &location).await?;
+    }
+
     let lock = Lock::take(&location, target.clock.now()).await?;
-    let written = write_locked(target, &location, &lock, options).await;
+    let written = write_locked(target, &location, place, &lock, options).await;
 
     if let Location::Folder(folder) = &location {
         let _goes_with_the_next = disk::remove(&folder.join(PARTIAL)).await;
@@ -114,6 +125,7 @@ pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::
 async fn write_locked(
     target: &Client,
     location: &Location,
+    place: Option<Place>,
     lock: &Lock,
     options: &Options,
 ) -> anyhow::Result<()> {
@@ -124,7 +136,12 @@ async fn write_locked(
         "the newest backup in {} is encrypted: give --encrypt-to again, or use another location",
         location.show("")
     );
+    let place = match place {
+        Some(place) => Some(place.identify(target, &catalog).await?),
+        None => None,
+    };
     catalog.delete_unfinished().await?;
+    leftovers::abort_uploads(location).await;
 
     let writer = Writer::new(location, &catalog, &options.encoder).await?;
     let mut copied = Copied::default();
@@ -145,26 +162,42 @@ async fn write_locked(
 
     show_faults(&faults)?;
     let is_whole = faults.is_empty();
-    // Pruning reads the backup again, and may yet find it damaged.
-    let has_succeeded = is_whole && options.retention.is_none();
-    let is_recorded =
-        !rows.is_unconfirmed && record(target, location, &rows.position, has_succeeded).await;
-    ensure!(is_whole, "the backup is not whole");
-
+    let is_recorded = !rows.is_unconfirmed && record(target, location, &rows.position).await;
+    ensure!(
+        is_whole,
+        "the backup is not whole. It is stored with all other files, and `stoa restore --force` takes it"
+    );
     // Under the old receipt, a copy of the cluster that was made since would pass for it.
-    if let Some(retention) = options.retention.filter(|_| is_recorded) {
+    if !is_recorded {
+        return Ok(());
+    }
+
+    if let Some(retention) = options.retention {
         prune(location, lock, &name, retention, !options.skips_uploaded).await?;
-        if let Err(error) = report(target, &rows.position, true).await {
-            warn(&format!("the backup is stored, but not recorded as the last one: {error:#}"));
-        }
+    }
+    if let Err(error) = report_success(target, place, &rows.position, options).await {
+        warn(&format!("the backup is stored, but not recorded as the last one: {error:#}"));
     }
     Ok(())
 }
 
-/// Has cluster and location note a backup, and returns whether that worked.
-async fn record(target: &Client, location: &Location, backup: &Position, is_whole: bool) -> bool {
+/// Makes a good backup the last one of the cluster, and of its location.
+async fn report_success(
+    target: &Client,
+    place: Option<Place>,
+    backup: &Position,
+    options: &Options,
+) -> anyhow::Result<()> {
+    report(target, backup, true).await?;
+    let Some(place) = place else { return Ok(()) };
+    place.record(target, backup, options.retention.is_some()).await
+}
+
+/// Has cluster and location note a backup, and returns whether that worked. It is no success yet:
+/// pruning reads it again, and may find it damaged.
+async fn record(target: &Client, location: &Location, backup: &Position) -> bool {
     let recorded = async {
-        report(target, backup, is_whole).await?;
+        report(target, backup, false).await?;
         receipt::write(location, backup).await
     };
     let Err(error) = recorded.await else { return true };

@@ -9,8 +9,9 @@
 //! uploaded/KEY                the recordings of the bucket, shared likewise
 //! ```
 //!
-//! Codemap: the commands are `create`, `check`, `prune` and `restore`, with its `restore_mark`
-//! and the `erasures` that it repeats.
+//! Codemap: the commands are `create`, `list`, `check`, `prune` and `restore`, with its
+//! `restore_mark` and the `erasures` that it repeats. `places` is what the cluster knows of its
+//! locations, and `leftovers` what a bucket hides.
 //! `rows`, `fetch` and `uploaded` ask the node. `catalog` the backups of a location; `manifest`
 //! what each says of itself; `position` which may follow which; `contents` one backup, opened.
 //! `writer` and `reader` move single files through their `encoding`, to and from a `location`,
@@ -23,10 +24,13 @@ mod create;
 mod encoding;
 mod erasures;
 mod fetch;
+mod leftovers;
+mod list;
 mod local_file;
 mod location;
 mod lock;
 mod manifest;
+mod places;
 mod position;
 mod prune;
 mod reader;
@@ -47,6 +51,8 @@ pub use self::{
     check::check,
     create::{Options, write_file, write_to},
     encoding::{Encoder, Identities},
+    list::{list_backups, list_locations},
+    places::forget,
     prune::Retention,
     restore::{Restoration, restore},
     restore_mark::refuse_unfinished_restore,

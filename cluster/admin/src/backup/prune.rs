@@ -3,12 +3,13 @@
 use std::{collections::BTreeSet, num::NonZeroUsize};
 
 use anyhow::{Context as _, ensure};
-use storage_store::PartName;
+use storage_store::{Collection, PartName};
 
 use super::{
     catalog::{Backup, Catalog},
     contents::Stored,
     encoding::{Encoding, Identities},
+    leftovers,
     location::Location,
     lock::Lock,
     reader::{CHECKSUM_SUFFIX, SharedFile},
@@ -73,6 +74,8 @@ pub(super) async fn prune(
             0
         }
     };
+
+    leftovers::free_versions(location).await;
 
     let backups = quantity(old.len(), "older backup");
     say(&format!("{backups} and {} were deleted", quantity(deleted, "file")))
@@ -186,13 +189,22 @@ async fn delete_all_but(location: &Location, needed: &BTreeSet<String>) -> anyho
     let mut deleted = 0;
     for key in list_shared(location).await?.into_keys() {
         let file = key.strip_suffix(CHECKSUM_SUFFIX).unwrap_or(&key);
-        let (name, _) = Encoding::split(file.rsplit('/').next().unwrap_or_default());
-        let is_ours = name.parse::<PartName>().is_ok() || is_recording_name(name);
-
-        if is_ours && !needed.contains(file) {
+        if is_shared_file(&key) && !needed.contains(file) {
             location.delete(&key).await?;
             deleted += usize::from(file == key);
         }
     }
     Ok(deleted)
+}
+
+/// Whether a key is that of a shared file, or of its checksum.
+pub(super) fn is_shared_file(key: &str) -> bool {
+    let file = key.strip_suffix(CHECKSUM_SUFFIX).unwrap_or(key);
+    let (name, _) = Encoding::split(file.rsplit('/').next().unwrap_or_default());
+    let has_own_name = name.parse::<PartName>().is_ok() || is_recording_name(name);
+
+    let mut folders = key.split('/');
+    let (first, second) = (folders.next().unwrap_or_default(), folders.next());
+    let is_collection = Collection::ALL.map(Collection::name).contains(&first);
+    has_own_name && (first == UPLOADED || (is_collection && second == Some("stored")))
 }

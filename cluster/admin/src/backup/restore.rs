@@ -4,19 +4,21 @@
 //! node lists itself when it starts, and nodes that join get their copies from it.
 
 use std::{
+    collections::BTreeSet,
     fs::File,
     io::{self, BufReader},
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
 use state_chat_effects::callbacks;
 use state_chat_services::erasures::erase_again;
+use state_cluster::backups;
 use state_machine::{Registry, blobs::Place};
 use state_storage::objects::Collection;
-use storage_io::{Bucket, disk};
+use storage_io::{Bucket, Ownership, disk};
 use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 
 use super::{
@@ -54,6 +56,8 @@ pub struct Restoration {
     pub identities: Identities,
     /// Whether to go on although the backup is not whole.
     pub is_forced: bool,
+    /// Whether its cluster is to reach nobody outside, and to leave the original's buckets alone.
+    pub is_trial: bool,
 }
 
 /// Restores the newest backup of a location, an older one by its file of rows, or a file of rows
@@ -73,7 +77,8 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
         );
     }
     if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
-        return Err(StartError::NotEmpty(into.log)).context("restoring");
+        let advice = format!("stop the node, move {} away, and restore again", into.data.display());
+        bail!("restoring: {}; {advice}", StartError::NotEmpty(into.log));
     }
     let erased = erasures::in_later_backups(&source, &into.identities).await?;
     let (contents, reader) = open(source, &into).await?;
@@ -88,11 +93,12 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
 
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
-    let domains = into.domains;
+    let (domains, is_trial) = (into.domains, into.is_trial);
     let rows_restored = spawn::blocking(move || {
         cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
             // First, because an erasure causes events.
-            let batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
+            let mut batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
+            backups::amend_for_restore(rows, is_trial, &mut batch);
             erase_again(domains, rows, restoring.backed_up_at, &erased, batch)
                 .map_err(io::Error::other)
         })
@@ -105,6 +111,9 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
             "this backup has the rows only, and leaves out the bytes of {}. They are lost unless they are in S3, or you copy the old nodes' stored/ folders into this node's",
             rows.inventory
         ));
+    }
+    if is_trial {
+        say("this is a trial: its nodes send nothing to the outside, and change no bucket")?;
     }
     say(&format!("{} is restored as node {}; start it", into.log.display(), node.0))
 }
@@ -155,8 +164,12 @@ async fn restore_files(
     node: NodeId,
 ) -> anyhow::Result<()> {
     let (inventory, uploaded) = (&contents.rows.inventory, &contents.uploaded);
-    let mut faults = uploaded.restore(reader, into.recordings_bucket.as_ref()).await?;
-    faults.extend(restore_objects(reader, inventory, &into.store, node).await?);
+    let spared = spared_buckets(contents, into).await?;
+    let mut faults = match &into.recordings_bucket {
+        Some(bucket) if spared.contains(&bucket.location("")) => uploaded.omissions.clone(),
+        bucket => uploaded.restore(reader, bucket.as_ref()).await?,
+    };
+    faults.extend(restore_objects(reader, inventory, &into.store, node, &spared).await?);
 
     show_faults(&faults)?;
     let missing = quantity(faults.len(), "file");
@@ -168,12 +181,41 @@ async fn restore_files(
     say(&format!("{inventory}{} are restored{but_for}", uploaded.as_clause()))
 }
 
+/// The folders in buckets that a trial leaves alone, because a cluster uses them. It would bring
+/// back there what was deleted or erased since the backup.
+async fn spared_buckets(
+    contents: &Contents,
+    into: &Restoration,
+) -> anyhow::Result<BTreeSet<String>> {
+    let mut spared = BTreeSet::new();
+    if !into.is_trial {
+        return Ok(spared);
+    }
+
+    let of_store = Collection::ALL.map(|collection| &into.store.volume(collection).bucket);
+    for bucket in of_store.into_iter().chain([&into.recordings_bucket]).flatten() {
+        let location = bucket.location("");
+        let reading = || format!("reading {location}");
+        // A cluster without an id has left no stamp.
+        let is_unused = bucket.ownership().await.with_context(reading)? == Ownership::Unstamped
+            && (contents.rows.position.cluster.is_some()
+                || bucket.list("", "", 1).await.with_context(reading)?.is_empty());
+        if !is_unused && spared.insert(location.clone()) {
+            warn(&format!(
+                "{location} may be in use, so the trial reads the files that are there, and restores none. To test those too, configure an empty folder"
+            ));
+        }
+    }
+    Ok(spared)
+}
+
 /// Returns a line for each part that the backup lacks.
 async fn restore_objects(
     reader: &Reader,
     inventory: &Inventory,
     store: &Settings,
     node: NodeId,
+    spared: &BTreeSet<String>,
 ) -> anyhow::Result<Vec<String>> {
     let progress = Progress::default();
     let mut faults = Vec::new();
@@ -190,6 +232,7 @@ async fn restore_objects(
                 let to = copy_path(&own_folder(collection, volume, node), &name);
                 to_disk(reader, &file, volume, &to, part).await
             }
+            (Place::Bucket, Some(bucket)) if spared.contains(&bucket.location("")) => continue,
             (Place::Bucket, Some(bucket)) => match bucket.len(&key).await {
                 Ok(bytes) if bytes == part.bytes => continue,
                 _ => to_bucket(reader, &file, bucket, &key).await,

@@ -1,20 +1,30 @@
-//! The last backup that was stored. Only the command that made it knows, so it reports it.
+//! The backups that were stored, and where. Only the command that made one knows, so it reports it.
+//! Also the mark of a trial restore.
 
-use alloc::vec::Vec;
+mod locations;
+
+use alloc::{string::String, vec::Vec};
 
 use proto::{
     error::NodeError,
     level::{Level, Rule},
-    store::View,
+    store::{Batch, View},
 };
 use serde::{Deserialize, Serialize};
 pub use state_machine::backup_table::StoredBackup;
-use state_machine::{Domain, Growth, Table, Transaction, backup_table, backup_table::LAST};
+use state_machine::{
+    Domain, Growth, Table, Transaction, backup_table, backup_table::LAST, table::encode,
+};
+
+pub use self::locations::{BackupLocation, LocatedBackup, locations};
 
 /// The newest backups, by index and sum.
 const RECORDED: Table<BackupMark> = Table::of::<Backups>(1);
 /// Hourly backups to one location leave room for a monthly one to another.
 const RECORDED_MAX: usize = 1_024;
+
+/// One row, in the trial of a restore. No command writes it, so it needs no level.
+const TRIAL: Table<bool> = Table::of::<Backups>(3);
 
 /// What the keys of the rows begin with that [`has_recorded`] reads.
 pub const RECORDED_PREFIX: [u8; 3] = RECORDED.prefix();
@@ -46,6 +56,15 @@ pub enum BackupCommand {
         /// Only then is it the last backup.
         is_whole: bool,
     },
+    /// Remembers a good backup as the last one of its location.
+    RecordLocation(LocatedBackup),
+    /// Expects no more backups in a location.
+    ForgetLocation {
+        /// Its path or URL.
+        name: String,
+        /// `None`: on every host.
+        host: Option<String>,
+    },
 }
 
 /// The domain of backups.
@@ -59,24 +78,38 @@ impl Domain for Backups {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &BackupCommand) -> Level {
-        Rule::BackupRecords.level()
+    fn level(command: &BackupCommand) -> Level {
+        match command {
+            BackupCommand::Record { .. } => Rule::BackupRecords.level(),
+            BackupCommand::RecordLocation(_) | BackupCommand::ForgetLocation { .. } => {
+                Rule::BackupLocations.level()
+            }
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: BackupCommand) -> Result<(), NodeError> {
-        let BackupCommand::Record { backup, sum, is_whole } = command;
-        let mark = BackupMark { index: backup.index, sum };
-        RECORDED.put(tx, &mark.key(), &mark);
-        let recorded = RECORDED.list(tx, &[], RECORDED_MAX + 1);
-        if let Some(oldest) = recorded.first().filter(|_| recorded.len() > RECORDED_MAX) {
-            RECORDED.remove(tx, &oldest.key());
-        }
-
-        if is_whole && tx.state().last_backup.is_none_or(|last| last.index <= backup.index) {
-            LAST.put(tx, &[], &backup);
-            tx.state_mut().last_backup = Some(backup);
+        match command {
+            BackupCommand::Record { backup, sum, is_whole } => record(tx, backup, sum, is_whole),
+            BackupCommand::RecordLocation(located) => locations::record(tx, located),
+            BackupCommand::ForgetLocation { name, host } => {
+                locations::forget(tx, &name, host.as_deref());
+            }
         }
         Ok(())
+    }
+}
+
+fn record(tx: &mut Transaction<'_>, backup: StoredBackup, sum: u64, is_whole: bool) {
+    let mark = BackupMark { index: backup.index, sum };
+    RECORDED.put(tx, &mark.key(), &mark);
+    let recorded = RECORDED.list(tx, &[], RECORDED_MAX + 1);
+    if let Some(oldest) = recorded.first().filter(|_| recorded.len() > RECORDED_MAX) {
+        RECORDED.remove(tx, &oldest.key());
+    }
+
+    if is_whole && tx.state().last_backup.is_none_or(|last| last.index <= backup.index) {
+        LAST.put(tx, &[], &backup);
+        tx.state_mut().last_backup = Some(backup);
     }
 }
 
@@ -95,13 +128,54 @@ pub fn has_recorded(rows: &dyn View, backup: BackupMark) -> bool {
     is_forgotten || recorded.contains(&backup)
 }
 
+/// What a restore changes in a backup's rows. The new cluster has stored nothing in the old one's
+/// locations, and is a trial only if this restore is one.
+pub fn amend_for_restore(rows: &dyn View, is_trial: bool, batch: &mut Batch) {
+    locations::row_keys(rows).for_each(|key| batch.remove(key));
+    if is_trial {
+        batch.put(TRIAL.prefix().to_vec(), encode(&true));
+    } else {
+        batch.remove(TRIAL.prefix().to_vec());
+    }
+}
+
+/// Whether these rows are those of a trial restore, whose nodes must reach nobody outside.
+#[must_use]
+pub fn is_trial(rows: &dyn View) -> bool {
+    TRIAL.get(rows, &[]).is_some()
+}
+
 #[cfg(test)]
 mod tests {
     use proto::time::LogTime;
     use state_machine::{State, testing::Replica};
     use state_registry::DOMAINS;
 
-    use super::{BackupCommand, BackupMark, Backups, RECORDED_MAX, StoredBackup, has_recorded};
+    use super::{
+        BackupCommand, BackupMark, Backups, Batch, LocatedBackup, RECORDED_MAX, StoredBackup,
+        amend_for_restore, has_recorded, is_trial, locations,
+    };
+
+    #[test]
+    fn each_restore_decides_whether_it_is_a_trial_and_knows_no_location() {
+        let mut replica = Replica::new(DOMAINS);
+        let located = LocatedBackup {
+            name: "/backup".into(),
+            host: None,
+            former_host: None,
+            backup: StoredBackup { at: LogTime(1), index: 1 },
+            sum: 7,
+            has_retention: true,
+        };
+        replica.apply::<Backups>(&BackupCommand::RecordLocation(located)).unwrap();
+
+        for trial in [true, false] {
+            let mut batch = Batch::new();
+            amend_for_restore(&replica.rows, trial, &mut batch);
+            replica.rows.write(batch);
+            assert_eq!((is_trial(&replica.rows), locations(&replica.rows).len()), (trial, 0));
+        }
+    }
 
     #[test]
     fn the_backup_that_goes_furthest_is_remembered_over_a_restart() {

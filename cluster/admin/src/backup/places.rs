@@ -1,0 +1,236 @@
+//! What the cluster knows of its locations, as the command uses it.
+//!
+//! An unmounted volume looks like a place that has never had a backup. Only the cluster can tell
+//! them apart, so it remembers each location by its *name* and its *host*: the same path may be
+//! another folder on another machine. A folder that has the backups of another host is shared, and
+//! is then known by its name alone.
+
+use std::path::Path;
+
+use anyhow::{bail, ensure};
+use proto::level::Rule;
+use reqwest::{Method, Url};
+
+use super::{
+    catalog::{Catalog, ROWS},
+    location::{Location, is_url},
+    position::Position,
+    warn,
+};
+use crate::{
+    backup_locations::{KnownLocation, KnownLocations, LocationReport, PATH},
+    client::{ANSWER_WITHIN, Client},
+    model::Status,
+    output::say,
+};
+
+/// A location as the cluster is told of it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Place {
+    name: String,
+    host: Option<String>,
+    /// The host under which the cluster knows it, if that is another.
+    former_host: Option<String>,
+}
+
+impl Place {
+    /// `None`: the cluster's level is too low to remember locations.
+    pub(super) fn of(location: &Location, status: &Status) -> anyhow::Result<Option<Self>> {
+        if !status.level.as_ref().is_some_and(|level| level.current.has(Rule::BackupLocations)) {
+            return Ok(None);
+        }
+
+        let host = match location {
+            Location::Folder(_) => std::fs::read_to_string("/proc/sys/kernel/hostname").ok(),
+            Location::Bucket(bucket) => Some(bucket.host().to_owned()),
+        };
+        let host = host.map(|host| host.trim().to_owned()).filter(|host| !host.is_empty());
+        Ok(Some(Self { name: name_of(location)?, host, former_host: None }))
+    }
+
+    /// Refuses a known location that has no backups. It writes nothing, not even the folder.
+    pub(super) async fn refuse_if_emptied(
+        &self,
+        target: &Client,
+        location: &Location,
+    ) -> anyhow::Result<()> {
+        let known = known(target).await?;
+        let Some(own) = self.find(&known, &[]) else { return Ok(()) };
+        if location.list(ROWS).await?.is_empty() {
+            let question = match location {
+                Location::Folder(_) => "Is its volume mounted?",
+                Location::Bucket(_) => "Was the bucket emptied?",
+            };
+            bail!(
+                "{} has no backups, although this cluster stored one there at {}. {question} To begin a new location there, run the command once with --new-location",
+                self.name,
+                own.last_time()
+            );
+        }
+        Ok(())
+    }
+
+    /// Finds out which of the known locations this is, and warns of a surprise. It needs the lock.
+    pub(super) async fn identify(self, target: &Client, catalog: &Catalog) -> anyhow::Result<Self> {
+        let known = known(target).await?;
+        let manifests = catalog.backups.iter().filter_map(|backup| backup.sound_manifest());
+        let present: Vec<&Position> = manifests.map(|manifest| &manifest.position).collect();
+
+        let Some(own) = self.find(&known, &present) else {
+            if let Some(usual) = known.iter().max_by_key(|other| other.last_backup.at)
+                && catalog.backups.is_empty()
+            {
+                warn(&format!("{} is a new location; the last backup went to {usual}", self.name));
+            }
+            return Ok(self);
+        };
+
+        // Only a warning, because disks may take turns.
+        if !present.is_empty()
+            && !present.iter().any(|backup| backup.index >= own.last_backup.index)
+        {
+            warn(&format!(
+                "{} lacks the backup that this cluster stored there at {}. Is the right volume mounted?",
+                self.name,
+                own.last_time()
+            ));
+        }
+        Ok(self.known_as(own))
+    }
+
+    /// Tells the cluster of a good backup here.
+    pub(super) async fn record(
+        &self,
+        target: &Client,
+        backup: &Position,
+        has_retention: bool,
+    ) -> anyhow::Result<()> {
+        let Self { name, host, former_host } = self.clone();
+        let (cluster, index) = (backup.cluster.clone().unwrap_or_default(), backup.index);
+        let sum = backup.sum.clone();
+        let report = LocationReport { cluster, index, sum, name, host, former_host, has_retention };
+        let body = serde_json::to_vec(&report)?;
+        target.ask(Method::POST, PATH, Some(body), Some(ANSWER_WITHIN)).await.map(drop)
+    }
+
+    /// This host's location of the name; or else a shared one, or one whose last backup is among
+    /// those `present` here.
+    fn find<'k>(
+        &self,
+        known: &'k [KnownLocation],
+        present: &[&Position],
+    ) -> Option<&'k KnownLocation> {
+        let namesakes = || known.iter().filter(|other| other.name == self.name);
+        let is_here = |other: &KnownLocation| {
+            present
+                .iter()
+                .any(|backup| backup.index == other.last_backup.index && backup.sum == other.sum)
+        };
+        let own = namesakes().find(|other| other.host == self.host);
+        own.or_else(|| namesakes().find(|other| other.host.is_none() || is_here(other)))
+    }
+
+    fn known_as(self, known: &KnownLocation) -> Self {
+        if known.host == self.host {
+            return self;
+        }
+        Self { host: None, former_host: known.host.clone(), ..self }
+    }
+}
+
+/// `stoa backup --forget`: the cluster no longer expects backups in a location, on any host or on
+/// one. Its files stay.
+///
+/// # Errors
+/// The node does not answer or refuses, or knows no such location.
+pub async fn forget(target: &Client, given: &Path, host: Option<&str>) -> anyhow::Result<()> {
+    // The store of a bucket may be long gone, and its variables with it.
+    let name = if is_url(given) {
+        given.to_string_lossy().trim_end_matches('/').to_owned()
+    } else {
+        name_of(&Location::Folder(given.into()))?
+    };
+    let parameters = [("name", name.as_str())].into_iter().chain(host.map(|host| ("host", host)));
+    let url = Url::parse_with_params("http://node", parameters)?;
+
+    let path = format!("{PATH}?{}", url.query().unwrap_or_default());
+    target.ask(Method::DELETE, &path, None, Some(ANSWER_WITHIN)).await?;
+    say(&format!("{name} is forgotten; no backup in it was deleted"))
+}
+
+/// Keeps a trial's backup out of the original's location, where the next restore would take it.
+pub(super) async fn refuse_trial(location: &Location, status: &Status) -> anyhow::Result<()> {
+    if !status.trial {
+        return Ok(());
+    }
+    let catalog = Catalog::read(location).await?;
+    let is_own = |cluster: &Option<String>| cluster.is_some() && *cluster == status.cluster_id;
+    let mut manifests = catalog.backups.iter().map(|backup| backup.sound_manifest());
+    ensure!(
+        manifests.all(|manifest| manifest.is_some_and(|it| is_own(&it.position.cluster))),
+        "the node runs on a trial restore, and {} has the backups of another cluster: use a new location",
+        location.show("")
+    );
+    Ok(())
+}
+
+pub(super) async fn known(target: &Client) -> anyhow::Result<Vec<KnownLocation>> {
+    let answer = target.ask(Method::GET, PATH, None, Some(ANSWER_WITHIN)).await?;
+    Ok(serde_json::from_slice::<KnownLocations>(&answer.bytes().await?)?.locations)
+}
+
+/// Links are not followed, since one into an unmounted volume leads nowhere.
+fn name_of(location: &Location) -> anyhow::Result<String> {
+    Ok(match location {
+        Location::Folder(folder) => {
+            let path: std::path::PathBuf = std::path::absolute(folder)?.components().collect();
+            path.display().to_string()
+        }
+        Location::Bucket(bucket) => bucket.location("").trim_end_matches('/').to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{KnownLocation, Location, Place, name_of};
+    use crate::{backup::position::tests::at, model::LastBackup};
+
+    fn place(host: Option<&str>, former_host: Option<&str>) -> Place {
+        Place {
+            name: "/backup".into(),
+            host: host.map(Into::into),
+            former_host: former_host.map(Into::into),
+        }
+    }
+
+    fn known(host: Option<&str>) -> [KnownLocation; 1] {
+        [KnownLocation {
+            name: "/backup".into(),
+            host: host.map(Into::into),
+            last_backup: LastBackup { at: 0, age_seconds: 0, index: 7 },
+            sum: "0".into(),
+            overdue_at: None,
+            overdue: false,
+        }]
+    }
+
+    #[test]
+    fn the_same_path_on_another_machine_is_new_unless_it_has_the_last_backup() {
+        let here = place(Some("here"), None);
+        assert!(here.find(&known(Some("here")), &[]).is_some());
+        assert!(here.find(&known(None), &[]).is_some());
+
+        let elsewhere = known(Some("there"));
+        assert!(here.find(&elsewhere, &[]).is_none());
+        assert!(here.find(&elsewhere, &[&at(Some("a"), 6)]).is_none());
+        let shared = here.find(&elsewhere, &[&at(Some("a"), 7)]).unwrap();
+        assert_eq!(here.known_as(shared), place(None, Some("there")));
+    }
+
+    #[test]
+    fn a_folder_has_one_name_however_it_is_written() {
+        for path in ["/backup/stoa", "/backup//stoa/", "/backup/./stoa/."] {
+            assert_eq!(name_of(&Location::Folder(path.into())).unwrap(), "/backup/stoa");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+// The places of backups: an unmounted volume, several jobs at once, a private authority, and the way back without a
+// quorum.
+
+import { strict as assert } from "node:assert";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { rename } from "node:fs/promises";
+import { createServer } from "node:https";
+import { join } from "node:path";
+
+import { backendToken, ok } from "../../harness/chat.mjs";
+import { scratch } from "../../harness/package.mjs";
+import { certifyServer } from "../../harness/private-authority.mjs";
+import { extended, scenario } from "../../harness/scenario.mjs";
+import { BUCKET, Seaweed } from "../../harness/seaweed.mjs";
+import { until } from "../../harness/wait.mjs";
+import {
+  assertServed,
+  attempt,
+  copiesIn,
+  dataOf,
+  fails,
+  form,
+  joinAt,
+  machines,
+  restoring,
+  storeFile,
+  succeeds,
+} from "./kit.mjs";
+
+const keysAt = (endpoint) => ({
+  AWS_ENDPOINT_URL_S3: endpoint,
+  AWS_REGION: "us-east-1",
+  AWS_ACCESS_KEY_ID: "key",
+  AWS_SECRET_ACCESS_KEY: "secret",
+});
+
+scenario("a location that has turned up empty is refused until that is said to be meant", {}, async ({ later }) => {
+  const cluster = later(await machines(1));
+  const [node] = cluster.all;
+  const [mount, volume] = [join(cluster.dir, "mount"), join(cluster.dir, "volume")];
+  const folder = join(mount, "stoa");
+  const backup = (...flags) => ["backup", "--url", node.http, ...flags];
+  await form([node]);
+
+  assert.doesNotMatch(await succeeds(backup("--to", folder)), /warning/);
+  await succeeds(backup("--to", `${folder}/`));
+  const listed = await succeeds(["backup", "--list", folder]);
+  assert.equal(listed.match(/^\d{4}-\S+ +good +[0-9a-f]{32} +\d+ +\S+\.backup$/gm).length, 2, listed);
+  const known = await succeeds(backup("--list"));
+  assert.match(known, new RegExp(`^location.*\n${folder} .* current\n$`));
+
+  await rename(mount, volume);
+  await fails(backup("--to", folder), /Is its volume mounted\? .*--new-location/);
+  assert.ok(!existsSync(mount));
+  assert.equal(await succeeds(backup("--list")), known);
+  await succeeds(backup("--to", folder, "--new-location"));
+
+  assert.match(await succeeds(backup("--to", `${folder}a`)), /^warning: .*stoaa is a new location; the last backup/m);
+  await succeeds(backup("--forget", `${folder}a`));
+  assert.doesNotMatch(await succeeds(backup("--list")), /stoaa/);
+  await fails(backup("--forget", `${folder}a`), /knows no such location/);
+});
+
+scenario("a store with a private authority is trusted by AWS_CA_BUNDLE or SSL_CERT_FILE", {}, async ({ later }) => {
+  const { authority, own } = await certifyServer(scratch());
+  const tls = { key: readFileSync(own.key), cert: readFileSync(own.pem) };
+  const store = createServer(tls, (_, response) => response.end("<ListBucketResult></ListBucketResult>"));
+  later({ close: async () => store.close() });
+  await once(store.listen(0, "127.0.0.1"), "listening");
+  const keys = keysAt(`127.0.0.1:${store.address().port}`);
+  const list = ["backup", "--list", "s3://safe/stoa"];
+
+  await fails(list, /^stoa: [^\n]*UnknownIssuer; [^\n]*AWS_CA_BUNDLE\n$/, keys);
+  for (const variable of ["AWS_CA_BUNDLE", "SSL_CERT_FILE"]) {
+    await fails(list, /has no backups/, { ...keys, [variable]: authority.pem });
+  }
+});
+
+extended("of three jobs that start at once, one makes the backup", {}, async ({ later }) => {
+  const store = later(await Seaweed.start());
+  const [node] = later(await machines(1)).all;
+  await form([node]);
+  const job = () => attempt(["backup", "--url", node.http, "--to", `s3://${BUCKET}/stoa`], keysAt(store.url));
+
+  for (let night = 0; night < 10; night++) {
+    const losers = (await Promise.all([job(), job(), job()])).filter(({ code }) => code !== 0);
+    assert.ok(losers.length < 3, `nobody won in night ${night}`);
+    for (const { printed } of losers) assert.match(printed, /another backup is writing/);
+  }
+  assert.deepEqual(await store.keys("stoa/locks"), []);
+});
+
+extended("the manual's steps make a new cluster of the last of three nodes", {}, async ({ later }) => {
+  const cluster = later(await machines(4));
+  const [first, second, survivor, newcomer] = cluster.all;
+  const folder = join(cluster.dir, "backup");
+  await form([first, second, survivor]);
+  const kept = [await storeFile(first), await storeFile(second)];
+  await succeeds(["backup", "--url", first.http, "--to", folder]);
+  const lost = await until("a file that the survivor lacks", async () => {
+    const stored = await storeFile(first);
+    const isHeld = (await copiesIn(dataOf(survivor), stored.file)).length > 0;
+    if (isHeld) kept.push(stored);
+    return !isHeld && stored;
+  });
+  kept.push(await storeFile(survivor));
+  for (const node of [first, second]) await node.end();
+
+  await fails(["backup", "--url", survivor.http, "--without-leader", "--to", folder], /stoa restore --force/);
+  await survivor.end();
+  delete survivor.env.STOA_CLUSTER__PEERS;
+  delete survivor.env.STOA_CLUSTER__TOKEN;
+  await rename(dataOf(survivor), `${dataOf(survivor)}.old`);
+  await succeeds(...restoring(folder, survivor, "--force"));
+  await survivor.spawn();
+
+  await joinAt(survivor, newcomer);
+  await assertServed([survivor, newcomer], [...kept, await storeFile(survivor)]);
+  await ok(survivor, "DELETE", `/files/${lost.file}`, { token: backendToken() });
+  await succeeds(["backup", "--url", survivor.http, "--to", folder]);
+});
