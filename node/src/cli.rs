@@ -201,6 +201,10 @@ pub(crate) enum Cluster {
     ///
     /// Run it after a restore, once the cluster that was backed up is gone for good.
     TakeOver(Target),
+    /// Set the cluster's time back to the clock, after a wrong clock has taken it ahead.
+    ///
+    /// Correct the clock first. What was dated or scheduled meanwhile keeps its date.
+    ResetTime(Target),
     /// Have the node at `--url` hand its leadership to another node.
     Drain(Target),
     /// Restart the nodes one by one into the program on their disks, the leader last.
@@ -331,6 +335,7 @@ impl Cluster {
             Self::Scrub(target) => cluster_admin::scrub(&target.client()?).await,
             Self::Compact(target) => cluster_admin::compact(&target.client()?).await,
             Self::TakeOver(target) => storage_commands::take_over(&target.client()?).await,
+            Self::ResetTime(target) => cluster_admin::reset_time(&target.client()?).await,
             Self::Drain(target) => commands::drain(&target.client()?).await,
             Self::Upgrade { target, options } => options.run(&target.client()?).await,
             Self::Jobs(target) => commands::jobs(&target.client()?).await,

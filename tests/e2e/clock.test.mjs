@@ -1,4 +1,5 @@
-// A single node whose clock jumped a year ahead and was corrected. Its log time stays ahead, and all work goes on.
+// A single node that started with its clock a year ahead, which was then corrected. Its log time stays ahead, and all
+// work goes on, also after its operator has set the time back.
 
 import { strict as assert } from "node:assert";
 import { once } from "node:events";
@@ -46,11 +47,14 @@ const shared = stage({
 });
 after(() => Promise.all([clock.close(), smsc.close(), pushService.close()]));
 
-/** Lets the clock jump, has a push fail meanwhile, and corrects the clock. */
+/** Starts the node again with the wrong clock, has a push fail meanwhile, and corrects the clock. */
 async function jumpAndCorrect({ node }) {
   await enroll(node, ["ada", "bob"]);
   const takesToken = async () => (await rest(node, "GET", "/accounts/ada", { token: backendToken() })).status === 200;
+  // A running node would hold out against the jump for half a minute.
+  await node.end("SIGTERM");
   clock.set(YEAR_S);
+  await node.spawn();
   await until("the node to follow its clock", async () => !(await takesToken()));
 
   const [ada, bob] = ["ada", "bob"].map((sub) => chatToken({ sub, exp: Math.floor(Date.now() / 1000) + 2 * YEAR_S }));
@@ -127,4 +131,24 @@ afterCorrection("an asset expires when its caller said, and not before", async (
   await until("an expiry in a second to be taken", async () => (await client.send("PATCH", `/v1/assets/${brief.id}`, { expiresAt: inMs(1_000) })).status !== 400);
   await until("the brief asset to expire", async () => (await client.send("GET", `/v1/assets/${brief.id}`)).status === 404);
   assert.equal((await client.ask("GET", `/v1/assets/${lasting.id}`)).state, "ready");
+});
+
+afterCorrection("after a reset of the time, messages are dated today and pushed, and an empty room times out", async (node, { room }) => {
+  const token = chatToken({ sub: "ops", im: undefined, nodeAdmin: true });
+  const warnings = async () => (await ok(node, "GET", "/nodes", { token })).warnings?.join() ?? "";
+  assert.match(await warnings(), /36\d days ahead of the clock.*stoa cluster reset-time/);
+  const { backSeconds } = await ok(node, "POST", "/time/reset", { token });
+  assert.ok(backSeconds > YEAR_S / 2, `it went back by ${backSeconds} s`);
+  assert.doesNotMatch(await warnings(), /ahead of the clock/);
+
+  pushes.isUp = true;
+  const body = { user: "bob", cmid: newCmid(), content: text("Sent today.") };
+  const { at } = await ok(node, "POST", "/messages", { token: chatToken({ sub: "ada" }), body });
+  assert.ok(Number(at) < Date.now() + HOUR_MS, `it is dated ${new Date(Number(at))}`);
+  await until("the push", () => pushes.taken.some((pushed) => pushed.includes("Sent today.")));
+
+  const rooms = new RoomServiceClient(node.http, KEY, SECRET);
+  const { creationTime } = await rooms.createRoom({ name: room, emptyTimeout: 1 });
+  assert.ok(Number(creationTime) * 1000 < Date.now() + HOUR_MS, "the room is dated today");
+  await until("the room to close", async () => (await rooms.listRooms([room])).length === 0);
 });

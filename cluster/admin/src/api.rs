@@ -17,7 +17,7 @@ use proto::error::NodeError;
 use serde_json::{Map, Value};
 
 use crate::{
-    Admin, backup_routes, monitor_routes, regions, routes, storage_routes, upkeep_routes,
+    Admin, backup_routes, log_time, monitor_routes, regions, routes, storage_routes, upkeep_routes,
     webhook_routes,
 };
 
@@ -48,6 +48,7 @@ pub fn endpoints(admin: Admin) -> Endpoints<()> {
     let public = regions::endpoints(admin.cluster.clone(), Arc::clone(&admin.process));
     routes::endpoints()
         .merge(upkeep_routes::endpoints())
+        .merge(log_time::endpoints())
         .merge(monitor_routes::endpoints())
         .merge(backup_routes::endpoints())
         .merge(storage_routes::endpoints())

@@ -8,7 +8,8 @@
 //! `monitor_routes` its health and figures; `build_info` the version line; `site` where a node is;
 //! `regions` the nearest nodes, which anybody may ask for; `faults` what is wrong with a node's
 //! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`;
-//! `webhook_routes` the events that are set aside; `export_key` the keys of egresses in a bucket.
+//! `webhook_routes` the events that are set aside; `export_key` the keys of egresses in a bucket;
+//! `log_time` the reset of the cluster's time.
 
 mod api;
 pub mod backup;
@@ -20,6 +21,7 @@ mod client;
 pub mod commands;
 mod export_key;
 mod faults;
+mod log_time;
 mod model;
 mod monitor;
 mod monitor_routes;
@@ -41,6 +43,7 @@ pub use self::{
     build_info::BuildInfo,
     client::Client,
     faults::FAULT_KINDS,
+    log_time::reset_time,
     model::{AddNodeRequest, EngineStatus},
     monitor::{MetricsProbe, Monitor},
     output::say,

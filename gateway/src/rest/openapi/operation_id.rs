@@ -84,6 +84,7 @@ const NAMED: &[(&str, &str, &str)] = &[
     ("POST", "/v1/level/hold", "holdLevel"),
     ("POST", "/v1/level/release", "releaseLevel"),
     ("POST", "/v1/level/raise", "raiseLevel"),
+    ("POST", "/v1/time/reset", "resetTime"),
     ("POST", "/v1/backup/stored", "recordBackup"),
     ("GET", "/v1/backup/locations", "listBackupLocations"),
     ("POST", "/v1/backup/locations", "recordBackupLocation"),

@@ -282,6 +282,7 @@ const OPERATING: &[Topic] = &[
 const CLUSTERS: &[Topic] = &[
     ("Forming a cluster", "operating/cluster", &["/v1/join-tokens", "/v1/nodes"]),
     ("Failover and draining", "operating/failover", &["/v1/nodes/drain"]),
+    ("Repair a node", "operating/repair", &["/v1/time"]),
     ("Regions", "operating/regions", &["/settings/regions", "/v1/nearest"]),
 ];
 
