@@ -136,10 +136,10 @@ afterCorrection("an asset expires when its caller said, and not before", async (
 afterCorrection("after a reset of the time, messages are dated today and pushed, and an empty room times out", async (node, { room }) => {
   const token = chatToken({ sub: "ops", im: undefined, nodeAdmin: true });
   const warnings = async () => (await ok(node, "GET", "/nodes", { token })).warnings?.join() ?? "";
-  assert.match(await warnings(), /36\d days ahead of the clock.*stoa cluster reset-time/);
+  await until("the finding", async () => /36\d days ahead of the clock/.test(await warnings()));
   const { backSeconds } = await ok(node, "POST", "/time/reset", { token });
   assert.ok(backSeconds > YEAR_S / 2, `it went back by ${backSeconds} s`);
-  assert.doesNotMatch(await warnings(), /ahead of the clock/);
+  await until("the finding to end", async () => !(await warnings()).includes("ahead of the clock"));
 
   pushes.isUp = true;
   const body = { user: "bob", cmid: newCmid(), content: text("Sent today.") };

@@ -9,16 +9,12 @@ use parking_lot::Mutex;
 use proto::time::LogTime;
 
 /// Every kind of [`Fault`], so that each has a metric before it happens.
-pub const FAULT_KINDS: [&str; 18] = [
-    "clock_jumped",
-    "clock_wrong",
+pub const FAULT_KINDS: [&str; 14] = [
     "clone",
     "damaged",
     "disk_full",
     "disk_hangs",
-    "disk_slow",
     "duplicate",
-    "log_time_ahead",
     "lost_by_cluster",
     "mended",
     "other_cluster",

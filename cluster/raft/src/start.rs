@@ -284,6 +284,7 @@ async fn spawn_upkeep(
     // A node that starts on a full disk must know that before its first request.
     disk::note_room(&upkeep).await;
     tasks.spawn(disk::watch_room(Arc::clone(&upkeep)));
+    tasks.spawn(disk::watch_syncs(Arc::clone(&upkeep)));
     tasks.spawn(Arc::clone(&upkeep).mend_when_found());
 
     let compaction = Compaction {

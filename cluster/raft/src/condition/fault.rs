@@ -1,11 +1,9 @@
-//! What can be wrong with a node's data, disk or clock, in words for its operator.
+//! What can be wrong with a node's data or disk, in words for its operator.
 
-use std::{fmt, time::Duration};
+use std::fmt;
 
 use mesh::LinkConflict;
 use proto::id::NodeId;
-
-use crate::log_time::JUMP_HELD_MS;
 
 /// Something that a node has found. It reads as whole sentences that end with what to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,11 +54,6 @@ pub enum DataFault {
         /// How long it has taken so far.
         seconds: u64,
     },
-    /// The log's syncs have been slow for a while.
-    DiskSlow {
-        /// What one takes.
-        sync_ms: u64,
-    },
     /// The disk has no room for another copy of the rows, which a snapshot or a merge needs.
     DiskFull {
         free_bytes: u64,
@@ -68,23 +61,6 @@ pub enum DataFault {
         needed_bytes: u64,
         /// So many voters are full that new messages are refused.
         is_refusing: bool,
-    },
-    /// The other nodes' clocks contradict this one's, which is ignored.
-    ClockWrong {
-        /// Negative if it is behind.
-        ahead_ms: i64,
-    },
-    /// Within the last hour the clock jumped ahead, and there was no other to ask.
-    ClockJumped {
-        /// By how much.
-        ahead: Duration,
-        /// The jump has lasted, and log time has made it too.
-        is_followed: bool,
-    },
-    /// A wrong clock has taken log time ahead of the clock.
-    LogTimeAhead {
-        /// By how much.
-        ahead: Duration,
     },
     /// A clone or a node of another cluster is on the links.
     Link(LinkConflict),
@@ -103,11 +79,7 @@ impl DataFault {
             Self::TwoHistories { .. } => "two_histories",
             Self::RowsDiffer { .. } => "rows_differ",
             Self::DiskHangs { .. } => "disk_hangs",
-            Self::DiskSlow { .. } => "disk_slow",
             Self::DiskFull { .. } => "disk_full",
-            Self::ClockWrong { .. } => "clock_wrong",
-            Self::ClockJumped { .. } => "clock_jumped",
-            Self::LogTimeAhead { .. } => "log_time_ahead",
             Self::Link(LinkConflict::Duplicate { .. }) => "duplicate",
             Self::Link(LinkConflict::RefusedAsDuplicate { .. }) => "clone",
             Self::Link(LinkConflict::OtherCluster { .. }) => "other_cluster",
@@ -170,10 +142,6 @@ impl fmt::Display for DataFault {
                 f,
                 "A write to the disk has not ended for {seconds} s. Check the disk or its network, or stop the node."
             ),
-            Self::DiskSlow { sync_ms } => write!(
-                f,
-                "The disk takes {sync_ms} ms to sync the log, so writes and elections are slow. Give the data folder a faster disk, or find what else keeps this one busy."
-            ),
             Self::DiskFull { free_bytes, needed_bytes, is_refusing } => write!(
                 f,
                 "The disk has {} MiB free and needs {} MiB{}. Enlarge it, or delete data and run `stoa cluster compact`.",
@@ -181,38 +149,7 @@ impl fmt::Display for DataFault {
                 needed_bytes.div_ceil(1 << 20),
                 if *is_refusing { ", so new messages are refused" } else { "" }
             ),
-            Self::ClockWrong { ahead_ms } => write!(
-                f,
-                "The clock is {} {} the other nodes', so their time is used. Synchronise it by NTP.",
-                roughly(Duration::from_millis(ahead_ms.unsigned_abs())),
-                if *ahead_ms < 0 { "behind" } else { "ahead of" }
-            ),
-            Self::ClockJumped { ahead, is_followed } => write_jump(f, *ahead, *is_followed),
-            Self::LogTimeAhead { ahead } => write!(
-                f,
-                "The cluster's time is {} ahead of the clock, so new messages are dated ahead and timeouts last twice as long. If the clock is behind, correct it. If it is right, run `stoa cluster reset-time`.",
-                roughly(*ahead)
-            ),
             Self::Link(conflict) => conflict.fmt(f),
         }
     }
-}
-
-fn write_jump(f: &mut fmt::Formatter<'_>, ahead: Duration, is_followed: bool) -> fmt::Result {
-    write!(f, "The clock jumped {} ahead", roughly(ahead))?;
-    if is_followed {
-        return f.write_str(
-            ", and the cluster's time has followed. If the clock is wrong, correct it and run `stoa cluster reset-time`.",
-        );
-    }
-    let held_s = JUMP_HELD_MS / 1_000;
-    write!(f, ", which is ignored unless it lasts {held_s} s. Check what sets the clock.")
-}
-
-/// In the largest unit of which there are at least two.
-fn roughly(time: Duration) -> String {
-    let seconds = time.as_secs();
-    let units = [(86_400, "days"), (3_600, "hours"), (60, "minutes")];
-    let (size, unit) = units.into_iter().find(|(size, _)| seconds >= 2 * size).unwrap_or((1, "s"));
-    format!("{} {unit}", (seconds + size / 2) / size)
 }

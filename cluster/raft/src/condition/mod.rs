@@ -259,16 +259,6 @@ impl NodeCondition {
             .then_some(DataFault::DiskHangs { seconds: stalled_for.as_secs() })
     }
 
-    /// An idle log tries a suspected disk, or the finding would neither come nor go.
-    fn slow_disk(&self) -> Option<DataFault> {
-        let syncs = self.log.slow_syncs();
-        if syncs.is_suspected() {
-            self.probe_disk();
-        }
-        let sync_ms = u64::try_from(syncs.lasting()?.as_millis()).unwrap_or(u64::MAX);
-        Some(DataFault::DiskSlow { sync_ms })
-    }
-
     /// Why this node must neither serve nor lead.
     pub(crate) fn reason_to_stand_aside(&self) -> Option<DataFault> {
         let hung = self.hung_disk();
@@ -291,8 +281,7 @@ impl NodeCondition {
     }
 
     pub(crate) fn faults(&self) -> Vec<DataFault> {
-        let sick_disk = self.hung_disk().or_else(|| self.slow_disk());
-        let conflicts = self.transport.conflicts();
+        let (hung, conflicts) = (self.hung_disk(), self.transport.conflicts());
         let now = clock::instant();
         let state = self.state.lock();
 
@@ -302,7 +291,7 @@ impl NodeCondition {
             is_refusing: self.is_out_of_space(),
         });
         let present = [
-            sick_disk,
+            hung,
             state.lost_by_cluster.clone().or_else(|| state.two_histories(now)),
             state.rows_differ.clone(),
             full,

@@ -15,11 +15,10 @@ impl ClusterHandle {
         self.shared.upkeep.condition.state.lock().identity.clone()
     }
 
-    /// What is wrong with this node's data, disk, clock and links, and what was mended in the last
-    /// day.
+    /// What is wrong with this node's data, disk and links, and what was mended in the last day.
     #[must_use]
     pub fn faults(&self) -> Vec<DataFault> {
-        [self.shared.upkeep.condition.faults(), self.shared.clock.faults()].concat()
+        self.shared.upkeep.condition.faults()
     }
 
     /// Why this node is not to be used now, although it runs. Asking also has an idle node try its

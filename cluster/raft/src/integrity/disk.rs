@@ -1,7 +1,8 @@
-//! Watching the disk: whether it has room, and whether it answers.
+//! Watching the disk: whether it has room, and whether and how soon it answers.
 
 use std::{sync::Arc, time::Duration};
 
+use conditions::Condition;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::sleep;
 
@@ -17,6 +18,34 @@ use crate::{
 /// While entries are applied, and while the disk is short of space.
 const MEASURE_EVERY: Duration = Duration::from_millis(250);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// A disk whose last syncs were slow is tried this often.
+const TRY_EVERY: Duration = Duration::from_secs(2);
+
+const DISK_SLOW: Condition = Condition::new(
+    "diskSlow",
+    "Give the data folder a faster disk, or find what else keeps this one busy.",
+    "/docs/operating/cluster.html#run-on-slow-disks-or-across-data-centres",
+);
+
+/// Tells the health while the log's syncs are slow.
+pub(crate) async fn watch_syncs(upkeep: Arc<Upkeep>) {
+    let (log, subject) = (&upkeep.condition.log, upkeep.node.0.to_string());
+    loop {
+        log.until_disk_is_suspected().await;
+        while log.slow_syncs().is_suspected() {
+            let text = log.slow_syncs().lasting().map(|sync| {
+                let ms = sync.as_millis();
+                format!("The disk takes {ms} ms to sync the log, so writes and elections are slow")
+            });
+            DISK_SLOW.set(&subject, text);
+
+            sleep(TRY_EVERY).await;
+            // On an idle log, the finding would neither come nor go.
+            log.probe();
+        }
+        DISK_SLOW.clear(&subject);
+    }
+}
 
 /// Measures the room whenever it may have changed.
 pub(crate) async fn watch_room(upkeep: Arc<Upkeep>) {

@@ -35,7 +35,7 @@ use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
 use proto::cluster::ClusterId;
 use serde::{Deserialize, Serialize};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 
 use self::{index::Index, sync_times::SlowSyncs, wal_writer::WalWriter};
 pub(crate) use self::{
@@ -180,6 +180,7 @@ pub(crate) struct LogInner {
     index: Mutex<Index>,
     sync_times: LatencyHistogram,
     slow_syncs: Mutex<SlowSyncs>,
+    disk_suspected: Notify,
 }
 
 impl LogInner {
@@ -220,6 +221,7 @@ impl Log {
             index: Mutex::new(index),
             sync_times: LatencyHistogram::default(),
             slow_syncs: Mutex::default(),
+            disk_suspected: Notify::new(),
         });
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let committer = WalWriter::new(Arc::clone(&shared), queue, writer, lock);
@@ -275,6 +277,11 @@ impl Log {
 
     pub(crate) fn slow_syncs(&self) -> SlowSyncs {
         *self.shared.slow_syncs.lock()
+    }
+
+    /// Waits until a sync has been slow.
+    pub(crate) async fn until_disk_is_suspected(&self) {
+        self.shared.disk_suspected.notified().await;
     }
 
     /// Appends entries that follow the last one. They can be read at once; `done` is called when

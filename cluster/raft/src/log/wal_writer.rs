@@ -189,7 +189,11 @@ impl WalWriter {
 
             let now = TimeSource::Machine.monotonic();
             self.shared.sync_times.record(now - began_at, 1);
-            self.shared.slow_syncs.lock().on_sync(now, now - began_at);
+            let mut slow_syncs = self.shared.slow_syncs.lock();
+            slow_syncs.on_sync(now, now - began_at);
+            if slow_syncs.is_suspected() {
+                self.shared.disk_suspected.notify_one();
+            }
         }
         Ok(offsets)
     }

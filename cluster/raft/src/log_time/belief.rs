@@ -19,7 +19,7 @@ pub(super) const AGREE_MS: u64 = 1_000;
 const STEP_MAX_MS: i64 = 60_000;
 /// A node that has nobody to ask follows a jump ahead that has lasted so long. A paused virtual
 /// machine looks the same, and must get the right time by itself.
-pub(crate) const JUMP_HELD_MS: i64 = 30_000;
+pub(super) const JUMP_HELD_MS: i64 = 30_000;
 /// A jump stays a finding for this long.
 const JUMP_SHOWN_MS: i64 = 3_600_000;
 

@@ -10,6 +10,7 @@
 //! where it would never happen if log time stood still. `reset` is the operator's shorter way.
 
 mod belief;
+mod findings;
 mod reset;
 
 use std::{
@@ -29,9 +30,12 @@ use tokio::{
     time::sleep,
 };
 
-use self::belief::{AGREE_MS, Belief, JumpOutcome, Poll};
-pub(crate) use self::{belief::JUMP_HELD_MS, reset::reset};
-use crate::{DataFault, clock::TimeSource, member::Role, membership, raft::Raft};
+pub(crate) use self::reset::reset;
+use self::{
+    belief::{AGREE_MS, Belief, Poll},
+    findings::ClockFindings,
+};
+use crate::{clock::TimeSource, member::Role, membership, raft::Raft};
 
 /// The others are asked this often.
 const ASK_EVERY: Duration = Duration::from_secs(10);
@@ -59,6 +63,7 @@ pub(crate) struct ClusterClock {
     /// Log time at `start`, had it run slowly from there to the latest applied entry.
     slow_began: AtomicI64,
     doubted: Notify,
+    was_reset: Notify,
     dating: Mutex<()>,
 }
 
@@ -74,6 +79,7 @@ impl ClusterClock {
             applied_at: AtomicU64::new(0),
             slow_began: AtomicI64::new(0),
             doubted: Notify::new(),
+            was_reset: Notify::new(),
             dating: Mutex::default(),
         }
     }
@@ -125,6 +131,7 @@ impl ClusterClock {
         let was_reset = at < self.applied_at.swap(at, Ordering::Relaxed);
         if was_reset {
             self.slow_began.store(slow_began, Ordering::Relaxed);
+            self.was_reset.notify_one();
         } else {
             self.slow_began.fetch_max(slow_began, Ordering::Relaxed);
         }
@@ -143,22 +150,11 @@ impl ClusterClock {
         (ahead > LOG_AHEAD_MAX).then_some(ahead)
     }
 
-    /// What is wrong with this node's clock, and with log time.
-    pub(crate) fn faults(&self) -> Vec<DataFault> {
-        let Belief { own_error, jump, .. } = *self.belief.borrow();
-        let wrong = own_error.map(|ahead_ms| DataFault::ClockWrong { ahead_ms });
-        let jumped = jump.map(|jump| DataFault::ClockJumped {
-            ahead: Duration::from_millis(jump.ahead.unsigned_abs()),
-            is_followed: jump.outcome == JumpOutcome::Followed,
-        });
-        let ahead = self.log_ahead().map(|ahead| DataFault::LogTimeAhead { ahead });
-        [wrong, jumped, ahead].into_iter().flatten().collect()
-    }
-
     /// Asks the first of the other members now and then, and when the own clock has jumped.
     pub(crate) async fn run_sync(self: Arc<Self>, raft: Raft, links: Arc<RpcClient>) {
         let (mut peers, mut metrics) = (links.transport.peers(), raft.server_metrics());
-        let (mut was_log_ahead, mut suspended) = (false, self.source.suspended_ms(self.start));
+        let mut findings = ClockFindings::default();
+        let mut suspended = self.source.suspended_ms(self.start);
         loop {
             let (me, nodes) = {
                 let metrics = metrics.borrow_and_update();
@@ -175,32 +171,24 @@ impl ClusterClock {
             let before = std::mem::replace(&mut suspended, self.source.suspended_ms(self.start));
             let slept = suspended.zip(before).map_or(0, |(now, before)| now - before);
             self.settle(others.into_iter().flatten().collect(), slept, is_only_voter);
-            was_log_ahead = self.report_lead(was_log_ahead);
+
+            let belief = *self.belief.borrow();
+            let found = ClockFindings::new(&belief, self.log_ahead());
+            found.log_changes_since(&findings);
+            found.publish(me);
+            findings = found;
 
             // Entries may wait for the first check, so nothing delays that.
-            let is_checked = self.belief.borrow().is_checked();
+            let is_checked = belief.is_checked();
             tokio::select! {
                 () = sleep(if is_checked { ASK_EVERY } else { ASK_AGAIN_AFTER }) => {}
                 () = self.doubted.notified(), if is_checked => sleep(ASK_AGAIN_AFTER).await,
+                () = self.was_reset.notified() => {}
                 // A node that has just come up, or stands for election, may soon be leader.
                 Ok(()) = peers.changed() => {}
                 Ok(()) = metrics.changed() => {}
             }
         }
-    }
-
-    /// Logs when log time gets ahead of the clock, and when that ends. Returns whether it is ahead.
-    fn report_lead(&self, was_ahead: bool) -> bool {
-        let ahead = self.log_ahead();
-        match (was_ahead, ahead) {
-            (false, Some(ahead)) => tracing::warn!(
-                ahead_s = ahead.as_secs(),
-                "log time is ahead of the clock; it runs at half speed until the clock catches up"
-            ),
-            (true, None) => tracing::info!("the clock has caught up with log time"),
-            (false, None) | (true, Some(_)) => {}
-        }
-        ahead.is_some()
     }
 
     /// When another node's clock says that this one started.
@@ -215,25 +203,10 @@ impl ClusterClock {
         let running = self.running();
         let own = signed(self.own_time()).saturating_sub(running);
         let log = signed(self.slow_time_in(0)).saturating_sub(running);
-        let before = *self.belief.borrow();
-        let mut belief = before;
+        let mut belief = *self.belief.borrow();
         belief.on_poll(&Poll { running, slept, own, others, log, is_only_voter });
         self.began.store(belief.clock, Ordering::Relaxed);
         self.belief.send_replace(belief);
-
-        match (before.own_error, belief.own_error) {
-            (None, Some(ahead_ms)) => tracing::warn!(
-                ahead_ms,
-                "this machine's clock is wrong; using the other nodes' time"
-            ),
-            (Some(_), None) => tracing::info!("this machine's clock is right again"),
-            (None, None) | (Some(_), Some(_)) => {}
-        }
-        let outcome_before = before.jump.map(|jump| jump.outcome);
-        if let Some(jump) = belief.jump.filter(|jump| Some(jump.outcome) != outcome_before) {
-            let (ahead_ms, outcome) = (jump.ahead, jump.outcome);
-            tracing::warn!(ahead_ms, ?outcome, "this machine's clock has jumped ahead");
-        }
     }
 }
 

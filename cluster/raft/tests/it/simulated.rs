@@ -84,6 +84,7 @@ impl World {
     const TIME_AT_ORIGIN: LogTime = LogTime(1_800_000_000_000);
 
     fn new(round_trip: Duration) -> Self {
+        Arc::new(conditions::Board::default()).use_on_this_thread();
         let links = Links { network: MemoryNetwork::default(), round_trip };
         Self { site: Site::new(), links, origin: Instant::now() }
     }
@@ -131,6 +132,12 @@ async fn stop_all(nodes: impl IntoIterator<Item = Node>) {
     }
 }
 
+/// The findings of all nodes about their clocks.
+fn clock_findings() -> Vec<&'static str> {
+    let names = conditions::current().into_iter().map(|(condition, _)| condition.name);
+    names.filter(|name| *name != "diskSlow").collect()
+}
+
 fn kinds(node: &Node) -> Vec<&'static str> {
     node.handle.faults().iter().map(DataFault::kind).collect()
 }
@@ -156,7 +163,7 @@ async fn a_leader_whose_clock_is_ahead_from_its_start_dates_nothing_ahead() {
     agree(&[&wrong, &right]).await;
     assert_eq!(right.handle.leader(), Some(NodeId(1)));
     assert_eq!(world.hours_ahead(&right), 0);
-    assert_eq!((kinds(&wrong), kinds(&right)), (vec!["clock_wrong"], vec![]));
+    assert_eq!(clock_findings(), ["clockWrong"]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -172,7 +179,7 @@ async fn time_that_all_clocks_took_ahead_is_reported_and_any_node_sets_it_back()
 
     let (first, second) = (world.run(1).await, world.run_reluctant(2).await);
     written.extend(write(first.clone(), "still ahead".into(), 1).await);
-    assert_eq!(kinds(&second), ["log_time_ahead"]);
+    until("the finding of both nodes", || clock_findings() == ["timeAhead"; 2]).await;
     assert!(second.handle.reset_log_time().await.unwrap() > 6 * DAY);
     assert_eq!(second.handle.reset_log_time().await.unwrap(), Duration::ZERO);
 
@@ -182,8 +189,9 @@ async fn time_that_all_clocks_took_ahead_is_reported_and_any_node_sets_it_back()
     assert_eq!(written.len(), 3);
     check(&agree(&[&first, &second, &third]).await, &written);
     for node in [&first, &second, &third] {
-        assert_eq!((world.hours_ahead(node), kinds(node)), (0, vec![]));
+        assert_eq!(world.hours_ahead(node), 0);
     }
+    until("the end of the finding", || clock_findings().is_empty()).await;
 }
 
 /// Nodes 2 and 3 write with node 1, go back to their data from before, and write again. Each time
