@@ -22,6 +22,9 @@ const KILL_MINUTES = [1, 3, 5];
 const BACKUP_MINUTE = 7;
 const MEASURING_MINUTE = 8;
 
+/** The first period fills these caches, so that any later growth is a leak. */
+const SMALL_CACHES = { STOA_CLUSTER__CACHE_MIB: "1" };
+
 const stepNamed = (name) => STEPS.find((step) => step.name === name);
 
 /** A restart would hide a leak. So the first node is killed only once, and then outlives all kills of the others. */
@@ -67,7 +70,8 @@ function trafficFaults(run, outcomes) {
 }
 
 async function soak({ later }) {
-  const run = await Run.start({ seed: SEED, later, nodes: 3, env: OPEN_STREAMS, print: console.log });
+  const env = { ...OPEN_STREAMS, ...SMALL_CACHES };
+  const run = await Run.start({ seed: SEED, later, nodes: 3, env, print: console.log });
   const { fleet, writers } = run;
   const crowd = later(await Crowd.gather({ all: fleet.machines }, { secret: SECRET, writesEveryMs: 2_000 }));
   const traffic = later(await Traffic.start(fleet));

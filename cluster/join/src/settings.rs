@@ -11,7 +11,7 @@ use std::{
 use anyhow::{Context as _, anyhow, ensure};
 use axum::http::Uri;
 use cluster_admin::{Coordinates, Site};
-use cluster_raft::{Advertised, LevelOptions, Member, Timing};
+use cluster_raft::{Advertised, Config, LevelOptions, Member, Timing};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -81,6 +81,9 @@ pub struct Settings {
     /// The seconds for which a voter must be dead before a standby takes its vote, at least 5. The
     /// leader's value counts. Unset means 600, and 0 means never.
     dead_voter_after_s: Option<u32>,
+    /// The memory in MiB, at least 1, in which the node keeps the database's rows and the end of
+    /// the log. With less, more reads go to the disk. Unset means 160.
+    cache_mib: Option<u16>,
     /// The `host:port` addresses of other nodes: of any members when joining with a token, and of
     /// all nodes with the shared secret. A node that has joined searches there for members that
     /// have moved. The flag is `--join`.
@@ -158,6 +161,7 @@ impl Settings {
 
         self.site()?;
         ensure!(self.voters != Some(0), "cluster.voters must be at least 1");
+        ensure!(self.cache_mib != Some(0), "cluster.cache_mib must be at least 1");
         ensure!(
             !matches!(self.dead_voter_after_s, Some(1..DEAD_VOTER_AFTER_S_MIN)),
             "cluster.dead_voter_after_s must be at least {DEAD_VOTER_AFTER_S_MIN}, or 0 for never"
@@ -227,6 +231,16 @@ impl Settings {
 
     pub(crate) fn timing(&self) -> Timing {
         Timing::for_round_trip(Duration::from_millis(self.round_trip_ms.into()))
+    }
+
+    /// Divides `cluster.cache_mib` among the log and the store, in the ratio of their defaults.
+    pub(crate) fn size_caches(&self, config: &mut Config) {
+        let Some(cache_mib) = self.cache_mib else { return };
+        let fifth = (usize::from(cache_mib) << 20) / 5;
+
+        config.log.recent_bytes = fifth;
+        config.store.cache_bytes = 2 * fifth;
+        config.store.sled_bytes = 2 * fifth as u64;
     }
 
     pub(crate) fn replace_after(&self) -> Duration {
@@ -350,7 +364,19 @@ fn or(text: &str, other: String) -> String {
 mod tests {
     use serde_json::json;
 
-    use super::Settings;
+    use super::{Config, NodeId, Settings};
+
+    #[test]
+    fn the_caches_add_up_to_their_key_and_to_160_mib_without_it() {
+        let sizes = |keys| {
+            let mut config = Config::alone(NodeId(1), "data".into());
+            serde_json::from_value::<Settings>(keys).unwrap().size_caches(&mut config);
+            let Config { log, store, .. } = config;
+            [log.recent_bytes as u64, store.cache_bytes as u64, store.sled_bytes]
+        };
+        assert_eq!(sizes(json!({"cache_mib": 5})), [1 << 20, 2 << 20, 2 << 20]);
+        assert_eq!(sizes(json!({"cache_mib": 160})), sizes(json!({})));
+    }
 
     #[test]
     fn a_mistake_is_named_and_no_secret_is_shown() {
@@ -371,6 +397,7 @@ mod tests {
             (json!({"latitude": 50}), "cluster.longitude is missing"),
             (json!({"latitude": 139.7, "longitude": 35.7}), "cluster.latitude must be"),
             (json!({"voters": 0}), "cluster.voters must be at least 1"),
+            (json!({"cache_mib": 0}), "cluster.cache_mib must be at least 1"),
             (json!({"dead_voter_after_s": 4}), "cluster.dead_voter_after_s must be at least 5"),
             (json!({"round_trip_ms": 301}), "cluster.round_trip_ms must be at most 300"),
         ] {

@@ -26,10 +26,14 @@ pub async fn prepare(local: &Local) -> anyhow::Result<Config> {
     let Local { settings, dir, .. } = local;
     check_identity_files(local)?;
     check_learner(local)?;
-    let alone = |node| Config {
-        level: local.level.clone(),
-        timing: settings.timing(),
-        ..Config::alone(node, dir.clone())
+    let alone = |node| {
+        let mut config = Config {
+            level: local.level.clone(),
+            timing: settings.timing(),
+            ..Config::alone(node, dir.clone())
+        };
+        settings.size_caches(&mut config);
+        config
     };
     let quic = |identity| LinkConfig::Quic { listen: local.mesh, identity: Box::new(identity) };
     if let Some(folder) = settings.certificates() {

@@ -5,17 +5,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { measuredTime } from "../../harness/wait.mjs";
 
 const SAMPLE_EVERY_MS = 1_000;
-
-/** The caches of rows, of sled and of the log's tail, which fill with what the soak writes. */
-const CACHES_MEGABYTES = 160;
-const CACHED_MEGABYTES_A_MINUTE = 0.75;
+const GROWTH_MEGABYTES_AN_HOUR = 5;
 
 /**
  * The most that each may grow to in so many minutes. Idle connections and blocking threads come and go, but in an hour,
- * a leak of one for each call, stream or kill is above these.
+ * a leak of one for each call, stream or kill is above these. The caches are full before the first measurement.
  */
 const CEILINGS = {
-  megabytes: (first, minutes) => first + Math.min(CACHES_MEGABYTES, minutes * CACHED_MEGABYTES_A_MINUTE),
+  megabytes: (first, minutes) => first + GROWTH_MEGABYTES_AN_HOUR * Math.max(1, minutes / 60),
   descriptors: (first) => first + 8,
   threads: (first) => first + 8,
   children: (first) => first,
@@ -36,7 +33,7 @@ function sample({ pid }) {
   // The program's own pages are left out, because the kernel loads and drops them as it likes.
   const [, kilobytes] = /RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"));
   return {
-    megabytes: Math.round(kilobytes / 1_024),
+    megabytes: Math.round(kilobytes / 102.4) / 10,
     descriptors: readdirSync(`/proc/${pid}/fd`).length,
     threads: threads.length,
     children: threads.flatMap((thread) => childrenOf(pid, thread)).length,
