@@ -10,6 +10,7 @@ import { KEY, STOA, StoaNode } from "../../tests/harness/node.mjs";
 import { freeBase } from "../../tests/harness/ports.mjs";
 import { Volume } from "../../tests/harness/volume.mjs";
 import { until } from "../../tests/harness/wait.mjs";
+import { buildLibrary, Hardware } from "./hardware.mjs";
 import { fatal, json, KEYS, stoa } from "./requests.mjs";
 
 /** Well above the default reserves. A volume takes memory only for what is written. */
@@ -28,9 +29,9 @@ class Machine extends StoaNode {
   /** Whether its process has a reason to end by itself. */
   mayEnd = false;
 
-  constructor(disk, host, base, env) {
+  constructor(disk, hardware, host, base, env) {
     super();
-    Object.assign(this, { disk, data: disk.path, host, base, env });
+    Object.assign(this, { disk, hardware, data: disk.path, host, base, env: { ...env, ...hardware.env } });
     this.args = ["serve", "--port-base", `${base}`, "--data", this.folder];
   }
 
@@ -65,12 +66,15 @@ export class Fleet {
   script = "fleet";
   #erased = [];
   #hostsUsed = 0;
+  #machinesMade = 0;
+  #library;
 
   /** Has no machine yet. The nodes will send their webhooks to `webhookUrl`. */
   static async create(webhookUrl) {
     const fleet = new Fleet();
     fleet.base = await freeBase();
     fleet.dir = await mkdtemp(join(tmpdir(), "stoa-fleet-"));
+    fleet.#library = await buildLibrary(fleet.dir);
     fleet.env = {
       ...EAGER,
       ...KEYS,
@@ -99,22 +103,19 @@ export class Fleet {
 
   /** A machine with an empty disk, not started. */
   async provision(host = this.newHost()) {
-    const machine = new Machine(await Volume.create(DISK_BYTES), host, this.base, { ...this.env });
+    const hardware = new Hardware(this.#library, join(this.dir, `faults-${this.#machinesMade++}`));
+    const machine = new Machine(await Volume.create(DISK_BYTES), hardware, host, this.base, this.env);
     this.machines.push(machine);
     return machine;
   }
 
-  /** Has a new machine join with a token of `member`, and returns when it votes. */
+  /** Has a new machine join with a token of `member`, and returns when it is ready. */
   async join(member, host) {
     // Just after a failure, the member may know no leader yet.
     const token = await this.until("a join token", () => this.command(member, "cluster", "token"));
     const machine = await this.provision(host);
     Object.assign(machine.env, { STOA_CLUSTER__PEERS: meshAddress(member), STOA_CLUSTER__TOKEN: token.trim() });
     await machine.start();
-
-    await this.untilStatus(machine, `${machine} to vote`, ({ nodes, change }) => {
-      return !change && nodes.some(({ node, role }) => node === machine.id && role === "voter");
-    });
     return machine;
   }
 
@@ -131,7 +132,7 @@ export class Fleet {
     return stoa(...args, "--url", machine.http);
   }
 
-  /** Waits until a machine's status has no warning, which is when the manual allows destroying a disk. */
+  /** Waits until a machine's status has no warning. */
   untilNoWarning(machine) {
     return this.untilStatus(machine, `${machine} to have no warning`, ({ warnings }) => warnings.length === 0);
   }

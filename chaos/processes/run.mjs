@@ -1,7 +1,7 @@
 // A seeded sequence of an operator's steps on real processes, while clients write. No acknowledged byte may be lost.
 //
-// Codemap: `steps` what the operator does to the `fleet` of machines; `writers` the clients; `oracle` reads back the
-// `objects` that were acknowledged; `requests` carries HTTP.
+// Codemap: `steps` what the operator does to the `fleet` of machines, and `hardware` their faults; `writers` the
+// clients; `oracle` reads back the `objects` that were acknowledged; `requests` carries HTTP.
 
 import { dice } from "../../tests/harness/dice.mjs";
 import { Webhooks } from "../../tests/harness/webhook.mjs";

@@ -1,5 +1,5 @@
-// The steps of an operator, as docs/operating/cluster.md describes them. None waits for more than the manual asks: only
-// one that destroys a member's disk looks at the status first.
+// The steps of an operator, as docs/operating/cluster.md describes them. None waits for more than the manual asks: a disk
+// is destroyed as soon as all nodes are ready.
 
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { meshAddress } from "../../tests/harness/join.mjs";
 import { protocolTimer } from "../../tests/harness/wait.mjs";
 import { DISK_BYTES } from "./fleet.mjs";
-import { stoa } from "./requests.mjs";
+import { json, stoa } from "./requests.mjs";
 
 export const FIRST_NODES = 3;
 const NODES_MAX = 5;
@@ -19,6 +19,10 @@ const SHRINK_MARGIN_BYTES = 4 * 2 ** 20;
 const UPLOADS_WHILE_FULL = 20;
 /** A hand-over of a few hundred small objects takes about so long. */
 const HAND_OVER_MS = 1_500;
+/** A rented disk that has used up its burst. */
+const SLOW_DISK = { syncMs: [200, 800] };
+const HOUR_S = 3_600;
+const WRONG_CLOCKS = [-24, 24, 365 * 24].map((hours) => ({ clockAheadS: hours * HOUR_S }));
 
 const maySpareOne = ({ fleet }) => fleet.machines.length >= 3;
 
@@ -34,6 +38,11 @@ export const STEPS = [
   { name: "replace a machine", weight: 3, take: replaceMachine, isPossible: maySpareOne },
   { name: "replace a disk", weight: 2, take: replaceDisk, isPossible: maySpareOne },
   { name: "replace a disk unattended", weight: 1, take: replaceDiskUnattended, isPossible: maySpareOne, isExtended: true },
+  { name: "renew all machines in turn", weight: 1, take: renewAll, isPossible: maySpareOne, isExtended: true },
+  { name: "replace a disk beside a slow one", weight: 1, take: replaceBesideSlowDisk, isPossible: maySpareOne, isExtended: true },
+  { name: "kill -9 the leader on slow disks", weight: 1, take: killLeaderOnSlowDisks, isExtended: true },
+  { name: "a clock jumps", weight: 1, take: jumpClock, isPossible: maySpareOne, isExtended: true },
+  { name: "kill -9 all, with a wrong clock", weight: 1, take: killAllWithWrongClock, isPossible: maySpareOne, isExtended: true },
   { name: "new address", weight: 3, take: move },
   { name: "new addresses for all", weight: 1, take: moveAll },
   { name: "kill -9", weight: 4, take: kill },
@@ -75,7 +84,6 @@ async function removeWithKill(run, target, other) {
 
 /** The machine is gone without notice, and another one takes its place. */
 async function replaceMachine(run, target, other) {
-  await run.fleet.untilNoWarning(other);
   await run.fleet.erase(target);
 
   await removeMember(run, target.id, other);
@@ -89,9 +97,57 @@ async function replaceDisk(run, target, other) {
 
 /** The cluster removes the old member by itself, after `cluster.replace_after_s`. The next steps go on meanwhile. */
 async function replaceDiskUnattended({ fleet }, target, other) {
-  await fleet.untilNoWarning(other);
   await fleet.erase(target);
   await fleet.join(other, target.host);
+}
+
+/** As a scaling group does, which knows only `/readyz`. In the end, no disk of the beginning is left. */
+async function renewAll(run) {
+  for (const old of [...run.fleet.machines]) {
+    await replaceDiskUnattended(run, old, run.fleet.machines.find((machine) => machine !== old));
+  }
+}
+
+/** The slow disk has to give or take many of the copies. */
+function replaceBesideSlowDisk(run, target, other) {
+  return withFaults([other], SLOW_DISK, () => replaceDiskUnattended(run, target, other));
+}
+
+async function killLeaderOnSlowDisks(run) {
+  const { machines } = run.fleet;
+  const leader = await run.fleet.until("a leader", async () => {
+    const status = await json(machines[0], "GET", "/v1/nodes");
+    return machines.find(({ id }) => id === status.leader);
+  });
+  await withFaults(machines, SLOW_DISK, () => kill(run, leader, machines.find((machine) => machine !== leader)));
+}
+
+/** Another node is killed meanwhile, so the one with the wrong clock may come to lead. */
+function jumpClock(run, target, other) {
+  return withWrongClock(run, target, () => kill(run, other, target));
+}
+
+function killAllWithWrongClock(run, target) {
+  return withWrongClock(run, target, () => killAll(run));
+}
+
+/** One wrong clock must not date what is written, not even through its own node. */
+function withWrongClock(run, machine, work) {
+  return withFaults([machine], WRONG_CLOCKS[run.roll(WRONG_CLOCKS.length)], async () => {
+    await work();
+    await run.untilWritten("file", machine);
+
+    const { id } = run.oracle.objects.findLast(({ kind }) => kind === "file");
+    const { createdAt } = await run.fleet.until(`the file ${id}`, () => json(machine, "GET", `/v1/files/${id}`));
+    const date = new Date(Number(createdAt));
+    assert.ok(Math.abs(date - Date.now()) < HOUR_S * 1_000, `the file ${id} is dated ${date.toISOString()}`);
+  });
+}
+
+async function withFaults(machines, faults, work) {
+  for (const { hardware } of machines) hardware.set(faults);
+  await work();
+  for (const { hardware } of machines) hardware.set({});
 }
 
 async function move({ fleet }, target, other) {
@@ -99,6 +155,7 @@ async function move({ fleet }, target, other) {
   target.host = fleet.newHost();
   target.env.STOA_CLUSTER__PEERS = meshAddress(other);
   await target.start();
+  await untilAddressesStored(fleet, other, [target]);
 }
 
 /** Each node is given the new address of one other. */
@@ -114,6 +171,15 @@ async function moveAll({ fleet }, target, other) {
       return fleet.machines.every(({ id }) => nodes.some(({ node, linked }) => node === id && linked));
     });
   }
+  await untilAddressesStored(fleet, other, fleet.machines);
+}
+
+/** A move is over when no warning names the new address. Before that, an empty node there would replace nobody. */
+function untilAddressesStored(fleet, asked, moved) {
+  return fleet.untilStatus(asked, "the new addresses to be stored", ({ nodes, warnings }) => {
+    const isStored = (address) => nodes.some((node) => node.address === address) && !warnings.join().includes(address);
+    return moved.map(meshAddress).every(isStored);
+  });
 }
 
 /** If the others have a majority, they take a file before the node is back. */
