@@ -6,7 +6,7 @@ pub use im_core::wire::pb::ConfigReload;
 pub use live_routes::LiveConfig;
 use platform_auth::{Keys, Reloadable};
 use platform_http::{handoff::Handoff, rate_limit::Limits};
-use proto::{media::Codec, time::LogTime};
+use proto::{error::NodeError, media::Codec, time::LogTime};
 use rooms_signal::node_api::{Reply, RoomPolicy};
 use tokio::sync::mpsc;
 
@@ -30,6 +30,8 @@ pub struct Config {
     pub handoff: Handoff,
     /// The queue to the task that reloads the configuration.
     pub reloads: Option<mpsc::Sender<ReloadRequest>>,
+    /// What `/readyz` answers until the node has finished its start. Requests are served meanwhile.
+    pub reason_to_wait: Reloadable<Option<NodeError>>,
     /// Codecs that may be published.
     pub codecs: Vec<Codec>,
     /// Defaults and rules of rooms.
@@ -68,6 +70,7 @@ impl Default for Config {
             turn: None,
             handoff: Handoff::default(),
             reloads: None,
+            reason_to_wait: Reloadable::default(),
             codecs: vec![
                 Codec::Opus,
                 Codec::OpusRed,

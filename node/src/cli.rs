@@ -214,6 +214,13 @@ pub(crate) enum Cluster {
         #[command(flatten)]
         options: cluster_admin::Upgrade,
     },
+    /// Restart all nodes one by one, the leader last, as after a change of settings.
+    Restart {
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        options: cluster_admin::Upgrade,
+    },
     /// Show the jobs and the nodes that run them.
     Jobs(Target),
     /// Hold or raise the feature level. After a raise, older programs no longer run.
@@ -338,6 +345,7 @@ impl Cluster {
             Self::ResetTime(target) => cluster_admin::reset_time(&target.client()?).await,
             Self::Drain(target) => commands::drain(&target.client()?).await,
             Self::Upgrade { target, options } => options.run(&target.client()?).await,
+            Self::Restart { target, options } => options.restart_all(&target.client()?).await,
             Self::Jobs(target) => commands::jobs(&target.client()?).await,
             Self::Level(Level::Hold { data: Some(data), .. }) => {
                 let dir = log::directory(data);

@@ -13,7 +13,7 @@
 //! `signals` those that stop the program, and `failure` what else does; `models` the command that
 //! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
 //! `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests;
-//! `reference` the tests that generate pages of the manual.
+//! `startup` what a node waits for before it is ready; `reference` the tests that generate pages of the manual.
 
 mod addresses;
 mod book;
@@ -45,6 +45,7 @@ mod search_index;
 mod setup_link;
 mod signals;
 mod slides;
+mod startup;
 mod systemd;
 mod telemetry;
 mod tls;

@@ -51,6 +51,7 @@ pub(crate) async fn start(
 ) -> anyhow::Result<StartedLog> {
     let local = local(config, addresses);
     let feed = (!config.chat.search_index_disabled).then(|| index.feed());
+    let is_new = !cluster_raft::has_data(&local.dir)?;
     let accepts_lost_log = config.accepts_lost_log;
     let mut config =
         cluster_raft::Config { accepts_lost_log, ..cluster_join::prepare(&local).await? };
@@ -68,7 +69,7 @@ pub(crate) async fn start(
         }
         dispatcher.close();
     });
-    let join = JoinService::start(local, cluster.clone(), log.clone()).await?;
+    let join = JoinService::start(local, is_new, cluster.clone(), log.clone()).await?;
     Ok(StartedLog { cluster, log, join, dispatcher })
 }
 

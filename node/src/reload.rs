@@ -22,6 +22,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     chat_services::ChatServices,
     config::{Config, Source},
+    startup::{self, ReasonToWait},
     tls,
 };
 
@@ -32,6 +33,7 @@ pub(crate) struct SharedSettings {
     pub(crate) embed: Reloadable<gateway::EmbedOrigins>,
     pub(crate) keys: Keys,
     pub(crate) owners: Reloadable<meetings::OwnerPolicy>,
+    pub(crate) reason_to_wait: ReasonToWait,
     pub(crate) rooms: Reloadable<RoomPolicy>,
     pub(crate) warnings: Reloadable<Vec<String>>,
 }
@@ -51,6 +53,7 @@ impl SharedSettings {
             embed: Reloadable::new(config.embed.load()?),
             keys,
             owners: Reloadable::new(config.meetings.policy(config.dev)),
+            reason_to_wait: startup::first_reason(),
             rooms: Reloadable::new(config.room_policy()),
             warnings: Reloadable::new(crate::defects::warnings(config)),
         })

@@ -38,6 +38,7 @@ use crate::{
     reload::{Reloader, SharedSettings},
     search_index::SearchIndexer,
     signals::StopSignals,
+    startup::{self, ReasonToWait},
     systemd,
     telemetry::{self, Metrics},
     turn,
@@ -63,10 +64,11 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
+    let _startup = startup::finish(&join, &store, &shared.reason_to_wait);
     let media =
         Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
     let Media { live, shards, gauges, requests, routes, tcp, mut control, threads, .. } = media;
-    let process = start_process(&config, &requests, &cluster)?;
+    let process = start_process(&config, &shared, &requests, &cluster)?;
     let metrics = Metrics::new(recorder, &shards, &gauges, &cluster, &process, &config.data);
 
     let (reloads, reload_requests) = mpsc::channel(1);
@@ -265,24 +267,27 @@ impl HttpServer {
 
 fn start_process(
     config: &Config,
+    shared: &SharedSettings,
     requests: &Requests,
     cluster: &ClusterHandle,
 ) -> anyhow::Result<Arc<Process>> {
     let site = config.cluster.site()?;
-    let probe = readiness(requests);
+    let probe = readiness(requests, &shared.reason_to_wait);
     let process = Process::start(telemetry::build(), site, config.drain_s, probe, cluster);
     process.report_engines(crate::models::probe(config));
     Ok(process)
 }
 
-fn readiness(requests: &Requests) -> ReadinessProbe {
+fn readiness(requests: &Requests, reason_to_wait: &ReasonToWait) -> ReadinessProbe {
     let requests = requests.clone();
+    let reason_to_wait = reason_to_wait.clone();
     Box::new(move || {
         let requests = requests.clone();
+        let started = Option::clone(&reason_to_wait.get()).map_or(Ok(()), Err);
         Box::pin(async move {
             let (reply, answer) = oneshot::channel();
             requests.send(ControlLoopRequest::Api { call: AdminCall::Ready, reply }).await.ok()?;
-            Some(answer.await.ok()?.map(drop))
+            Some(answer.await.ok()?.and(started))
         })
     })
 }
@@ -449,6 +454,7 @@ fn gateway_config(
         brand: shared.brand.clone(),
         embed: shared.embed.clone(),
         rooms: shared.rooms.clone(),
+        reason_to_wait: shared.reason_to_wait.clone(),
         live: gateway::config::LiveConfig {
             rtmp_port: config.rtmp().port(),
             quota: Quota {

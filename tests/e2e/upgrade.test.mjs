@@ -103,4 +103,8 @@ scenario("one command restarts each node once, also the one that it talks to", {
   assert.equal(code, 0, text);
   assert.deepEqual([...supervisor.exits].sort(), [1, 2, 3]);
   for (const node of cluster.all) assert.match((await admin(node, "GET", "/v1/nodes")).version, /\+22222222$/);
+
+  const again = await operate(STOA, "cluster", "restart", "--url", asked.http, "--supervised");
+  assert.equal(again.code, 0, again.text);
+  assert.deepEqual(supervisor.exits.slice(3).sort(), [1, 2, 3]);
 });

@@ -10,6 +10,7 @@ use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Role, ScrubReport, StartError};
 use mesh::{join::Acceptor, pki::Authority};
 use platform_log::LogClient;
+use state_cluster::joins;
 use tokio::{sync::OnceCell, time::sleep};
 
 use crate::{
@@ -25,6 +26,8 @@ use crate::{
 
 /// How often a node looks for its own entry of `cluster.peers` until one resolves to it.
 const RESOLVE_EVERY: Duration = Duration::from_secs(5);
+/// How often a node that starts looks whether it has its role.
+const PLACED_LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Admits new nodes and manages their tokens. Cheap to clone.
 #[derive(Clone)]
@@ -32,6 +35,8 @@ pub struct JoinService {
     pub(crate) log: LogClient,
     cluster: ClusterHandle,
     local: Arc<Local>,
+    /// Whether this process began without data.
+    is_new: bool,
     /// SHA-256 of the CA's certificate, once the node takes join requests.
     fingerprint: Arc<OnceCell<[u8; 32]>>,
     /// The files in the node's own folder, once it has any.
@@ -40,12 +45,13 @@ pub struct JoinService {
 
 impl JoinService {
     /// Starts it for the life of the runtime. A single node without peers opens no port until its
-    /// first token is made.
+    /// first token is made. `is_new` says that the node had no data before this start.
     ///
     /// # Errors
     /// The mesh port is taken, or the disk fails.
     pub async fn start(
         local: Local,
+        is_new: bool,
         cluster: ClusterHandle,
         log: LogClient,
     ) -> anyhow::Result<Self> {
@@ -61,6 +67,7 @@ impl JoinService {
             log,
             cluster,
             local: Arc::new(local),
+            is_new,
             fingerprint: Arc::default(),
             identity: Arc::default(),
         };
@@ -72,6 +79,38 @@ impl JoinService {
         }
         spawn::task(service.clone().advertise());
         Ok(service)
+    }
+
+    /// Returns when this node has the role that its join gives it, and says whether it is new.
+    /// Before that, it may be about to take over a vote, and the cluster can spare no other voter.
+    pub async fn until_placed(&self, explain: impl Fn(String) + Send + Sync) -> bool {
+        let node = self.cluster.node();
+        let mut is_new = self.is_new;
+
+        while !self.cluster.members().iter().eq([&node]) {
+            let read = async {
+                self.log.linearizable().await?;
+                let read = self.log.read(move |rows| {
+                    let is_joining = joins::admissions(rows).iter().any(|join| join.node == node);
+                    let stays_learner =
+                        joins::never_votes(rows, node) || joins::standbys(rows).contains(&node);
+                    (is_joining, stays_learner)
+                });
+                read.await
+            };
+            if let Ok((is_joining, stays_learner)) = read.await {
+                // A node may be restarted while the one that it replaces is still a member.
+                is_new |= is_joining;
+                let status = self.cluster.status();
+                let votes = matches!(status.nodes.get(&node), Some((_, Role::Voter)));
+                if !is_joining || stays_learner || (votes && status.joint.is_none()) {
+                    break;
+                }
+                explain("the node has joined, and waits for its vote".to_owned());
+            }
+            sleep(PLACED_LOOK_EVERY).await;
+        }
+        is_new
     }
 
     /// Compares the files of the node's identity with those that it runs with, and mends them. It

@@ -214,7 +214,10 @@ async fn ready(shared: &GatewayState) -> Result<(), Error> {
     }
     let asked = tokio::time::timeout(READY_AFTER_MAX, shared.rooms.call(AdminCall::Ready));
     match asked.await {
-        Ok(Ok(_)) => Ok(()),
+        Ok(Ok(_)) => match &*shared.config.reason_to_wait.get() {
+            Some(reason) => Err(reason.clone().into()),
+            None => Ok(()),
+        },
         Ok(Err(refusal)) => Err(refusal.into()),
         Err(_) => Err(Error::Overloaded),
     }

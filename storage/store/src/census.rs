@@ -18,7 +18,7 @@ use state_storage::objects::{self, Collection, Object};
 use tokio::{sync::Mutex, time::Instant};
 
 use crate::{
-    CollectionStatus, PAGE_ROWS, Store, Volume,
+    CollectionStatus, NodeReport, PAGE_ROWS, Store, Volume,
     placement::{ClusterView, Health},
 };
 
@@ -67,6 +67,13 @@ impl Amount {
         self.objects += other.objects;
         self.bytes = self.bytes.saturating_add(other.bytes);
     }
+
+    /// Whether a node has room for an average one of these objects. A node that has not reported
+    /// its room, as older programs do not, is taken to have it.
+    pub(crate) fn fits(self, collection: Collection, report: Option<&NodeReport>) -> bool {
+        let room = report.and_then(|report| report.room_bytes.get(&collection));
+        room.is_none_or(|room| *room > self.bytes / self.objects.max(1))
+    }
 }
 
 impl Census {
@@ -101,6 +108,17 @@ impl Census {
 
         let amount = self.0.entry((object.id.collection(), location)).or_default();
         amount.add(Amount { objects: 1, bytes: object.bytes() });
+    }
+
+    /// A collection's objects on disks, by the nodes that they list.
+    pub(crate) fn on_disks(
+        &self,
+        collection: Collection,
+    ) -> impl Iterator<Item = (&[NodeId], Amount)> {
+        self.0.iter().filter_map(move |((of, location), amount)| match location {
+            Location::Nodes(nodes) if *of == collection => Some((nodes.as_slice(), *amount)),
+            _ => None,
+        })
     }
 
     /// The objects on disks that list a node, by collection and all the nodes that they list.

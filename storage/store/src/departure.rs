@@ -221,12 +221,7 @@ impl Store {
                 continue;
             }
 
-            // Room for an average object will do. An older program does not report its room.
-            let has_room = |target: &NodeId| {
-                let room =
-                    reports.get(target).and_then(|report| report.room_bytes.get(&collection));
-                room.is_none_or(|room| *room > amount.bytes / amount.objects.max(1))
-            };
+            let has_room = |target: &NodeId| amount.fits(collection, reports.get(target));
             let mut targets = view.reachable.iter().filter(|target| view.stays(**target));
 
             if !listed.iter().any(|holder| view.reachable.contains(holder)) {
@@ -240,7 +235,7 @@ impl Store {
         remainder
     }
 
-    fn latest_copy_failure<'r>(
+    pub(crate) fn latest_copy_failure<'r>(
         &self,
         reports: &'r BTreeMap<NodeId, NodeReport>,
     ) -> Option<(NodeId, &'r Failure)> {

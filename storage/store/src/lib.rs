@@ -15,7 +15,8 @@
 //! `local_copy` verifies ranges, and `verify` whole copies; `placement` decides, without I/O, where
 //! copies belong, by the nodes' `regions`; `upkeep` repairs, scrubs and deletes, where the `stamps`
 //! allow it; `census` counts, `status` shows the counts; `departure` hands a node's copies over;
-//! `peers` requests between nodes, and `transfers` their progress.
+//! `readiness` what a node waits for after its start; `peers` requests between nodes, and
+//! `transfers` their progress.
 
 mod blobs;
 mod census;
@@ -30,6 +31,7 @@ mod peers;
 mod placement;
 mod presence;
 mod read;
+mod readiness;
 mod regions;
 mod space;
 mod stamps;
@@ -66,7 +68,7 @@ pub use self::{
 };
 use self::{
     census::CensusCache, config::ScrubSettings, departure::Departures, presence::Presence,
-    regions::Regions, stamps::StampedBucket, upkeep::ScrubProgress,
+    readiness::Awaited, regions::Regions, stamps::StampedBucket, upkeep::ScrubProgress,
 };
 
 /// Rows that are read at once.
@@ -84,6 +86,7 @@ struct Shared {
     recordings: Arc<Volume>,
     buckets: Vec<StampedBucket>,
     census: CensusCache,
+    awaited: Awaited,
     scrub: ScrubSettings,
     scrub_progress: ScrubProgress,
     /// The node's data folder.
@@ -143,6 +146,7 @@ impl Store {
             recordings: Arc::new(open(Collection::Recordings, settings.recordings)?),
             buckets,
             census: CensusCache::default(),
+            awaited: Awaited::new(),
             scrub: settings.config.scrub(),
             scrub_progress: ScrubProgress::default(),
             data: settings.data,

@@ -3,7 +3,7 @@
 //! Bytes travel on the channel of chat's files or on that of blobs, in the forms that released
 //! versions know. All variants are append-only.
 
-use std::{io, ops::Range, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, io, ops::Range, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use mesh::{Channel, LinkError};
@@ -62,6 +62,9 @@ pub(crate) enum StoreRequest {
     Removing(bool),
     /// Asks the node to stamp its folders with this cluster's id, whatever they had.
     TakeOver,
+    /// The sender is new, and does not reach these members. Their copies count as gone at once.
+    /// It needs `Rule::ReplacedCopies`.
+    Replacing(BTreeSet<NodeId>),
 }
 
 /// Who waits for a copy.

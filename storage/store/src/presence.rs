@@ -1,6 +1,9 @@
 //! For how long other nodes have been out of reach.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use mesh::Mesh;
 use parking_lot::Mutex;
@@ -10,13 +13,20 @@ use tokio::time::Instant;
 /// This node's view. A node that it has never seen is absent since this one started.
 pub(crate) struct Presence {
     started_at: Instant,
-    /// When each node's link broke; `None` while it is up.
-    left_at: Mutex<BTreeMap<NodeId, Option<Instant>>>,
+    links: Mutex<BTreeMap<NodeId, Link>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Link {
+    Up,
+    BrokeAt(Instant),
+    /// It is down, and a new node has come since.
+    GivenUp,
 }
 
 impl Presence {
     pub(crate) fn new() -> Self {
-        Self { started_at: Instant::now(), left_at: Mutex::default() }
+        Self { started_at: Instant::now(), links: Mutex::default() }
     }
 
     /// Follows the links until the mesh ends.
@@ -25,17 +35,31 @@ impl Presence {
         peers.mark_changed();
         while peers.changed().await.is_ok() {
             let linked = peers.borrow_and_update();
-            let mut left_at = self.left_at.lock();
-            for left_at in left_at.values_mut() {
-                left_at.get_or_insert_with(Instant::now);
+            let mut links = self.links.lock();
+            for link in links.values_mut().filter(|link| **link == Link::Up) {
+                *link = Link::BrokeAt(Instant::now());
             }
-            left_at.extend(linked.keys().map(|node| (*node, None)));
+            links.extend(linked.keys().map(|node| (*node, Link::Up)));
         }
     }
 
-    /// Zero while another node is linked.
+    /// Takes those of `nodes` that have no link for gone, until they have one again.
+    pub(crate) fn give_up_on(&self, nodes: &BTreeSet<NodeId>) {
+        let mut links = self.links.lock();
+        for node in nodes {
+            if links.get(node) != Some(&Link::Up) {
+                links.insert(*node, Link::GivenUp);
+            }
+        }
+    }
+
+    /// Zero while another node is linked, and endless for one that is given up.
     pub(crate) fn absence(&self, node: NodeId) -> Duration {
-        let left_at = self.left_at.lock().get(&node).copied().unwrap_or(Some(self.started_at));
-        left_at.map_or(Duration::ZERO, |left_at| left_at.elapsed())
+        match self.links.lock().get(&node) {
+            None => self.started_at.elapsed(),
+            Some(Link::Up) => Duration::ZERO,
+            Some(Link::BrokeAt(broke_at)) => broke_at.elapsed(),
+            Some(Link::GivenUp) => Duration::MAX,
+        }
     }
 }

@@ -90,6 +90,11 @@ pub struct NodeReport {
     /// The bytes that it may still write beside its reserve, by collection.
     #[schemars(with = "BTreeMap<String, u64>")]
     pub room_bytes: BTreeMap<Collection, u64>,
+    /// The number of copies that it is configured to keep, by collection.
+    #[schemars(with = "BTreeMap<String, usize>")]
+    pub copies: BTreeMap<Collection, usize>,
+    /// After its start, the number of objects whose copies it waits for before it is ready.
+    pub awaits: Option<u64>,
     /// It is comparing its disk with the rows, which may list copies that it lacks.
     pub checking: bool,
     /// Listed copies that it lacks, and is fetching.
@@ -202,6 +207,7 @@ impl Store {
                 self.0.node.departures.removal.send_replace(*is_removing);
             }
             StoreRequest::Suspect(id) => self.volume(id.collection()).agenda.suspect(id),
+            StoreRequest::Replacing(nodes) => self.0.node.presence.give_up_on(nodes),
             StoreRequest::Scrub => self.0.scrub_progress.request(),
             StoreRequest::TakeOver => {
                 let stamps = join_all(self.volumes().map(|volume| volume.take_folder_over()));
@@ -228,6 +234,8 @@ impl Store {
         let scrubbing = self.0.scrub_progress.is_scrubbing();
         NodeReport {
             room_bytes: rooms.filter_map(|(collection, room)| Some((collection, room?))).collect(),
+            copies: volumes.iter().map(|volume| (volume.collection, volume.copies)).collect(),
+            awaits: self.0.awaited.get(),
             checking: volumes.iter().any(|volume| volume.agenda.is_checking()),
             missing: volumes.iter().map(|volume| volume.agenda.missing()).sum(),
             not_in_bucket: volumes

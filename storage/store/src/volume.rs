@@ -56,7 +56,7 @@ pub struct Volume {
     pub(crate) is_folder_configured: bool,
     /// Whether the folder was another cluster's when its stamp was last read.
     pub(crate) is_folder_foreign: Mutex<bool>,
-    copies: usize,
+    pub(crate) copies: usize,
     bucket: Option<Bucket>,
     failures: Failures,
 }

@@ -1,6 +1,6 @@
 //! The decisions of a rolling upgrade, as pure functions of the cluster's status.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use proto::level::Level;
 
@@ -8,6 +8,30 @@ use crate::{
     build_info::release,
     model::{Node, ProcessStatus, Status, Supervisor},
 };
+
+/// Which nodes are to be restarted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Goal {
+    /// Those that have another program on their disk.
+    Upgrade,
+    /// Those that still run one of these instances.
+    Restart(BTreeSet<String>),
+}
+
+impl Goal {
+    /// The restart of all processes that run now.
+    pub(super) fn restart_all(status: &Status) -> Self {
+        let processes = status.nodes.iter().filter_map(|node| node.process.as_ref());
+        Self::Restart(processes.map(|process| process.instance.clone()).collect())
+    }
+
+    fn is_met_by(&self, process: &ProcessStatus) -> bool {
+        match self {
+            Self::Upgrade => process.version_on_disk.as_ref() == Some(&process.version),
+            Self::Restart(instances) => !instances.contains(&process.instance),
+        }
+    }
+}
 
 /// The restart of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +66,9 @@ pub(crate) enum Obstacle {
     Legacy(u16),
     #[error("node {node} is not ready: {reason}")]
     NotReady { node: u16, reason: String },
+    /// The node ends this wait by itself, also if the copies stall.
+    #[error("node {node} is not ready: {reason}")]
+    AwaitsCopies { node: u16, reason: String },
     #[error("node {0} has not stopped yet")]
     StillRuns(u16),
     #[error("node {0} is catching up")]
@@ -69,6 +96,11 @@ pub(crate) enum Obstacle {
 }
 
 impl Obstacle {
+    /// Whether it may rightly take hours, so that no timeout applies.
+    pub(super) const fn is_work(&self) -> bool {
+        matches!(self, Self::AwaitsCopies { .. })
+    }
+
     /// Whether waiting cannot help.
     pub(super) const fn is_permanent(&self) -> bool {
         matches!(
@@ -83,7 +115,11 @@ impl Obstacle {
 }
 
 /// The restarts that remain: a node that drains already, learners, followers, then the leader.
-pub(super) fn plan(status: &Status, is_supervised: bool) -> Result<Vec<Step>, Vec<Obstacle>> {
+pub(super) fn plan(
+    status: &Status,
+    goal: &Goal,
+    is_supervised: bool,
+) -> Result<Vec<Step>, Vec<Obstacle>> {
     let mut nodes: Vec<_> = status.nodes.iter().collect();
     let drains = |node: &Node| node.process.as_ref().is_some_and(|process| process.draining);
     nodes.sort_by_key(|node| (!drains(node), node.leads, is_voter(node), node.node));
@@ -92,7 +128,7 @@ pub(super) fn plan(status: &Status, is_supervised: bool) -> Result<Vec<Step>, Ve
     obstacles.extend(status.change.is_some().then_some(Obstacle::VotersChange));
     obstacles.extend(compare_disks(status));
     for node in nodes {
-        match step(status, node, is_supervised) {
+        match step(status, node, goal, is_supervised) {
             Ok(step) => steps.extend(step),
             Err(obstacle) => obstacles.push(obstacle),
         }
@@ -100,13 +136,18 @@ pub(super) fn plan(status: &Status, is_supervised: bool) -> Result<Vec<Step>, Ve
     if obstacles.is_empty() { Ok(steps) } else { Err(obstacles) }
 }
 
-fn step(status: &Status, node: &Node, is_supervised: bool) -> Result<Option<Step>, Obstacle> {
+fn step(
+    status: &Status,
+    node: &Node,
+    goal: &Goal,
+    is_supervised: bool,
+) -> Result<Option<Step>, Obstacle> {
     let process = process(status, node)?;
-    if process.version_on_disk.as_ref() == Some(&process.version) {
-        return check_ready(node.node, process).map(|()| None);
+    if goal.is_met_by(process) {
+        return check_ready(status, node.node, process).map(|()| None);
     }
     if !process.draining {
-        check_ready(node.node, process)?;
+        check_ready(status, node.node, process)?;
     }
     check_comes_back(status, node.node, process, is_supervised)?;
     if process.level_on_disk == Some(Level::BASE) {
@@ -175,7 +216,7 @@ pub(super) fn check_done(status: &Status, step: &Step) -> Result<String, Obstacl
     if process.version != step.to {
         return Err(Obstacle::WrongVersion { node: step.node, version: process.version.clone() });
     }
-    check_ready(step.node, process)?;
+    check_ready(status, step.node, process)?;
     if node.applied < step.catch_up_to {
         return Err(Obstacle::Behind(step.node));
     }
@@ -202,8 +243,16 @@ fn check_comes_back(
     Ok(())
 }
 
-fn check_ready(node: u16, process: &ProcessStatus) -> Result<(), Obstacle> {
-    process.not_ready.clone().map_or(Ok(()), |reason| Err(Obstacle::NotReady { node, reason }))
+fn check_ready(status: &Status, node: u16, process: &ProcessStatus) -> Result<(), Obstacle> {
+    let Some(reason) = process.not_ready.clone() else { return Ok(()) };
+
+    let mut stores = status.storage.iter().flat_map(|storage| &storage.nodes);
+    let report = stores.find(|store| store.node == node).and_then(|store| store.report.as_ref());
+    let awaits_copies = report.is_some_and(|report| report.awaits > Some(0));
+    if awaits_copies && status.leader.is_some() {
+        return Err(Obstacle::AwaitsCopies { node, reason });
+    }
+    Err(Obstacle::NotReady { node, reason })
 }
 
 fn member(status: &Status, id: u16) -> Result<&Node, Obstacle> {

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{
     advice,
-    plan::{Obstacle, check_done, check_restart, plan},
+    plan::{Goal, Obstacle, check_done, check_restart, plan},
 };
 use crate::model::{ProcessStatus, Status, Supervisor, VoterChange};
 
@@ -33,14 +33,14 @@ fn process(status: &mut Status, id: usize) -> &mut ProcessStatus {
 }
 
 fn order(status: &Status) -> Vec<u16> {
-    plan(status, false).unwrap().iter().map(|step| step.node).collect()
+    plan(status, &Goal::Upgrade, false).unwrap().iter().map(|step| step.node).collect()
 }
 
 #[track_caller]
 fn refuses(words: &str, change: impl FnOnce(&mut Status)) {
     let mut status = cluster(3);
     change(&mut status);
-    let text = advice::obstacles(&status, &plan(&status, false).unwrap_err());
+    let text = advice::obstacles(&status, &plan(&status, &Goal::Upgrade, false).unwrap_err());
     assert!(text.contains(words), "{text}");
 }
 
@@ -101,7 +101,7 @@ fn a_restart_keeps_the_quorum_where_one_can_be_kept() {
 #[test]
 fn a_step_awaits_a_new_process_its_version_its_readiness_and_its_log() {
     let mut status = cluster(3);
-    let step = plan(&status, false).unwrap().remove(0);
+    let step = plan(&status, &Goal::Upgrade, false).unwrap().remove(0);
     assert_eq!(check_done(&status, &step), Err(Obstacle::StillRuns(2)));
     process(&mut status, 2).instance = "second".into();
     assert!(matches!(check_done(&status, &step), Err(Obstacle::WrongVersion { .. })));
@@ -116,7 +116,8 @@ fn a_step_awaits_a_new_process_its_version_its_readiness_and_its_log() {
 
 #[test]
 fn small_clusters_and_kubernetes_are_told_what_to_expect() {
-    let overview = |status: &Status| advice::overview(status, &plan(status, false).unwrap());
+    let overview =
+        |status: &Status| advice::overview(status, &plan(status, &Goal::Upgrade, false).unwrap());
     assert!(overview(&cluster(1)).contains("a single node"));
     assert!(overview(&cluster(2)).contains("writes pause"));
     let mut status = cluster(3);
@@ -127,9 +128,46 @@ fn small_clusters_and_kubernetes_are_told_what_to_expect() {
 
 #[test]
 fn the_way_back_can_be_pasted_into_a_shell() {
-    let step = plan(&cluster(3), false).unwrap().remove(0);
+    let step = plan(&cluster(3), &Goal::Upgrade, false).unwrap().remove(0);
     let command = ["stoa", "--config", "ada's file"].map(String::from).into_iter();
     let text = advice::way_back(None, &step, command);
     assert!(text.contains("./stoa*_0.2.0~rc.1[_+]*.deb"), "{text}");
     assert!(text.ends_with(r"stoa --config 'ada'\''s file'"), "{text}");
+}
+
+#[test]
+fn a_restart_takes_each_process_once_although_no_program_is_new() {
+    let mut status = cluster(3);
+    for id in 1..=3 {
+        process(&mut status, id).version = NEW.into();
+        process(&mut status, id).instance = format!("first of {id}");
+    }
+    assert!(advice::overview(&status, &[]).contains("stoa cluster restart"));
+
+    let goal = Goal::restart_all(&status);
+    let mut restarted = Vec::new();
+    while let Some(step) = plan(&status, &goal, false).unwrap().first() {
+        assert!(!advice::way_back(None, step, std::iter::empty()).contains("apt install"));
+        process(&mut status, step.node.into()).instance = "second".into();
+        restarted.push(step.node);
+    }
+    assert_eq!(restarted, [2, 3, 1]);
+}
+
+#[test]
+fn only_a_wait_for_copies_outlasts_the_timeout() {
+    let is_work = |awaits: Option<u64>, leader: Option<u16>| {
+        let mut status = cluster(3);
+        let store = json!({ "node": 2, "objects": 0, "bytes": 0, "report": { "awaits": awaits } });
+        let storage = json!({ "collections": [], "nodes": [store], "lost": [] });
+        status.storage = Some(serde_json::from_value(storage).unwrap());
+        status.leader = leader;
+        process(&mut status, 2).not_ready = Some("not yet".into());
+        plan(&status, &Goal::Upgrade, false).unwrap_err().iter().any(Obstacle::is_work)
+    };
+
+    assert!(is_work(Some(7), Some(1)));
+    assert!(!is_work(Some(7), None));
+    assert!(!is_work(Some(0), Some(1)));
+    assert!(!is_work(None, Some(1)));
 }

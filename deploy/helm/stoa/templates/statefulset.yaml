@@ -134,6 +134,7 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             timeoutSeconds: 5
+          # A pod is ready only when files have their copies. Rollouts and evictions wait for that.
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2

@@ -182,3 +182,58 @@ fn a_removal_waits_for_a_link_that_is_missing_for_a_moment() {
         assert!(other.anonymous().get(&file.url).await.body == bytes);
     });
 }
+
+fn copies_on(nodes: &[&Node], file: &File) -> usize {
+    nodes.iter().filter(|node| path(node, "stored", file).exists()).count()
+}
+
+#[test]
+fn a_new_node_is_ready_when_the_copies_of_a_dead_one_are_made_again() {
+    simulate(async |world| {
+        let [first, second, dead] = world.cluster(config(0)).await;
+        let mut files = Vec::new();
+        for _ in 0..8 {
+            files.push(upload(&dead.backend(), "file", b"bytes").await);
+        }
+        dead.stop().await;
+
+        let new = world.add(&first, 4, config(0)).await;
+        for file in &files {
+            assert_eq!(copies_on(&[&first, &second, &new], file), 2);
+        }
+    });
+}
+
+#[test]
+fn a_new_node_does_not_wait_for_a_file_that_only_a_dead_one_had() {
+    simulate(async |world| {
+        let mut config = config(0);
+        config["storage"] = json!({ "copies": 1 });
+        let [first, _second, dead] = world.cluster(config.clone()).await;
+        upload(&dead.backend(), "file", b"bytes").await;
+        dead.stop().await;
+
+        let new = world.add(&first, 4, config).await;
+        let storage = new.operator().get("/v1/storage").ok().await;
+        assert_eq!(storage["collections"][0]["unavailable"], 1);
+    });
+}
+
+#[test]
+fn a_restarted_node_is_ready_when_it_has_what_it_missed_and_what_it_lost() {
+    simulate(async |world| {
+        let mut config = config(0);
+        config["storage"] = json!({ "copies": 3 });
+        let [first, second, third] = world.cluster(config).await;
+        let lost = upload(&first.backend(), "lost", b"lost").await;
+
+        third.stop().await;
+        fs::remove_file(path(&third, "stored", &lost)).unwrap();
+        let missed = upload(&first.backend(), "missed", b"missed").await;
+        third.restart().await;
+
+        for file in [&lost, &missed] {
+            assert_eq!(copies_on(&[&first, &second, &third], file), 3);
+        }
+    });
+}

@@ -191,6 +191,10 @@ impl Node {
         format!("127.0.0.1:{}", self.id().0)
     }
 
+    pub(super) fn network(&self) -> &Network {
+        &self.0.network
+    }
+
     pub(super) fn connect(&self, client: SocketAddr) -> anyhow::Result<DuplexStream> {
         match &*self.0.running.borrow() {
             Some(running) => running.connect(client),

@@ -111,15 +111,16 @@ impl World {
         first.until_ready().await;
 
         for node in others {
-            let newcomer = json!({
-                "node": node.id().0,
-                "address": node.mesh_address(),
-                "http": node.url(),
-            });
-            first.operator().post("/v1/nodes", newcomer).ok().await;
-            node.until_ready().await;
+            admit(first, node).await;
         }
         nodes
+    }
+
+    /// Starts a further node, has a `member` add it, and returns when it is ready.
+    pub(crate) async fn add(&self, member: &Node, id: u16, config: Value) -> Node {
+        let node = self.start(id, member.network(), config);
+        admit(member, &node).await;
+        node
     }
 
     /// All that the nodes have logged.
@@ -155,6 +156,13 @@ impl World {
         let nodes = self.nodes.take();
         join_all(nodes.iter().map(Node::stop)).await;
     }
+}
+
+async fn admit(member: &Node, node: &Node) {
+    let newcomer =
+        json!({ "node": node.id().0, "address": node.mesh_address(), "http": node.url() });
+    member.operator().post("/v1/nodes", newcomer).ok().await;
+    node.until_ready().await;
 }
 
 /// A runtime whose blocking pool logs and counts like the test's own thread.

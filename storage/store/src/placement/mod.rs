@@ -19,7 +19,7 @@ pub(crate) struct ClusterView {
     pub(crate) members: BTreeSet<NodeId>,
     /// This node and those it has a link to, members or not.
     pub(crate) reachable: BTreeSet<NodeId>,
-    /// Members that have been away for so long that their copies are replaced.
+    /// Members whose copies are replaced: they have been away for long, or a new node has come.
     pub(crate) absent: BTreeSet<NodeId>,
     /// Members that are being removed.
     pub(crate) leaving: BTreeSet<NodeId>,
@@ -210,6 +210,22 @@ impl ClusterView {
             copies if copies < self.copies.min(self.members.len()) => Health::UnderReplicated,
             _ => Health::Whole,
         }
+    }
+
+    /// Whether an object on these nodes has too few copies, one in reach to copy from, and a member
+    /// in reach that `has_room` for another.
+    pub(crate) fn can_gain_a_copy(
+        &self,
+        listed: &[NodeId],
+        has_room: impl Fn(NodeId) -> bool,
+    ) -> bool {
+        let holders = listed.iter().filter(|node| self.counts(**node)).count();
+        let is_target =
+            |node: &NodeId| self.stays(*node) && !listed.contains(node) && has_room(*node);
+
+        holders < self.wanted()
+            && self.health(listed) != Health::Unavailable
+            && self.reachable.iter().any(is_target)
     }
 
     /// Whether an object on these nodes has its copies without the leaving ones, and can be read.

@@ -65,10 +65,13 @@ impl Agenda {
 
     /// As [`Self::begin`], for a collection that has begun.
     pub(crate) fn request_check(&self) {
-        let has_begun = self.work.lock().awaited > 0;
-        if has_begun {
+        if self.has_begun() {
             self.begin();
         }
+    }
+
+    pub(crate) fn has_begun(&self) -> bool {
+        self.work.lock().awaited > 0
     }
 
     /// Asks for a check of this node's copy of one object, by its checksums.
