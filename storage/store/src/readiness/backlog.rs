@@ -40,12 +40,13 @@ impl Backlog {
         // While `storage.copies` is raised node by node, the other holders make no further copy.
         let configured = reports.values().filter_map(|report| report.copies.get(&collection));
         view.copies = configured.copied().fold(view.copies, usize::min);
-        view.reachable.retain(|node| {
-            reports.get(node).is_none_or(|report| !report.stands_aside.contains(&collection))
-        });
 
         for (listed, amount) in groups {
-            let has_room = |target| amount.fits(collection, reports.get(&target));
+            // A holder that stands aside is awaited, because a disk often hangs only for a moment.
+            let has_room = |target: NodeId| {
+                let report = reports.get(&target);
+                amount.fits(collection, report) && report.is_none_or(is_sound)
+            };
             if view.can_gain_a_copy(listed, has_room) {
                 self.lacking.add(amount);
             }
@@ -54,7 +55,7 @@ impl Backlog {
 
     /// Adds the copies that a node, which `listed` rows name, cannot vouch for yet.
     pub(super) fn add_unconfirmed(&mut self, report: &NodeReport, listed: u64) {
-        if report.stands_aside.is_empty() {
+        if is_sound(report) {
             self.unconfirmed += if report.checking { listed } else { report.missing };
         }
     }
@@ -74,21 +75,25 @@ impl fmt::Display for Backlog {
     }
 }
 
-/// Whether half of the nodes `in_reach` would still serve if this one waited. Of nodes that start
-/// together, those with the highest ids wait: so one always does, and new nodes before others.
+/// Whether another node `in_reach` would serve if this one waited, and at most half would wait. Of
+/// nodes that start together, those with the highest ids wait: so one does, and new ones first.
 pub(super) fn may_wait(
     own: NodeId,
     in_reach: &BTreeSet<NodeId>,
     reports: &BTreeMap<NodeId, NodeReport>,
 ) -> bool {
-    let is_unready = |node: &&NodeId| match reports.get(*node) {
-        _ if **node == own => true,
-        Some(report) => {
-            !report.stands_aside.is_empty() || (**node > own && report.awaits.is_some())
-        }
-        None => false,
+    let waits = |node: &NodeId| {
+        *node == own
+            || (*node > own && reports.get(node).is_some_and(|report| report.awaits.is_some()))
     };
-    2 * in_reach.iter().filter(is_unready).count() <= in_reach.len()
+    let (waiting, others): (Vec<NodeId>, Vec<NodeId>) = in_reach.iter().copied().partition(waits);
+
+    waiting.len() <= others.len()
+        && others.iter().any(|node| reports.get(node).is_none_or(is_sound))
+}
+
+fn is_sound(report: &NodeReport) -> bool {
+    report.stands_aside.is_empty()
 }
 
 /// Tells slow repair from repair that has stalled.

@@ -31,6 +31,8 @@ use crate::{NodeReport, Store, census::Census, peers::StoreRequest};
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// A count reads all rows of objects, so the pause is also so many times as long as the last count.
 const PAUSE_TIMES: u32 = 4;
+/// A node may have caught up before it has all its links. For so long, any member may yet appear.
+const LINKED_WITHIN: Duration = Duration::from_secs(5);
 
 /// For how many objects this node waits: zero before its first count, and `None` when it is done.
 pub(crate) struct Awaited(Mutex<Option<u64>>);
@@ -55,6 +57,7 @@ impl Store {
     pub async fn until_replicated(&self, is_new: bool, explain: impl Fn(String) + Send + Sync) {
         let log = &self.0.node.log;
         let mut patience = Patience::new(Instant::now());
+        let mut caught_up_at: Option<Instant> = None;
 
         while !log.members().iter().eq([&self.0.node.id]) {
             // Without the newest rows and members, nothing would seem to lack.
@@ -62,7 +65,9 @@ impl Store {
                 sleep(LOOK_EVERY).await;
                 continue;
             }
-            let Ok((backlog, reports, took)) = self.look(is_new).await else {
+            let is_linking =
+                caught_up_at.get_or_insert_with(Instant::now).elapsed() < LINKED_WITHIN;
+            let Ok((backlog, reports, took)) = self.look(is_new, is_linking).await else {
                 sleep(LOOK_EVERY).await;
                 continue;
             };
@@ -92,6 +97,7 @@ impl Store {
     async fn look(
         &self,
         is_new: bool,
+        is_linking: bool,
     ) -> Result<(Backlog, BTreeMap<NodeId, NodeReport>, Duration), NodeError> {
         let log = &self.0.node.log;
         let reachable = log.reachable();
@@ -121,8 +127,13 @@ impl Store {
                 // Its first sweep begins a moment after its rows have an object.
                 own.checking |= is_listed && !volume.agenda.has_begun();
             }
+
+            let mut view = volume.view();
+            if is_linking {
+                view.reachable.clone_from(&view.members);
+            }
             let groups = census.on_disks(volume.collection);
-            backlog.add_lacking(volume.collection, volume.view(), groups, &reports);
+            backlog.add_lacking(volume.collection, view, groups, &reports);
         }
         for (node, report) in &reports {
             let listed = census.on_node(*node).map(|(_, _, amount)| amount.objects).sum();

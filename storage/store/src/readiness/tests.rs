@@ -63,7 +63,8 @@ fn a_copy_that_cannot_be_made_is_not_awaited() {
     assert!(!is_awaited(&[1, 2], view(), &reports(&[3, 4], &full)));
 
     let sick = NodeReport { stands_aside: [FILES].into(), ..NodeReport::default() };
-    assert!(!is_awaited(&[1, 2], view(), &reports(&[2], &sick)), "the holder repairs nothing");
+    assert!(is_awaited(&[1, 2], view(), &reports(&[2], &sick)));
+    assert!(!is_awaited(&[1, 2], view(), &reports(&[3, 4], &sick)));
 }
 
 #[test]
@@ -102,6 +103,13 @@ fn of_nodes_that_start_together_at_most_half_wait() {
     assert_eq!(waiting(&[1, 2, 3]), [3]);
     assert_eq!(waiting(&[1, 2, 3, 4, 5]), [4, 5]);
     assert!(may_wait(NodeId(1), &nodes(&[1, 2, 3]), &reports(&[2, 3], &NodeReport::default())));
+}
+
+#[test]
+fn the_last_sound_node_does_not_wait() {
+    let sick = NodeReport { stands_aside: [FILES].into(), ..NodeReport::default() };
+    assert!(may_wait(NodeId(4), &nodes(&[2, 3, 4]), &reports(&[2], &sick)));
+    assert!(!may_wait(NodeId(4), &nodes(&[2, 3, 4]), &reports(&[2, 3], &sick)));
 }
 
 #[tokio::test(start_paused = true)]
