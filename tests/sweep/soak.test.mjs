@@ -10,7 +10,7 @@ import { Crowd } from "../harness/crowd.mjs";
 import { OPEN_STREAMS } from "../harness/node.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { measuredTime } from "../harness/wait.mjs";
-import { leaks, leastHeld } from "./soak/resources.mjs";
+import { leaks, leastHeld, memoryLeaks } from "./soak/resources.mjs";
 import { Traffic } from "./soak/traffic.mjs";
 
 const MINUTE_MS = 60_000;
@@ -86,9 +86,11 @@ async function soak({ later }) {
     await crowd.progress("after the kills", crowd.people, 1);
   }
   for (const [index, machine] of fleet.machines.entries()) {
-    const leaked = leaks(held[0][index], held.at(-1)[index], PERIODS * PERIOD_MINUTES);
+    const leaked = leaks(held[0][index], held.at(-1)[index]);
     faults.push(...leaked.map((leak) => `${machine}: ${leak}`));
   }
+  // The others are minutes old, and their memory tells only what their start has left.
+  faults.push(...memoryLeaks(held[0][0], held.at(-1)[0], PERIODS * PERIOD_MINUTES));
 
   await Promise.all([traffic.close(), writers.stop()]);
   const { messages } = await crowd.check();

@@ -8,11 +8,10 @@ const SAMPLE_EVERY_MS = 1_000;
 const GROWTH_MEGABYTES_AN_HOUR = 5;
 
 /**
- * The most that each may grow to in so many minutes. Idle connections and blocking threads come and go, but in an hour,
- * a leak of one for each call, stream or kill is above these. The caches are full before the first measurement.
+ * The most that each may grow to. Idle connections and blocking threads come and go, but in an hour, a leak of one for
+ * each call, stream or kill is above these.
  */
 const CEILINGS = {
-  megabytes: (first, minutes) => first + GROWTH_MEGABYTES_AN_HOUR * Math.max(1, minutes / 60),
   descriptors: (first) => first + 8,
   threads: (first) => first + 8,
   children: (first) => first,
@@ -51,8 +50,14 @@ export async function leastHeld(node, ms) {
 }
 
 /** Names the resources that have grown too much between two results of `leastHeld`. */
-export function leaks(first, last, minutes) {
+export function leaks(first, last) {
   return Object.entries(CEILINGS)
-    .filter(([name, ceiling]) => last[name] > ceiling(first[name], minutes))
+    .filter(([name, ceiling]) => last[name] > ceiling(first[name]))
     .map(([name]) => `${name} grew from ${first[name]} to ${last[name]}`);
+}
+
+/** The same for the memory of a process that has run for so many minutes, and whose caches were full at `first`. */
+export function memoryLeaks(first, last, minutes) {
+  const hasLeaked = last.megabytes - first.megabytes >= GROWTH_MEGABYTES_AN_HOUR * Math.max(1, minutes / 60);
+  return hasLeaked ? [`memory grew from ${first.megabytes} to ${last.megabytes} MB`] : [];
 }
