@@ -5,6 +5,7 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 use anyhow::Context;
 use applications::UsageReporter;
 use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe, Upkeep, UpkeepSettings};
+use cluster_join::JoinService;
 use cluster_raft::{ClusterHandle, Role};
 use gateway::{Gateway, config::ReloadRequest};
 use im_core::resume_buffer::Close;
@@ -25,6 +26,7 @@ use tokio::{
     sync::{mpsc, oneshot, watch},
     task::JoinHandle,
 };
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     chat_services::ChatServices,
@@ -63,8 +65,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
-    let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
-    let _startup = startup::finish(&join, &store, &shared.reason_to_wait);
+    let (store, _startup) = start_store(&config, &shared, &cluster, &log, &join)?;
     let media =
         Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
     let Media { live, shards, gauges, requests, routes, tcp, mut control, threads, .. } = media;
@@ -141,6 +142,19 @@ async fn start_log(
         started = starting => started.map(Some).context("starting the log"),
         () = signals.next() => Ok(None),
     }
+}
+
+/// Starts the store, and the task that keeps the node unready while the store lacks copies.
+fn start_store(
+    config: &Config,
+    shared: &SharedSettings,
+    cluster: &ClusterHandle,
+    log: &LogClient,
+    join: &JoinService,
+) -> anyhow::Result<(Store, AbortOnDropHandle<()>)> {
+    let store = Store::start(config.store_settings()?, log, &cluster.mesh())?;
+    let startup = startup::finish(join, &store, &shared.reason_to_wait);
+    Ok((store, startup))
 }
 
 /// Lets the gateway serve chat and the whiteboard's slides.
