@@ -158,8 +158,14 @@ pub(crate) enum Cluster {
         #[arg(long, value_delimiter = ',', default_value = "1,2,3")]
         nodes: Vec<u16>,
     },
-    /// Show the nodes with their programs and log positions, the leader, and the feature level.
-    Status(Target),
+    /// Show the nodes, the leader, the feature level and what is wrong. Exits with 3 if a finding
+    /// is critical, such as a lost quorum, and with 1 if the node cannot be asked.
+    Status {
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        options: cluster_admin::StatusCommand,
+    },
     /// Make a node that was started with `cluster.join` part of the cluster; returns when it has
     /// caught up. A node that is part of it already gets the new addresses, and a vote unless
     /// it is to have none.
@@ -329,7 +335,7 @@ impl Cluster {
         match self {
             Self::Token { command, target } => command.run(&target.client()?).await,
             Self::Init { out, nodes } => commands::init(out, nodes),
-            Self::Status(target) => commands::status(&target.client()?).await,
+            Self::Status { target, options } => options.run(&target.client()?).await,
             Self::Add { target, node, address, http, learner } => {
                 let (address, http) = (address.clone(), http.clone());
                 let newcomer = AddNodeRequest { node: *node, address, http, learner: *learner };

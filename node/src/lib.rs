@@ -63,6 +63,8 @@ use config::{Config, Flags};
 
 /// The exit status when a restart cannot help, from sysexits.h.
 const EX_CONFIG: u8 = 78;
+/// The exit status when the cluster is not well. 1 says that nothing is known, and 2 is clap's.
+const EX_UNWELL: u8 = 3;
 /// What still blocks this long after a server has ended is left to the exit.
 const THREADS_END_WITHIN: Duration = Duration::from_secs(5);
 
@@ -149,6 +151,9 @@ pub fn run_program() -> ExitCode {
             // Logging may not have started yet. A closed standard error is ignored.
             for line in format!("stoa: {}", failure::describe(&error)).lines() {
                 let _ = writeln!(std::io::stderr(), "{}", platform_logging::Escaped(line));
+            }
+            if error.is::<cluster_admin::Unwell>() {
+                return ExitCode::from(EX_UNWELL);
             }
             let is_incompatible = error.chain().any(|cause| {
                 cause.is::<Incompatible>()

@@ -91,10 +91,11 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let (gateway, usage) = with_usage(gateway, &library);
     let operators = OperatorService::start(&config.operators, gateway.state())?;
     let listener = listen(&config, &addresses, &tls, &live, &metrics).await?;
-    let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
-    let routes = metrics.router(webhooks.clone(), live.registry(), log.clone());
-    let admin = admin_endpoints(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
-    let extras = admin.merge(join.endpoints(shared.keys.clone())).merge(live.endpoints());
+    let probe = metrics.probe(live.registry(), &config)?;
+    let admin = start_admin(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
+    let routes = metrics.router(webhooks.clone(), live.registry(), Arc::clone(&admin));
+    let extras = cluster_admin::endpoints(admin).merge(join.endpoints(shared.keys.clone()));
+    let extras = extras.merge(live.endpoints());
     let (gateway, extras) = with_descriptions(gateway.with_operators(operators.clone()), extras);
     let routes = routes.merge(extras).merge(library.routes()).merge(edge_routes(&live, &process));
     let mut http = HttpServer::spawn(gateway.clone(), listener, routes);
@@ -312,7 +313,7 @@ fn clock(log: &LogClient) -> Clock {
     Clock::new(move || log.now())
 }
 
-fn admin_endpoints(
+fn start_admin(
     config: &Config,
     shared: &SharedSettings,
     cluster: &ClusterHandle,
@@ -321,12 +322,12 @@ fn admin_endpoints(
     process: &Arc<Process>,
     probe: MetricsProbe,
     mut upkeep: UpkeepSettings,
-) -> anyhow::Result<Endpoints<()>> {
+) -> anyhow::Result<Arc<cluster_admin::Admin>> {
     let warnings = shared.warnings.clone();
     let monitor = Monitor::start(probe, process, cluster.clone(), warnings, &config.data);
     upkeep.files.push(monitor.files());
 
-    Ok(cluster_admin::endpoints(cluster_admin::Admin {
+    Ok(Arc::new(cluster_admin::Admin {
         monitor,
         upkeep: Upkeep::start(upkeep, cluster.clone(), &log, Arc::clone(process)),
         recordings_bucket: config.recordings_bucket()?,
@@ -336,7 +337,6 @@ fn admin_endpoints(
         store: store.clone(),
         data: config.data.clone(),
         keys: shared.keys.clone(),
-        warnings: shared.warnings.clone(),
         process: Arc::clone(process),
     }))
 }

@@ -37,6 +37,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "platform/logging/", "platform/metrics/", "platform/traces/", "node/src/telemetry/",
             "cluster/health/", "cluster/admin/src/monitor", "platform/outbound/",
+            "runtime/conditions/", "cluster/admin/src/survey",
         ],
         scenarios: &[
             "e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/reference.",

@@ -43,7 +43,7 @@ pub enum Refusal {
 
 /// The endpoints.
 #[must_use]
-pub fn endpoints(admin: Admin) -> Endpoints<()> {
+pub fn endpoints(admin: Arc<Admin>) -> Endpoints<()> {
     let authenticator = Authenticator::new(admin.keys.clone(), admin.log.clone());
     let public = regions::endpoints(admin.cluster.clone(), Arc::clone(&admin.process));
     routes::endpoints()
@@ -53,7 +53,7 @@ pub fn endpoints(admin: Admin) -> Endpoints<()> {
         .merge(backup_routes::endpoints())
         .merge(storage_routes::endpoints())
         .merge(webhook_routes::endpoints())
-        .with_state(AdminApi { admin: Arc::new(admin), authenticator })
+        .with_state(AdminApi { admin, authenticator })
         .merge(public)
 }
 

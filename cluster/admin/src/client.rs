@@ -103,6 +103,11 @@ impl Client {
         Some(request.send().await.ok()?.status() != StatusCode::UNAUTHORIZED)
     }
 
+    /// The URL below which the node's routes lie.
+    pub(crate) fn base(&self) -> String {
+        whole_url(&self.url).trim_end_matches('/').to_owned()
+    }
+
     pub(crate) async fn status(&self) -> anyhow::Result<Status> {
         let answer = self.ask(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await?;
         Ok(serde_json::from_slice(&answer.bytes().await?)?)

@@ -3,7 +3,6 @@
 use std::{convert::Infallible, io::Write as _, path::Path, time::Duration};
 
 use anyhow::bail;
-use futures_util::future::join_all;
 use mesh::pki::Authority;
 use proto::id::NodeId;
 use reqwest::Method;
@@ -11,23 +10,11 @@ use reqwest::Method;
 use crate::{
     client::{ANSWER_WITHIN, Client, refusal},
     model::{AddNodeRequest, Jobs},
-    output::{say, show, show_jobs, show_level},
+    output::{say, show_jobs, show_level},
 };
 
 /// Polling interval for a new node's progress.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-
-/// Shows the nodes, and warns of those that refuse the API key.
-///
-/// # Errors
-/// The node does not answer or refuses.
-pub async fn status(target: &Client) -> anyhow::Result<()> {
-    let status = target.status().await?;
-    show(&status)?;
-    let others = status.nodes.iter().filter(|other| other.linked && other.node != status.node);
-    let asked = join_all(others.map(|other| compare_keys(target, other.node, &other.http)));
-    asked.await.into_iter().flatten().try_for_each(|warning| say(&warning))
-}
 
 /// Shows the jobs.
 ///
@@ -117,7 +104,7 @@ async fn add_until_caught_up(target: &Client, newcomer: Vec<u8>) -> anyhow::Resu
 }
 
 /// A warning if a node has other API keys: it works, and refuses the back ends of the others.
-async fn compare_keys(target: &Client, node: u16, http: &str) -> Option<String> {
+pub(crate) async fn compare_keys(target: &Client, node: u16, http: &str) -> Option<String> {
     // Its address for clients may be none for this machine.
     if http.is_empty() || target.is_key_known_at(http).await? {
         return None;

@@ -8,6 +8,7 @@
 //! `monitor_routes` its health and figures; `build_info` the version line; `site` where a node is;
 //! `regions` the nearest nodes, which anybody may ask for; `faults` what is wrong with a node's
 //! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`;
+//! `survey` gathers the findings for the health, the metric and `status_command`;
 //! `webhook_routes` the events that are set aside; `export_key` the keys of egresses in a bucket;
 //! `log_time` the reset of the cluster's time.
 
@@ -30,8 +31,10 @@ mod process;
 mod regions;
 mod routes;
 mod site;
+mod status_command;
 pub mod storage_commands;
 mod storage_routes;
+mod survey;
 mod upgrade;
 mod upkeep;
 mod upkeep_commands;
@@ -50,6 +53,8 @@ pub use self::{
     process::{EnginesProbe, Process, ReadinessProbe, round_trips_between, site_report_of},
     routes::Admin,
     site::{Coordinates, Site, SiteReport},
+    status_command::{StatusCommand, Unwell},
+    survey::notices_of_parts,
     upgrade::Upgrade,
     upkeep::{EraseFiles, NodeFiles, Upkeep, UpkeepSettings},
     upkeep_commands::{compact, scrub},

@@ -1,5 +1,6 @@
 //! JSON bodies of the admin API. Fields that older nodes lack have defaults.
 
+use cluster_health::verdict::{Finding, Severity};
 use proto::level::Level;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -154,7 +155,13 @@ pub(crate) struct Status {
     /// The version of its program.
     #[serde(default)]
     pub(crate) version: String,
-    /// Warnings for the operator.
+    /// The severity of the worst finding. Nodes up to 0.4.0 leave this and the findings out.
+    #[serde(default)]
+    pub(crate) health: Option<Severity>,
+    /// What is wrong, as in `GET /v1/health`. The worst comes first.
+    #[serde(default)]
+    pub(crate) findings: Vec<Advice>,
+    /// The text and the action of each finding.
     #[serde(default)]
     pub(crate) warnings: Vec<String>,
     /// The feature level.
@@ -168,6 +175,27 @@ pub(crate) struct Status {
     /// Whether the cluster is the trial of a restore, and so reaches nobody outside.
     #[serde(default)]
     pub(crate) trial: bool,
+}
+
+/// A finding without the fields of its kind, so that a command reads those of later programs too.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "ClusterFinding")]
+pub(crate) struct Advice {
+    /// The label `kind` of the metric `stoa_findings`.
+    pub(crate) name: String,
+    pub(crate) severity: Severity,
+    /// What is wrong.
+    pub(crate) text: String,
+    /// What to do.
+    pub(crate) action: String,
+    /// The section of the manual that helps, as a path at any node.
+    pub(crate) manual: String,
+}
+
+impl From<Finding> for Advice {
+    fn from(Finding { name, severity, text, action, manual, .. }: Finding) -> Self {
+        Self { name, severity, text, action, manual }
+    }
 }
 
 /// The last whole backup that was stored.

@@ -5,7 +5,7 @@ use std::io::{IsTerminal as _, Write as _};
 use platform_logging::Escaped;
 use storage_store::CollectionStatus;
 
-use crate::model::{Job, LastBackup, LevelStatus, Status};
+use crate::model::{Advice, Job, LastBackup, LevelStatus, Status};
 
 /// A progress line, shown only on a terminal.
 #[derive(Debug, Default)]
@@ -30,7 +30,8 @@ impl Drop for Progress {
     }
 }
 
-pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
+/// Shows a status. `base` is the URL of the node that has sent it.
+pub(crate) fn show(status: &Status, base: &str) -> anyhow::Result<()> {
     // Scripts count the columns, so the region comes last, and only in a cluster that has any.
     let mut processes = status.nodes.iter().filter_map(|node| node.process.as_ref());
     let region = if processes.any(|process| process.region.is_some()) { "region" } else { "" };
@@ -85,12 +86,10 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
         }
     }
     if status.leader.is_none() {
-        // The warnings say what that means.
+        // The findings say what that means.
         say("nobody leads")?;
     }
-    for warning in &status.warnings {
-        say(&format!("warning: {warning}"))?;
-    }
+    show_findings(status, base)?;
     say(&format!(
         "seen by node {}: term {}, applied {} of {}, snapshot {}, log {} bytes, rows {} bytes, version {}",
         status.node,
@@ -102,6 +101,19 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
         status.store_bytes,
         if status.version.is_empty() { "unknown" } else { &status.version }
     ))
+}
+
+/// Scripts look for lines that begin with `warning:`, so critical findings begin like that too.
+fn show_findings(status: &Status, base: &str) -> anyhow::Result<()> {
+    let Some(health) = status.health else {
+        return status.warnings.iter().try_for_each(|warning| say(&format!("warning: {warning}")));
+    };
+
+    for Advice { name, severity, text, action, manual } in &status.findings {
+        say(&format!("warning: {text} {action}"))?;
+        say(&format!("  {name} ({}): {base}{manual}", severity.name()))?;
+    }
+    say(&format!("health: {}", health.name()))
 }
 
 fn show_storage(storage: &storage_store::Status) -> anyhow::Result<()> {

@@ -1,11 +1,6 @@
 //! Routes of the admin API about members, the feature level and jobs.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Display,
-    path::PathBuf,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, fmt::Display, path::PathBuf, sync::Arc};
 
 use axum::{
     Json,
@@ -16,9 +11,8 @@ use axum::{
     },
     http::StatusCode,
 };
-use cluster_raft::{ChangeError, ClusterHandle, Hello, Member, Role};
+use cluster_raft::{ChangeError, ClusterHandle, Member, Role};
 use futures_util::future::join_all;
-use mesh::Peers;
 use platform_auth::Keys;
 use platform_http::{
     Caller, Error,
@@ -36,10 +30,12 @@ use storage_store::Store;
 use crate::{
     api::{AdminApi, Refusal},
     model::{
-        AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status, VoterChange,
+        AddNodeRequest, Advice, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status,
+        VoterChange,
     },
     monitor::Monitor,
     process::Process,
+    survey::Survey,
     upgrade::check_restart,
     upkeep::Upkeep,
 };
@@ -52,7 +48,7 @@ pub(crate) const RETRY_AFTER: std::time::Duration = std::time::Duration::from_se
 const NODES: Endpoint<Caller> = Endpoint::get(
     "/v1/nodes",
     Caller::NODE_ADMIN,
-    "Returns the members, the feature level, the stored bytes and warnings.",
+    "Returns the members, the feature level, the stored bytes and the findings.",
 );
 const ADD: Endpoint<Caller> = Endpoint::post(
     "/v1/nodes",
@@ -107,17 +103,6 @@ pub struct Admin {
     pub data: PathBuf,
     /// The API keys.
     pub keys: Keys,
-    /// What is wrong with the configuration.
-    pub warnings: platform_auth::Reloadable<Vec<String>>,
-}
-
-type Hellos = BTreeMap<NodeId, Hello>;
-
-/// The kinds of learners, which raft does not tell apart.
-#[derive(Default)]
-struct Learners {
-    standbys: Vec<NodeId>,
-    never_voting: BTreeSet<NodeId>,
 }
 
 pub(crate) fn endpoints() -> Endpoints<AdminApi> {
@@ -133,85 +118,9 @@ pub(crate) fn endpoints() -> Endpoints<AdminApi> {
 }
 
 impl Admin {
-    /// That the archive of events fails, or that webhook events are set aside.
-    pub(crate) fn outbox_warnings(&self) -> Vec<String> {
-        let failures = state_machine::outbox::failures(&self.log.state()).into_iter();
-        failures.map(|failure| format!("The {failure}. They wait for up to 24 hours.")).collect()
-    }
-
-    /// Warnings for the operator.
-    fn warnings(
-        &self,
-        status: &cluster_raft::Status,
-        peers: &Peers,
-        hellos: &Hellos,
-    ) -> Vec<String> {
-        let mut warnings = self.warnings.get().to_vec();
-        if status.leader.is_none() {
-            warnings.push(leaderless(status));
-        }
-        warnings.extend(quorum_warning(status, peers));
-        warnings.extend(self.membership_warnings(status, hellos));
-        warnings.extend(self.outbox_warnings());
-        warnings
-    }
-
-    /// The faults of every node that answers, and that this one's disk is nearly full.
-    async fn data_warnings(&self) -> Vec<String> {
-        let data = self.data.clone();
-        let free = self.process.ask_disk(move || cluster_raft::free_bytes(&data).ok());
-        let (faults, free) = tokio::join!(self.process.faults_of(self.cluster.members()), free);
-
-        let faults = faults.iter().map(|(node, fault)| format!("Node {node}: {}", fault.text));
-        let low = free.flatten().filter(|free| *free < cluster_raft::FREE_BYTES_MIN).map(|free| {
-            format!(
-                "The disk under {} has {} MB left at node {}. When disks are full, new messages are refused.",
-                self.data.display(),
-                free / 1_000_000,
-                self.cluster.node().0
-            )
-        });
-        faults.chain(low).collect()
-    }
-
     async fn cluster_id(&self) -> Option<String> {
         let cluster = self.cluster.clone();
         Some(self.process.ask_disk(move || cluster.identity()).await??.id.to_string())
-    }
-
-    /// Warnings about the members' addresses and distances, and about a change of voters.
-    pub(crate) fn membership_warnings(
-        &self,
-        status: &cluster_raft::Status,
-        hellos: &Hellos,
-    ) -> Vec<String> {
-        let mut warnings = self.address_warnings(hellos);
-        warnings.extend(self.distance_warning(status));
-        if let Some((from, to)) = &status.joint {
-            warnings.push(format!(
-                "A change of voters from {} to {} is in progress. The leader finishes it; until then writes need a majority of both.",
-                listed(from),
-                listed(to)
-            ));
-        }
-        warnings
-    }
-
-    /// Warns of the furthest voter that this one's heartbeats would not reach in time.
-    fn distance_warning(&self, status: &cluster_raft::Status) -> Option<String> {
-        let votes = |node: &NodeId| matches!(status.nodes.get(node), Some((_, Role::Voter)));
-        if !votes(&status.node) {
-            return None;
-        }
-
-        let far_voters = self.cluster.far_nodes().into_iter().filter(|(node, _)| votes(node));
-        let (node, round_trip) = far_voters.max_by_key(|(_, round_trip)| *round_trip)?;
-        Some(format!(
-            "The voters {} and {} are {} ms apart, so heartbeats time out and writes may fail. Raise cluster.round_trip_ms on all voters, or make the far node a learner.",
-            status.node.0,
-            node.0,
-            round_trip.as_millis()
-        ))
     }
 
     /// Refuses a vote for a node that never votes, and keeps the leader from giving one to a node
@@ -226,46 +135,6 @@ impl Admin {
         }
         Ok(())
     }
-
-    fn free_vote_warning(
-        &self,
-        status: &cluster_raft::Status,
-        learners: &Learners,
-    ) -> Option<String> {
-        let voters = status.nodes.values().filter(|(_, role)| *role == Role::Voter).count();
-        let is_learner = |node: &NodeId| matches!(status.nodes.get(node), Some((_, Role::Learner)));
-        let warning = "A vote is free, and no standby has taken it yet. A standby must keep up with the log, and reach all running voters within cluster.round_trip_ms.";
-        (voters < self.voters_max && learners.standbys.iter().any(is_learner))
-            .then(|| warning.to_owned())
-    }
-
-    async fn learners(&self) -> Result<Learners, NodeError> {
-        let mut never_voting = self.cluster.members();
-        let read = self.log.read(move |rows| {
-            never_voting.retain(|node| joins::never_votes(rows, *node));
-            Learners { standbys: joins::standbys(rows), never_voting }
-        });
-        read.await
-    }
-
-    /// Warns from a member's first link at a new address until that is stored. Before then, an
-    /// empty node at the new address would not replace it.
-    fn address_warnings(&self, hellos: &Hellos) -> Vec<String> {
-        // In this order, a member that is located in between is in both lists and not in neither.
-        let unconfirmed = self.cluster.unconfirmed_addresses();
-        let locations = self.cluster.locations();
-
-        // Older programs are never located.
-        let can_be_located = |node: &NodeId| {
-            hellos.get(node).is_some_and(|hello| hello.highest.has(Rule::AddressChecks))
-        };
-        let unconfirmed = unconfirmed.iter().filter(|(node, _)| can_be_located(node));
-        let checking = unconfirmed.map(|(node, address)| {
-            format!("Node {} seems to have moved to {address}, which is being checked.", node.0)
-        });
-        let wrong = locations.iter().filter_map(|(node, location)| location.warning(node.0));
-        checking.chain(wrong).collect()
-    }
 }
 
 async fn nodes(
@@ -276,29 +145,20 @@ async fn nodes(
 }
 
 async fn cluster_status(admin: &Admin) -> Status {
-    let (hellos, mut warnings, cluster_id) =
-        tokio::join!(admin.cluster.hellos(), admin.data_warnings(), admin.cluster_id());
-    let processes = join_all(hellos.keys().map(|node| admin.process.status_of(*node)));
-    let storage = storage_status(admin, &hellos);
-    let (processes, storage, learners) =
-        tokio::join!(processes, storage, in_time(admin.learners()));
+    let programs = async {
+        let hellos = admin.cluster.hellos().await;
+        let processes = join_all(hellos.keys().map(|node| admin.process.status_of(*node))).await;
+        (hellos, processes)
+    };
+    let ((hellos, processes), survey, cluster_id) =
+        tokio::join!(programs, admin.survey(ROWS_READ_WITHIN), admin.cluster_id());
+    let Survey { verdict, status, storage, learners, .. } = survey;
     let mut processes: BTreeMap<_, _> = hellos.keys().copied().zip(processes).collect();
     let current = admin.cluster.level();
     let highest = hellos.values().map(|hello| hello.highest).fold(current, Ord::max);
     let waits_for = (highest > current).then(|| admin.cluster.level_obstacle());
-    let status = admin.cluster.status();
     let peers = admin.cluster.mesh().peers().borrow().clone();
-    warnings.extend(admin.warnings(&status, &peers, &hellos));
-    match &storage {
-        Ok(storage) => warnings.extend([storage.warnings(), storage.cautions()].concat()),
-        Err(error) => warnings.push(format!("The stored objects could not be counted: {error}.")),
-    }
-
-    let learners = learners.unwrap_or_else(|error| {
-        warnings.push(format!("The kinds of learners could not be read: {}.", error.message));
-        Learners::default()
-    });
-    warnings.extend(admin.free_vote_warning(&status, &learners));
+    let findings: Vec<Advice> = verdict.findings.into_iter().map(Advice::from).collect();
 
     let locations = admin.cluster.locations();
     let node = |(id, (member, role)): (NodeId, (Member, Role))| {
@@ -338,7 +198,9 @@ async fn cluster_status(admin: &Admin) -> Status {
             to: to.iter().map(|node| node.0).collect(),
         }),
         version: admin.cluster.program().to_owned(),
-        warnings,
+        health: Some(verdict.status),
+        warnings: findings.iter().map(|found| format!("{} {}", found.text, found.action)).collect(),
+        findings,
         // `stoa backup` takes a node without this field for one that has no store.
         storage: Some(storage.unwrap_or_default()),
         last_backup: admin.last_backup(),
@@ -346,57 +208,6 @@ async fn cluster_status(admin: &Admin) -> Status {
         nodes: status.nodes.into_iter().map(node).collect(),
         level: Some(LevelStatus { current, highest, waits_for }),
     }
-}
-
-async fn storage_status(
-    admin: &Admin,
-    hellos: &Hellos,
-) -> Result<storage_store::Status, NodeError> {
-    let store = admin.store.clone();
-    let answering = hellos.keys().copied().collect();
-    // A task of its own finishes a slow count, which the next request then finds done.
-    let counting = spawn::task(async move { store.status(&answering).await });
-    in_time(async { counting.await.map_err(|error| NodeError::new(ErrorCode::Internal, error))? })
-        .await
-}
-
-async fn in_time<T>(read: impl Future<Output = Result<T, NodeError>>) -> Result<T, NodeError> {
-    let late = |_| NodeError::new(ErrorCode::NodeOverloaded, "the rows were not read in time");
-    tokio::time::timeout(ROWS_READ_WITHIN, read).await.map_err(late)?
-}
-
-/// What an operator is to do while a node knows no leader.
-fn leaderless(status: &cluster_raft::Status) -> String {
-    let node = status.node.0;
-    if status.nodes.is_empty() {
-        return format!(
-            "Node {node} belongs to no cluster yet: `stoa cluster add` at one of its nodes makes it part of it."
-        );
-    }
-    if !status.nodes.contains_key(&status.node) {
-        return format!(
-            "Node {node} was removed from this cluster, which goes on without it: stop it."
-        );
-    }
-    format!(
-        "Node {node} knows no leader with a majority: nothing can be written there until most voters reach each other."
-    )
-}
-
-/// Warns of voters without a link, and when one more would take the majority with it.
-fn quorum_warning(status: &cluster_raft::Status, peers: &Peers) -> Option<String> {
-    let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
-    let voters: Vec<NodeId> = voters.map(|(node, _)| *node).collect();
-    let is_reached = |node: &NodeId| *node == status.node || peers.contains_key(node);
-    let (reached, missing): (Vec<NodeId>, Vec<NodeId>) =
-        voters.iter().partition(|node| is_reached(node));
-    if status.leader.is_none() || missing.is_empty() {
-        return None;
-    }
-
-    let is_last = reached.len().saturating_sub(1) * 2 <= voters.len();
-    let risk = if is_last { " When one more voter stops, nothing can be written." } else { "" };
-    Some(format!("Node {} does not reach {}.{risk}", status.node.0, listed(&missing)))
 }
 
 pub(crate) fn listed(nodes: &[NodeId]) -> String {

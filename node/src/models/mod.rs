@@ -17,7 +17,7 @@ use anyhow::ensure;
 use clap::{Args, Subcommand};
 use media_engines::{CONDA_FORGE, Catalog, Engine, ModelChoice, PYPI_FILES, Sources};
 
-pub(crate) use self::status::{print_status, probe};
+pub(crate) use self::status::{look_for_ffmpeg, print_status, probe};
 use crate::{config::Config, runtime};
 
 /// `stoa models`.

@@ -6,6 +6,7 @@ use std::{
 };
 
 use cluster_admin::{EngineStatus, EnginesProbe, say};
+use conditions::Condition;
 use media_engines::{Catalog, Engine, Engines};
 use media_sandbox::Sandbox;
 
@@ -13,6 +14,18 @@ use crate::{
     config::Config,
     library::{LAUNCHER, MediaConfig},
 };
+
+const FFMPEG_MISSING: Condition = Condition::new(
+    "ffmpegMissing",
+    "Install the system's package ffmpeg, or set media.tasks.run_steps = false if this node is not to process media.",
+    "/docs/library/tasks.html#if-it-does-not-work",
+);
+
+/// Raises or clears the finding that FFmpeg is missing. It blocks.
+pub(crate) fn look_for_ffmpeg() {
+    let text = "FFmpeg is missing, so this node cannot convert or process videos";
+    FFMPEG_MISSING.set("", matches!(ffmpeg(), State::Missing(_)).then_some(text));
+}
 
 /// Looks at the disk whenever it is called, since engines come and go while the node runs.
 pub(crate) fn probe(config: &Config) -> EnginesProbe {

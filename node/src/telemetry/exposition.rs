@@ -14,11 +14,12 @@ use super::aliases::{ALIASES, Alias};
 type Labels<'l> = [(&'l str, &'l str)];
 
 /// The samples of one scrape, by their full name.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Exposition {
     samples: BTreeMap<String, Vec<Sample>>,
 }
 
+#[derive(Clone)]
 struct Sample {
     /// In braces, or empty.
     labels: String,
@@ -77,6 +78,11 @@ impl Exposition {
     pub(super) fn sum(&self, name: &str, label: &str) -> f64 {
         let chosen = self.samples(name).iter().filter(|sample| sample.labels.contains(label));
         chosen.fold(0.0, |sum, sample| sum + sample.value)
+    }
+
+    /// The labels of each of a name's samples, without their braces.
+    pub(super) fn labels(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.samples(name).iter().map(|sample| sample.labels.trim_matches(['{', '}']))
     }
 
     fn push(&mut self, name: &str, labels: String, value: f64) {

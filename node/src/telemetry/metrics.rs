@@ -9,12 +9,12 @@ use std::{
 
 use anyhow::Context as _;
 use axum::{Router, routing::get};
-use cluster_admin::{FAULT_KINDS, MetricsProbe, Process};
+use cluster_admin::{Admin, FAULT_KINDS, MetricsProbe, Process};
+use cluster_health::verdict::{FindingCounts, Vitals, count_findings};
 use cluster_raft::{Status, WRITE_BOUNDS_US};
 use live_origin::StreamRegistry;
 use mesh::Peers;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
-use platform_log::LogClient;
 use proto::level::Level;
 use rooms_control::NodeGauges;
 use rooms_webhooks::{WebhookCounts, Webhooks};
@@ -28,9 +28,11 @@ use tokio::sync::watch;
 use super::{
     exposition::{Exposition, Histogram},
     process::ProcessStats,
-    readings, version,
+    readings,
+    symptoms::Symptoms,
+    version,
 };
-use crate::clock::log_time;
+use crate::{clock::log_time, config::Config};
 
 static RECORDER: OnceLock<PrometheusHandle> = OnceLock::new();
 
@@ -74,22 +76,38 @@ impl Metrics {
         self,
         webhooks: Webhooks,
         streams: StreamRegistry,
-        log: LogClient,
+        admin: Arc<Admin>,
     ) -> Router {
-        let scrape = move || async move { self.render(webhooks.counts(), &streams, &log).await };
+        let scrape = move || async move { self.render(webhooks.counts(), &streams, &admin).await };
         Router::new().route("/metrics", get(scrape))
     }
 
-    /// Reads the metrics for the node's own figures and vitals.
-    pub(crate) fn probe(&self, streams: StreamRegistry, has_tls: bool) -> MetricsProbe {
-        let metrics = self.clone();
-        Box::new(move || {
+    /// Reads the metrics for the node's own figures and vitals, and looks for what is wrong.
+    ///
+    /// # Errors
+    /// The settings of TLS are invalid.
+    pub(crate) fn probe(
+        &self,
+        streams: StreamRegistry,
+        config: &Config,
+    ) -> anyhow::Result<MetricsProbe> {
+        let has_tls = crate::tls::settings(config)?.is_enabled();
+        let needs_ffmpeg = config.media.tasks.run_steps;
+        let (metrics, symptoms) = (self.clone(), Symptoms::default());
+
+        Ok(Box::new(move || {
             let scrape = metrics.collect(&streams, statvfs(&metrics.data).ok());
             let others =
                 metrics.log.members().into_iter().filter(|node| *node != metrics.log.node());
             let peers = others.map(|node| node.0).collect();
-            (readings::reading(&scrape), readings::vitals(&scrape, peers, has_tls))
-        })
+            let read = (readings::reading(&scrape), readings::vitals(&scrape, peers, has_tls));
+
+            symptoms.look_at(&scrape);
+            if needs_ffmpeg {
+                crate::models::look_for_ffmpeg();
+            }
+            read
+        }))
     }
 
     /// Renders a scrape in Prometheus' text format.
@@ -97,13 +115,18 @@ impl Metrics {
         &self,
         webhooks: WebhookCounts,
         streams: &StreamRegistry,
-        log: &LogClient,
+        admin: &Arc<Admin>,
     ) -> String {
         // A disk that hangs must not hold back the metric that says so.
         let data = self.data.clone();
-        let disk = self.process.ask_disk(move || statvfs(&data).ok()).await.flatten();
+        let disk = self.process.ask_disk(move || statvfs(&data).ok());
+        let (disk, findings) = tokio::join!(disk, admin.finding_counts());
 
-        let mut scrape = self.collect(streams, disk);
+        let log = &admin.log;
+        let mut scrape = self.collect(streams, disk.flatten());
+        if let Some(findings) = findings {
+            collect_findings(&mut scrape, &findings);
+        }
         collect_webhooks(&mut scrape, webhooks);
         let backed_up_at = log.state().last_backup.map_or(0, |backup| backup.at.as_secs());
         scrape.count("stoa_backup_last_success_timestamp_seconds", &[], backed_up_at);
@@ -175,11 +198,17 @@ pub(crate) fn edge_metrics(
 ) -> anyhow::Result<Router> {
     let recorder = recorder()?;
     let started_at = log_time().as_secs();
+    let symptoms = Arc::new(Symptoms::default());
     let render = move || async move {
         let mut scrape = Exposition::from_recorder(&recorder.render());
         collect_process(&mut scrape, started_at);
         collect_streams(&mut scrape, &streams);
         collect_shards(&mut scrape, &shards);
+
+        symptoms.look_at(&scrape);
+        let notices = cluster_admin::notices_of_parts();
+        let vitals = Vitals { notices, ..readings::vitals(&scrape, Vec::new(), false) };
+        collect_findings(&mut scrape, &count_findings(&vitals.findings(log_time().as_secs())));
         scrape.zero_missing_counters();
         scrape.to_string()
     };
@@ -250,6 +279,14 @@ fn collect_process(scrape: &mut Exposition, started_at: u64) {
     scrape.count("process_resident_memory_bytes", &[], memory_bytes);
     scrape.count("process_open_fds", &[], files);
     scrape.count("process_max_fds", &[], files_max);
+}
+
+fn collect_findings(scrape: &mut Exposition, findings: &FindingCounts) {
+    // So that a sum is 0 while all is well, and is missing only while that is not known.
+    scrape.count("stoa_findings", &[("kind", "none"), ("severity", "ok")], 0);
+    for ((name, severity), count) in findings {
+        scrape.count("stoa_findings", &[("kind", name), ("severity", severity.name())], *count);
+    }
 }
 
 fn collect_shards(scrape: &mut Exposition, shards: &[ShardHandle]) {

@@ -5,6 +5,7 @@ mod exposition;
 mod metrics;
 mod process;
 mod readings;
+mod symptoms;
 mod version;
 
 pub(crate) use self::{

@@ -45,9 +45,9 @@ pub(crate) fn unmatched_metrics(files: &[File], table: &BTreeSet<&str>) -> Vec<S
     let texts = sources(files).filter(|(path, _)| records(path));
     let recorded: BTreeSet<&str> =
         texts.flat_map(|(_, text)| text.split('"')).filter(|text| is_metric(text)).collect();
-    // Code that reads a histogram or a summary names its sum and its count.
+    // Code that reads a histogram or a summary names its sum, its count and its buckets.
     let is_part = |name: &str| {
-        let whole = name.strip_suffix("_sum").or_else(|| name.strip_suffix("_count"));
+        let whole = ["_sum", "_count", "_bucket"].iter().find_map(|end| name.strip_suffix(end));
         whole.is_some_and(|whole| table.contains(whole))
     };
     let unlisted = recorded.difference(table).filter(|name| !is_part(name));

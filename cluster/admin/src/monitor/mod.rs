@@ -14,17 +14,25 @@ use cluster_health::{
     verdict::Vitals,
 };
 use cluster_raft::{ClusterHandle, ScrubReport};
+use conditions::{Condition, MINUTE};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use tokio::time::{Instant, sleep};
 
 use self::file::FiguresFile;
-use crate::{NodeFiles, Process};
+use crate::{NodeFiles, Process, notices_of_parts, survey::LatestFindings};
 
 const SAMPLE_MS: u64 = SAMPLE_S * 1_000;
 /// A shorter time would make a high rate of a single event.
 const STRETCH_MS_MIN: u64 = 2_000;
+
+const FIGURES_UNSAVED: Condition = Condition::new(
+    "figuresUnsaved",
+    "Check the data folder's disk and owner.",
+    "/docs/reference/operating.html#charts",
+)
+.after(MINUTE);
 
 /// Reads the node's metrics, and fills in those of the vitals that follow from them. It may block.
 pub type MetricsProbe = Box<dyn Fn() -> (Reading, Vitals) + Send + Sync>;
@@ -38,6 +46,7 @@ pub struct Monitor {
     file: Mutex<FiguresFile>,
     /// The last entry known to be committed at the sample before the last, and at the last.
     committed: Mutex<[u64; 2]>,
+    pub(crate) findings: LatestFindings,
 }
 
 impl Monitor {
@@ -59,6 +68,7 @@ impl Monitor {
             history: Mutex::new(history),
             file: Mutex::new(file),
             committed: Mutex::default(),
+            findings: LatestFindings::default(),
         });
 
         process.attach(&monitor);
@@ -80,7 +90,8 @@ impl Monitor {
     pub(crate) fn vitals(&self) -> Vitals {
         let [committed_earlier, _] = *self.committed.lock();
         let (_, vitals) = (self.probe)();
-        Vitals { committed_earlier, warnings: self.warnings.get().to_vec(), ..vitals }
+        let warnings = self.warnings.get().to_vec();
+        Vitals { committed_earlier, warnings, notices: notices_of_parts(), ..vitals }
     }
 
     /// The time until the next multiple of ten seconds, so that the samples of all nodes line up.
@@ -103,7 +114,10 @@ impl Monitor {
             [last, status.committed.max(status.committed_by_leader).unwrap_or(0)];
 
         let all = || self.history.lock().samples().copied().collect();
-        if let Err(error) = self.file.lock().add(&sample, all) {
+        let error = self.file.lock().add(&sample, all).err();
+        let text = error.as_ref().map(|error| format!("The figures cannot be saved: {error}"));
+        FIGURES_UNSAVED.set("", text);
+        if let Some(error) = error {
             tracing::warn!(%error, "the figures could not be saved, and would not outlast a restart");
         }
         now

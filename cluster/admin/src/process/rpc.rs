@@ -71,6 +71,9 @@ impl Process {
             // They include the free space of a disk, which may hang.
             return timeout(REPORT_WITHIN, self.vitals()).await.ok()?;
         }
+        if !self.mesh.peers().borrow().contains_key(&node) {
+            return None;
+        }
         ask(&self.mesh, node, &Request::Vitals, REPORT_WITHIN).await
     }
 

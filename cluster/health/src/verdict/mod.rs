@@ -1,17 +1,18 @@
 //! The verdict on a cluster, from what one node sees and what the others report to it.
-//!
-//! The limits for disks, open files and certificates are those of `deploy/prometheus/alerts.yml`.
 
 mod finding;
 #[cfg(test)]
 mod tests;
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use self::finding::{Finding, Severity, Trouble};
+pub use self::finding::{Finding, Notice, Severity, Trouble};
 
 const DISK_FREE_BYTES_MIN: u64 = 1 << 30;
 const DISK_FREE_PERCENT_MIN: u64 = 15;
@@ -42,6 +43,8 @@ pub struct Vitals {
     pub media_links_down: Vec<u16>,
     /// What is wrong with its configuration.
     pub warnings: Vec<String>,
+    /// What its parts know to be wrong. A node of 0.4.0 reports none.
+    pub notices: Vec<Notice>,
     /// The open rooms of the cluster.
     pub rooms: u64,
     /// Participants of calls on this node.
@@ -102,9 +105,11 @@ pub struct Member {
     pub vitals: Option<Vitals>,
 }
 
-/// The stored objects that are not as they should be.
+/// The stored objects of one collection that are not as they should be.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Objects {
+    /// Its name.
+    pub collection: &'static str,
     /// Those of which no member has a sound copy.
     pub lost: u64,
     /// Those that are on no member in reach.
@@ -127,9 +132,9 @@ pub struct Facts {
     /// What each node has found wrong with its data. One whose disk hangs may report only this.
     pub faults: Vec<(u16, Fault)>,
     /// The stored objects.
-    pub objects: Objects,
-    /// Further warnings, as sentences.
-    pub notices: Vec<String>,
+    pub objects: Vec<Objects>,
+    /// What else is wrong with the cluster as a whole.
+    pub notices: Vec<Notice>,
 }
 
 /// How a cluster is doing.
@@ -149,16 +154,22 @@ impl Facts {
     #[must_use]
     pub fn verdict(&self) -> Verdict {
         let of_members = self.members.iter().flat_map(|member| self.of_member(member));
-        let notices = self.notices.iter().cloned().map(|warning| Trouble::Notice { warning });
         let troubles = (self.of_faults())
             .chain(self.of_leadership())
             .chain(of_members)
             .chain(self.of_spare_voters())
-            .chain(self.of_objects())
-            .chain(notices)
-            .chain(self.of_configurations());
+            .chain(self.of_objects());
+        let of_parts = self.shared(|vitals| &vitals.notices);
+        let of_configurations = self.shared(|vitals| &vitals.warnings);
 
-        let mut findings: Vec<Finding> = troubles.map(Finding::from).collect();
+        let mut findings: Vec<Finding> = (troubles.map(Finding::from))
+            .chain(self.notices.iter().map(|notice| notice.clone().finding(Vec::new())))
+            .chain(of_parts.map(|(notice, nodes)| notice.finding(nodes)))
+            .chain(
+                of_configurations
+                    .map(|(warning, nodes)| Trouble::Configuration { nodes, warning }.into()),
+            )
+            .collect();
         findings.sort_by_key(|finding| Reverse(finding.severity));
         let (status, summary) = match findings.first() {
             Some(worst) => (worst.severity, format!("{} {}", worst.text, worst.action)),
@@ -182,7 +193,7 @@ impl Facts {
     fn of_leadership(&self) -> Option<Trouble> {
         let (reached, voters) = self.voters();
         if !self.members.iter().any(|member| member.node == self.node) {
-            Some(Trouble::NotMember { node: self.node })
+            Some(Trouble::NotMember { node: self.node, is_removed: !self.members.is_empty() })
         } else if self.has_leader {
             None
         } else if reached * 2 <= voters {
@@ -212,15 +223,10 @@ impl Facts {
 
         let is_running = |peer: &&u16| self.reports().any(|(other, _)| other == **peer);
         let links = vitals.media_links_down.iter().filter(is_running);
-        let is_near_limit = vitals.open_files_max > 0
-            && vitals.open_files.saturating_mul(100) / vitals.open_files_max
-                > OPEN_FILES_PERCENT_MAX;
 
         (self.of_readiness(node, vitals).into_iter())
             .chain(links.map(|peer| Trouble::MediaLinkDown { node, peer: *peer }))
-            .chain(vitals.disk.and_then(|disk| of_disk(node, disk)))
-            .chain(is_near_limit.then_some(Trouble::FilesExhausted { node }))
-            .chain(self.of_certificate(node, vitals.certificate))
+            .chain(vitals.of_machine(node, self.now_s))
             .collect()
     }
 
@@ -239,45 +245,89 @@ impl Facts {
         (count > 0).then_some(Trouble::Behind { node, count })
     }
 
-    fn of_certificate(&self, node: u16, certificate: Certificate) -> Option<Trouble> {
-        match certificate {
-            Certificate::Off => None,
-            Certificate::Missing => Some(Trouble::CertificateMissing { node }),
-            Certificate::Until(end_s) if end_s <= self.now_s => {
-                Some(Trouble::CertificateExpired { node })
-            }
-            Certificate::Until(end_s) => {
-                let hours = (end_s - self.now_s) / 3_600;
-                let trouble = Trouble::CertificateExpiring { node, hours };
-                (hours < CERTIFICATE_HOURS_MIN).then_some(trouble)
-            }
-        }
-    }
-
     fn of_objects(&self) -> impl Iterator<Item = Trouble> {
-        let Objects { lost, unavailable, under_replicated } = self.objects;
+        let lost = self.count(|objects| objects.lost);
+        let unavailable = self.count(|objects| objects.unavailable);
+        let lacking = self.count(|objects| objects.under_replicated);
         let troubles = [
-            (lost, Trouble::ObjectsLost { count: lost }),
-            (unavailable, Trouble::ObjectsUnavailable { count: unavailable }),
-            (under_replicated, Trouble::ObjectsLackCopies { count: under_replicated }),
+            lost.map(|(count, collections)| Trouble::ObjectsLost { count, collections }),
+            unavailable
+                .map(|(count, collections)| Trouble::ObjectsUnavailable { count, collections }),
+            lacking.map(|(count, collections)| Trouble::ObjectsLackCopies { count, collections }),
         ];
-        troubles.into_iter().filter(|(count, _)| *count > 0).map(|(_, trouble)| trouble)
+        troubles.into_iter().flatten()
     }
 
-    /// Each warning once, with the nodes that have it.
-    fn of_configurations(&self) -> impl Iterator<Item = Trouble> {
-        let mut sources = BTreeMap::<String, Vec<u16>>::new();
+    /// The sum of some objects, and words such as "2 in files, 1 in library". `None` for none.
+    fn count(&self, of: fn(&Objects) -> u64) -> Option<(u64, String)> {
+        let affected = self.objects.iter().filter(|objects| of(objects) > 0);
+        let words: Vec<String> =
+            affected.map(|objects| format!("{} in {}", of(objects), objects.collection)).collect();
+        (!words.is_empty()).then(|| (self.objects.iter().map(of).sum(), words.join(", ")))
+    }
+
+    /// Each item of the members' lists once, with the nodes that have it.
+    fn shared<T: Clone + Ord>(
+        &self,
+        list: fn(&Vitals) -> &Vec<T>,
+    ) -> impl Iterator<Item = (T, Vec<u16>)> {
+        let mut sources = BTreeMap::<T, BTreeSet<u16>>::new();
         for (node, vitals) in self.reports() {
-            for warning in &vitals.warnings {
-                sources.entry(warning.clone()).or_default().push(node);
+            for item in list(vitals) {
+                sources.entry(item.clone()).or_default().insert(node);
             }
         }
-        sources.into_iter().map(|(warning, nodes)| Trouble::Configuration { nodes, warning })
+        sources.into_iter().map(|(item, nodes)| (item, nodes.into_iter().collect()))
     }
 
     /// The vitals of the members that answered.
     pub fn reports(&self) -> impl Iterator<Item = (u16, &Vitals)> {
         self.members.iter().filter_map(|member| Some((member.node, member.vitals.as_ref()?)))
+    }
+}
+
+impl Vitals {
+    /// The findings of a process that is no member and judges only itself: an edge.
+    #[must_use]
+    pub fn findings(&self, now_s: u64) -> Vec<Finding> {
+        let of_parts = self.notices.iter().map(|notice| notice.clone().finding(Vec::new()));
+        self.of_machine(0, now_s).map(Finding::from).chain(of_parts).collect()
+    }
+
+    fn of_machine(&self, node: u16, now_s: u64) -> impl Iterator<Item = Trouble> {
+        let is_near_limit = self.open_files_max > 0
+            && self.open_files.saturating_mul(100) / self.open_files_max > OPEN_FILES_PERCENT_MAX;
+        let troubles = [
+            self.disk.and_then(|disk| of_disk(node, disk)),
+            is_near_limit.then_some(Trouble::FilesExhausted { node }),
+            of_certificate(node, self.certificate, now_s),
+        ];
+        troubles.into_iter().flatten()
+    }
+}
+
+/// How many findings there are of each name and severity.
+pub type FindingCounts = BTreeMap<(String, Severity), u64>;
+
+/// Counts findings for the metric.
+#[must_use]
+pub fn count_findings(findings: &[Finding]) -> FindingCounts {
+    let mut counts = FindingCounts::new();
+    for finding in findings {
+        *counts.entry((finding.name.clone(), finding.severity)).or_default() += 1;
+    }
+    counts
+}
+
+fn of_certificate(node: u16, certificate: Certificate, now_s: u64) -> Option<Trouble> {
+    match certificate {
+        Certificate::Off => None,
+        Certificate::Missing => Some(Trouble::CertificateMissing { node }),
+        Certificate::Until(end_s) if end_s <= now_s => Some(Trouble::CertificateExpired { node }),
+        Certificate::Until(end_s) => {
+            let hours = (end_s - now_s) / 3_600;
+            (hours < CERTIFICATE_HOURS_MIN).then_some(Trouble::CertificateExpiring { node, hours })
+        }
     }
 }
 

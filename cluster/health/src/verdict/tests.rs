@@ -1,4 +1,4 @@
-use super::{Certificate, Disk, Facts, Fault, Member, Objects, Severity, Trouble, Vitals};
+use super::{Certificate, Disk, Facts, Fault, Member, Notice, Objects, Severity, Trouble, Vitals};
 
 const NOW_S: u64 = 1_800_000_000;
 const GIB: u64 = 1 << 30;
@@ -22,7 +22,7 @@ fn sound() -> Facts {
         has_leader: true,
         members: vec![member(1), member(2), member(3)],
         faults: Vec::new(),
-        objects: Objects::default(),
+        objects: Vec::new(),
         notices: Vec::new(),
     }
 }
@@ -53,11 +53,14 @@ fn a_sound_cluster_is_well() {
 fn a_stopped_node_comes_before_its_effects_and_has_no_media_link() {
     let mut facts = sound();
     stop(&mut facts, 3);
-    facts.objects.under_replicated = 4;
+    let lacking =
+        |collection, count| Objects { collection, under_replicated: count, ..Objects::default() };
+    facts.objects = vec![lacking("files", 3), lacking("recordings", 0), lacking("library", 1)];
     facts.members[0].vitals.as_mut().unwrap().media_links_down = vec![3];
 
     assert_eq!(facts.verdict().status, Severity::Warning);
-    let effect = Trouble::ObjectsLackCopies { count: 4 };
+    let effect =
+        Trouble::ObjectsLackCopies { count: 4, collections: "3 in files, 1 in library".into() };
     assert_eq!(troubles(&facts), [Trouble::Unreachable { node: 3 }, Trouble::NoSpareVoter, effect]);
 }
 
@@ -78,7 +81,8 @@ fn what_could_not_be_checked_is_not_well() {
     facts.members[1].vitals = None;
     assert_eq!(troubles(&facts), [Trouble::Silent { node: 2 }]);
 
-    assert_eq!(troubles(&Facts { node: 4, ..sound() }), [Trouble::NotMember { node: 4 }]);
+    let removed = Trouble::NotMember { node: 4, is_removed: true };
+    assert_eq!(troubles(&Facts { node: 4, ..sound() }), [removed]);
 }
 
 #[test]
@@ -141,10 +145,10 @@ fn the_worst_comes_first_and_a_shared_warning_once() {
         member.vitals.as_mut().unwrap().warnings = vec!["weak".to_owned()];
     }
     facts.members[0].vitals.as_mut().unwrap().draining = true;
-    facts.objects.lost = 1;
+    facts.objects.push(Objects { collection: "files", lost: 1, ..Objects::default() });
 
     let shared = Trouble::Configuration { nodes: vec![1, 2, 3], warning: "weak".to_owned() };
-    let lost = Trouble::ObjectsLost { count: 1 };
+    let lost = Trouble::ObjectsLost { count: 1, collections: "1 in files".into() };
     assert_eq!(troubles(&facts), [lost, Trouble::Draining { node: 1 }, shared]);
 }
 
@@ -173,4 +177,25 @@ fn a_fault_names_its_node_has_its_own_severity_and_comes_before_its_effects() {
     let verdict = facts.verdict();
     assert_eq!((verdict.status, &*verdict.findings[0].text), (Severity::Critical, "Node 2: Act."));
     assert_eq!(troubles(&facts).last(), Some(&Trouble::Silent { node: 2 }));
+}
+
+#[test]
+fn a_notice_keeps_its_own_words_and_is_listed_once_with_its_nodes() {
+    let notice = Notice {
+        name: "bucketFailing".into(),
+        is_critical: true,
+        text: "It fails.".into(),
+        action: "Mend it.".into(),
+        manual: "there".into(),
+    };
+    let mut facts = sound();
+    for member in &mut facts.members[1..] {
+        member.vitals.as_mut().unwrap().notices = vec![notice.clone()];
+    }
+
+    let verdict = facts.verdict();
+    assert_eq!(verdict.status, Severity::Critical);
+    assert_eq!(verdict.summary, "Nodes 2, 3: It fails. Mend it.");
+    let [finding] = &verdict.findings[..] else { panic!("{verdict:?}") };
+    assert_eq!((&*finding.name, &*finding.manual), ("bucketFailing", "there"));
 }

@@ -11,6 +11,7 @@ use std::{
 };
 
 use cluster_raft::{Start, TimeSource};
+use conditions::Board;
 use futures_util::{
     FutureExt as _,
     future::{LocalBoxFuture, join_all},
@@ -35,7 +36,7 @@ const LOG_FILTER: &str = "info,openraft=error,tantivy=off";
 /// still during blocking work, so its timeouts cannot do that.
 const HANGS_AFTER: Duration = Duration::from_mins(5);
 
-/// Where the nodes of one test run. They share the log and the metrics.
+/// Where the nodes of one test run. They share the log, the metrics and their parts' conditions.
 pub(crate) struct World {
     time: TimeSource,
     recorder: PrometheusHandle,
@@ -75,7 +76,10 @@ fn run(test: BoxedTest) {
     let _logging = tracing::dispatcher::set_default(&logging);
     let _recording = metrics::set_default_local_recorder(recorder);
 
-    paused_runtime(logging, recorder).block_on(async {
+    let board = Arc::new(Board::default());
+    Arc::clone(&board).use_on_this_thread();
+
+    paused_runtime(logging, recorder, board).block_on(async {
         let world = World {
             time: time::start_clock(),
             recorder: recorder.handle(),
@@ -166,11 +170,16 @@ async fn admit(member: &Node, node: &Node) {
 }
 
 /// A runtime whose blocking pool logs and counts like the test's own thread.
-fn paused_runtime(logging: Dispatch, recorder: &'static PrometheusRecorder) -> Runtime {
+fn paused_runtime(
+    logging: Dispatch,
+    recorder: &'static PrometheusRecorder,
+    board: Arc<Board>,
+) -> Runtime {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     builder.enable_all().start_paused(true).on_thread_start(move || {
         std::mem::forget(tracing::dispatcher::set_default(&logging));
         std::mem::forget(metrics::set_default_local_recorder(recorder));
+        Arc::clone(&board).use_on_this_thread();
     });
     builder.build().unwrap()
 }

@@ -1,0 +1,191 @@
+//! The findings that any node can tell from the cluster's state: members, stored objects, the
+//! outbox and backups.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use cluster_health::verdict::Notice;
+use cluster_raft::{Role, Status};
+use conditions::Condition;
+use proto::{error::NodeError, id::NodeId, level::Rule};
+
+use super::{Hellos, Learners};
+use crate::{Admin, routes::listed};
+
+/// For nightly backups, of which one may be late.
+const BACKUP_HOURS_MAX: u64 = 36;
+
+const ADDRESS_WRONG: Condition = Condition::new(
+    "addressWrong",
+    "If this stays, check the node's cluster.address.",
+    "/docs/operating/membership.html#move-a-node-or-change-its-ip-address",
+);
+const VOTERS_FAR: Condition = Condition::new(
+    "votersFar",
+    "Raise cluster.round_trip_ms on all voters, or make the far node a learner.",
+    "/docs/operating/cluster.html#if-it-does-not-work",
+);
+const VOTERS_CHANGING: Condition = Condition::new(
+    "votersChanging",
+    "The leader finishes it; until then writes need a majority of both.",
+    "/docs/operating/membership.html#choose-which-nodes-vote",
+);
+const VOTE_FREE: Condition = Condition::new(
+    "voteFree",
+    "A standby must keep up with the log, and reach all running voters within cluster.round_trip_ms.",
+    "/docs/operating/membership.html#choose-which-nodes-vote",
+);
+const VERSIONS_DIFFER: Condition = Condition::new(
+    "versionsDiffer",
+    "Finish the upgrade, or roll it back.",
+    "/docs/operating/upgrade.html#check-which-version-runs",
+)
+.after(Duration::from_hours(24));
+const EVENTS_WAITING: Condition = Condition::new(
+    "eventsWaiting",
+    "They wait for up to 24 hours, so mend their receiver before then.",
+    "/docs/calls/webhooks.html#if-it-does-not-work",
+);
+const STORAGE: Condition = Condition::new(
+    "storage",
+    "`stoa cluster storage` has the details.",
+    "/docs/operating/on-call.html#stored-files-and-backups",
+);
+const UNCHECKED: Condition = Condition::new(
+    "unchecked",
+    "If this stays, look for a slow disk or a frozen node.",
+    "/docs/operating/on-call.html#faults-of-a-node",
+);
+const BACKUP_OLD: Condition = Condition::new(
+    "backupOld",
+    "Run your scheduled `stoa backup` by hand, which says why it fails.",
+    "/docs/operating/backup.html#if-it-does-not-work",
+);
+
+/// What the parts of this process know to be wrong.
+#[must_use]
+pub fn notices_of_parts() -> Vec<Notice> {
+    conditions::current().into_iter().map(|(condition, text)| notice(condition, text)).collect()
+}
+
+impl Admin {
+    pub(super) fn notices(
+        &self,
+        status: &Status,
+        hellos: &Hellos,
+        storage: &Result<storage_store::Status, NodeError>,
+        learners: &Result<Learners, NodeError>,
+    ) -> Vec<Notice> {
+        let mut notices = Vec::new();
+        let mut add = |condition: Condition, texts: Vec<String>| {
+            notices.extend(texts.into_iter().map(|text| notice(condition, text)));
+        };
+
+        add(ADDRESS_WRONG, self.wrong_addresses(hellos));
+        add(VOTERS_FAR, Vec::from_iter(self.far_voter(status)));
+        add(VOTERS_CHANGING, Vec::from_iter(change_of_voters(status)));
+        add(EVENTS_WAITING, self.waiting_events());
+        add(BACKUP_OLD, Vec::from_iter(self.old_backup()));
+        match storage {
+            Ok(storage) => add(STORAGE, storage_warnings(storage.clone())),
+            Err(error) => add(UNCHECKED, vec![unread("The stored objects", error)]),
+        }
+        match learners {
+            Ok(learners) => add(VOTE_FREE, Vec::from_iter(self.free_vote(status, learners))),
+            Err(error) => add(UNCHECKED, vec![unread("The standbys", error)]),
+        }
+
+        // Every upgrade has this for a while, so it goes by way of the board, which keeps the time.
+        VERSIONS_DIFFER.set("", different_versions(hellos));
+        notices
+    }
+
+    /// Warns from a member's first link at a new address until that is stored. Before then, an
+    /// empty node at the new address would not replace it.
+    fn wrong_addresses(&self, hellos: &Hellos) -> Vec<String> {
+        // In this order, a member that is located in between is in both lists and not in neither.
+        let unconfirmed = self.cluster.unconfirmed_addresses();
+        let locations = self.cluster.locations();
+
+        // Older programs are never located.
+        let can_be_located = |node: &NodeId| {
+            hellos.get(node).is_some_and(|hello| hello.highest.has(Rule::AddressChecks))
+        };
+        let unconfirmed = unconfirmed.iter().filter(|(node, _)| can_be_located(node));
+        let checking = unconfirmed.map(|(node, address)| {
+            format!("Node {} seems to have moved to {address}, which is being checked.", node.0)
+        });
+        let wrong = locations.iter().filter_map(|(node, location)| location.warning(node.0));
+        checking.chain(wrong).collect()
+    }
+
+    /// The furthest voter that this one's heartbeats would not reach in time.
+    fn far_voter(&self, status: &Status) -> Option<String> {
+        let votes = |node: &NodeId| matches!(status.nodes.get(node), Some((_, Role::Voter)));
+        if !votes(&status.node) {
+            return None;
+        }
+
+        let far_voters = self.cluster.far_nodes().into_iter().filter(|(node, _)| votes(node));
+        let (node, round_trip) = far_voters.max_by_key(|(_, round_trip)| *round_trip)?;
+        Some(format!(
+            "The voters {} and {} are {} ms apart, so heartbeats time out and writes may fail.",
+            status.node.0,
+            node.0,
+            round_trip.as_millis()
+        ))
+    }
+
+    fn free_vote(&self, status: &Status, learners: &Learners) -> Option<String> {
+        let voters = status.nodes.values().filter(|(_, role)| *role == Role::Voter).count();
+        let is_learner = |node: &NodeId| matches!(status.nodes.get(node), Some((_, Role::Learner)));
+        (voters < self.voters_max && learners.standbys.iter().any(is_learner))
+            .then(|| "A vote is free, and no standby has taken it yet.".to_owned())
+    }
+
+    /// That the archive of events fails, or that webhook events are set aside.
+    fn waiting_events(&self) -> Vec<String> {
+        let failures = state_machine::outbox::failures(&self.log.state()).into_iter();
+        failures.map(|failure| format!("The {failure}.")).collect()
+    }
+
+    /// A cluster that never had a backup is not meant to have any, for all that it knows.
+    fn old_backup(&self) -> Option<String> {
+        let hours = self.last_backup()?.age_seconds / 3_600;
+        (hours >= BACKUP_HOURS_MAX)
+            .then(|| format!("The last whole backup was stored {hours} hours ago."))
+    }
+}
+
+fn notice(condition: Condition, text: String) -> Notice {
+    Notice {
+        name: condition.name.to_owned(),
+        is_critical: condition.is_critical,
+        text,
+        action: condition.remedy.to_owned(),
+        manual: condition.manual.to_owned(),
+    }
+}
+
+fn unread(what: &str, error: &NodeError) -> String {
+    format!("{what} could not be counted: {}.", error.message)
+}
+
+fn change_of_voters(status: &Status) -> Option<String> {
+    let (from, to) = status.joint.as_ref()?;
+    Some(format!("A change of voters from {} to {} is in progress.", listed(from), listed(to)))
+}
+
+fn different_versions(hellos: &Hellos) -> Option<String> {
+    let programs: BTreeSet<&str> = hellos.values().map(|hello| hello.program.as_str()).collect();
+    let programs = Vec::from_iter(programs);
+    (programs.len() > 1)
+        .then(|| format!("The members have run {} side by side for a day", programs.join(" and ")))
+}
+
+/// All that the store warns of, but the three counts that are findings of their own kinds.
+fn storage_warnings(mut storage: storage_store::Status) -> Vec<String> {
+    for collection in &mut storage.collections {
+        (collection.lost, collection.unavailable, collection.under_replicated) = (0, 0, 0);
+    }
+    [storage.warnings(), storage.cautions()].concat()
+}
