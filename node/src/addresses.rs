@@ -2,7 +2,15 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 
+use conditions::Condition;
+
 use crate::config::Config;
+
+const ADDRESS_UNKNOWN: Condition = Condition::new(
+    "addressUnknown",
+    "Set rtc.node_ips, and restart the node.",
+    "/docs/operating/turn.html#if-it-does-not-work",
+);
 
 /// Documentation addresses (RFC 5737, RFC 3849), which the default routes lead to.
 const ELSEWHERE: [IpAddr; 2] = [
@@ -28,6 +36,8 @@ pub(crate) fn for_media(config: &Config) -> Vec<IpAddr> {
     let mut own = of_machine(bind);
     if own.is_empty() {
         tracing::warn!("cannot determine the machine's own address; set rtc.node_ips");
+        ADDRESS_UNKNOWN
+            .raise("", "The machine's own address is unknown, so media does not connect");
     }
     // On a developer's machine the browser may sit on either side.
     if own.is_empty() || (config.dev && !own.contains(&LOOPBACK)) {

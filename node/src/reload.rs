@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use applications::Registrar;
+use conditions::Condition;
 use gateway::{
     GatewayState,
     config::{ConfigReload, ReloadRequest},
@@ -25,6 +26,12 @@ use crate::{
     startup::{self, ReasonToWait},
     tls,
 };
+
+const RELOAD_FAILED: Condition = Condition::new(
+    "reloadFailed",
+    "Run `stoa check`, and reload. The node may not start with this configuration.",
+    "/docs/operating/configuration.html#reload-without-a-restart",
+);
 
 /// The settings of which several services hold a handle.
 pub(crate) struct SharedSettings {
@@ -119,6 +126,8 @@ impl Reloader {
             && let Err(error) = self.apply(started, current)
         {
             tracing::error!(%error, "the secrets of this node are out of date; reload it");
+            RELOAD_FAILED
+                .raise("", format_args!("The secrets of this node are out of date: {error}"));
         }
     }
 
@@ -206,9 +215,13 @@ fn record(by: &str, result: &Result<ConfigReload, NodeError>) {
     match result {
         Ok(ConfigReload { applied, restart_required, warnings }) => {
             metrics::gauge!("stoa_config_restart_required").set(restart_required.len() as f64);
+            RELOAD_FAILED.clear("");
             tracing::info!(by, ?applied, ?restart_required, "configuration reloaded");
             warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
         }
-        Err(error) => tracing::error!(by, %error, "configuration not reloaded; nothing changed"),
+        Err(error) => {
+            tracing::error!(by, %error, "configuration not reloaded; nothing changed");
+            RELOAD_FAILED.raise("", format_args!("The configuration was not reloaded: {error}"));
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use conditions::{Condition, MINUTE};
 use mesh::Mesh;
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
@@ -23,6 +24,13 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 const KEPT_BYTES_MAX: u64 = 256 << 20;
 /// For a node that catches up, the log may grow to this multiple of its usual size.
 const CATCH_UP_FACTOR: u64 = 2;
+
+const SNAPSHOT_FAILING: Condition = Condition::new(
+    "snapshotFailing",
+    "Check the data folder's disk. The log grows meanwhile.",
+    "/docs/operating/on-call.html#a-full-disk",
+)
+.after(MINUTE);
 
 /// The task that keeps the log short.
 pub(crate) struct Compaction {
@@ -75,9 +83,14 @@ impl Compaction {
             if is_due && self.upkeep.has_room_for_snapshot().await {
                 if let Err(error) = self.upkeep.take_snapshot().await {
                     tracing::warn!(error = error_chain(&error), "the snapshot is put off");
+                    SNAPSHOT_FAILING.occurred(
+                        "",
+                        format_args!("No snapshot can be taken: {}", error_chain(&error)),
+                    );
                     sleep(RETRY_AFTER).await;
                     continue;
                 }
+                SNAPSHOT_FAILING.clear("");
                 bytes_at_snapshot = bytes;
             } else if let Some(index) = self.last_excess_entry()
                 && self.raft.trigger().purge_log(index).await.is_err()

@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use conditions::{Condition, MINUTE};
 use proto::{store::View, time::LogTime};
 use state_chat::ChatRows;
 
@@ -29,6 +30,13 @@ const FREE_BYTES_MIN: u64 = 1 << 30;
 /// The back-off after the second failure in a row. It doubles with each further one.
 const BACK_OFF_MIN: Duration = Duration::from_secs(5);
 const BACK_OFF_MAX: Duration = Duration::from_hours(1);
+
+const INDEX_FAILING: Condition = Condition::new(
+    "searchIndexFailing",
+    "Check the data folder's disk. Searches are slower meanwhile.",
+    "/docs/chat/search.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// What the indexer needs of its node.
 pub trait Host: Send + 'static {
@@ -116,6 +124,7 @@ fn supervise(shared: &Shared, settings: &Settings, host: &dyn Host) {
         }
         metrics::counter!("stoa_im_search_index_failures_total").increment(1);
         tracing::warn!(%error, after_s = back_off.as_secs(), "the search index will be rebuilt");
+        INDEX_FAILING.occurred("", format_args!("The search index keeps failing: {error}"));
         delete_files(shared, settings, &error);
 
         let mut state = shared.state.lock();
@@ -134,6 +143,7 @@ fn delete_files(shared: &Shared, settings: &Settings, cause: &Interruption) {
     let failure = deleted.err().filter(|error| error.kind() != io::ErrorKind::NotFound);
     if let Some(error) = &failure {
         tracing::error!(%error, "the search index cannot be deleted");
+        INDEX_FAILING.occurred("", format_args!("The search index cannot be deleted: {error}"));
     }
 
     let damage = (!matches!(cause, Interruption::DiskFull)).then(|| cause.to_string());

@@ -8,11 +8,13 @@
 //! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
 //! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors;
-//! [`srt`] SRT publishers; [`TsPublisher`] and [`TsMonitor`] transport streams.
+//! [`srt`] SRT publishers; [`TsPublisher`] and [`TsMonitor`] transport streams; [`failures`] what
+//! becomes a finding of the health.
 
 pub mod clock;
 mod connect;
 pub mod error;
+pub mod failures;
 mod flv;
 pub mod hls;
 pub mod http;

@@ -6,6 +6,7 @@ use std::{
 };
 
 use axum::extract::FromRef;
+use conditions::Condition;
 use futures_util::future::BoxFuture;
 use media_api::{Error, MediaContext, Scope};
 use media_library::{Library, blobs::Blobs};
@@ -17,6 +18,12 @@ use storage_peers::Peers;
 use tokio_util::sync::CancellationToken;
 
 use crate::{Config, active_upload::ActiveUploads, progress::Board};
+
+const UPLOADS_FAILING: Condition = Condition::new(
+    "uploadsFailing",
+    "Check the library's disk and its owner.",
+    "/docs/library/uploads.html#if-it-does-not-work",
+);
 
 /// Finds an orchestration by its number.
 type LookUp = Box<dyn Fn(Scope, u32) -> BoxFuture<'static, Result<(), Error>> + Send + Sync>;
@@ -103,6 +110,8 @@ pub(crate) fn from_tus(error: impl Into<tus::Error>) -> Error {
     let error = error.into();
     if let tus::Error::Disk(error) = &error {
         tracing::warn!(%error, "an upload of the library cannot be written");
+        UPLOADS_FAILING
+            .occurred("", format_args!("An upload of the library was not written: {error}"));
     }
     NodeError::from(error).into()
 }

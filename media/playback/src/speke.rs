@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use conditions::{Condition, MINUTE};
 use media_api::Error;
 use media_model::{
     Fault, FaultKind,
@@ -24,6 +25,13 @@ use crate::{
 const ANSWER_WITHIN: Duration = Duration::from_secs(8);
 /// Some thousand presentations.
 const CACHE_BYTES_MAX: usize = 16 << 20;
+
+const KEY_SERVER_FAILING: Condition = Condition::new(
+    "keyServerFailing",
+    "Check the key server. Protected assets do not play meanwhile.",
+    "/docs/library/playback.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// Asks key servers, and remembers their answers. Cheap to clone.
 #[derive(Clone)]
@@ -82,7 +90,10 @@ impl KeyServers {
         metrics::counter!("stoa_library_key_requests_total", "outcome" => outcome).increment(1);
         let (mut protections, bytes) = answer.inspect_err(|fault| {
             tracing::warn!(resource_id = request.content_id, %fault, "key request failed");
+            KEY_SERVER_FAILING
+                .occurred("", format_args!("Requests for content keys keep failing: {fault}"));
         })?;
+        KEY_SERVER_FAILING.clear("");
         let shared = protections.pop_if(|_| names.is_empty());
         let each = || KeySet::PerRendition(names.into_iter().zip(protections).collect());
         Ok((shared.map_or_else(each, KeySet::Shared), bytes))

@@ -6,6 +6,7 @@ use axum::http::{
     Method, StatusCode,
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
+use conditions::{Condition, MINUTE};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use media_api::{Error, Scope, id};
 use media_model::task::{CallbackFormat, TaskCallback};
@@ -32,6 +33,13 @@ const TRY_FOR: Duration = Duration::from_hours(24);
 /// How long a receiver may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 const URL_BYTES_MAX: usize = 2_048;
+
+const FAILING: Condition = Condition::new(
+    "taskCallbackFailing",
+    "Mend the receiver. Its callbacks are dropped when they get too old.",
+    "/docs/library/tasks.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// What an attempt came to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -154,6 +162,11 @@ impl CallbackSender {
         }
         outcome.counter().increment(1);
         let QueuedCallback { id, subject, .. } = &callback;
+        if outcome == Outcome::Delivered {
+            FAILING.clear("");
+        } else {
+            FAILING.occurred("", format_args!("Callbacks of tasks keep failing: {cause}"));
+        }
         match outcome {
             Outcome::Delivered => {}
             Outcome::Failed => tracing::debug!(id, subject, cause, "a callback attempt failed"),

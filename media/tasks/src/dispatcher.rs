@@ -8,6 +8,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use conditions::{Condition, MINUTE};
 use futures_util::future::join_all;
 use media_model::{Fault, task::WaitReason};
 use mesh::Channel;
@@ -41,6 +42,13 @@ const LOST_AFTER: Duration = Duration::from_secs(2);
 const RELEASE_WITHIN: Duration = Duration::from_secs(3);
 /// The steps that are taken back or failed at once.
 const REPAIRS_MAX: usize = 64;
+
+const STEPS_WAITING: Condition = Condition::new(
+    "stepsWaiting",
+    "Give a node what the steps need, before media.tasks.wait_for_node_s ends them.",
+    "/docs/library/tasks.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// An attempt on this node.
 struct RunningAttempt {
@@ -312,6 +320,7 @@ impl Dispatcher {
         let (earlier, mut repairs) = (std::mem::take(&mut self.unmet), Vec::new());
         for needs in self.queue.needs().into_iter().filter(|_| log.is_leader()) {
             let Some(fault) = self.tasks.board.obstacle(needs, &reachable) else { continue };
+            STEPS_WAITING.occurred("", format_args!("Steps of tasks wait: {}", fault.message));
             let since = earlier.get(needs).copied().unwrap_or_else(|| {
                 tracing::warn!(cause = fault.message, "steps of tasks are waiting");
                 now

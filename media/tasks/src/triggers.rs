@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use conditions::Condition;
 use media_api::{Scope, id};
 use media_model::{
     Fault,
@@ -34,6 +35,12 @@ const FOLDER_PAUSE: Duration = Duration::from_secs(2);
 const BUCKET_PAUSE: Duration = Duration::from_secs(10);
 /// The marks of one command.
 const MARKS_MAX: usize = 256;
+
+const TRIGGER_REFUSED: Condition = Condition::new(
+    "triggerRefused",
+    "Give its API key the location again, or delete the trigger.",
+    "/docs/library/tasks.html#if-it-does-not-work",
+);
 
 pub(crate) struct Watcher(pub(crate) Tasks);
 
@@ -80,6 +87,15 @@ impl Watcher {
                     tracing::warn!(orchestration, "a trigger may no longer read its location");
                 }
                 is_paused = !may_read;
+                if is_paused {
+                    let number = watch.number.to_string();
+                    TRIGGER_REFUSED.occurred(
+                        &number,
+                        format_args!(
+                            "The trigger of orchestration {number} may not read its location"
+                        ),
+                    );
+                }
             }
             if std::mem::take(&mut is_first) {
                 attempt.save(&()).await?;

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::Context as _;
+use conditions::Condition;
 use live_origin::rtmp::RtmpServer;
 use platform_tls::Tls;
 use tokio::net::TcpListener;
@@ -11,6 +12,12 @@ use crate::config::Config;
 
 /// The port after RTMP's, which other servers use too.
 const USUAL_PORT: u16 = 1936;
+
+const RTMPS_OFF: Condition = Condition::new(
+    "rtmpsOff",
+    "Set live.rtmps_port to a free port, or to 0.",
+    "/docs/streaming/inputs.html#if-it-does-not-work",
+);
 
 /// Where RTMPS listens; `None`: it is off.
 pub(crate) fn address(config: &Config) -> Option<SocketAddr> {
@@ -40,6 +47,7 @@ pub(crate) async fn start(config: &Config, tls: &Tls, rtmp: &RtmpServer) -> anyh
         // it.
         Err(error) if config.live.rtmps_port.is_none() => {
             tracing::warn!(%address, %error, "RTMPS is off; set live.rtmps_port to a free port or to 0");
+            RTMPS_OFF.raise("", format_args!("RTMPS cannot listen on {address}: {error}"));
             return Ok(());
         }
         bound => bound.with_context(|| format!("listening on {address} (live.rtmps_port)"))?,

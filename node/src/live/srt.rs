@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, anyhow};
+use conditions::Condition;
 use live_origin::srt::{self, SrtServer};
 use live_service::LiveService;
 
@@ -10,6 +11,12 @@ use crate::config::Config;
 
 /// The port that Tencent Cloud and most examples use.
 const USUAL_PORT: u16 = 9000;
+
+const SRT_OFF: Condition = Condition::new(
+    "srtOff",
+    "Set live.srt_port to a free port, or to 0.",
+    "/docs/streaming/srt.html#if-it-does-not-work",
+);
 
 /// Where SRT listens; `None`: it is off.
 pub(crate) fn address(config: &Config) -> Option<SocketAddr> {
@@ -41,6 +48,7 @@ pub(crate) async fn start(config: &Config, live: &LiveService) -> anyhow::Result
         // A node must go on starting beside the program that has a port it was not told to use.
         Err(error) if config.live.srt_port.is_none() => {
             tracing::warn!(%address, %error, "SRT is off; set live.srt_port to a free port or to 0");
+            SRT_OFF.raise("", format_args!("SRT cannot listen on {address}: {error}"));
             return Ok(());
         }
         bound => bound.with_context(|| format!("listening on {address} (live.srt_port)"))?,

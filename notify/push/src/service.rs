@@ -2,6 +2,7 @@
 
 use std::{ops::Deref, sync::Arc};
 
+use conditions::Condition;
 use im_server::{DeviceProber, ServiceContext};
 use notify_providers::{Providers, Setup};
 use platform_auth::{Reloadable, secret::Secret};
@@ -11,6 +12,12 @@ use state_chat_services::push::{self, PushCommand};
 use tokio::sync::Mutex;
 
 use crate::{Config, ConfigError, mint};
+
+const NOT_RELOADED: Condition = Condition::new(
+    "pushNotReloaded",
+    "Correct [push], and reload.",
+    "/docs/chat/push.html#if-it-does-not-work",
+);
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -55,10 +62,12 @@ impl Service {
         let (setup, new) = (setup(&self.context, self.seed().await?), Arc::clone(&config));
         let secret = Secret::from(setup.vapid_seed);
         let made = spawn::blocking(move || Providers::new(&new.providers, &setup));
+        NOT_RELOADED.clear("");
         let providers = match (made.await.map_err(|_| Error::Internal)?, known.as_ref()) {
             (Ok(providers), _) => providers,
             (Err(error), Some(former)) => {
                 tracing::error!(%error, "push keeps its former services");
+                NOT_RELOADED.raise("", format_args!("Push keeps its former services: {error}"));
                 former.providers.clone()
             }
             (Err(error), None) => {

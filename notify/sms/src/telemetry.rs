@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use conditions::Condition;
 use platform_log::Update;
 use proto::error::ErrorCode;
 use state_chat_services::sms::{Country, SmsEvent, Status, counters};
@@ -10,6 +11,12 @@ use tokio::time::{MissedTickBehavior, interval};
 use crate::{Sms, setup::Setup};
 
 const OUTCOMES: [&str; 4] = ["accepted", "unconfirmed", "delivered", "failed"];
+
+const OPT_OUT_LOST: Condition = Condition::new(
+    "optOutLost",
+    "Delete opt-outs that are no longer needed.",
+    "/docs/chat/sms.html#if-it-does-not-work",
+);
 const REASONS: [(ErrorCode, &str); 5] = [
     (ErrorCode::SmsRateLimited, "limit"),
     (ErrorCode::SmsBudgetSpent, "budget"),
@@ -61,6 +68,7 @@ fn count(event: SmsEvent) {
         SmsEvent::CallLimited => count_refusal(ErrorCode::SmsRateLimited),
         SmsEvent::OptOutLost => {
             tracing::error!("a STOP was not recorded: there are too many opt-outs");
+            OPT_OUT_LOST.occurred("", "A STOP was not recorded: there are too many opt-outs");
         }
     }
 }

@@ -284,6 +284,8 @@ impl AudioTask {
             }
             Err(error) if self.ticks == 0 => {
                 tracing::error!(%error, "stoa-mixer cannot be started for a call");
+                live_origin::failures::MIXER_FAILING
+                    .occurred("start", format_args!("stoa-mixer does not start: {error}"));
             }
             Err(_) => {}
         }

@@ -11,6 +11,7 @@ use std::{
     time::Duration,
 };
 
+use conditions::{Condition, MINUTE};
 use phone_core::{
     call::{Call, LocalEnd},
     flow::AddressGuard,
@@ -19,7 +20,10 @@ use phone_core::{
     sdp::{MasterKey, Negotiator},
 };
 use platform_http::{Error, rate_limit::TokenBucket};
-use proto::id::{Identity, RoomName};
+use proto::{
+    id::{Identity, RoomName},
+    room::LeaveReason,
+};
 use sfu_shard::api::TapBurst;
 use state_telephony::{
     sip_calls::{CallOutcome, Direction, SipCall, SipCallCommand, SipCalls},
@@ -53,6 +57,13 @@ const RING_EVERY: Duration = Duration::from_mins(1);
 /// The resolution of a call's deadlines.
 pub(crate) const CHECK_EVERY: Duration = Duration::from_millis(250);
 pub(crate) const STATUS: &str = "sip.callStatus";
+
+const TRUNK_FAILING: Condition = Condition::new(
+    "trunkFailing",
+    "Check the trunk's address and password, and the account at the carrier.",
+    "/docs/calls/dial-out.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// How the API reaches a call of this node.
 pub(crate) struct CallHandle {
@@ -365,6 +376,19 @@ impl PhoneCall {
             .unwrap_or_default()
     }
 
+    /// Takes the end of an outbound call. That the callee is busy shows that the trunk works.
+    fn report_trunk(&self, ending: &Ending) {
+        let (trunk, cause) = (&self.record.trunk, &ending.cause);
+        if ending.reason == LeaveReason::SipTrunkFailure && !trunk.is_empty() {
+            TRUNK_FAILING.occurred(
+                trunk,
+                format_args!("Calls through the trunk {trunk} keep failing: {cause}"),
+            );
+        } else {
+            TRUNK_FAILING.clear(trunk);
+        }
+    }
+
     /// Hangs up, leaves the room and stores the outcome.
     pub(crate) async fn finish(mut self, ending: Ending) {
         let is_outbound = self.record.direction == Direction::Outbound;
@@ -378,6 +402,9 @@ impl PhoneCall {
 
         let is_answered = self.line.progress.borrow().answered.is_some();
         let status = if is_answered || self.is_answering { 200 } else { ending.status.code };
+        if is_outbound {
+            self.report_trunk(&ending);
+        }
         if self.is_recorded {
             let SipCall { id, direction, .. } = &self.record;
             tracing::info!(call = id, status, cause = ending.cause, "call ended");

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use conditions::{Condition, MINUTE};
 use phone_core::{
     address::Uri,
     digest::Credentials,
@@ -26,6 +27,13 @@ const KEEP_ALIVE_EVERY: Duration = Duration::from_secs(25);
 /// The pause after a failure doubles up to the longest. Carriers lock accounts that fail often.
 const PAUSE_MIN: Duration = Duration::from_secs(5);
 const PAUSE_MAX: Duration = Duration::from_mins(5);
+
+const UNREGISTERED: Condition = Condition::new(
+    "trunkUnregistered",
+    "Check the trunk's address and password. No calls arrive meanwhile.",
+    "/docs/calls/telephone.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 pub(crate) fn start(phone: &Arc<Phone>) {
     if phone.config.registrations.is_empty() {
@@ -96,6 +104,10 @@ async fn keep(
             continue;
         };
         tracing::warn!(registrar = account.host, cause, "registration failed");
+        UNREGISTERED.occurred(
+            &account.host,
+            format_args!("The registration at {} keeps failing: {cause}", account.host),
+        );
         metrics::counter!("stoa_sip_registration_failures_total").increment(1);
 
         pause = if began.elapsed() > PAUSE_MAX { PAUSE_MIN } else { pause };
@@ -145,6 +157,7 @@ async fn register(
                 RegistrationOutput::Registered if is_registered => {}
                 RegistrationOutput::Registered => {
                     is_registered = true;
+                    UNREGISTERED.clear(&account.host);
                     tracing::info!(registrar = account.host, "registered");
                 }
                 RegistrationOutput::Failed(status) => {

@@ -2,6 +2,7 @@
 
 use std::{fmt, time::Duration};
 
+use conditions::{Condition, MINUTE};
 use platform_http_core::{Error, json::quoted};
 use proto::error::{ErrorCode, NodeError};
 use reqwest::{Client, RequestBuilder, header};
@@ -21,6 +22,13 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(6);
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 /// Requests to the provider at once. Anybody can cause them.
 const REQUESTS_MAX: usize = 32;
+
+const PROVIDER_FAILING: Condition = Condition::new(
+    "identityProviderFailing",
+    "Check the provider, its issuer and the client's secret.",
+    "/docs/operating/sso.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// A provider, and how Stoa is registered there.
 pub struct Registration {
@@ -134,6 +142,7 @@ impl Provider {
         let expected = Expected { issuer, client_id, nonce: &ticket.nonce, now_s };
         let claims = claims::verify_id_token(&tokens.id_token, &key_set.keys, expected);
         let mut claims = claims.map_err(|fault| failure(format_args!("ID token {fault}")))?;
+        PROVIDER_FAILING.clear("");
 
         // Many providers tell the address and the groups only there.
         if let (Some(url), Some(token)) = (&metadata.userinfo_endpoint, &tokens.access_token) {
@@ -273,5 +282,6 @@ fn refusal(part: &str, status: u16, body: &[u8]) -> Error {
 fn failure(fault: impl fmt::Display) -> Error {
     let message = format!("the identity provider's {fault}");
     tracing::warn!("{message}");
+    PROVIDER_FAILING.occurred("", format_args!("Sign-ins keep failing: {message}"));
     NodeError::new(ErrorCode::ProviderFailed, message).into()
 }

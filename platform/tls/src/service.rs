@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::{Context as _, Result};
+use conditions::{Condition, MINUTE};
 use mesh::Mesh;
 use platform_log::LogClient;
 use rustls::{ServerConfig, crypto::aws_lc_rs::default_provider};
@@ -24,6 +25,13 @@ use crate::{
 
 /// Files are polled: Kubernetes swaps a link above them, which a watcher would miss.
 const POLL_EVERY: Duration = Duration::from_secs(5);
+
+const NOT_RENEWED: Condition = Condition::new(
+    "certificateNotRenewed",
+    "Correct the cause and reload, before the certificate expires.",
+    "/docs/operating/tls.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// A node's source of certificates. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -149,6 +157,8 @@ fn report(outcome: Result<()>, last_error: &mut Option<String>) {
         loads("failed").increment(1);
         tracing::warn!(error, "certificate not updated");
     }
+    NOT_RENEWED
+        .set("", error.as_ref().map(|error| format!("The certificate is not renewed: {error}")));
     *last_error = error;
 }
 
@@ -162,11 +172,16 @@ async fn keep_current(
     let (mut last_error, mut is_reloaded) = (None, false);
     loop {
         let config = settings.borrow().clone();
+        let order_error = config.subject().and_then(|subject| acme.order_error(&subject));
         let outcome = match config.subject() {
             Some(subject) => acme.poll(&config, subject, is_reloaded).await,
             None => load_files(config, &resolver).await,
         };
         report(outcome, &mut last_error);
+        NOT_RENEWED.set(
+            "order",
+            order_error.map(|error| format!("The order of a certificate fails: {error}")),
+        );
         is_reloaded = tokio::select! {
             Ok(()) = settings.changed() => true,
             _ = stored.next() => false,

@@ -6,6 +6,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use conditions::{Condition, MINUTE};
 use http::{Request, Response};
 use opentelemetry::{KeyValue, trace::TracerProvider as _};
 use opentelemetry_http::{HttpClient, HttpError};
@@ -32,6 +33,13 @@ const QUEUE_MAX: usize = 2_048;
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 /// Longest time the last spans may delay the end of the process.
 const FLUSH_MAX: Duration = Duration::from_secs(2);
+
+const EXPORT_FAILING: Condition = Condition::new(
+    "tracesFailing",
+    "Check that otlp.endpoint accepts OTLP over HTTP.",
+    "/docs/operating/monitoring.html#send-traces-to-opentelemetry",
+)
+.after(MINUTE);
 
 /// Why traces could not be set up.
 #[derive(Debug, thiserror::Error)]
@@ -101,6 +109,10 @@ impl SpanExporter for Monitored {
     async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
         let spans = batch.len() as u64;
         let result = self.otlp.export(batch).await;
+        EXPORT_FAILING.set(
+            "",
+            result.as_ref().err().map(|error| format!("Traces are not exported: {error}")),
+        );
         match (&result, self.is_failing.swap(result.is_err(), Ordering::Relaxed)) {
             (Err(error), false) => {
                 tracing::warn!(%error, "trace export failed; otlp.endpoint must accept OTLP/HTTP");

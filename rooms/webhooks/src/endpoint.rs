@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
+use conditions::{Condition, MINUTE};
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
 use platform_outbound::LazyClient;
@@ -27,6 +28,13 @@ const REQUEST_MAX: Duration = Duration::from_secs(10);
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// The media type of the body.
 const WEBHOOK_JSON: &str = "application/webhook+json";
+
+const RECEIVER_FAILING: Condition = Condition::new(
+    "webhookFailing",
+    "Mend the receiver. Its events are dropped when they get too old.",
+    "/docs/calls/webhooks.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// Where webhooks go.
 #[derive(Clone, Default)]
@@ -332,7 +340,9 @@ pub(crate) async fn post(
 async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
     let mut span = platform_traces::Span::client("webhook");
     span.set("stoa.webhook.event", event);
-    let (answer, error) = match span.send(request).await.map(|response| response.status()) {
+    let response = span.send(request).await;
+    report(url, &response);
+    let (answer, error) = match response.map(|response| response.status()) {
         Ok(status) if status.is_success() => return Answer::Accepted,
         Ok(status) if means_busy(status) => (Answer::Failed, status.to_string()),
         Ok(status) if status.is_server_error() => {
@@ -346,6 +356,23 @@ async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
     };
     tracing::debug!(url, error, "a webhook attempt failed");
     answer
+}
+
+/// Names only the receiver's origin: the rest of its URL may be a secret.
+fn report(index: usize, response: &reqwest::Result<reqwest::Response>) {
+    let (url, failure) = match response {
+        Ok(answer) if answer.status().is_success() => (Some(answer.url()), None),
+        Ok(answer) => (Some(answer.url()), Some(format!("it answers {}", answer.status()))),
+        Err(error) if error.is_timeout() => (error.url(), Some("it is too slow".to_owned())),
+        Err(error) => (error.url(), Some("it cannot be reached".to_owned())),
+    };
+    let origin = url.map(|url| url.origin().ascii_serialization()).unwrap_or_default();
+    let subject = format!("{index} {origin}");
+    match failure {
+        Some(cause) => RECEIVER_FAILING
+            .occurred(&subject, format_args!("Webhooks to {origin} keep failing: {cause}")),
+        None => RECEIVER_FAILING.clear(&subject),
+    }
 }
 
 /// A client with the time limits of webhooks.

@@ -7,6 +7,7 @@
 
 use std::{collections::VecDeque, ops::ControlFlow, sync::Arc, time::Duration};
 
+use conditions::{Condition, MINUTE};
 use platform_log::{LogClient, Subscription, Update, jobs::Runner};
 use proto::level::Rule;
 use state_machine::outbox::{
@@ -29,6 +30,18 @@ const BATCH_MAX: usize = 256;
 const BATCH_BYTES_MAX: usize = 256 << 10;
 /// How often a node checks that its receivers were not forgotten while it was cut off.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
+
+const DROPPED: Condition = Condition::new(
+    "webhooksDropped",
+    "Check the receivers.",
+    "/docs/calls/webhooks.html#if-it-does-not-work",
+);
+const UNREGISTERED: Condition = Condition::new(
+    "webhookUnregistered",
+    "Remove receivers that are no longer used.",
+    "/docs/calls/webhooks.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// What the node hands to its [`Intake`].
 pub(crate) enum Message {
@@ -152,6 +165,10 @@ impl Intake {
         if !endpoints.are_registered(log) {
             let limit = outbox::RECEIVERS_MAX;
             tracing::warn!(limit, "a webhook receiver is not registered; trying again");
+            UNREGISTERED.occurred(
+                "",
+                format_args!("A webhook receiver gets no events: at most {limit} can"),
+            );
             register(log, endpoints);
         }
     }
@@ -240,6 +257,7 @@ impl Intake {
         if count > 0 {
             self.worker.counters.add_dropped(count);
             tracing::warn!(count, reason, "webhooks dropped");
+            DROPPED.occurred("", format_args!("Webhook events were lost: {reason}"));
         }
     }
 }

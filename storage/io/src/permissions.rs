@@ -10,6 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use conditions::Condition;
 use parking_lot::Mutex;
 use rustix::{
     fs::Mode,
@@ -18,6 +19,12 @@ use rustix::{
 
 /// The rights of the group and of all other users.
 const NOT_OWNER: Mode = Mode::RWXG.union(Mode::RWXO);
+
+const FOLDER_OPEN: Condition = Condition::new(
+    "folderOpen",
+    "Give it to the node's user, and restart the node.",
+    "/docs/operating/install.html#if-it-does-not-work",
+);
 
 /// The umask that the program was started with, once it is replaced.
 static INHERITED_UMASK: Mutex<Option<Mode>> = Mutex::new(None);
@@ -53,6 +60,8 @@ pub fn close_folder(folder: &Path, shared: &[&Path]) {
     match folder.canonicalize().and_then(|folder| close(&folder, &shared)) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
             tracing::warn!(folder = %folder.display(), %error, "other users may read this folder");
+            let folder = folder.display().to_string();
+            FOLDER_OPEN.raise(&folder, format_args!("Other users may read {folder}: {error}"));
         }
         Ok(()) | Err(_) => {}
     }

@@ -2,6 +2,7 @@
 
 use std::{collections::VecDeque, fmt::Display, io};
 
+use conditions::{Condition, MINUTE};
 use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
@@ -16,6 +17,13 @@ use storage_peers::RETRY_AFTER;
 const FAILURES_MAX: usize = 100;
 /// The longest reason; S3 may answer with a page.
 const REASON_CHARS_MAX: usize = 300;
+
+const STORE_FAILING: Condition = Condition::new(
+    "storeFailing",
+    "`stoa cluster storage` lists each node's last failures.",
+    "/docs/operating/storage.html#if-it-does-not-work",
+)
+.after(MINUTE.saturating_mul(5));
 
 /// What was being done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -61,6 +69,8 @@ impl Failures {
     ) {
         let reason: String = reason.to_string().chars().take(REASON_CHARS_MAX).collect();
         tracing::warn!(%object, ?operation, reason, "a stored object failed");
+        STORE_FAILING
+            .occurred("", format_args!("Stored objects keep failing, last {object}: {reason}"));
         if operation == Operation::Copy {
             count_copy_failures(object.collection(), 1);
         }

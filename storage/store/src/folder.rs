@@ -19,6 +19,7 @@ use std::{
     str::FromStr,
 };
 
+use conditions::Condition;
 use proto::id::NodeId;
 use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
 use storage_io::{
@@ -31,6 +32,12 @@ use crate::{VolumeSettings, config::VolumeKeys, disk_watch::DiskWatch};
 
 /// With so many reads that hang, further ones are refused: each would take a thread for ever.
 const HANGING_READS_MAX: usize = 16;
+
+const FOLDER_SHARED: Condition = Condition::new(
+    "folderShared",
+    "Give each node a folder of its own.",
+    "/docs/operating/storage.html#store-files-on-another-disk",
+);
 
 /// A folder's device and inode, which are the same under every path that it is mounted at.
 pub(crate) type FolderId = (u64, u64);
@@ -119,6 +126,7 @@ impl Folder {
         }
         if folder.root != settings.folder {
             tracing::warn!(copies = ?folder.root, "{key} is or was shared: give each node its own");
+            FOLDER_SHARED.raise(key, format_args!("{key} is or was shared with another node"));
         }
 
         let id = folder.root.metadata().ok().map(|found| (found.dev(), found.ino()));

@@ -5,6 +5,7 @@ mod readiness;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use conditions::Condition;
 use futures_util::future::join_all;
 use mesh::{Mesh, Peers};
 use parking_lot::Mutex;
@@ -32,6 +33,12 @@ use crate::{
 const POLL_EVERY: Duration = Duration::from_secs(1);
 const COMMIT_WITHIN: Duration = Duration::from_secs(10);
 const BACKUP_AGAIN_AFTER: Duration = Duration::from_secs(60);
+
+const BACKUP_FAILING: Condition = Condition::new(
+    "levelBackupFailing",
+    "Make room in the data folder.",
+    "/docs/operating/upgrade.html#feature-level",
+);
 
 /// An operator's request. Travels between nodes: new ones come last.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -235,6 +242,7 @@ impl Upgrader {
             tracing::warn!(error, "the feature level stays: its backup failed");
             format!("the backup before level {to} failed: {error}")
         });
+        BACKUP_FAILING.set("", kept.as_ref().err().map(|why| format!("The level stays: {why}")));
         *self.backup_error.lock() = kept.clone().err();
         kept.map_err(ChangeError::Refused)
     }

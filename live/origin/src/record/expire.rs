@@ -38,7 +38,11 @@ pub(super) async fn run(shared: Weak<RecordingsInner>) {
             Ok(Ok(deleted)) => {
                 tracing::info!(deleted, "deleted expired recordings and screenshots");
             }
-            Ok(Err(error)) => tracing::error!(%error, "old recordings cannot be deleted"),
+            Ok(Err(error)) => {
+                tracing::error!(%error, "old recordings cannot be deleted");
+                crate::failures::RECORDING_FAILED
+                    .occurred("expiry", format_args!("Old recordings cannot be deleted: {error}"));
+            }
             Err(error) => tracing::error!(%error, "recording retention task failed"),
         }
     }

@@ -303,6 +303,8 @@ impl Recordings {
             if let Err(error) = shared.save_screenshot(&subject, &jpeg) {
                 metrics::counter!("stoa_recording_failures_total").increment(1);
                 tracing::error!(?subject, %error, "cannot save screenshot");
+                crate::failures::RECORDING_FAILED
+                    .occurred("screenshot", format_args!("A screenshot was not saved: {error}"));
             }
         });
     }

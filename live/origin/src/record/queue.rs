@@ -231,6 +231,8 @@ async fn store(
     try_store(&shared, &*catalog, claim, label).await.inspect_err(|error| {
         metrics::counter!("stoa_recording_store_failures_total").increment(1);
         tracing::warn!(name, %error, "a recorded file is not in the store yet; will retry");
+        crate::failures::RECORDINGS_STUCK
+            .occurred("store", format_args!("Recordings do not reach the store: {error}"));
     })
 }
 
@@ -269,6 +271,10 @@ pub(super) async fn run(shared: Weak<RecordingsInner>) {
         let mut storing = shared.storing.subscribe();
         let pause = sweep(&shared, &mut hold).await.unwrap_or_else(|error| {
             tracing::warn!(%error, "the folder of recordings cannot be read");
+            crate::failures::RECORDINGS_STUCK.occurred(
+                "folder",
+                format_args!("The folder of recordings cannot be read: {error}"),
+            );
             Some(SWEEP_FULL_EVERY)
         });
         drop(shared);

@@ -146,6 +146,8 @@ where
             Ok(process) => process,
             Err(error) => {
                 tracing::error!(%error, worker = %program.display(), "transcoder failed to start");
+                crate::failures::MIXER_FAILING
+                    .occurred("start", format_args!("stoa-mixer does not start: {error}"));
                 return self.on_failure();
             }
         };
@@ -156,6 +158,8 @@ where
         spawn::task(async move {
             if let Err(error) = pump(&mut process, to_write, read).await {
                 tracing::error!(%error, "transcoder speaks another protocol version");
+                crate::failures::MIXER_FAILING
+                    .occurred("version", format_args!("stoa-mixer is of another version: {error}"));
             }
             process.close().await;
         });

@@ -168,6 +168,8 @@ impl EgressTask {
             Ok(line) => line,
             Err(error) => {
                 tracing::error!(%error, worker = ?self.shared.worker, "egress worker failed to start");
+                live_origin::failures::MIXER_FAILING
+                    .occurred("start", format_args!("stoa-mixer does not start: {error}"));
                 return WorkerExit::Died { was_live: false };
             }
         };
@@ -249,6 +251,7 @@ impl EgressTask {
         loop {
             let message = line.receive().inspect_err(|error| {
                 tracing::error!(egress = %self.id, %error, "egress worker speaks another protocol version");
+live_origin::failures::MIXER_FAILING.occurred("version", format_args!("stoa-mixer is of another version: {error}"));
             });
             match message.ok()? {
                 None => return Some(is_live),

@@ -92,6 +92,8 @@ impl Listeners {
             }
             Event::Failed { subject, reason, full } => {
                 tracing::error!(?subject, reason, full, "recording failed; will retry");
+                live_origin::failures::RECORDING_FAILED
+                    .occurred("write", format_args!("A recording failed: {reason}"));
                 let fault = if full { "the disk is full".to_owned() } else { reason };
                 self.note_gap(&subject, fault.clone());
                 (WebhookKind::RecordingFailed, RecordedFile::failed(subject, self.log.now(), fault))

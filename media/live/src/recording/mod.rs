@@ -299,6 +299,8 @@ impl Folder {
             if let Err(fault) = self.deliver_finished(&node, notes.as_ref()).await {
                 let task = &self.label.spec.task.id;
                 tracing::warn!(task, %fault, "a recorded file is not delivered yet");
+                live_origin::failures::RECORDINGS_STUCK
+                    .occurred("task", format_args!("A task's recording is not delivered: {fault}"));
                 pause = RETRIES.after(pause);
                 sleep(pause).await;
             } else if is_last {
@@ -321,6 +323,8 @@ impl Folder {
     fn note(&mut self, event: Event) {
         if let Event::Failed { reason, full, .. } = event {
             tracing::error!(task = self.label.spec.task.id, reason, "recording failed; will retry");
+            live_origin::failures::RECORDING_FAILED
+                .occurred("task", format_args!("A task's recording failed: {reason}"));
             let kind = if full { FaultKind::DiskFull } else { FaultKind::Unsupported };
             self.failure = Some(Fault::new(kind, format!("a part was not recorded: {reason}")));
         }

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use conditions::{Condition, MINUTE};
 use live_core::failover::Input;
 use live_origin::StreamRegistry;
 use media_api::{Error, MediaContext};
@@ -38,6 +39,13 @@ const RESUME_WITHIN: Seconds = Seconds(30.0);
 const BEGIN_WITHIN: Seconds = Seconds(10.0);
 /// How long the review of a stream is shown after its end, as its session is, in milliseconds.
 const SHOWN_FOR_MS: u64 = 600_000;
+
+const UNREVIEWED: Condition = Condition::new(
+    "streamUnreviewed",
+    "Check the classifier, and that a node can run tasks.",
+    "/docs/streaming/review.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// The reviews of the cluster's streams. Cheap to clone.
 #[derive(Clone)]
@@ -198,6 +206,7 @@ impl StreamReviews {
         let Some(error) = refusal else { return };
 
         reviewing::counter(None).increment(1);
+        UNREVIEWED.occurred("", format_args!("The stream {stream} is not reviewed: {error}"));
         if before.is_none_or(|(_, earlier)| earlier.is_none()) {
             tracing::warn!(%stream, error, "a stream is not reviewed; will retry");
         }

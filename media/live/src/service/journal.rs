@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use conditions::Condition;
 use media_model::{Fault, inspection::Finding, review::Verdict, unit::Seconds};
 use platform_log::jobs::Attempt;
 use tokio::{
@@ -33,6 +34,12 @@ const REVIEW_SAVED_EVERY_S: f64 = 60.0;
 /// The offending snapshots that a task keeps, beside that of a block.
 const EVIDENCE_MAX: usize = 20;
 const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+const REVIEW_FAILING: Condition = Condition::new(
+    "reviewFailing",
+    "Check the classifier. The stream goes on unreviewed.",
+    "/docs/streaming/review.html#if-it-does-not-work",
+);
 
 pub(crate) struct Journal<'a> {
     pub(crate) node: &'a Node,
@@ -207,6 +214,8 @@ impl Journal<'_> {
                     %fault,
                     "a stream is not being reviewed"
                 );
+                REVIEW_FAILING
+                    .occurred("", format_args!("The review of {} fails: {fault}", body.stream));
                 body.fault.clone_from(&state.fault);
             }
         }

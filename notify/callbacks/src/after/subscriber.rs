@@ -6,6 +6,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use conditions::Condition;
 use platform_log::LogClient;
 use proto::level::Rule;
 use state_chat_effects::callbacks::{self, CallbackCommand, Callbacks, Terms};
@@ -19,6 +20,12 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 const CLAIM_WITHIN: Duration = Duration::from_secs(5);
 /// The pause after the cluster refused a subscription.
 const REFUSED_PAUSE: Duration = Duration::from_secs(30);
+
+const UNSUBSCRIBED: Condition = Condition::new(
+    "callbackUnsubscribed",
+    "Correct its section of the configuration.",
+    "/docs/chat/callbacks.html#if-it-does-not-work",
+);
 
 struct Subscriber<'a> {
     log: &'a LogClient,
@@ -68,6 +75,11 @@ impl Subscriber<'_> {
                 Err(error) => {
                     let cause = proto::error::NodeError::from(error).message;
                     tracing::warn!(address = terms.name, cause, "an after-callback gets no events");
+                    let name = &terms.name;
+                    UNSUBSCRIBED.occurred(
+                        name,
+                        format_args!("The after-callback {name} gets no events: {cause}"),
+                    );
                     took_all = false;
                 }
             }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use conditions::{Condition, MINUTE};
 use platform_log::{
     LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
@@ -25,6 +26,13 @@ use crate::config::AfterAddress;
 const SCAN_ENTRIES_MAX: usize = 4_096;
 /// The failure of a queue that is logged as a warning, about half a minute after its first.
 const WARN_AT_FAILURES: u32 = 10;
+
+const FAILING: Condition = Condition::new(
+    "callbackFailing",
+    "Mend the back end. Its events are dropped when they get too old.",
+    "/docs/chat/callbacks.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 impl Worker for Receivers {
     type Kind = Delivery;
@@ -113,6 +121,7 @@ impl delivery::Outbox for Sender {
             return TurnEnd::Failed;
         }
         Outcome::Delivered.add(count);
+        FAILING.clear(&self.name);
         let applied = acks.push(ack).await;
         applied.await.map_or(TurnEnd::Failed, |()| TurnEnd::Answered)
     }
@@ -151,6 +160,12 @@ impl Sender {
 
     async fn on_refusal(&self, turn: &Turn<String>, refusal: Refusal) {
         let address = &self.name;
+        if let Refusal::Failed(failure) = &refusal {
+            FAILING.occurred(
+                address,
+                format_args!("The after-callback {address} keeps failing: {failure}"),
+            );
+        }
         match refusal {
             Refusal::Gone => {
                 tracing::warn!(

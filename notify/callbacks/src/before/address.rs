@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use conditions::Condition;
 use parking_lot::Mutex;
 use platform_protojson::pb;
 use platform_traces::Span;
@@ -27,6 +28,12 @@ const CONNECTIONS_MAX: usize = 256;
 const PENDING_MAX: usize = 16_384;
 /// When a client may try again after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+const FAILING: Condition = Condition::new(
+    "beforeCallbackFailing",
+    "Mend the back end. Until then, on_failure decides about its requests.",
+    "/docs/chat/callbacks.html#if-it-does-not-work",
+);
 
 /// What became of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -195,6 +202,7 @@ impl Address {
     fn on_answer(&self, outcome: Outcome) {
         self.count(outcome);
         if self.breaker.lock().succeed() {
+            FAILING.clear(&self.config.name);
             tracing::info!(address = self.config.name, "a before-callback answers again");
         }
     }
@@ -204,6 +212,10 @@ impl Address {
         if opened {
             let (address, on_failure) = (&self.config.name, self.config.on_failure.name());
             tracing::warn!(address, on_failure, %failure, "a before-callback keeps failing; breaker open");
+            FAILING.occurred(
+                address,
+                format_args!("The before-callback {address} keeps failing: {failure}"),
+            );
         }
         self.unreviewed(Outcome::Failed, if opened { OPEN_FOR } else { RETRY_AFTER })
     }

@@ -7,6 +7,7 @@ mod socket;
 
 use std::collections::HashMap;
 
+use conditions::{Condition, MINUTE};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -26,6 +27,13 @@ use crate::{
 pub const REPORTS_MAX: usize = 1024;
 
 const FAULTS: &str = "stoa_sms_carrier_faults_total";
+
+const CARRIER_DOWN: Condition = Condition::new(
+    "carrierDown",
+    "Check its address and its credentials.",
+    "/docs/chat/sms-carriers.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// The receipts and inbound texts of an SMPP or CMPP link. It ends when the link is closed.
 pub type Reports = mpsc::Receiver<(Report, Ack)>;
@@ -115,6 +123,12 @@ struct Callers {
     is_closed: bool,
 }
 
+impl Drop for Callers {
+    fn drop(&mut self) {
+        CARRIER_DOWN.clear(&self.carrier);
+    }
+}
+
 impl Callers {
     fn new(carrier: &str, status: LinkStatus) -> (Link, Self) {
         let (sender, requests) = mpsc::channel(QUEUE_MAX);
@@ -160,8 +174,15 @@ impl Callers {
         let carrier = self.carrier.as_str();
         match status {
             LinkStatus::Connecting => tracing::info!(carrier, "reconnecting to the SMS carrier"),
-            LinkStatus::Up => tracing::info!(carrier, "SMS carrier is up"),
-            LinkStatus::Down { cause } => tracing::warn!(carrier, cause, "SMS carrier is down"),
+            LinkStatus::Up => {
+                tracing::info!(carrier, "SMS carrier is up");
+                CARRIER_DOWN.clear(carrier);
+            }
+            LinkStatus::Down { cause } => {
+                tracing::warn!(carrier, cause, "SMS carrier is down");
+                CARRIER_DOWN
+                    .raise(carrier, format_args!("The SMS carrier {carrier} is down: {cause}"));
+            }
         }
         self.status.send_replace(status.clone());
     }

@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use conditions::{Condition, MINUTE};
 use notify_providers::{Outcome, Report};
 use proto::time::LogTime;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,18 @@ const RECORDS_MAX: usize = 100;
 const ALARMS_MAX: usize = 64;
 /// An alarm ends when its service accepts a push, or has refused none for so long.
 const ALARM_KEPT: Duration = Duration::from_hours(2);
+
+const REFUSED: Condition = Condition::new(
+    "pushRefused",
+    "Renew the credentials. The console's Push page has the details.",
+    "/docs/chat/push.html#if-it-does-not-work",
+);
+const FAILING: Condition = Condition::new(
+    "pushFailing",
+    "Check the way to the service. The console's Push page has the details.",
+    "/docs/chat/push.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// One request to a push service.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -71,10 +84,29 @@ impl Record {
     }
 }
 
+fn set_conditions(kind: Kind, Report { outcome, service, reason, .. }: &Report) {
+    let name = format!("{} at {service}", kind.name());
+    match outcome {
+        Outcome::Accepted => {
+            REFUSED.clear(&name);
+            FAILING.clear(&name);
+        }
+        Outcome::Alarm { .. } => REFUSED.occurred(
+            &name,
+            format_args!("The push service {name} refuses the cluster's credentials: {reason}"),
+        ),
+        Outcome::Later { .. } => {
+            FAILING.occurred(&name, format_args!("The push service {name} keeps failing: {reason}"));
+        }
+        Outcome::Gone { .. } | Outcome::Rejected | Outcome::Skipped => {}
+    }
+}
+
 impl Journal {
     pub(super) fn add(&mut self, record: Record, report: &Report) {
         counters::requests(record.kind, report.outcome.name()).increment(1);
         *self.counts.entry((record.kind, record.outcome.clone())).or_default() += 1;
+        set_conditions(record.kind, report);
         let service = (record.kind, report.service.clone());
         let records = if report.outcome == Outcome::Accepted {
             self.alarms.remove(&service);

@@ -163,6 +163,11 @@ impl Acme {
         Ok(())
     }
 
+    /// Why the last attempt at an order has failed, while it has not succeeded.
+    pub(crate) fn order_error(&self, subject: &Subject) -> Option<String> {
+        self.job(subject).filter(|job| !job.is_finished())?.last_error
+    }
+
     fn job(&self, subject: &Subject) -> Option<Job> {
         self.log.state().jobs.get(&JobId::of::<AcmeOrder>(&job_name(subject))).cloned()
     }

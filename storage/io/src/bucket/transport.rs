@@ -3,6 +3,7 @@
 
 use std::{
     collections::BTreeSet,
+    error::Error,
     io,
     pin::Pin,
     sync::{
@@ -15,6 +16,7 @@ use std::{
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use conditions::{Condition, MINUTE};
 use futures_util::TryStreamExt as _;
 use hyper::{
     Method,
@@ -47,6 +49,13 @@ const LISTING_BYTES_MAX: usize = 16 << 20;
 const LOGGED_KEYS_MAX: usize = 100;
 /// The longest key of S3.
 const KEY_CHARS_MAX: usize = 1_024;
+
+const BUCKET_FAILING: Condition = Condition::new(
+    "bucketFailing",
+    "Check its endpoint, name, region and keys.",
+    "/docs/streaming/recording-s3.html#if-it-does-not-work",
+)
+.after(MINUTE);
 
 /// Makes the clients of one bucket.
 #[derive(Clone, Debug)]
@@ -125,8 +134,11 @@ impl HttpService for Transport {
         let upload_s = request.body().content_length() as u64 / UPLOAD_BYTES_PER_S_MIN;
         let answer_within = self.silence_max.saturating_add(Duration::from_secs(upload_s));
 
+        let method = request.method().clone();
         let response = timeout(answer_within, self.client.execute(request)).await;
-        let (head, body) = response.map_err(|_| timed_out())??.into_parts();
+        let response = response.unwrap_or_else(|_| Err(timed_out()));
+        self.report(method.as_str(), &response);
+        let (head, body) = response?.into_parts();
         let version = head.headers.get("x-amz-version-id").filter(|id| *id != "null");
         let marker = head.headers.get("x-amz-delete-marker").filter(|is| *is == "true");
         if is_deletion && version.or(marker).is_some() {
@@ -144,6 +156,34 @@ impl HttpService for Transport {
 }
 
 impl Transport {
+    /// Each method is judged by itself, because keys that may read need not be able to write.
+    fn report(&self, method: &str, response: &Result<HttpResponse, HttpError>) {
+        let failure = match response.as_ref().map(HttpResponse::status) {
+            Ok(status) => match status.as_u16() {
+                // An object that cannot be put is not missing: its bucket is.
+                404 if method == "PUT" => Some(status.to_string()),
+                // These answer a question about one object.
+                200..=299 | 304 | 404 | 409 | 412 | 416 => None,
+                _ => Some(status.to_string()),
+            },
+            Err(error) => {
+                let causes =
+                    std::iter::successors(Some(error as &dyn Error), |error| (*error).source());
+                causes.last().map(ToString::to_string)
+            }
+        };
+
+        let bucket = &self.bucket;
+        let subject = format!("{method} {bucket}");
+        match failure {
+            Some(cause) => BUCKET_FAILING.occurred(
+                &subject,
+                format_args!("{method} at the bucket {bucket} keeps failing: {cause}"),
+            ),
+            None => BUCKET_FAILING.clear(&subject),
+        }
+    }
+
     async fn filter_listing(&self, body: HttpResponseBody) -> Result<HttpResponseBody, HttpError> {
         let page = ListingPage::filter(&read_answer(body).await?);
         let mut logged_keys = self.logged_keys.lock();

@@ -11,6 +11,7 @@ use std::{
     time::Duration,
 };
 
+use conditions::{Condition, MINUTE};
 use proto::store::Direction;
 
 use super::{
@@ -25,6 +26,13 @@ use crate::{clock, copy_writer::room_for_copy, store::StoreError};
 
 /// A merge on request looks this often whether the running ones have ended.
 const WAIT_EVERY: Duration = Duration::from_millis(20);
+
+const MERGE_FAILING: Condition = Condition::new(
+    "mergeFailing",
+    "Check the data folder's disk. Reads get slower meanwhile.",
+    "/docs/operating/on-call.html#a-full-disk",
+)
+.after(MINUTE);
 
 /// The state of the merges of one generation.
 #[derive(Default)]
@@ -60,6 +68,8 @@ impl Shared {
     pub(super) fn start_merge(self: &Arc<Self>) {
         if let Err(error) = self.try_start_merge() {
             tracing::warn!(%error, "segments of the row store stay unmerged for now");
+            MERGE_FAILING
+                .occurred("", format_args!("The files of the rows cannot be merged: {error}"));
         }
     }
 
@@ -137,6 +147,8 @@ impl Shared {
             Ok(()) => self.start_merge(),
             Err(error) if error.is_disk_full() => {
                 tracing::warn!(%error, "segments of the row store stay unmerged for now");
+                MERGE_FAILING
+                    .occurred("", format_args!("The files of the rows cannot be merged: {error}"));
             }
             Err(error) => *self.failure.lock() = Some(error),
         }

@@ -177,6 +177,8 @@ impl FragmentSender<'_> {
         if self.failures == 0 {
             let node = self.target.map(|node| node.0);
             tracing::warn!(name = self.header.name, node, %error, "a recording is not mirrored; will retry");
+            live_origin::failures::RECORDINGS_STUCK
+                .occurred("mirror", format_args!("Growing recordings get no second copy: {error}"));
         }
         self.failures = self.failures.saturating_add(1);
         self.target = None;

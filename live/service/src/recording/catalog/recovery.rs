@@ -51,6 +51,10 @@ pub(super) async fn run(catalog: &ClusterCatalog, recordings: &Recordings) {
                 Ok(_) => {}
                 Err(error) => {
                     tracing::warn!(%error, "the recordings of other nodes cannot be checked; will retry");
+                    live_origin::failures::RECORDINGS_STUCK.occurred(
+                        "recovery",
+                        format_args!("Other nodes' recordings cannot be checked: {error}"),
+                    );
                 }
             }
         } else {
@@ -144,6 +148,8 @@ impl Recovery<'_> {
             let name = &part.name;
             let node = part.writer.0;
             tracing::error!(name, node, "a recording is lost with its node");
+            live_origin::failures::RECORDING_FAILED
+                .occurred("lost", format_args!("The recording {name} is lost with node {node}"));
             metrics::counter!("stoa_recording_failures_total").increment(1);
 
             let fault = format!("node {node} is gone with the file that it was recording");

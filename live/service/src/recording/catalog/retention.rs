@@ -28,6 +28,8 @@ pub(super) async fn run(catalog: &ClusterCatalog, retention: FileRetention) {
                 && let Err(error) = expire(catalog, kind, kept_for).await
             {
                 tracing::warn!(%error, "old recordings cannot be deleted; will retry");
+                live_origin::failures::RECORDINGS_STUCK
+                    .occurred("expiry", format_args!("Old recordings cannot be deleted: {error}"));
             }
         }
         sleep(CHECK_EVERY).await;
