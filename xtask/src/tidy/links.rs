@@ -89,7 +89,7 @@ fn resolve<'a>(page: &str, link: &'a str) -> (String, Option<&'a str>) {
 }
 
 /// The anchors of a page's headings, as GitHub makes them.
-fn anchors(text: &str) -> impl Iterator<Item = String> {
+pub(super) fn anchors(text: &str) -> impl Iterator<Item = String> {
     let headings = prose(text).filter_map(|line| line.strip_prefix('#'));
     headings.map(|heading| {
         let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");

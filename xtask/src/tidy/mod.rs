@@ -10,6 +10,7 @@
 //!   files
 //! - [`cycles`]: module cycles across folders
 //! - [`names`]: metrics and standard terms
+//! - [`findings`]: warnings of the log that the health would not show, and the findings' links
 //! - [`levels`]: feature levels where a rule should be asked for
 //! - [`dead`]: Rust files that no module names
 //! - [`rebuilds`]: how many crates an edit of a domain recompiles
@@ -24,6 +25,7 @@ mod cycles;
 mod dead;
 mod doc_comments;
 pub(crate) mod edges;
+mod findings;
 mod layers;
 mod levels;
 mod links;
@@ -93,6 +95,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(cycles::across_folders(&files));
     broken.extend(spawns::direct(&files));
     broken.extend(levels::without_a_rule(&files));
+    broken.extend(findings::check(&files));
     broken.extend(text::check(&files));
     broken.extend(doc_comments::missing(&files));
     broken.extend(links::dangling(&files));
