@@ -11,6 +11,7 @@ mod callbacks;
 mod chat;
 mod current_reads;
 mod files;
+mod findings;
 mod harness;
 mod library;
 mod openapi;

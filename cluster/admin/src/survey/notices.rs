@@ -45,6 +45,11 @@ const EVENTS_WAITING: Condition = Condition::new(
     "They wait for up to 24 hours, so mend their receiver before then.",
     "/docs/calls/webhooks.html#if-it-does-not-work",
 );
+const CALLBACK_PAUSED: Condition = Condition::new(
+    "callbackPaused",
+    "Resume it. Its events are dropped when they get too old.",
+    "/docs/chat/callbacks.html#if-it-does-not-work",
+);
 const STORAGE: Condition = Condition::new(
     "storage",
     "`stoa cluster storage` has the details.",
@@ -84,6 +89,7 @@ impl Admin {
         add(VOTERS_FAR, Vec::from_iter(self.far_voter(status)));
         add(VOTERS_CHANGING, Vec::from_iter(change_of_voters(status)));
         add(EVENTS_WAITING, self.waiting_events());
+        add(CALLBACK_PAUSED, self.paused_callbacks());
         add(BACKUP_OLD, Vec::from_iter(self.old_backup()));
         match storage {
             Ok(storage) => add(STORAGE, storage_warnings(storage.clone())),
@@ -146,6 +152,12 @@ impl Admin {
     fn waiting_events(&self) -> Vec<String> {
         let failures = state_machine::outbox::failures(&self.log.state()).into_iter();
         failures.map(|failure| format!("The {failure}.")).collect()
+    }
+
+    fn paused_callbacks(&self) -> Vec<String> {
+        let state = self.log.state();
+        let paused = state.callbacks.all().iter().filter(|subscription| subscription.is_paused);
+        paused.map(|it| format!("The after-callback {} is paused.", it.terms.name)).collect()
     }
 
     /// A cluster that never had a backup is not meant to have any, for all that it knows.
