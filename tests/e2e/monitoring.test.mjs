@@ -82,7 +82,8 @@ extended("every panel has data from three nodes and an edge, and a lost node is 
   const lines = (message) => first.log.filter((line) => line.includes(message)).map((line) => JSON.parse(line).fields);
   const logged = (message) => until(message, () => lines(message).find(({ node }) => node === 3));
   await third.end();
-  for (const alert of ["StoaNodeDown", "StoaNodeNotReached", "StoaEdgeWithoutUpstream"]) await until(alert, async () => (await query(`ALERTS{alertname="${alert}"}`)).length);
+  for (const alert of ["StoaNodeDown", "StoaEdgeWithoutUpstream"]) await until(alert, async () => (await query(`ALERTS{alertname="${alert}"}`)).length);
+  await until("StoaWarning", async () => (await query('ALERTS{alertname="StoaWarning",kind="unreachable"}')).length);
   await logged("node unreachable");
   await until("the removal", () => stoa("cluster", "remove", "--url", first.http, "--node", "3").then(() => true));
   assert.ok((await logged("removing a node")).by);

@@ -157,7 +157,7 @@ scenario("the guide to production grows a node into a cluster that outlives a cr
   await terminal.next("stoa_cluster_has_leader");
   await until("three scraped nodes with a leader", async () => (await terminal.repeat()) === "3\n");
   const rules = await fetch(local(8500, "/api/v1/rules"));
-  assert.match(await rules.text(), /StoaCannotWrite/);
+  assert.match(await rules.text(), /StoaCritical/);
 
   assert.match(await terminal.next("stoa cluster upgrade --dry-run"), /nothing to do/);
 
