@@ -18,6 +18,17 @@ export const DISK_BYTES = 16 * 2 ** 30;
 /** Erased machines whose logs are kept as evidence. */
 const ERASED_KEPT_MAX = 8;
 const LOG_LINES_EACH = 2_000;
+/** Findings that tell of the cluster's size or of earlier faults, and not of the state of its members and copies. */
+const HARMLESS = new Set([
+  "noSpareVoter",
+  "leaderFlapping",
+  "writesSlow",
+  "recordingFailed",
+  "recordingsStuck",
+  "storeFailing",
+  "uploadsFailing",
+  "webhooksDropped",
+]);
 
 /** A node in production mode with a disk and a loopback address of its own. The store's settings are the defaults. */
 class Machine extends StoaNode {
@@ -132,9 +143,10 @@ export class Fleet {
     return stoa(...args, "--url", machine.http);
   }
 
-  /** Waits until a machine's status has no warning. */
+  /** Waits until a machine's status has no warning that matters. */
   untilNoWarning(machine) {
-    return this.untilStatus(machine, `${machine} to have no warning`, ({ warnings }) => warnings.length === 0);
+    const isSettled = ({ findings }) => findings.every(({ name }) => HARMLESS.has(name));
+    return this.untilStatus(machine, `${machine} to have no warning`, isSettled);
   }
 
   /** Waits until a machine's status passes a check. A lost object ends the wait. */

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { DataPacket_Kind, IngressClient, IngressInput, RoomServiceClient } from "livekit-server-sdk";
 
 import { backendToken, Chatter, enroll, ok, rest } from "../harness/chat.mjs";
-import { Cluster, stoa } from "../harness/cluster.mjs";
+import { Cluster, UNWELL, statusAt, stoa } from "../harness/cluster.mjs";
 import { KEY, SECRET, STOA, StoaNode, WITH_KEY } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
@@ -229,11 +229,16 @@ extended("a follower that lost its leader and the majority is alive, not ready, 
   await until("the node to be ready", async () => (await status("/readyz")) === 200);
   assert.equal(await figure("stoa_cluster_has_leader"), 1);
   await until("links to both others", async () => (await figure("stoa_cluster_peers_reached")) === 2);
+  // The weak key is a warning, which fails only a strict status.
+  await stoa("cluster", "status", "--url", one.http);
+  await assert.rejects(stoa("cluster", "status", "--strict", "--url", one.http), { code: UNWELL });
   await Promise.all(others.map((node) => node.end("SIGKILL")));
   await until("the node not to be ready", async () => (await status("/readyz")) === 503);
   assert.equal(await status("/healthz"), 200);
   assert.match(await cluster.status(one), /nobody leads/);
-  assert.match(await cluster.status(one), /warning: The secret of API key "weak" is in many examples/);
+  assert.match(await cluster.status(one), /warning: .*The secret of API key "weak" is in many examples/);
+  const unwell = await stoa("cluster", "status", "--json", "--url", one.http).catch((error) => error);
+  assert.deepEqual([unwell.code, JSON.parse(unwell.stdout).health], [UNWELL, "critical"]);
   assert.equal(await figure("stoa_cluster_has_leader"), 0);
   await until("the log to say so", () => one.log.some((line) => line.includes("no leader with a majority")));
   // What it knew before a restart says nothing of now.
@@ -303,7 +308,6 @@ scenario("a node by itself becomes the first of a cluster, and one that is taken
     later({ close: () => node.stop() });
     return node;
   };
-  const status = (node) => stoa("cluster", "status", "--url", node.http);
   const general = ["drain_s = 0", "[chat]", "sign_up = true"];
   const first = await start({ config: general.join("\n") });
   const ada = (await person(first, "ada")).accessToken;
@@ -314,13 +318,13 @@ scenario("a node by itself becomes the first of a cluster, and one that is taken
   await writeFile(join(first.data, "stoa.toml"), member(1));
   await first.spawn();
   const second = await start({ config: member(2), ready: false });
-  assert.match(await status(second), /belongs to no cluster yet/);
+  assert.match(await statusAt(second), /belongs to no cluster yet/);
   await stoa("cluster", "add", "--url", `127.0.0.1:${first.base}`, "--node", "2", "--address", `127.0.0.1:${second.base + 10}`, "--http", second.http);
-  assert.match(await status(second), new RegExp(`1 +voter +\\S+ +127.0.0.1:${first.base + 10} +${first.http}`));
+  assert.match(await statusAt(second), new RegExp(`1 +voter +\\S+ +127.0.0.1:${first.base + 10} +${first.http}`));
   await ask(second, "GET", "/v1/unread", { token: ada });
   await stoa("cluster", "remove", "--url", second.http, "--node", "1");
   await until("the first to know it", () => first.log.some((line) => line.includes("was removed from its cluster")));
-  assert.match(await status(first), /Node 1 was removed from this cluster/);
+  assert.match(await statusAt(first), /Node 1 was removed from this cluster/);
   assert.equal(await first.end("SIGTERM"), 0);
   await person(second, "bob");
 });

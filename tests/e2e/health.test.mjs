@@ -25,7 +25,7 @@ function finds(node, ...expected) {
     const verdict = await health(node);
     const own = verdict.findings.filter(({ kind }) => !["configuration", "diskFilling"].includes(kind));
     assert.deepEqual(
-      own.map(({ severity, text, action, ...facts }) => facts),
+      own.map(({ name, severity, text, action, manual, ...facts }) => facts),
       expected,
     );
     return verdict;

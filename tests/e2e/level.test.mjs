@@ -5,7 +5,7 @@ import { readFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
-import { Cluster, stoa } from "../harness/cluster.mjs";
+import { Cluster, statusAt, stoa } from "../harness/cluster.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { adminToken } from "../harness/token.mjs";
@@ -15,7 +15,7 @@ const OLD = { STOA_LEVEL_MAX: "0" };
 const INCOMPATIBLE = 78;
 
 const level = (node, action) => stoa("cluster", "level", action, "--url", node.http);
-const shows = (node, words) => until(`${words}`, async () => words.test(await stoa("cluster", "status", "--url", node.http)));
+const shows = (node, words) => until(`${words}`, async () => words.test(await statusAt(node)));
 
 async function ask(node, token, method, path, body) {
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };

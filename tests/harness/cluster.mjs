@@ -18,6 +18,17 @@ export async function stoa(...args) {
   return stdout;
 }
 
+/** The exit status of `stoa cluster status` while a finding is critical. */
+export const UNWELL = 3;
+
+/** What `stoa cluster status` prints at a node, whether or not the cluster is well. */
+export function statusAt(node) {
+  return stoa("cluster", "status", "--url", node.http).catch((error) => {
+    if (error.code !== UNWELL) throw error;
+    return error.stdout;
+  });
+}
+
 export class Cluster {
   /**
    * Starts nodes 1 to `size`, and has 1 take in the others. `place` says where each is to run, if not on loopback as it
@@ -73,7 +84,7 @@ export class Cluster {
 
   /** Lines of `stoa cluster status`, asked of one node. */
   status(node) {
-    return stoa("cluster", "status", "--url", node.http);
+    return statusAt(node);
   }
 
   /** The id of the node that leads, as soon as one of `asked` knows. */

@@ -7,7 +7,7 @@ import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { backendToken } from "../../harness/chat.mjs";
-import { stoa } from "../../harness/cluster.mjs";
+import { statusAt, stoa } from "../../harness/cluster.mjs";
 import { describe, download, sha256, upload } from "../../harness/files.mjs";
 import { JoiningCluster, meshAddress } from "../../harness/join.mjs";
 import { EAGER, film } from "../../harness/library.mjs";
@@ -60,7 +60,7 @@ export async function joinAt(member, node) {
 
   const ownRow = new RegExp(`^\\s*(\\d+)\\s+voter\\s.*${meshAddress(node)}\\s`, "m");
   node.id = await until("its vote", async () => {
-    const status = await stoa("cluster", "status", "--url", node.http);
+    const status = await statusAt(node);
     return !status.includes("in progress") && Number(ownRow.exec(status)?.[1]);
   });
 }
@@ -75,7 +75,7 @@ export async function form([first, ...others]) {
 /** Waits until the status at a node warns of nothing about stored objects. */
 export function whole(node) {
   return until("a whole store", async () => {
-    const status = await stoa("cluster", "status", "--url", node.http);
+    const status = await statusAt(node);
     if (/^warning: .*stored objects/im.test(status)) throw new Error(status);
     return status;
   });

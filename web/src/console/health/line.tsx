@@ -3,10 +3,11 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Api, problemOf } from "../../core/api";
+import { PREFIX } from "../../core/base";
 import { t } from "../../words/console";
 import { ago, short } from "../kit/format";
 import { usePolled } from "../kit/tab";
-import { baseOf, type Health, wordsOf } from "./model";
+import { baseOf, type Finding, type Health, wordsOf } from "./model";
 
 /** Each verdict costs every node a look at all its metrics. */
 const EVERY_MS = 4_000;
@@ -50,19 +51,28 @@ export function HealthLine({ health, problem, isOpen }: LineProps): JSX.Element 
         role="status"
         title={health && t("seenBy", { node: String(health.node) })}
       >
-        <strong>{text}</strong> <span>{action}</span>{" "}
+        <strong>{text}</strong> <span>{action}</span> <ManualLink finding={worst} />{" "}
         {!isOpen && others.length > 0 && <a href="#overview">{t("moreFindings", { count: others.length })}</a>}
       </p>
       {isOpen && others.length > 0 && (
         <ul>
           {others.map((finding) => (
             <li key={finding.text} class={`finding ${finding.severity}`}>
-              <strong>{wordsOf(finding)[0]}</strong> <span>{wordsOf(finding)[1]}</span>
+              <strong>{wordsOf(finding)[0]}</strong> <span>{wordsOf(finding)[1]}</span> <ManualLink finding={finding} />
             </li>
           ))}
         </ul>
       )}
     </section>
+  );
+}
+
+function ManualLink({ finding }: { finding: Finding | undefined }): JSX.Element | null {
+  if (!finding?.manual) return null;
+  return (
+    <a href={`${PREFIX}${finding.manual}`} target="_blank" rel="noopener">
+      {t("findingManual")}
+    </a>
   );
 }
 

@@ -12,6 +12,8 @@ export interface Finding {
   severity: Severity;
   text: string;
   action: string;
+  /** The path of the manual's section. Nodes up to 0.4.0 leave it out. */
+  manual?: string;
   node?: number;
   nodes?: number[];
   peer?: number;
@@ -38,7 +40,7 @@ export interface Health {
   lastBackup?: { ageSeconds: number } | null;
 }
 
-/** What a finding says and what to do. A kind that this page does not know keeps the server's English. */
+/** What a finding says and what to do. Notices, and kinds that this page does not know, stay English. */
 export function wordsOf(finding: Finding): [text: string, action: string] {
   const { peer = 0, reached = 0, voters = 0, count = 0, hours = 0, reason = "", warning = "" } = finding;
   const node = String(finding.node);
@@ -74,7 +76,6 @@ export function wordsOf(finding: Finding): [text: string, action: string] {
       t("configuration", { count: finding.nodes?.length ?? 0, nodes, warning }),
       t("configurationAction"),
     ],
-    notice: [warning, t("noticeAction")],
   };
   return known[finding.kind] ?? [finding.text, finding.action];
 }

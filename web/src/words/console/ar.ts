@@ -111,7 +111,7 @@ export const words: Translation<typeof en> = {
   objectsLackCopiesAction: "لا توقف عقدة أخرى ولا تمسحها حتى تكتمل النسخ.",
   configuration: { one: "إعدادات العقدة {nodes}: {warning}", other: "إعدادات العقد {nodes}: {warning}" },
   configurationAction: "صحّحها عند الحاجة ثم أعد تحميل العقدة أو تشغيلها.",
-  noticeAction: "إن استمر الأمر فراجع stoa cluster status والسجلات.",
+  findingManual: "الدليل",
 
   noFigures: "لا توجد أرقام لهذه المدة. تأخذها العقدة العاملة كل عشر ثوانٍ وتحتفظ بها يومًا.",
   nodeSilent: "العقدة {node} لا تستجيب",

@@ -101,7 +101,7 @@ export const words: Translation<typeof en> = {
   objectsLackCopiesAction: "Stoppen oder löschen Sie keinen weiteren Knoten, bis die Kopie da ist.",
   configuration: { other: "Konfiguration von Knoten {nodes}: {warning}" },
   configurationAction: "Korrigieren Sie sie bei Bedarf, und laden oder starten Sie den Knoten neu.",
-  noticeAction: "Bleibt es so, prüfen Sie „stoa cluster status“ und die Logs.",
+  findingManual: "Handbuch",
 
   noFigures:
     "Für diese Zeit gibt es keine Zahlen. Ein laufender Knoten misst alle zehn Sekunden und behält sie einen Tag.",

@@ -99,7 +99,7 @@ export const en = {
     other: "Configuration of nodes {nodes}: {warning}",
   },
   configurationAction: "Correct it if needed, then reload or restart the node.",
-  noticeAction: "If this stays, look at “stoa cluster status” and the logs.",
+  findingManual: "Manual",
 
   noFigures:
     "There are no figures of this time. A running node takes them every ten seconds, and keeps them for a day.",

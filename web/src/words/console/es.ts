@@ -102,7 +102,7 @@ export const words: Translation<typeof en> = {
     other: "Configuración de los nodos {nodes}: {warning}",
   },
   configurationAction: "Corrígela si hace falta y recarga o reinicia el nodo.",
-  noticeAction: "Si sigue así, revisa «stoa cluster status» y los registros.",
+  findingManual: "Manual",
 
   noFigures: "No hay cifras de este periodo. Un nodo en marcha las toma cada diez segundos y las guarda un día.",
   nodeSilent: "El nodo {node} no responde",

@@ -99,7 +99,7 @@ export const words: Translation<typeof en> = {
   objectsLackCopiesAction: "副本补齐之前，请勿停止或清除其他节点。",
   configuration: { other: "节点 {nodes} 的配置：{warning}" },
   configurationAction: "如有需要请修正，然后重新加载或重启节点。",
-  noticeAction: "若持续如此，请查看“stoa cluster status”和日志。",
+  findingManual: "手册",
 
   noFigures: "这段时间没有数据。运行中的节点每十秒采集一次，并保留一天。",
   nodeSilent: "节点 {node} 无响应",
