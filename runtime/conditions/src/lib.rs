@@ -21,7 +21,7 @@
 //!
 //! Like metrics, conditions belong to the process, and a restart forgets them.
 
-use std::{cell::OnceCell, collections::BTreeMap, fmt::Display, sync::Arc, time::Duration};
+use std::{cell::RefCell, collections::BTreeMap, fmt::Display, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -39,7 +39,7 @@ const TEXT_CHARS_MAX: usize = 500;
 static OF_PROCESS: Board = Board(Mutex::new(BTreeMap::new()));
 
 thread_local! {
-    static OF_THREAD: OnceCell<Arc<Board>> = const { OnceCell::new() };
+    static OF_THREAD: RefCell<Option<Arc<Board>>> = const { RefCell::new(None) };
 }
 
 /// A kind of thing that can be wrong.
@@ -93,7 +93,7 @@ impl Condition {
         self.post(subject, &text, false);
     }
 
-    /// Says that this has just gone wrong. It is forgotten a quarter of an hour after the last time.
+    /// Says that this has just gone wrong. It is forgotten 15 minutes after the last time.
     pub fn occurred(&self, subject: &str, text: impl Display) {
         self.post(subject, &text, true);
     }
@@ -135,9 +135,9 @@ impl Condition {
 
 impl Board {
     /// Has this thread use this board instead of the process's, for a process that runs several
-    /// clusters. Only a thread's first call counts.
+    /// clusters.
     pub fn use_on_this_thread(self: Arc<Self>) {
-        OF_THREAD.with(|own| drop(own.set(self)));
+        OF_THREAD.set(Some(self));
     }
 }
 
@@ -169,7 +169,7 @@ pub fn current() -> Vec<(Condition, String)> {
 }
 
 fn with_board(act: &mut dyn FnMut(&Board)) {
-    let own = OF_THREAD.try_with(|own| own.get().cloned()).ok().flatten();
+    let own = OF_THREAD.try_with(|own| own.borrow().clone()).ok().flatten();
     act(own.as_deref().unwrap_or(&OF_PROCESS));
 }
 
