@@ -261,6 +261,7 @@ impl Registrar {
             return Ok(false);
         }
         let Some(cause) = conflict else { return Ok(true) };
+        // Finding: configuration.
         tracing::warn!(application = name, %cause, "an application stays pending");
         configured.conflicts.insert(name.to_owned(), cause);
         drop(configured);

@@ -91,6 +91,7 @@ async fn report(log: &LogClient) {
         };
         let command = UsageCommand::Report { node: log.node(), id: rand::random(), tally };
         if let Err(error) = log.submit_until_applied::<Usage>(&command).await {
+            // No finding: one report is lost, and a metric counts it.
             tracing::warn!(%error, "a report of usage was refused, and is lost");
         }
     }

@@ -119,6 +119,7 @@ pub(crate) async fn serve(
     closing.cancel();
     open.close();
     if timeout(DRAIN_AFTER_MAX, open.wait()).await.is_err() {
+        // No finding: the node is stopping.
         tracing::warn!("shutdown interrupted open requests");
     }
 }

@@ -176,6 +176,7 @@ impl Mesh {
                             }
                         }));
                     }
+                    // No finding: one request is refused, and a metric counts it.
                     Some((from, _)) => tracing::warn!(node = from.0, "too many streams"),
                     None => return,
                 },

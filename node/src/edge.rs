@@ -71,6 +71,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
 
     tracing::info!(http = %config.http(), rtmp = %config.rtmp(), ?addresses, "serving as an edge");
     for warning in config.warnings() {
+        // No finding: an edge has no status, and says it at each start.
         tracing::warn!("{warning}");
     }
     systemd::listening();

@@ -86,12 +86,14 @@ impl ExitDeadline {
         let seconds = within.as_secs();
         let enforce = move || {
             thread::sleep(within);
+            // No finding: the node is stopping.
             let say = move || tracing::error!(seconds, cause, "the stop takes too long; exiting");
             let _unsaid = thread::Builder::new().spawn(say);
             thread::sleep(LAST_WORDS_WITHIN);
             std::process::exit(1);
         };
         if let Err(error) = thread::Builder::new().name("exit-deadline".to_owned()).spawn(enforce) {
+            // No finding: the node is stopping.
             tracing::warn!(%error, "the stop has no time limit");
         }
     }

@@ -268,6 +268,7 @@ fn raise_file_limit() {
     let mut files = getrlimit(Resource::Nofile);
     files.current = files.maximum;
     if let Err(error) = setrlimit(Resource::Nofile, files) {
+        // Finding: filesExhausted, once the limit is near.
         tracing::warn!(%error, "could not raise the open file limit");
     }
 }

@@ -150,6 +150,7 @@ impl Log for RaftLog {
         self.0.read(look).map_err(|error| {
             // A store stops at shutdown, or after a failure that is logged already.
             if !matches!(error, cluster_raft::store::StoreError::Stopped) {
+                // No finding: the node stops.
                 tracing::error!(%error, "the replicated state is unreadable");
             }
             refusal(ProposeError::Stopping)

@@ -162,6 +162,7 @@ pub(crate) async fn stop_shards(
 ) -> anyhow::Result<()> {
     for shard in shards {
         if shard.send(ShardCommand::Stop).is_err() {
+            // No finding: the node is stopping.
             tracing::warn!(shard = shard.shard.0, "media thread did not accept the stop command");
         }
     }

@@ -31,6 +31,7 @@ pub(crate) fn discover(config: &Config) -> anyhow::Result<Option<IpAddr>> {
                 return Ok(Some(ip));
             }
             Err(error) => {
+                // No finding: another one answers, or the node does not start.
                 tracing::warn!(%server, "no address from a STUN server: {error:#}");
                 failures.push(format!("{server}: {error:#}"));
             }

@@ -217,6 +217,7 @@ fn record(by: &str, result: &Result<ConfigReload, NodeError>) {
             metrics::gauge!("stoa_config_restart_required").set(restart_required.len() as f64);
             RELOAD_FAILED.clear("");
             tracing::info!(by, ?applied, ?restart_required, "configuration reloaded");
+            // Finding: configuration.
             warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
         }
         Err(error) => {

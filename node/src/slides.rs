@@ -51,6 +51,7 @@ async fn store(blobs: BlobStore, image: Bytes) -> Result<String, NodeError> {
 }
 
 fn unwritable(error: &io::Error) -> NodeError {
+    // No finding: the request fails, and its client is told.
     tracing::warn!(target: LOG_TARGET, %error, "a slide cannot be written");
     ErrorCode::StorageUnavailable.into()
 }

@@ -275,6 +275,7 @@ impl HttpServer {
         self.stop.send_replace(true);
         if !self.task.is_finished() && tokio::time::timeout(CLOSE_WITHIN, self.task).await.is_err()
         {
+            // No finding: the node is stopping.
             tracing::warn!("some sockets did not close in time");
         }
     }
@@ -353,6 +354,7 @@ async fn shut(
     webhooks.drain(WEBHOOKS_WITHIN).await;
     control.abort();
     if let Err(error) = cluster.shutdown().await {
+        // No finding: the node is stopping.
         tracing::error!(%error, "the log did not close cleanly; the next start repairs it");
     }
     crate::media::stop_shards(shards, threads).await?;
@@ -487,6 +489,7 @@ fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
     let http = config.http();
     tracing::info!(%http, media = ?metrics.media_addresses(), ?addresses, "serving");
     for warning in crate::defects::warnings(config) {
+        // Finding: configuration.
         tracing::warn!("{warning}");
     }
     if config.dev {
@@ -575,6 +578,7 @@ async fn transfer_leadership(cluster: &ClusterHandle) {
     }
     match cluster.drain().await {
         Ok(()) => tracing::debug!("another node leads"),
+        // No finding: the node is stopping.
         Err(error) => tracing::warn!(%error, "leadership transfer failed"),
     }
 }

@@ -156,6 +156,7 @@ async fn rows(
         Ok(Err(error)) => {
             let cause =
                 format!("the node could not write its rows into its data folder: {error:#}");
+            // No finding: the operator's command fails with it.
             tracing::error!(error = cause, "the backup could not be written");
             return Err(refused(ErrorCode::Internal, cause, Retry::Never));
         }

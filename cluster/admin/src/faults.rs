@@ -57,11 +57,13 @@ impl NodeFaults {
 
         for fault in faults.iter().map(describe) {
             if fault.is_critical {
+                // Finding: dataFault.
                 tracing::error!(kind = fault.kind, "{}", fault.text);
                 findings.damaged.push(fault);
                 continue;
             }
 
+            // Finding: dataFault.
             tracing::warn!(kind = fault.kind, "{}", fault.text);
             findings.mended.retain(|(_, earlier)| *earlier != fault);
             if findings.mended.len() == MENDED_MAX {

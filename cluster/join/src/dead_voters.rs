@@ -72,6 +72,7 @@ impl DeadVoterWatch {
         } else if may_try && status.joint.is_none() {
             self.next_try_at = now + TRY_AGAIN_AFTER;
             if let Err(error) = self.replace_one(voters, &status, &dead).await {
+                // Finding: unreachable.
                 tracing::warn!(%error, "a dead voter was not replaced; trying again");
             }
         }
@@ -122,9 +123,11 @@ impl DeadVoterWatch {
         if let Some((dead, standby)) = dead.iter().find_map(with_successor) {
             voters.replace(dead, standby).await?;
             metrics::counter!("stoa_cluster_voters_replaced_total").increment(1);
+            // No finding: it is mended.
             tracing::warn!(dead = dead.0, node = standby.0, "a standby has replaced a dead voter");
         } else if self.warned_of != dead.first().copied() {
             self.warned_of = dead.first().copied();
+            // Finding: unreachable.
             tracing::warn!(
                 dead = self.warned_of.map(|node| node.0),
                 "a dead voter keeps its vote: no standby is ready, near, and in a region that would not gain the majority"

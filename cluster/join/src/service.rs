@@ -142,6 +142,7 @@ impl JoinService {
         };
         if let Err(error) = files.record() {
             // A node must start on a full disk.
+            // No finding: the next start saves them.
             tracing::warn!(%error, "the checksums of the node's identity were not saved");
         }
         self.identity.get_or_init(|| files);
@@ -215,6 +216,7 @@ impl JoinService {
         }
         match self.local.advertised().await {
             Ok(advertised) => self.cluster.add(node, advertised.member, Role::Voter).await?,
+            // Finding: addressWrong.
             Err(error) if has_identity => tracing::warn!(%error, "the node keeps its address"),
             Err(error) => return Err(error),
         }

@@ -234,6 +234,7 @@ impl LocalLevel {
         if !self.options.skip_entries.contains(&index) {
             return Err(self.stop(Incompatible::Entry { index, reason }));
         }
+        // No finding: the operator has asked for it.
         tracing::warn!(index, reason, "skipping the unreadable part of a log entry");
         Ok(())
     }

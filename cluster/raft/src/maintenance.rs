@@ -25,6 +25,7 @@ pub(crate) async fn watch_for_failure(raft: Raft, failed: watch::Sender<bool>) {
     if let Err(error) = raft.with_raft_state(|_| ()).await
         && !matches!(error, openraft::errors::Fatal::Stopped)
     {
+        // No finding: the node stops.
         tracing::error!(%error, "consensus has failed; the node must stop");
         failed.send_replace(true);
     }

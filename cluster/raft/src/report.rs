@@ -226,6 +226,7 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
         Note::Leads { node, term } => {
             tracing::info!(node = node.0, term, "another node became leader");
         }
+        // Finding: noQuorum.
         Note::NoMajority => tracing::error!(
             "no leader with a majority: nothing can be written until most voters reach each other"
         ),
@@ -237,11 +238,13 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
                 "this node belongs to no cluster yet; it waits for `stoa cluster add`, or for the leader that admitted it"
             );
         }
+        // Finding: notMember.
         Note::Out => tracing::warn!(
             "this node was removed from its cluster, which goes on without it: stop it"
         ),
         Note::Lost(node) => {
             let reason = why(node);
+            // Finding: unreachable.
             tracing::warn!(node = node.0, reason, "node unreachable");
         }
         Note::Back { node, after } => {
@@ -251,6 +254,7 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
             tracing::info!(node = node.0, address, %role, "a node was added to the cluster");
         }
         Note::Removed(node) => tracing::info!(node = node.0, "a node was removed from the cluster"),
+        // Finding: diskFull.
         Note::DiskFills { free_bytes } => tracing::warn!(
             free_mb = free_bytes / 1_000_000,
             "data disk is low on space; new messages are refused before it is full"

@@ -234,6 +234,7 @@ impl Server {
         // An error in the install would stop this node for the damage of another.
         let header = inspected.map_err(std::io::Error::other)?.map(|found| found.header);
         let header = header.map_err(|error| {
+            // Finding: behind, since this node cannot catch up.
             tracing::warn!(
                 error = error_chain(&error),
                 "the leader's snapshot is damaged; `stoa cluster scrub` replaces it"

@@ -94,6 +94,7 @@ async fn open_off_the_reactor(config: Config) -> Result<OpenFolder, StartError> 
 fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flusher> {
     store.start_flusher(move |error| {
         let error = error_chain(&error);
+        // No finding: the node stops.
         tracing::error!(error, "row store write failed; stopping the node");
         failed.send_replace(true);
     })
@@ -467,6 +468,7 @@ async fn announce_address(handle: &ClusterHandle, config: &Config) {
         return;
     }
     if let Err(error) = handle.add(config.node, member, Role::Voter).await {
+        // Finding: addressWrong.
         tracing::warn!(%error, "this node's address could not be changed");
     }
 }

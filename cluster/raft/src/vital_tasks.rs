@@ -25,6 +25,7 @@ impl VitalTasks {
         let failed = self.failed.clone();
         self.running.spawn(spawn::boxed(async move {
             if AssertUnwindSafe(task).catch_unwind().await.is_err() {
+                // No finding: the node stops.
                 tracing::error!("a task of the log has panicked; the node must stop");
                 failed.send_replace(true);
             }

@@ -76,6 +76,7 @@ pub(super) async fn issue(
         participant(request, is_host, expires_at)?
     };
     let token = shared.config.keys.sign(None, &token).map_err(|error| {
+        // No finding: the request fails, and its client is told.
         tracing::error!(%error, "a token for the page cannot be signed");
         Error::Internal
     })?;

@@ -97,6 +97,7 @@ impl Archive {
 
 /// Logs the cause, which may name paths and so is not for the user who asked.
 pub(crate) fn disk_failure(cause: impl fmt::Display) -> NodeError {
+    // No finding: the export fails, and shows it.
     tracing::warn!(%cause, "an export could not read or write a file");
     NodeError::new(ErrorCode::StorageUnavailable, "a file could not be read or written")
 }

@@ -130,6 +130,7 @@ impl ExportWorker {
     /// arrived anywhere, and then no event removes them.
     async fn clean_up(&self, file: FileId, path: &Path) {
         if let Err(error) = disk::remove(path).await {
+            // No finding: it only takes space.
             tracing::warn!(%error, "an unfinished export stays on disk until the next start");
         }
 

@@ -297,6 +297,7 @@ impl Chat {
                         answers.extend(answered);
                     }
                     NodeEvent::Skipped => {
+                        // No finding: the clients connect again.
                         tracing::warn!("log gap after snapshot; disconnecting all chat sessions");
                         hub.close_all(Close::Draining);
                         for_live.push(LiveChatEvent::Skipped);

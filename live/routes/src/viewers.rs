@@ -102,6 +102,7 @@ pub(crate) fn sign(api: &LiveApi, key: Option<&str>, token: &Token) -> Result<St
             AuthError::KeyNotPermitted { key: key.unwrap_or_default().to_owned(), grant }.into()
         }
         SignError::UnknownKey | SignError::Encoding => {
+            // No finding: the request fails, and its client is told.
             tracing::error!(target: LOG_TARGET, %error, "a viewer's token cannot be signed");
             Error::Internal
         }

@@ -27,6 +27,7 @@ impl<D: Domain<Command: Send + Sync>> Reporter<D> {
                 if let Err(SubmitError::Refused(error)) =
                     log.submit_until_applied::<D>(&report).await
                 {
+                    // No finding: it concerns one report.
                     tracing::warn!(%error, "the log refused a report");
                 }
             }
@@ -45,6 +46,7 @@ impl<D: Domain<Command: Send + Sync>> Reporter<D> {
     pub(crate) async fn flush(&self) {
         self.pending.close();
         if timeout(FLUSH_WITHIN, self.pending.wait()).await.is_err() {
+            // No finding: the node is stopping.
             tracing::warn!(reports = self.pending.len(), "some reports did not reach the log");
         }
     }

@@ -127,6 +127,7 @@ impl Pages {
         self.runner.stop().await;
         self.host.writers.close();
         if timeout(STORED_WITHIN, self.host.writers.wait()).await.is_err() {
+            // No finding: the node is stopping.
             tracing::warn!("the last pieces of page recordings were not stored in time");
         }
     }

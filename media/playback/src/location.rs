@@ -121,6 +121,7 @@ impl RedactedFile {
             Ok(inspection) => inspection,
             Err(storage_formats::Error::Io(error)) => return Err(error),
             Err(storage_formats::Error::Damaged(damage)) => {
+                // No finding: it concerns one file.
                 tracing::warn!(%damage, "a file is sent to viewers with its metadata");
                 return Ok(None);
             }

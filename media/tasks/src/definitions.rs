@@ -37,6 +37,7 @@ impl LibraryCatalog<'_> {
     fn open<T: DeserializeOwned>(&self, kind: &str, number: u32) -> Option<T> {
         let row = rows::definition(self.view, self.library, kind, number)?;
         let opened = store::open(&row.document, self.keys);
+        // No finding: the request that names it fails.
         opened.inspect_err(|error| tracing::warn!(kind, number, %error, "it cannot be used")).ok()
     }
 }

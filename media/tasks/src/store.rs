@@ -282,6 +282,7 @@ pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Result<T, NodeError> {
 }
 
 fn unreadable(error: serde_json::Error) -> NodeError {
+    // No finding: it concerns one task.
     tracing::error!(category = ?error.classify(), "the JSON of a task's row cannot be used");
     ErrorCode::Internal.into()
 }

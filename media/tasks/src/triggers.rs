@@ -84,6 +84,7 @@ impl Watcher {
                 let may_read = self.take(watch, files, &is_new, &mut memory).await?;
                 if !may_read && !is_paused {
                     let orchestration = watch.number;
+                    // Finding: triggerRefused.
                     tracing::warn!(orchestration, "a trigger may no longer read its location");
                 }
                 is_paused = !may_read;

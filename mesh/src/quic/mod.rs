@@ -245,6 +245,7 @@ impl Links {
                 let now = clock::instant();
                 let tries = links.refusals.lock().count(now, remote.ip(), &reason, may_pass);
                 if let Some(tries) = tries {
+                    // Finding: unreachable, if it is a member.
                     tracing::warn!(%remote, reason, tries, "a node link was refused");
                 }
                 if reason.starts_with(OTHER_AUTHORITY) && links.is_only_member() {

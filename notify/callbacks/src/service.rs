@@ -40,6 +40,7 @@ impl Service {
         if !before.is_empty()
             && let Err(failure) = self.client.http()
         {
+            // Finding: callbackFailing.
             tracing::error!(%failure, "the HTTP client for callbacks could not be created");
         }
         self.client.api_key.set(api_key.to_owned());

@@ -87,6 +87,7 @@ async fn watch_budgets(sms: &Sms, half_spent: &mut BTreeSet<Option<Country>>) ->
             half_spent.remove(&country);
         } else if half_spent.insert(country) {
             let country = country.map_or_else(|| "all".to_owned(), |country| country.to_string());
+            // Finding: smsBudgetHalfSpent.
             tracing::warn!(country, "half of today's SMS budget is spent");
         }
     }

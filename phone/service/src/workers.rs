@@ -130,6 +130,7 @@ async fn serve(
             () = kill.cancelled() => Err(io::ErrorKind::TimedOut.into()),
         };
         if let Err(error) = ended {
+            // No finding: the calls start another worker.
             tracing::warn!(%error, "the worker of telephone calls has failed");
         }
     }
@@ -170,6 +171,7 @@ async fn read(mut stdout: ChildStdout, calls: &FrameSenders) -> io::Result<()> {
 async fn log_errors(mut stderr: ChildStderr) {
     let mut lines = BufReader::new((&mut stderr).take(ERROR_BYTES_MAX)).lines();
     while let Ok(Some(line)) = lines.next_line().await {
+        // No finding: the calls start another worker.
         tracing::warn!(line, "the worker of telephone calls reports");
     }
     let _ = tokio::io::copy(&mut stderr, &mut tokio::io::sink()).await;

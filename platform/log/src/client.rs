@@ -217,6 +217,7 @@ impl LogClient {
         }
 
         state_machine::encode::<D>(command).map_err(|error| {
+            // No finding: only a bug can cause it, and the request fails.
             tracing::error!(%error, "a command does not read back and was not proposed");
             ErrorCode::Internal.into()
         })

@@ -211,6 +211,7 @@ impl Provider {
         };
         let unreachable = |error: reqwest::Error| {
             let error = platform_outbound::root_cause(error);
+            // Finding: identityProviderFailing.
             tracing::warn!(error, part, "no answer of the identity provider");
             failure(format_args!("{part} cannot be reached"))
         };

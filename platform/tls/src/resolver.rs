@@ -39,6 +39,7 @@ impl Resolver {
         let (names, expires) = (leaf.names.join(","), leaf.expires);
         tracing::info!(names, expires, "certificate loaded");
         if leaf.expires_at.as_secs() <= UnixTime::now().as_secs() {
+            // Finding: certificateExpired.
             tracing::warn!(names, expires, "the certificate has expired");
         }
     }

@@ -155,6 +155,7 @@ fn report(outcome: Result<()>, last_error: &mut Option<String>) {
     let error = outcome.err().map(|error| format!("{error:#}"));
     if error.is_some() && error != *last_error {
         loads("failed").increment(1);
+        // Finding: certificateNotRenewed.
         tracing::warn!(error, "certificate not updated");
     }
     NOT_RENEWED

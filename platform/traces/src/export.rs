@@ -93,6 +93,7 @@ impl Exporter {
 impl Drop for Exporter {
     fn drop(&mut self) {
         if let Err(error) = self.0.shutdown_with_timeout(FLUSH_MAX) {
+            // No finding: the node is stopping.
             tracing::warn!(%error, "the last spans were not exported");
         }
     }
@@ -115,6 +116,7 @@ impl SpanExporter for Monitored {
         );
         match (&result, self.is_failing.swap(result.is_err(), Ordering::Relaxed)) {
             (Err(error), false) => {
+                // Finding: tracesFailing.
                 tracing::warn!(%error, "trace export failed; otlp.endpoint must accept OTLP/HTTP");
             }
             (Ok(()), true) => tracing::info!("trace export resumed"),

@@ -31,6 +31,7 @@ impl PeerMessage {
         let Ok(frame) = postcard::to_stdvec(self).map(Bytes::from) else { return };
         for node in nodes {
             if let Err(error) = mesh.send(node, Channel::Agents, frame.clone()) {
+                // No finding: it concerns one message.
                 tracing::warn!(node = node.0, %error, "a message about agents was not sent");
             }
         }

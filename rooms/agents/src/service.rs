@@ -158,6 +158,7 @@ impl Service {
                 update = updates.next() => self.on_update(update),
                 Some((node, frame)) = messages.recv() => match postcard::from_bytes(&frame) {
                     Ok(message) => self.on_message(node, message),
+                    // No finding: it concerns one message.
                     Err(error) => tracing::warn!(%error, "malformed message about agents"),
                 },
                 _ = ticks.tick(), if !self.is_idle => self.on_tick(),
@@ -374,6 +375,7 @@ impl Service {
                 // A socket that has ended is followed by its own `Close`.
                 if let Err(mpsc::error::TrySendError::Full(_)) = orders.try_send(order) {
                     counters::refusals("orders").increment(1);
+                    // No finding: the worker connects again.
                     tracing::warn!(worker, "disconnecting an agent worker that does not read");
                     self.unregister(worker, false);
                 }

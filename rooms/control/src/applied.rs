@@ -100,6 +100,7 @@ impl Control {
     /// Handles a log gap: the skipped events cannot be delivered, so sessions rejoin for a fresh
     /// view.
     fn on_gap(&mut self) {
+        // No finding: the clients connect again.
         tracing::warn!("gap in the log events; restarting all sessions");
         let sessions: Vec<ParticipantSid> = self.sessions.keys().cloned().collect();
         for sid in sessions {

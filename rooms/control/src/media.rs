@@ -32,6 +32,7 @@ impl Control {
         let is_sent = handle.is_some_and(|handle| handle.send(command).is_ok());
         if !is_sent {
             metrics::counter!("stoa_shard_commands_refused_total").increment(1);
+            // Finding: overloaded.
             tracing::warn!(shard = shard.0, "media thread queue full; command dropped");
         }
         is_sent

@@ -125,6 +125,7 @@ impl EgressWebhookWorker {
 
     fn on_dropped(&self, to: &EgressWebhook, cause: &str) {
         self.counters.add_dropped(1);
+        // No finding: it concerns one egress.
         tracing::warn!(receiver = ?to.target, cause, "a webhook of an egress is dropped");
     }
 }

@@ -300,6 +300,7 @@ impl Endpoints {
         let body = match body::encode(webhook, dropped) {
             Ok(body) => body,
             Err(error) => {
+                // No finding: only a bug can cause it.
                 tracing::error!(%error, event, "could not encode a webhook event");
                 return Answer::Refused;
             }
@@ -311,6 +312,7 @@ impl Endpoints {
 
     fn request(&self, receiver: &Receiver) -> Option<RequestBuilder> {
         let client = self.client.get().inspect_err(|error| {
+            // No finding: the start has made the client, or has failed.
             tracing::error!(%error, "the HTTP client for webhooks could not be created");
         });
         Some(client.ok()?.post(receiver.url.clone()))
@@ -322,6 +324,7 @@ impl Endpoints {
             Format::LiveKit | Format::Tencent(_) => self.receivers.get().api_key.clone(),
         };
         let signed = platform_outbound::sign(&self.keys, Some(&api_key), body, now);
+        // No finding: a reload refuses a configuration without the key.
         signed.inspect_err(|error| tracing::error!(%error, "a webhook cannot be signed")).ok()
     }
 }
@@ -349,6 +352,7 @@ async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
             (Answer::Error(status.as_u16()), status.to_string())
         }
         Ok(status) => {
+            // Finding: webhookFailing.
             tracing::warn!(url, event, %status, "a webhook event was refused");
             return Answer::Refused;
         }

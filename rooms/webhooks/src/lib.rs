@@ -168,6 +168,7 @@ impl Webhooks {
     pub async fn drain(&self, within: Duration) {
         self.endpoints.archive.draining.cancel();
         if timeout(within, self.until_delivered()).await.is_err() {
+            // No finding: the node is stopping.
             tracing::warn!("webhooks were not all delivered before the node stopped");
         }
         self.stop.cancel();

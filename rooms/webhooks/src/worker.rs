@@ -113,6 +113,7 @@ impl delivery::Outbox for Sender {
         let DeliveryWorker { log, endpoints, counters, .. } = &self.worker;
         let (receiver, room) = (self.receiver, turn.queue.clone());
         if turn.failures == WARN_AT_FAILURES {
+            // Finding: webhookFailing.
             tracing::warn!(job = receiver.job().name, %room, "a webhook keeps failing; retrying");
         }
         let limit = if turn.failures == 0 { TURN_ENTRIES_MAX } else { 1 };

@@ -85,6 +85,7 @@ pub fn concerns_one_connection(error: &io::Error) -> bool {
 /// Logs that a listener cannot accept, unless there was a warning lately.
 pub fn report_accept_error(error: &io::Error, protocol: &'static str) {
     if is_warning_due() {
+        // Finding: filesExhausted, which is its usual cause.
         tracing::error!(%error, protocol, "connections cannot be accepted");
     }
 }
@@ -149,6 +150,7 @@ impl Budget {
     fn report_refusal(self, what: &'static str) {
         metrics::counter!("stoa_descriptors_refused_total").increment(1);
         if is_warning_due() {
+            // Finding: filesExhausted.
             tracing::warn!(
                 what,
                 limit = self.limit,

@@ -138,6 +138,7 @@ impl Folder {
         if let Err(error) = std::fs::remove_dir_all(folder.scratch())
             && error.kind() != io::ErrorKind::NotFound
         {
+            // No finding: it only takes space.
             tracing::warn!(%error, "the scratch folder of files cannot be emptied");
         }
         Ok(folder)

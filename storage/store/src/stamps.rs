@@ -222,6 +222,7 @@ impl Volume {
                 let may_stamp = self.may_stamp(&own, stamp).await?;
                 // A full disk must not keep the sweep from making room. The next one tries again.
                 if may_stamp && let Err(error) = self.write_stamp(own.id).await {
+                    // No finding: the next sweep tries again.
                     tracing::warn!(folder = ?self.root(), %error, "a folder was not stamped");
                 }
                 may_stamp
@@ -231,6 +232,7 @@ impl Volume {
         let was_foreign = std::mem::replace(&mut *self.is_folder_foreign.lock(), !is_own);
         if !is_own && !was_foreign {
             let folder = self.root();
+            // Finding: storage.
             tracing::warn!(
                 ?folder,
                 "this folder is another cluster's, so nothing is deleted in it"
@@ -264,6 +266,7 @@ impl Volume {
             io::Result::Ok(())
         };
         if let Err(error) = take_over.await {
+            // No finding: the operator's command fails with it.
             tracing::warn!(folder = ?self.root(), %error, "a folder of files was not taken over");
         }
     }

@@ -177,6 +177,7 @@ impl Upkeep {
         });
 
         if let Some(error) = &outcome.error {
+            // Finding: dataFault, for a scrub. The command shows that of a compaction.
             tracing::warn!(error, "the {task} of this node's files did not finish");
             outcome.stops_node = self.cluster.read(|_| ()).is_err();
         } else {

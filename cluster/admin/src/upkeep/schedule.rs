@@ -46,6 +46,7 @@ impl ScrubSchedule {
     pub(super) async fn on_scrubbed(&self, at: LogTime) {
         *self.due_at.lock() = self.every.map(|every| at + every);
         if let Err(error) = fs::write(&self.path, format!("{}\n", at.0)).await {
+            // No finding: the next scrub only comes sooner.
             tracing::warn!(%error, "the time of the scrub was not saved");
         }
     }
@@ -53,6 +54,7 @@ impl ScrubSchedule {
     /// A restart forgets what a scrub has found. A file without a time makes it look again.
     pub(super) async fn on_damage_left(&self) {
         if let Err(error) = fs::write(&self.path, "damage is left\n").await {
+            // Finding: dataFault, until then.
             tracing::warn!(%error, "the next start will not know that a scrub has left damage");
         }
     }

@@ -147,6 +147,7 @@ impl NodeCondition {
         let fault = DataFault::LostByCluster { committed };
         let before = self.state.lock().lost_by_cluster.replace(fault.clone());
         if before.is_none() {
+            // Finding: dataFault.
             tracing::error!(kind = fault.kind(), "{fault}");
         }
     }
@@ -159,6 +160,7 @@ impl NodeCondition {
         let (now, mut state) = (clock::instant(), self.state.lock());
         if state.two_histories(now).is_none() {
             let fault = DataFault::TwoHistories { node };
+            // Finding: dataFault.
             tracing::error!(kind = fault.kind(), "{fault}");
         }
         state.other_history = Some((now, node));
@@ -170,6 +172,7 @@ impl NodeCondition {
         let known = state.past.len();
         state.past.retain(|(_, earlier)| *earlier != fault);
         if state.past.len() == known {
+            // Finding: dataFault.
             tracing::warn!(kind = fault.kind(), "{fault}");
         }
 
@@ -247,6 +250,7 @@ impl NodeCondition {
 
     pub(crate) fn set_out_of_space(&self, is_out: bool) {
         match (self.is_out_of_space.swap(is_out, Ordering::Relaxed), is_out) {
+            // Finding: dataFault.
             (false, true) => tracing::error!("the disks are full; new messages are refused"),
             (true, false) => tracing::info!("the disks have room; new messages are taken again"),
             _ => {}

@@ -129,6 +129,7 @@ impl Checkups {
         let before =
             std::mem::replace(&mut self.condition.state.lock().rows_differ, verdict.clone());
         let Some(fault) = verdict.filter(|fault| before.as_ref() != Some(fault)) else { return };
+        // Finding: dataFault.
         tracing::error!(kind = fault.kind(), "{fault}");
 
         let is_outvoted = matches!(fault, DataFault::RowsDiffer { is_outvoted: true, .. });
@@ -138,6 +139,7 @@ impl Checkups {
             return;
         }
         if self.mark(Marker::Discard).await {
+            // No finding: the node stops.
             tracing::error!("stopping the node; at its next start it takes the rows of the others");
             self.level.failed.send_replace(true);
         }
@@ -150,6 +152,7 @@ impl Checkups {
         let written = written.map_err(std::io::Error::other).flatten();
         written
             .inspect_err(
+                // No finding: the node stops.
                 |error| tracing::error!(%error, ?marker, "the data folder could not be marked"),
             )
             .is_ok()

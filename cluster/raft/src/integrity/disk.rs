@@ -95,6 +95,7 @@ pub(crate) async fn yield_while_sick(
 
         // Once another node leads, raft waits here for a disk that hangs, and never learns of it.
         if leads_a_majority(&raft) {
+            // Finding: dataFault.
             tracing::warn!(kind = fault.kind(), "transferring leadership: {fault}");
             let _nobody_else = members.change(Change::HandOver { from }).await;
             sleep(MAJORITY_WITHIN).await;

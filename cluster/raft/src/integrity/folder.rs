@@ -106,6 +106,7 @@ impl<'a> Parts<'a> {
         let has_entries = log.as_ref().is_ok_and(|log| log.bounds().1.is_some());
         let mended = match damage {
             Some(damage) => {
+                // Finding: dataFault.
                 tracing::warn!(%damage, "row store quarantined");
                 vec![format!("{path} was rebuilt ({})", error_chain(&damage))]
             }
@@ -283,6 +284,7 @@ impl<'a> Parts<'a> {
         } else {
             // A crash can leave it so, but a log that was put back or cut short looks the same.
             if is_behind && !is_restored && self.may_recover()? {
+                // Finding: dataFault, or the node refuses to start.
                 tracing::warn!(path, "the log ends before the rows");
                 Marker::Recovering.write(&self.config.dir)?;
             }
@@ -316,6 +318,7 @@ impl<'a> Parts<'a> {
                 Marker::Recovering.write(&config.dir)?;
             }
         } else if config.accepts_lost_log {
+            // No finding: the operator has asked for it.
             tracing::warn!(what, "going on without the log, as asked");
         } else if self.has_other_voters() || (base.is_none() && tail.is_none()) {
             return Err(StartError::Unmendable { what, remedy: self.last_remedy() });

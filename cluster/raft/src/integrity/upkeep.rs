@@ -129,6 +129,7 @@ impl Upkeep {
         {
             // No snapshot can replace it. The log is marked, so the next start mends it.
             let path = entry.path.display();
+            // No finding: the node stops.
             tracing::error!(%path, "a log entry that is not applied yet is damaged; stopping the node");
             self.failed.send_replace(true);
             return true;
@@ -153,6 +154,7 @@ impl Upkeep {
             && log_bytes >= EARLY_PURGE_BYTES_MIN
             && let Err(error) = self.renew_log().await
         {
+            // Finding: dataFault.
             tracing::warn!(error = error_chain(&error), "the log of a full disk was not purged");
             return false;
         }
@@ -252,6 +254,7 @@ impl Upkeep {
         self.condition.state.lock().unmended.retain(|earlier| !is_of_it(earlier));
 
         if fault.is_critical() {
+            // Finding: dataFault.
             tracing::error!(kind = fault.kind(), "{fault}");
             self.condition.state.lock().unmended.push(fault);
         } else {

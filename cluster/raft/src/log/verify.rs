@@ -86,6 +86,7 @@ impl Log {
         let marked =
             write_durably(&self.shared.dir.join(SUSPECT_FILE), entry.to_string().as_bytes());
         if let Err(error) = marked {
+            // Finding: dataFault.
             tracing::error!(%error, "the damaged log could not be marked");
         }
         error

@@ -86,6 +86,7 @@ impl QueueWorker for WalWriter {
     fn work(mut self, first: Request) -> Option<Self> {
         let (Group { callbacks, closes, .. }, outcome) = self.write_group(first);
         if let Err(error) = outcome {
+            // No finding: the node stops.
             tracing::error!(%error, "write-ahead log write failed; stopping the node");
             self.fail(callbacks, &error);
             return None;
@@ -220,6 +221,7 @@ impl WalWriter {
         drop(index);
 
         if let Some(Err(error)) = summary.map(|summary| summary.write(&full.path)) {
+            // No finding: a start reads the segment instead.
             tracing::warn!(%error, "could not write the summary of a log segment");
         }
         Ok(())
@@ -260,6 +262,7 @@ impl WalWriter {
             // A file that stays is found and removed when the log is next opened.
             let _stays = background::remove_file(&summary::path(&segment.path));
             if let Err(error) = background::remove_file(&segment.path) {
+                // No finding: it only takes space, until the next start.
                 tracing::warn!(%error, path = %segment.path.display(), "could not remove an old log segment");
             }
         }

@@ -461,6 +461,7 @@ fn run_commands<M: StateMachine>(
         let mut skipped =
             parts.level.options.skip_commands.iter().filter(|name| name.index == index);
         if let Some(name) = skipped.find(|name| **name == CommandName::of(index, command)) {
+            // No finding: the operator has asked for it.
             tracing::warn!(command = %name, "skipping a command of the log");
             draft.take(name.skipped_row());
             events.extend(tag.map(unknown));

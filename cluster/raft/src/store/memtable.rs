@@ -79,6 +79,7 @@ fn readable<T>(outcome: Result<T, StoreError>) -> T {
     match outcome {
         Ok(value) => value,
         Err(error) => {
+            // No finding: the node stops.
             tracing::error!(%error, "row store is unreadable; stopping the node");
             resume_unwind(Box::new(Unreadable(error)))
         }

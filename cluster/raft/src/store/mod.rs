@@ -424,11 +424,13 @@ impl Store {
 
     /// Notes that the rows must be rebuilt at the next start.
     fn suspect(&self) {
+        // No finding: the node stops.
         tracing::error!("the row store is damaged; start the node again to rebuild it");
         // Before the failure is known, which ends the process.
         if let Some(dir) = &self.inner.dir
             && let Err(error) = Self::condemn(dir)
         {
+            // No finding: the node stops.
             tracing::error!(%error, "the damaged store could not be marked");
         }
         self.fail();

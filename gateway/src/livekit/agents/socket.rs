@@ -255,6 +255,7 @@ impl WorkerSocket {
                 let now = self.shared.clock.now();
                 let token = livekit::job_token(job, job.running()?, permission, description, now);
                 let token = self.keys.sign(&self.key, &token).inspect_err(|error| {
+                    // No finding: only a bug can cause it, and the request fails.
                     tracing::error!(%error, key = self.key, "the token of a job was not signed");
                 });
                 // Without a URL the agent takes its worker's, which leads through a load balancer.

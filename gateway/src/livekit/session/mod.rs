@@ -335,6 +335,7 @@ impl Session {
     fn sign(&self, token: &Token) -> Option<String> {
         let signed = self.keys.sign(&self.key, token);
         signed
+            // No finding: the key of one session is gone.
             .inspect_err(|error| tracing::error!(%error, key = self.key, "token not refreshed"))
             .ok()
     }

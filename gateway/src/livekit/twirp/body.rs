@@ -82,6 +82,7 @@ impl Form {
     ) -> Result<Response, TwirpError> {
         let json = || {
             serde_json::to_value(message).map_err(|error| {
+                // No finding: only a bug can cause it, and the request fails.
                 tracing::error!(%error, "could not encode a response as JSON");
                 TwirpError::internal()
             })

@@ -416,6 +416,7 @@ fn within(count: usize, what: &str) -> Result<(), TwirpError> {
 
 /// The node answered something else than was asked.
 fn unexpected(answer: &AdminAnswer) -> Outcome {
+    // No finding: only a bug can cause it, and the request fails.
     tracing::error!(?answer, "internal: unexpected response type");
     Err(TwirpError::internal())
 }

@@ -77,6 +77,7 @@ impl Failure {
         match self {
             Self::Ended { .. } => tracing::info!(media_type, "no thumbnail: {self}"),
             Self::Io(_) | Self::Timeout | Self::Invalid => {
+                // No finding: it concerns one file.
                 tracing::warn!(media_type, "no thumbnail: {self}");
             }
         }

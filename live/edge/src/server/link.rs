@@ -89,6 +89,7 @@ impl ServedLink {
                 _ = heartbeats.tick() => self.renew(&mut terms).await?,
                 moderation = moderations.recv() => {
                     if let Err(RecvError::Lagged(missed)) = moderation {
+                        // No finding: the edge links again.
                         tracing::warn!(missed, "a slow edge may have missed disconnections");
                     }
                     // After a lag, the changes that still wait lead to the same bans again.

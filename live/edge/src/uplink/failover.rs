@@ -96,6 +96,7 @@ async fn replace_link(state: &UplinkState, lost: usize, why: &UpstreamError) -> 
         return link;
     }
 
+    // No finding: an edge has its own alert for this.
     tracing::error!("no upstream answers: ending all streams");
     state.registry.set_cut_off(true);
     state.registry.set_remote_streams(BTreeMap::new());

@@ -146,6 +146,7 @@ impl Upstream {
     pub(super) fn drop_connections(&self) {
         match client(IDLE_CONNECTIONS_MAX) {
             Ok(client) => drop(self.pooled.send_replace(client)),
+            // No finding: the next check tries again.
             Err(error) => tracing::warn!(%error, "the connections to an upstream stay in use"),
         }
     }
@@ -159,6 +160,7 @@ impl Upstream {
             _ => error.to_string(),
         };
         if self.fault.lock().replace(fault.clone()).as_ref() != Some(&fault) {
+            // No finding: an edge has its own alert for having none.
             tracing::warn!(upstream = %self.url, fault, "upstream unusable");
         }
     }

@@ -101,6 +101,7 @@ impl Disk {
         if let Some(file) = self.open.as_ref().map(|open| Arc::clone(&open.file)) {
             spawn::blocking(move || {
                 if let Err(error) = file.sync_data() {
+                    // Finding: recordingFailed, by the failure that is reported.
                     tracing::error!(%error, "recording fsync failed");
                 }
             });
@@ -114,6 +115,7 @@ impl Disk {
             Ok(Some(finished)) => open.close(shared, finished),
             Ok(None) => {}
             Err(error) => {
+                // No finding: the next start finishes this file.
                 tracing::error!(%error, "recording left unfinished until the next start");
             }
         }

@@ -96,6 +96,7 @@ impl RecordingsInner {
                 match self.repair(&path, label) {
                     Ok(Some(finished)) => self.deliver(finished, None),
                     Ok(None) => tracing::info!(name, "truncated recording has no media"),
+                    // No finding: it concerns one file.
                     Err(error) => tracing::warn!(name, %error, "recording repair failed"),
                 }
             }

@@ -128,6 +128,7 @@ impl RecordingsInner {
             None => {}
             Some(Ok(())) => self.handed_over.notify_one(),
             Some(Err(error)) => {
+                // No finding: it concerns one file.
                 tracing::warn!(name = note.file.name, %error, "a recording cannot enter the library");
             }
         }

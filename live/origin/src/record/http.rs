@@ -239,6 +239,7 @@ fn known(name: &str) -> Result<(), Error> {
 }
 
 fn unavailable(error: &io::Error) -> Error {
+    // Finding: bucketFailing.
     tracing::warn!(%error, "the bucket of recordings does not answer");
     let detail =
         "the bucket of live.store refuses or does not answer; the node's log says what to change";
@@ -266,6 +267,7 @@ pub(super) fn failed(error: &io::Error) -> Error {
         }
         _ if Bucket::has_caused(error) => unavailable(error),
         _ => {
+            // No finding: the request fails, and its client is told.
             tracing::error!(%error, "recording storage failed");
             Error::new(
                 StatusCode::INTERNAL_SERVER_ERROR,

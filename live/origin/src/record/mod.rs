@@ -330,6 +330,7 @@ impl Recording {
     pub async fn stop(self) {
         drop(self.stop);
         if let Err(error) = self.task.await {
+            // No finding: only a bug can cause it, in one recording.
             tracing::error!(%error, "a recorder failed");
         }
     }

@@ -67,6 +67,7 @@ impl StoreListingCache {
                     let names = found.into_iter().map(|(name, _)| name);
                     answer.names = Arc::new(names.filter(|name| is_meant(name)).collect());
                 }
+                // Finding: bucketFailing.
                 Err(error) => tracing::warn!(prefix, %error, "S3 listing failed"),
             }
             answer.asked = Some((changes, unix_ms()));

@@ -37,6 +37,7 @@ pub(super) async fn run(shared: Weak<RecordingsInner>, store: Bucket) {
                 Ok(there) => on_stored(&shared, &store, name, there),
                 Err(error) => {
                     metrics::counter!("stoa_recording_upload_failures_total").increment(1);
+                    // Finding: bucketFailing.
                     tracing::warn!(name, %error, "S3 upload failed; will retry");
                 }
             }

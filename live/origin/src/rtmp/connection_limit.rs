@@ -44,6 +44,7 @@ impl ConnectionLimit {
             metrics::counter!("stoa_rtmp_address_limited_total").increment(1);
             if !mem::replace(&mut holder.is_logged, true) {
                 let most = self.each_max;
+                // No finding: one client is over its limit.
                 tracing::warn!(%of, most, "an address has as many RTMP connections as live.rtmp_per_address allows; more are closed");
             }
             return None;

@@ -123,6 +123,7 @@ impl WorkerProcess {
             self.written = 0;
         }
         if let Err(error) = worker_protocol::write(message, &mut self.pending) {
+            // No finding: only a bug can cause it.
             tracing::error!(%error, "could not encode a message to a worker");
         }
     }

@@ -184,6 +184,7 @@ where
 
         metrics::counter!("stoa_live_transcoder_frames_dropped_total").increment(1);
         if process.full_since.get_or_insert_with(Instant::now).elapsed() >= HANGS_AFTER {
+            // No finding: the stream's health shows it.
             tracing::warn!("transcoder hangs, and is replaced");
             self.on_failure();
         }

@@ -26,6 +26,7 @@ impl Images {
                     line.send_image(name, file);
                 }
                 Err(error) => {
+                    // No finding: it concerns one egress.
                     tracing::warn!(name, folder = %folder.display(), %error, "could not read an egress image");
                     self.missing.insert(name);
                 }

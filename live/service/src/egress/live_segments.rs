@@ -85,6 +85,7 @@ impl SegmentUploader {
                 && !was_failing
             {
                 metrics::counter!("stoa_recording_upload_failures_total").increment(1);
+                // Finding: bucketFailing.
                 tracing::warn!(egress = %self.egress, %error, "live segments are not stored; will retry");
             }
             was_failing = caught_up.is_err();

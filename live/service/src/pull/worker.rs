@@ -126,6 +126,7 @@ impl PullWorker {
             supervisor.failed(publisher.is_some());
             let mut fault = fetched.err().unwrap_or(PullError::TakenOver).to_string();
             fault.truncate(fault.floor_char_boundary(FAULT_BYTES_MAX));
+            // No finding: the pull shows its fault.
             tracing::warn!(%stream, %source, %fault, "pull failed, will retry");
             state.send_replace(PullState::Failed { reason: fault });
         }

@@ -176,6 +176,7 @@ impl Joins {
         let (mut on_disk, mut missing) = (Vec::new(), None);
         for name in &recordings {
             let place = self.recordings.locate(name).await.map_err(|error| {
+                // No finding: the request fails, and its client is told.
                 tracing::error!(%error, "recording storage failed");
                 Error::Internal
             })?;

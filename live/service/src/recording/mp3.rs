@@ -23,6 +23,7 @@ pub(super) async fn transcode(
         return Ok(());
     }
     let complaint = String::from_utf8_lossy(ended.stderr.trim_ascii());
+    // No finding: it concerns one file.
     tracing::error!(status = %ended.status, %complaint, "an MP3 file could not be made");
     Err(io::Error::other("stoa-mixer could not make the MP3 file"))
 }

@@ -42,6 +42,7 @@ impl TokenRefresher {
             let expires_at_s = (api.clock.now() + REFRESHED_FOR).as_secs();
             let token = self.token.refreshed(&own.permission, &description, expires_at_s);
             let text = self.keys.sign(&self.api_key, &token).unwrap_or_else(|error| {
+                // No finding: the key of one session is gone.
                 tracing::error!(%error, key = self.api_key, "token not refreshed");
                 String::new()
             });

@@ -79,6 +79,7 @@ impl StreamReports {
     pub(crate) async fn stop(&self) {
         self.stop.cancel();
         if timeout(STOP_WITHIN, self.tasks.wait()).await.is_err() {
+            // No finding: the node is stopping.
             tracing::warn!("the last events and viewers of streams did not reach the log");
         }
     }

@@ -125,6 +125,7 @@ impl Inputs {
         if self.failures == FAILURES_MAX || fault.kind == FaultKind::Cancelled {
             return Err(fault);
         }
+        // No finding: the task shows its fault.
         tracing::warn!(target: LOG_TARGET, %fault, "the worker of a live task failed; restarting");
         self.needs_restart.store(self.next.is_none(), Ordering::Relaxed);
         Ok(())

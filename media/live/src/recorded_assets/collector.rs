@@ -99,6 +99,7 @@ impl Collector {
             match self.pieces.add_finished(&handover.file, &path).await {
                 Ok(()) => count("stored", 1),
                 Err(fault) if handover.file.began_at + WAITING_MAX < log.now() => {
+                    // No finding: it concerns one file.
                     tracing::warn!(name = handover.file.name, %fault, "a recording stays out of the library");
                     count("failed", 1);
                 }

@@ -66,6 +66,7 @@ impl Pieces {
         let _placing = self.placing.lock().await;
         let asset = self.add(file, blob, false).await?;
         if let Err(fault) = self.add_reactions(&asset, file).await {
+            // No finding: it concerns one file.
             tracing::warn!(name = file.name, %fault, "a recording's likes and chat are lost");
         }
         Ok(())

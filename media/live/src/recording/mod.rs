@@ -229,6 +229,7 @@ pub(crate) fn recover(node: &Arc<Node>) -> io::Result<()> {
         let (node, path) = (Arc::clone(node), path?);
         spawn::task(async move {
             if let Err(error) = recover_folder(&node, &path).await {
+                // No finding: it concerns one file.
                 tracing::warn!(folder = %path.display(), %error, "a recording cannot be recovered");
             }
         });

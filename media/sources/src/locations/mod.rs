@@ -240,6 +240,7 @@ fn fault(object: &ObjectPath, access: Access, error: &io::Error) -> Fault {
         _ if Bucket::is_refusal(error) => (access.refusal(), "is refused by its bucket"),
         _ => {
             let reason: String = error.to_string().chars().take(REASON_CHARS_MAX).collect();
+            // Finding: bucketFailing. The task of a folder shows its fault.
             tracing::warn!(location = object.location, reason, "a bucket or folder failed");
             (FaultKind::Unreachable, "cannot be reached")
         }

@@ -168,6 +168,7 @@ impl Sender {
         }
         match refusal {
             Refusal::Gone => {
+                // Finding: callbackPaused.
                 tracing::warn!(
                     address,
                     "an after-callback answered 410; paused until it is resumed"
@@ -179,6 +180,7 @@ impl Sender {
                     .await;
             }
             Refusal::Failed(failure) if turn.failures == WARN_AT_FAILURES => {
+                // Finding: callbackFailing.
                 tracing::warn!(address, queue = turn.queue, %failure, "an after-callback keeps failing; retrying");
             }
             Refusal::Failed(_) => {}

@@ -173,6 +173,7 @@ impl Client {
 
         let reach = if self.peer == Peer::Public { Reach::Public } else { Reach::AnyWithProxies };
         let client = GuardedClient::new(builder, reach, 0);
+        // Finding: pushFailing.
         client.inspect_err(|error| tracing::error!(%error, "no HTTP client for push")).ok()
     }
 }

@@ -96,7 +96,8 @@ fn set_conditions(kind: Kind, Report { outcome, service, reason, .. }: &Report) 
             format_args!("The push service {name} refuses the cluster's credentials: {reason}"),
         ),
         Outcome::Later { .. } => {
-            FAILING.occurred(&name, format_args!("The push service {name} keeps failing: {reason}"));
+            FAILING
+                .occurred(&name, format_args!("The push service {name} keeps failing: {reason}"));
         }
         Outcome::Gone { .. } | Outcome::Rejected | Outcome::Skipped => {}
     }
@@ -130,6 +131,7 @@ impl Journal {
         let since = self.alarms.get(&service).map(|alarm| alarm.since);
         if since.is_none() {
             let (kind, host) = (service.0.name(), &service.1);
+            // Finding: pushRefused.
             tracing::warn!(kind, host, cause, "a push service refuses this cluster's credentials");
         }
         let since = since.unwrap_or(*at);

@@ -86,6 +86,7 @@ impl<L: Leased> LeaseKeeper<L> {
         let own = self.own();
         if !self.is_active() {
             if was_active && !own.is_empty() {
+                // Finding: noLeader.
                 tracing::warn!(leases = own.len(), "no leader; stopping this node's jobs");
             }
             return;

@@ -118,6 +118,7 @@ impl JobQueue {
             let policy = JobPolicy { prefer: Some(log.node()), ..job.policy };
             let command = jobs::create::<W::Kind>(&job.id.name, &spec, policy);
             if let Err(error) = log.submit_until_applied::<Jobs>(&command).await {
+                // No finding: they go on running.
                 tracing::error!(kind = self.kind, %error, "jobs stay on this node until it restarts");
                 let local = self.log();
                 self.active.send_replace((local.clone(), Runner::start(&local, worker)));

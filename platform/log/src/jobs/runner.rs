@@ -322,6 +322,7 @@ async fn attempt_and_report(
     attempts_total(kind, outcome).increment(1);
     span.set("stoa.job.outcome", outcome);
     if let AttemptReport::Failed(error) | AttemptReport::Finished(Err(error)) = &report {
+        // No finding: the part that owns the job judges that.
         tracing::warn!(kind, name = job.name, error, "job attempt failed");
         span.fail(outcome);
     }

@@ -138,6 +138,7 @@ impl LogClient {
             })
         }));
         rehearsed.unwrap_or_else(|_| {
+            // No finding: only a bug can cause it, and the request fails.
             tracing::error!(domain = command.first(), "a command panics and was not proposed");
             Err(ErrorCode::Internal.into())
         })

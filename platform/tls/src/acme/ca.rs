@@ -28,6 +28,7 @@ pub(super) async fn account(config: &Config, directory: &str, key: &KeyPair) -> 
     if let Some(contact) = config.contact()
         && let Err(error) = account.update_contacts(&[&contact]).await
     {
+        // No finding: the order goes on without the address.
         tracing::warn!(%error, "the CA did not accept tls.email");
     }
     Ok(account)

@@ -117,6 +117,7 @@ impl Acme {
         let used = all.iter().flat_map(|stored| [stored.key, stored.account]).chain(ordered);
         let used: Vec<_> = used.collect();
         if let Err(error) = self.peers.files.prune(&used, self.log.now()).await {
+            // No finding: the next renewal deletes them.
             tracing::warn!(%error, "unused private keys were not deleted");
         }
         Ok(())

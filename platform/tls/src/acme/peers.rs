@@ -53,6 +53,7 @@ impl Peers {
         }
         let key = self.fetch(id).await?;
         if let Err(error) = self.files.write(&key).await {
+            // No finding: a restart fetches the key again.
             tracing::warn!(error = format!("{error:#}"), "a private key is only in memory");
         }
         Some(key)

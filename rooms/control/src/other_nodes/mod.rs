@@ -174,6 +174,7 @@ impl Control {
         if losses.is_empty() {
             return;
         }
+        // Finding: unreachable.
         tracing::warn!(node = node.0, rooms = losses.len(), "removing participants of a lost node");
         for loss in losses {
             self.submit(&loss, Continuation::None);
@@ -254,6 +255,7 @@ impl Control {
                 data.payload = frame.slice(frame.len() - data.payload.len()..);
                 self.send_here(&data, None);
             }
+            // No finding: it concerns one message.
             Err(error) => tracing::warn!(%error, "malformed frame from another node"),
         }
     }

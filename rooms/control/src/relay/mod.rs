@@ -138,6 +138,7 @@ impl Control {
             }
             changed.push(*node);
             if !is_up && link.stream.is_some() {
+                // Finding: mediaLinkDown.
                 tracing::warn!(node = node.0, addresses = ?link.candidates, "no answer from a node's media ports");
             } else {
                 tracing::info!(node = node.0, is_up, "relay link changed");

@@ -179,6 +179,7 @@ impl Streams {
         sender.send(&[&ours.encode_to_vec()]).await.ok()?;
         let theirs: Hello = receive(node, receiver).await?;
         let Some(version) = ours.common_version(&theirs) else {
+            // Finding: mediaLinkDown.
             tracing::warn!(
                 node = node.0,
                 ours = ours.version,
@@ -203,6 +204,7 @@ impl Streams {
 /// The next message; `None`: the stream is of no more use.
 async fn receive<T: prost::Message + Default>(node: NodeId, from: &mut FrameReceiver) -> Option<T> {
     T::decode(from.receive().await.ok()??)
+        // No finding: it concerns one message.
         .inspect_err(|error| tracing::warn!(node = node.0, %error, "malformed relay message"))
         .ok()
 }

@@ -72,6 +72,7 @@ impl Archive {
 
             if let Some(failure) = failure {
                 metrics::counter!("stoa_event_archive_failures_total").increment(1);
+                // Finding: eventsWaiting.
                 tracing::warn!(failure, "the event archive fails; retrying");
                 return failure;
             }

@@ -105,6 +105,7 @@ enum LoopControl {
 pub(crate) fn run(mut seed: ShardInit) {
     let _alive = Arc::clone(&seed.alive);
     if let Err(error) = seed.udp.watch(seed.poll.registry(), Some(UDP)) {
+        // No finding: the node stops.
         tracing::error!(%error, "the media socket cannot be polled");
         return;
     }

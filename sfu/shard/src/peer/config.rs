@@ -144,6 +144,7 @@ impl ConnectionDefaults {
 
 fn add(rtc: &mut Rtc, candidate: Option<Candidate>, addr: SocketAddr) {
     if candidate.and_then(|candidate| rtc.add_local_candidate(candidate).map(|_| ())).is_none() {
+        // Finding: configuration.
         tracing::warn!(%addr, "an announced address cannot be a candidate");
     }
 }

@@ -41,6 +41,7 @@ pub(crate) struct ShardsAlive {
 impl Drop for ShardsAlive {
     fn drop(&mut self) {
         if let Some(Err(error)) = self.listener.get().map(|waker| waker.wake()) {
+            // No finding: the node is stopping.
             tracing::warn!(%error, "the ICE-TCP listener could not be stopped");
         }
     }

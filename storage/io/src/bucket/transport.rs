@@ -190,6 +190,7 @@ impl Transport {
         for key in &page.skipped_keys {
             let key: String = key.chars().take(KEY_CHARS_MAX).collect();
             if logged_keys.len() < LOGGED_KEYS_MAX && logged_keys.insert(key.clone()) {
+                // No finding: it concerns one object.
                 tracing::warn!(
                     bucket = self.bucket,
                     key,

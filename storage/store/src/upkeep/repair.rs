@@ -262,6 +262,7 @@ pub(super) async fn record_losses(volume: &Volume, lost: &[Object]) -> Result<()
 
         // Every node searches, and the first one's command is enough.
         if volume.record(&object.id).await? == Record::Stored(object.clone()) {
+            // Finding: objectsLost.
             tracing::error!(object = %object.id, "no node has a sound copy of a stored object");
             let lose = objects::ObjectCommand::Lose {
                 object: object.id.clone(),

@@ -201,6 +201,7 @@ async fn run_pass(store: &Store, path: &Path) -> Result<(), NodeError> {
         volume.recheck_damaged_in_bucket().await;
         // The stamp is the file that says which cluster owns the folder.
         if let Err(error) = volume.scrub_stamp().await {
+            // No finding: the next scrub tries again.
             tracing::warn!(folder = ?volume.root(), %error, "the stamp of a folder was not checked");
         }
 

@@ -382,6 +382,7 @@ impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
         if Bucket::is_refusal(&error) {
             metrics::counter!("stoa_recording_upload_failures_total").increment(1);
+            // Finding: bucketFailing.
             tracing::error!(%error, "a bucket refuses an export");
             return Self::Final(ExportFault::Refused);
         }

@@ -124,6 +124,7 @@ impl Recovery<'_> {
             metrics::counter!("stoa_recording_parts_recovered_total").increment(1);
             let name = &part.name;
             let node = part.writer.0;
+            // No finding: it is mended.
             tracing::warn!(name, node, "finished the recording of a node that is gone");
             self.stop_waiting_for_writer(part);
         }

@@ -83,6 +83,7 @@ impl Uploader<'_> {
                 let name = entry.file.name.clone();
                 let Err(error) = self.upload_if_due(entry).await else { continue };
                 metrics::counter!("stoa_recording_upload_failures_total").increment(1);
+                // Finding: bucketFailing.
                 tracing::warn!(name, %error, "S3 upload failed; will retry");
                 failures += 1;
                 if failures == FAILURES_MAX {

@@ -225,6 +225,7 @@ impl DtlsInstance for Handshake {
         if let Some(endpoint) = self.undecided.take().filter(|_| active) {
             match endpoint.start(default_provider(), self.now) {
                 Ok(dtls) => self.dtls = dtls,
+                // No finding: it concerns one peer.
                 Err(error) => tracing::warn!(%error, "cannot start a DTLS client"),
             }
         }
