@@ -134,6 +134,8 @@ pub struct WorkerStats {
     pub inputs: u32,
     /// Packets that were missed and did not come in time, since then.
     pub packets_lost: u32,
+    /// Boxes whose camera has not sent a picture yet.
+    pub blank_tiles: u32,
 }
 
 /// Why a message could not be written or read.

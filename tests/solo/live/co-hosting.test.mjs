@@ -143,10 +143,12 @@ scenario(
     await Promise.all([viewer.shows("red"), target.shows("red")]);
 
     const egress = `/v1/rooms/${room}/egress`;
-    const spec = { stream: show, video: VIDEO, recording: {} };
+    const spec = { stream: show, video: VIDEO };
     assert.equal((await ask(node, "POST", egress, spec, { room, roomRecord: true })).body.name, "StreamBusy");
     await library.ask("POST", `/v1/rooms/${room}/ingress`, { stream: show, identity: "host" });
-    await library.ask("POST", egress, spec);
+    const { video } = await library.ask("POST", egress, { stream: show, recording: {} });
+    const { session } = await library.ask("GET", `/v1/streams/${show}`);
+    assert.deepEqual([video.width, video.height], [session.video.width, session.video.height]);
     await shows(flv, "red", "blue");
     assert.equal((await ask(node, "POST", of("pass"), { name: "Eve" })).body.room, `stoa.stream.${show}`);
 

@@ -215,7 +215,7 @@ impl Switcher {
         let Some(start) = self.feed_mut(input).take_start() else { return };
 
         let configs = self.adopt_configs(input);
-        let offset = self.timeline.offset(&start.key_frame, start.arrived_at);
+        let offset = self.timeline.offset(&start.key_frame, start.arrived_at, configs == self.sent);
         self.begin(Source::Input(input), configs, offset);
         self.air = Air::Input(input, offset);
         for frame in [start.key_frame].into_iter().chain(start.rest) {
@@ -318,7 +318,7 @@ impl Switcher {
         let mut player = SlatePlayer::new(slate, now);
         let Some(key_frame) = player.poll_frame(now) else { return };
 
-        let offset = self.timeline.offset(&key_frame, now);
+        let offset = self.timeline.offset(&key_frame, now, configs == self.sent);
         self.begin(Source::Slate, configs, offset);
         self.air = Air::Slate(player, offset, since);
         self.send_frame(now, offset, key_frame);

@@ -385,7 +385,7 @@ fn slides_in_a_rerun_stay_on_air_and_its_codec_does_not_refuse_the_backup() {
 
 #[test]
 fn what_follows_a_call_or_a_rerun_depends_on_how_the_encoder_went() {
-    let slate = Output::Switch { source: Source::Slate, splice: Some(Duration::from_secs(1)) };
+    let slate = Output::Switch { source: Source::Slate, splice: Some(Duration::from_millis(40)) };
     for (input, encoder, next) in [
         (Input::Egress, Link::Stopped, (13_000, Output::Interrupted)),
         (Input::Rerun, Link::Stopped, (13_000, Output::Ended)),
@@ -460,10 +460,16 @@ fn check_stream(outputs: &[(u64, Output)]) {
     let mut offset_us = None;
     let mut is_slate = false;
     let mut switch_count = 0;
+    // The time of the latest frame, and how long viewers have waited for sources that differ.
+    let (mut frame_at_ms, mut closed_ms) = (0, 0);
 
     for (at_ms, output) in outputs {
         let frame = match output {
-            Output::Switch { source, .. } => {
+            Output::Switch { source, splice } => {
+                if let Some(gap) = splice {
+                    assert!(gap.as_millis() <= 400, "a hole of {gap:?} at {at_ms} ms");
+                    closed_ms += at_ms - frame_at_ms;
+                }
                 shown_before_switch = shown;
                 offset_us = None;
                 is_slate = *source == Source::Slate;
@@ -491,7 +497,8 @@ fn check_stream(outputs: &[(u64, Output)]) {
 
         // A switch may cost what B-frames and early audio were ahead, and nothing else adds up.
         assert!(frame.dts.as_ms() <= at_ms + switch_count * 400, "ahead at {at_ms} ms");
-        assert!(frame.dts.as_ms() + 1_500 >= *at_ms, "behind at {at_ms} ms");
+        assert!(frame.dts.as_ms() + closed_ms + 1_500 >= *at_ms, "behind at {at_ms} ms");
+        frame_at_ms = *at_ms;
     }
 }
 

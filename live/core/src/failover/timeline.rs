@@ -2,6 +2,7 @@
 //!
 //! Audio and video of a source are moved by the same offset, so no switch changes their sync. As
 //! much of the timeline passes between two sources as time did, so viewers keep their latency.
+//! Only where the configuration changes is the gap closed: mpegts.js stops for good at such a hole.
 
 use std::time::Duration;
 
@@ -38,10 +39,11 @@ impl Timeline {
         Self { decoded: Time(0), shown: Time(0), sent_at: Some(sent_at) }
     }
 
-    /// The offset of a source whose first frame, `start`, arrived at that time.
-    pub(super) fn offset(&self, start: &Frame, arrived_at: Instant) -> Offset {
+    /// The offset of a source whose first frame, `start`, arrived at that time. `is_alike`: it has
+    /// the configurations of the source before it.
+    pub(super) fn offset(&self, start: &Frame, arrived_at: Instant, is_alike: bool) -> Offset {
         let ours = self.sent_at.map_or(Time(0), |sent_at| {
-            let gap = arrived_at.since(sent_at).max(GAP_MIN);
+            let gap = if is_alike { arrived_at.since(sent_at).max(GAP_MIN) } else { GAP_MIN };
             let by_clock = self.decoded.0.saturating_add(micros(gap));
             // With B-frames, the old source is still being shown after its last frame is decoded.
             let shown_next = self.shown.0.saturating_add(micros(GAP_MIN));

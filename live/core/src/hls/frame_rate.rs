@@ -2,6 +2,7 @@
 
 use proto::media::MediaKind;
 
+use super::STEP_US_MAX;
 use crate::media::{Frame, Time};
 
 /// How often frames come.
@@ -46,6 +47,14 @@ impl FrameRate {
             beat.us = frame.dts.since(before);
         }
         beat.at = Some(frame.dts);
+    }
+
+    /// Whether frames will come often enough for parts from `now` on. The gaps of the last segment
+    /// predict that, but not one after which audio flows again, as at a change of input: hls.js
+    /// loses its place in a segment without parts.
+    pub(super) fn suits_parts(&self, now: Time) -> bool {
+        let is_recent = self.audio.at.is_some_and(|at| now.since(at) <= STEP_US_MAX);
+        self.step_us <= STEP_US_MAX || (is_recent && self.audio.us <= STEP_US_MAX)
     }
 
     /// When the latest frames end, most likely.

@@ -16,7 +16,7 @@
 //!   ends at any frame, about 0.45 s beyond the target duration (the first segment: at
 //!   [`Settings::segment_max`]), or once it has a quarter of [`Settings::bytes_max`].
 //! - A part ends before it would outgrow [`PART_US`], 350 ms. If a segment had frames more than
-//!   [`STEP_US_MAX`] apart, the next one offers no parts.
+//!   [`STEP_US_MAX`] apart, the next one offers no parts, unless audio comes more often by then.
 //! - When the tracks change or the stream starts over, the segment ends at once, and the next
 //!   follows a discontinuity.
 //!
@@ -412,10 +412,9 @@ impl Segmenter {
             dated,
             init,
             parts: Vec::new(),
-            // The previous segment's gaps between frames predict this one's. The first segment is
-            // judged when it closes.
+            // The first segment is judged when it closes.
             offers_parts: self.has_parts.unwrap_or(true)
-                && (self.segments.is_empty() || self.rate.step_us <= STEP_US_MAX),
+                && (self.segments.is_empty() || self.rate.suits_parts(frame.dts)),
             bytes: Bytes::new(),
         });
 

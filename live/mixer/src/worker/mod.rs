@@ -219,6 +219,9 @@ impl Worker {
             self.next.stats = now + STATS_INTERVAL;
             let inputs = self.cameras.len() + self.listener.microphones();
             self.stats.inputs = u32::try_from(inputs).unwrap_or(u32::MAX);
+            let shown = self.scene.tiles.iter().filter_map(|tile| self.cameras.get(&tile.track?));
+            let blank = shown.filter(|camera| camera.latest_frame().is_none()).count();
+            self.stats.blank_tiles = u32::try_from(blank).unwrap_or(u32::MAX);
             self.out.try_send(FromMixer::Stats(std::mem::take(&mut self.stats)));
         }
         Ok(())

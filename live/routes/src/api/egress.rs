@@ -20,7 +20,7 @@ use state_machine::{
     application_table::ApplicationTable,
     egress::{Egresses, KEPT_OF_MEETING_MAX},
 };
-use state_streams::stream_sessions::{self, Session, SessionState};
+use state_streams::stream_sessions::{self, Session, SessionState, Video};
 
 use super::{
     LiveApi,
@@ -144,10 +144,7 @@ impl LiveApi {
         stream: &StreamName,
         may_join: bool,
     ) -> Result<bool, Error> {
-        let name = stream.clone();
-        let session = self.log.read(move |rows| stream_sessions::session(rows, name.as_str()));
-        let is_open = |session: &Session| !matches!(session.state, SessionState::Ended { .. });
-        let session = session.await?.filter(is_open);
+        let session = self.open_session(stream.as_str()).await?;
 
         // A session hears of its beginning and its end a moment after the nodes do.
         let origin = self.config.origin.as_ref();
@@ -168,6 +165,18 @@ impl LiveApi {
         }
         let message = format!("stream: {stream} is live, by {protocol}; use another name");
         Err(NodeError::new(ErrorCode::StreamBusy, message).into())
+    }
+
+    /// The video that a show sends now, if an egress could join it.
+    pub(crate) async fn video_of_show(&self, stream: &str) -> Result<Option<Video>, Error> {
+        let show = self.open_session(stream).await?.filter(|it| it.feed.takes_inputs());
+        Ok(show.and_then(|it| it.feed.video).filter(|video| video.width > 0))
+    }
+
+    async fn open_session(&self, stream: &str) -> Result<Option<Session>, Error> {
+        let name = stream.to_owned();
+        let session = self.log.read(move |rows| stream_sessions::session(rows, &name)).await?;
+        Ok(session.filter(|it| !matches!(it.state, SessionState::Ended { .. })))
     }
 
     /// Refuses the name of another room's egress that has ended. Its audience still has the URLs.

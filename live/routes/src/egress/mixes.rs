@@ -72,7 +72,7 @@ async fn set(
         ..egress.spec.clone()
     });
     let output = output.unwrap_or_default();
-    let mut spec = Box::new(read_output(&api, &request.fields, &output, present).await?);
+    let mut spec = Box::new(read_output(&api, &stream, &request.fields, &output, present).await?);
 
     let input =
         |given: pb::StreamMixInputSpec| MixInput { stream: given.stream.into(), name: given.name };
@@ -115,6 +115,7 @@ async fn end(
 /// The spec of the egress: the present one or the defaults, and what `output` says.
 async fn read_output(
     api: &LiveApi,
+    stream: &StreamName,
     body: &Map<String, Value>,
     given: &pb::BypassSpec,
     present: Option<EgressSpec>,
@@ -136,11 +137,10 @@ async fn read_output(
         return Err(NodeError::new(ErrorCode::MalformedRequest, message).into());
     }
 
-    let mut spec = present.unwrap_or_else(|| {
-        let mut spec = EgressSpec::default();
-        spec::begin(&mut spec, given);
-        spec
-    });
+    let mut spec = match present {
+        Some(spec) => spec,
+        None => spec::defaults(given, api.video_of_show(stream.as_str()).await?.as_ref()),
+    };
     spec::apply(&mut spec, given, &fields)?;
     images::check(&api.config.images, given).await?;
     Ok(spec)

@@ -159,9 +159,12 @@ async fn start(
     {
         return Ok(Created(Reply::encoded(respond(Ok(answer)))));
     }
-    let mut spec = EgressSpec::default();
     let given = read_spec(&mut request)?;
-    spec::begin(&mut spec, &given);
+    let show = match &given.stream {
+        Some(stream) => api.video_of_show(stream).await?,
+        None => None,
+    };
+    let mut spec = spec::defaults(&given, show.as_ref());
     spec::apply(&mut spec, &given, &request.fields)?;
     images::check(&api.config.images, &given).await?;
     // The same key makes the same egress, whichever node is asked.

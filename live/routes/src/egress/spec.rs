@@ -16,16 +16,29 @@ use proto::{
 use rooms_signal::streams::{Pull, PullState};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+use state_streams::stream_sessions::Video;
 
 use super::{images, recording};
 use crate::api::egress::PlaybackUrls;
 
 /// Targets that do not answer are tried again this often.
 const RETRY_EVERY: Duration = Duration::from_secs(30);
+/// The sides that a mix can have, in pixels.
+const SIDE_MIN: u16 = 64;
+const SIDE_MAX: u32 = 1_920;
 
-/// Sets the defaults of a new egress.
-pub(super) fn begin(spec: &mut EgressSpec, given: &pb::BypassSpec) {
-    spec.video = (!given.audio_only.unwrap_or_default()).then(VideoSpec::default);
+/// The defaults of a new egress. One that joins a show has the size of its picture, or the viewers
+/// of an upright show would get a wide one.
+pub(super) fn defaults(given: &pb::BypassSpec, show: Option<&Video>) -> EgressSpec {
+    let mut video = VideoSpec::default();
+    if let Some(&Video { width, height, .. }) = show {
+        let longer = width.max(height).max(SIDE_MAX);
+        let fitted = |side| u64::from(side) * u64::from(SIDE_MAX) / u64::from(longer);
+        [video.width, video.height] =
+            [width, height].map(|side| u16::try_from(fitted(side) & !1).unwrap_or(0).max(SIDE_MIN));
+    }
+    let video = (!given.audio_only.unwrap_or_default()).then_some(video);
+    EgressSpec { video, ..EgressSpec::default() }
 }
 
 /// Applies the given fields to a spec. `fields` distinguishes an empty list from an absent one.

@@ -8,7 +8,8 @@
 //! Codemap: `assignment` which egresses run here; `task` one egress from start to end;
 //! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
 //! `images` logos and backgrounds; `pushes` push targets; `recording`; `scene` the tracks that an
-//! egress takes; `image_export` screenshots for a bucket, and `live_segments` segments.
+//! egress takes; `rehearsal` when it goes on air in a show; `image_export` screenshots for a
+//! bucket, and `live_segments` segments.
 
 mod assignment;
 mod image_export;
@@ -17,6 +18,7 @@ mod live_segments;
 mod passthrough;
 mod pushes;
 mod recording;
+mod rehearsal;
 mod scene;
 mod task;
 #[cfg(test)]

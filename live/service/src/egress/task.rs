@@ -25,7 +25,7 @@ use tokio::{
 
 use super::{
     EgressContext, assignment::AssignedEgresses, images::Images, pushes::Pushes,
-    recording::EgressRecording, worker_link::WorkerLink,
+    recording::EgressRecording, rehearsal::Rehearsal, worker_link::WorkerLink,
 };
 
 /// Bursts of packets that may wait for a task.
@@ -56,6 +56,7 @@ pub(super) struct EgressTask {
     pushes: Pushes,
     kept: EgressRecording,
     images: Images,
+    rehearsal: Rehearsal,
 }
 
 /// How a worker's life ended.
@@ -84,6 +85,7 @@ impl EgressTask {
             pushes,
             kept,
             images: Images::default(),
+            rehearsal: Rehearsal::Over,
         }
     }
 
@@ -174,6 +176,7 @@ impl EgressTask {
             }
         };
         self.specify(&mut line, egress).await;
+        self.rehearsal = Rehearsal::of(&egress.spec);
         let tap = self.shared.tap();
         let (scene_out, scene) = watch::channel(Scene::default());
         let (packets_out, packets) = mpsc::channel(BURSTS_MAX);
@@ -255,6 +258,7 @@ live_origin::failures::MIXER_FAILING.occurred("version", format_args!("stoa-mixe
             });
             match message.ok()? {
                 None => return Some(is_live),
+                Some(FromMixer::Unit(unit)) if !self.rehearsal.admits(&unit) => is_live = true,
                 Some(FromMixer::Unit(unit)) => {
                     if !publisher.push(unit) {
                         let eviction = publisher.eviction();
@@ -273,6 +277,7 @@ live_origin::failures::MIXER_FAILING.occurred("version", format_args!("stoa-mixe
                     self.request(TapRequest::View { tap, track, quality_max }).await;
                 }
                 Some(FromMixer::Stats(stats)) => {
+                    self.rehearsal.handle_stats(&stats);
                     metrics::counter!("stoa_egress_worker_frames_total")
                         .increment(stats.frames.into());
                     metrics::counter!("stoa_egress_worker_frames_late_total")

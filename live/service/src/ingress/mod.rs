@@ -60,11 +60,16 @@ impl IngressContext {
     fn would_feed_back(&self, plan: &IngressTarget) -> bool {
         let state = self.log.state();
         let mut of_room = state.egresses.of_room(&plan.guest.room);
-        // Until its next key frame, the encoder still publishes under the stream's name.
+        // Until its next key frame, the encoder still publishes under the stream's name. The ingress
+        // follows it at once, and so is back in the room before the call is on air.
         let is_encoder = |source| source != PublisherSource::EGRESS;
+        let is_staying = self.registry.source_of(&plan.stream).is_some_and(is_encoder)
+            && !self
+                .registry
+                .is_published_anywhere(&Input::Primary.of_stream(plan.stream.as_str()));
         of_room.any(|egress| egress.joins(&egress.stream))
             && state.egresses.egresses().any(|egress| egress.joins(&plan.stream))
-            && !self.registry.source_of(&plan.stream).is_some_and(is_encoder)
+            && !is_staying
     }
 }
 

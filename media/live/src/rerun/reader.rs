@@ -3,7 +3,10 @@
 use std::{collections::VecDeque, mem, ops::Range, time::Duration};
 
 use bytes::Bytes;
-use live_core::media::{Time, Unit};
+use live_core::{
+    media::{Time, Unit},
+    silence::SilenceFiller,
+};
 use media_api::Scope;
 use media_library::{Library, StoredFile, blobs::Blobs};
 use media_model::{Fault, FaultKind, asset::FileRole};
@@ -89,6 +92,8 @@ impl RerunReader<'_> {
         let blobs = self.library.blobs();
         let mut file = BlobWindows { blobs, blob: &stored.blob, windows: VecDeque::new() };
         let mut demuxer = Demuxer::open_at(stored.file.bytes, from);
+        // Players stop when a stream loses its audio.
+        let mut silence = SilenceFiller::default();
 
         for batch in 1_usize.. {
             let mut units = Vec::new();
@@ -102,7 +107,9 @@ impl RerunReader<'_> {
                 let fed = demuxer.feed(bytes, &mut units);
                 fed.map_err(|error| Fault::new(FaultKind::Unsupported, error))?;
             }
-            self.send(RerunPiece::Units(units)).await;
+            let mut filled = Vec::with_capacity(units.len());
+            silence.fill(&units, &mut filled);
+            self.send(RerunPiece::Units(filled)).await;
 
             if demuxer.wanted().is_none() {
                 break;

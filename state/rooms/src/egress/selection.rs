@@ -50,7 +50,9 @@ impl Egresses {
 /// Why a running egress cannot go on, if it cannot.
 fn loss(egress: &Egress, rooms: &Rooms) -> Option<EndReason> {
     let room = &egress.room;
-    if egress.spec.ends_with_room() && rooms.room(room).is_none() {
+    // While an egress waited for its room to open again, it would cover its show's encoder.
+    let needs_room = egress.spec.ends_with_room() || egress.spec.joins_show;
+    if needs_room && rooms.room(room).is_none() {
         return Some(EndReason::RoomClosed);
     }
 

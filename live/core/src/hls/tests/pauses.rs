@@ -163,6 +163,13 @@ fn video_that_always_pauses_is_repeated_only_until_that_is_known() {
 }
 
 #[test]
+fn one_gap_of_both_tracks_takes_no_segments_parts() {
+    let units = without(stream(12, 50), MediaKind::Video, 3_800..4_000);
+    let segmenter = segment(without(units, MediaKind::Audio, 3_800..4_000));
+    assert!(segmenter.segments.iter().all(|segment| segment.offers_parts));
+}
+
+#[test]
 fn repeats_do_not_run_far_ahead_of_the_clock() {
     let window = std::time::Duration::from_secs(120);
     let mut segmenter = Segmenter::new(Settings { window, ..Settings::default() }, WALL_MS);

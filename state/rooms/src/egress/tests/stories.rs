@@ -103,6 +103,16 @@ fn an_egress_outlives_its_room_by_a_minute() {
 }
 
 #[test]
+fn an_egress_that_has_joined_a_show_ends_with_its_room() {
+    let mut house = TestState::new();
+    let mut joining = start("hall", "s");
+    joining.spec.joins_show = true;
+    house.start(0, "MX_1", joining).unwrap();
+    house.room(SECOND, RoomAction::Close);
+    assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
+}
+
+#[test]
 fn of_two_nodes_that_claim_an_egress_the_first_gets_it() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
