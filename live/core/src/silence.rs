@@ -23,7 +23,7 @@ const AUDIO_AWAITED_US: u64 = 5_000_000;
 /// each frame as the shortest that AAC has.
 const AHEAD_MS_MAX: u64 = 30_000;
 const FRAME_MS_MIN: u64 = 10;
-/// Players pass over a shorter hole in the audio.
+/// A shorter hole in the audio is filled as its fragment is written.
 const HOLE_US_MIN: u64 = 500_000;
 /// Most silence in front of one video frame, in microseconds. What is longer stays a gap.
 const FILLED_US_MAX: u64 = 10_000_000;
@@ -232,7 +232,7 @@ fn next_frame(at: Time, rate_hz: u32) -> Time {
 }
 
 /// `None`: no silent frame is known for such audio.
-fn silent_frame(config: &AudioConfig) -> Option<&'static [u8]> {
+pub(crate) fn silent_frame(config: &AudioConfig) -> Option<&'static [u8]> {
     let specific = AudioSpecificConfig::read(&config.record)?;
     let is_plain = config.codec == AudioCodec::Aac
         && (specific.object_type, specific.frame_samples) == (aac::LC, FRAME_SAMPLES)

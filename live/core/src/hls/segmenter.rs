@@ -280,6 +280,9 @@ impl Segmenter {
 
     /// Starts over with these tracks, after a discontinuity unless there is no segment yet.
     fn begin_tracks(&mut self, tracks: Tracks) {
+        if let Some(fragmenter) = self.muxer.fragmenter.as_mut().filter(|_| self.open.is_some()) {
+            fragmenter.pad_audio(self.rate.video.next().unwrap_or_default());
+        }
         self.close_segment(None);
         self.discontinuity = !self.segments.is_empty();
         (self.anchor, self.rate) = (None, FrameRate::default());
@@ -289,7 +292,7 @@ impl Segmenter {
         }
 
         // Times are those of the stream: segments follow each other on one timeline.
-        self.muxer.fragmenter = Some(Fragmenter::new(&tracks, Time(0)));
+        self.muxer.fragmenter = Some(Fragmenter::for_segments(&tracks, self.discontinuity));
         if self.muxer.init.as_ref().is_none_or(|init| init.tracks != tracks) {
             self.write_init_segment(tracks);
         }

@@ -49,6 +49,11 @@ impl AudioTiming {
         self.next = None;
     }
 
+    /// The tick at which the latest packet ends.
+    pub(super) const fn next(&self) -> Option<u64> {
+        self.next
+    }
+
     /// Ticks a packet lasts.
     pub(super) fn length(&self, packet: &[u8]) -> u64 {
         match self.length {

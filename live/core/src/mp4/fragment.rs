@@ -10,7 +10,10 @@ use super::{
     audio_timing::{AudioTiming, clock_hz},
     gaps, write_box, write_u32s,
 };
-use crate::media::{Frame, Time};
+use crate::{
+    media::{Frame, Time},
+    silence::silent_frame,
+};
 
 /// Sample flags (ISO/IEC 14496-12 8.8.3.1): depends on no other sample.
 const FLAGS_SYNC: u32 = 0x0200_0000;
@@ -51,6 +54,11 @@ pub struct Fragmenter {
     last_video: Option<(u64, u64)>,
     /// What is left out before the open fragment.
     gap_ms: Option<u64>,
+    /// The packet that fills short holes in the audio; `None`: they stay.
+    silence: Option<&'static [u8]>,
+    /// Whether the audio must begin with the first picture, and when that was.
+    is_continuation: bool,
+    first_picture: Option<Time>,
 }
 
 /// The samples of one track in the open fragment.
@@ -90,6 +98,26 @@ impl Fragmenter {
                 .map(|audio| (AudioTiming::new(audio), clock_hz(audio))),
             last_video: None,
             gap_ms: None,
+            silence: None,
+            is_continuation: false,
+            first_picture: None,
+        }
+    }
+
+    /// For segments, whose audio gets silence in holes of up to a second. At a hole of two packets,
+    /// browsers drop the video up to its next key frame (MSE, coded frame processing, step 1.6).
+    /// `is_continuation`: players put them behind earlier segments.
+    pub(crate) fn for_segments(tracks: &Tracks, is_continuation: bool) -> Self {
+        let silence = tracks.audio.as_deref().and_then(silent_frame);
+        Self { silence, is_continuation, ..Self::new(tracks, Time(0)) }
+    }
+
+    /// Lets the audio last until a time, at which players put what follows.
+    pub(crate) fn pad_audio(&mut self, until: Time) {
+        let Some((clock, hz)) = self.audio_part else { return };
+        if let Some(next) = clock.next() {
+            let hole = self.ticks(until, hz).saturating_sub(next);
+            self.push_silence(next, hole.div_ceil(clock.length(&[])));
         }
     }
 
@@ -155,6 +183,7 @@ impl Fragmenter {
     }
 
     fn push_video(&mut self, frame: &Frame) {
+        self.first_picture.get_or_insert(frame.dts);
         let at = self.ticks(frame.dts, VIDEO_HZ);
         let (begins, lasts) = match self.last_video {
             // No two frames at the same time.
@@ -170,15 +199,35 @@ impl Fragmenter {
     }
 
     fn push_audio(&mut self, frame: &Frame) {
-        let Some(at) = self.audio_part.as_ref().map(|(_, hz)| self.ticks(frame.pts, *hz)) else {
-            return;
-        };
+        let Some((clock, hz)) = self.audio_part else { return };
+        let (at, length) = (self.ticks(frame.pts, hz), clock.length(&frame.data));
+        if let Some(next) = clock.next() {
+            self.push_silence(next, (at + length / 4).saturating_sub(next) / length);
+        } else if let Some(first) = self.first_picture.filter(|_| self.is_continuation) {
+            let packets = at.saturating_sub(self.ticks(first, hz)) / length;
+            self.push_silence(at - packets * length, packets);
+        }
+        self.push_packet(at, frame.data.clone());
+    }
+
+    /// Adds so many silent packets from a tick on, unless they would last longer than a second.
+    fn push_silence(&mut self, from: u64, packets: u64) {
+        let Some((silence, (clock, hz))) = self.silence.zip(self.audio_part) else { return };
+        let length = clock.length(silence);
+        if packets <= u64::from(hz) / length {
+            for packet in 0..packets {
+                self.push_packet(from + packet * length, Bytes::from_static(silence));
+            }
+        }
+    }
+
+    fn push_packet(&mut self, at: u64, data: Bytes) {
         let Some((clock, _)) = &mut self.audio_part else { return };
-        let (begins, lasts) = clock.place(at, &frame.data);
+        let (begins, lasts) = clock.place(at, &data);
         self.audio.end_last(begins);
-        let size = frame.data.len();
-        let sample = Sample { begins, lasts, composition_offset: 0, size, keyframe: true };
-        self.audio.push(sample, frame.data.clone());
+        let size = data.len();
+        self.audio
+            .push(Sample { begins, lasts, composition_offset: 0, size, keyframe: true }, data);
     }
 
     fn write(&self) -> Bytes {

@@ -170,6 +170,21 @@ fn one_gap_of_both_tracks_takes_no_segments_parts() {
 }
 
 #[test]
+fn short_holes_in_the_audio_are_filled_also_around_a_discontinuity() {
+    let samples = |units| {
+        let (segmenter, mut watcher) = (segment(units), Watcher::default());
+        watcher.check(&segmenter);
+        watcher.samples(&segmenter)
+    };
+    let whole = samples(stream(12, 50));
+    assert_eq!(samples(without(stream(12, 50), MediaKind::Audio, 4_900..5_100)), whole);
+
+    let mut units = without(stream(12, 50), MediaKind::Audio, 5_900..6_150);
+    announce(&mut units, 6_000, &[Unit::Video(video_config(640)), Unit::Audio(audio_config())]);
+    assert_eq!(samples(units), whole);
+}
+
+#[test]
 fn repeats_do_not_run_far_ahead_of_the_clock() {
     let window = std::time::Duration::from_secs(120);
     let mut segmenter = Segmenter::new(Settings { window, ..Settings::default() }, WALL_MS);

@@ -24,6 +24,8 @@ const OUT_OF_SYNC_US_MAX: i64 = 80_000;
 const JUMP_GAP_US_MAX: i64 = 1_700_000;
 /// A longer pause of the video makes HLS repeat a key frame, in microseconds.
 const HLS_PAUSE_US_MAX: u64 = 4_000_000;
+/// Every packet of the clips' noise is larger.
+const SILENCE_BYTES_MAX: u32 = 6;
 
 /// A picture or a packet of audio, by its size and checksum.
 pub(super) type FrameKey = (u32, u32);
@@ -116,7 +118,8 @@ pub(super) fn check_frames(
     let mut missing = sent.clone();
     for listing in listings {
         let mut shifts = Vec::new();
-        for (key, at) in listing {
+        // HLS fills holes with silence.
+        for (key, at) in listing.iter().filter(|((bytes, _), _)| *bytes > SILENCE_BYTES_MAX) {
             let Some(frame) = missing.remove(key) else {
                 return Err(format!("the frame {key:?} at {at} us was not sent, or came twice"));
             };
