@@ -96,10 +96,6 @@ impl Origin for Streams {
         })
     }
 
-    fn is_switched(&self, stream: &StreamName) -> bool {
-        self.registry.is_switched(stream)
-    }
-
     fn may_own(&self, stream: &StreamName, client: &StreamClient<'_>) -> bool {
         self.registry.may_own(&visit(Protocol::Whip, stream, client))
     }

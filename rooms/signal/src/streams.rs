@@ -58,11 +58,6 @@ pub trait Origin: Playback {
         Box::pin(async { admitted.ok_or_else(|| ErrorCode::StreamDenied.into()) })
     }
 
-    /// Whether a stream has a failover, or an input that is published on some node.
-    fn is_switched(&self, _stream: &StreamName) -> bool {
-        false
-    }
-
     /// Whether a client may use a name as its own, to publish and to play: it has the name's push
     /// signature, or both are open.
     fn may_own(&self, stream: &StreamName, client: &StreamClient<'_>) -> bool;

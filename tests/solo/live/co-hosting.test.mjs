@@ -146,7 +146,7 @@ scenario(
     const spec = { stream: show, video: VIDEO };
     assert.equal((await ask(node, "POST", egress, spec, { room, roomRecord: true })).body.name, "StreamBusy");
     await library.ask("POST", `/v1/rooms/${room}/ingress`, { stream: show, identity: "host" });
-    const { video } = await library.ask("POST", egress, { stream: show, recording: {} });
+    const { video } = (await library.ask("POST", egress, { stream: show, recording: {} })).spec;
     const { session } = await library.ask("GET", `/v1/streams/${show}`);
     assert.deepEqual([video.width, video.height], [session.video.width, session.video.height]);
     await shows(flv, "red", "blue");

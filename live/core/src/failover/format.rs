@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use crate::{
     aspect::PixelAspect,
     media::{AudioCodec, AudioConfig, Unit, VideoCodec, VideoConfig},
-    mp4::Tracks,
 };
 
 /// The end of an AudioSpecificConfig that says what its absence says too: there is no SBR (ISO/IEC
@@ -93,12 +92,6 @@ impl Configs {
         if self.audio.as_deref().map(meaning) == other.audio.as_deref().map(meaning) {
             self.audio.clone_from(&other.audio);
         }
-    }
-
-    /// Whether outputs need no new file and no discontinuity for a source that is coded as `next`.
-    pub(super) fn can_go_on_with(&self, next: &Self) -> bool {
-        let tracks = |Self { video, audio }| Tracks { video, audio };
-        tracks(self.clone()).can_go_on_with(&tracks(next.clone()))
     }
 
     pub(super) fn units(&self) -> impl Iterator<Item = Unit> + use<> {

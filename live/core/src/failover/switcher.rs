@@ -347,9 +347,7 @@ impl Switcher {
         let is_spliced = match self.air {
             Air::Off => false,
             Air::Slate(..) => true,
-            Air::Input(..) | Air::Detached(_) => {
-                source == Source::Slate || !self.sent.can_go_on_with(&configs)
-            }
+            Air::Input(..) | Air::Detached(_) => source == Source::Slate || configs != self.sent,
         };
         let splice = is_spliced.then(|| self.timeline.gap_before(offset));
         self.out.push_back(Output::Switch { source, splice });

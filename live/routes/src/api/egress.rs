@@ -144,24 +144,23 @@ impl LiveApi {
         stream: &StreamName,
         may_join: bool,
     ) -> Result<bool, Error> {
-        let session = self.open_session(stream.as_str()).await?;
-
-        // A session hears of its beginning and its end a moment after the nodes do.
-        let origin = self.config.origin.as_ref();
-        let mut streams = origin.iter().flat_map(|origin| origin.streams());
-        let is_published = streams.any(|known| known.live && known.name == *stream);
-        let is_show = session.as_ref().map_or(is_published, |it| it.feed.takes_inputs())
-            || origin.is_some_and(|origin| origin.is_switched(stream));
-        if may_join && is_show && self.log.level().has(Rule::StreamInputs) {
+        let Some(Session { state, feed, .. }) = self.open_session(stream.as_str()).await? else {
+            return Ok(false);
+        };
+        if may_join && feed.takes_inputs() && self.log.level().has(Rule::StreamInputs) {
             return Ok(true);
         }
 
-        let Some(Session { state, feed, .. }) = session else { return Ok(false) };
         // A switched show stays its back end's while it is between two sources.
         let protocol = feed.source.as_ref().map_or("its failover", |source| &source.protocol);
-        let is_live = state == SessionState::Live && is_published;
-        if feed.input.is_none() && (!is_live || protocol == "egress") {
-            return Ok(false);
+        if feed.input.is_none() {
+            // A session hears of its end a moment after the nodes do.
+            let mut streams = self.config.origin.iter().flat_map(|origin| origin.streams());
+            let is_live = state == SessionState::Live
+                && streams.any(|known| known.live && known.name == *stream);
+            if !is_live || protocol == "egress" {
+                return Ok(false);
+            }
         }
         let message = format!("stream: {stream} is live, by {protocol}; use another name");
         Err(NodeError::new(ErrorCode::StreamBusy, message).into())

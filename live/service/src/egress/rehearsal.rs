@@ -4,7 +4,10 @@
 //! encoder for one. The show has its own picture meanwhile, so waiting costs its viewers nothing.
 
 use live_core::{media::Unit, worker_protocol::WorkerStats};
-use proto::{egress::EgressSpec, media::MediaKind};
+use proto::{
+    egress::{EgressSpec, EgressState},
+    media::MediaKind,
+};
 
 /// A camera that has no picture after so many of the mixer's reports, which come each second, is
 /// not waited for.
@@ -22,9 +25,11 @@ pub(super) enum Rehearsal {
 }
 
 impl Rehearsal {
-    pub(super) const fn of(spec: &EgressSpec) -> Self {
+    /// A worker that replaces another does not rehearse: its call may be the show's only source.
+    pub(super) fn of(spec: &EgressSpec, state: EgressState) -> Self {
         let mixes_video = spec.video.is_some() && spec.passthrough.is_none();
-        if spec.joins_show && mixes_video { Self::Incomplete(0) } else { Self::Over }
+        let rehearses = spec.joins_show && mixes_video && state == EgressState::Starting;
+        if rehearses { Self::Incomplete(0) } else { Self::Over }
     }
 
     pub(super) const fn handle_stats(&mut self, stats: &WorkerStats) {
@@ -49,12 +54,13 @@ mod tests {
     use live_core::media::{Frame, Time};
     use proto::egress::VideoSpec;
 
-    use super::{EgressSpec, MediaKind, Rehearsal, Unit, WorkerStats};
+    use super::{EgressSpec, EgressState, MediaKind, Rehearsal, Unit, WorkerStats};
 
     /// The number of the first key frame that is published, if one follows each report.
     fn first_on_air(joins_show: bool, blank_tiles: [u32; 7]) -> Option<usize> {
         let video = Some(VideoSpec::default());
-        let mut rehearsal = Rehearsal::of(&EgressSpec { joins_show, video, ..Default::default() });
+        let spec = EgressSpec { joins_show, video, ..EgressSpec::default() };
+        let mut rehearsal = Rehearsal::of(&spec, EgressState::Starting);
         let (kind, dts, data) = (MediaKind::Video, Time(0), "".into());
         let key = Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data });
         blank_tiles.into_iter().position(|blank_tiles| {

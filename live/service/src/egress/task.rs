@@ -176,7 +176,7 @@ impl EgressTask {
             }
         };
         self.specify(&mut line, egress).await;
-        self.rehearsal = Rehearsal::of(&egress.spec);
+        self.rehearsal = Rehearsal::of(&egress.spec, egress.state);
         let tap = self.shared.tap();
         let (scene_out, scene) = watch::channel(Scene::default());
         let (packets_out, packets) = mpsc::channel(BURSTS_MAX);

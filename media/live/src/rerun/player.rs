@@ -17,6 +17,7 @@ use platform_log::{
 };
 use proto::{id::StreamName, time::LogTime};
 use state_machine::jobs::JobId;
+use state_streams::stream_sessions;
 use tokio::{
     sync::{Semaphore, mpsc, watch},
     time::{Instant, sleep, sleep_until},
@@ -66,6 +67,13 @@ impl RerunPlayer {
         Ok(publisher.with_source(PublisherSource::RERUN))
     }
 
+    /// Whether a stream is on air without audio.
+    fn is_mute(&self, stream: &str) -> bool {
+        let mut show = None;
+        let _ = self.log.view(&mut |rows| show = stream_sessions::session(rows, stream));
+        show.is_some_and(|show| show.end_reason().is_none() && show.feed.audio.is_none())
+    }
+
     /// Plays from where the last attempt would be by now, to the end.
     async fn play(
         &self,
@@ -73,6 +81,7 @@ impl RerunPlayer {
         spec: &RerunSpec,
         publisher: &Publisher,
     ) -> AttemptEnd<RerunJob> {
+        let needs_audio = !self.is_mute(&attempt.name);
         publisher.until_read().await;
         let earlier = attempt.checkpoint.as_ref();
         let first = earlier.map_or_else(FileIndex::default, |report| report.file);
@@ -80,7 +89,7 @@ impl RerunPlayer {
         let skipped = earlier.and_then(|report| report.skipped.clone());
 
         let (pieces, read_ahead) = mpsc::channel(AHEAD_MAX);
-        let reader = RerunReader { library: &self.library, spec, pieces };
+        let reader = RerunReader { library: &self.library, spec, needs_audio, pieces };
         let reading = async {
             let read = reader.read(first, Time::from_ms(from_ms)).await;
             read.map_err(|fault| AttemptEnd::Retry(fault.message))

@@ -42,6 +42,8 @@ pub(super) enum RerunPiece {
 pub(super) struct RerunReader<'a> {
     pub(super) library: &'a Library,
     pub(super) spec: &'a RerunSpec,
+    /// Whether a file without audio gets silence. Players stop when a stream loses a track.
+    pub(super) needs_audio: bool,
     pub(super) pieces: mpsc::Sender<RerunPiece>,
 }
 
@@ -92,8 +94,7 @@ impl RerunReader<'_> {
         let blobs = self.library.blobs();
         let mut file = BlobWindows { blobs, blob: &stored.blob, windows: VecDeque::new() };
         let mut demuxer = Demuxer::open_at(stored.file.bytes, from);
-        // Players stop when a stream loses its audio.
-        let mut silence = SilenceFiller::default();
+        let mut silence = self.needs_audio.then(SilenceFiller::default);
 
         for batch in 1_usize.. {
             let mut units = Vec::new();
@@ -107,9 +108,10 @@ impl RerunReader<'_> {
                 let fed = demuxer.feed(bytes, &mut units);
                 fed.map_err(|error| Fault::new(FaultKind::Unsupported, error))?;
             }
-            let mut filled = Vec::with_capacity(units.len());
-            silence.fill(&units, &mut filled);
-            self.send(RerunPiece::Units(filled)).await;
+            if let Some(silence) = &mut silence {
+                silence.fill(&mem::take(&mut units), &mut units);
+            }
+            self.send(RerunPiece::Units(units)).await;
 
             if demuxer.wanted().is_none() {
                 break;

@@ -81,10 +81,13 @@ fn a_pause_of_the_audio_becomes_silence_in_the_segments_of_its_time() {
 }
 
 #[test]
-fn the_segment_after_a_gap_between_frames_is_announced_without_parts() {
+fn without_audio_the_segment_after_a_gap_is_announced_without_parts() {
     let gap = Time::from_ms(4_490)..Time::from_ms(4_550);
     let mut units = stream(7, 25, 50);
-    units.retain(|unit| !matches!(unit, Unit::Frame(frame) if gap.contains(&frame.dts)));
+    units.retain(|unit| match unit {
+        Unit::Frame(frame) => frame.kind == MediaKind::Video && !gap.contains(&frame.dts),
+        other => !matches!(other, Unit::Audio(_)),
+    });
     let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
     play(&mut segmenter, &mut Watcher::default(), units);
 

@@ -146,9 +146,11 @@ impl Show {
         let listings = judge::decode(self.plans[0].coding.bare_format(), files, &[]).await?;
         let mut listings = listings.into_iter().skip(1);
 
-        let pieces_max = if self.plans[1].resized_at.is_some() { turns.len() } else { 1 };
         for output in outputs {
             let (name, pieces, dropped) = (output.name, output.pieces.len(), output.dropped);
+            // Other parameter sets are a discontinuity of HLS, but need no new file.
+            let is_split = name == "HLS" || self.plans[1].resized_at.is_some();
+            let pieces_max = if is_split { turns.len() } else { 1 };
             let listings: Vec<Listing> = listings.by_ref().take(pieces).collect();
             let off_air = (sent.len() - aired.frames) as u64;
             judge::check_frames(&sent, &listings, off_air)
