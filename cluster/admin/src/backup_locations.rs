@@ -12,7 +12,7 @@ use platform_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
-use proto::{level::Rule, time::LogTime};
+use proto::{error::NodeError, level::Rule, time::LogTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_cluster::backups::{self, BackupCommand, BackupLocation, Backups, LocatedBackup};
@@ -130,6 +130,24 @@ impl fmt::Display for KnownLocation {
     }
 }
 
+impl Admin {
+    /// A sentence for each location whose backups have stopped.
+    pub(crate) async fn stopped_locations(&self) -> Result<Vec<String>, NodeError> {
+        let stopped = self.known_locations().await?.into_iter().filter(|known| known.overdue);
+        let sentence = |known: KnownLocation| {
+            let hours = known.last_backup.age_seconds / 3_600;
+            format!("The last good backup to {known} was stored {hours} hours ago.")
+        };
+        Ok(stopped.map(sentence).collect())
+    }
+
+    async fn known_locations(&self) -> Result<Vec<KnownLocation>, NodeError> {
+        let now = self.cluster.now();
+        let locations = self.log.read(backups::locations).await?;
+        Ok(locations.into_iter().map(|location| KnownLocation::new(location, now)).collect())
+    }
+}
+
 pub(crate) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default().serve(LIST, list).serve(RECORD, record).serve(FORGET, forget)
 }
@@ -138,9 +156,7 @@ async fn list(
     State(admin): State<Arc<Admin>>,
     _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<KnownLocations>, Error> {
-    let now = admin.cluster.now();
-    let known = admin.log.read(backups::locations).await?.into_iter();
-    Ok(Json(KnownLocations { locations: known.map(|it| KnownLocation::new(it, now)).collect() }))
+    Ok(Json(KnownLocations { locations: admin.known_locations().await? }))
 }
 
 async fn record(

@@ -4,22 +4,21 @@
 //! over the file, whose bytes stay as a *hidden version*. And the parts of an upload whose sender
 //! was killed stay until the upload is aborted. The library has no calls for either.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    io,
-    sync::atomic::Ordering,
-};
+use std::{collections::BTreeSet, io, sync::atomic::Ordering};
 
+use conditions::Condition;
 use hyper::Method;
-use parking_lot::Mutex;
 
 use super::{Bucket, failure::StoreError, xml};
 
 /// Object Lock releases the oldest versions first, so after so many refusals the rest is spared.
 const REFUSALS_MAX: usize = 8;
 
-/// What [`kept_versions`] tells, by location. Several parts of a node open the same folder.
-static KEPT: Mutex<BTreeMap<String, KeptVersions>> = Mutex::new(BTreeMap::new());
+const VERSIONS_KEPT: Condition = Condition::new(
+    "versionsKept",
+    "Give the bucket a lifecycle rule that expires them, let the key read that, and restart the node.",
+    "/docs/reference/operating.html#versioned-buckets",
+);
 
 /// Hidden versions that a store does not give up.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,12 +43,6 @@ struct Hidden {
     bytes: Option<u64>,
 }
 
-/// The folders in which this process has last deleted a cluster's file whose bytes stay for good.
-#[must_use]
-pub fn kept_versions() -> Vec<KeptVersions> {
-    KEPT.lock().values().cloned().collect()
-}
-
 impl Bucket {
     /// Deletes the hidden versions of the files whose names begin with one of `prefixes` and pass
     /// `is_own`, and returns those that stay. It asks nothing unless an earlier deletion has shown
@@ -67,7 +60,7 @@ impl Bucket {
     }
 
     /// Frees the bytes of a cluster's file that was just deleted. A refusal is no error, since the
-    /// file is out of everybody's reach; [`kept_versions`] tells of it.
+    /// file is out of everybody's reach, but a finding.
     pub(super) async fn free_deleted(&self, key: &str) -> io::Result<()> {
         // Older versions in other people's buckets are theirs.
         if self.cluster.is_none() {
@@ -75,10 +68,11 @@ impl Bucket {
         }
 
         let kept = self.free_keys(&[key.to_owned()], &|other| other == key).await?;
-        let location = self.location("");
-        match kept.filter(|kept| !kept.will_expire) {
-            Some(kept) => drop(KEPT.lock().insert(location, kept)),
-            None => drop(KEPT.lock().remove(&location)),
+        // A deletion that succeeds says nothing of the versions that others have left.
+        if let Some(KeptVersions { location, cause, will_expire, .. }) = kept {
+            let text =
+                format!("{location} keeps deleted files as hidden versions, because {cause}");
+            VERSIONS_KEPT.set(&location, (!will_expire).then_some(text));
         }
         Ok(())
     }

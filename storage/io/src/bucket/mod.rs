@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     addressing::Addressing,
-    leftovers::{KeptVersions, kept_versions},
+    leftovers::KeptVersions,
     listing::ListingPage,
     stamp::{ForeignBucket, OwnCluster, Ownership},
 };
@@ -333,7 +333,7 @@ impl Bucket {
     }
 
     /// Deletes a file, if it is there. A cluster's own file goes with all its versions, as far as
-    /// the store allows: see [`kept_versions`].
+    /// the store allows.
     ///
     /// # Errors
     /// The store does not answer, or as [`Self::check_deletable`].

@@ -13,7 +13,7 @@ use md5::{Digest as _, Md5};
 use object_store::ObjectMeta;
 use parking_lot::Mutex;
 
-use super::{Addressing, Bucket, OwnCluster, PART_BYTES, S3, kept_versions, part_bytes};
+use super::{Addressing, Bucket, OwnCluster, PART_BYTES, S3, part_bytes};
 
 #[derive(Default)]
 struct Store {
@@ -154,14 +154,17 @@ async fn deleting_a_file_of_the_cluster_frees_all_its_versions_and_no_others() {
 async fn a_locked_version_stays_hidden_and_is_told_until_a_rule_expires_it() {
     let (bucket, store) = versioned("locked").await;
     let bucket = bucket.used_by(OwnCluster::new(|| None));
-    let told = || kept_versions().into_iter().find(|kept| kept.location == "s3://safe/locked");
+    let told = || {
+        let mut texts = conditions::current().into_iter().map(|(_, text)| text);
+        texts.find(|text| text.contains("//safe/locked keeps"))
+    };
     store.lock().is_locked = true;
     put(&bucket, &["one", "two"]).await;
 
     bucket.delete("one").await.unwrap();
     assert_eq!(store.lock().keys(), ["locked/one", "locked/two", "locked/one"]);
-    let kept = told().unwrap();
-    assert!(kept.bytes == Some(5) && kept.cause.ends_with("locked.\" (AccessDenied)"), "{kept:?}");
+    bucket.delete("absent").await.unwrap();
+    assert!(told().unwrap().contains("It is locked.\" (AccessDenied)"));
 
     store.lock().lifecycle = "<Rule><Status>Enabled</Status><Prefix>locked/</Prefix>\
         <NoncurrentVersionExpiration></NoncurrentVersionExpiration></Rule>";
