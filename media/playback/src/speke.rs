@@ -108,8 +108,9 @@ impl KeyServers {
             Fault::new(kind, format_args!("the key server gave no keys: {cause}"))
         };
         // The URL may hold a ticket.
-        let unreachable =
-            |error: reqwest::Error| failed(FaultKind::Unreachable, &error.without_url());
+        let unreachable = |error: reqwest::Error| {
+            failed(FaultKind::Unreachable, &media_sources::fault_of(&error).message)
+        };
         let mut post = self.sources.request(Method::POST, url)?.timeout(ANSWER_WITHIN);
         if request.is_version_2 {
             post = post.header("x-speke-version", "2.0");
