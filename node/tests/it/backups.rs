@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::harness::{SECOND, now_ms, pass, simulate, until};
+use crate::harness::{DAY, SECOND, now_ms, pass, simulate, skip, until};
 
 const CONFIRMED: &str = "x-stoa-backup-confirmed";
 const LAST_SUCCESS: &str = "stoa_backup_last_success_timestamp_seconds";
@@ -49,5 +49,36 @@ fn every_node_knows_the_age_of_a_backup_that_was_stored_and_not_just_requested()
         assert!(second.metric(LAST_SUCCESS, &[]).await >= reported_at);
         let health = second.operator().get("/v1/health").ok().await;
         assert!(health["lastBackup"]["ageSeconds"].as_u64().unwrap() >= 60, "{health}");
+    });
+}
+
+#[test]
+fn a_location_whose_backups_have_stopped_is_a_finding_until_it_is_forgotten() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let cluster = until("the cluster's id", async || {
+            let status = node.operator().get("/v1/nodes").ok().await;
+            status["clusterId"].as_str().map(str::to_owned)
+        })
+        .await;
+        let report = |name: &str| {
+            let body =
+                json!({ "cluster": cluster, "index": 1, "name": name, "hasRetention": true });
+            node.operator().post("/v1/backup/locations", body)
+        };
+        let health = async || node.operator().get("/v1/health").await.text();
+
+        report("/near").ok().await;
+        report("/far").ok().await;
+        assert_eq!(report("").await.status, 400);
+        assert!(!health().await.contains("backupStopped"));
+
+        skip(DAY * 2).await;
+        report("/near").ok().await;
+        let told = health().await;
+        assert!(told.contains("backup to /far") && !told.contains("/near"), "{told}");
+
+        node.operator().delete("/v1/backup/locations?name=/far").ok().await;
+        assert!(!health().await.contains("backupStopped"));
     });
 }

@@ -96,11 +96,12 @@ impl Admin {
     pub(crate) async fn survey(&self, patience: Duration) -> Survey {
         let deadline = Instant::now() + patience;
         let ids = self.cluster.members();
-        let (answers, faults, (hellos, storage), learners) = tokio::join!(
+        let (answers, faults, (hellos, storage), learners, stopped) = tokio::join!(
             join_all(ids.iter().map(|node| self.process.vitals_of(*node))),
             self.process.faults_of(ids.clone()),
             self.count_objects(deadline),
             in_time(deadline, self.learners()),
+            in_time(deadline, self.stopped_locations()),
         );
         let mut vitals: BTreeMap<NodeId, _> = ids.into_iter().zip(answers).collect();
 
@@ -119,7 +120,7 @@ impl Admin {
             members: members.collect(),
             faults,
             objects: storage.as_ref().map(objects).unwrap_or_default(),
-            notices: self.notices(&status, &hellos, &storage, &learners),
+            notices: self.notices(&status, &hellos, &storage, &learners, stopped),
         };
 
         let verdict = facts.verdict();

@@ -65,6 +65,11 @@ const BACKUP_OLD: Condition = Condition::new(
     "Run your scheduled `stoa backup` by hand, which says why it fails.",
     "/docs/operating/backup.html#if-it-does-not-work",
 );
+const BACKUP_STOPPED: Condition = Condition::new(
+    "backupStopped",
+    "Run its job by hand, which says why it fails. If you have given the location up, run `stoa backup --forget LOCATION`.",
+    "/docs/operating/backup.html#list-backups-and-their-locations",
+);
 
 /// What the parts of this process know to be wrong.
 #[must_use]
@@ -79,6 +84,7 @@ impl Admin {
         hellos: &Hellos,
         storage: &Result<storage_store::Status, NodeError>,
         learners: &Result<Learners, NodeError>,
+        stopped_locations: Result<Vec<String>, NodeError>,
     ) -> Vec<Notice> {
         let mut notices = Vec::new();
         let mut add = |condition: Condition, texts: Vec<String>| {
@@ -91,6 +97,10 @@ impl Admin {
         add(EVENTS_WAITING, self.waiting_events());
         add(CALLBACK_PAUSED, self.paused_callbacks());
         add(BACKUP_OLD, Vec::from_iter(self.old_backup()));
+        match stopped_locations {
+            Ok(texts) => add(BACKUP_STOPPED, texts),
+            Err(error) => add(UNCHECKED, vec![unread("The locations of backups", &error)]),
+        }
         match storage {
             Ok(storage) => add(STORAGE, storage_warnings(storage.clone())),
             Err(error) => add(UNCHECKED, vec![unread("The stored objects", error)]),
