@@ -200,7 +200,7 @@ rules! {
     6 Live SessionApps "The session of a live stream keeps the application name under which it was published.";
     6 Live TencentTasks "Tencent's actions for recording and pulling keep their tasks in the cluster.";
     6 Storage ReplacedCopies "The copies of a node that has been replaced count as gone at once.";
-    6 Cluster Lineage "Each leadership has a random number, by which nodes tell two histories of a cluster apart.";
+    6 Cluster Lineage "The rows list each leadership with a digest of its commands, by which nodes tell two histories apart.";
     6 Cluster TimeReset "An operator can set the cluster's time back after a wrong clock has moved it.";
     6 Cluster BackupLocations "The cluster remembers each location of its backups, and refuses one that has turned up empty.";
 }

@@ -109,6 +109,8 @@ pub struct GopCache {
     /// How the kinds are coded that come now.
     video: Option<Arc<VideoConfig>>,
     audio: Option<Arc<AudioConfig>>,
+    /// The configurations of the former publisher, until the next one's first frame.
+    former: Vec<Unit>,
     ingest: Ingest,
     picture: PictureTracker,
     /// How far the stream is, and how far it was when the open chunk began.
@@ -137,6 +139,7 @@ impl GopCache {
             open: OpenChunk::default(),
             video: None,
             audio: None,
+            former: Vec::new(),
             ingest: Ingest::new(Time(0)),
             picture: PictureTracker::default(),
             latest: None,
@@ -153,8 +156,18 @@ impl GopCache {
         if !matches!(unit, Unit::Data(_)) {
             self.heard_at = now;
         }
-        if let Unit::Frame(frame) = &unit {
-            self.rate_meter.record(now, frame);
+        match &unit {
+            Unit::Frame(frame) => {
+                self.rate_meter.record(now, frame);
+                self.former.clear();
+            }
+            // mpegts.js stops for good at a hole before other configurations.
+            Unit::Video(_) | Unit::Audio(_)
+                if !self.former.is_empty() && !self.former.contains(&unit) =>
+            {
+                self.ingest.begin_at(self.after_latest(FRAME));
+            }
+            Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => {}
         }
         self.ingest.push(now, unit);
         self.take_ingested()
@@ -419,7 +432,8 @@ impl GopCache {
         self.is_slate = is_slate;
     }
 
-    /// Another publisher goes on. The timeline does too: as much of it passes as time did.
+    /// Another publisher goes on. The timeline does too: as much of it passes as time did, unless
+    /// the publisher is coded differently.
     pub fn on_resumed(&mut self, now: Instant) {
         let since = match self.life {
             PublishState::Live => self.heard_at,
@@ -427,6 +441,8 @@ impl GopCache {
         };
         self.finish();
         self.unbroken = self.end();
+        let configs = [self.video.take().map(Unit::Video), self.audio.take().map(Unit::Audio)];
+        self.former = configs.into_iter().flatten().collect();
         // A frame's length at least, so that two frames never share a time.
         self.begin_source(now.since(since).max(FRAME));
         (self.life, self.heard_at) = (PublishState::Live, now);
@@ -436,9 +452,7 @@ impl GopCache {
 
     /// Forgets how the stream is coded, and puts the next frame `gap` after the latest.
     fn begin_source(&mut self, gap: Duration) {
-        let gap_us = u64::try_from(gap.as_micros()).unwrap_or(u64::MAX);
-        let latest = self.latest.unwrap_or_default();
-        self.ingest = Ingest::new(Time(latest.0.saturating_add(gap_us)));
+        self.ingest = Ingest::new(self.after_latest(gap));
         (self.video, self.audio) = (None, None);
         self.picture = PictureTracker::default();
         self.open = OpenChunk::default();
@@ -448,6 +462,11 @@ impl GopCache {
     #[must_use]
     pub const fn has_ended(&self) -> bool {
         matches!(self.life, PublishState::Ended { .. })
+    }
+
+    fn after_latest(&self, gap: Duration) -> Time {
+        let gap_us = u64::try_from(gap.as_micros()).unwrap_or(u64::MAX);
+        Time(self.latest.unwrap_or_default().0.saturating_add(gap_us))
     }
 
     /// Whether the stream has ended for viewers.

@@ -198,6 +198,19 @@ fn the_timeline_goes_on_when_a_publisher_comes_back() {
 }
 
 #[test]
+fn a_publisher_that_is_coded_differently_follows_without_a_hole() {
+    let mut log = log();
+    run(&mut log, 0, 1_000);
+    log.on_interrupted(BEGAN);
+    log.on_resumed(BEGAN + Duration::from_secs(2));
+    log.push(BEGAN, audio_config());
+    log.push(BEGAN, video_config(320));
+    run(&mut log, 7_000, 7_400);
+    let (chunks, _) = read_all(&log, &mut ViewerCursor::START.clone());
+    assert!((961..=1_000).contains(&times(&chunks)[0]), "{:?}", times(&chunks));
+}
+
+#[test]
 fn who_comes_after_a_break_sees_nothing_from_before_it() {
     let mut log = log();
     run(&mut log, 0, 1_000);

@@ -99,6 +99,11 @@ impl Ingest {
         }
     }
 
+    /// Puts the first frame, which has not come yet, at another time.
+    pub(crate) fn begin_at(&mut self, begins: Time) {
+        self.timeline = Timeline::new(begins);
+    }
+
     /// Takes a unit that came `now`; [`Self::poll`] says what follows.
     pub fn push(&mut self, now: Instant, unit: Unit) {
         self.fault.expire(now);

@@ -131,6 +131,12 @@ impl StreamRegistry {
             || self.on_air(stream).is_some()
     }
 
+    /// The input of a switched stream's preferred encoder that is connected, on any node.
+    #[must_use]
+    pub fn encoder_of(&self, stream: &StreamName) -> Option<Input> {
+        Input::ENCODERS.into_iter().find(|input| self.has_input(stream, *input))
+    }
+
     /// The streams that have an input on this node.
     #[must_use]
     pub fn with_input_here(&self) -> BTreeSet<StreamName> {

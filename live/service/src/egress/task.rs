@@ -18,6 +18,7 @@ use proto::{
 };
 use rooms_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapId};
+use state_machine::rooms::is_mix_room;
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until, timeout},
@@ -42,6 +43,8 @@ const CRASHES_MAX: u32 = 10;
 const SILENT_MAX: Duration = Duration::from_secs(10);
 /// A worker that is asked to end gets this long to send what it has.
 const STOP_WITHIN: Duration = Duration::from_secs(2);
+/// A mix waits so many seconds for the encoder of its own stream to come back.
+const HOSTLESS_S_MAX: u32 = 10;
 /// Interval for checking whether the stream is free, after another publisher.
 const NAME_EVERY: Duration = Duration::from_millis(100);
 
@@ -57,6 +60,8 @@ pub(super) struct EgressTask {
     kept: EgressRecording,
     images: Images,
     rehearsal: Rehearsal,
+    /// For how many seconds the show of a mix has had no encoder.
+    hostless_s: u32,
 }
 
 /// How a worker's life ended.
@@ -86,6 +91,7 @@ impl EgressTask {
             kept,
             images: Images::default(),
             rehearsal: Rehearsal::Over,
+            hostless_s: 0,
         }
     }
 
@@ -278,6 +284,7 @@ live_origin::failures::MIXER_FAILING.occurred("version", format_args!("stoa-mixe
                 }
                 Some(FromMixer::Stats(stats)) => {
                     self.rehearsal.handle_stats(&stats);
+                    self.end_without_host();
                     metrics::counter!("stoa_egress_worker_frames_total")
                         .increment(stats.frames.into());
                     metrics::counter!("stoa_egress_worker_frames_late_total")
@@ -306,6 +313,21 @@ live_origin::failures::MIXER_FAILING.occurred("version", format_args!("stoa-mixe
     fn report_missing(&mut self, spec: &EgressSpec) {
         if let Some(images) = self.images.missing_update(spec) {
             self.submit(EgressAction::MissingImages { epoch: self.epoch, images });
+        }
+    }
+
+    /// Ends a mix of a show whose encoder has gone: it would keep the stream live with the others'
+    /// pictures. The host of a call may leave the encoder on purpose. Called each second.
+    fn end_without_host(&mut self) {
+        let held = self.held.borrow();
+        let is_abandoned = held.get(&self.id).is_some_and(|egress| {
+            let has_encoder = || self.shared.registry.encoder_of(&egress.stream).is_some();
+            egress.joins(&egress.stream) && is_mix_room(&egress.room) && !has_encoder()
+        });
+        drop(held);
+        self.hostless_s = if is_abandoned { self.hostless_s + 1 } else { 0 };
+        if self.hostless_s == HOSTLESS_S_MAX {
+            self.submit(EgressAction::Stop);
         }
     }
 

@@ -64,9 +64,7 @@ impl IngressContext {
         // follows it at once, and so is back in the room before the call is on air.
         let is_encoder = |source| source != PublisherSource::EGRESS;
         let is_staying = self.registry.source_of(&plan.stream).is_some_and(is_encoder)
-            && !self
-                .registry
-                .is_published_anywhere(&Input::Primary.of_stream(plan.stream.as_str()));
+            && self.registry.encoder_of(&plan.stream).is_none();
         of_room.any(|egress| egress.joins(&egress.stream))
             && state.egresses.egresses().any(|egress| egress.joins(&plan.stream))
             && !is_staying
@@ -100,7 +98,8 @@ async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTarg
         let mut wanted = plans.borrow_and_update().clone();
         shared.keys.update(&shared.registry, &wanted);
         for plan in wanted.values_mut().filter(|plan| shared.would_feed_back(plan)) {
-            plan.stream = Input::Primary.of_stream(plan.stream.as_str());
+            let encoder = shared.registry.encoder_of(&plan.stream).unwrap_or(Input::Primary);
+            plan.stream = encoder.of_stream(plan.stream.as_str());
         }
         if *resolved.borrow() != wanted {
             resolved.send_replace(wanted.clone());
