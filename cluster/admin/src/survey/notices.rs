@@ -21,7 +21,7 @@ const ADDRESS_WRONG: Condition = Condition::new(
 );
 const VOTERS_FAR: Condition = Condition::new(
     "votersFar",
-    "Raise cluster.round_trip_ms on all voters, or make the far node a learner.",
+    "Writes wait for it. Make the far node a learner, unless its vote is needed there.",
     "/docs/operating/cluster.html#if-it-does-not-work",
 );
 const VOTERS_CHANGING: Condition = Condition::new(
