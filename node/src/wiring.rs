@@ -94,8 +94,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let probe = metrics.probe(live.registry(), &config)?;
     let admin = start_admin(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
     let routes = metrics.router(webhooks.clone(), live.registry(), Arc::clone(&admin));
-    let extras = cluster_admin::endpoints(admin).merge(join.endpoints(shared.keys.clone()));
-    let extras = extras.merge(live.endpoints());
+    let extras = operator_endpoints(admin, join.endpoints(shared.keys.clone()), &live);
     let (gateway, extras) = with_descriptions(gateway.with_operators(operators.clone()), extras);
     let routes = routes.merge(extras).merge(library.routes()).merge(edge_routes(&live, &process));
     let mut http = HttpServer::spawn(gateway.clone(), listener, routes);
@@ -312,6 +311,14 @@ fn readiness(requests: &Requests, reason_to_wait: &ReasonToWait) -> ReadinessPro
 fn clock(log: &LogClient) -> Clock {
     let log = log.clone();
     Clock::new(move || log.now())
+}
+
+fn operator_endpoints(
+    admin: Arc<cluster_admin::Admin>,
+    of_joining: Endpoints<()>,
+    live: &LiveService,
+) -> Endpoints<()> {
+    cluster_admin::endpoints(admin).merge(of_joining).merge(live.endpoints())
 }
 
 fn start_admin(
