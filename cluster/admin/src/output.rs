@@ -3,6 +3,7 @@
 use std::io::{IsTerminal as _, Write as _};
 
 use platform_logging::Escaped;
+use proto::id::NodeId;
 use storage_store::CollectionStatus;
 
 use crate::model::{Advice, Job, LastBackup, LevelStatus, Status};
@@ -175,6 +176,11 @@ pub(crate) fn show_jobs(jobs: &[Job]) -> anyhow::Result<()> {
 pub(crate) fn quantity(count: usize, noun: &str) -> String {
     let ending = if count == 1 { "" } else { "s" };
     format!("{count} {noun}{ending}")
+}
+
+pub(crate) fn listed(nodes: &[NodeId]) -> String {
+    let nodes: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
+    nodes.join(", ")
 }
 
 pub(crate) fn megabytes(bytes: u64) -> String {

@@ -210,11 +210,6 @@ async fn cluster_status(admin: &Admin) -> Status {
     }
 }
 
-pub(crate) fn listed(nodes: &[NodeId]) -> String {
-    let nodes: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
-    nodes.join(", ")
-}
-
 async fn add(
     State(admin): State<Arc<Admin>>,
     request: ApiRequest<Caller, Unread>,

@@ -32,7 +32,8 @@ use crate::{
     api::{AdminApi, Refusal, answers_accepted},
     export_key::{self, is_export, is_skipped},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
-    routes::{RETRY_AFTER, listed, malformed, refused, unchanged},
+    output::listed,
+    routes::{RETRY_AFTER, malformed, refused, unchanged},
 };
 
 /// How long a request to remove a node waits for its hand-over, before it reports the progress.

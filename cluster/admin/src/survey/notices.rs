@@ -9,7 +9,7 @@ use conditions::Condition;
 use proto::{error::NodeError, id::NodeId, level::Rule};
 
 use super::{Hellos, Learners};
-use crate::{Admin, routes::listed};
+use crate::{Admin, output::listed};
 
 /// For nightly backups, of which one may be late.
 const BACKUP_HOURS_MAX: u64 = 36;
