@@ -1,5 +1,5 @@
-// The steps of an operator, as docs/operating/cluster.md describes them. None waits for more than the manual asks: a disk
-// is destroyed as soon as all nodes are ready.
+// The steps of an operator, as docs/operating/cluster.md describes them. None waits for more than the manual asks:
+// a disk is destroyed as soon as all nodes are ready.
 
 import { strict as assert } from "node:assert";
 import { join } from "node:path";

@@ -13,7 +13,8 @@
 //! `signals` those that stop the program, and `failure` what else does; `models` the command that
 //! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
 //! `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests;
-//! `startup` what a node waits for before it is ready; `reference` the tests that generate pages of the manual.
+//! `startup` what a node waits for before it is ready; `reference` the tests that generate pages of
+//! the manual.
 
 mod addresses;
 mod book;

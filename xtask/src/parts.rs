@@ -75,7 +75,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "storage",
         sources: &[
             "storage/", "cluster/admin/src/backup/", "cluster/admin/src/storage_routes.",
-            "state/cluster/src/backups.", "state/machine/src/blobs/", "state/machine/src/losses.",
+            "state/cluster/src/backups", "state/machine/src/blobs/", "state/machine/src/losses.",
             "state/storage/src/objects/", "state/machine/src/backup_table.",
         ],
         scenarios: &[

@@ -33,8 +33,8 @@
 //! `copy_writer` how much of the disk they may use; `distance` nodes too far away to vote;
 //! `election` heartbeats and election timers, and `single_node` their parking; `log_time` the
 //! cluster's clock; `queue_worker` where the writer and the applier run, and `vital_tasks` the
-//! rest; `integrity` and `condition` damaged, old and foreign data, and sick disks; `lineage` two
-//! histories of one cluster; `kept_backups` a node's own ways back.
+//! rest; `integrity` and `condition` damaged, old and foreign data, and sick disks; `lineage` and
+//! `histories` two histories of one cluster; `kept_backups` a node's own ways back.
 
 mod addresses;
 mod clock;
@@ -44,11 +44,13 @@ mod config;
 mod copy_writer;
 mod distance;
 mod election;
+mod election_timer;
 mod error;
 mod file;
 mod group_commit;
 mod handle;
 mod hello;
+mod histories;
 mod integrity;
 mod kept_backups;
 mod latency;
@@ -92,7 +94,7 @@ pub use self::{
     clock::TimeSource,
     condition::fault::DataFault,
     config::{Config, LinkConfig, Start},
-    election::timer::Timing,
+    election_timer::Timing,
     error::{ProposeError, StartError},
     file::free_bytes,
     handle::{COMMAND_BYTES_MAX, ClusterHandle, LeaderChanges},

@@ -27,6 +27,7 @@ use crate::{
     error::{StartError, error_chain},
     group_commit::GroupCommit,
     handle::{ClusterHandle, ClusterInner, ClusterTasks, close_log},
+    histories::Histories,
     integrity::{
         checkup::Checkups,
         disk,
@@ -34,7 +35,6 @@ use crate::{
         upkeep::Upkeep,
     },
     level::LocalLevel,
-    lineage::check::Histories,
     log_time::ClusterClock,
     maintenance,
     member::Role,
@@ -138,9 +138,9 @@ pub async fn start<M: StateMachine>(
     };
     let mesh = Mesh::new(config.node, Arc::clone(&transport));
     let (events, received) = mpsc::channel(EVENTS_MAX);
-    let parts = applier_parts(&config, &folder, transport, events);
+    let (parts, clock) = applier_parts(&config, &folder, transport, events);
     let (level, pending) = (Arc::clone(&parts.level), Arc::clone(&parts.pending));
-    let (clock, condition) = (Arc::clone(&parts.clock), Arc::clone(&parts.condition));
+    let condition = Arc::clone(&parts.condition);
     let (events, applied) = (parts.events.clone(), parts.applied.subscribe());
     let explained = |error: StartError| level.incompatible().map_or(error, StartError::from);
 
@@ -199,7 +199,7 @@ fn applier_parts<O>(
     folder: &OpenFolder,
     transport: Arc<dyn Transport>,
     events: mpsc::Sender<Vec<Event<O>>>,
-) -> ApplierParts<O> {
+) -> (ApplierParts<O>, Arc<ClusterClock>) {
     if let Some(cluster) = folder.cluster {
         transport.require_cluster(cluster);
     }
@@ -210,7 +210,9 @@ fn applier_parts<O>(
         condition.remember(DataFault::Mended { what });
     }
 
-    ApplierParts {
+    let clock = Arc::new(ClusterClock::new(config.time));
+    let follower = Arc::clone(&clock);
+    let parts = ApplierParts {
         store: folder.store.clone(),
         snapshots: folder.snapshots.clone(),
         pending: Arc::new(PendingProposals::new(config.node.0, clock::incarnation())),
@@ -218,9 +220,10 @@ fn applier_parts<O>(
         applied: watch::Sender::new(None),
         live: Arc::default(),
         level: Arc::new(LocalLevel::new(config.level.clone(), config.dir.clone(), transport)),
-        clock: Arc::new(ClusterClock::new(config.time)),
+        on_log_time: Box::new(move |at| follower.on_applied(at)),
         condition: Arc::new(condition),
-    }
+    };
+    (parts, clock)
 }
 
 async fn spawn_upgrader(handle: &ClusterHandle) {

@@ -38,7 +38,7 @@ use self::{
 };
 use crate::{
     clock,
-    election::timer::SavedVote,
+    election_timer::SavedVote,
     lineage::Lineage,
     log::{EntryId, Log, Vote},
 };

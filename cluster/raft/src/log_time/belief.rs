@@ -178,7 +178,7 @@ mod tests {
     }
 
     proptest! {
-        /// From its start on, the node hears any number of others, and one clock does what it likes.
+        /// From its start on, the node hears any number of others, and one clock is wild.
         #[test]
         fn one_wrong_clock_never_takes_the_time_ahead(
             is_own_wrong: bool,

@@ -71,8 +71,7 @@ use crate::{
     condition::{NodeCondition, cluster_id, sums::is_checkpoint},
     error::ProposeError,
     level::{Incompatible, LevelRow, LocalLevel},
-    lineage::{self, Lineage},
-    log_time::ClusterClock,
+    lineage::Lineage,
     member::{Member, node_id},
     pending_proposals::{Leadership, PendingProposals},
     queue_worker::{self, QueueWorker, WorkerHandle},
@@ -176,7 +175,8 @@ pub(crate) struct ApplierParts<O> {
     pub(crate) live: Arc<AtomicBool>,
     /// This node's feature level, the operator's skips, and the means to stop the node.
     pub(crate) level: Arc<LocalLevel>,
-    pub(crate) clock: Arc<ClusterClock>,
+    /// Is told the log time of what is applied.
+    pub(crate) on_log_time: Box<dyn Fn(u64) + Send + Sync>,
     /// The cluster's id and the checksums of the rows, by which nodes check each other's data.
     pub(crate) condition: Arc<NodeCondition>,
 }
@@ -261,7 +261,7 @@ impl<M: StateMachine> Applier<M> {
 
         machine.on_visible(LogTime(shared_header.lock().at));
         parts.level.publish(level);
-        parts.clock.on_applied(shared_header.lock().at);
+        (parts.on_log_time)(shared_header.lock().at);
 
         // If these rows have applied a command that is to be skipped, they differ from the rows of
         // the nodes that skip it.
@@ -326,7 +326,7 @@ impl<M: StateMachine> Applier<M> {
         machine.on_visible(LogTime(header.at));
         let last = header.last;
         let leader = header.last.map(|last| *last.committed_leader_id());
-        parts.clock.on_applied(header.at);
+        (parts.on_log_time)(header.at);
         *shared_header.lock() = header;
         parts.level.publish(level);
         if level.has(Rule::ClusterId) && parts.condition.state.lock().identity.is_none() {
@@ -385,7 +385,7 @@ fn note_reign(
 ) -> io::Result<()> {
     let id = types::id_of(entry.log_id);
     if level.has(Rule::Lineage) && !lineage.covers(id) {
-        Arc::make_mut(lineage).note(id, lineage::digest(entry));
+        Arc::make_mut(lineage).note(id, types::digest(entry));
         draft.take(lineage.batch()?);
     }
     Ok(())

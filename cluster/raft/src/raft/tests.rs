@@ -32,7 +32,6 @@ use crate::{
     condition::{NodeCondition, recovery::Marker},
     level::{Incompatible, LevelOptions, LevelRow, LocalLevel, marked},
     log::{self, Log},
-    log_time::ClusterClock,
     pending_proposals::{BatchId, PendingProposals},
     store::{self, Store},
 };
@@ -81,7 +80,7 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
             applied: watch::channel(None).0,
             live: Arc::default(),
             level: Arc::clone(&level),
-            clock: Arc::new(ClusterClock::new(crate::TimeSource::Machine)),
+            on_log_time: Box::new(|_| {}),
             condition: Arc::clone(&condition),
         };
         let (host, _) = machine::start(crate::TimeSource::Machine, Nothing, surroundings).unwrap();

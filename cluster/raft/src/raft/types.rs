@@ -196,3 +196,10 @@ pub(crate) fn raft_entry(mut entry: Entry) -> postcard::Result<RaftEntry> {
     };
     Ok(RaftEntry { log_id: log_id_of(entry.id), payload })
 }
+
+/// What tells an entry from one of another history with the same id.
+/// `None` for an entry without commands, which two histories may well share.
+pub(crate) fn digest(entry: &RaftEntry) -> Option<u64> {
+    let EntryPayload::Normal(commands) = &entry.payload else { return None };
+    Some(xxhash_rust::xxh3::xxh3_64_with_seed(&commands.batch, commands.at))
+}

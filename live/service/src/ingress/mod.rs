@@ -55,13 +55,13 @@ struct RunningIngress {
 
 impl IngressContext {
     /// Whether an ingress could bring its own room's egress back into the room, directly or by
-    /// another show's call. It then reads the stream's encoder, which is how the hosts of shows stay
-    /// in a call that is on air.
+    /// another show's call. It then reads the stream's encoder, which is how the hosts of shows
+    /// stay in a call that is on air.
     fn would_feed_back(&self, plan: &IngressTarget) -> bool {
         let state = self.log.state();
         let mut of_room = state.egresses.of_room(&plan.guest.room);
-        // Until its next key frame, the encoder still publishes under the stream's name. The ingress
-        // follows it at once, and so is back in the room before the call is on air.
+        // Until its next key frame, the encoder still publishes under the stream's name. The
+        // ingress follows it at once, and so is back in the room before the call is on air.
         let is_encoder = |source| source != PublisherSource::EGRESS;
         let is_staying = self.registry.source_of(&plan.stream).is_some_and(is_encoder)
             && self.registry.encoder_of(&plan.stream).is_none();

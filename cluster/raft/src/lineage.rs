@@ -1,4 +1,4 @@
-//! Telling two histories of a cluster apart (`Rule::Lineage`). Pure; `check` asks the other nodes.
+//! Telling two histories of a cluster apart (`Rule::Lineage`). Pure; `histories` asks other nodes.
 //!
 //! Raft takes entries with one id for the same entry. That fails once a majority has gone back to
 //! old data: it elects again, perhaps the same node in the same term, and gives used ids to new
@@ -14,18 +14,12 @@
 //! the rest   7/1  7/1  8/1  8/1  9/2      the reign 8/1 has the digest b
 //! ```
 
-pub(crate) mod check;
-
 use std::io;
 
-use openraft::EntryPayload;
 use proto::store::{Batch, View, space};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    log::{EntryId, Vote},
-    raft::types::RaftEntry,
-};
+use crate::log::{EntryId, Vote};
 
 const LINEAGE_KEY: &[u8] = &[space::CLUSTER, b'h'];
 /// Older reigns are forgotten. A node that was away for longer is compared by raft alone.
@@ -90,13 +84,7 @@ impl Lineage {
     }
 }
 
-/// `None` for an entry without commands, which two histories may well share.
-pub(crate) fn digest(entry: &RaftEntry) -> Option<u64> {
-    let EntryPayload::Normal(commands) = &entry.payload else { return None };
-    Some(xxhash_rust::xxh3::xxh3_64_with_seed(&commands.batch, commands.at))
-}
-
-const fn is_same_reign(one: EntryId, other: EntryId) -> bool {
+pub(crate) const fn is_same_reign(one: EntryId, other: EntryId) -> bool {
     one.term == other.term && one.node == other.node
 }
 
@@ -108,22 +96,22 @@ fn differ<T: PartialEq>((one, other): (T, T)) -> bool {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct History {
     /// Up to `last`, so also of entries that are not applied.
-    lineage: Lineage,
-    applied: Option<EntryId>,
-    last: Option<EntryId>,
-    vote: Option<Vote>,
-    is_leader: bool,
+    pub(crate) lineage: Lineage,
+    pub(crate) applied: Option<EntryId>,
+    pub(crate) last: Option<EntryId>,
+    pub(crate) vote: Option<Vote>,
+    pub(crate) is_leader: bool,
     /// It knows that the cluster has another history.
-    stands_aside: bool,
+    pub(crate) stands_aside: bool,
     /// One entry and its digest. A majority that was rolled back together with its memory goes on
     /// within the same reign, which only this shows.
-    sample: Option<(EntryId, u64)>,
+    pub(crate) sample: Option<(EntryId, u64)>,
 }
 
 impl History {
     /// Whether the two cannot be copies of one log, however far each lags. `other` must be the
     /// later look.
-    fn has_forked_from(&self, other: &Self) -> bool {
+    pub(crate) fn has_forked_from(&self, other: &Self) -> bool {
         let samples = self.sample.zip(other.sample).filter(|(own, other)| own.0 == other.0);
         let both_applied =
             self.applied.zip(other.applied).map(|(own, other)| own.index.min(other.index));

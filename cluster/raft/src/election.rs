@@ -3,12 +3,10 @@
 //! openraft fixes its timeouts at the start, and takes one number for two things: how soon a silent
 //! leader is replaced, which should be short, and how long a vote may take, which a slow disk or a
 //! long link makes long. So openraft gets only generous upper bounds ([`crate::raft::config`]), its
-//! tick stays off, and this module keeps the real timers. `timer` has their rules.
+//! tick stays off, and this module keeps the real timers. `election_timer` has their rules.
 //!
 //! No safety rests on these timers. They only keep a node from disturbing a leader that works, or
 //! an election that is under way.
-
-pub(crate) mod timer;
 
 use std::{sync::Arc, time::Duration};
 
@@ -21,10 +19,10 @@ use openraft::{
 };
 use tokio::time::{Instant, timeout};
 
-use self::timer::{Candidacy, LastVote, Timing, round_trip_to_majority};
 use crate::{
     clock,
     condition::NodeCondition,
+    election_timer::{Candidacy, LastVote, Timing, round_trip_to_majority},
     member::node_id,
     raft::{
         Raft, Types,

@@ -10,13 +10,16 @@ use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::time::Instant;
 
-use super::{History, Lineage, digest, is_same_reign};
 use crate::{
     clock,
     condition::NodeCondition,
+    lineage::{History, Lineage, is_same_reign},
     log::{EntryId, Log, Vote},
     member::node_id,
-    raft::{Raft, types::raft_entry},
+    raft::{
+        Raft,
+        types::{digest, raft_entry},
+    },
     read_index::Freshness,
 };
 
