@@ -23,6 +23,7 @@ const HARMLESS = new Set([
   "noSpareVoter",
   "leaderFlapping",
   "writesSlow",
+  "diskSlow",
   "recordingFailed",
   "recordingsStuck",
   "storeFailing",

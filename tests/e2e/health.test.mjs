@@ -23,7 +23,7 @@ const figures = (node, query = "") => ok(node, "GET", `/figures?${query}`, { tok
 function finds(node, ...expected) {
   return until(`the findings ${JSON.stringify(expected)}`, async () => {
     const verdict = await health(node);
-    const own = verdict.findings.filter(({ kind }) => !["configuration", "diskFilling"].includes(kind));
+    const own = verdict.findings.filter(({ name }) => !["configuration", "diskFilling", "diskSlow"].includes(name));
     assert.deepEqual(
       own.map(({ name, severity, text, action, manual, ...facts }) => facts),
       expected,
@@ -73,7 +73,7 @@ scenario(
     const wounded = await until("the stopped node to be named", async () => {
       const verdict = await health(first);
       // This machine's disk may be filling, which the lower nodes report first.
-      const worst = verdict.findings.find(({ kind }) => kind !== "diskFilling");
+      const worst = verdict.findings.find(({ name }) => !["diskFilling", "diskSlow"].includes(name));
       assert.match(`${worst.text} ${worst.action}`, /^Node 3 cannot be reached\. Look at its log/);
       return verdict;
     });

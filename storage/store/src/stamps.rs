@@ -20,6 +20,7 @@ use proto::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::dates::rfc3339;
+use state_storage::objects::PartName;
 use state_storage::objects::{self, ObjectId, Record};
 use storage_io::{Bucket, Ownership};
 use tokio::{
@@ -130,9 +131,9 @@ async fn keep_aborting_uploads(bucket: &Bucket, log: &LogClient) {
     loop {
         sleep(UPLOADS_SWEPT_EVERY).await;
         let before = rfc3339(LogTime(log.now().0.saturating_sub(UPLOAD_ABANDONED_AFTER_MS)));
-        // At a bucket's root, the folders may be other programs'.
+        // Other programs may upload to the same folder.
         let is_abandoned = |name: &str, begun_at: &str| {
-            begun_at < before.as_str() && (bucket.has_folder() || !name.contains('/'))
+            begun_at < before.as_str() && name.parse::<PartName>().is_ok()
         };
         if let Err(error) = bucket.abort_uploads(&is_abandoned).await {
             tracing::debug!(%error, "abandoned uploads were not aborted");

@@ -1,6 +1,8 @@
 //! What a bucket keeps of backups out of sight: hidden versions, and the parts of killed uploads.
 //! Both need the lock. Neither fails a backup, which is stored by then.
 
+use std::collections::BTreeSet;
+
 use storage_io::KeptVersions;
 use storage_store::Collection;
 
@@ -15,13 +17,21 @@ use super::{
 };
 use crate::output::megabytes;
 
-/// Frees the bytes of deleted and replaced files, or says that they stay.
-pub(super) async fn free_versions(location: &Location) {
+/// Frees the bytes of deleted and replaced files, or says that they stay. The versions of what is
+/// `needed`, and of the backups from `oldest_kept` on, may be their only way back from a mishap.
+pub(super) async fn free_versions(
+    location: &Location,
+    needed: &BTreeSet<String>,
+    oldest_kept: &str,
+) {
     let Location::Bucket(bucket) = location else { return };
     let shared = Collection::ALL.map(Collection::name);
     let prefixes = [&shared[..], &[UPLOADED, ROWS, LEASES, RECEIPT]].concat();
 
-    match bucket.free_versions(&prefixes, is_own).await {
+    let is_kept = |key: &str| {
+        needed.contains(key) || parse_key(key).is_some_and(|(name, ..)| name >= oldest_kept)
+    };
+    match bucket.free_versions(&prefixes, &|key| is_own(key) && !is_kept(key)).await {
         Ok(None) => {}
         Ok(Some(KeptVersions { location, bytes, cause, will_expire })) => {
             let size = bytes.map(|bytes| format!(" ({})", megabytes(bytes))).unwrap_or_default();

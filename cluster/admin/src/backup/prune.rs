@@ -67,15 +67,16 @@ pub(super) async fn prune(
         Ok(mut needed) => {
             needed.extend(files.into_iter().map(|file| file.key));
             lock.confirm().await?;
-            delete_all_but(location, &needed).await?
+            let deleted = delete_all_but(location, &needed).await?;
+            let names = kept.iter().map(|stored| stored.backup.name.as_str());
+            leftovers::free_versions(location, &needed, names.fold(newest, Ord::min)).await;
+            deleted
         }
         Err(error) => {
             warn(&format!("no file is deleted while a kept backup cannot be read: {error:#}"));
             0
         }
     };
-
-    leftovers::free_versions(location).await;
 
     let backups = quantity(old.len(), "older backup");
     say(&format!("{backups} and {} were deleted", quantity(deleted, "file")))

@@ -53,7 +53,7 @@ impl Bucket {
     pub async fn free_versions(
         &self,
         prefixes: &[&str],
-        is_own: fn(&str) -> bool,
+        is_own: &(dyn Fn(&str) -> bool + Sync),
     ) -> io::Result<Option<KeptVersions>> {
         let prefixes: Vec<String> = prefixes.iter().map(|name| self.key(name).into()).collect();
         self.free_keys(&prefixes, &|key| is_own(self.name_of(key))).await

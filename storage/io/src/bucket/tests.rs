@@ -179,7 +179,7 @@ async fn a_sweep_spares_current_files_and_whatever_is_not_its_own() {
     for name in ["rows/old", "rows/theirs", "other"] {
         bucket.delete(name).await.unwrap();
     }
-    let kept = bucket.free_versions(&["rows"], |name| name != "rows/theirs").await.unwrap();
+    let kept = bucket.free_versions(&["rows"], &|name| name != "rows/theirs").await.unwrap();
     assert_eq!(kept, None);
     let left = ["rows/kept", "rows/theirs", "other", "rows/theirs", "other"];
     assert_eq!(store.lock().keys(), left.map(|name| format!("swept/{name}")));

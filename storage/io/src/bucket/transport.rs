@@ -162,6 +162,8 @@ impl Transport {
             Ok(status) => match status.as_u16() {
                 // An object that cannot be put is not missing: its bucket is.
                 404 if method == "PUT" => Some(status.to_string()),
+                // Keys that may not list get this for an object that is absent.
+                403 if method == "HEAD" => None,
                 // These answer a question about one object.
                 200..=299 | 304 | 404 | 409 | 412 | 416 => None,
                 _ => Some(status.to_string()),

@@ -113,6 +113,8 @@ impl Store {
             }
         }
 
+        // A first sweep begins a moment after the rows have an object, so perhaps after the report.
+        let has_begun = self.volumes().map(|volume| volume.agenda.has_begun());
         // Reports come first: what has left them is in the rows afterwards.
         let mut reports = self.ask_all(&in_reach, &request).await;
         log.linearizable().await?;
@@ -121,11 +123,10 @@ impl Store {
         let took = began_at.elapsed();
 
         let mut backlog = Backlog::default();
-        for volume in self.volumes() {
+        for (volume, has_begun) in self.volumes().into_iter().zip(has_begun) {
             let is_listed = census.on_node(volume.node.id).any(|(of, ..)| of == volume.collection);
             if let Some(own) = reports.get_mut(&volume.node.id) {
-                // Its first sweep begins a moment after its rows have an object.
-                own.checking |= is_listed && !volume.agenda.has_begun();
+                own.checking |= is_listed && !has_begun;
             }
 
             let mut view = volume.view();
@@ -134,6 +135,10 @@ impl Store {
             }
             let groups = census.on_disks(volume.collection);
             backlog.add_lacking(volume.collection, view, groups, &reports);
+        }
+        if let Some(own) = reports.get_mut(&self.0.node.id) {
+            // A node that recovers from an empty disk stands aside, and vouches for no copy yet.
+            own.checking |= !std::mem::take(&mut own.stands_aside).is_empty();
         }
         for (node, report) in &reports {
             let listed = census.on_node(*node).map(|(_, _, amount)| amount.objects).sum();
