@@ -257,6 +257,26 @@ export interface components {
             language: string;
             sampleRate: number;
         };
+        BackupLocation: {
+            host?: string | null;
+            lastBackup: components["schemas"]["LastBackup"];
+            name: string;
+            overdue: boolean;
+            overdueAt?: number | null;
+            sum: string;
+        };
+        BackupLocationList: {
+            locations: components["schemas"]["BackupLocation"][];
+        };
+        BackupLocationReport: {
+            cluster: string;
+            formerHost?: string | null;
+            hasRetention: boolean;
+            host?: string | null;
+            index: number;
+            name: string;
+            sum: string;
+        };
         BackupReport: {
             cluster: string;
             incomplete: boolean;
@@ -707,6 +727,13 @@ export interface components {
             step: number;
             to: number;
         };
+        ClusterFinding: {
+            action: string;
+            manual: string;
+            name: string;
+            severity: components["schemas"]["HealthSeverity"];
+            text: string;
+        };
         ClusterHealth: {
             findings: components["schemas"]["HealthFinding"][];
             lastBackup?: components["schemas"]["LastBackup"] | null;
@@ -763,6 +790,8 @@ export interface components {
             applied?: number | null;
             change: components["schemas"]["VoterChange"] | null;
             clusterId: string | null;
+            findings: components["schemas"]["ClusterFinding"][];
+            health: components["schemas"]["HealthSeverity"] | null;
             last?: number | null;
             lastBackup: components["schemas"]["LastBackup"] | null;
             leader?: number | null;
@@ -775,6 +804,7 @@ export interface components {
             storage: components["schemas"]["StorageStatus"] | null;
             storeBytes: number;
             term: number;
+            trial: boolean;
             version: string;
             warnings: string[];
         };
@@ -1580,6 +1610,8 @@ export interface components {
         };
         HealthFinding: {
             action: string;
+            manual: string;
+            name: string;
             severity: components["schemas"]["HealthSeverity"];
             text: string;
         } & ({
@@ -1590,6 +1622,7 @@ export interface components {
             kind: "noLeader";
             node: number;
         } | {
+            isRemoved: boolean;
             kind: "notMember";
             node: number;
         } | {
@@ -1643,12 +1676,15 @@ export interface components {
             kind: "certificateExpiring";
             node: number;
         } | {
+            collections: string;
             count: number;
             kind: "objectsLost";
         } | {
+            collections: string;
             count: number;
             kind: "objectsUnavailable";
         } | {
+            collections: string;
             count: number;
             kind: "objectsLackCopies";
         } | {
@@ -1657,6 +1693,7 @@ export interface components {
             warning: string;
         } | {
             kind: "notice";
+            nodes: number[];
             warning: string;
         });
         HealthSeverity: "ok" | "warning" | "critical";
@@ -3942,7 +3979,11 @@ export interface components {
             reason: string;
         };
         StorageNodeReport: {
+            awaits: number | null;
             checking: boolean;
+            copies: {
+                [key: string]: number;
+            };
             damagedInBucket: number;
             failures: components["schemas"]["StorageFailure"][];
             foreignFolders: string[];
@@ -4123,6 +4164,7 @@ export interface components {
         };
         StreamSession: {
             address?: string;
+            app?: string;
             audio?: components["schemas"]["StreamAudio"];
             durationMs?: string;
             id?: string;
@@ -4346,6 +4388,9 @@ export interface components {
         Threads: {
             next?: string;
             threads?: components["schemas"]["Thread"][];
+        };
+        TimeReset: {
+            backSeconds: number;
         };
         Timeline: "asset" | "own";
         Tip: {

@@ -20,8 +20,7 @@ use proto::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::dates::rfc3339;
-use state_storage::objects::PartName;
-use state_storage::objects::{self, ObjectId, Record};
+use state_storage::objects::{self, ObjectId, PartName, Record};
 use storage_io::{Bucket, Ownership};
 use tokio::{
     fs,
