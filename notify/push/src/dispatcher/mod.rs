@@ -24,7 +24,7 @@ use platform_log::{
 };
 use proto::{
     error::{ErrorCode, NodeError, Retry},
-    store::View,
+    store::{RESTORED_AT_KEY, View},
     time::LogTime,
 };
 use state_chat_services::push::{self, Dispatch, HolderAction, Push, PushCommand};
@@ -145,12 +145,20 @@ async fn run(worker: &DispatchWorker, attempt: Attempt<Dispatch>) -> Result<(), 
     Ok(())
 }
 
+/// The log time at which the cluster's time was last set back, or its rows were restored.
+fn reset_at(rows: &dyn View) -> Option<LogTime> {
+    Some(LogTime(u64::from_be_bytes(*rows.get(RESTORED_AT_KEY)?.first_chunk()?)))
+}
+
 impl Dispatcher {
     async fn take_over(service: &Service, attempt: Attempt<Dispatch>) -> Result<Self, NodeError> {
         let Attempt { log, epoch, cancel, .. } = attempt;
-        let (settled, claims) = log.read(|rows| (push::settled(rows), push::claims(rows))).await?;
-        // It lies ahead after a reset of log time.
-        let settled = settled.min(log.log_time() + Duration::from_millis(1));
+        let read = |rows: &dyn View| (push::settled(rows), push::claims(rows), reset_at(rows));
+        let (mut settled, claims, reset_at) = log.read(read).await?;
+        if settled > log.log_time() + CLOCK_SETBACK_MAX {
+            // Log time was reset, and messages may have come since.
+            settled = reset_at.unwrap_or(settled).min(log.log_time());
+        }
         let job = Dispatch::job(&log.state()).cloned();
         let since = job.as_ref().and_then(Job::lease).map_or(settled, |lease| lease.since);
         // The holder's timers follow the wall clock, which log time may be ahead of.
