@@ -177,6 +177,30 @@ scenario(
 );
 
 extended(
+  "two hosts mix each other into their own streams, also from a backup, and a mix ends with its host",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const [red, blue] = Object.keys(TONES).map((colour) => `${room}-${colour}`);
+    await backEnd(node).ask("PUT", `/v1/streams/${blue}/failover`, { backup: true });
+    later(sendColour(node, red, "red"));
+    const backup = later(sendColour(node, `${blue}?backup=1`, "blue"));
+    await Promise.all([isLive(node, red), isLive(node, blue)]);
+
+    const inputs = [{ stream: red }, { stream: blue }];
+    for (const { stream } of inputs) {
+      await backEnd(node).ask("PUT", `/v1/streams/${stream}/mix`, { inputs, output: { video: VIDEO } });
+    }
+    for (const { stream } of inputs) await shows(`${node.http}/live/${stream}.flv`, "red", "blue");
+
+    await backup.close();
+    const statusOfMix = async (stream) => (await ask(node, "GET", `/v1/streams/${stream}/mix`)).status;
+    await until("the mix without its host to end", async () => (await statusOfMix(blue)) === 404);
+    assert.equal(await statusOfMix(red), 200);
+  },
+);
+
+extended(
   "the mix of each linked room has both colours and each tone once, also after a host rejoins",
   {},
   async ({ room, later }) => {
