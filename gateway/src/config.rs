@@ -30,7 +30,8 @@ pub struct Config {
     pub handoff: Handoff,
     /// The queue to the task that reloads the configuration.
     pub reloads: Option<mpsc::Sender<ReloadRequest>>,
-    /// What `/readyz` answers until the node has finished its start. Requests are served meanwhile.
+    /// What `/readyz` answers until the node has finished its start. Requests are served
+    /// meanwhile.
     pub reason_to_wait: Reloadable<Option<NodeError>>,
     /// Codecs that may be published.
     pub codecs: Vec<Codec>,

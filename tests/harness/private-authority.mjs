@@ -21,7 +21,10 @@ async function certify(folder, name, options = []) {
 /** Writes an authority, and the certificate that it gives to a server at 127.0.0.1. */
 export async function certifyServer(folder) {
   const authority = await certify(folder, "authority");
-  return { authority, own: await certify(folder, "node", ["-CA", authority.pem, "-CAkey", authority.key, ...OF_A_SERVER]) };
+  return {
+    authority,
+    own: await certify(folder, "node", ["-CA", authority.pem, "-CAkey", authority.key, ...OF_A_SERVER]),
+  };
 }
 
 /** Starts it with the account ada: `{url, authority, otherAuthority, close}`. */

@@ -67,8 +67,8 @@ pub(crate) struct KnownLocation {
     pub(crate) last_backup: LastBackup,
     /// The sum over that backup's rows, in hexadecimal.
     pub(crate) sum: String,
-    /// When its backups count as stopped, in milliseconds since the Unix epoch. A location that was
-    /// used once, without `--keep`, has no such time.
+    /// When its backups count as stopped, in milliseconds since the Unix epoch. A location that
+    /// was used once, without `--keep`, has no such time.
     pub(crate) overdue_at: Option<u64>,
     /// Whether that time has passed.
     pub(crate) overdue: bool,

@@ -68,9 +68,9 @@ pub struct Settings {
     /// Whether this node joins as one that never votes and does not get the CA's key. It needs a
     /// join token.
     pub(crate) learner: bool,
-    /// The longest round trip, in milliseconds up to 300, at which a joining node or a standby gets
-    /// a vote; 0 allows 60 ms. Elections are at least as slow as that distance needs, and adapt to
-    /// a longer one by themselves. Give all voters the same value.
+    /// The longest round trip, in milliseconds up to 300, at which a joining node or a standby
+    /// gets a vote; 0 allows 60 ms. Elections are at least as slow as that distance needs, and
+    /// adapt to a longer one by themselves. Give all voters the same value.
     round_trip_ms: u16,
     /// The hours for which all nodes must have known a feature level before the cluster raises it.
     /// Unset means 24, or 0 in development mode.
