@@ -76,7 +76,10 @@ async fn answer(
             [("etag", "\"1\"")].into_response()
         }
         "POST" => "<Result><UploadId>1</UploadId><ETag>1</ETag></Result>".into_response(),
-        "DELETE" if has("uploadId") => store.uploads.retain(|other| *other != key).into_response(),
+        "DELETE" if has("uploadId") => {
+            store.uploads.retain(|other| *other != key);
+            ().into_response()
+        }
         "DELETE" if has("versionId") => {
             let at = store.versions.iter().position(|one| one.1.to_string() == query["versionId"]);
             if store.is_locked && store.versions[at.unwrap()].2.is_some() {
