@@ -265,6 +265,7 @@ const OPERATING: &[Topic] = &[
         &["/v1/health", "/v1/jobs", "/v1/openapi.json"],
     ),
     ("Monitoring", "operating/monitoring", &["/healthz", "/metrics", "/readyz"]),
+    ("Repair a node", "operating/repair", &["/v1/time"]),
     (
         "Stored files",
         "operating/storage",
@@ -282,7 +283,6 @@ const OPERATING: &[Topic] = &[
 const CLUSTERS: &[Topic] = &[
     ("Forming a cluster", "operating/cluster", &["/v1/join-tokens", "/v1/nodes"]),
     ("Failover and draining", "operating/failover", &["/v1/nodes/drain"]),
-    ("Repair a node", "operating/repair", &["/v1/time"]),
     ("Regions", "operating/regions", &["/settings/regions", "/v1/nearest"]),
 ];
 

@@ -100,6 +100,10 @@ async fn check_new(volume: &Volume, id: &ObjectId) {
     let view = volume.view();
     match view.plan(&object, true) {
         Some(Repair::Spread) if view.targets(id.shard(), object.nodes()).is_empty() => {
+            // The last sweep may have seen the absent node, and would take its return for no news.
+            if !volume.agenda.wants_nodes() {
+                volume.agenda.request_sweep();
+            }
             volume.agenda.wait_for_nodes();
         }
         Some(Repair::Spread | Repair::Relist | Repair::Relocate) => volume.agenda.suspect(id),
