@@ -260,7 +260,8 @@ impl EgressTask {
         loop {
             let message = line.receive().inspect_err(|error| {
                 tracing::error!(egress = %self.id, %error, "egress worker speaks another protocol version");
-live_origin::failures::MIXER_FAILING.occurred("version", format_args!("stoa-mixer is of another version: {error}"));
+                live_origin::failures::MIXER_FAILING
+                    .occurred("version", format_args!("stoa-mixer is of another version: {error}"));
             });
             match message.ok()? {
                 None => return Some(is_live),

@@ -59,14 +59,14 @@ impl IngressContext {
     /// stay in a call that is on air.
     fn would_feed_back(&self, plan: &IngressTarget) -> bool {
         let state = self.log.state();
-        let mut of_room = state.egresses.of_room(&plan.guest.room);
+        let is_joined = state.egresses.egresses().any(|egress| egress.joins(&plan.stream));
+        let mut running = state.egresses.of_room(&plan.guest.room).filter(|egress| egress.runs());
         // Until its next key frame, the encoder still publishes under the stream's name. The
         // ingress follows it at once, and so is back in the room before the call is on air.
         let is_encoder = |source| source != PublisherSource::EGRESS;
         let is_staying = self.registry.source_of(&plan.stream).is_some_and(is_encoder)
             && self.registry.encoder_of(&plan.stream).is_none();
-        of_room.any(|egress| egress.joins(&egress.stream))
-            && state.egresses.egresses().any(|egress| egress.joins(&plan.stream))
+        running.any(|egress| egress.stream == plan.stream || (egress.spec.joins_show && is_joined))
             && !is_staying
     }
 }
