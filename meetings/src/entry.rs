@@ -163,7 +163,7 @@ async fn host(
 
 fn sign(meetings: &Meetings, key: Option<&str>, token: &Token) -> Result<String, Error> {
     meetings.context.keys.sign(key, token).map_err(|error| {
-        // No finding: the request fails, and its client is told.
+        // No finding: the client gets the error.
         tracing::error!(%error, "a token for an owned room cannot be signed");
         Error::Internal
     })

@@ -57,7 +57,7 @@ pub(crate) struct Backup {
     /// cluster was restored from.
     #[arg(long, requires = "keep", conflicts_with_all = ["file", "check"])]
     prune_other_clusters: bool,
-    /// Begin anew in a location that has had backups and is empty now. Without it, such a location
+    /// Start over in a location that has had backups and is empty now. Without it, such a location
     /// is taken for a volume that is not mounted, and refused.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     new_location: bool,

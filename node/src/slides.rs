@@ -51,7 +51,7 @@ async fn store(blobs: BlobStore, image: Bytes) -> Result<String, NodeError> {
 }
 
 fn unwritable(error: &io::Error) -> NodeError {
-    // No finding: the request fails, and its client is told.
+    // No finding: the client gets the error.
     tracing::warn!(target: LOG_TARGET, %error, "a slide cannot be written");
     ErrorCode::StorageUnavailable.into()
 }

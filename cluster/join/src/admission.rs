@@ -82,7 +82,7 @@ fn record(&Exchange { from, .. }: &Exchange, answer: &Answer, refusals: &mut Ref
         Answer::Refused(reason) => {
             count("refused");
             refusals.count(from);
-            // No finding: the node that asks is told, and is no member.
+            // No finding: the node that asks gets the error, and is no member.
             tracing::warn!(%from, reason, "join request refused");
         }
         Answer::Deferred(_) => count("deferred"),

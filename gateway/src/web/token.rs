@@ -76,7 +76,7 @@ pub(super) async fn issue(
         participant(request, is_host, expires_at)?
     };
     let token = shared.config.keys.sign(None, &token).map_err(|error| {
-        // No finding: the request fails, and its client is told.
+        // No finding: the client gets the error.
         tracing::error!(%error, "a token for the page cannot be signed");
         Error::Internal
     })?;

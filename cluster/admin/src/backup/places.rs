@@ -24,7 +24,7 @@ use crate::{
     output::say,
 };
 
-/// A location as the cluster is told of it.
+/// A location as it is reported to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Place {
     name: String,

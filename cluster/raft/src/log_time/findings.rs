@@ -1,4 +1,4 @@
-//! What operators are told about a node's clock and about log time.
+//! The findings about a node's clock and about log time.
 
 use std::time::Duration;
 

@@ -175,7 +175,7 @@ pub(crate) struct ApplierParts<O> {
     pub(crate) live: Arc<AtomicBool>,
     /// This node's feature level, the operator's skips, and the means to stop the node.
     pub(crate) level: Arc<LocalLevel>,
-    /// Is told the log time of what is applied.
+    /// Is called with the log time of what is applied.
     pub(crate) on_log_time: Box<dyn Fn(u64) + Send + Sync>,
     /// The cluster's id and the checksums of the rows, by which nodes check each other's data.
     pub(crate) condition: Arc<NodeCondition>,

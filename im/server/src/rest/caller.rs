@@ -160,7 +160,7 @@ impl ChatCaller {
             ..token.lineage().unwrap_or_default()
         };
         keys.sign(None, &token.with_lineage(&lineage)).map_err(|error| {
-            // No finding: the request fails, and its client is told.
+            // No finding: the client gets the error.
             tracing::error!(%error, "a room token for an account cannot be signed");
             Error::Internal
         })

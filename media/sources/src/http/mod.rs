@@ -51,7 +51,7 @@ fn build(allows_private: bool) -> Option<GuardedClient> {
         .read_timeout(SILENT_FOR_MAX)
         .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX);
     let client = GuardedClient::new(builder, Reach::direct(allows_private), REDIRECTS_MAX);
-    // No finding: each fetch fails, and its caller is told.
+    // No finding: the caller of each fetch gets the error.
     client.inspect_err(|error| tracing::error!(%error, "no HTTP client for sources")).ok()
 }
 
