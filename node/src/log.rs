@@ -13,6 +13,7 @@ use cluster_join::{JoinService, Local};
 use cluster_raft::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
 use futures_util::future::BoxFuture;
 use im_search::{Feed, Index};
+use conditions::Condition;
 use platform_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use proto::{
     cluster::ClusterIdentity,
@@ -95,6 +96,13 @@ pub(crate) fn member(config: &Config) -> Member {
     config.cluster.member(config.links(), config.http())
 }
 
+/// A restore that was meant in earnest may have become a trial by its configuration.
+const TRIAL: Condition = Condition::new(
+    "trial",
+    "To go live, back the trial up to a new location, and restore that with --no-trial.",
+    "/docs/reference/operating.html#trials",
+);
+
 struct Domains {
     replica: Replica,
     /// Tells the search index which messages were written.
@@ -109,6 +117,7 @@ impl StateMachine for Domains {
         if state_cluster::backups::is_trial(rows) {
             tracing::info!("this is the trial of a restore: nothing leaves the cluster");
             platform_outbound::trial::begin();
+            TRIAL.raise("", "This cluster is the trial of a restore, and reaches nobody outside");
         }
         if let Some(feed) = &mut self.feed {
             feed.on_restored();

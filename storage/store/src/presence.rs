@@ -20,8 +20,8 @@ pub(crate) struct Presence {
 enum Link {
     Up,
     BrokeAt(Instant),
-    /// It is down, and a new node has come since.
-    GivenUp,
+    /// It broke then, and a new node has come since.
+    GivenUp(Instant),
 }
 
 impl Presence {
@@ -47,19 +47,42 @@ impl Presence {
     pub(crate) fn give_up_on(&self, nodes: &BTreeSet<NodeId>) {
         let mut links = self.links.lock();
         for node in nodes {
-            if links.get(node) != Some(&Link::Up) {
-                links.insert(*node, Link::GivenUp);
+            let link = links.entry(*node).or_insert(Link::BrokeAt(self.started_at));
+            if let Link::BrokeAt(broke_at) = *link {
+                *link = Link::GivenUp(broke_at);
             }
         }
     }
 
-    /// Zero while another node is linked, and endless for one that is given up.
+    /// Whether another node's copies are to be made again.
+    pub(crate) fn is_lost(&self, node: NodeId, lost_after: Duration) -> bool {
+        let is_given_up = matches!(self.links.lock().get(&node), Some(Link::GivenUp(_)));
+        is_given_up || self.absence(node) >= lost_after
+    }
+
+    /// Zero while another node is linked.
     pub(crate) fn absence(&self, node: NodeId) -> Duration {
         match self.links.lock().get(&node) {
             None => self.started_at.elapsed(),
             Some(Link::Up) => Duration::ZERO,
-            Some(Link::BrokeAt(broke_at)) => broke_at.elapsed(),
-            Some(Link::GivenUp) => Duration::MAX,
+            Some(Link::BrokeAt(broke_at) | Link::GivenUp(broke_at)) => broke_at.elapsed(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_is_given_up_loses_its_copies_at_once_and_its_uploads_no_sooner() {
+        let presence = Presence::new();
+        tokio::time::advance(Duration::from_secs(3)).await;
+        presence.give_up_on(&[NodeId(2)].into());
+
+        let lost_after = Duration::from_mins(10);
+        assert!(presence.is_lost(NodeId(2), lost_after));
+        assert!(!presence.is_lost(NodeId(3), lost_after));
+        assert_eq!(presence.absence(NodeId(2)), Duration::from_secs(3));
     }
 }

@@ -177,7 +177,12 @@ async fn restore_files(
         faults.is_empty() || into.is_forced,
         "{missing} cannot be restored; with --force the rest is, and what is missing is lost"
     );
-    let but_for = if faults.is_empty() { String::new() } else { format!(", but for {missing}") };
+    let mut left_out: Vec<String> = spared.iter().map(|at| format!("those of {at}")).collect();
+    left_out.extend((!faults.is_empty()).then_some(missing));
+    let but_for = match left_out.join(" and ") {
+        nothing if nothing.is_empty() => nothing,
+        left_out => format!(", but for {left_out}"),
+    };
     say(&format!("{inventory}{} are restored{but_for}", uploaded.as_clause()))
 }
 
