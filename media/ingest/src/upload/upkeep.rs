@@ -30,11 +30,13 @@ pub(crate) async fn keep_tidy(service: Arc<Service>) {
             tracing::debug!(%error, "uploads were not compared with their rows");
             Some(TICK)
         });
-        let is_deletion =
-            |event: &library::LibraryEvent| matches!(event, library::LibraryEvent::Deleted(_));
+        // The assets' events are taken also without uploads: each that waits holds a whole state.
+        let ends_an_upload = |event: &library::LibraryEvent| {
+            pause.is_some() && matches!(event, library::LibraryEvent::Deleted(_))
+        };
         tokio::select! {
             () = until(&mut uploads, |event| matches!(event, rows::BlobEvent::Upload(_))) => {}
-            () = until(&mut assets, is_deletion), if pause.is_some() => {}
+            () = until(&mut assets, ends_an_upload) => {}
             () = sleep(pause.unwrap_or_default()), if pause.is_some() => {}
         }
         // One sweep serves all that happens meanwhile.
