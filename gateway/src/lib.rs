@@ -50,6 +50,7 @@ mod http2;
 mod listen;
 pub mod livekit;
 mod long_headers;
+mod proxy_faults;
 mod request_id;
 mod request_span;
 mod rest;

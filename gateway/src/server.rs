@@ -33,7 +33,7 @@ use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
 use crate::{
-    Config, GatewayState, app_paths, catch_up, listen, livekit,
+    Config, GatewayState, app_paths, catch_up, listen, livekit, proxy_faults,
     request_id::assign_request_id,
     rest, route_aliases, web,
     whip::{self, host::StreamHost},
@@ -218,6 +218,7 @@ pub(crate) fn with_layers(
         configured: Arc::clone(&config.path_prefix),
         behind_proxy: config.behind_proxy,
     };
+    let proxy = proxy_faults::ProxyWatch::new(config.behind_proxy);
 
     Router::new()
         .fallback_service(crate::request_span::layer(routes))
@@ -231,6 +232,7 @@ pub(crate) fn with_layers(
         .layer(middleware::map_request_with_state(host, app_paths::resolve))
         .layer(middleware::from_fn_with_state(uploads, complete))
         .layer(middleware::from_fn_with_state(prefix, path_prefix::serve))
+        .layer(middleware::map_request_with_state(proxy, proxy_faults::notice))
 }
 
 /// Boxed so that the HTTP server is compiled here, and not in each caller of [`Gateway::serve`].

@@ -6,7 +6,7 @@ use conditions::Condition;
 
 use crate::config::Config;
 
-const ADDRESS_UNKNOWN: Condition = Condition::new(
+pub(crate) const ADDRESS_UNKNOWN: Condition = Condition::new(
     "addressUnknown",
     "Set rtc.node_ips, and restart the node.",
     "/docs/operating/turn.html#if-it-does-not-work",
@@ -19,20 +19,16 @@ const ELSEWHERE: [IpAddr; 2] = [
 ];
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// The addresses advertised to clients: those configured and the one found by STUN, else the bound
-/// one, else the machine's own.
+/// The addresses advertised to clients: those configured and the one found by STUN, else those of
+/// the domain and the machine's own.
 pub(crate) fn for_media(config: &Config) -> Vec<IpAddr> {
     let mut known = config.rtc.node_ips.clone();
-    known.extend(config.public_ip.filter(|ip| !config.rtc.node_ips.contains(ip)));
+    known.extend(config.public.by_stun.filter(|ip| !config.rtc.node_ips.contains(ip)));
     if !known.is_empty() {
         return known;
     }
 
     let bind = config.media_bind();
-    if !bind.is_unspecified() {
-        return vec![bind];
-    }
-
     let mut own = of_machine(bind);
     if own.is_empty() {
         tracing::warn!("cannot determine the machine's own address; set rtc.node_ips");
@@ -40,20 +36,37 @@ pub(crate) fn for_media(config: &Config) -> Vec<IpAddr> {
             .raise("", "The machine's own address is unknown, so media does not connect");
     }
     // On a developer's machine the browser may sit on either side.
-    if own.is_empty() || (config.dev && !own.contains(&LOOPBACK)) {
+    let is_local = bind.is_unspecified() && (config.dev || advertises_loopback(config));
+    if own.is_empty() || (is_local && !own.contains(&LOOPBACK)) {
         own.push(LOOPBACK);
     }
-    own
+    [config.public.of_domain.as_slice(), &own].concat()
+}
+
+/// Whether the node is tried by a browser on the machine that it runs on, or that hosts its
+/// container.
+pub(crate) const fn advertises_loopback(config: &Config) -> bool {
+    config.rtc.advertise_loopback && config.domain.is_none() && config.rtc.node_ips.is_empty()
+}
+
+/// Those of `media` that other nodes may use. The domain may lead to a load balancer.
+pub(crate) fn of_this_node(config: &Config, media: &[IpAddr]) -> Vec<IpAddr> {
+    media.iter().copied().filter(|ip| !config.public.of_domain.contains(ip)).collect()
 }
 
 /// The address advertised to other nodes by default: the first of `media` that the mesh listens on.
-pub(crate) fn for_mesh(bind: IpAddr, media: &[IpAddr]) -> IpAddr {
-    let own = || of_machine(bind).first().copied();
-    media.iter().copied().find(|ip| has_family(bind, *ip)).or_else(own).unwrap_or(LOOPBACK)
+pub(crate) fn for_mesh(config: &Config, media: &[IpAddr]) -> IpAddr {
+    let own = || of_machine(config.bind).first().copied();
+    let mut media = of_this_node(config, media).into_iter();
+    media.find(|ip| has_family(config.bind, *ip)).or_else(own).unwrap_or(LOOPBACK)
 }
 
-/// The machine's address in each family that the wildcard `bind` listens on, IPv4 first.
-fn of_machine(bind: IpAddr) -> Vec<IpAddr> {
+/// The machine's address in each family that `bind` listens on, IPv4 first.
+pub(crate) fn of_machine(bind: IpAddr) -> Vec<IpAddr> {
+    if !bind.is_unspecified() {
+        return vec![bind];
+    }
+
     // Connecting a UDP socket sends nothing: it only asks the routing table which address would be
     // used.
     let source_towards = |target: IpAddr| {

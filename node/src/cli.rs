@@ -301,7 +301,7 @@ impl Restore {
     /// The directory has state, or the backup is damaged.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         let flags = Flags { dev: self.dev, data: self.data.clone(), ..Flags::default() };
-        let config = Config::load(self.config.as_deref(), flags)?;
+        let config = Config::for_node(self.config.as_deref(), flags)?;
         // That key alone is how scripts for earlier releases ask for a trial.
         let implies_trial = !config.egress.push_to_targets && !self.trial && !self.no_trial;
         if implies_trial {

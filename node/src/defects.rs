@@ -40,6 +40,17 @@ pub(crate) fn find(config: &Config) -> Vec<String> {
         );
     }
 
+    let stores = [
+        ("live.store", &config.live.store),
+        ("files.store", &config.files.store),
+        ("library.storage.store", &config.library.storage.store),
+    ];
+    for (section, _) in stores.iter().filter(|(_, store)| store.bucket.contains("://")) {
+        defects.push(format!(
+            "{section}.bucket must be just a name such as \"recordings\"; the URL belongs in endpoint, and a path in folder"
+        ));
+    }
+
     // A bare name is looked up in PATH.
     let worker = &config.egress.worker;
     let is_program = || worker.is_file() && access(worker, Access::EXEC_OK).is_ok();

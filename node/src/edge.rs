@@ -36,7 +36,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     // Hooks that renew certificates send it, and it must not end the edge.
     let _hangups = signal(SignalKind::hangup())?;
     let http_listener = listen(config.http()).await?;
-    let rtmp_listener = listen(config.rtmp()).await?;
+    let rtmp_listener = crate::live::listeners::open_rtmp(&config).await?;
 
     let live = crate::live::settings(&config)?;
     let mixer = live_service::worker(&live.worker);
@@ -57,8 +57,10 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         turn::start(&config, &addresses, routes, tcp, Clock::system(), &tls, &mut http).await?;
 
     let rtmp = RtmpServer::new(registry.clone(), live.rtmp_per_address);
-    crate::live::rtmps::start(&config, &tls, &rtmp).await?;
-    spawn::task(rtmp.serve(rtmp_listener));
+    crate::live::listeners::start_rtmps(&config, &tls, &rtmp).await?;
+    if let Some(listener) = rtmp_listener {
+        spawn::task(rtmp.serve(listener));
+    }
 
     let settings = config.edge.uplink_settings(telemetry::version())?;
     let uplink =
@@ -69,7 +71,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = EdgeGateway::new(http, playback, health(uplink.clone(), registry));
     let mut server = spawn::task(gateway.serve(http_listener, routes, hls.files()));
 
-    tracing::info!(http = %config.http(), rtmp = %config.rtmp(), ?addresses, "serving as an edge");
+    tracing::info!(http = %config.http(), ?addresses, "serving as an edge");
     for warning in config.warnings() {
         // No finding: an edge has no status, and says it at each start.
         tracing::warn!("{warning}");

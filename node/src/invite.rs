@@ -43,7 +43,7 @@ pub(crate) struct Args {
 /// Prints the link on standard output, and hints on standard error.
 pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     let config = Config::for_command(args.config.as_deref(), args.dev)?;
-    let public = args.url.clone().map(String::from).or_else(|| https_url(&config));
+    let public = args.url.clone().map(String::from).or_else(|| config.https_url());
     let (local, port) = (reached_here(config.http()), config.http().port());
     let mut link = parse_url(&public.clone().unwrap_or_else(|| format!("localhost:{port}")))?;
     // Under a path prefix, the page names its files relative to that folder.
@@ -65,7 +65,7 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         Some(Role::Host) => "Everybody who uses this link is a host, and can invite guests.",
     };
     writeln!(hints, "{hint}")?;
-    if public.is_none() && !config.dev {
+    if public.is_none() && !config.dev && !crate::addresses::advertises_loopback(&config) {
         writeln!(
             hints,
             "Without TLS, cameras work only at localhost. On another computer, first:"
@@ -74,16 +74,6 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         writeln!(hints, "Audio and video bypass that tunnel, so the media ports must be open.")?;
     }
     Ok(())
-}
-
-/// Where browsers reach the node by HTTPS, if its configuration tells.
-pub(crate) fn https_url(config: &Config) -> Option<String> {
-    config.tls.public_url().or_else(|| own_https_url(config))
-}
-
-/// `cluster.http`, if it has HTTPS. In a cluster it leads to this node alone.
-pub(crate) fn own_https_url(config: &Config) -> Option<String> {
-    Some(config.cluster.http.clone()).filter(|url| url.starts_with("https://"))
 }
 
 /// A token with a random identity: a second join under one identity would replace the first.
@@ -131,7 +121,10 @@ pub(crate) fn parse_url(text: &str) -> anyhow::Result<Url> {
         let is_domain = plain.domain().is_some_and(|domain| domain != "localhost");
         return if is_domain { parse_url(&format!("https://{text}")) } else { Ok(plain) };
     }
-    let url = Url::parse(text)?;
+    // SDKs are given the same address as ws:// or wss://.
+    let url = Url::parse(
+        &text.strip_prefix("ws").map_or_else(|| text.into(), |rest| format!("http{rest}")),
+    )?;
     ensure!(["http", "https"].contains(&url.scheme()), "it must begin with http:// or https://");
     Ok(url)
 }

@@ -14,11 +14,12 @@
 //! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
 //! `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests;
 //! `startup` what a node waits for before it is ready; `reference` the tests that generate pages of
-//! the manual.
+//! the manual; `init` the first configuration; `check` that command.
 
 mod addresses;
 mod book;
 mod chat_services;
+mod check;
 mod cli;
 mod clock;
 mod config;
@@ -28,6 +29,7 @@ mod failure;
 mod files;
 mod host;
 pub mod in_process;
+mod init;
 mod invite;
 mod library;
 mod limits;
@@ -84,37 +86,14 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum CliCommand {
+    /// Write a first configuration with a new API key, or translate a livekit.yaml.
+    Init(init::Args),
     /// Run a node.
-    Serve {
-        /// Configuration file (TOML).
-        #[arg(long, env = "STOA_CONFIG")]
-        config: Option<PathBuf>,
-        #[command(flatten)]
-        flags: Flags,
-        /// Skip the unreadable commands of this log entry. Only if no node can read it, and then
-        /// on every node.
-        #[arg(long, value_name = "INDEX")]
-        skip_entry: Vec<u64>,
-        /// Skip this command of the log, as named by a node that it made panic. Only if every node
-        /// stops at it, and then on every node.
-        #[arg(long, value_name = "INDEX:CHECKSUM")]
-        skip_command: Vec<cluster_raft::CommandName>,
-        /// Go on from the stored database although the log is lost. Writes of the last seconds
-        /// before the node stopped may be gone. Only for one start, and if the node has refused to
-        /// start.
-        #[arg(long)]
-        accept_lost_log: bool,
-    },
+    Serve(ServeArgs),
     /// Run an edge, which serves the live streams of a cluster and stores nothing.
     Edge(config::EdgeFlags),
-    /// Check a configuration without starting a node.
-    Check {
-        /// Configuration file [default: /etc/stoa/stoa.toml, unless the environment has a key].
-        #[arg(long, env = "STOA_CONFIG")]
-        config: Option<PathBuf>,
-        #[command(flatten)]
-        flags: Flags,
-    },
+    /// Check a configuration without starting a node, or try a running node as a client would.
+    Check(check::Args),
     /// Install, list and remove the engines for speech, language, faces and text.
     #[command(subcommand)]
     Models(models::Models),
@@ -135,6 +114,31 @@ enum CliCommand {
     /// level.
     #[command(subcommand)]
     Cluster(cli::Cluster),
+}
+
+#[derive(Debug, clap::Args)]
+struct ServeArgs {
+    /// Configuration file (TOML) [default: ./stoa.toml, unless the environment has a key].
+    #[arg(long, env = "STOA_CONFIG")]
+    config: Option<PathBuf>,
+    #[command(flatten)]
+    flags: Flags,
+    /// Write ./stoa.toml if the node is new, and print the link that makes the first operator. It
+    /// suits a container: the file has an API key, and keeps all media on one UDP port.
+    #[arg(long)]
+    init: bool,
+    /// Skip the unreadable commands of this log entry. Only if no node can read it, and then on
+    /// every node.
+    #[arg(long, value_name = "INDEX")]
+    skip_entry: Vec<u64>,
+    /// Skip this command of the log, as named by a node that it made panic. Only if every node
+    /// stops at it, and then on every node.
+    #[arg(long, value_name = "INDEX:CHECKSUM")]
+    skip_command: Vec<cluster_raft::CommandName>,
+    /// Go on from the stored database although the log is lost. Writes of the last seconds before
+    /// the node stopped may be gone. Only for one start, and if the node has refused to start.
+    #[arg(long)]
+    accept_lost_log: bool,
 }
 
 /// Parses the command line, runs the command and returns the exit code of the process.
@@ -171,34 +175,9 @@ pub fn run_program() -> ExitCode {
 
 fn run(command: CliCommand) -> anyhow::Result<()> {
     match command {
-        CliCommand::Serve { config, flags, skip_entry, skip_command, accept_lost_log } => {
-            let config = Config::load(config.as_deref(), flags).and_then(reload::checked);
-            // Scripts rely on status 1; systemd needs another one to stop restarting.
-            let is_service = std::env::var_os("NOTIFY_SOCKET").is_some();
-            let config = if is_service { config.context(InvalidConfig)? } else { config? };
-            let config = Config {
-                program: telemetry::version().to_owned(),
-                skip_entries: skip_entry,
-                skip_commands: skip_command,
-                accepts_lost_log: accept_lost_log,
-                ..config
-            };
-            telemetry::start(&config.log)?;
-            let config = Config { public_ip: public_address::discover(&config)?, ..config };
-            close_folders(&config);
-            raise_file_limit();
-            run_server(async { wiring::serve(config, host::Host::machine()?).await })
-        }
-        CliCommand::Check { config, flags } => {
-            let config = Config::with_flags(config.as_deref(), flags).and_then(reload::checked);
-            let config = config.context(InvalidConfig)?;
-            preflight::check(&config, &addresses::for_media(&config)).context(InvalidConfig)?;
-            if let Some(defect) = defects::find(&config).into_iter().next() {
-                return Err(anyhow::Error::msg(defect).context(InvalidConfig));
-            }
-            models::print_status(&config)?;
-            report_valid(&config)
-        }
+        CliCommand::Init(args) => args.run(),
+        CliCommand::Serve(args) => run_node(args),
+        CliCommand::Check(args) => args.run(),
         CliCommand::Models(models) => models.run(),
         CliCommand::Edge(flags) => run_edge(flags),
         CliCommand::Invite(args) => invite::print(&args),
@@ -211,11 +190,30 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
     }
 }
 
-fn report_valid(config: &Config) -> anyhow::Result<()> {
-    for warning in config.warnings() {
-        writeln!(std::io::stderr(), "warning: {warning}")?;
-    }
-    cluster_admin::say("the configuration is valid")
+fn run_node(args: ServeArgs) -> anyhow::Result<()> {
+    let file = if args.init { init::first_start(args.config, &args.flags)? } else { args.config };
+    let config = Config::for_node(file.as_deref(), args.flags).and_then(reload::checked);
+    // Scripts rely on status 1; systemd needs another one to stop restarting.
+    let is_service = std::env::var_os("NOTIFY_SOCKET").is_some();
+    let config = if is_service { config.context(InvalidConfig)? } else { config? };
+
+    telemetry::start(&config.log)?;
+    let config = Config {
+        program: telemetry::version().to_owned(),
+        public: public_address::discover(&config)?,
+        skip_entries: args.skip_entry,
+        skip_commands: args.skip_command,
+        accepts_lost_log: args.accept_lost_log,
+        ..config
+    };
+    close_folders(&config);
+    raise_file_limit();
+    run_server(async {
+        if args.init {
+            spawn::task(setup_link::print_when_serving(config.clone()));
+        }
+        wiring::serve(config, host::Host::machine()?).await
+    })
 }
 
 fn run_edge(flags: config::EdgeFlags) -> anyhow::Result<()> {
@@ -224,11 +222,11 @@ fn run_edge(flags: config::EdgeFlags) -> anyhow::Result<()> {
     tls::settings(&config).and_then(|tls| tls.check_files()).context(InvalidConfig)?;
     if is_check {
         preflight::check_network(&config).context(InvalidConfig)?;
-        return report_valid(&config);
+        return check::report_valid(&config);
     }
 
     telemetry::start(&config.log)?;
-    let config = Config { public_ip: public_address::discover(&config)?, ..config };
+    let config = Config { public: public_address::discover(&config)?, ..config };
     preflight::check_network(&config)?;
     raise_file_limit();
     run_server(edge::serve(config))

@@ -11,9 +11,9 @@ use std::{
 use bytes::Bytes;
 use cluster_join::{JoinService, Local};
 use cluster_raft::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
+use conditions::Condition;
 use futures_util::future::BoxFuture;
 use im_search::{Feed, Index};
-use conditions::Condition;
 use platform_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use proto::{
     cluster::ClusterIdentity,
@@ -81,7 +81,7 @@ pub(crate) fn local(config: &Config, addresses: &[IpAddr]) -> Local {
         dir: directory(&config.data),
         mesh: config.links(),
         http: config.http(),
-        machine_ip: crate::addresses::for_mesh(config.bind, addresses),
+        machine_ip: crate::addresses::for_mesh(config, addresses),
         level: config.level_options(),
     }
 }

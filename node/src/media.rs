@@ -65,6 +65,7 @@ impl Media {
             mesh: cluster.mesh(),
         };
         let parts = live_service::Parts {
+            rtmp: crate::live::listeners::open_rtmp(config).await?,
             log: log.clone(),
             api_keys: shared.keys.clone(),
             mesh: cluster.mesh(),
@@ -82,12 +83,9 @@ impl Media {
         let (stop_sessions, stop) = watch::channel(false);
         let (requests, queued) = mpsc::channel(REQUESTS_MAX);
         let calls = rooms_signal::open_rooms::OpenRooms::default();
-        let relay = RelayChannels::connect(
-            &cluster.mesh(),
-            &shards,
-            addresses,
-            &config.rtc.relay_addresses,
-        );
+        let own = crate::addresses::of_this_node(config, addresses);
+        let relay =
+            RelayChannels::connect(&cluster.mesh(), &shards, &own, &config.rtc.relay_addresses);
         let routes = relay.media_addresses();
         let control = rooms_control::start(rooms_control::ControlParts {
             log: log.clone(),
@@ -97,6 +95,7 @@ impl Media {
             webhooks: webhooks.clone(),
             calls: calls.clone(),
             room_policy: shared.rooms.clone(),
+            media_addresses: describe_ports(config, addresses),
             node_lost_s: config.timeouts.node_lost_s,
             gauges: gauges_out,
             node_channels: rooms_control::connect(&cluster.mesh()),
@@ -122,6 +121,21 @@ impl Media {
     }
 }
 
+/// Where clients are told to send media, for operators.
+fn describe_ports(config: &Config, addresses: &[IpAddr]) -> String {
+    let name = |ip: &IpAddr| {
+        let reach = if platform_outbound::is_private(*ip) { " (a private address)" } else { "" };
+        format!("{ip}{reach}")
+    };
+    let hosts = addresses.iter().map(name).collect::<Vec<_>>().join(" or ");
+    let udp = match (config.udp(0).port(), config.udp(config.shards() - 1).port()) {
+        (first, last) if first == last => format!("port {first}"),
+        (first, last) => format!("ports {first} to {last}"),
+    };
+    let tcp = config.ice_tcp().map(|tcp| format!(" or TCP port {}", tcp.port()));
+    format!("{hosts}, at UDP {udp}{}", tcp.unwrap_or_default())
+}
+
 /// Where clients are sent to reach this node, as the cluster's membership has it.
 fn member_url(cluster: ClusterHandle) -> Box<dyn Fn() -> String + Send + Sync> {
     Box::new(move || {
@@ -139,10 +153,10 @@ pub(crate) fn start_shards(
     addresses: &[IpAddr],
 ) -> anyhow::Result<sfu_shard::Shards> {
     let shards = config.shards();
-    let tcp = (!config.rtc.tcp_disabled).then(|| config.ice_tcp());
+    let tcp = config.ice_tcp();
     let at = |port: u16| addresses.iter().map(|ip| SocketAddr::new(*ip, port)).collect::<Vec<_>>();
-    let tcp_ports = [config.ice_tcp().port(), config.turn.tcp_port];
-    let tcp_ports = tcp_ports.into_iter().filter(|port| tcp.is_some() && *port != 0);
+    let tcp_ports = tcp.into_iter().flat_map(|tcp| [tcp.port(), config.turn.tcp_port]);
+    let tcp_ports = tcp_ports.filter(|port| *port != 0);
     let configs = (0..shards).map(|shard| ShardConfig {
         shard: ShardId(shard),
         shards,

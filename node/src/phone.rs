@@ -1,6 +1,6 @@
 //! The start of the telephone.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 
 use anyhow::Context as _;
 use gateway::Gateway;
@@ -12,9 +12,6 @@ use sfu_shard::ShardHandle;
 use tokio::sync::mpsc;
 
 use crate::{config::Config, reload::SharedSettings};
-
-const USUAL_PORT: u16 = 5060;
-const USUAL_TLS_PORT: u16 = 5061;
 
 /// How the telephone reaches the rooms and their media.
 pub(crate) struct RoomLinks {
@@ -55,12 +52,7 @@ async fn start_service(
     }
     let worker = live_service::worker(&config.egress.worker)
         .context("[sip] needs the program stoa-mixer, beside stoa or as egress.worker")?;
-    let port_or =
-        |usual, distance| if config.has_usual_ports() { usual } else { config.port(distance) };
-    let listen =
-        SocketAddr::new(config.bind, config.sip.port.unwrap_or_else(|| port_or(USUAL_PORT, 12)));
-    let tls_port = config.sip.tls_port.unwrap_or_else(|| port_or(USUAL_TLS_PORT, 13));
-    let server = tls.server_config().filter(|_| config.sip.tls_port != Some(0));
+    let listen = config.sip_address();
 
     let RoomLinks { shards, taps, sessions, addresses, mesh } = links;
     let parts = PhoneParts {
@@ -74,8 +66,7 @@ async fn start_service(
         back_end_rpcs: gateway.state().back_end_rpcs(),
         worker,
         listen,
-        listen_tls: server
-            .map(|server| (SocketAddr::new(crate::tls::bind(config), tls_port), server)),
+        listen_tls: config.sips_address().zip(tls.server_config()),
         media_bind: config.media_bind(),
         addresses,
     };

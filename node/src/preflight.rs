@@ -6,22 +6,17 @@
 
 use std::{
     io::ErrorKind,
-    net::{IpAddr, SocketAddr, UdpSocket},
+    net::{IpAddr, SocketAddr, TcpListener, UdpSocket},
     path::Path,
 };
 
 use anyhow::{Context as _, ensure};
 use rustix::fs::{Access, access};
 
-use crate::{addresses, config::Config};
-
-/// A port that the node opens.
-struct Listener {
-    /// The key that sets the port.
-    key: &'static str,
-    protocol: &'static str,
-    address: SocketAddr,
-}
+use crate::{
+    addresses,
+    config::{Config, Listener, Transport},
+};
 
 /// Refuses what would stop the node's start, or leave it unreachable. `media` are the addresses
 /// that it advertises.
@@ -36,7 +31,24 @@ pub(crate) fn check(config: &Config, media: &[IpAddr]) -> anyhow::Result<()> {
 pub(crate) fn check_network(config: &Config) -> anyhow::Result<()> {
     check_binds(config)?;
     check_advertised(config)?;
-    check_ports(&listeners(config))
+    let mut listeners = config.listeners();
+    // RTMPS and SRT open last, so they also give way to the node's own listeners.
+    listeners.retain(|listener| listener.address.port() != 0);
+    listeners.retain(|listener| !listener.gives_way || listener.name == "RTMP");
+    check_ports(&listeners)
+}
+
+/// Opens each port for a moment, so that all listeners fail in the same words, and before a start
+/// that may take minutes. It is not for `stoa check`, beside which the node may run.
+pub(crate) fn try_ports(config: &Config) -> anyhow::Result<()> {
+    for listener in config.listeners().iter().filter(|listener| !listener.gives_way) {
+        let bound = match listener.transport {
+            Transport::Tcp => TcpListener::bind(listener.address).map(drop),
+            Transport::Udp => UdpSocket::bind(listener.address).map(drop),
+        };
+        bound.map_err(|error| listener.refusal(&error))?;
+    }
+    Ok(())
 }
 
 fn check_binds(config: &Config) -> anyhow::Result<()> {
@@ -73,48 +85,17 @@ fn check_advertised(config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn listeners(config: &Config) -> Vec<Listener> {
-    let tcp = |key, address| Listener { key, protocol: "TCP", address };
-    let udp = |key, address| Listener { key, protocol: "UDP", address };
-    let turn = |port| SocketAddr::new(config.media_bind(), port);
-    let tls = |port| SocketAddr::new(crate::tls::bind(config), port);
-
-    let mut listeners = vec![
-        tcp("HTTP (port_base)", config.http()),
-        tcp("RTMP (port_base)", config.rtmp()),
-        udp("the mesh (port_base)", config.links()),
-        tcp("turn.tcp_port", turn(config.turn.tcp_port)),
-        udp("turn.udp_port", turn(config.turn.udp_port)),
-    ];
-    listeners.extend((0..config.shards()).map(|shard| udp("media (port_base)", config.udp(shard))));
-    let srt = config.live.srt_port.map(|port| SocketAddr::new(config.bind, port));
-    listeners.extend(srt.map(|address| udp("live.srt_port", address)));
-    if !config.rtc.tcp_disabled {
-        listeners.push(tcp("media (port_base)", config.ice_tcp()));
-    }
-    if config.tls.is_enabled() {
-        listeners.push(tcp("tls.redirect_port", tls(config.tls.redirect_port)));
-        listeners.extend(config.live.rtmps_port.map(|port| tcp("live.rtmps_port", tls(port))));
-        // HTTPS and TURN share a listener if they have the same port.
-        if config.tls.port != config.turn.tcp_port {
-            listeners.push(tcp("tls.port", tls(config.tls.port)));
-        }
-    }
-    listeners.retain(|listener| listener.address.port() != 0);
-    listeners
-}
-
 fn check_ports(mut listeners: &[Listener]) -> anyhow::Result<()> {
     let covers =
         |a: IpAddr, b: IpAddr| a == b || (a.is_unspecified() && addresses::has_family(a, b));
-    while let [Listener { key, protocol, address }, rest @ ..] = listeners {
+    while let [listener @ Listener { transport, address, .. }, rest @ ..] = listeners {
         for other in rest {
             let ip = other.address.ip();
             let port = other.address.port();
-            let collides = other.protocol == *protocol
+            let collides = other.transport == *transport
                 && port == address.port()
                 && (covers(ip, address.ip()) || covers(address.ip(), ip));
-            ensure!(!collides, "{key} and {} both need {protocol} port {port}", other.key);
+            ensure!(!collides, "{listener} and {other} both need {transport} port {port}");
         }
         listeners = rest;
     }

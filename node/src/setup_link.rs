@@ -1,6 +1,11 @@
 //! `stoa operator setup-link`: the link that makes the first operator.
 
-use std::{io::Write as _, net::SocketAddr, path::PathBuf, time::Duration};
+use std::{
+    io::Write as _,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use anyhow::{Context as _, ensure};
 use cluster_admin::{Client, say};
@@ -13,12 +18,14 @@ use crate::{
     addresses,
     cli::reached_here,
     clock::log_time,
-    config::Config,
-    invite::{https_url, own_https_url, parse_url},
+    config::{Config, files::LOCAL_FILE},
+    invite::parse_url,
 };
 
 /// An installation does not wait longer for a node that may not be there.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const HOURS: u64 = SETUP_LINK_LIFETIME.as_secs() / 3_600;
+const ASK_EVERY: Duration = Duration::from_millis(500);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -42,31 +49,70 @@ pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
          `stoa operator reset-password` replaces a lost password"
     );
 
+    let public = args.url.clone().map(String::from).or_else(|| console_url(&config));
+    say(link(&config, public.as_deref())?.as_str())?;
+
+    let mut hints = std::io::stderr();
+    writeln!(hints, "The link makes the first operator. It works once, within {HOURS} hours.")?;
+    if public.is_none() && !config.dev {
+        writeln!(hints, "Behind NAT, as in most clouds, put the public address into it.")?;
+        writeln!(hints, "Until the node has TLS, passwords travel unencrypted, and browsers on")?;
+        writeln!(hints, "other machines allow no camera: set domain in the configuration.")?;
+    }
+    Ok(())
+}
+
+/// For `stoa serve --init`: says where to go on, once the node serves.
+pub(crate) async fn print_when_serving(config: Config) -> anyhow::Result<()> {
+    let had_operator = loop {
+        match had_operator(&config).await {
+            Some(answer) => break answer,
+            None => tokio::time::sleep(ASK_EVERY).await,
+        }
+    };
+    let mut link = link(&config, console_url(&config).as_deref())?;
+    if had_operator {
+        link.set_fragment(None);
+        return say(&format!("\nStoa runs. Its console is at {link}\n"));
+    }
+
+    let key = match &config.source.file {
+        Some(file) if file.ends_with(LOCAL_FILE) && has_keys(file) => {
+            format!(
+                "\nThe API key for your back end is in {}.",
+                std::path::absolute(file)?.display()
+            )
+        }
+        _ => String::new(),
+    };
+    say(&format!(
+        "\nStoa runs. Open this link within {HOURS} hours to make the first operator:\n\n    {link}\n{key}\n"
+    ))
+}
+
+fn has_keys(file: &Path) -> bool {
+    std::fs::read_to_string(file).is_ok_and(|text| text.lines().any(|line| line == "[keys]"))
+}
+
+fn link(config: &Config, public: Option<&str>) -> anyhow::Result<Url> {
     let secret = setup_secret(&config.key_settings().keys(), log_time().as_secs());
     let secret = secret.context("no API key may sign nodeAdmin")?;
-    let public = args.url.clone().map(String::from).or_else(|| console_url(&config));
-    let mut link = parse_url(&public.clone().unwrap_or_else(|| own_address(&config).to_string()))?;
+    let mut link = parse_url(public.unwrap_or(&own_address(config).to_string()))?;
     let given_path = link.path().trim_end_matches('/').trim_end_matches("/console");
     let prefix = if given_path.is_empty() { config.path_prefix()? } else { given_path };
     link.set_path(&format!("{prefix}/console"));
     // Browsers do not send the fragment, so the secret is in no access log.
     link.set_fragment(Some(&format!("setup={secret}")));
-    say(link.as_str())?;
-
-    let mut hints = std::io::stderr();
-    let hours = SETUP_LINK_LIFETIME.as_secs() / 3_600;
-    writeln!(hints, "The link makes the first operator. It works once, within {hours} hours.")?;
-    if public.is_none() && !config.dev {
-        writeln!(hints, "Behind NAT, as in most clouds, put the public address into it.")?;
-        writeln!(hints, "Until the node has TLS, passwords travel unencrypted, and browsers on")?;
-        writeln!(hints, "other machines allow no camera: set domains in the section [tls].")?;
-    }
-    Ok(())
+    Ok(link)
 }
 
 /// A certificate's first name may be another site's, so the node's own URL goes before it.
 fn console_url(config: &Config) -> Option<String> {
-    own_https_url(config).filter(|_| config.tls.domains.is_empty()).or_else(|| https_url(config))
+    let has_name = config.domain.is_some() || !config.tls.domains.is_empty();
+    let local = || format!("http://localhost:{}", config.http().port());
+    (config.own_https_url().filter(|_| !has_name))
+        .or_else(|| config.https_url())
+        .or_else(|| addresses::advertises_loopback(config).then(local))
 }
 
 /// Where other machines most likely reach the node's HTTP port.
@@ -89,5 +135,6 @@ async fn had_operator(config: &Config) -> Option<bool> {
     };
     let answer = client.ask(Method::GET, "/v1/console/sign-in", None, Some(ANSWER_WITHIN)).await;
     let methods: Value = serde_json::from_slice(&answer.ok()?.bytes().await.ok()?).ok()?;
-    methods.get("hadOperator")?.as_bool()
+    // The field is left out while it is false.
+    Some(methods.get("hadOperator").is_some_and(|had| had == true))
 }

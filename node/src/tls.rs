@@ -1,7 +1,5 @@
 //! The setup of the certificate source that HTTPS and TURN share.
 
-use std::net::IpAddr;
-
 use anyhow::{Result, ensure};
 use platform_log::LogClient;
 use platform_tls::Tls;
@@ -19,10 +17,6 @@ pub(crate) fn settings(Config { tls, turn, .. }: &Config) -> Result<platform_tls
     Ok(platform_tls::Config { certificate, key, port: 0, redirect_port: 0, ..tls.clone() })
 }
 
-pub(crate) fn bind(config: &Config) -> IpAddr {
-    config.tls.bind.unwrap_or_else(|| config.media_bind())
-}
-
 pub(crate) async fn start(config: &Config, log: &LogClient, mesh: mesh::Mesh) -> Result<Tls> {
-    Tls::start(settings(config)?, bind(config), config.data.join("tls"), log, mesh).await
+    Tls::start(settings(config)?, config.tls_bind(), config.data.join("tls"), log, mesh).await
 }

@@ -59,6 +59,9 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     // The key of an application may not name every room.
     keys.verify(&signed, log_time().as_secs())?;
     writeln!(std::io::stdout(), "{signed}")?;
+    if args.room.is_none() && args.grants == ["join"] {
+        writeln!(std::io::stderr(), "Without --room, this token joins no call.")?;
+    }
     Ok(())
 }
 

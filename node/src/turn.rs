@@ -26,7 +26,7 @@ pub(crate) async fn start(
     gateway: &mut gateway::Config,
 ) -> anyhow::Result<Option<Turn>> {
     let https = (config.tls.is_enabled() && config.tls.port != 0).then(|| Https {
-        address: (crate::tls::bind(config), config.tls.port).into(),
+        address: (config.tls_bind(), config.tls.port).into(),
         send_timeout: config.timeouts.write(),
     });
     if !config.turn.is_enabled() && https.is_none() {

@@ -238,6 +238,7 @@ fn edge_routes(live: &LiveService, process: &Arc<Process>) -> axum::Router {
 fn prepare_host(config: &Config) -> anyhow::Result<Vec<IpAddr>> {
     let addresses = crate::addresses::for_media(config);
     crate::preflight::check(config, &addresses)?;
+    crate::preflight::try_ports(config)?;
 
     std::fs::create_dir_all(&config.data)
         .with_context(|| format!("creating the data directory {}", config.data.display()))?;
@@ -381,8 +382,8 @@ async fn listen(
     let listener = TcpListener::bind(address).await;
     let listener = listener.with_context(|| format!("listening on {address}"))?;
 
-    crate::live::rtmps::start(config, tls, live.rtmp_server()).await?;
-    crate::live::srt::start(config, live).await?;
+    crate::live::listeners::start_rtmps(config, tls, live.rtmp_server()).await?;
+    crate::live::listeners::start_srt(config, live).await?;
     announce(config, addresses, metrics);
     Ok(listener)
 }
@@ -479,7 +480,7 @@ fn gateway_config(
         rooms: shared.rooms.clone(),
         reason_to_wait: shared.reason_to_wait.clone(),
         live: gateway::config::LiveConfig {
-            rtmp_port: config.rtmp().port(),
+            rtmp_port: live.rtmp_port(),
             quota: Quota {
                 egresses: config.egress.active_per_key,
                 minutes: config.egress.minutes_per_key,

@@ -29,7 +29,7 @@ pub(crate) const PARTS: &[Part] = &[
             "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.",
             "e2e/hostile.", "e2e/library/upload.", "e2e/limits.", "e2e/live/anywhere.",
             "e2e/metrics.", "e2e/prefix.", "e2e/privacy.", "e2e/readme.", "e2e/reference.",
-            "e2e/reload.", "e2e/rights.", "e2e/routes.",
+            "e2e/reload.", "e2e/rights.", "e2e/routes.", "e2e/first-start.",
         ],
     },
     Part {

@@ -42,6 +42,8 @@ pub struct Settings {
     /// The folder with this node's certificate, as made by `stoa cluster init`. It does not go
     /// with a token or a secret, which get the certificate from the cluster.
     pub certificates: PathBuf,
+    /// The UDP port on which the node listens for other nodes. Unset means `port_base` + 10.
+    pub port: Option<std::num::NonZeroU16>,
     /// Where other nodes reach this one over UDP, as `host:port`. Empty means the address that it
     /// listens on.
     pub address: String,
@@ -172,6 +174,12 @@ impl Settings {
             "cluster.round_trip_ms must be at most {round_trip_ms_max}: make nodes that are further away learners"
         );
         Ok(())
+    }
+
+    /// Whether the node is told of others, whose API keys it then needs.
+    #[must_use]
+    pub const fn names_others(&self) -> bool {
+        self.join || !self.peers.is_empty()
     }
 
     /// Where the node is.

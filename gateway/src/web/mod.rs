@@ -20,7 +20,7 @@ use axum::{
     extract::State,
     http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header},
     middleware::{from_fn_with_state, map_response},
-    response::{IntoResponse, Response},
+    response::{IntoResponse, Redirect, Response},
     routing::any,
 };
 use platform_http::{
@@ -88,6 +88,8 @@ pub(crate) fn router(shared: &GatewayState) -> Router {
     let manual = manual::router(shared.config.manual).layer(map_response(guard));
     let console = Router::new()
         .route("/console", any(console))
+        // Relative, so that it holds under any path prefix.
+        .route("/console/", any(async || Redirect::permanent("../console")))
         .layer(branded.clone())
         .layer(map_response(guard_console));
     let frames = frames::router(&shared.config.embed).layer(branded.clone());

@@ -59,7 +59,7 @@ async fn sign_links(
 
     let headers = &request.parts.headers;
     Ok(ProtoJson(pb::StreamLinks {
-        server: format!("rtmp://{}:{}/live", api.host(headers).name, api.config.rtmp_port),
+        server: api.config.rtmp_url(api.host(headers).name, "live"),
         stream_key: with_query(&stream, &push),
         watch_url: watch_url(&api, headers, &stream, &play),
         expires_at,

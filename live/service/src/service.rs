@@ -1,7 +1,6 @@
 //! The service as a node sees it: its start, its endpoints and its stop.
 
 use std::{
-    net::SocketAddr,
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -61,6 +60,8 @@ const HANDOVER: &str = "recorded";
 
 /// The other parts of the node that the service works with.
 pub struct Parts {
+    /// Where encoders and players connect; `None`: RTMP is off.
+    pub rtmp: Option<TcpListener>,
     /// The replicated log.
     pub log: LogClient,
     /// The API keys that verify requests.
@@ -131,14 +132,13 @@ impl ReloadableSettings {
 }
 
 impl LiveService {
-    /// Finishes recordings that were cut off, resumes jobs and listens for RTMP. Returns the events
+    /// Finishes recordings that were cut off, resumes jobs and serves RTMP. Returns the events
     /// of the media threads that are not the service's own.
     ///
     /// # Errors
-    /// The RTMP port is taken, or recordings or saved jobs cannot be read.
+    /// Recordings or saved jobs cannot be read.
     pub async fn start(settings: Settings, parts: Parts) -> Result<(Self, Events), StartError> {
-        let listener = listen(settings.rtmp).await?;
-        let room_links = RoomLinks::new(&settings, &parts, &listener);
+        let room_links = RoomLinks::new(&settings, &parts);
         let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, store, .. } = parts;
         let reloadable = ReloadableSettings::new(&settings);
         let buckets = open_buckets(&settings)?;
@@ -192,7 +192,7 @@ impl LiveService {
             endpoints: endpoints(&registry, &hls, recordings, &jobs, &joins, &pulls, auth),
             stream_reports: start_reports(&registry, &reloadable.viewer_events, cluster),
             inspector: Inspector::start(&log, nodes, edges, &jobs, forwarder),
-            rtmp_server: serve_rtmp(listener, &registry, settings.rtmp_per_address),
+            rtmp_server: serve_rtmp(parts.rtmp, &registry, settings.rtmp_per_address),
             room_links,
             reloadable,
             registry,
@@ -232,6 +232,12 @@ impl LiveService {
     #[must_use]
     pub const fn rtmp_server(&self) -> &rtmp::RtmpServer {
         &self.rtmp_server
+    }
+
+    /// `None`: RTMP is off.
+    #[must_use]
+    pub const fn rtmp_port(&self) -> Option<u16> {
+        self.room_links.rtmp_port
     }
 
     /// The HLS origin of this node.
@@ -345,20 +351,15 @@ impl LiveService {
     }
 }
 
-async fn listen(address: SocketAddr) -> Result<TcpListener, StartError> {
-    let listener = TcpListener::bind(address).await;
-    let listener = listener.map_err(doing(format!("listening for RTMP on {address}")))?;
-    tracing::info!(%address, "listening for RTMP");
-    Ok(listener)
-}
-
 fn serve_rtmp(
-    listener: TcpListener,
+    listener: Option<TcpListener>,
     registry: &StreamRegistry,
     per_address_max: usize,
 ) -> rtmp::RtmpServer {
     let server = rtmp::RtmpServer::new(registry.clone(), per_address_max);
-    spawn::task(server.serve(listener));
+    if let Some(listener) = listener {
+        spawn::task(server.serve(listener));
+    }
     server
 }
 

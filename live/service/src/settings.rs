@@ -1,6 +1,6 @@
 //! The settings of the live streaming service.
 
-use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf};
+use std::{collections::BTreeMap, path::PathBuf};
 
 use live_core::name_rules::OutputRule;
 use live_origin::{hls, record, registry};
@@ -28,8 +28,6 @@ pub struct Settings {
     pub store: S3,
     /// Further buckets of that store, for the exports of egresses.
     pub egress_buckets: Vec<String>,
-    /// The address of the RTMP listener.
-    pub rtmp: SocketAddr,
     /// Most RTMP connections from one address; 0: no limit.
     pub rtmp_per_address: usize,
     /// How many streams are transcoded for WebRTC.

@@ -143,13 +143,13 @@ impl Classifier {
     }
 
     fn request(client: &Client, config: &Config, jpeg: &[u8]) -> RequestBuilder {
-        let mut request = client.post(&config.server_url);
+        let mut request = client.post(config.server_url.as_str());
         request = request.timeout(Duration::from_secs(config.timeout_s));
         request = request.header(ACCEPT, "application/json");
         if !config.server_key.is_empty() {
             request = request.bearer_auth(&config.server_key);
         }
-        if !is_moderations(&config.server_url) {
+        if !is_moderations(config.server_url.as_str()) {
             return request.header(CONTENT_TYPE, "image/jpeg").body(jpeg.to_vec());
         }
 

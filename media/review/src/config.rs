@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, fmt, ops::RangeInclusive};
 
 use media_model::FieldError;
-use reqwest::Url;
+use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
 
 const RULES_MAX: usize = 1_024;
@@ -19,7 +19,7 @@ pub struct Config {
     /// The whole URL that snapshots are posted to, such as `http://gpu:8000/classify`. One that
     /// ends with `/moderations` gets requests of the moderations API; any other gets the bytes of
     /// a JPEG. Empty means that there is no classifier.
-    pub server_url: String,
+    pub server_url: HttpUrl,
     /// The bearer token for that server.
     pub server_key: String,
     /// The model that a moderations server is asked for. If it is empty, requests name none.
@@ -82,10 +82,6 @@ impl Config {
             return Ok(());
         }
 
-        let url = Url::parse(&self.server_url);
-        if !url.is_ok_and(|url| matches!(url.scheme(), "http" | "https")) {
-            return Err(FieldError::new("server_url", "it must begin with https:// or http://"));
-        }
         if self.rules.iter().all(|rule| rule.mark.is_none() && rule.block.is_none()) {
             let cause = "none has mark or block, so everything would pass";
             return Err(FieldError::new("rules", cause));
@@ -133,7 +129,7 @@ impl Rule {
 impl Default for Config {
     fn default() -> Self {
         Self {
-            server_url: String::new(),
+            server_url: HttpUrl::default(),
             server_key: String::new(),
             server_model: String::new(),
             timeout_s: 30,

@@ -22,7 +22,7 @@ fn rule(label: &str, mark: Option<f64>, block: Option<f64>) -> Rule {
 
 fn config() -> Config {
     Config {
-        server_url: "http://classifier.example/classify".into(),
+        server_url: "http://classifier.example/classify".parse().unwrap(),
         server_key: "sesame".into(),
         rules: vec![
             rule("nsfw", Some(0.5), Some(0.9)),
@@ -106,7 +106,6 @@ fn a_mistake_of_the_configuration_is_refused_by_its_key() {
     assert_eq!(config().check(), Ok(()));
     assert_eq!(Config { new_assets: NewAssets::Hold, ..Config::default() }.check(), Ok(()));
     for (config, key) in [
-        (Config { server_url: "gpu:8000".into(), ..config() }, "server_url"),
         (Config { new_assets: NewAssets::Review, ..Config::default() }, "new_assets"),
         (Config { concurrency: 0, ..config() }, "concurrency"),
         (with(&[rule("normal", None, None)]), "rules"),

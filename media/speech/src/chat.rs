@@ -63,7 +63,7 @@ impl<'a> Chat<'a> {
 
     async fn post(&self, question: &Question) -> Result<Response, Fault> {
         let LanguageConfig { server_url, server_key, server_model, .. } = self.config;
-        let mut post = self.client.post(http::base(server_url, PATH) + PATH);
+        let mut post = self.client.post(http::base(server_url.as_str(), PATH) + PATH);
         if !server_key.is_empty() {
             post = post.bearer_auth(server_key);
         }

@@ -3,7 +3,7 @@
 use std::{fmt, ops::RangeInclusive};
 
 use media_model::FieldError;
-use reqwest::Url;
+use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
 
 /// The default of `media.speech.program`.
@@ -21,14 +21,14 @@ pub struct Config {
     pub folder: String,
     /// The model hub that missing models are downloaded from, or a mirror of it. If it is empty,
     /// nothing is downloaded.
-    pub source: String,
+    pub source: HttpUrl,
     /// The program of whisper.cpp, as a path or a name to find in `PATH`. By default, the one that
     /// `stoa models install` has brought goes before that in `PATH`.
     pub program: String,
     /// How many threads the program uses, at most 64. 0 means one for each core, up to 4.
     pub threads: u32,
     /// A transcription server to use instead of the program, such as `http://gpu:8000/v1`.
-    pub server_url: String,
+    pub server_url: HttpUrl,
     /// The bearer token for that server.
     pub server_key: String,
     /// The model that the server is asked for.
@@ -51,8 +51,7 @@ impl Config {
         if self.threads > THREADS_MAX {
             return Err(FieldError::new("threads", format_args!("at most {THREADS_MAX}")));
         }
-        check_url("source", &self.source)?;
-        check_url("server_url", &self.server_url)
+        Ok(())
     }
 }
 
@@ -61,10 +60,10 @@ impl Default for Config {
         Self {
             model: "base".into(),
             folder: String::new(),
-            source: "https://huggingface.co".into(),
+            source: HttpUrl::from_static("https://huggingface.co"),
             program: WHISPER_PROGRAM.into(),
             threads: 0,
-            server_url: String::new(),
+            server_url: HttpUrl::default(),
             server_key: String::new(),
             server_model: "whisper-1".into(),
         }
@@ -83,7 +82,7 @@ impl fmt::Debug for Config {
 pub struct LanguageConfig {
     /// A server with the common chat completions API, such as `http://gpu:8080/v1`. Empty means
     /// the engine that `stoa models install` has brought, if any.
-    pub server_url: String,
+    pub server_url: HttpUrl,
     /// The bearer token for that server.
     pub server_key: String,
     /// The model that the server is asked for. If it is empty, requests name none.
@@ -117,14 +116,14 @@ impl LanguageConfig {
         if self.server_key.contains(char::is_control) {
             return Err(FieldError::new("server_key", "it has a line break or control character"));
         }
-        check_url("server_url", &self.server_url)
+        Ok(())
     }
 }
 
 impl Default for LanguageConfig {
     fn default() -> Self {
         Self {
-            server_url: String::new(),
+            server_url: HttpUrl::default(),
             server_key: String::new(),
             server_model: String::new(),
             text_bytes: 12_000,
@@ -138,12 +137,4 @@ impl fmt::Debug for LanguageConfig {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("LanguageConfig").field("model", &self.server_model).finish_non_exhaustive()
     }
-}
-
-fn check_url(key: &str, url: &str) -> Result<(), FieldError> {
-    let is_http = Url::parse(url).is_ok_and(|url| matches!(url.scheme(), "http" | "https"));
-    if !url.is_empty() && !is_http {
-        return Err(FieldError::new(key, "it must begin with https:// or http://"));
-    }
-    Ok(())
 }

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::ensure;
-use applications::{ApplicationConfig, Registrar};
-use figment::value::Value;
+use applications::Registrar;
 use platform_auth::KeyHistory;
 
 use super::Config;
@@ -51,9 +50,4 @@ impl Config {
         }
         Ok(())
     }
-}
-
-/// The keys of one section with their defaults. Those of [`Config`] have no section.
-pub(super) fn defaults() -> Option<Value> {
-    Value::serialize(ApplicationConfig::default()).ok()
 }

@@ -25,6 +25,7 @@ const READ_BY_EDGES: &[&str] = &[
     "live.applications",
     "live.opus_transcoders",
     "live.rtmp_per_address",
+    "live.rtmp_port",
     "live.rtmps_port",
     "live.streams_max",
     "live.viewers_max",

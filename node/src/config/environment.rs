@@ -6,117 +6,63 @@
 
 use std::{env, net::IpAddr};
 
-use figment::{
-    Metadata, Profile, Provider,
-    providers::Env,
-    value::{Dict, Map, Value},
-};
+use serde_json::Value;
 
 const PREFIX: &str = "STOA_";
 
-/// Read apart: by the build, by the command line, or as one text.
-const READ_APART: [&str; 5] = ["commit", "config", "url", "keys", "log"];
+/// Read apart: by the build, by the command line, as one text, or by a back end that shares the
+/// node's variables.
+const READ_APART: [&str; 7] = ["COMMIT", "CONFIG", "URL", "KEYS", "LOG", "API_KEY", "API_SECRET"];
 
-/// What stands for yes and no in variables, as other programs write it.
-const FLAGS: [(&str, bool); 8] = [
-    ("true", true),
-    ("1", true),
-    ("yes", true),
-    ("on", true),
-    ("false", false),
-    ("0", false),
-    ("no", false),
-    ("off", false),
-];
-
-/// The variables as configuration: `STOA_RTC__SHARDS` is `rtc.shards`.
-pub(super) struct Variables<'d> {
-    /// Every key with its default.
-    pub(super) known: &'d Dict,
+/// A variable that sets a key: `STOA_RTC__SHARDS` is `rtc.shards`.
+pub(super) struct Variable {
+    pub(super) name: String,
+    /// The key's sections and its own name.
+    pub(super) path: Vec<String>,
+    text: String,
 }
 
-impl Provider for Variables<'_> {
-    fn metadata(&self) -> Metadata {
-        variables().metadata()
+impl Variable {
+    /// Those of this process, a section's before those of its keys.
+    pub(super) fn all() -> Vec<Self> {
+        let read = env::vars_os()
+            .filter_map(|(name, text)| Self::new(&name.to_string_lossy(), &text.to_string_lossy()));
+        let mut variables: Vec<Self> = read.collect();
+        variables.sort_by(|one, other| one.path.cmp(&other.path));
+        variables
     }
 
-    fn data(&self) -> Result<Map<Profile, Dict>, figment::Error> {
-        let variables = variables();
-        let mut profiles = variables.data()?;
-        for (key, text) in variables.iter() {
-            let default = find(self.known, key.as_str());
-            for given in profiles.values_mut() {
-                fit(given, key.as_str(), &text, default.as_ref());
+    pub(super) fn new(name: &str, text: &str) -> Option<Self> {
+        let name = name.trim().to_ascii_uppercase();
+        let key = name.strip_prefix(PREFIX)?;
+        if READ_APART.contains(&key) || is_of_a_service(key, text) {
+            return None;
+        }
+
+        let key = key.to_ascii_lowercase().replace("__", ".");
+        let path: Vec<String> = key.split('.').map(str::to_owned).collect();
+        (!path.contains(&String::new())).then(|| Self { name, path, text: text.to_owned() })
+    }
+
+    /// Its value for a key with this default. `None`: a template has left it empty.
+    pub(super) fn value(&self, default: &Value) -> Option<Value> {
+        let text = self.text.trim();
+        let is_text = default.as_str().is_some_and(|text| text.parse::<IpAddr>().is_err());
+        if text.is_empty() && !is_text {
+            return None;
+        }
+
+        let Ok(by_its_look) = self.text.parse::<figment::value::Value>();
+        Some(match (default, serde_json::to_value(by_its_look).ok()?) {
+            (Value::String(_), unquoted @ Value::String(_)) => unquoted,
+            // A secret may look like a number.
+            (Value::String(_), _) => text.into(),
+            (Value::Array(_), read) if !read.is_array() => {
+                text.split(',').map(str::trim).filter(|item| !item.is_empty()).collect()
             }
-        }
-        Ok(profiles)
+            (_, read) => read,
+        })
     }
-}
-
-/// The default of a key; that of an API key's secret is a text, and that of its grants a list.
-fn find(known: &Dict, key: &str) -> Option<Value> {
-    if key.starts_with("keys.") {
-        return Some(Value::from(""));
-    }
-    if key.starts_with("key_grants.") {
-        return Some(Value::from(Vec::<String>::new()));
-    }
-    if let Some((_, key)) = key.strip_prefix("applications.").and_then(|rest| rest.split_once('.'))
-    {
-        return super::application_sections::defaults()?.find(key);
-    }
-    Value::from(known.clone()).find(super::aliases::current(key))
-}
-
-/// Gives a value the type that its key has: the library takes it from the look of the text, so that
-/// a secret of digits is a number. Texts that it read right stay as they are.
-fn fit(given: &mut Dict, key: &str, text: &str, default: Option<&Value>) {
-    if let Some((section, rest)) = key.split_once('.') {
-        if let Some(Value::Dict(_, given)) = given.get_mut(section) {
-            fit(given, rest, text, default);
-        }
-        return;
-    }
-    let (Some(read), Some(default)) = (given.get(key), default) else { return };
-    let text = text.trim();
-    if text.is_empty() && !is_text(default) {
-        // A template left it empty.
-        given.remove(key);
-        return;
-    }
-    let fitting = match (default, read) {
-        (Value::String(..), Value::String(..) | Value::Char(..)) => None,
-        (Value::String(..), _) => Some(Value::from(text)),
-        (Value::Bool(..), Value::String(..) | Value::Num(..)) => {
-            let lower = text.to_ascii_lowercase();
-            FLAGS.iter().find(|(name, _)| *name == lower).map(|(_, flag)| Value::from(*flag))
-        }
-        (Value::Array(..), Value::Array(..)) => None,
-        (Value::Array(..), _) => {
-            let items = text.split(',').map(str::trim).filter(|item| !item.is_empty());
-            Some(Value::from(items.collect::<Vec<_>>()))
-        }
-        _ => None,
-    };
-    if let Some(fitting) = fitting {
-        given.insert(key.to_owned(), fitting);
-    }
-}
-
-/// Whether a key may hold an empty text.
-fn is_text(default: &Value) -> bool {
-    default.as_str().is_some_and(|text| text.parse::<IpAddr>().is_err())
-}
-
-fn variables() -> Env {
-    let variables = env::vars_os().filter_map(|(name, value)| {
-        let name = name.into_string().ok()?.to_ascii_uppercase();
-        let name = name.strip_prefix(PREFIX)?.to_owned();
-        is_of_a_service(&name, &value.to_string_lossy()).then_some(name)
-    });
-    let services: Vec<String> = variables.collect();
-    let left_out: Vec<&str> = services.iter().map(String::as_str).chain(READ_APART).collect();
-    Env::prefixed(PREFIX).ignore(&left_out).split("__")
 }
 
 /// The variable that sets a key.
@@ -160,41 +106,37 @@ fn is_of_a_service(name: &str, value: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use figment::value::{Dict, Value};
+    use serde_json::{Value, json};
 
-    use super::{find, fit, is_of_a_service, variable};
+    use super::{Variable, is_of_a_service, variable};
 
-    /// What a variable's text is for a key with a default.
-    fn fitted(text: &str, default: impl Into<Value>) -> Option<Value> {
-        let read = text.parse().unwrap();
-        let mut given = Dict::from([("a".into(), Dict::from([("b".into(), read)]).into())]);
-        fit(&mut given, "a.b", text, Some(&default.into()));
-        Value::from(given).find("a.b")
+    fn value(text: &str, default: &Value) -> Option<Value> {
+        Variable::new("STOA_A__B", text).unwrap().value(default)
     }
 
     #[test]
     fn a_value_has_the_type_of_its_key() {
         for text in ["1234", "true", "0x1e5", "{streamId}", "[a]", "a,b"] {
-            assert_eq!(fitted(text, "default"), Some(text.into()), "{text}");
+            assert_eq!(value(text, &json!("default")), Some(text.into()), "{text}");
         }
-        assert_eq!(fitted("\"in quotes\"", ""), Some("in quotes".into()));
-        for (text, flag) in [("1", true), ("True", true), ("off", false), ("false", false)] {
-            assert_eq!(fitted(text, false), Some(flag.into()), "{text}");
+        for (text, default, read) in [
+            ("\"in quotes\"", json!(""), json!("in quotes")),
+            ("192.0.2.1", json!([]), json!(["192.0.2.1"])),
+            ("a, b", json!([]), json!(["a", "b"])),
+            ("[\"a,b\"]", json!([]), json!(["a,b"])),
+            ("[{urls = [stun:a]}]", json!([]), json!([{ "urls": ["stun:a"] }])),
+            ("7", json!(1), json!(7)),
+        ] {
+            assert_eq!(value(text, &default), Some(read), "{text}");
         }
-        let list = |items: &[&str]| Some(Value::from(items.to_vec()));
-        assert_eq!(fitted("192.0.2.1", Vec::<&str>::new()), list(&["192.0.2.1"]));
-        assert_eq!(fitted("a, b", Vec::<&str>::new()), list(&["a", "b"]));
-        assert_eq!(fitted("[\"a,b\"]", Vec::<&str>::new()), list(&["a,b"]));
-        assert_eq!(fitted("7", 1_u16).and_then(|port| port.to_u128()), Some(7));
     }
 
     #[test]
     fn a_variable_that_a_template_left_empty_is_none_unless_the_key_is_a_text() {
-        assert_eq!(fitted("", 7880_u16), None);
-        assert_eq!(fitted("", "0.0.0.0"), None);
-        assert_eq!(fitted("", false), None);
-        assert_eq!(fitted("", "a text"), Some("".into()));
-        assert_eq!(find(&Dict::new(), "keys.backend"), Some("".into()));
+        for default in [json!(7880), json!("0.0.0.0"), json!(false), json!([]), Value::Null] {
+            assert_eq!(value("", &default), None, "{default}");
+        }
+        assert_eq!(value("", &json!("a text")), Some("".into()));
     }
 
     #[test]

@@ -3,24 +3,22 @@
 use std::{collections::BTreeMap, path::Path};
 
 use anyhow::{Context as _, anyhow};
-use figment::{
-    Figment,
-    error::{Actual, Kind},
-    providers::{Format as _, Toml},
-    value::Dict,
-};
+use serde_json::{Map, Value};
 
 /// The configuration file of the Debian package.
 const SYSTEM_FILE: &str = "/etc/stoa/stoa.toml";
+/// The one in the working directory, which `stoa init` writes.
+pub(crate) const LOCAL_FILE: &str = "stoa.toml";
 
-/// The package's file, unless it is known not to exist. One in a folder that this user cannot
-/// enter is returned, so that the error says so.
-pub(super) fn system_file() -> Option<&'static Path> {
-    Some(Path::new(SYSTEM_FILE)).filter(|file| file.try_exists().unwrap_or(true))
+/// The package's file, or else the one in the working directory. One in a folder that this user
+/// cannot enter is returned, so that the error says so.
+pub(super) fn usual_file() -> Option<&'static Path> {
+    let system = Some(Path::new(SYSTEM_FILE)).filter(|file| file.try_exists().unwrap_or(true));
+    system.or_else(|| Some(Path::new(LOCAL_FILE)).filter(|file| file.is_file()))
 }
 
 /// A file's text without a byte order mark; `what` names it in errors.
-pub(super) fn read(what: &str, file: &Path) -> anyhow::Result<String> {
+pub(crate) fn read(what: &str, file: &Path) -> anyhow::Result<String> {
     let name = file.display();
     anyhow::ensure!(file.is_file() || !file.exists(), "{what} {name} is not a regular file");
     let text = std::fs::read_to_string(file).map_err(|error| match error.kind() {
@@ -42,9 +40,11 @@ pub(super) fn keys(
     let keys = if plain.matches([':', '=', '[', '"']).next() == Some(":") {
         super::key_lines::parse(&plain, warnings)
     } else {
-        let toml = Figment::from(Toml::string(&text));
-        let keys = if toml.contains("keys") { toml.extract_inner("keys") } else { toml.extract() };
-        keys.map_err(redacted)
+        parse(&text).and_then(|mut entries| {
+            let keys = entries.remove("keys").unwrap_or(Value::Object(entries));
+            // The error begins with the key.
+            super::reader::read(&keys).map_err(|error| anyhow!("[keys] {error}"))
+        })
     };
     let keys = keys.with_context(|| format!("reading keys_file {}", file.display()))?;
     anyhow::ensure!(!keys.is_empty(), "keys_file {} has no key", file.display());
@@ -55,35 +55,37 @@ pub(super) fn keys(
 /// whole configuration, so those that one of `settings` has as well are left out.
 pub(super) fn ignored_beside_keys(
     file: &Path,
-    settings: [&Figment; 2],
+    settings: [&Value; 2],
 ) -> anyhow::Result<Vec<String>> {
-    let text = read("keys_file", file)?;
     // Lines of `name: secret` are not TOML, and have no other entries.
-    let mut entries: Dict = Figment::from(Toml::string(&text)).extract().unwrap_or_default();
+    let mut entries = parse(&read("keys_file", file)?).unwrap_or_default();
     if entries.remove("keys").is_none() {
         return Ok(Vec::new());
     }
-    for given in settings {
-        entries.retain(|name, value| !given.find_value(name).is_ok_and(|given| given == *value));
-    }
-    Ok(entries.into_keys().collect())
+    entries.retain(|name, value| settings.iter().all(|given| given.get(name) != Some(value)));
+    let mut names: Vec<String> = entries.into_iter().map(|(name, _)| name).collect();
+    names.sort();
+    Ok(names)
 }
 
-/// An error without the value or the line that it quotes.
-pub(super) fn redacted(mut error: figment::Error) -> anyhow::Error {
-    match &mut error.kind {
-        Kind::InvalidType(found, _) => {
-            let text = found.to_string();
-            let kind = text.split(['`', '"']).next().unwrap_or_default();
-            *found = Actual::Other(kind.trim().to_owned());
-        }
-        Kind::Message(text) => {
-            let is_quote = |line: &&str| {
-                line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit()).starts_with('|')
-            };
-            *text = text.lines().filter(|line| !is_quote(line)).collect::<Vec<_>>().join(": ");
-        }
-        _ => {}
-    }
-    anyhow!("{error}")
+/// Reads TOML. An error names the line and the usual mistake, and quotes no value.
+pub(super) fn parse(text: &str) -> anyhow::Result<Map<String, Value>> {
+    toml::from_str(text).map_err(|error| {
+        let before = text.get(..error.span().map_or(0, |span| span.start)).unwrap_or_default();
+        let number = before.matches('\n').count();
+        let line = text.lines().nth(number).unwrap_or_default();
+        let cause = error.message().replace('\n', ": ");
+
+        let mistake = if line.matches([':', '=', '[']).next() == Some(":") || line == "---" {
+            "looks like YAML, but the file must be TOML, as in port_base = 7880; \
+             `stoa init --from FILE` translates a livekit.yaml"
+        } else if cause.contains("duplicate key") {
+            &format!("repeats a key or a section, each of which may stand only once ({cause})")
+        } else if line.contains('=') && !line.contains(['"', '\'']) {
+            "needs quotes around its text, as in domain = \"meet.example.org\""
+        } else {
+            &format!("is not TOML ({cause})")
+        };
+        anyhow!("line {} {mistake}", number + 1)
+    })
 }

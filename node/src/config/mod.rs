@@ -1,18 +1,25 @@
 //! Configuration: defaults, then a TOML file, then `STOA_*` environment variables, then flags.
 //! Later wins.
 //!
-//! An unknown key is an error that names the nearest known one: a typo must not silently run with a
-//! default.
+//! An unknown key is an error: a typo must not silently run with a default.
+//!
+//! Codemap: `settings` the keys; `files` and `environment` the sources, which `layers` merges;
+//! `values` the spellings of times, sizes and ports; `reader` and `unknown_keys` the errors;
+//! `listeners` the ports; `domain` what follows from a name; `livekit` LiveKit's keys.
 
 mod aliases;
 mod application_sections;
 mod changes;
+mod domain;
 mod edge;
 mod environment;
-mod files;
+pub(crate) mod files;
 mod filter;
 mod history;
 mod key_lines;
+mod layers;
+mod listeners;
+pub(crate) mod livekit;
 mod log_targets;
 mod reader;
 #[cfg(test)]
@@ -22,27 +29,27 @@ mod services;
 mod settings;
 mod stun_servers;
 mod timeouts;
+mod unknown_keys;
+mod values;
 
 use std::{
-    net::{IpAddr, Ipv4Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr},
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use anyhow::{Context, bail};
-use figment::{
-    Figment,
-    providers::{Format, Serialized, Toml},
-    value::{Dict, Value},
-};
 use live_core::srt::PASSPHRASE_BYTES;
+use serde_json::Map;
 
-use self::aliases::CurrentKeys;
 pub(crate) use self::{
+    domain::Domain,
     edge::EdgeFlags,
     filter::Filter,
-    settings::{AccessConfig, Config, Live, Log},
+    listeners::{Listener, Transport},
+    settings::{AccessConfig, Config, Live, Log, PublicAddresses},
 };
+use self::{environment::Variable, layers::Layers};
 
 /// The HTTP port that every other port is counted from.
 pub(crate) const PORT_BASE: u16 = 7880;
@@ -101,20 +108,36 @@ impl Config {
         Ok(config)
     }
 
+    /// As [`Self::load`], for `stoa serve` and `stoa restore`. Where nothing else gives them a key,
+    /// they read the file in the working directory. The package's is for the service's user alone.
+    pub(crate) fn for_node(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
+        let local = files::usual_file().filter(|file| file.is_relative());
+        let mut config = Self::read_or(file, local, flags)?;
+        if config.source.file.is_none() && local.is_some() && !config.dev {
+            let warning =
+                "stoa.toml is not read, because the environment has a key. Name it with --config.";
+            config.source.warnings.push(warning.to_owned());
+        }
+        config.check()?;
+        Ok(config)
+    }
+
     /// As [`Self::load`], for a command beside the node. Where nothing else gives it a key, it
-    /// reads the package's file.
+    /// reads the package's file, or the one in the working directory.
     pub(crate) fn for_command(file: Option<&Path>, dev: bool) -> anyhow::Result<Self> {
         Self::with_flags(file, Flags { dev, ..Flags::default() })
     }
 
     /// As [`Self::for_command`], with all flags of a node.
     pub(crate) fn with_flags(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
-        let config = Self::read(file, flags.clone())?;
-        if config.source.file.is_none() && config.keys.is_empty() {
-            return Self::load(files::system_file(), flags);
-        }
+        let config = Self::unchecked(file, flags)?;
         config.check()?;
         Ok(config)
+    }
+
+    /// As [`Self::with_flags`], for a command that works without a key.
+    pub(crate) fn unchecked(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
+        Self::read_or(file, files::usual_file(), flags)
     }
 
     /// As [`Self::for_command`], for `stoa models`. That needs no key, so that engines can be
@@ -124,30 +147,34 @@ impl Config {
         data: Option<PathBuf>,
         dev: bool,
     ) -> anyhow::Result<Self> {
-        let flags = Flags { dev, data, ..Flags::default() };
-        let mut config = Self::read(file, flags.clone())?;
-        if config.source.file.is_none() && config.keys.is_empty() {
-            config = Self::read(files::system_file(), flags)?;
-        }
+        let config = Self::unchecked(file, Flags { dev, data, ..Flags::default() })?;
         config.media.speech.check().map_err(|error| error.within("media.speech"))?;
         Ok(config)
     }
 
-    fn read(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
-        let defaults = Figment::from(Serialized::defaults(Self::default()));
-        let known: Dict = defaults.extract().context("reading the defaults")?;
-        let mut figment = defaults;
-        let mut written = Figment::new();
+    /// Reads `usual` if there is neither a `file` nor a key.
+    fn read_or(file: Option<&Path>, usual: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
+        let config = Self::read(file, flags.clone())?;
+        if config.source.file.is_none() && config.keys.is_empty() && usual.is_some() {
+            return Self::read(usual, flags);
+        }
+        Ok(config)
+    }
+
+    /// Reads just this file and the variables, and does not check the whole.
+    pub(crate) fn read(file: Option<&Path>, flags: Flags) -> anyhow::Result<Self> {
         // A variable that a template left empty names no file.
         let file = file.filter(|file| !file.as_os_str().is_empty());
-        if let Some(file) = file {
-            // The library's errors do not say why a file is unreadable.
-            written = Figment::from(Toml::string(&files::read("configuration file", file)?));
-            figment = figment.merge(CurrentKeys(Toml::file_exact(file)));
-        }
-        figment = figment.merge(CurrentKeys(environment::Variables { known: &known }));
-        reject_unknown(&figment, &known)?;
-        let mut config: Self = reader::extract(&figment).context("reading the configuration")?;
+        let written = match file {
+            Some(file) => files::parse(&files::read("configuration file", file)?)
+                .with_context(|| format!("reading {}", file.display()))?,
+            None => Map::new(),
+        };
+        let mut layers = Layers::new()?;
+        layers.add_file(written.clone())?;
+        layers.add_variables(&Variable::all())?;
+
+        let mut config = layers.config()?;
         if let Ok(level) = std::env::var("STOA_LOG")
             && !level.trim().is_empty()
         {
@@ -158,7 +185,7 @@ impl Config {
         if !config.keys_file.as_os_str().is_empty() {
             let folder = file.and_then(Path::parent).unwrap_or_else(|| Path::new(""));
             let keys_file = folder.join(&config.keys_file);
-            ignored = files::ignored_beside_keys(&keys_file, [&written, &figment])?;
+            ignored = files::ignored_beside_keys(&keys_file, [&written.into(), layers.merged()])?;
             for (key, secret) in files::keys(&keys_file, &mut warnings)? {
                 if *config.keys.entry(key.clone()).or_insert_with(|| secret.clone()) != secret {
                     bail!("API key {key:?} has one secret in [keys] and another in keys_file");
@@ -234,14 +261,20 @@ impl Config {
             *ip = ip.to_canonical();
         }
         self.cluster.override_by(flags.join);
+        self.imply_certificate();
     }
 
     fn check(&self) -> anyhow::Result<()> {
         self.check_edge_keys()?;
         if self.keys.is_empty() {
-            bail!(
-                "no API key is configured: set [keys] in the file, STOA_KEYS=\"key: secret\", or use --dev"
-            );
+            let remedy = match (&self.source.file, files::usual_file()) {
+                (Some(file), _) => &format!("{} needs [keys]; or set", file.display()),
+                (None, Some(usual)) => {
+                    &format!("no file was read; pass --config {}, set", usual.display())
+                }
+                (None, None) => "no file was read; run `stoa init`, pass --config FILE, set",
+            };
+            bail!("no API key is configured: {remedy} STOA_KEYS=\"key: secret\", or use --dev");
         }
         self.check_values()
     }
@@ -353,50 +386,6 @@ impl Config {
             .map_err(|fault| anyhow::anyhow!("path_prefix {fault}"))
     }
 
-    /// The port at this distance from `port_base`.
-    pub(crate) const fn port(&self, distance: u16) -> u16 {
-        if self.source.flags.free_ports { 0 } else { self.port_base + distance }
-    }
-
-    /// Whether the ports were not moved, so that protocols may take their well-known ones.
-    pub(crate) const fn has_usual_ports(&self) -> bool {
-        self.port(0) == PORT_BASE
-    }
-
-    /// Where HTTP and WebSocket listen.
-    #[must_use]
-    pub(crate) const fn http(&self) -> SocketAddr {
-        SocketAddr::new(self.bind, self.port(0))
-    }
-
-    /// The address the media ports listen on.
-    #[must_use]
-    pub(crate) const fn media_bind(&self) -> IpAddr {
-        match self.rtc.bind {
-            Some(bind) => bind,
-            None => self.bind,
-        }
-    }
-
-    /// Where media over TCP listens.
-    #[must_use]
-    pub(crate) const fn ice_tcp(&self) -> SocketAddr {
-        SocketAddr::new(self.media_bind(), self.port(1))
-    }
-
-    /// Where a shard's media over UDP listens.
-    #[must_use]
-    pub(crate) const fn udp(&self, shard: u8) -> SocketAddr {
-        SocketAddr::new(self.media_bind(), self.port(2 + shard as u16))
-    }
-
-    /// Where RTMP listens: on its well-known port, unless the others were moved.
-    #[must_use]
-    pub(crate) const fn rtmp(&self) -> SocketAddr {
-        let port = if self.has_usual_ports() { 1935 } else { self.port(11) };
-        SocketAddr::new(self.bind, port)
-    }
-
     /// The folder of backgrounds and logos for egress.
     #[must_use]
     pub(crate) fn images(&self) -> PathBuf {
@@ -404,12 +393,6 @@ impl Config {
             none if none.is_empty() => self.data.join("images"),
             _ => self.egress.images.clone(),
         }
-    }
-
-    /// Where node links listen.
-    #[must_use]
-    pub(crate) const fn links(&self) -> SocketAddr {
-        SocketAddr::new(self.bind, self.port(10))
     }
 
     /// The node's program and its settings for upgrades.
@@ -443,100 +426,6 @@ impl Log {
     pub(crate) fn filter(&self) -> anyhow::Result<Filter> {
         filter::parse(&self.level)
     }
-}
-
-/// Refuses keys that no default knows.
-fn reject_unknown(figment: &Figment, known: &Dict) -> anyhow::Result<()> {
-    let given: Dict =
-        figment.extract().map_err(files::redacted).context("reading the configuration")?;
-    let Some((path, nearest)) = unknown_in(&given, known, "") else { return Ok(()) };
-    let source = figment.find_metadata(&path).map(|metadata| &*metadata.name);
-    let hint = |known: Option<String>| {
-        known.map_or_else(String::new, |known| format!("; did you mean {known}?"))
-    };
-    if source.is_some_and(|source| source.contains("environment")) {
-        let variable = environment::variable(&path);
-        let meant = in_section(&path, known).or(nearest).map(|known| environment::variable(&known));
-        bail!("unknown configuration key {path} (from the variable {variable}){}", hint(meant));
-    }
-
-    if let Some(advice) = instead_of_livekit_key(&path) {
-        bail!("unknown configuration key {path}; {advice}");
-    }
-
-    // `port` is more likely `port_base` cut short than another section's key.
-    let is_cut_short = nearest.as_ref().is_some_and(|nearest| nearest.starts_with(&path));
-    let meant = if is_cut_short { nearest } else { in_other_section(&path, known).or(nearest) };
-    bail!("unknown configuration key {path}{}", hint(meant))
-}
-
-/// Advice for those of `livekit.yaml`'s keys whose nearest name would mislead.
-fn instead_of_livekit_key(path: &str) -> Option<&'static str> {
-    Some(match path {
-        "redis" | "psrpc" | "signal_relay" => "remove it, as nodes form a cluster by themselves",
-        "prometheus_port" => "/metrics is on the HTTP port",
-        "rtc.use_external_ip" => "rtc.stun_servers finds the public address",
-        "rtc.turn_servers" => "did you mean rtc.ice_servers?",
-        "rtc.port_range_start" | "rtc.port_range_end" => "the media ports follow from port_base",
-        _ => return None,
-    })
-}
-
-/// Where a key belongs that has a right name, unless many sections have that name.
-fn in_other_section(path: &str, known: &Dict) -> Option<String> {
-    let name = path.rsplit('.').next()?;
-    if known.get(name).is_some_and(|value| value.as_dict().is_none()) {
-        return Some(format!("{name}, above the first section"));
-    }
-    let places: Vec<String> = known
-        .iter()
-        .filter(|(_, value)| value.as_dict().is_some_and(|keys| keys.contains_key(name)))
-        .map(|(section, _)| format!("{name} below [{section}]"))
-        .collect();
-    (1..=3).contains(&places.len()).then(|| places.join(" or "))
-}
-
-/// The key that `rtc_shards` was to be: in variables two underscores stand before what is in a
-/// section.
-fn in_section(key: &str, known: &Dict) -> Option<String> {
-    known.iter().find_map(|(section, value)| {
-        let (rest, keys) = (key.strip_prefix(section)?.strip_prefix('_')?, value.as_dict()?);
-        let within =
-            if keys.contains_key(rest) { Some(rest.to_owned()) } else { in_section(rest, keys) };
-        within.map(|within| format!("{section}.{within}"))
-    })
-}
-
-/// The first key that is not known, and the nearest one that is.
-fn unknown_in(given: &Dict, known: &Dict, path: &str) -> Option<(String, Option<String>)> {
-    let of_any_name = (path == "applications.").then(application_sections::defaults).flatten();
-    for (key, value) in given {
-        let Some(default) = known.get(key).or(of_any_name.as_ref()) else {
-            return Some((
-                format!("{path}{key}"),
-                nearest(key, known).map(|near| format!("{path}{near}")),
-            ));
-        };
-        // The key names under [keys] and [key_grants] are the operator's own.
-        if let (Value::Dict(_, given), Value::Dict(_, known)) = (value, default)
-            && (of_any_name.is_some() || !["keys", "key_grants"].contains(&key.as_str()))
-        {
-            let unknown = unknown_in(given, known, &format!("{path}{key}."));
-            if unknown.is_some() {
-                return unknown;
-            }
-        }
-    }
-    None
-}
-
-/// The known key that is most like one that is not: one that goes on where it ends, or the one with
-/// the fewest other letters.
-fn nearest<'k>(key: &str, known: &'k Dict) -> Option<&'k String> {
-    let distance = |known: &&String| {
-        (!known.starts_with(key), strsim::damerau_levenshtein(key, known), known.len())
-    };
-    known.keys().min_by_key(distance)
 }
 
 #[cfg(test)]

@@ -1,89 +1,178 @@
-//! Reads the merged values into the configuration's structs, with the errors of `Figment::extract`.
-//!
-//! That function compiles the reader of every struct six times, for kinds of values that we do not
-//! use, which makes six megabytes of a development build.
+//! Reads the merged values into the configuration's structs. Its errors name the key, show a right
+//! value, and quote no wrong one, which may be a secret.
 
-use std::{collections::btree_map, iter::Enumerate, slice};
+use std::{fmt, iter::Enumerate, slice};
 
-use figment::{
-    Error, Figment,
-    value::{Dict, Value},
-};
 use serde::de::{
-    DeserializeOwned, DeserializeSeed, Deserializer, IntoDeserializer as _, MapAccess, SeqAccess,
-    Visitor, value::MapAccessDeserializer,
+    self, DeserializeOwned, DeserializeSeed, Deserializer, Expected, IntoDeserializer as _,
+    MapAccess, SeqAccess, Unexpected, Visitor,
 };
+use serde_json::{Value, map};
 
-use super::files::redacted;
+use super::{unknown_keys::nearest, values::Quantity};
 
-/// Reads all values. An error names the key and its source, and quotes no secret.
-pub(super) fn extract<T: DeserializeOwned>(figment: &Figment) -> anyhow::Result<T> {
-    // The empty path leads to the root.
-    let root = figment.find_value("").map_err(redacted)?;
-    T::deserialize(ValueReader { figment, value: &root }).map_err(redacted)
+/// A value that its key does not take.
+#[derive(Debug, thiserror::Error)]
+#[error("{} {}", self.key(), self.complaint())]
+pub(super) struct WrongValue {
+    /// Names and indexes, the innermost first.
+    path: Vec<Step>,
+    cause: Cause,
+}
+
+#[derive(Debug)]
+enum Step {
+    Name(String),
+    Index(usize),
+}
+
+#[derive(Debug)]
+enum Cause {
+    /// What serde says that the field's type expects.
+    Expected(String),
+    /// The rest of a sentence that begins with the key.
+    Complaint(String),
+}
+
+pub(super) fn read<T: DeserializeOwned>(root: &Value) -> Result<T, WrongValue> {
+    T::deserialize(ValueReader(root))
+}
+
+impl WrongValue {
+    /// Such as `sms.carriers[0].rate`.
+    pub(super) fn key(&self) -> String {
+        let steps = self.path.iter().rev().map(|step| match step {
+            Step::Name(name) => format!(".{name}"),
+            Step::Index(index) => format!("[{index}]"),
+        });
+        steps.collect::<String>().trim_start_matches('.').to_owned()
+    }
+
+    /// The rest of a sentence that begins with the key.
+    pub(super) fn complaint(&self) -> String {
+        let name = self.path.iter().find_map(|step| match step {
+            Step::Name(name) => Some(name.as_str()),
+            Step::Index(_) => None,
+        });
+        let name = name.unwrap_or_default();
+        let expected = match &self.cause {
+            Cause::Expected(expected) => expected,
+            Cause::Complaint(complaint) => return complaint.clone(),
+        };
+
+        let number = |most: &str| match Quantity::of(name) {
+            Some(quantity) => format!("{}{most}", quantity.description()),
+            None => format!("a whole number such as 10{most}"),
+        };
+        let right = match expected.as_str() {
+            "u8" => number(", at most 255"),
+            "u16" => number(", at most 65535"),
+            "a nonzero u16" => number(", from 1 to 65535: the node cannot do without it"),
+            "u32" => number(", at most 4294967295"),
+            "u64" | "usize" | "i32" | "i64" => number(""),
+            "f32" | "f64" => "a number such as 0.5".to_owned(),
+            "a boolean" => "true or false".to_owned(),
+            "a string" | "path string" => format!("a text in quotes, as in {name} = \"text\""),
+            "a sequence" => format!("a list, as in {name} = [\"one\", \"two\"]"),
+            "IP address" if name == "node_ips" => {
+                format!("{}; a name belongs in domain", Quantity::IpAddress.description())
+            }
+            "IP address" => Quantity::IpAddress.description(),
+            "socket address" => "an address with a port, such as \"192.0.2.11:7882\"".to_owned(),
+            table if table == "a map" || table.starts_with("struct ") => {
+                "a section, with a key and its value on each line".to_owned()
+            }
+            other => other.to_owned(),
+        };
+        format!("must be {right}")
+    }
+
+    const fn new(cause: Cause) -> Self {
+        Self { path: Vec::new(), cause }
+    }
+
+    fn within(mut self, step: Step) -> Self {
+        self.path.push(step);
+        self
+    }
+}
+
+impl de::Error for WrongValue {
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        let message = message.to_string();
+        let of_address = message.strip_prefix("invalid ").and_then(|it| it.strip_suffix(" syntax"));
+        Self::new(match of_address {
+            Some(address) => Cause::Expected(address.to_owned()),
+            None if message.starts_with("must ") => Cause::Complaint(message),
+            None => Cause::Complaint(format!("is wrong: {message}")),
+        })
+    }
+
+    fn invalid_type(_found: Unexpected<'_>, expected: &dyn Expected) -> Self {
+        Self::new(Cause::Expected(expected.to_string()))
+    }
+
+    fn invalid_value(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
+        Self::invalid_type(found, expected)
+    }
+
+    fn unknown_variant(_found: &str, variants: &'static [&'static str]) -> Self {
+        Self::new(Cause::Expected(one_of(variants)))
+    }
+
+    fn unknown_field(name: &str, known: &'static [&'static str]) -> Self {
+        let hint = match nearest(name, known.iter().copied()) {
+            Some(near) => format!("did you mean {near}?"),
+            None => format!("its keys are {}", known.join(", ")),
+        };
+        Self::new(Cause::Complaint(format!("has the unknown key {name}; {hint}")))
+    }
+
+    fn missing_field(name: &'static str) -> Self {
+        Self::new(Cause::Complaint(format!("lacks the key {name}")))
+    }
+}
+
+fn one_of(variants: &[&str]) -> String {
+    format!("one of \"{}\"", variants.join("\", \""))
 }
 
 #[derive(Clone, Copy)]
-struct ValueReader<'a> {
-    figment: &'a Figment,
-    value: &'a Value,
-}
-
-impl<'a> ValueReader<'a> {
-    fn table(self, entries: &'a Dict) -> TableReader<'a> {
-        TableReader { figment: self.figment, entries: entries.iter(), current: None }
-    }
-
-    fn array(self, items: &'a [Value]) -> ArrayReader<'a> {
-        ArrayReader { figment: self.figment, items: items.iter().enumerate() }
-    }
-
-    /// Adds this value's key to the path of an error that arose within it.
-    fn locate(self, key: &str, mut error: Error) -> Error {
-        error.path.insert(0, key.to_owned());
-        // A table has values from several sources, so the innermost value names the source.
-        if error.metadata.is_none() {
-            error.metadata = self.figment.get_metadata(self.value.tag()).cloned();
-            error.profile = Some(self.figment.profile().clone());
-        }
-        error
-    }
-}
+struct ValueReader<'a>(&'a Value);
 
 impl<'de> Deserializer<'de> for ValueReader<'_> {
-    type Error = Error;
+    type Error = WrongValue;
 
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.value {
-            Value::String(_, text) => visitor.visit_str(text),
-            Value::Char(_, letter) => visitor.visit_char(*letter),
-            Value::Bool(_, flag) => visitor.visit_bool(*flag),
-            Value::Num(_, number) => number.deserialize_any(visitor),
-            Value::Empty(_, empty) => empty.deserialize_any(visitor),
-            Value::Dict(_, entries) => visitor.visit_map(self.table(entries)),
-            Value::Array(_, items) => visitor.visit_seq(self.array(items)),
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, WrongValue> {
+        match self.0 {
+            Value::Null => visitor.visit_unit(),
+            Value::Bool(flag) => visitor.visit_bool(*flag),
+            Value::String(text) => visitor.visit_str(text),
+            Value::Number(number) => match (number.as_u64(), number.as_i64()) {
+                (Some(whole), _) => visitor.visit_u64(whole),
+                (None, Some(negative)) => visitor.visit_i64(negative),
+                (None, None) => visitor.visit_f64(number.as_f64().unwrap_or(f64::NAN)),
+            },
+            Value::Array(items) => visitor.visit_seq(ListReader(items.iter().enumerate())),
+            Value::Object(entries) => {
+                visitor.visit_map(TableReader { entries: entries.iter(), current: None })
+            }
         }
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.value {
-            Value::Empty(_, empty) => empty.deserialize_any(visitor),
-            _ => visitor.visit_some(self),
-        }
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, WrongValue> {
+        if self.0.is_null() { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
         self,
-        name: &'static str,
+        _name: &'static str,
         variants: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Error> {
-        match self.value {
-            Value::Dict(_, entries) => {
-                visitor.visit_enum(MapAccessDeserializer::new(self.table(entries)))
-            }
-            // The name or the number of a variant has nothing within it to locate.
-            plain => plain.deserialize_enum(name, variants, visitor),
+    ) -> Result<V::Value, WrongValue> {
+        match self.0 {
+            Value::String(name) => visitor.visit_enum(name.as_str().into_deserializer()),
+            _ => Err(WrongValue::new(Cause::Expected(one_of(variants)))),
         }
     }
 
@@ -91,7 +180,7 @@ impl<'de> Deserializer<'de> for ValueReader<'_> {
         self,
         _name: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Error> {
+    ) -> Result<V::Value, WrongValue> {
         visitor.visit_newtype_struct(self)
     }
 
@@ -102,109 +191,45 @@ impl<'de> Deserializer<'de> for ValueReader<'_> {
 }
 
 struct TableReader<'a> {
-    figment: &'a Figment,
-    entries: btree_map::Iter<'a, String, Value>,
+    entries: map::Iter<'a>,
     /// The entry whose key was read, and whose value is next.
-    current: Option<(&'a str, ValueReader<'a>)>,
+    current: Option<(&'a String, &'a Value)>,
 }
 
 impl<'de> MapAccess<'de> for TableReader<'_> {
-    type Error = Error;
+    type Error = WrongValue;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(
         &mut self,
         seed: K,
-    ) -> Result<Option<K::Value>, Error> {
-        let Some((key, value)) = self.entries.next() else { return Ok(None) };
-        let reader = ValueReader { figment: self.figment, value };
-        self.current = Some((key, reader));
-
-        let read = seed.deserialize(key.as_str().into_deserializer());
-        read.map(Some).map_err(|error| reader.locate(key, error))
+    ) -> Result<Option<K::Value>, WrongValue> {
+        self.current = self.entries.next();
+        let Some((name, _)) = self.current else { return Ok(None) };
+        seed.deserialize(name.as_str().into_deserializer()).map(Some)
     }
 
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
-        let Some((key, reader)) = self.current.take() else {
-            return Err("a value was read before its key".into());
+    fn next_value_seed<V: DeserializeSeed<'de>>(
+        &mut self,
+        seed: V,
+    ) -> Result<V::Value, WrongValue> {
+        let Some((name, value)) = self.current.take() else {
+            return Err(de::Error::custom("a value was read before its key"));
         };
-        seed.deserialize(reader).map_err(|error| reader.locate(key, error))
+        seed.deserialize(ValueReader(value)).map_err(|error| error.within(Step::Name(name.clone())))
     }
 }
 
-struct ArrayReader<'a> {
-    figment: &'a Figment,
-    items: Enumerate<slice::Iter<'a, Value>>,
-}
+struct ListReader<'a>(Enumerate<slice::Iter<'a, Value>>);
 
-impl<'de> SeqAccess<'de> for ArrayReader<'_> {
-    type Error = Error;
+impl<'de> SeqAccess<'de> for ListReader<'_> {
+    type Error = WrongValue;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(
         &mut self,
         seed: T,
-    ) -> Result<Option<T::Value>, Error> {
-        let Some((index, value)) = self.items.next() else { return Ok(None) };
-        let reader = ValueReader { figment: self.figment, value };
-        seed.deserialize(reader).map(Some).map_err(|error| reader.locate(&index.to_string(), error))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::net::IpAddr;
-
-    use figment::providers::{Format as _, Serialized, Toml};
-    use serde::Deserialize;
-
-    use super::*;
-
-    #[derive(Debug, Default, PartialEq, Deserialize)]
-    #[serde(default)]
-    struct Settings {
-        port: u16,
-        bind: Option<IpAddr>,
-        mode: Option<Mode>,
-        section: Option<Server>,
-        servers: Vec<Server>,
-    }
-
-    #[derive(Debug, PartialEq, Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Server {
-        name: String,
-        weight: Option<f32>,
-    }
-
-    #[derive(Debug, PartialEq, Deserialize)]
-    enum Mode {
-        Off,
-        Limited(u8),
-    }
-
-    #[test]
-    fn values_and_errors_are_those_of_the_library() {
-        for text in [
-            "port = 80\nbind = '::1'\nmode = 'Off'\nsection.weight = 1\nservers = [{ name = 'b' }]",
-            "port = 70000",
-            "port = 'eighty'",
-            "port = ",
-            "bind = 'nowhere'",
-            "mode = 0",
-            "mode = 'On'",
-            "mode = true",
-            "mode.Limited = 3",
-            "mode.Limited = -3",
-            "section.name = 1.5",
-            "section.nmae = 'b'",
-            "servers = [{ name = 'b' }, { weight = 2 }]",
-            "servers = [['b', 'heavy']]",
-        ] {
-            let defaults = Figment::from(Serialized::default("section.name", "a"));
-            let figment = defaults.merge(Toml::string(text));
-
-            let ours = extract::<Settings>(&figment).map_err(|error| error.to_string());
-            let theirs = figment.extract().map_err(|error| redacted(error).to_string());
-            assert_eq!(ours, theirs, "{text}");
-        }
+    ) -> Result<Option<T::Value>, WrongValue> {
+        let Some((index, value)) = self.0.next() else { return Ok(None) };
+        let read = seed.deserialize(ValueReader(value));
+        read.map(Some).map_err(|error| error.within(Step::Index(index)))
     }
 }

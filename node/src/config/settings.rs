@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     net::{IpAddr, Ipv4Addr},
+    num::NonZeroU16,
     path::PathBuf,
     time::Duration,
 };
@@ -15,7 +16,7 @@ use proto::{level::Level, unit::Bitrate};
 use serde::{Deserialize, Serialize};
 use sfu_shard::api::Timeouts;
 
-use super::{PORT_BASE, timeouts::TimeoutsConfig};
+use super::{Domain, PORT_BASE, timeouts::TimeoutsConfig};
 use crate::limits::ChatLimits;
 
 /// Everything an operator can set.
@@ -28,8 +29,13 @@ pub(crate) struct Config {
     pub(crate) dev: bool,
     /// The folder in which the node keeps its state and files. The flag is `--data`.
     pub(crate) data: PathBuf,
-    /// The HTTP port, from 1 to 65503. The ports for media and for other nodes keep their distance
-    /// to it. The flag is `--port-base`.
+    /// The name at which clients reach the node, such as `meet.example.org`. The node orders a
+    /// certificate for it, unless `[tls]` has one or `behind_proxy` is set, and the links that
+    /// commands print have it. A node behind NAT advertises the name's addresses for media, unless
+    /// `rtc.node_ips` or `rtc.stun_servers` is set.
+    pub(crate) domain: Option<Domain>,
+    /// The HTTP port, from 1 to 65503. The other ports keep their distance to it, unless their own
+    /// keys are set. The flag is `--port-base`.
     pub(crate) port_base: u16,
     /// The address that the node listens on; `::` means IPv4 and IPv6. The flag is `--bind`;
     /// without it, development mode always takes `127.0.0.1`.
@@ -136,9 +142,9 @@ pub(crate) struct Config {
     /// The program's version; not a key.
     #[serde(skip)]
     pub(crate) program: String,
-    /// The address that `rtc.stun_servers` gave at the start; not a key.
+    /// What was found out about its public address at the start; not a key.
     #[serde(skip)]
-    pub(crate) public_ip: Option<IpAddr>,
+    pub(crate) public: PublicAddresses,
     /// `--skip-entry`; not a key.
     #[serde(skip)]
     pub(crate) skip_entries: Vec<u64>,
@@ -148,6 +154,14 @@ pub(crate) struct Config {
     /// `--accept-lost-log`; not a key.
     #[serde(skip)]
     pub(crate) accepts_lost_log: bool,
+}
+
+/// What a node behind NAT finds out at its start.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PublicAddresses {
+    pub(crate) by_stun: Option<IpAddr>,
+    /// Those that the machine does not have itself.
+    pub(crate) of_domain: Vec<IpAddr>,
 }
 
 /// Media settings.
@@ -162,8 +176,15 @@ pub(crate) struct Rtc {
     /// its addresses with loopback alone.
     pub(crate) bind: Option<IpAddr>,
     /// The addresses that clients are told to send media to. Set them behind NAT. Empty means the
-    /// bound address, or the machine's own.
+    /// bound address, or the machine's own. `STOA_PUBLIC_IP` sets this key too.
     pub(crate) node_ips: Vec<IpAddr>,
+    /// Whether clients are also told 127.0.0.1, for a browser that reaches a container by its
+    /// published ports. It has no effect once `domain` or `rtc.node_ips` is set.
+    pub(crate) advertise_loopback: bool,
+    /// The UDP port of the first media thread; the others follow it. Unset means `port_base` + 2.
+    pub(crate) udp_port: Option<NonZeroU16>,
+    /// The port of media over TCP. 0 turns it off. Unset means `port_base` + 1.
+    pub(crate) tcp_port: Option<u16>,
     /// STUN servers, as `HOST:PORT`, that the node asks in turn for its public address when it
     /// starts. The address counts as the last entry of `rtc.node_ips`. If no server answers, the
     /// node does not start. Clients are not told about these servers.
@@ -201,7 +222,7 @@ pub(crate) struct IceServer {
     pub(crate) credential: String,
     /// Other keys. They cause a warning and no error, because released versions accept them.
     #[serde(flatten)]
-    pub(super) unknown: figment::value::Dict,
+    pub(super) unknown: BTreeMap<String, serde_json::Value>,
 }
 
 /// Defaults of rooms that do not say otherwise.
@@ -304,6 +325,9 @@ pub(crate) struct Live {
     /// The most RTMP and RTMPS connections from one IPv4 address or IPv6 /64. Raise it behind a
     /// proxy or a large NAT. 0 means no limit.
     pub(crate) rtmp_per_address: usize,
+    /// The TCP port of RTMP. 0 turns it off. If it is not set, the node takes 1935, or `port_base`
+    /// + 11 if that was moved, provided that the port is free.
+    pub(crate) rtmp_port: Option<u16>,
     /// The TCP port of RTMPS, which uses the address and the certificate of `[tls]`. 0 turns it
     /// off. If it is not set, a node that serves HTTPS takes 1936, or `port_base` + 10 if that
     /// was moved, provided that the port is free.
@@ -459,6 +483,7 @@ impl Default for Config {
         Self {
             dev: false,
             data: PathBuf::from("stoa-data"),
+            domain: None,
             port_base: PORT_BASE,
             bind: IpAddr::V4(Ipv4Addr::UNSPECIFIED),
             behind_proxy: false,
@@ -493,7 +518,7 @@ impl Default for Config {
             cluster: cluster_join::Settings::default(),
             level_max: Level::MAX,
             program: String::new(),
-            public_ip: None,
+            public: PublicAddresses::default(),
             skip_entries: Vec::new(),
             accepts_lost_log: false,
             skip_commands: Vec::new(),
@@ -514,6 +539,9 @@ impl Default for Rtc {
             shards: 0,
             bind: None,
             node_ips: Vec::new(),
+            advertise_loopback: false,
+            udp_port: None,
+            tcp_port: None,
             stun_servers: Vec::new(),
             tcp_disabled: false,
             ice_servers: Vec::new(),
@@ -562,6 +590,7 @@ impl Default for Live {
             recorded_max: 1_000,
             viewers_max: 20_000,
             rtmp_per_address: 1_000,
+            rtmp_port: None,
             rtmps_port: None,
             srt_port: None,
             srt_passphrase: SecretText::default(),

@@ -27,7 +27,7 @@ fn development_mode_knows_the_development_key_and_listens_on_loopback() {
 fn every_port_keeps_its_distance_to_the_base() {
     let config = load("port_base = 20000\n").unwrap();
     assert_eq!(config.http().port(), 20000);
-    assert_eq!(config.ice_tcp().port(), 20001);
+    assert_eq!(config.ice_tcp().unwrap().port(), 20001);
     assert_eq!(config.udp(1).port(), 20003);
 }
 
@@ -120,17 +120,187 @@ fn a_level_that_is_none_is_told_to_the_operator_and_the_node_starts() {
     assert_eq!((&*config.log.filter().unwrap().directives, config.warnings().len()), ("warn", 0));
 }
 
+fn with_variables(variables: &[(&str, &str)]) -> anyhow::Result<Config> {
+    let variables = variables.iter().filter_map(|(name, text)| Variable::new(name, text));
+    let mut layers = Layers::new()?;
+    layers.add_file(files::parse("rtc.gone_after_s = 50\nlive.store.region = 'eu'")?)?;
+    layers.add_variables(&variables.collect::<Vec<_>>())?;
+    layers.config()
+}
+
 #[test]
-fn a_variable_with_too_few_underscores_is_named_as_it_was_to_be() {
-    let known = Figment::from(Serialized::defaults(Config::default())).extract().unwrap();
-    for (given, meant) in [
-        ("rtc_shards", Some("rtc.shards")),
-        ("chat_limits_frame_bytes", Some("chat.limits.frame_bytes")),
-        ("rtc_shard", None),
-        ("version", None),
+fn variables_override_the_file_key_by_key_under_any_name() {
+    let config = with_variables(&[
+        ("STOA_RTC__PARTICIPANT_TIMEOUT_S", "2m"),
+        ("STOA_LIVE__STORE", "{bucket = recordings}"),
+        ("STOA_PUBLIC_IP", "192.0.2.11"),
+        ("STOA_RTC__NODE_IPS", ""),
+        ("STOA_DOMAIN", ""),
+        ("STOA_KEYS__PORT", "0123"),
+        ("STOA_BEHIND_PROXY", "1"),
+        ("STOA_API_KEY", "of a back end"),
+    ]);
+    let Config { rtc, live, domain, keys, behind_proxy, .. } = config.unwrap();
+    assert_eq!(rtc.participant_timeout_s, 120);
+    assert_eq!([live.store.bucket, live.store.region], ["recordings", "eu"]);
+    assert_eq!(rtc.node_ips, [IpAddr::from([192, 0, 2, 11])]);
+    assert_eq!(keys, [("port".into(), "0123".into())].into());
+    assert!(behind_proxy && domain.is_none());
+}
+
+#[test]
+fn a_wrong_variable_is_named_and_so_is_the_right_one() {
+    for (name, text, told) in [
+        ("STOA_RTC_SHARDS", "1", "did you mean STOA_RTC__SHARDS?"),
+        ("STOA_CHAT_LIMITS_FRAME_BYTES", "1", "did you mean STOA_CHAT__LIMITS__FRAME_BYTES?"),
+        ("STOA_DAAT", "/data", "did you mean STOA_DATA?"),
+        ("STOA_IMAGE", "stoa", "another prefix"),
+        ("STOA_PUBLIC_IP", "a.example", "rtc.node_ips[0] (from the variable STOA_PUBLIC_IP) must"),
     ] {
-        assert_eq!(in_section(given, &known).as_deref(), meant, "{given}");
+        let error = with_variables(&[(name, text)]).unwrap_err().to_string();
+        assert!(error.contains(name) && error.contains(told), "{error}");
     }
+}
+
+#[test]
+fn values_are_read_as_people_write_them() {
+    for (written, plain) in [
+        ("room.empty_timeout_s = '10m'", "room.empty_timeout_s = 600"),
+        ("room.empty_timeout_s = '1H 30M'", "room.empty_timeout_s = 5400"),
+        ("push.delay_ms = '1.5s'", "push.delay_ms = 1500"),
+        ("live.recordings_days = '2weeks'", "live.recordings_days = 14"),
+        ("cluster.level_after_h = '2days'", "cluster.level_after_h = 48"),
+        ("library.ingest.bytes_max = '2GB'", "library.ingest.bytes_max = 2_000_000_000"),
+        ("storage.scrub_bytes_per_s = '1 MiB'", "storage.scrub_bytes_per_s = 1_048_576"),
+        ("cluster.cache_mib = '1GiB'", "cluster.cache_mib = 1024"),
+        ("rtc.slow_data_bps = '64kbps'", "rtc.slow_data_bps = 64_000"),
+        ("port_base = '8100'", "port_base = 8100"),
+        ("live.rtmp_port = false", "live.rtmp_port = 0"),
+        ("tls.redirect_port = 'off'", "tls.redirect_port = 0"),
+        ("chat.sign_up = 'Yes'", "chat.sign_up = true"),
+        ("rtc.bind = 'localhost'", "rtc.bind = '127.0.0.1'"),
+        ("tls.domains = 'a.example'", "tls.domains = ['a.example']"),
+        ("domain = 'https://Bücher.example./'", "domain = 'xn--bcher-kva.example'"),
+        ("[rtc.ice_servers]\nurls = ['stun:a']", "[[rtc.ice_servers]]\nurls = ['stun:a']"),
+        ("sms.carriers = [{ timeout_s = '1m' }]", "sms.carriers = [{ timeout_s = 60 }]"),
+    ] {
+        let [read, plain] = [written, plain].map(|text| load(text).expect(text));
+        assert_eq!(read.changes(&plain).unwrap(), [""; 0], "{written}");
+    }
+}
+
+#[test]
+fn an_error_names_the_key_and_a_right_value_and_never_the_wrong_one() {
+    for (text, told) in [
+        ("drain_s = 'hunter2'", "drain_s must be a whole number of seconds, such as 30 or"),
+        ("drain_s = '1500ms'", "drain_s must be a whole number of seconds"),
+        ("cluster.cache_mib = '2kB'", "cluster.cache_mib must be a size such as"),
+        ("tls.port = 70000", "tls.port must be a port number such as 8443, at most 65535"),
+        ("rtc.udp_port = 0", "the node cannot do without it"),
+        ("chat.sign_up = 'hunter2'", "chat.sign_up must be true or false"),
+        ("keys.a = 12345", "keys.a must be a text in quotes"),
+        ("live.push.keys = 'hunter2,b'", "live.push.keys must be a list, as in keys = ["),
+        ("rtc.node_ips = ['hunter2.example']", "a name belongs in domain"),
+        ("domain = '192.0.2.11'", "an IP address belongs in rtc.node_ips"),
+        ("domain = 'hunter2.example:8443'", "domain must be one DNS name"),
+        ("otlp.endpoint = 'me:hunter2@collector'", "otlp.endpoint must be a URL such as"),
+        ("live.store.addressing = 'hunter2'", "must be one of \"auto\""),
+        ("sms.budgets = [{ country = 'DE' }]", "sms.budgets[0] lacks the key daily"),
+        ("live.outputs = [{ recrod = true }]", "did you mean record?"),
+        ("rtc = 'hunter2'", "rtc must be a section"),
+        ("\nport: hunter2", "line 2 looks like YAML"),
+        ("chat.secret = hunter2", "line 1 needs quotes"),
+        ("[rtc]\n[rtc]", "line 2 repeats a key or a section"),
+    ] {
+        let error = format!("{:#}", load(text).unwrap_err());
+        assert!(error.contains(told) && !error.contains("hunter2"), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_guess_gets_advice_or_the_choices_and_no_key_of_another_meaning() {
+    for (text, told) in [
+        ("s3.bucket = 'a'", "[live.store] for recordings"),
+        ("turn.enabled = true", "TURN is on if"),
+        ("files.store.force_path_style = true", "addressing"),
+        ("storage.size = 1", "[storage] has copies, "),
+        ("banana = 1", "docs/reference/keys.md"),
+        ("room.emptyTimeoutS = 1", "did you mean room.empty_timeout_s?"),
+        ("applications.shop.limits.stream = 1", "did you mean applications.shop.limits.streams?"),
+    ] {
+        let error = load(text).unwrap_err().to_string();
+        assert!(error.contains(told), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_domain_brings_a_certificate_unless_something_else_has_https() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for (more, ordered, url) in [
+        ("", &["a.example"][..], "https://a.example"),
+        ("tls.port = 8443\npath_prefix = '/stoa'", &["a.example"], "https://a.example:8443/stoa"),
+        ("behind_proxy = true", &[], "https://a.example"),
+        ("tls = { certificate = 'a.pem', key = 'b.pem' }", &[], "https://a.example"),
+        (
+            "tls.domains = ['b.example', 'a.example']",
+            &["b.example", "a.example"],
+            "https://a.example",
+        ),
+    ] {
+        std::fs::write(&file, format!("domain = 'a.example'\n{more}")).unwrap();
+        let config = Config::read(Some(file.path()), Flags::default()).unwrap();
+        assert_eq!(config.tls.domains, ordered, "{more}");
+        assert_eq!(config.https_url().as_deref(), Some(url), "{more}");
+    }
+}
+
+#[test]
+fn each_listener_moves_by_its_own_key_and_the_optional_ones_turn_off() {
+    let ports = |text: &str| {
+        let config = load(&format!("rtc.shards = 2\n{text}")).unwrap();
+        let mut ports: Vec<u16> = config.listeners().iter().map(|it| it.address.port()).collect();
+        ports.sort_unstable();
+        ports
+    };
+    assert_eq!(ports(""), [1935, 7880, 7881, 7882, 7883, 7890, 9000]);
+    assert_eq!(ports("port_base = 100"), [100, 101, 102, 103, 110, 111, 111]);
+    let moved = "live.rtmp_port = 1\nrtc.tcp_port = 2\nrtc.udp_port = 3\ncluster.port = 5";
+    assert_eq!(ports(moved), [1, 2, 3, 4, 5, 7880, 9000]);
+    let off = "live.rtmp_port = 0\nlive.srt_port = 0\nrtc.tcp_port = 0";
+    assert_eq!(ports(off), [7880, 7882, 7883, 7890]);
+}
+
+#[test]
+fn a_livekit_yaml_is_translated_and_the_rest_is_named() {
+    let yaml = "
+port: 7990
+bind_addresses: ['']
+redis: { address: 'hunter2:6379' }
+rtc:
+  port_range_start: 50000
+  port_range_end: 50003
+  use_external_ip: true
+  node_ip: 192.0.2.11
+  turn_servers: [{ host: t.example, port: 443, protocol: tls, username: u, credential: c }]
+room:
+  empty_timeout: 600
+  enabled_codecs: [{ mime: audio/opus }, { mime: audio/red }, { mime: video/vp8 }]
+turn: { enabled: false, udp_port: 3478 }
+audio: { active_level: 30 }
+keys: { a.b: 'a: secret', numeric: 12345678901234567890123456789012 }
+";
+    let livekit::Translation { keys, settings, left_out } = livekit::Translation::of(yaml).unwrap();
+    let lines: String = settings.iter().map(|(key, value)| format!("{key} = {value}\n")).collect();
+    let expected = "port_base = 7990\nroom.empty_timeout_s = 600\nlibrary.recordings.exported = false
+        [rtc]\nudp_port = 50000\nshards = 4\nstun_servers = ['stun.l.google.com:19302']
+        codecs = ['audio/opus', 'video/vp8']
+        ice_servers = [{ urls = ['turns:t.example:443?transport=tcp'], username = 'u', credential = 'c' }]";
+    assert_eq!(load(&lines).unwrap().changes(&load(expected).unwrap()).unwrap(), [""; 0]);
+    assert_eq!(Vec::from_iter(keys.values()), ["a: secret", "12345678901234567890123456789012"]);
+
+    let [audio, redis] = &left_out[..] else { panic!("{left_out:?}") };
+    assert!(audio.starts_with("audio.active_level is left out"), "{audio}");
+    assert!(redis.contains("without Redis") && !redis.contains("hunter2"), "{redis}");
 }
 
 #[test]

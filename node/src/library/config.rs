@@ -29,7 +29,7 @@ pub(crate) struct LibraryConfig {
     pub(crate) separate_keys: Vec<String>,
     /// What the URLs in answers begin with, such as the address of a CDN. If it is empty, they are
     /// paths.
-    pub(crate) public_url: String,
+    pub(crate) public_url: platform_outbound::HttpUrl,
     /// Whether URLs that callers give may lead to private addresses. In development mode they
     /// always may.
     pub(crate) private_networks: bool,
@@ -106,11 +106,6 @@ impl Settings<'_> {
             library.secret.is_empty() || library.secret.len() >= SECRET_BYTES_MIN,
             "library.secret must have at least {SECRET_BYTES_MIN} bytes"
         );
-        let url = &library.public_url;
-        ensure!(
-            url.is_empty() || url.starts_with("https://") || url.starts_with("http://"),
-            "library.public_url must begin with https:// or http://"
-        );
         for (section, checked) in [
             ("library.storage", library.storage.check()),
             ("library.ingest", library.ingest.check()),
@@ -155,7 +150,7 @@ impl Settings<'_> {
         Access {
             secrets,
             separate_keys: library.separate_keys.clone(),
-            public_url: library.public_url.trim_end_matches('/').to_owned(),
+            public_url: library.public_url.base().to_owned(),
             private_networks: library.private_networks || self.is_dev,
         }
     }
@@ -166,7 +161,7 @@ impl Default for LibraryConfig {
         Self {
             secret: String::new(),
             separate_keys: Vec::new(),
-            public_url: String::new(),
+            public_url: platform_outbound::HttpUrl::default(),
             private_networks: false,
             keep_original: true,
             storage: media_library::blobs::Config::default(),

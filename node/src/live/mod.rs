@@ -1,9 +1,8 @@
 //! The settings of the live streaming service, as the node's configuration gives them.
 
+pub(crate) mod listeners;
 pub(crate) mod rtmp_sessions;
-pub(crate) mod rtmps;
 pub(crate) mod sign;
-pub(crate) mod srt;
 
 use std::time::Duration;
 
@@ -48,7 +47,6 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
         recordings: recordings(config)?,
         store: live.store.clone(),
         egress_buckets: config.egress.buckets.clone(),
-        rtmp: config.rtmp(),
         rtmp_per_address: live.rtmp_per_address,
         transcoders: live_service::TranscoderLimits {
             whep_video: live.whep_transcoders,

@@ -6,11 +6,7 @@ use clap::Args as ClapArgs;
 use live_core::url_signing::{is_name, sign};
 use reqwest::Url;
 
-use crate::{
-    clock::log_time,
-    config::Config,
-    invite::{https_url, parse_url},
-};
+use crate::{clock::log_time, config::Config, invite::parse_url};
 
 /// Which stream, and for how long.
 #[derive(Debug, ClapArgs)]
@@ -27,6 +23,9 @@ pub(crate) struct Args {
     /// Where browsers reach the node, such as its HTTPS address.
     #[arg(long, value_parser = parse_url, conflicts_with = "host")]
     url: Option<Url>,
+    /// Use the development key.
+    #[arg(long)]
+    dev: bool,
     /// Configuration file with the keys.
     #[arg(long, env = "STOA_CONFIG")]
     config: Option<PathBuf>,
@@ -42,7 +41,7 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         "a stream's name has 1 to 128 letters, digits, _, - and ."
     );
     anyhow::ensure!(!args.host.contains("://"), "--host takes a name; give a URL to --url");
-    let config = Config::for_command(args.config.as_deref(), false)?;
+    let config = Config::for_command(args.config.as_deref(), args.dev)?;
     let until_s = log_time().as_secs() + args.valid_for;
     let signed = |access, what| {
         let keys = super::keys(&config, access, what);
@@ -52,30 +51,32 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
 
     let stream = &args.stream;
     let host = args.url.as_ref().and_then(Url::host_str).unwrap_or(args.host.as_str());
-    let rtmp = config.rtmp().port();
     let base = match &args.url {
         Some(url) => url.origin().ascii_serialization() + url.path().trim_end_matches('/'),
         None => format!("http://{host}:{}", config.http().port()),
     };
 
     let mut out = std::io::stdout().lock();
-    writeln!(out, "push  rtmp://{host}:{rtmp}/live/{stream}?{push}")?;
-    writeln!(out, "play  rtmp://{host}:{rtmp}/live/{stream}?{play}")?;
-    writeln!(out, "      {base}/live/{stream}.flv?{play}")?;
+    if let Some(port) = config.rtmp().map(|listener| listener.address.port()) {
+        writeln!(out, "push  rtmp://{host}:{port}/live/{stream}?{push}")?;
+        writeln!(out, "play  rtmp://{host}:{port}/live/{stream}?{play}")?;
+    }
+    let label = if config.rtmp().is_some() { "" } else { "play" };
+    writeln!(out, "{label:<6}{base}/live/{stream}.flv?{play}")?;
     writeln!(out, "      {base}/live/{stream}.m3u8?{play}")?;
     writeln!(out, "      {base}/watch/{stream}?{play}")?;
-    if let Some(port) = super::srt::address(&config).map(|address| address.port()) {
+    if let Some(port) = config.srt().map(|listener| listener.address.port()) {
         let push = push.replace('&', ",");
         writeln!(out, "srt   srt://{host}:{port}?streamid=live/{stream},{push}")?;
     }
 
     // Scripts read these lines, so without `--url` they stay as they were released.
     if args.url.is_none() {
-        if let Some(url) = https_url(&config) {
+        if let Some(url) = config.https_url() {
             writeln!(std::io::stderr(), "For URLs with TLS, add --url {url}")?;
         }
-    } else if let Some(address) = super::rtmps::address(&config) {
-        writeln!(out, "push  rtmps://{host}:{}/live/{stream}?{push}", address.port())?;
+    } else if let Some(rtmps) = config.rtmps() {
+        writeln!(out, "push  rtmps://{host}:{}/live/{stream}?{push}", rtmps.address.port())?;
     }
     Ok(())
 }

@@ -43,7 +43,7 @@ pub(super) fn list_files(config: &Config, platform: Option<&str>) -> anyhow::Res
     let catalog = Catalog::built_in();
     let machine = media_engines::platform();
     let platform = platform.unwrap_or_else(|| catalog.platform_of_downloads(&machine));
-    let source = config.media.speech.source.trim_end_matches('/');
+    let source = config.media.speech.source.base();
 
     for engine in Engine::ALL {
         let packages = catalog.runtime(engine, platform).into_iter().flat_map(Runtime::pins);

@@ -207,8 +207,8 @@ impl Order {
         for folder in &self.from {
             ensure!(folder.is_dir(), "--from {} is no folder", folder.display());
         }
-        let hub = self.hub.as_ref().unwrap_or(&config.media.speech.source);
-        let usable = |url: &String| (!self.offline && !url.is_empty()).then(|| url.clone());
+        let hub = self.hub.as_deref().unwrap_or_else(|| config.media.speech.source.as_str());
+        let usable = |url: &str| (!self.offline && !url.is_empty()).then(|| url.to_owned());
         Ok(Sources {
             folders: self.from.clone(),
             channel: usable(&self.channel),

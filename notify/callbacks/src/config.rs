@@ -1,9 +1,10 @@
 //! The section `[callbacks]`, as it is written and as it is used.
 
-use std::{collections::BTreeSet, fmt, ops::RangeInclusive, time::Duration};
+use std::{collections::BTreeSet, ops::RangeInclusive, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use im_server::review::ReviewKind;
+use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
 use state_chat_effects::callbacks::{
     Kind as EventKind, SUBSCRIPTIONS_MAX, SUBSCRIPTIONS_OF_APPLICATIONS_MAX, Terms, application_of,
@@ -36,7 +37,7 @@ struct BeforeSection {
     /// and whose first key signs. Empty means the whole cluster.
     application: String,
     /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
-    url: HiddenUrl,
+    url: HttpUrl,
     /// The kinds of request that it is asked about, out of `message`, `edit`, `live_message`,
     /// `group`, `friend`, `account`, `file`, `caption`, `publish` and `play`. At least one is
     /// required, and each kind has one address at most, beside one for each application.
@@ -54,7 +55,7 @@ impl Default for BeforeSection {
         Self {
             name: "default".to_owned(),
             application: String::new(),
-            url: HiddenUrl::default(),
+            url: HttpUrl::default(),
             kinds: Vec::new(),
             timeout_ms: 500,
             on_failure: String::new(),
@@ -73,7 +74,7 @@ struct AfterSection {
     /// and whose first key signs. Empty means the whole cluster.
     application: String,
     /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
-    url: HiddenUrl,
+    url: HttpUrl,
     /// The names of the events that it gets. Empty means all but the frequent ones, and `["*"]`
     /// means all.
     events: Vec<String>,
@@ -88,22 +89,11 @@ impl Default for AfterSection {
         Self {
             name: "default".to_owned(),
             application: String::new(),
-            url: HiddenUrl::default(),
+            url: HttpUrl::default(),
             events: Vec::new(),
             keep_s: 86_400,
             keep_events: 100_000,
         }
-    }
-}
-
-/// A URL as it was written. It may hold credentials.
-#[derive(Clone, Default, Serialize, Deserialize)]
-#[serde(transparent)]
-struct HiddenUrl(String);
-
-impl fmt::Debug for HiddenUrl {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Url(..)")
     }
 }
 
@@ -226,7 +216,7 @@ impl BeforeSection {
         };
         Ok(BeforeAddress {
             name: qualified(&self.application, checked_name(&self.name)?),
-            url: self.url.parse()?,
+            url: required(&self.url)?,
             kinds,
             timeout: Duration::from_millis(
                 within("timeout_ms", self.timeout_ms, 100..=5_000)?.into(),
@@ -238,7 +228,7 @@ impl BeforeSection {
 
 impl AfterSection {
     fn check(&self) -> Result<AfterAddress, ConfigError> {
-        let url = self.url.parse()?;
+        let url = required(&self.url)?;
         let hash = digest(&SHA256, url.as_str().as_bytes());
         let terms = Terms {
             name: qualified(&self.application, checked_name(&self.name)?),
@@ -266,12 +256,8 @@ impl AfterSection {
     }
 }
 
-impl HiddenUrl {
-    fn parse(&self) -> Result<Url, ConfigError> {
-        let is_web = |url: &Url| matches!(url.scheme(), "http" | "https") && url.has_host();
-        let url = Url::parse(self.0.trim()).ok().filter(is_web);
-        url.ok_or_else(|| ConfigError::new("url", "is not an http or https address"))
-    }
+fn required(url: &HttpUrl) -> Result<Url, ConfigError> {
+    url.get().cloned().ok_or_else(|| ConfigError::new("url", "is missing"))
 }
 
 fn check_all<S, T>(
@@ -379,7 +365,7 @@ mod tests {
                 "timeout_ms is 2",
             ),
             (json!({ "before": [edit("a"), edit("b")] }), "before has the kind \"edit\" twice"),
-            (json!({ "after": [{ "url": "secret.example.com" }] }), "after[0].url is not an http"),
+            (json!({ "after": [{ "name": "secret" }] }), "after[0].url is missing"),
             (
                 json!({ "after": [{ "url": URL }, { "url": URL }] }),
                 "has the name \"default\" twice",

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
@@ -55,9 +56,9 @@ pub struct ApnsConfig {
     /// count, in place of English phrases. The app must have the strings.
     pub localize: bool,
     /// The URL of the production service. Change it only for a proxy or a test.
-    pub url: String,
+    pub url: HttpUrl,
     /// The URL of the development service. Change it only for a proxy or a test.
-    pub sandbox_url: String,
+    pub sandbox_url: HttpUrl,
 }
 
 /// The section `[push.fcm]`. In use if it names a file.
@@ -67,7 +68,7 @@ pub struct FcmConfig {
     /// The file with the JSON key of a service account.
     pub service_account_file: String,
     /// The URL of the service. Change it only for a proxy or a test.
-    pub url: String,
+    pub url: HttpUrl,
 }
 
 /// The section `[push.webhook]`. In use if it has a URL.
@@ -75,7 +76,7 @@ pub struct FcmConfig {
 #[serde(default)]
 pub struct WebhookConfig {
     /// The URL that notifications are posted to. It may hold credentials.
-    pub url: String,
+    pub url: HttpUrl,
     /// The name of the API key whose secret signs the requests. Empty means the first key by name
     /// that belongs to no application.
     pub api_key: String,
@@ -116,15 +117,18 @@ impl Default for ApnsConfig {
             team_id: String::new(),
             bundle_ids: Vec::new(),
             localize: false,
-            url: "https://api.push.apple.com".to_owned(),
-            sandbox_url: "https://api.sandbox.push.apple.com".to_owned(),
+            url: HttpUrl::from_static("https://api.push.apple.com"),
+            sandbox_url: HttpUrl::from_static("https://api.sandbox.push.apple.com"),
         }
     }
 }
 
 impl Default for FcmConfig {
     fn default() -> Self {
-        Self { service_account_file: String::new(), url: "https://fcm.googleapis.com".to_owned() }
+        Self {
+            service_account_file: String::new(),
+            url: HttpUrl::from_static("https://fcm.googleapis.com"),
+        }
     }
 }
 
@@ -151,7 +155,6 @@ pub(crate) fn read(key: &'static str, path: &str) -> Result<String, ConfigError>
     Ok(text.trim_start_matches('\u{feff}').trim().to_owned())
 }
 
-pub(crate) fn http_url(key: &'static str, text: &str) -> Result<Url, ConfigError> {
-    let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    url.ok_or_else(|| invalid(key, "is not an http or https URL"))
+pub(crate) fn required(key: &'static str, url: &HttpUrl) -> Result<Url, ConfigError> {
+    url.get().cloned().ok_or_else(|| invalid(key, "is empty"))
 }

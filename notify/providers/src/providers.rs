@@ -57,7 +57,7 @@ impl Providers {
             web: web.map(Arc::new),
             apns: Apns::new(&config.apns, &roots)?.map(Arc::new),
             fcm: Fcm::new(&config.fcm, config.apns.localize, &roots)?.map(Arc::new),
-            webhook: Webhook::new(&config.webhook, &setup.keys, &roots)?.map(Arc::new),
+            webhook: Webhook::new(&config.webhook, &setup.keys, &roots).map(Arc::new),
         })
     }
 
@@ -152,7 +152,6 @@ impl Config {
         let roots = Roots::read(&self.ca_file)?;
         WebPush::new(&self.web, &[0; 32], false, &roots)?;
         Apns::new(&self.apns, &roots)?;
-        Fcm::new(&self.fcm, self.apns.localize, &roots)?;
-        Webhook::url(&self.webhook).map(drop)
+        Fcm::new(&self.fcm, self.apns.localize, &roots).map(drop)
     }
 }

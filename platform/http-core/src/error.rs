@@ -100,7 +100,7 @@ pub enum Error {
     #[error("the password is shorter than 8 or longer than 256 bytes")]
     PasswordWeak,
     /// Self-service sign-up is disabled.
-    #[error("self-service sign-up is disabled")]
+    #[error("self-service sign-up is disabled; chat.sign_up allows it")]
     SignUpClosed,
     /// The idempotency key was used for another request.
     #[error("the idempotency key was used for another request")]

@@ -3,12 +3,13 @@
 //! Codemap: `client` HTTP clients; `address` the guard of addresses that callers choose; [`sign`]
 //! the signature of webhooks and callbacks; [`delivery`] the loop that empties an outbox;
 //! `schedule` which of its queues is next; `response` bodies; `cause` why there was none; [`trial`]
-//! the state in which nothing leaves.
+//! the state in which nothing leaves; `http_url` the type of settings that name a server.
 
 mod address;
 mod cause;
 mod client;
 pub mod delivery;
+mod http_url;
 mod response;
 mod schedule;
 mod signature;
@@ -18,6 +19,7 @@ pub use self::{
     address::{PrivateAddress, ResolveError, is_private, resolve},
     cause::{explain, root_cause},
     client::{GuardedClient, LazyClient, Reach, client_builder},
+    http_url::{HttpUrl, NoHttpUrl},
     response::{read_body, retry_after},
     signature::sign,
 };

@@ -1,5 +1,6 @@
 //! The `[otlp]` section of the configuration.
 
+use platform_outbound::HttpUrl;
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +13,7 @@ const TRACES_PATH: &str = "/v1/traces";
 pub struct Config {
     /// The collector's OTLP/HTTP URL, with or without `/v1/traces`. It may hold credentials. Empty
     /// turns traces off.
-    pub endpoint: String,
+    pub endpoint: HttpUrl,
     /// The share of traces that is recorded, where 0 is none and 1 is all. A caller's
     /// `traceparent` overrides it.
     pub sample_ratio: f64,
@@ -22,16 +23,13 @@ pub struct Config {
 
 impl Default for Config {
     fn default() -> Self {
-        Self { endpoint: String::new(), sample_ratio: 0.01, service_name: "stoa".to_owned() }
+        Self { endpoint: HttpUrl::default(), sample_ratio: 0.01, service_name: "stoa".to_owned() }
     }
 }
 
 /// What is wrong with a [`Config`].
 #[derive(Clone, Copy, Debug, PartialEq, thiserror::Error)]
 pub enum ConfigError {
-    /// The endpoint is no HTTP URL.
-    #[error("otlp.endpoint must be an http or https URL, such as http://collector:4318")]
-    Endpoint,
     /// The ratio is out of range.
     #[error("otlp.sample_ratio is {0}, allowed are 0 to 1")]
     SampleRatio(f64),
@@ -46,31 +44,24 @@ impl Config {
         if !(0.0..=1.0).contains(&self.sample_ratio) {
             return Err(ConfigError::SampleRatio(self.sample_ratio));
         }
-        self.url().map(drop)
+        Ok(())
     }
 
     /// Where spans are posted; `None`: traces are off.
-    pub(crate) fn url(&self) -> Result<Option<Url>, ConfigError> {
-        if self.endpoint.trim().is_empty() {
-            return Ok(None);
-        }
-        let mut url = Url::parse(&self.endpoint)
-            .ok()
-            .filter(|url| matches!(url.scheme(), "http" | "https"))
-            .ok_or(ConfigError::Endpoint)?;
+    pub(crate) fn url(&self) -> Option<Url> {
+        let mut url = self.endpoint.get()?.clone();
         let base = url.path().trim_end_matches('/').trim_end_matches(TRACES_PATH);
         url.set_path(&format!("{base}{TRACES_PATH}"));
-        Ok(Some(url))
+        Some(url)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Config, ConfigError};
+    use super::Config;
 
-    fn url(endpoint: &str) -> Result<Option<String>, ConfigError> {
-        let config = Config { endpoint: endpoint.to_owned(), ..Config::default() };
-        Ok(config.url()?.map(String::from))
+    fn url(endpoint: &str) -> Option<String> {
+        Config { endpoint: endpoint.parse().unwrap(), ..Config::default() }.url().map(String::from)
     }
 
     #[test]
@@ -81,16 +72,13 @@ mod tests {
             ("http://[::1]:4318/v1/traces/", "http://[::1]:4318/v1/traces"),
             ("https://me:pw@example.com/otlp", "https://me:pw@example.com/otlp/v1/traces"),
         ] {
-            assert_eq!(url(endpoint), Ok(Some(expected.to_owned())));
+            assert_eq!(url(endpoint), Some(expected.to_owned()));
         }
-        assert_eq!(url(" "), Ok(None));
+        assert_eq!(url(" "), None);
     }
 
     #[test]
-    fn other_schemes_and_percentages_are_refused() {
-        for endpoint in ["collector:4318", "grpc://collector:4317", "http://"] {
-            assert_eq!(url(endpoint), Err(ConfigError::Endpoint), "{endpoint}");
-        }
+    fn percentages_are_refused() {
         for sample_ratio in [-0.1, 10.0, f64::NAN] {
             assert!(Config { sample_ratio, ..Config::default() }.check().is_err());
         }

@@ -66,7 +66,7 @@ impl Exporter {
     /// # Errors
     /// [`StartError`]. An unreachable collector is not one.
     pub fn start(config: &Config, version: &str, node: u16) -> Result<Option<Self>, StartError> {
-        let Some(url) = config.url()? else { return Ok(None) };
+        let Some(url) = config.url() else { return Ok(None) };
         let client = platform_outbound::client_builder().timeout(REQUEST_MAX);
         let collector = Collector { url, client: client.build()?, runtime: Handle::current() };
         let otlp = opentelemetry_otlp::SpanExporter::builder().with_http();

@@ -281,6 +281,7 @@ impl Control {
             shard,
             dual: !join.single_pc,
             activation: Activation::Waiting { until: at + ACTIVATE_AFTER_MAX },
+            negotiated_at: None,
             has_connected: is_injected,
             events: join.events,
             held_events: Vec::new(),

@@ -35,6 +35,7 @@ mod notifications;
 mod other_nodes;
 mod pacing;
 mod playout_delay;
+mod reachability;
 mod relay;
 mod requests;
 mod roster_feed;
@@ -101,6 +102,8 @@ pub struct ControlParts {
     pub calls: OpenRooms,
     /// Defaults and rules of rooms.
     pub room_policy: Reloadable<RoomPolicy>,
+    /// Where clients are told to send media, in words for operators.
+    pub media_addresses: String,
     /// Seconds after which the participants of an unreachable node are removed.
     pub node_lost_s: u32,
     /// Gauges for metrics.
@@ -227,6 +230,7 @@ struct Control {
     departures: migration::Departures,
     drain: drain::Drain,
     history: history::Recorder,
+    reachability: reachability::Reachability,
     taps: Taps,
     data_tracks: data_tracks::DataTracks,
     wanted_backups: backup_codec::WantedBackups,
@@ -292,6 +296,7 @@ impl Control {
             relay: Relay::new(addresses),
             departures: migration::Departures::default(),
             drain: drain::Drain::default(),
+            reachability: reachability::Reachability::new(parts.media_addresses),
             taps: Taps::default(),
             data_tracks: data_tracks::DataTracks::default(),
             wanted_backups: BTreeMap::new(),
@@ -406,6 +411,9 @@ impl Control {
         let Some(session) = self.sessions.remove(sid) else {
             return;
         };
+        if let Some(negotiated_at) = session.negotiated_at.filter(|_| !session.has_connected) {
+            self.reachability.on_given_up(self.now().since(negotiated_at));
+        }
         self.index.peers.remove(&session.peer);
         for former in &session.former_sids {
             self.index.former_sids.remove(former);

@@ -117,9 +117,12 @@ impl Control {
     }
 
     pub(super) fn on_message(&mut self, sid: &ParticipantSid, message: SessionMessage) {
-        let Some(session) = self.sessions.get(sid) else {
+        let Some(session) = self.sessions.get_mut(sid) else {
             return self.on_message_under_former_sid(sid, message);
         };
+        if matches!(message, SessionMessage::Offer { .. } | SessionMessage::Answer { .. }) {
+            session.negotiated_at.get_or_insert_with(|| self.log.now());
+        }
         let (peer, shard) = (session.peer, session.shard);
         match message {
             SessionMessage::Offer { request, sdp, sending, codecs } => {

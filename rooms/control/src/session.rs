@@ -39,6 +39,8 @@ pub(crate) struct LocalParticipant {
     pub(crate) dual: bool,
     /// Whether it has been seen with media up.
     pub(crate) activation: Activation,
+    /// When its client first sent a session description, and so began to try the media ports.
+    pub(crate) negotiated_at: Option<LogTime>,
     /// Whether its media has come up. `activation` follows only once the log has that.
     pub(crate) has_connected: bool,
     /// Where its events go.

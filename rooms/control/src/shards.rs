@@ -140,6 +140,7 @@ impl Control {
         tracing::debug!(participant = %sid, ?pc, "media connected");
         let Some(session) = self.sessions.get_mut(&sid) else { return };
         session.has_connected = true;
+        self.reachability.on_connected();
         if session.activation != Activation::Active {
             self.submit_for(&sid, ParticipantAction::Activate, Continuation::None);
         }

@@ -64,7 +64,7 @@ pub enum WebhookError {
     #[error("the webhook's api_key names no configured API key")]
     UnknownKey,
     /// An address is not one.
-    #[error("webhook address {index} is not an http or https address")]
+    #[error("webhook.urls[{index}] must be a URL such as \"https://example.org/hook\"")]
     Address {
         /// Which of the configured addresses, from 0. The address itself may hold credentials.
         index: usize,

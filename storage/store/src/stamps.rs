@@ -84,13 +84,17 @@ impl StampedBucket {
 
     async fn read_stamp(&self, has_id: bool) -> io::Result<()> {
         let location = self.bucket.location("");
-        let warning = match self.bucket.ownership().await? {
-            Ownership::Own => None,
-            Ownership::Foreign(foreign) => Some(format!("The stamp {foreign}.")),
-            Ownership::Unreadable => has_id.then(|| {
+        let warning = match self.bucket.ownership().await {
+            Err(error) if Bucket::is_refusal(&error) => {
+                Some(format!("Nothing can be uploaded to {location} or read there: {error}."))
+            }
+            Err(error) => return Err(error),
+            Ok(Ownership::Own) => None,
+            Ok(Ownership::Foreign(foreign)) => Some(format!("The stamp {foreign}.")),
+            Ok(Ownership::Unreadable) => has_id.then(|| {
                 format!("The keys may not read the stamp of {location}, so nothing is deleted there.")
             }),
-            Ownership::Unstamped => self.bucket.stamp().await.err().map(|error| {
+            Ok(Ownership::Unstamped) => self.bucket.stamp().await.err().map(|error| {
                 format!("The stamp of {location} cannot be written, so another cluster could delete there: {error}.")
             }),
         };

@@ -216,8 +216,7 @@ impl Volume {
         let reachable = log.reachable();
 
         let unreachable = members.difference(&reachable).copied();
-        let absent =
-            unreachable.filter(|node| presence.is_lost(*node, self.lost_after)).collect();
+        let absent = unreachable.filter(|node| presence.is_lost(*node, self.lost_after)).collect();
         let leaving = departures.leaving().intersection(&members).copied().collect();
         let regions = regions.known();
         ClusterView { own: *own, copies: self.copies, members, reachable, absent, leaving, regions }

@@ -38,7 +38,7 @@ async function colourfulness(file) {
 
 test("the guide quotes the example", () => {
   assertQuotedFrom(GUIDE, "js", [`${EXAMPLE}/trial.mjs`, `${EXAMPLE}/choose-server.mjs`]);
-  assertQuotedFrom(GUIDE, "toml", [`${EXAMPLE}/stoa.toml`]);
+  assertQuotedFrom(GUIDE, "yaml", [`${EXAMPLE}/livekit.yaml`]);
 });
 
 scenario("a node with the translated configuration records a room for the server SDK", shared, async ({ later }) => {
@@ -51,8 +51,8 @@ scenario("a node with the translated configuration records a room for the server
 
   const webhooks = await Webhooks.listen();
   later({ close: async () => webhooks.close() });
-  const config = forNode(await readFile(join(cwd, "stoa.toml"), "utf8"), node);
-  await writeFile(join(cwd, "stoa.toml"), config.replace("http://127.0.0.1:3001/webhook", webhooks.url));
+  const config = forNode(await readFile(join(cwd, "livekit.yaml"), "utf8"), node);
+  await writeFile(join(cwd, "livekit.yaml"), config.replace("http://127.0.0.1:3001/webhook", webhooks.url));
 
   const server = later(serveInShell(forNode(serve, node), { cwd }));
   await until("the node to be ready", async () => {

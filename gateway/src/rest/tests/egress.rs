@@ -195,6 +195,7 @@ async fn without_a_mixer_only_passthrough_starts() {
     let (api, token) = (Api::with(config).await, testing::recorder(None));
     let (status, refused) = api.post("hall", &token, json!({})).await;
     assert_eq!((status, &refused["name"]), (501, &json!("LiveDisabled")));
+    assert!(conditions::current().iter().any(|(found, _)| found.name == "mixerMissing"));
     let passthrough = json!({"identity": "ada", "transcode": false});
     assert_eq!(api.post("hall", &token, passthrough.clone()).await.0, 201);
     let (status, refused) = api.post("closed", &token, passthrough).await;

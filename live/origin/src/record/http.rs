@@ -242,7 +242,7 @@ fn unavailable(error: &io::Error) -> Error {
     // Finding: bucketFailing.
     tracing::warn!(%error, "the bucket of recordings does not answer");
     let detail =
-        "the bucket of live.store refuses or does not answer; the node's log says what to change";
+        "the bucket of live.store refuses or does not answer; the health and the node's log say what to change";
     Error::new(StatusCode::SERVICE_UNAVAILABLE, ErrorCode::StorageUnavailable, detail)
 }
 

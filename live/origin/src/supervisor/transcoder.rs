@@ -213,7 +213,11 @@ where
     }
 
     fn reserve(&mut self) -> Result<Arc<Path>, TranscoderFault> {
-        let program = self.pool.program.clone().ok_or(TranscoderFault::NoProgram)?;
+        let Some(program) = self.pool.program.clone() else {
+            let text = "A stream is not transcoded, because stoa-mixer is missing";
+            crate::failures::MIXER_FAILING.occurred("missing", text);
+            return Err(TranscoderFault::NoProgram);
+        };
         if self.permit.is_none() {
             self.permit = Arc::clone(&self.pool.permits).try_acquire_owned().ok();
         }

@@ -200,8 +200,8 @@ impl LiveApi {
         stream: StreamNaming,
         mut spec: EgressSpec,
     ) -> Result<Egress, Error> {
-        if spec.passthrough.is_none() && self.config.is_mixing_disabled {
-            return Err(ErrorCode::LiveDisabled.into());
+        if spec.passthrough.is_none() {
+            self.config.require_mixer()?;
         }
         check_recording_names(caller, &spec)?;
         let is_repeated = self.log.state().egresses.egress(&id).is_some();
@@ -415,7 +415,7 @@ impl LiveApi {
         let query = query.filter(|query| !query.is_empty()).map(|query| format!("?{query}"));
         let query = query.unwrap_or_default();
         PlaybackUrls {
-            rtmp: format!("rtmp://{name}:{}/live/{stream}{query}", self.config.rtmp_port),
+            rtmp: self.config.rtmp_url(name, &format!("live/{stream}{query}")),
             flv: format!("{http}://{host}{prefix}/live/{stream}.flv{query}"),
             hls: format!("{http}://{host}{prefix}/live/{stream}.m3u8{query}"),
             whep: format!("{http}://{host}{prefix}/whep/live/{stream}{query}"),

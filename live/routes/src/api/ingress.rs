@@ -142,9 +142,7 @@ impl LiveApi {
     pub fn ingest_url(&self, headers: &HeaderMap, ingress: &Ingress) -> IngestUrl {
         let host = self.host(headers);
         let url = match &ingress.input {
-            Input::Encoder { .. } => {
-                format!("rtmp://{}:{}/live", host.name, self.config.rtmp_port)
-            }
+            Input::Encoder { .. } => self.config.rtmp_url(host.name, "live"),
             Input::Whip { .. } => whip_endpoint(&host, &ingress.guest.room).unwrap_or_default(),
             Input::Stream { .. } | Input::ViewedStream { .. } => return IngestUrl::default(),
             Input::Url { source } => source.masked(),

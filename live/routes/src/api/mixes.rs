@@ -3,7 +3,6 @@
 use platform_http::Error;
 use proto::{
     egress::{Egress, EgressSpec},
-    error::ErrorCode,
     id::{EgressId, StreamName},
     level::Rule,
 };
@@ -38,9 +37,7 @@ impl LiveApi {
         inputs: Vec<MixInput>,
         mut spec: Box<EgressSpec>,
     ) -> Result<Mix, Error> {
-        if self.config.is_mixing_disabled {
-            return Err(ErrorCode::LiveDisabled.into());
-        }
+        self.config.require_mixer()?;
         // A mix that shows the stream's own encoder is meant for that stream's viewers, also while
         // that encoder is away.
         let shows_encoder = inputs.iter().any(|input| input.stream == stream);

@@ -59,9 +59,7 @@ async fn set(
     PathParameters(stream): PathParameters<StreamName>,
     request: ApiRequest<ApiCaller, ProtoJson<pb::StreamMixSpec>>,
 ) -> Result<ProtoJson<pb::StreamMix>, Error> {
-    if api.config.is_mixing_disabled {
-        return Err(ErrorCode::LiveDisabled.into());
-    }
+    api.config.require_mixer()?;
     let pb::StreamMixSpec { inputs, output } = request.body()?;
     inputs.iter().try_for_each(|input| request.caller.reach().require(&input.stream))?;
     let running = api.find_mix(&stream).await?;

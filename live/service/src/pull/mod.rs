@@ -51,7 +51,8 @@ use crate::{
 /// The file that holds the URLs without `Rule::Jobs`.
 const FILE: &str = "pulls.json";
 const READING: &str = "reading pulls.json";
-const PRIVATE_SOURCE: &str = "source resolves to the node's machine or a private network";
+const PRIVATE_SOURCE: &str = "source resolves to the node's machine or a private network; \
+                              live.pull_private_networks allows it";
 
 /// The pulls of the cluster; without `Rule::Jobs`, of this node. Cheap to clone.
 #[derive(Clone)]

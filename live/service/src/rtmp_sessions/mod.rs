@@ -37,10 +37,7 @@ use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::node_api::{Join, SessionEvent};
 use serde::{Deserialize, Serialize};
 use sfu_shard::ShardHandle;
-use tokio::{
-    net::TcpListener,
-    sync::{Semaphore, mpsc},
-};
+use tokio::sync::{Semaphore, mpsc};
 
 use self::{feed::Feeds, keys::KeyTable, quota::QuotaTable};
 use crate::{Parts, Settings, egress};
@@ -74,7 +71,7 @@ pub(crate) struct RoomLinks {
     control: mpsc::Sender<IngressRequest>,
     /// The program that transcodes, if there is one.
     worker: Option<PathBuf>,
-    rtmp_port: u16,
+    pub(crate) rtmp_port: Option<u16>,
     /// Most transcoders of video; `None`: the default.
     transcoders_max: Option<usize>,
 }
@@ -110,15 +107,15 @@ enum Refusal {
 }
 
 impl RoomLinks {
-    /// `rtmp` is the listener that the addresses of sessions lead to.
-    pub(crate) fn new(settings: &Settings, parts: &Parts, rtmp: &TcpListener) -> Self {
+    pub(crate) fn new(settings: &Settings, parts: &Parts) -> Self {
+        let rtmp = parts.rtmp.as_ref().and_then(|listener| listener.local_addr().ok());
         Self {
             mesh: parts.mesh.clone(),
             shards: parts.shards.clone(),
             taps: parts.taps.clone(),
             control: parts.sessions.clone(),
             worker: egress::worker(&settings.worker),
-            rtmp_port: rtmp.local_addr().unwrap_or(settings.rtmp).port(),
+            rtmp_port: rtmp.map(|address| address.port()),
             transcoders_max: settings.call_transcoders,
         }
     }

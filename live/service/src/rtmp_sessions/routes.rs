@@ -62,6 +62,7 @@ const JOIN: Endpoint<Anonymous> = Endpoint::post(
     ErrorCode::AwaitingAdmission,
     ErrorCode::AdmissionDenied,
     ErrorCode::FeatureNotYet,
+    ErrorCode::LiveDisabled,
 ]);
 const VIEW: Endpoint<Anonymous> = Endpoint::get(
     SESSION,
@@ -116,11 +117,13 @@ impl RtmpSessions {
     }
 
     /// What the addresses of a session begin with: they are on the host that it has asked.
-    fn base_url(&self, headers: &HeaderMap) -> String {
+    fn base_url(&self, headers: &HeaderMap) -> Result<String, Error> {
+        let off = || NodeError::new(ErrorCode::LiveDisabled, "RTMP is off; set live.rtmp_port");
+        let port = self.links.rtmp_port.ok_or_else(off)?;
         let host = headers.get(header::HOST).map(|host| Authority::try_from(host.as_bytes()));
         let host = host.and_then(Result::ok);
         let host = host.as_ref().map_or("localhost", Authority::host);
-        format!("rtmp://{host}:{}/{CALL_APP}", self.links.rtmp_port)
+        Ok(format!("rtmp://{host}:{port}/{CALL_APP}"))
     }
 
     fn key_of(&self, request: &Parts) -> Result<String, Error> {
@@ -150,7 +153,7 @@ async fn join(
     let quotas = sessions.quotas.of(&room, &bearer.key, user);
     let permit = quotas.take(Resource::Session).ok_or_else(too_many_sessions)?;
 
-    let base_url = sessions.base_url(&request.parts.headers);
+    let base_url = sessions.base_url(&request.parts.headers)?;
     let (event_sender, events) = mpsc::channel(EVENTS_MAX);
     let (feed_sender, feeds) = mpsc::channel(FEEDS_MAX);
     let AdmittedJoin { join, caller, after_join } = admission(request.parts, event_sender).await?;

@@ -1,6 +1,7 @@
 //! The section `[library.mirror]`.
 
 use media_model::FieldError;
+use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
@@ -11,7 +12,7 @@ pub struct Config {
     /// The old server's folder, such as `https://old.example.org/vod`. Viewers see it, so it must
     /// have no password or query. A private address needs `library.private_networks`. Empty turns
     /// the mirror off.
-    pub url: String,
+    pub url: HttpUrl,
     /// The API key whose library gets the videos. Empty means the shared library.
     pub key: String,
     /// The id of the category that the videos go into. Empty means none.
@@ -26,12 +27,11 @@ impl Config {
     /// # Errors
     /// Names the key within the section, and the cause.
     pub fn check(&self) -> Result<(), FieldError> {
-        let is_plain = |url: Url| {
-            matches!(url.scheme(), "http" | "https")
-                && (url.username(), url.password()) == ("", None)
+        let is_plain = |url: &Url| {
+            (url.username(), url.password()) == ("", None)
                 && (url.query(), url.fragment()) == (None, None)
         };
-        if self.url.is_empty() || Url::parse(&self.url).is_ok_and(is_plain) {
+        if self.url.get().is_none_or(is_plain) {
             return Ok(());
         }
         let cause = "must be like https://host/folder, without password or query: viewers see it";
@@ -40,6 +40,6 @@ impl Config {
 
     /// The URL of a path at the old server.
     pub(crate) fn url_of(&self, escaped_path: &str) -> String {
-        format!("{}/{escaped_path}", self.url.trim().trim_end_matches('/'))
+        format!("{}/{escaped_path}", self.url.base())
     }
 }

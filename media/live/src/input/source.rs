@@ -144,7 +144,8 @@ impl Reader {
 fn fault(error: &PullError, url: &str, shown: &str) -> Fault {
     let (kind, mut reason) = match error {
         PullError::PrivateAddress => {
-            (FaultKind::SourceRefused, "the URL leads to this machine or a private network".into())
+            let cause = "the URL leads to this machine or a private network";
+            (FaultKind::SourceRefused, format!("{cause}; library.private_networks allows it"))
         }
         PullError::Status(_) | PullError::Unavailable(..) => {
             (FaultKind::SourceRefused, error.to_string())

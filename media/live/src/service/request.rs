@@ -403,7 +403,8 @@ async fn check_output(
 async fn check_url(node: &Node, url: &str) -> Result<String, Error> {
     let url: PullUrl = url.parse().map_err(|cause| Error::field("url", cause))?;
     if !node.context.access.get().private_networks && url.resolves_to_private().await {
-        let cause = "url: it leads to this machine or a private network";
+        let cause = "url: it leads to this machine or a private network; \
+                     library.private_networks allows it";
         return Err(NodeError::new(ErrorCode::SourceRefused, cause).into());
     }
     Ok(url.to_string())

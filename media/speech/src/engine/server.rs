@@ -62,7 +62,7 @@ impl<'a> Server<'a> {
     ) -> Result<(StatusCode, Vec<u8>), Fault> {
         let Config { server_url, server_key, server_model, .. } = self.config;
         let boundary = format!("stoa{:032x}", rand::random::<u128>());
-        let mut post = self.client.post(endpoint(server_url, request.translate));
+        let mut post = self.client.post(endpoint(server_url.as_str(), request.translate));
         post = post.header(CONTENT_TYPE, format!("multipart/form-data; boundary={boundary}"));
         if !server_key.is_empty() {
             post = post.bearer_auth(server_key);

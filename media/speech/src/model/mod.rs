@@ -27,7 +27,7 @@ impl Model {
             } else {
                 (&config.folder).into()
             },
-            source: config.source.trim_end_matches('/').to_owned(),
+            source: config.source.base().to_owned(),
         }
     }
 

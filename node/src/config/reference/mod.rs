@@ -189,7 +189,7 @@ fn type_name(kind: &Kind, default: Option<&Value>) -> String {
     };
     let described = match name {
         "bool" => "boolean",
-        "u8" | "u16" | "u32" | "u64" | "usize" | "i32" | "i64" => "integer",
+        "u8" | "u16" | "NonZeroU16" | "u32" | "u64" | "usize" | "i32" | "i64" => "integer",
         "f64" => "number",
         "PathBuf" => "path",
         "IpAddr" => "IP address",

@@ -15,7 +15,7 @@ use self::{
 };
 use crate::{
     Action, ApnsConfig, ApnsTarget, ConfigError, Environment, Notification, Outcome, Report,
-    config::{http_url, invalid},
+    config::{invalid, required},
     content::Size,
     http::{self, Answer, Client, Failure, Peer, Request, Roots, Verdict},
 };
@@ -46,8 +46,8 @@ impl Apns {
             tokens: Tokens::new(config)?,
             bundle_ids: bundle_ids(&config.bundle_ids)?,
             localize: config.localize,
-            production: Service::new(http_url("apns.url", &config.url)?, roots),
-            sandbox: Service::new(http_url("apns.sandbox_url", &config.sandbox_url)?, roots),
+            production: Service::new(required("apns.url", &config.url)?, roots),
+            sandbox: Service::new(required("apns.sandbox_url", &config.sandbox_url)?, roots),
         }))
     }
 

@@ -13,7 +13,7 @@ use self::{
 };
 use crate::{
     ConfigError, FcmConfig, Notification, Report,
-    config::http_url,
+    config::required,
     content::Size,
     http::{self, Client, Peer, Request, Roots, Verdict},
 };
@@ -38,7 +38,7 @@ impl Fcm {
         }
         let account = Account::read(&config.service_account_file)?;
         let path = ["v1", "projects", &account.project_id, "messages:send"];
-        let url = http::extend(&http_url("fcm.url", &config.url)?, &path);
+        let url = http::extend(&required("fcm.url", &config.url)?, &path);
         Ok(Some(Self { account, url, client: Client::new(Peer::Trusted, roots), localize }))
     }
 

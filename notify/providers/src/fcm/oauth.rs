@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use platform_outbound::HttpUrl;
 use proto::time::LogTime;
 use serde::Deserialize;
 use serde_json::json;
@@ -12,7 +13,7 @@ use url::{Url, form_urlencoded::Serializer};
 use super::answer::ALARM;
 use crate::{
     ConfigError, Report,
-    config::{self, http_url, invalid},
+    config::{self, invalid},
     http::{Answer, Client, Failure, Request},
 };
 
@@ -68,8 +69,9 @@ impl Account {
         let unusable = || invalid(KEY, "has a private_key that is not an RSA key in PEM");
         let account = Self {
             key: EncodingKey::from_rsa_pem(file.private_key.as_bytes()).map_err(|_| unusable())?,
-            token_url: http_url(KEY, &file.token_uri)
-                .map_err(|_| invalid(KEY, "has a token_uri that is not an http or https URL"))?,
+            token_url: (file.token_uri.parse().ok())
+                .and_then(|url: HttpUrl| url.get().cloned())
+                .ok_or_else(|| invalid(KEY, "has a token_uri that is not an http or https URL"))?,
             project_id: file.project_id,
             email: file.client_email,
             key_id: file.private_key_id,

@@ -95,7 +95,7 @@ fn an_invalid_key_is_named_with_its_cause() {
     check("push.apns.key_file cannot be read", |c| c.apns.key_file.push('x'));
     check("push.apns.team_id is not 10", |c| c.apns.team_id.clear());
     check("push.apns.bundle_ids names no app", |c| c.apns.bundle_ids.clear());
-    check("push.apns.url is not an http", |c| c.apns.url = "proxy:2197".into());
+    check("push.apns.url is empty", |c| c.apns.url = "".parse().unwrap());
     check("push.ca_file holds no certificate", |c| c.ca_file = c.apns.key_file.clone());
     check("push.fcm.service_account_file is not a service account's key", |c| {
         c.fcm.service_account_file = c.apns.key_file.clone();
@@ -103,7 +103,6 @@ fn an_invalid_key_is_named_with_its_cause() {
     check("push.web.vapid_key is not a private key", |c| c.web.vapid_key = super::P256DH.into());
     check("push.web.contact is neither", |c| c.web.contact = "mailto: <ada@example.org>".into());
     check("push.web.contact is neither", |c| c.web.contact = "https://localhost".into());
-    check("push.webhook.url is not an http", |c| c.webhook.url = "/push".into());
     for contact in ["ada@example.org", "MAILTO: ada@example.org", "https://example.org/help"] {
         let mut config = good.clone();
         config.web.contact = contact.into();

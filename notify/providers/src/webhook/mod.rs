@@ -14,8 +14,7 @@ use url::Url;
 
 use self::answer::Exceptions;
 use crate::{
-    ConfigError, Kind, Notification, Report, WebhookConfig,
-    config::http_url,
+    Kind, Notification, Report, WebhookConfig,
     http::{Answer, Client, Failure, Peer, Request, Roots},
 };
 
@@ -41,22 +40,14 @@ struct Waiting {
 }
 
 impl Webhook {
-    pub(crate) fn url(config: &WebhookConfig) -> Result<Option<Url>, ConfigError> {
-        (!config.url.is_empty()).then(|| http_url("webhook.url", &config.url)).transpose()
-    }
-
-    pub(crate) fn new(
-        config: &WebhookConfig,
-        keys: &Keys,
-        roots: &Roots,
-    ) -> Result<Option<Self>, ConfigError> {
-        Ok(Self::url(config)?.map(|url| Self {
-            url,
+    pub(crate) fn new(config: &WebhookConfig, keys: &Keys, roots: &Roots) -> Option<Self> {
+        config.url.get().map(|url| Self {
+            url: url.clone(),
             keys: keys.clone(),
             api_key: Some(config.api_key.clone()).filter(|key| !key.is_empty()),
             client: Client::new(Peer::Webhook, roots),
             waiting: Mutex::default(),
-        }))
+        })
     }
 
     pub(crate) async fn send(

@@ -138,6 +138,7 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
         webhooks,
         calls: OpenRooms::default(),
         room_policy: platform_auth::Reloadable::default(),
+        media_addresses: String::new(),
         node_lost_s: 10,
         gauges,
         node_channels: NodeChannels { peers: seen, out, incoming },

@@ -188,7 +188,7 @@ impl Builder {
     }
 
     /// Appends MESSAGE-INTEGRITY.
-    pub fn sign(mut self, key: &Key) -> Self {
+    pub fn sign(mut self, key: &[u8]) -> Self {
         set_length(&mut self.bytes, INTEGRITY_BYTES);
         let tag = hmac::sign(&hmac_key(key), &self.bytes);
         self.attribute(attribute::MESSAGE_INTEGRITY, tag.as_ref())
@@ -237,7 +237,7 @@ fn set_length(message: &mut [u8], more: usize) {
     }
 }
 
-fn hmac_key(key: &Key) -> hmac::Key {
+fn hmac_key(key: &[u8]) -> hmac::Key {
     hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, key)
 }
 

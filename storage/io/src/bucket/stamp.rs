@@ -14,6 +14,8 @@ use super::Bucket;
 const STAMP: &str = ".stoa-cluster";
 /// A file that is there for a moment, to find out whether the keys may read.
 const PROBE: &str = ".stoa-cluster.probe";
+/// The store's codes for keys that may do nothing at all.
+const WRONG_KEYS: [&str; 2] = ["InvalidAccessKeyId", "SignatureDoesNotMatch"];
 
 /// Tells the id of the cluster that uses a bucket, which it may not have yet. Cheap to clone.
 #[derive(Clone)]
@@ -69,12 +71,16 @@ impl Bucket {
     /// Reads the stamp.
     ///
     /// # Errors
-    /// The store does not answer.
+    /// The store does not answer, or does not know the keys.
     pub async fn ownership(&self) -> io::Result<Ownership> {
         let read = async { self.objects.get(&self.key(STAMP)).await?.bytes().await };
         let stamp = match read.await {
             Err(object_store::Error::NotFound { .. }) => return Ok(Ownership::Unstamped),
-            Err(object_store::Error::PermissionDenied { .. }) => return Ok(Ownership::Unreadable),
+            Err(error @ object_store::Error::PermissionDenied { .. })
+                if !WRONG_KEYS.iter().any(|code| error.to_string().contains(code)) =>
+            {
+                return Ok(Ownership::Unreadable);
+            }
             stamp => stamp.map_err(|error| self.explain(error))?,
         };
 

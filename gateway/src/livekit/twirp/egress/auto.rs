@@ -6,7 +6,6 @@ use platform_auth::KeyGrant;
 use platform_http::{Caller, Error};
 use proto::{
     egress::{AutoEgress, EgressCommand, Layout, Selection, command::EgressAction},
-    error::ErrorCode,
     id::RoomName,
     level::Rule,
 };
@@ -45,8 +44,8 @@ impl GatewayState {
     ) -> Result<AutoEgress, TwirpError> {
         self.config.keys.require_grant(api_key, KeyGrant::RoomRecord).map_err(Error::from)?;
         let is_mixed = wanted.room.is_some() || wanted.participant.is_some();
-        if is_mixed && self.config.live.is_mixing_disabled {
-            return Err(Error::from(ErrorCode::LiveDisabled).into());
+        if is_mixed {
+            self.config.live.require_mixer().map_err(Error::from)?;
         }
         let mut auto = AutoEgress {
             room: room.clone(),

@@ -1,0 +1,80 @@
+//! `stoa check`: of a configuration, or of a running node.
+//!
+//! Codemap: `outside` the steps of a client; `media` its last one.
+
+mod media;
+mod outside;
+
+use std::{io::Write as _, path::PathBuf, time::Duration};
+
+use anyhow::{Context as _, ensure};
+use cluster_admin::say;
+use reqwest::Url;
+
+use crate::{
+    InvalidConfig, addresses,
+    cli::reached_here,
+    config::{Config, Flags},
+    defects, invite, models, preflight, reload,
+};
+
+/// A container's health check gives up a little later.
+const READY_WITHIN: Duration = Duration::from_secs(4);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Configuration file [default: /etc/stoa/stoa.toml or ./stoa.toml, unless the environment has
+    /// a key].
+    #[arg(long, env = "STOA_CONFIG")]
+    config: Option<PathBuf>,
+    /// Try the node at this URL as a client would: its name, HTTPS, the API key, WebSockets and
+    /// the media ports. That opens a room for a moment. Exits with 1 if no call could connect.
+    #[arg(long, value_parser = invite::parse_url)]
+    url: Option<Url>,
+    /// Ask whether the node or edge on this machine is ready, and exit with 1 if it is not.
+    #[arg(long, conflicts_with = "url")]
+    ready: bool,
+    #[command(flatten)]
+    flags: Flags,
+}
+
+impl Args {
+    pub(crate) fn run(self) -> anyhow::Result<()> {
+        let file = self.config.as_deref();
+        if self.url.is_none() && !self.ready {
+            let config = Config::with_flags(file, self.flags).and_then(reload::checked);
+            let config = config.and_then(on_this_machine).context(InvalidConfig)?;
+            models::print_status(&config)?;
+            return report_valid(&config);
+        }
+
+        let config = Config::unchecked(file, self.flags)?;
+        match self.url {
+            Some(url) => crate::runtime()?.block_on(outside::check(url, &config)),
+            None => crate::runtime()?.block_on(check_ready(&config)),
+        }
+    }
+}
+
+pub(crate) fn report_valid(config: &Config) -> anyhow::Result<()> {
+    for warning in config.warnings() {
+        writeln!(std::io::stderr(), "warning: {warning}")?;
+    }
+    say("the configuration is valid")
+}
+
+fn on_this_machine(config: Config) -> anyhow::Result<Config> {
+    preflight::check(&config, &addresses::for_media(&config))?;
+    match defects::find(&config).into_iter().next() {
+        Some(defect) => Err(anyhow::Error::msg(defect)),
+        None => Ok(config),
+    }
+}
+
+async fn check_ready(config: &Config) -> anyhow::Result<()> {
+    let url = format!("http://{}/readyz", reached_here(config.http()));
+    let client = platform_outbound::client_builder().no_proxy().timeout(READY_WITHIN).build()?;
+    let answer = client.get(&url).send().await.map_err(|error| outside::unanswered(&error))?;
+    ensure!(answer.status().is_success(), "not ready: {}", outside::refusal(answer).await);
+    say("ready")
+}
