@@ -41,7 +41,9 @@ pub(crate) fn check_network(config: &Config) -> anyhow::Result<()> {
 /// Opens each port for a moment, so that all listeners fail in the same words, and before a start
 /// that may take minutes. It is not for `stoa check`, beside which the node may run.
 pub(crate) fn try_ports(config: &Config) -> anyhow::Result<()> {
-    for listener in config.listeners().iter().filter(|listener| !listener.gives_way) {
+    // A single node does without the mesh until its first token is made.
+    let is_needed = |listener: &&Listener| !listener.gives_way && listener.key != "cluster.port";
+    for listener in config.listeners().iter().filter(is_needed) {
         let bound = match listener.transport {
             Transport::Tcp => TcpListener::bind(listener.address).map(drop),
             Transport::Udp => UdpSocket::bind(listener.address).map(drop),

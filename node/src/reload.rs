@@ -192,6 +192,15 @@ impl Reloader {
     }
 }
 
+/// Tells a restart whether the node would come back.
+pub(crate) fn probe(started: &Config) -> cluster_admin::ConfigurationProbe {
+    let Source { file, flags, .. } = started.source.clone();
+    Arc::new(move || {
+        let config = Config::load(file.as_deref(), flags.clone()).and_then(checked);
+        config.err().map(|error| crate::failure::describe(&error))
+    })
+}
+
 /// Checks what only a node reads of a configuration, without opening ports or data.
 pub(crate) fn checked(config: Config) -> anyhow::Result<Config> {
     crate::live::settings(&config)?;

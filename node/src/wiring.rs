@@ -291,6 +291,7 @@ fn start_process(
     let probe = readiness(requests, &shared.reason_to_wait);
     let process = Process::start(telemetry::build(), site, config.drain_s, probe, cluster);
     process.report_engines(crate::models::probe(config));
+    process.report_configuration(crate::reload::probe(config));
     Ok(process)
 }
 

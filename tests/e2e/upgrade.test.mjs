@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { spawn } from "node:child_process";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -63,6 +63,16 @@ scenario("only an operator restarts a node, and only one that will be started ag
   assert.match((await restart("1/restart?supervised=maybe")).detail, /supervised/);
   assert.equal((await restart("1/restart?supervised=true&instance=earlier")).status, 202);
   assert.equal((await admin(shared.node, "GET", "/v1/nodes")).nodes[0].draining, false);
+});
+
+scenario("a node is not restarted into a configuration that it would refuse", {}, async ({ later }) => {
+  const node = await StoaNode.start({ config: "room.max_participants = 3" });
+  later({ close: () => node.stop() });
+  await writeFile(join(node.data, "stoa.toml"), "room.max_partcipants = 3");
+
+  const { code, text } = await operate(STOA, "cluster", "restart", "--url", node.http, "--supervised");
+  assert.match(text, /nothing was restarted.*would not start.*did you mean room.max_participants/s);
+  assert.deepEqual([code, node.child.exitCode], [1, null]);
 });
 
 scenario("systemd hears of start, readiness, liveness and a long drain", {}, async ({ later }) => {

@@ -174,6 +174,10 @@ scenario(
 
     await command(first, "remove", "--node", "3");
     await hasRoles(first, [1, 4], [2]);
+    await until("the removed node to say so, and nothing else", async () => {
+      const { findings } = await ask(voter, "GET", "/health");
+      return findings.map(({ name }) => name).join() === "notMember";
+    });
     await assert.rejects(
       command(first, "add", "--node", "2", "--address", meshAddress(learner)),
       /node 2 has joined with cluster.learner/,
@@ -234,6 +238,22 @@ extended("of seven nodes that join at once, five vote", {}, async ({ later }) =>
     return !change && voters.length >= 5 && [nodes.length, voters.length];
   });
   assert.deepEqual(counts, [7, 5]);
+});
+
+scenario("a replacement takes its predecessor's vote, however far it seems", {}, async ({ later }) => {
+  const cluster = await plan(later, 3);
+  const [first, second, third] = cluster.all;
+  let isFar = false;
+  await spreadUnevenly(cluster, later, (pair) => (isFar && pair.includes(3) ? 120 : 0));
+  await first.spawn();
+  for (const node of [second, third]) await admit(node, first);
+  await hasRoles(first, [1, 2, 3]);
+
+  await loseDisk(third);
+  isFar = true;
+  await third.spawn();
+  const { nodes } = await ask(third, "GET", "/nodes");
+  assert.equal(nodes.find(({ node }) => node === 4).role, "voter", "it is ready without a vote");
 });
 
 extended("a cluster with more voters than the limit keeps them, also when one is replaced", {}, async ({ later }) => {

@@ -132,13 +132,19 @@ impl fmt::Display for KnownLocation {
 
 impl Admin {
     /// A sentence for each location whose backups have stopped.
-    pub(crate) async fn stopped_locations(&self) -> Result<Vec<String>, NodeError> {
-        let stopped = self.known_locations().await?.into_iter().filter(|known| known.overdue);
+    /// `None`: the cluster knows no location.
+    pub(crate) async fn stopped_locations(&self) -> Result<Option<Vec<String>>, NodeError> {
+        let known = self.known_locations().await?;
+        if known.is_empty() {
+            return Ok(None);
+        }
+
+        let stopped = known.into_iter().filter(|known| known.overdue);
         let sentence = |known: KnownLocation| {
             let hours = known.last_backup.age_seconds / 3_600;
             format!("The last good backup to {known} was stored {hours} hours ago.")
         };
-        Ok(stopped.map(sentence).collect())
+        Ok(Some(stopped.map(sentence).collect()))
     }
 
     async fn known_locations(&self) -> Result<Vec<KnownLocation>, NodeError> {

@@ -50,7 +50,10 @@ pub use self::{
     model::{AddNodeRequest, EngineStatus},
     monitor::{MetricsProbe, Monitor},
     output::say,
-    process::{EnginesProbe, Process, ReadinessProbe, round_trips_between, site_report_of},
+    process::{
+        ConfigurationProbe, EnginesProbe, Process, ReadinessProbe, round_trips_between,
+        site_report_of,
+    },
     routes::Admin,
     site::{Coordinates, Site, SiteReport},
     status_command::{StatusCommand, Unwell},

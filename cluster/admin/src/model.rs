@@ -74,6 +74,10 @@ pub(crate) struct ProcessStatus {
     pub(crate) level_on_disk: Option<Level>,
     /// Why those three are missing.
     pub(crate) error_on_disk: Option<String>,
+    /// Why the running program would not start again with the configuration that its files have
+    /// now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) configuration_error: Option<String>,
     pub(crate) supervisor: Supervisor,
     /// Why `/readyz` fails.
     pub(crate) not_ready: Option<String>,

@@ -172,7 +172,9 @@ impl Join {
                     cluster.demote(old).await?;
                 }
                 Step::Promote(node) => {
-                    if voters.place(turn, node, self.voters_before).await? == Role::Learner {
+                    let old =
+                        self.predecessor(&nodes).map(|(old, _)| old).filter(|old| *old != node);
+                    if voters.place(turn, node, self.voters_before, old).await? == Role::Learner {
                         self.unpromoted.insert(node);
                     }
                 }

@@ -84,7 +84,7 @@ impl ExportWorker {
         }
 
         let (id, epoch) = (attempt.spec.clone(), attempt.epoch);
-        let uses_bucket = self.volume.bucket().is_some();
+        let uses_bucket = self.volume.writable_bucket().is_some();
         let begin = ExportCommand::Begin { id: id.clone(), epoch, file, uses_bucket };
         log.submit_until_applied::<Exports>(&begin).await?;
 

@@ -142,7 +142,7 @@ impl Service {
         let id = ObjectId::from(upload.id);
         let parts: Vec<storage_store::Part> = parts.iter().map(Into::into).collect();
 
-        if upload.uses_bucket && self.volume.bucket().is_some() {
+        if upload.uses_bucket && self.volume.writable_bucket().is_some() {
             return self.volume.upload(&id, &parts).await.map(|()| None);
         }
         self.volume.replicate(&id, &parts, Redundancy::Required).await.map(Some)

@@ -41,7 +41,7 @@ impl Service {
             name: shortened(&creation.metadata.file_name()),
             upload: Upload { node: self.node, length, metadata: creation.metadata.text.clone() },
             lifetimes: limits.lifetimes(),
-            uses_bucket: self.volume.bucket().is_some(),
+            uses_bucket: self.volume.writable_bucket().is_some(),
             file_bytes_max: limits.file_bytes_max,
             quota_bytes: limits.quota_bytes,
         };

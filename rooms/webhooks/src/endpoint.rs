@@ -31,7 +31,7 @@ const WEBHOOK_JSON: &str = "application/webhook+json";
 
 const RECEIVER_FAILING: Condition = Condition::new(
     "webhookFailing",
-    "Mend the receiver. Its events are dropped when they get too old.",
+    "Mend the receiver. Events that it refuses are dropped at once, and the others when they get too old.",
     "/docs/calls/webhooks.html#if-it-does-not-work",
 )
 .after(MINUTE);

@@ -79,7 +79,7 @@ impl BlobStore {
         let id = object.to_string();
 
         let own_disk = Place::Disks(vec![volume.node.id]);
-        let place = if volume.bucket().is_some() { Place::Bucket } else { own_disk };
+        let place = if volume.writable_bucket().is_some() { Place::Bucket } else { own_disk };
         let create =
             BlobCommand::Create { id: id.clone(), bytes, sha256, place, unused_for: UNUSED_FOR };
         volume.submit::<Blobs>(&create).await?;
@@ -191,7 +191,7 @@ impl BlobStore {
         let volume = &self.0;
         let failed = |error| volume.fail(id, Operation::Copy, &error);
 
-        if let Some(bucket) = volume.bucket() {
+        if let Some(bucket) = volume.writable_bucket() {
             let put = async { bucket.put(id.as_str(), File::open(file).await?).await };
             return put.await.map(|()| None).map_err(failed);
         }

@@ -73,6 +73,11 @@ impl StampedBucket {
 
     /// A bucket that does not answer keeps the warning that it had.
     async fn warning(&self, has_id: bool) -> Option<String> {
+        // A trial deletes nothing, whoever's the stamp is.
+        if !self.bucket.is_writable() {
+            return None;
+        }
+
         let now = Instant::now();
         let is_trusted = self.trusted_until.lock().is_some_and(|until| now < until);
         if !is_trusted || self.warning.lock().is_some() {

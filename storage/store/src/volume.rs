@@ -125,6 +125,12 @@ impl Volume {
         self.bucket.as_ref()
     }
 
+    /// The bucket that new objects go to. Without one they stay on the disks.
+    #[must_use]
+    pub fn writable_bucket(&self) -> Option<&Bucket> {
+        self.bucket().filter(|bucket| bucket.is_writable())
+    }
+
     /// Checks that so many more bytes leave the disk's reserve and all reservations free, and keeps
     /// that room from others.
     ///

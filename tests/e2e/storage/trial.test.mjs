@@ -102,7 +102,8 @@ extended("a trial reads the original's bucket and changes nothing in it, and fil
   sharing.env.STOA_EGRESS__PUSH_TO_TARGETS = "false";
   assert.match(await succeeds(...restoring(folder, sharing)), /chat may be in use/);
   await sharing.spawn();
-  await assertServed([sharing], [kept]);
+  await assertServed([sharing], [kept, await storeFile(sharing)]);
+  assert.doesNotMatch(await cluster.status(sharing), /take-over/);
   await fails(["cluster", "take-over", "--url", sharing.http], /trial restore, and changes nothing in a bucket/);
   assert.deepEqual(await store.keys("chat/"), before);
 

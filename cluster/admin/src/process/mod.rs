@@ -49,6 +49,9 @@ pub type ReadinessProbe =
 /// Looks which engines the node has. It may block.
 pub type EnginesProbe = Arc<dyn Fn() -> Vec<EngineStatus> + Send + Sync>;
 
+/// Reads the configuration again, and says why the node would not start with it. It may block.
+pub type ConfigurationProbe = Arc<dyn Fn() -> Option<String> + Send + Sync>;
+
 /// This process, and the way to those of other nodes.
 pub struct Process {
     build: BuildInfo,
@@ -63,6 +66,7 @@ pub struct Process {
     monitor: OnceLock<Weak<Monitor>>,
     upkeep: OnceLock<Weak<Upkeep>>,
     engines: OnceLock<EnginesProbe>,
+    configuration: OnceLock<ConfigurationProbe>,
     disk_questions: Arc<Semaphore>,
     pub(crate) faults: NodeFaults,
 }
@@ -90,6 +94,7 @@ impl Process {
             monitor: OnceLock::new(),
             upkeep: OnceLock::new(),
             engines: OnceLock::new(),
+            configuration: OnceLock::new(),
             disk_questions: Arc::new(Semaphore::new(DISK_QUESTIONS_MAX)),
             faults: NodeFaults::new(cluster.clone()),
         });
@@ -100,6 +105,11 @@ impl Process {
     /// Adds the engines to the status. Only the first call counts.
     pub fn report_engines(&self, probe: EnginesProbe) {
         self.engines.get_or_init(|| probe);
+    }
+
+    /// Adds the configuration's error to the status. Only the first call counts.
+    pub fn report_configuration(&self, probe: ConfigurationProbe) {
+        self.configuration.get_or_init(|| probe);
     }
 
     /// Marks the process as draining. Unlike a second signal, a second call cuts nothing short.
@@ -196,8 +206,12 @@ impl Process {
     }
 
     async fn status(&self) -> ProcessStatus {
-        let (readiness, on_disk, engines) =
-            tokio::join!(self.readiness(), self.on_disk.build(), self.engines());
+        let configuration = async {
+            let probe = Arc::clone(self.configuration.get()?);
+            self.ask_disk(move || probe()).await?
+        };
+        let (readiness, on_disk, engines, configuration_error) =
+            tokio::join!(self.readiness(), self.on_disk.build(), self.engines(), configuration);
         let readiness = readiness.unwrap_or_else(|| Err("its control loop does not answer".into()));
         let next = on_disk.as_ref().ok();
         ProcessStatus {
@@ -208,6 +222,7 @@ impl Process {
             commit_on_disk: next.map(|build| build.commit.clone()),
             level_on_disk: next.map(|build| build.level),
             error_on_disk: on_disk.err(),
+            configuration_error,
             supervisor: supervisor(),
             not_ready: readiness.err(),
             draining: *self.is_draining.borrow(),

@@ -15,6 +15,7 @@ use std::{
 use cluster_health::verdict::{Facts, FindingCounts, Member, Objects, Verdict, count_findings};
 use cluster_raft::{Hello, Role};
 use futures_util::future::join_all;
+use mesh::Transport as _;
 use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -117,6 +118,7 @@ impl Admin {
             now_s: self.cluster.now().as_secs(),
             node: status.node.0,
             has_leader: status.leader.is_some(),
+            is_disowned: self.is_disowned(&status),
             members: members.collect(),
             faults,
             objects: storage.as_ref().map(objects).unwrap_or_default(),
@@ -128,6 +130,13 @@ impl Admin {
         *self.monitor.findings.counts.lock() = Some((Instant::now(), counts));
         let (storage, learners) = (storage.ok(), learners.unwrap_or_default());
         Survey { facts, verdict, status, storage, learners }
+    }
+
+    fn is_disowned(&self, status: &Status) -> bool {
+        let Some(quic) = self.cluster.quic() else { return false };
+        let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
+        let others = voters.map(|(node, _)| *node).filter(|node| *node != status.node);
+        others.clone().filter(|node| quic.is_unknown_to(*node)).count() * 2 > others.count()
     }
 
     /// Only members that answer count as holders: a killed one looks linked for a while.

@@ -84,7 +84,7 @@ impl Admin {
         hellos: &Hellos,
         storage: &Result<storage_store::Status, NodeError>,
         learners: &Result<Learners, NodeError>,
-        stopped_locations: Result<Vec<String>, NodeError>,
+        stopped_locations: Result<Option<Vec<String>>, NodeError>,
     ) -> Vec<Notice> {
         let mut notices = Vec::new();
         let mut add = |condition: Condition, texts: Vec<String>| {
@@ -96,9 +96,10 @@ impl Admin {
         add(VOTERS_CHANGING, Vec::from_iter(change_of_voters(status)));
         add(EVENTS_WAITING, self.waiting_events());
         add(CALLBACK_PAUSED, self.paused_callbacks());
-        add(BACKUP_OLD, Vec::from_iter(self.old_backup()));
         match stopped_locations {
-            Ok(texts) => add(BACKUP_STOPPED, texts),
+            // Each location has its own pace.
+            Ok(Some(texts)) => add(BACKUP_STOPPED, texts),
+            Ok(None) => add(BACKUP_OLD, Vec::from_iter(self.old_backup())),
             Err(error) => add(UNCHECKED, vec![unread("The locations of backups", &error)]),
         }
         match storage {

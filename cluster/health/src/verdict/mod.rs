@@ -127,6 +127,9 @@ pub struct Facts {
     pub node: u16,
     /// It knows a leader that has a majority.
     pub has_leader: bool,
+    /// Most of the other voters refuse its links, because their membership lacks it. A node is not
+    /// sent the entry that removes it.
+    pub is_disowned: bool,
     /// The members of its cluster.
     pub members: Vec<Member>,
     /// What each node has found wrong with its data. One whose disk hangs may report only this.
@@ -170,6 +173,10 @@ impl Facts {
                     .map(|(warning, nodes)| Trouble::Configuration { nodes, warning }.into()),
             )
             .collect();
+        if let Some(removed @ Trouble::NotMember { is_removed: true, .. }) = self.of_leadership() {
+            // All else that it sees follows from that, and is not true of the cluster.
+            findings = vec![removed.into()];
+        }
         findings.sort_by_key(|finding| Reverse(finding.severity));
         let (status, summary) = match findings.first() {
             Some(worst) => (worst.severity, format!("{} {}", worst.text, worst.action)),
@@ -192,7 +199,8 @@ impl Facts {
 
     fn of_leadership(&self) -> Option<Trouble> {
         let (reached, voters) = self.voters();
-        if !self.members.iter().any(|member| member.node == self.node) {
+        let is_listed = self.members.iter().any(|member| member.node == self.node);
+        if !is_listed || (self.is_disowned && !self.has_leader) {
             Some(Trouble::NotMember { node: self.node, is_removed: !self.members.is_empty() })
         } else if self.has_leader {
             None

@@ -20,6 +20,7 @@ fn sound() -> Facts {
         now_s: NOW_S,
         node: 1,
         has_leader: true,
+        is_disowned: false,
         members: vec![member(1), member(2), member(3)],
         faults: Vec::new(),
         objects: Vec::new(),
@@ -83,6 +84,9 @@ fn what_could_not_be_checked_is_not_well() {
 
     let removed = Trouble::NotMember { node: 4, is_removed: true };
     assert_eq!(troubles(&Facts { node: 4, ..sound() }), [removed]);
+
+    let disowned = Facts { has_leader: false, is_disowned: true, ..facts };
+    assert_eq!(troubles(&disowned), [Trouble::NotMember { node: 1, is_removed: true }]);
 }
 
 #[test]

@@ -241,8 +241,7 @@ fn known(name: &str) -> Result<(), Error> {
 fn unavailable(error: &io::Error) -> Error {
     // Finding: bucketFailing.
     tracing::warn!(%error, "the bucket of recordings does not answer");
-    let detail =
-        "the bucket of live.store refuses or does not answer; the health and the node's log say what to change";
+    let detail = "the bucket of live.store refuses or does not answer; the health and the node's log say what to change";
     Error::new(StatusCode::SERVICE_UNAVAILABLE, ErrorCode::StorageUnavailable, detail)
 }
 

@@ -212,7 +212,9 @@ impl Address {
         if opened {
             let (address, on_failure) = (&self.config.name, self.config.on_failure.name());
             tracing::warn!(address, on_failure, %failure, "a before-callback keeps failing; breaker open");
-            FAILING.occurred(
+            let refuses_all = self.config.on_failure == OnFailure::Closed;
+            let failing = if refuses_all { FAILING.critical() } else { FAILING };
+            failing.occurred(
                 address,
                 format_args!("The before-callback {address} keeps failing: {failure}"),
             );

@@ -116,16 +116,24 @@ fn configured(s3: &S3, variables: &[(OsString, OsString)]) -> io::Result<AmazonS
         // Files are deleted one by one, and not every store has the call for many.
         .with_disable_bulk_delete(true);
     if !s3.region.is_empty() {
-        builder = builder.with_region(&s3.region);
+        builder = builder.with_region(s3.region.trim());
     }
     if !s3.access_key.is_empty() {
-        builder = builder.with_access_key_id(&s3.access_key);
-        builder = builder.with_secret_access_key(&s3.secret_key);
+        builder = builder.with_access_key_id(s3.access_key.trim());
+        builder = builder.with_secret_access_key(s3.secret_key.trim());
     }
     if !s3.endpoint.is_empty() {
         // Without encryption only if the URL says so.
         let is_plain = s3.endpoint.starts_with("http://");
         builder = builder.with_endpoint(&s3.endpoint).with_allow_http(is_plain);
+    }
+
+    // The library panics if it cannot put one of these into a header.
+    for key in [AmazonS3ConfigKey::AccessKeyId, AmazonS3ConfigKey::Region, AmazonS3ConfigKey::Token]
+    {
+        if builder.get_config_value(&key).is_some_and(|value| value.contains(char::is_control)) {
+            return Err(io::Error::other(format!("{} has a line break within it", key.as_ref())));
+        }
     }
     Ok(builder)
 }
@@ -143,7 +151,8 @@ fn environment(s3: &S3, variables: &[(OsString, OsString)]) -> io::Result<Amazon
     let said = variables.iter().filter_map(|(name, value)| {
         let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
         let key: AmazonS3ConfigKey = name.to_ascii_lowercase().parse().ok()?;
-        Some((key, value.to_str()?))
+        // A file of variables from Windows leaves a carriage return.
+        Some((key, value.to_str()?.trim()))
     });
     let said = said.filter(|(key, _)| !is_others(key));
     // A template may leave a variable empty.
@@ -237,6 +246,15 @@ mod tests {
         let none = S3::default();
         assert!(value(&none, AmazonS3ConfigKey::Token).is_some());
         assert!(value(&none, AmazonS3ConfigKey::Endpoint).is_some());
+    }
+
+    #[test]
+    fn a_line_end_after_a_key_is_dropped_and_one_within_it_is_refused() {
+        let key = |text: &str| {
+            let builder = configured(&S3::default(), &[("AWS_ACCESS_KEY_ID".into(), text.into())]);
+            builder.ok()?.get_config_value(&AmazonS3ConfigKey::AccessKeyId)
+        };
+        assert_eq!([key("id\r"), key("i\nd")], [Some("id".to_owned()), None]);
     }
 
     #[test]

@@ -157,6 +157,12 @@ impl Bucket {
         !self.folder.trim_matches('/').is_empty()
     }
 
+    /// Whether this process may change it, which the trial of a restore may not.
+    #[must_use]
+    pub fn is_writable(&self) -> bool {
+        !platform_outbound::trial::is_on()
+    }
+
     /// The host and port of its store.
     #[must_use]
     pub fn host(&self) -> &str {

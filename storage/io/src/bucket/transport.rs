@@ -52,8 +52,8 @@ const KEY_CHARS_MAX: usize = 1_024;
 
 const BUCKET_FAILING: Condition = Condition::new(
     "bucketFailing",
-    "Check its endpoint, name, region and keys.",
-    "/docs/streaming/recording-s3.html#if-it-does-not-work",
+    "Check its endpoint, name, region and keys. `stoa cluster storage` has the store's own words.",
+    "/docs/operating/storage.html#if-it-does-not-work",
 )
 .after(MINUTE);
 

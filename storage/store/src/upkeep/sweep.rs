@@ -149,7 +149,7 @@ async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectI
                     volume.agenda.wait_for_nodes();
                 }
                 Some(Repair::Search) if !records_losses => {}
-                Some(Repair::MoveToBucket) if volume.bucket().is_none() => {}
+                Some(Repair::MoveToBucket) if volume.writable_bucket().is_none() => {}
                 Some(Repair::Discard | Repair::Relocate) if unhurried.len() >= REPAIRS_MAX => {}
                 Some(repair @ (Repair::Discard | Repair::Relocate)) => {
                     unhurried.push((object.id, repair));
