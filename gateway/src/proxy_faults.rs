@@ -1,7 +1,6 @@
 //! Notices a reverse proxy that spoils browsers' requests, or that the node was not told of.
 //!
-//! Anybody can send such headers, so they count only from where a proxy may stand: a private
-//! address, or any if `behind_proxy` says that nobody else reaches the port.
+//! Anybody can send such headers, so only a request with an API key's token counts.
 
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
@@ -11,7 +10,8 @@ use axum::{
 };
 use conditions::Condition;
 use parking_lot::Mutex;
-use platform_http::{client_address::address, handoff::Origin};
+use platform_auth::Keys;
+use platform_http::{Clock, client_address::address, handoff::Origin};
 use platform_outbound::is_private;
 use tokio::time::Instant;
 
@@ -35,13 +35,23 @@ const REPLACES_HOST: &str =
 #[derive(Clone)]
 pub(crate) struct ProxyWatch {
     behind_proxy: bool,
+    keys: Keys,
     /// The last fault that was reported, and when.
     reported: Arc<Mutex<Option<(&'static str, Instant)>>>,
 }
 
 impl ProxyWatch {
-    pub(crate) fn new(behind_proxy: bool) -> Self {
-        Self { behind_proxy, reported: Arc::default() }
+    pub(crate) fn new(config: &crate::Config) -> Self {
+        let keys = config.keys.clone();
+        Self { behind_proxy: config.behind_proxy, keys, reported: Arc::default() }
+    }
+
+    fn has_token(&self, request: &Request) -> bool {
+        let header = request.headers().get(header::AUTHORIZATION);
+        let bearer = header.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+        let mut pairs = request.uri().query().unwrap_or_default().split('&');
+        let token = bearer.or_else(|| pairs.find_map(|pair| pair.strip_prefix("access_token=")));
+        token.is_some_and(|token| self.keys.verify(token, Clock::system().now().as_secs()).is_ok())
     }
 }
 
@@ -53,7 +63,9 @@ pub(crate) async fn notice(State(watch): State<ProxyWatch>, request: Request) ->
             fault(request.headers(), address(request.extensions()), watch.behind_proxy)
     {
         let mut reported = watch.reported.lock();
-        if reported.is_none_or(|(last, at)| last != fault || at.elapsed() >= REPORTED_EVERY) {
+        let is_due =
+            reported.is_none_or(|(last, at)| last != fault || at.elapsed() >= REPORTED_EVERY);
+        if is_due && watch.has_token(&request) {
             *reported = Some((fault, Instant::now()));
             PROXY_WRONG.occurred(fault, fault);
         }
@@ -67,7 +79,7 @@ fn fault(headers: &HeaderMap, client: IpAddr, behind_proxy: bool) -> Option<&'st
     let is_socket = headers.contains_key(header::SEC_WEBSOCKET_KEY);
     // A back end may pass its users' headers on, and a probe may have none.
     let is_of_a_user = is_socket || has("sec-fetch-site");
-    if !is_of_a_user || !(behind_proxy || is_private(client)) {
+    if !is_of_a_user {
         return None;
     }
 
@@ -91,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proxys_mistakes_are_noticed_and_a_strangers_headers_are_not() {
+    fn a_proxys_mistakes_are_noticed_and_a_back_ends_headers_are_not() {
         let (near, far) = ("10.0.0.2", "93.184.216.34");
         let socket = "sec-websocket-key=k";
         let upgraded = "sec-websocket-key=k upgrade=websocket connection=Upgrade";
@@ -103,10 +115,8 @@ mod tests {
                 true,
                 Some(DROPS_UPGRADE),
             ),
-            (socket, far, false, None),
             (upgraded, near, false, None),
             ("sec-fetch-site=none x-forwarded-for=a", near, false, Some(IS_UNKNOWN)),
-            ("sec-fetch-site=none x-forwarded-for=a", far, false, None),
             ("x-forwarded-for=a", near, false, None),
             ("sec-fetch-site=none x-real-ip=a", near, true, Some(HIDES_CLIENT)),
             ("sec-fetch-site=none", near, true, None),

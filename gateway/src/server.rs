@@ -218,7 +218,7 @@ pub(crate) fn with_layers(
         configured: Arc::clone(&config.path_prefix),
         behind_proxy: config.behind_proxy,
     };
-    let proxy = proxy_faults::ProxyWatch::new(config.behind_proxy);
+    let proxy = proxy_faults::ProxyWatch::new(config);
 
     Router::new()
         .fallback_service(crate::request_span::layer(routes))

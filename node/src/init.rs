@@ -90,6 +90,11 @@ impl Args {
         }
 
         if let Some(file) = &self.keys_file {
+            let names_its_own = draft.settings.contains_key("keys_file");
+            ensure!(
+                !names_its_own,
+                "the livekit.yaml names its own key_file; leave out --keys-file"
+            );
             let keys = std::mem::take(&mut draft.keys);
             // The keys of a livekit.yaml must not be dropped.
             if !file.exists() || self.from.is_some() {
@@ -141,20 +146,40 @@ pub(crate) fn first_start(
         return Ok(named);
     }
     let file = Path::new(LOCAL_FILE);
-    if !file.exists() {
-        let config = Config::read(None, flags.clone())?;
-        // Stored data and other nodes need the keys that they know, and all their media ports.
-        if crate::log::directory(&config.data).exists() || config.cluster.names_others() {
-            return Ok(None);
-        }
-
-        let settings = [("rtc.shards", 1.into()), ("rtc.advertise_loopback", true.into())];
-        let mut draft = Draft { settings: settings.into(), ..Draft::default() };
-        if config.keys.is_empty() {
-            draft.add_new_key();
-        }
-        write_new(file, &draft.text(), OWNER_ONLY)?;
+    // Beside the package's file, the commands would sign with another key.
+    if files::usual_file().is_some_and(Path::is_absolute) {
+        return Ok(None);
     }
+    if file.exists() {
+        return Ok(Some(file.to_owned()));
+    }
+
+    let config = Config::read(None, flags.clone())?;
+    let has_key = !config.keys.is_empty();
+    if crate::log::directory(&config.data).exists() || config.cluster.names_others() {
+        let remedy = "put its stoa.toml back, or set STOA_KEYS";
+        ensure!(
+            has_key,
+            "no API key is configured, and the node's data or cluster needs the earlier one: {remedy}"
+        );
+        return Ok(None);
+    }
+
+    let settings = [("rtc.shards", 1.into()), ("rtc.advertise_loopback", true.into())];
+    let mut draft = Draft { settings: settings.into(), ..Draft::default() };
+    if !has_key {
+        // In a container, only the volume of the data may last.
+        let here = std::env::current_dir()?;
+        let is_beside_data =
+            std::path::absolute(&config.data)?.starts_with(&here) && !config.data.starts_with("..");
+        ensure!(
+            is_beside_data,
+            "--init keeps the key in ./stoa.toml, so run it in the folder {}",
+            config.data.display()
+        );
+        draft.add_new_key();
+    }
+    write_new(file, &draft.text(), OWNER_ONLY)?;
     Ok(Some(file.to_owned()))
 }
 

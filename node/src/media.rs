@@ -57,11 +57,13 @@ impl Media {
         let (gauges_out, gauges) = watch::channel(NodeGauges::default());
         let (taps, tap_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
         let (sessions, ingress_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
+        let own = crate::addresses::of_this_node(config, addresses);
         let phone_links = RoomLinks {
             shards: shards.clone(),
             taps: taps.clone(),
             sessions: sessions.clone(),
-            addresses: addresses.to_vec(),
+            // Unlike ICE, SIP names one address, and a cluster's domain may lead to another node.
+            addresses: if config.cluster.names_others() { own.clone() } else { addresses.to_vec() },
             mesh: cluster.mesh(),
         };
         let parts = live_service::Parts {
@@ -83,7 +85,6 @@ impl Media {
         let (stop_sessions, stop) = watch::channel(false);
         let (requests, queued) = mpsc::channel(REQUESTS_MAX);
         let calls = rooms_signal::open_rooms::OpenRooms::default();
-        let own = crate::addresses::of_this_node(config, addresses);
         let relay =
             RelayChannels::connect(&cluster.mesh(), &shards, &own, &config.rtc.relay_addresses);
         let routes = relay.media_addresses();
@@ -104,13 +105,12 @@ impl Media {
             ingress_requests,
             stop,
         });
-        let live = Arc::new(live);
         Ok(Self {
             shards,
             threads,
             tcp,
             routes,
-            live,
+            live: Arc::new(live),
             control,
             requests,
             calls,

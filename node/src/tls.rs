@@ -12,7 +12,10 @@ pub(crate) fn settings(Config { tls, turn, .. }: &Config) -> Result<platform_tls
     if turn.cert_file.as_os_str().is_empty() {
         return Ok(tls.clone());
     }
-    ensure!(!tls.is_enabled(), "remove turn.cert_file and turn.key_file: TURN uses those of [tls]");
+    ensure!(
+        !tls.is_enabled(),
+        "remove turn.cert_file and turn.key_file: TURN uses the certificate of domain or [tls]"
+    );
     let (certificate, key) = (turn.cert_file.clone(), turn.key_file.clone());
     Ok(platform_tls::Config { certificate, key, port: 0, redirect_port: 0, ..tls.clone() })
 }

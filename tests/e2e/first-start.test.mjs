@@ -150,6 +150,9 @@ scenario("the check names the step that a wrong URL, key or proxy fails at", {},
     asked.pipe(passed);
   });
   const proxyPort = await listen(later, proxy, 0);
+  const ofStranger = request(`${node.http}/rtc?access_token=none`, { headers: { "sec-websocket-key": "x" } }).end();
+  (await once(ofStranger, "response"))[0].resume();
+  assert.equal(await finding(node, "proxyWrong"), undefined);
 
   for (const [url, env, told] of [
     [`127.0.0.1:${await freeBase()}`, WITH_KEY, /FAILED +TCP .*refused/],

@@ -172,9 +172,13 @@ impl Join {
                     cluster.demote(old).await?;
                 }
                 Step::Promote(node) => {
-                    let old =
-                        self.predecessor(&nodes).map(|(old, _)| old).filter(|old| *old != node);
-                    if voters.place(turn, node, self.voters_before, old).await? == Role::Learner {
+                    // An earlier leader may have demoted the predecessor, and left an even number.
+                    let lacks_one = voters::count(&nodes).is_multiple_of(2);
+                    let inherits =
+                        self.demoted.is_some() || (lacks_one && self.predecessor(&nodes).is_some());
+                    if voters.place(turn, node, self.voters_before, inherits).await?
+                        == Role::Learner
+                    {
                         self.unpromoted.insert(node);
                     }
                 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Nodes, Role};
 use platform_log::LogClient;
-use proto::{id::NodeId, level::Rule, store::View};
+use proto::{id::NodeId, level::Rule};
 use state_cluster::joins::{self, JoinCommand, Joins};
 use tokio::{
     sync::{Mutex, MutexGuard},
@@ -41,26 +41,21 @@ impl Voters {
 
     /// Makes a learner a voter if there is room and it is near, or else a standby. Returns its role
     /// then. A replacement may fill up to `voters_before`, so that a cluster above the limit
-    /// keeps its size. It takes the vote of its `predecessor` however far it seems: the cluster
+    /// keeps its size. One that `inherits` a vote takes it however far it seems: the cluster
     /// would otherwise lose a voter with each machine that is renewed while it is busy.
     pub(crate) async fn place(
         &self,
         _turn: &VotersTurn<'_>,
         node: NodeId,
         voters_before: usize,
-        predecessor: Option<NodeId>,
+        inherits: bool,
     ) -> anyhow::Result<Role> {
         if self.log.read(move |rows| joins::never_votes(rows, node)).await? {
             return Ok(Role::Learner);
         }
 
         let is_full = count(&self.cluster.status().nodes) >= self.voters_max.max(voters_before);
-        let has_voted = move |rows: &dyn View| {
-            predecessor.is_some_and(|old| {
-                !joins::never_votes(rows, old) && !joins::standbys(rows).contains(&old)
-            })
-        };
-        let is_near = self.log.read(has_voted).await? || self.is_newcomer_near(node).await;
+        let is_near = inherits || self.is_newcomer_near(node).await;
         // Without standbys, nothing would remember the node when a vote becomes free.
         if (is_full || !is_near) && self.log.level().has(Rule::Standbys) {
             self.log.submit::<Joins>(&JoinCommand::StandBy(node)).await?;

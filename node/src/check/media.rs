@@ -53,7 +53,12 @@ struct Candidate {
 pub(super) async fn check(visit: &Visit<'_>, signalling: &[SocketAddr]) -> anyhow::Result<Outcome> {
     let mut sessions: Vec<Session> = Vec::new();
     for number in 0..SHARDS_MAX {
-        let session = Session::open(visit, number).await?;
+        let session = match Session::open(visit, number).await {
+            Ok(session) => session,
+            // The room may be full.
+            Err(_) if !sessions.is_empty() => break,
+            Err(error) => return Err(error),
+        };
         let is_repeated = sessions.iter().any(|earlier| earlier.candidates == session.candidates);
         sessions.push(session);
         // The session of the WebSocket counts too, so one repetition proves nothing.
@@ -62,12 +67,14 @@ pub(super) async fn check(visit: &Visit<'_>, signalling: &[SocketAddr]) -> anyho
         }
     }
 
-    let probes = sessions.iter().flat_map(|session| {
-        session.candidates.iter().map(async |to| (*to, session.is_answered(*to).await))
-    });
-    let results = join_all(probes).await;
+    let results = join_all(sessions.iter().map(Session::try_candidates)).await;
     join_all(sessions.iter().map(|session| visit.delete(&session.location, &session.token))).await;
-    judge(&results, signalling.iter().any(|address| !is_private(address.ip())))
+
+    // Behind a load balancer, one node that works must not hide another.
+    let is_cut_off = |tried: &&Vec<(Candidate, bool)>| !tried.iter().any(|(_, works)| *works);
+    let cut_off: Vec<_> = results.iter().filter(is_cut_off).flatten().copied().collect();
+    let judged = if cut_off.is_empty() { results.concat() } else { cut_off };
+    judge(&judged, signalling.iter().any(|address| !is_private(address.ip())))
 }
 
 fn distinct_ports(sessions: &[Session]) -> usize {
@@ -134,6 +141,10 @@ impl Session {
             password: first("a=ice-pwd:")?,
             candidates: values("a=candidate:").filter_map(candidate).take(CANDIDATES_MAX).collect(),
         })
+    }
+
+    async fn try_candidates(&self) -> Vec<(Candidate, bool)> {
+        join_all(self.candidates.iter().map(async |to| (*to, self.is_answered(*to).await))).await
     }
 
     async fn is_answered(&self, to: Candidate) -> bool {

@@ -14,7 +14,7 @@ use reqwest::Url;
 use crate::{
     InvalidConfig, addresses,
     cli::reached_here,
-    config::{Config, Flags},
+    config::{Config, Flags, files},
     defects, invite, models, preflight, reload,
 };
 
@@ -48,6 +48,9 @@ impl Args {
             return report_valid(&config);
         }
 
+        // `stoa serve --init` reads its file also beside a key in the environment.
+        let file =
+            file.or_else(|| files::usual_file().filter(|usual| self.ready && usual.is_relative()));
         let config = Config::unchecked(file, self.flags)?;
         match self.url {
             Some(url) => crate::runtime()?.block_on(outside::check(url, &config)),

@@ -39,6 +39,8 @@ pub(super) struct Visit<'a> {
     http: Client,
     config: &'a Config,
     pub(super) room: String,
+    /// Whether its tokens may also create and delete the room.
+    may_create: bool,
 }
 
 /// Prints a line for each step.
@@ -52,13 +54,19 @@ pub(super) async fn check(mut url: Url, config: &Config) -> anyhow::Result<()> {
     let http = platform_outbound::client_builder().no_proxy().http1_only();
     let http = http.connect_timeout(CONNECT_WITHIN).timeout(ANSWER_WITHIN).build()?;
     let room = format!("stoa-check-{:08x}", rand::random::<u32>());
-    let visit = Visit { url, http, config, room };
+    let mut visit = Visit { url, http, config, room, may_create: true };
 
     let mut addresses = Vec::new();
     report("name", visit.resolve(&mut addresses).await)?;
     report("TCP", connect(&addresses).await)?;
     report("HTTP", visit.ask_ready().await)?;
-    report("API key", visit.validate().await)?;
+    let mut validated = visit.validate().await;
+    if validated.is_err() {
+        // The node may limit the key to joining.
+        visit.may_create = false;
+        validated = visit.validate().await;
+    }
+    report("API key", validated)?;
     let in_room = async {
         report("WebSocket", visit.open_socket().await)?;
         report("media", media::check(&visit, &addresses).await)
@@ -93,13 +101,10 @@ impl Visit<'_> {
         }
     }
 
-    /// A token that may also create the room, if the key may sign that.
     pub(super) fn token(&self, identity: &str) -> anyhow::Result<String> {
-        let keys = self.config.key_settings().keys();
-        let joins = Token::join(identity, &self.room, log_time().as_secs() + TOKEN_LIVES_S);
-        let mut creates = joins.clone();
-        creates.video.get_or_insert_default().room_create = Some(true);
-        keys.sign(None, &creates).or_else(|_| keys.sign(None, &joins)).map_err(|_| {
+        let mut token = Token::join(identity, &self.room, log_time().as_secs() + TOKEN_LIVES_S);
+        token.video.get_or_insert_default().room_create = self.may_create.then_some(true);
+        self.config.key_settings().keys().sign(None, &token).map_err(|_| {
             anyhow!(
                 "the other steps need one: pass --config FILE, or set STOA_KEYS=\"NAME: SECRET\""
             )

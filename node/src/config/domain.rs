@@ -56,9 +56,8 @@ impl TryFrom<String> for Domain {
 impl Config {
     /// Has the node order a certificate for `domain`, unless something else provides HTTPS.
     pub(super) fn imply_certificate(&mut self) {
-        let has_https = self.tls.is_enabled() || !self.turn.cert_file.as_os_str().is_empty();
         if let Some(domain) = &self.domain
-            && !(has_https || self.behind_proxy || self.dev)
+            && !(self.tls.is_enabled() || self.behind_proxy || self.dev)
         {
             self.tls.domains = vec![domain.0.clone()];
         }

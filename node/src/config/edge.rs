@@ -93,6 +93,11 @@ impl Config {
         let flags = Flags { dev, port_base, bind, ..Flags::default() };
         let mut config = Self::read(file.as_deref(), flags)?;
 
+        // Nodes and edges may share their variables, and an edge orders no certificate.
+        if let Some(domain) = config.domain.take() {
+            config.tls.domains.retain(|name| name != domain.as_str());
+        }
+
         let mut unset = Self::default();
         unset.override_by(Flags { dev: config.dev, ..Flags::default() });
         let mut unread = unset.changes(&config)?;

@@ -12,7 +12,7 @@ pub(crate) const LOCAL_FILE: &str = "stoa.toml";
 
 /// The package's file, or else the one in the working directory. One in a folder that this user
 /// cannot enter is returned, so that the error says so.
-pub(super) fn usual_file() -> Option<&'static Path> {
+pub(crate) fn usual_file() -> Option<&'static Path> {
     let system = Some(Path::new(SYSTEM_FILE)).filter(|file| file.try_exists().unwrap_or(true));
     system.or_else(|| Some(Path::new(LOCAL_FILE)).filter(|file| file.is_file()))
 }

@@ -65,6 +65,7 @@ const ADVICE: [(&str, &str); 17] = [
     ("turn.external_tls", "TURN over TLS needs a certificate in the node"),
 ];
 
+const DEFAULT_UDP_PORTS: &str = "50000-60000";
 /// The server that LiveKit asks first if none is configured.
 const STUN_SERVER: &str = "stun.l.google.com:19302";
 
@@ -103,10 +104,7 @@ impl Translation {
         theirs.add(String::new(), root);
 
         let mut ours = Self::default();
-        for (key, secret) in theirs.0.extract_if(.., |key, _| key.starts_with("keys.")) {
-            let name = key.strip_prefix("keys.").unwrap_or(&key);
-            ours.keys.insert(name.to_owned(), text_of(&secret));
-        }
+        ours.take_keys(&mut theirs)?;
         ours.take_embedded_turn(&mut theirs);
         for (their_key, our_key) in RENAMED {
             ours.settings.extend(theirs.0.remove(their_key).map(|value| (our_key, value)));
@@ -125,9 +123,26 @@ impl Translation {
         Ok(ours)
     }
 
+    /// LiveKit ignores its `keys` beside a `key_file`.
+    fn take_keys(&mut self, theirs: &mut Remaining) -> anyhow::Result<()> {
+        let has_file = theirs.0.contains_key("key_file");
+        for (key, secret) in theirs.0.extract_if(.., |key, _| key.starts_with("keys.")) {
+            if has_file {
+                self.left_out.push(format!("{key} is left out, as LiveKit reads only key_file."));
+                continue;
+            }
+            // As a number, 007 would become 7.
+            let secret =
+                secret.as_str().with_context(|| format!("put the secret of {key} in quotes"))?;
+            self.keys
+                .insert(key.strip_prefix("keys.").unwrap_or(&key).to_owned(), secret.to_owned());
+        }
+        Ok(())
+    }
+
     /// Stoa's TURN server is on once it has a port, and takes TLS only with a certificate.
     fn take_embedded_turn(&mut self, theirs: &mut Remaining) {
-        if theirs.0.remove("turn.enabled") != Some(true.into()) {
+        if !theirs.is_on("turn.enabled") {
             theirs.0.retain(|key, _| !key.starts_with("turn."));
         } else if !["turn.udp_port", "turn.tls_port"].iter().any(|key| theirs.0.contains_key(*key))
         {
@@ -140,12 +155,16 @@ impl Translation {
         match addresses.as_slice() {
             [] => {}
             [one] if text_of(one).is_empty() => {}
-            [one] => _ = self.settings.insert("bind", one.clone()),
+            // LiveKit's media ports listen on every address all the same.
+            [one] => {
+                let all = if text_of(one) == "::" { "::" } else { "0.0.0.0" };
+                self.settings.extend([("bind", one.clone()), ("rtc.bind", all.into())]);
+            }
             _ => _ = theirs.0.insert("bind_addresses".to_owned(), addresses.into()),
         }
 
         // LiveKit ignores `node_ip` then.
-        if theirs.0.remove("rtc.use_external_ip") == Some(true.into()) {
+        if theirs.is_on("rtc.use_external_ip") {
             let named = theirs.0.get("rtc.stun_servers").cloned();
             self.settings
                 .insert("rtc.stun_servers", named.unwrap_or_else(|| vec![STUN_SERVER].into()));
@@ -159,9 +178,8 @@ impl Translation {
         let range = take("rtc.port_range_start").zip(take("rtc.port_range_end"));
         let single = take("rtc.udp_port");
         let range = range.filter(|(first, _)| first != "0");
-        let Some(ports) = range.map(|(first, last)| format!("{first}-{last}")).or(single) else {
-            return;
-        };
+        let ports = range.map(|(first, last)| format!("{first}-{last}")).or(single);
+        let ports = ports.unwrap_or_else(|| DEFAULT_UDP_PORTS.to_owned());
 
         let (first, last) = ports.split_once('-').unwrap_or((&ports, &ports));
         let (Ok(first), Ok(last)) = (first.trim().parse::<u16>(), last.trim().parse::<u16>())
@@ -223,6 +241,11 @@ impl Remaining {
         for (name, value) in entries {
             self.add(if key.is_empty() { name } else { format!("{key}.{name}") }, value);
         }
+    }
+
+    fn is_on(&mut self, key: &str) -> bool {
+        let word = self.0.remove(key).map(|value| text_of(&value).to_ascii_lowercase());
+        word.is_some_and(|word| ["true", "yes", "y", "on"].contains(&word.as_str()))
     }
 
     fn list(&mut self, key: &str) -> Vec<Value> {

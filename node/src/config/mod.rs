@@ -223,6 +223,11 @@ impl Config {
         warnings.extend(unknown.map(|key| {
             format!("rtc.ice_servers.{key} is ignored: a server has urls, username and credential.")
         }));
+        if self.sip.is_enabled() && self.sip.port == Some(0) {
+            let warning =
+                "sip.port is 0 or off, so SIP has a random port. Remove sip.secret to turn it off.";
+            warnings.push(warning.to_owned());
+        }
         if self.hides_media() {
             warnings.push(format!(
                 "bind is {}, so no other machine reaches the ports of calls, RTMP and SRT. Set rtc.bind for calls, or remove bind and close the HTTP port in a firewall.",

@@ -87,6 +87,11 @@ impl WrongValue {
         format!("must be {right}")
     }
 
+    /// The same cause at another key.
+    pub(super) fn at(self, path: &[String]) -> Self {
+        Self { path: path.iter().rev().cloned().map(Step::Name).collect(), ..self }
+    }
+
     const fn new(cause: Cause) -> Self {
         Self { path: Vec::new(), cause }
     }

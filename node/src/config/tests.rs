@@ -166,7 +166,7 @@ fn a_wrong_variable_is_named_and_so_is_the_right_one() {
 fn values_are_read_as_people_write_them() {
     for (written, plain) in [
         ("room.empty_timeout_s = '10m'", "room.empty_timeout_s = 600"),
-        ("room.empty_timeout_s = '1H 30M'", "room.empty_timeout_s = 5400"),
+        ("room.empty_timeout_s = '1H 30min'", "room.empty_timeout_s = 5400"),
         ("push.delay_ms = '1.5s'", "push.delay_ms = 1500"),
         ("live.recordings_days = '2weeks'", "live.recordings_days = 14"),
         ("cluster.level_after_h = '2days'", "cluster.level_after_h = 48"),
@@ -193,6 +193,8 @@ fn values_are_read_as_people_write_them() {
 fn an_error_names_the_key_and_a_right_value_and_never_the_wrong_one() {
     for (text, told) in [
         ("drain_s = 'hunter2'", "drain_s must be a whole number of seconds, such as 30 or"),
+        ("tls.hsts_s = '6M'", "tls.hsts_s must be a whole number of seconds"),
+        ("push.webhook.url = 'hunter2.example'", "push.webhook.url must be a URL"),
         ("drain_s = '1500ms'", "drain_s must be a whole number of seconds"),
         ("cluster.cache_mib = '2kB'", "cluster.cache_mib must be a size such as"),
         ("tls.port = 70000", "tls.port must be a port number such as 8443, at most 65535"),

@@ -64,7 +64,12 @@ impl Quantity {
     }
 
     fn parse(self, text: &str) -> Option<Value> {
-        // In capitals, `10M` would be months.
+        // `6M` may be minutes, months or millions.
+        if matches!(self, Self::Time { .. })
+            && text.split(char::is_numeric).any(|unit| unit.trim() == "M")
+        {
+            return None;
+        }
         let text = text.trim().to_ascii_lowercase();
         let in_unit = |amount: u64, unit: u64| match amount.saturating_add(unit / 2) / unit {
             // 0 often means no limit.

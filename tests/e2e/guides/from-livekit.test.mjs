@@ -52,7 +52,8 @@ scenario("a node with the translated configuration records a room for the server
   const webhooks = await Webhooks.listen();
   later({ close: async () => webhooks.close() });
   const config = forNode(await readFile(join(cwd, "livekit.yaml"), "utf8"), node);
-  await writeFile(join(cwd, "livekit.yaml"), config.replace("http://127.0.0.1:3001/webhook", webhooks.url));
+  const ownPorts = `rtc: { udp_port: ${node.base + 2} }\n`;
+  await writeFile(join(cwd, "livekit.yaml"), config.replace("http://127.0.0.1:3001/webhook", webhooks.url) + ownPorts);
 
   const server = later(serveInShell(forNode(serve, node), { cwd }));
   await until("the node to be ready", async () => {

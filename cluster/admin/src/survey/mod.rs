@@ -13,7 +13,7 @@ use std::{
 };
 
 use cluster_health::verdict::{Facts, FindingCounts, Member, Objects, Verdict, count_findings};
-use cluster_raft::{Hello, Role};
+use cluster_raft::{Hello, Role, Status};
 use futures_util::future::join_all;
 use mesh::Transport as _;
 use parking_lot::Mutex;
@@ -43,7 +43,7 @@ pub(crate) struct Survey {
     pub(crate) facts: Facts,
     pub(crate) verdict: Verdict,
     /// Its `nodes` are the `members` of the facts, in their order.
-    pub(crate) status: cluster_raft::Status,
+    pub(crate) status: Status,
     /// `None`: the objects were not counted in time.
     pub(crate) storage: Option<storage_store::Status>,
     pub(crate) learners: Learners,

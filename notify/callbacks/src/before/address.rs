@@ -211,6 +211,7 @@ impl Address {
         let opened = self.breaker.lock().fail(Instant::now());
         if opened {
             let (address, on_failure) = (&self.config.name, self.config.on_failure.name());
+            // Finding: beforeCallbackFailing.
             tracing::warn!(address, on_failure, %failure, "a before-callback keeps failing; breaker open");
             let refuses_all = self.config.on_failure == OnFailure::Closed;
             let failing = if refuses_all { FAILING.critical() } else { FAILING };

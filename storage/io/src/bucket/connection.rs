@@ -20,6 +20,8 @@ use super::{
 const TRIED_FOR: Duration = Duration::from_secs(20);
 /// The library's region if none is given.
 const DEFAULT_REGION: &str = "us-east-1";
+/// What a file of secrets, or one of variables from Windows, leaves after a value.
+const LINE_ENDS: [char; 2] = ['\r', '\n'];
 const ENDPOINT_KEYS: [AmazonS3ConfigKey; 2] =
     [AmazonS3ConfigKey::S3Endpoint, AmazonS3ConfigKey::Endpoint];
 
@@ -120,7 +122,7 @@ fn configured(s3: &S3, variables: &[(OsString, OsString)]) -> io::Result<AmazonS
     }
     if !s3.access_key.is_empty() {
         builder = builder.with_access_key_id(s3.access_key.trim());
-        builder = builder.with_secret_access_key(s3.secret_key.trim());
+        builder = builder.with_secret_access_key(s3.secret_key.trim_end_matches(LINE_ENDS));
     }
     if !s3.endpoint.is_empty() {
         // Without encryption only if the URL says so.
@@ -151,8 +153,7 @@ fn environment(s3: &S3, variables: &[(OsString, OsString)]) -> io::Result<Amazon
     let said = variables.iter().filter_map(|(name, value)| {
         let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
         let key: AmazonS3ConfigKey = name.to_ascii_lowercase().parse().ok()?;
-        // A file of variables from Windows leaves a carriage return.
-        Some((key, value.to_str()?.trim()))
+        Some((key, value.to_str()?.trim_end_matches(LINE_ENDS)))
     });
     let said = said.filter(|(key, _)| !is_others(key));
     // A template may leave a variable empty.
