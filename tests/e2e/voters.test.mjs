@@ -241,10 +241,10 @@ extended("of seven nodes that join at once, five vote", {}, async ({ later }) =>
 });
 
 scenario("a replacement takes its predecessor's vote, however far it seems", {}, async ({ later }) => {
-  const cluster = await plan(later, 3);
+  const cluster = await plan(later, 3, { STOA_CLUSTER__ROUND_TRIP_MS: "200" });
   const [first, second, third] = cluster.all;
   let isFar = false;
-  await spreadUnevenly(cluster, later, (pair) => (isFar && pair.includes(3) ? 120 : 0));
+  await spreadUnevenly(cluster, later, (pair) => (isFar && pair.includes(3) ? 300 : 0));
   await first.spawn();
   for (const node of [second, third]) await admit(node, first);
   await hasRoles(first, [1, 2, 3]);
