@@ -39,9 +39,14 @@ pub(crate) const NODE: Program = Program {
     commands: &["node", "npm", "npx"],
 };
 
+/// A linter of the step `lint`.
+pub(crate) const ACTIONLINT: Program =
+    Program { spec: "actionlint=1.7", reason: "checks the forge's workflows", commands: &[] };
+
 /// What CI needs.
-pub(crate) const TEST_PROGRAMS: [&Program; 3] = [
+pub(crate) const TEST_PROGRAMS: [&Program; 4] = [
     &NODE,
+    &ACTIONLINT,
     &Program { spec: "ffmpeg=9", reason: "the newest FFmpeg that is supported", commands: &[] },
     &Program { spec: "seaweedfs", reason: "an S3 server that checks signatures", commands: &[] },
 ];

@@ -1,5 +1,6 @@
-//! Linters for the other languages: Biome for TypeScript and JavaScript, Ruff for Python. Biome
-//! also formats the files that it lints, except the generated ones.
+//! Linters for the other languages: Biome for TypeScript and JavaScript, Ruff for Python, and
+//! actionlint for the forge's workflows. Biome also formats the files that it lints, except the
+//! generated ones.
 //!
 //! Files that are older than the linters are exempt. The linters' own configuration lists them, so
 //! editors agree with CI and no history is needed. A listed file must exist: otherwise a new file
@@ -10,7 +11,10 @@ use std::{fs, process::Command};
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use crate::run::{at, command};
+use crate::{
+    conda::ACTIONLINT,
+    run::{at, command},
+};
 
 const BIOME: &str = "tests/node_modules/.bin/biome";
 const RUFF: &str = "tests/.venv/bin/ruff";
@@ -20,12 +24,18 @@ const BIOME_EXEMPTIONS: &str = "tests/unlinted.json";
 /// Ruff's configuration, with the exempt files in `lint.exclude`.
 const RUFF_EXEMPTIONS: &str = "ruff.toml";
 
-/// Both linters, with their names.
-pub(crate) fn linters() -> [(&'static str, Command); 2] {
-    [
+/// The linters, with their names.
+///
+/// # Errors
+///
+/// The user has no cache folder.
+pub(crate) fn linters() -> Result<[(&'static str, Command); 3]> {
+    let actionlint = ACTIONLINT.prefix()?.join("bin/actionlint");
+    Ok([
         ("biome lint", command(BIOME, &["lint", "--error-on-warnings", "--max-diagnostics=none"])),
         ("ruff", command(RUFF, &["check", "--no-cache"])),
-    ]
+        ("actionlint", command(&actionlint.to_string_lossy(), &[])),
+    ])
 }
 
 /// Checks the linters' lists of exempt files.

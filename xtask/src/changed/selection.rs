@@ -19,6 +19,7 @@ const WORKSPACE_FILES: &[&str] = &[
 ];
 /// Files and folders outside a crate that its tests read, and that crate.
 const READ_BY_CRATES: &[(&str, &str)] = &[
+    (".github/workflows/ci.yml", "xtask"),
     ("docs/SUMMARY.md", "stoa"),
     ("docs/reference/commands.md", "stoa"),
     ("docs/reference/errors.md", "proto"),

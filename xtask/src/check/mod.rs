@@ -24,7 +24,7 @@ use clap::Args;
 
 use self::{
     queue::Producer,
-    scope::Scope,
+    scope::{Scope, Slice},
     steps::{STEPS, Step, When, Work},
     summary::Summary,
 };
@@ -56,6 +56,9 @@ pub(crate) struct Options {
     /// Runs only the steps with these names, for both tiers of CI.
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
+    /// With `--rest`, runs only the Kth of N shares of the files of scenarios.
+    #[arg(long, value_name = "K/N", requires = "rest", conflicts_with_all = ["changed", "all"])]
+    slice: Option<Slice>,
 }
 
 /// Runs the two tiers of CI, one after the other.
@@ -74,16 +77,11 @@ pub(crate) fn ci() -> Result<()> {
 ///
 /// A step failed, or a name is unknown.
 pub(crate) fn check(options: &Options) -> Result<()> {
-    let Options { rest, all, changed, list, only } = options;
+    let Options { list, only, .. } = options;
     if let Some(unknown) = only.iter().find(|name| STEPS.iter().all(|step| step.name != **name)) {
         bail!("there is no step {unknown}; the steps are {}", names(STEPS));
     }
-    let scope = match changed {
-        Some(base) => Scope::Changed(Box::new(changed::select(base.as_deref())?)),
-        None if *rest => Scope::Tier(Tier::Rest),
-        None if *all || !only.is_empty() => Scope::Workspace,
-        None => Scope::Tier(Tier::First),
-    };
+    let scope = options.scope()?;
 
     let steps: Vec<Step> = STEPS.iter().filter(|step| options.has(step, &scope)).copied().collect();
     say(&format!("steps: {}", names(&steps)));
@@ -112,6 +110,15 @@ pub(crate) fn check(options: &Options) -> Result<()> {
 }
 
 impl Options {
+    fn scope(&self) -> Result<Scope> {
+        Ok(match &self.changed {
+            Some(base) => Scope::Changed(Box::new(changed::select(base.as_deref())?)),
+            None if self.rest => self.slice.map_or(Scope::Tier(Tier::Rest), Scope::Slice),
+            None if self.all || !self.only.is_empty() => Scope::Workspace,
+            None => Scope::Tier(Tier::First),
+        })
+    }
+
     fn has(&self, step: &Step, scope: &Scope) -> bool {
         let is_named = self.only.iter().any(|name| name == step.name);
         let is_wanted = is_named || self.only.is_empty();
@@ -187,7 +194,53 @@ fn left_out() -> Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Options, STEPS, Scope, Tier, names};
+    use std::{collections::BTreeSet, fs};
+
+    use clap::Parser as _;
+
+    use super::{Options, STEPS, Scope, Tier, names, steps::step_of};
+    use crate::{Args, Task, run::at, tidy};
+
+    /// The steps, crates and files that a command tests, after it has installed and built.
+    fn work_of(command: &str) -> Vec<String> {
+        let Task::Test(options) = Args::parse_from(command.split(' ').skip(1)).task else {
+            panic!("{command} runs no tests");
+        };
+        let scope = options.scope().unwrap();
+        let files = scope.scenario_files().unwrap();
+        assert!(files.iter().all(|file| step_of(&file.path).is_some()), "a file has no step");
+
+        let mut work = Vec::new();
+        for step in STEPS {
+            if !options.has(step, &scope) {
+                assert!(!step.is_needed, "{command} lacks the step {}", step.name);
+                continue;
+            }
+            match step.name {
+                _ if step.is_needed => {}
+                "unit" => work.extend(scope.crates(&tidy::graph().unwrap())),
+                "sdk" | "e2e" | "solo" => {
+                    let paths = files.iter().map(|file| file.path.clone());
+                    work.extend(paths.filter(|path| step_of(path) == Some(step.name)));
+                }
+                name => work.push(format!("the step {name}")),
+            }
+        }
+        work
+    }
+
+    #[test]
+    fn the_shards_of_the_workflow_have_all_of_both_tiers_once() {
+        let tiers = ["cargo xtask test", "cargo xtask test --rest"];
+        let mut left: BTreeSet<String> = tiers.into_iter().flat_map(work_of).collect();
+
+        let workflow = fs::read_to_string(at(".github/workflows/ci.yml")).unwrap();
+        let shards = workflow.lines().filter_map(|line| line.trim().strip_prefix("- cargo xtask "));
+        for work in shards.flat_map(|shard| work_of(&format!("cargo xtask {shard}"))) {
+            assert!(left.remove(&work), "{work} is in two shards, or in neither tier");
+        }
+        assert!(left.is_empty(), "no shard has {left:?}");
+    }
 
     fn steps(options: &Options, scope: &Scope) -> String {
         let chosen = STEPS.iter().filter(|step| options.has(step, scope));

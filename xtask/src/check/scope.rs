@@ -1,6 +1,6 @@
 //! Which of its tests each step runs.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, str::FromStr};
 
 use anyhow::Result;
 
@@ -15,10 +15,33 @@ use crate::{
 pub(super) enum Scope {
     /// The first tier, or the rest of CI.
     Tier(Tier),
-    /// Both of them.
+    /// The rest of CI, with only a share of its files of scenarios.
+    Slice(Slice),
+    /// Both tiers.
     Workspace,
     /// What a change needs, with its extended scenarios.
     Changed(Box<Selection>),
+}
+
+/// One of several equal shares, written as `2/4`.
+#[derive(Clone, Copy)]
+pub(super) struct Slice {
+    /// From 1 to `count`.
+    number: usize,
+    count: usize,
+}
+
+impl FromStr for Slice {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let parse = |(number, count): (&str, &str)| {
+            Some(Self { number: number.parse().ok()?, count: count.parse().ok()? })
+        };
+        let slice = text.split_once('/').and_then(parse);
+        let slice = slice.filter(|slice| (1..=slice.count).contains(&slice.number));
+        slice.ok_or("write the second of four shares as 2/4")
+    }
 }
 
 impl Scope {
@@ -31,6 +54,7 @@ impl Scope {
     pub(super) fn crates(&self, graph: &Graph) -> BTreeSet<String> {
         let is_chosen = |name: &str, folder: &str| match self {
             Self::Tier(tier) => tiers::of_crate(folder) == *tier,
+            Self::Slice(_) => tiers::of_crate(folder) == Tier::Rest,
             Self::Workspace => true,
             Self::Changed(selection) => selection.crates.contains(name),
         };
@@ -47,18 +71,30 @@ impl Scope {
     pub(super) fn scenario_files(&self) -> Result<Vec<File>> {
         let is_chosen = |path: &str| match self {
             Self::Tier(tier) => tiers::of_script(path) == Some(*tier),
+            Self::Slice(_) => tiers::of_script(path) == Some(Tier::Rest),
             Self::Workspace => true,
             Self::Changed(selection) => selection.scenario_files.contains(path),
         };
         let mut files = tidy::files()?;
         files.retain(|file| is_scenario_file(&file.path) && is_chosen(&file.path));
-        Ok(files)
+
+        // Neighbours take about as long as each other, so they are dealt out in turn.
+        let Self::Slice(Slice { number, count }) = *self else { return Ok(files) };
+        Ok(files.into_iter().skip(number - 1).step_by(count).collect())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Scope, Tier, tidy};
+    use super::{Scope, Slice, Tier, tidy};
+
+    #[test]
+    fn a_slice_is_one_of_its_count() {
+        assert!("4/4".parse::<Slice>().is_ok());
+        for wrong in ["0/4", "5/4", "0/0", "2", "a/b"] {
+            assert!(wrong.parse::<Slice>().is_err(), "{wrong}");
+        }
+    }
 
     #[test]
     fn the_two_tiers_of_ci_have_every_crate_and_file_once() {

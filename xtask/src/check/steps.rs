@@ -182,7 +182,7 @@ fn formatting(_: &Scope, feed: &Feed) -> Result<()> {
 }
 
 fn linters(_: &Scope, feed: &Feed) -> Result<()> {
-    lint::linters().into_iter().for_each(|(title, linter)| feed.add(check(title, linter)));
+    lint::linters()?.into_iter().for_each(|(title, linter)| feed.add(check(title, linter)));
     lint::check_exemptions()
 }
 
@@ -199,7 +199,7 @@ fn check(title: &str, command: Command) -> Job {
 
 /// Packs the chat SDKs with the library that `build` has made, and then runs their scenarios.
 fn sdk(scope: &Scope, feed: &Feed) -> Result<()> {
-    let files = files_in(SDK_FOLDER, scope)?;
+    let files = files_of("sdk", scope)?;
     feed.expect(files.len());
     run_beside(feed, "sdk", &idly(&pack_sdks()))?;
     add_files(&files, scope, feed);
@@ -211,9 +211,7 @@ fn pack_sdks() -> Command {
 }
 
 fn e2e(scope: &Scope, feed: &Feed) -> Result<()> {
-    let mut files = files_in(E2E_FOLDER, scope)?;
-    files.retain(|file| !file.path.starts_with(SDK_FOLDER));
-    add_files(&files, scope, feed);
+    add_files(&files_of("e2e", scope)?, scope, feed);
     Ok(())
 }
 
@@ -221,7 +219,7 @@ fn solo(scope: &Scope, feed: &Feed) -> Result<()> {
     if matches!(scope, Scope::Changed(selection) if has_files(selection, APPS_FOLDER)) {
         needs::npm_packages("tests/apps")?;
     }
-    add_files(&files_in(SOLO_FOLDER, scope)?, scope, feed);
+    add_files(&files_of("solo", scope)?, scope, feed);
     Ok(())
 }
 
@@ -235,10 +233,16 @@ fn extended(scope: &Scope, feed: &Feed) -> Result<()> {
     Ok(())
 }
 
-fn files_in(folder: &str, scope: &Scope) -> Result<Vec<File>> {
+fn files_of(step: &str, scope: &Scope) -> Result<Vec<File>> {
     let mut files = scope.scenario_files()?;
-    files.retain(|file| file.path.starts_with(folder));
+    files.retain(|file| step_of(&file.path) == Some(step));
     Ok(files)
+}
+
+/// The step of CI that runs a file of scenarios.
+pub(super) fn step_of(path: &str) -> Option<&'static str> {
+    let steps = [(SDK_FOLDER, "sdk"), (E2E_FOLDER, "e2e"), (SOLO_FOLDER, "solo")];
+    steps.into_iter().find(|(folder, _)| path.starts_with(folder)).map(|(_, step)| step)
 }
 
 fn add_files(files: &[File], scope: &Scope, feed: &Feed) {
