@@ -177,6 +177,7 @@ const PACKAGES: &[Package] = &[
     Package("cpio", For::Emulation, "packs that machine's files"),
     Package("umoci", For::Deploy, "unpacks images"),
     Package("skopeo", For::Deploy, "reads image archives as Docker and Podman do"),
+    Package("docker-registry", For::Deploy, "a registry to publish images to"),
     Package("systemd-container", For::Container, "systemd-nspawn, which runs containers"),
 ];
 
@@ -185,7 +186,7 @@ const SNAPS_ON_UBUNTU: [&str; 4] =
     ["chromium", "chromium-headless-shell", "chromium-sandbox", "firefox-esr"];
 
 /// Services that Debian starts when it installs their package. Tests run private instances.
-const SERVICES: [&str; 4] = ["haproxy", "kannel", "nginx", "prometheus"];
+const SERVICES: [&str; 5] = ["docker-registry", "haproxy", "kannel", "nginx", "prometheus"];
 
 /// A package of every release. Lists without it have not been fetched yet.
 const ALWAYS_LISTED: &str = "bash";

@@ -51,6 +51,16 @@ pub(crate) const TEST_PROGRAMS: [&Program; 4] = [
     &Program { spec: "seaweedfs", reason: "an S3 server that checks signatures", commands: &[] },
 ];
 
+/// What `cargo xtask publish` needs.
+pub(crate) const PUBLISHERS: [&Program; 6] = [
+    &NODE,
+    &Program { spec: "gh=2", reason: "makes the release on GitHub", commands: &["gh"] },
+    &Program { spec: "kubernetes-helm=4", reason: "pushes the chart", commands: &["helm"] },
+    &Program { spec: "uv=0.12", reason: "uploads the wheel", commands: &["uv"] },
+    &Program { spec: "auditwheel=6", reason: "finds the wheel's glibc", commands: &["auditwheel"] },
+    &Program { spec: "patchelf", reason: "auditwheel asks for it", commands: &["patchelf"] },
+];
+
 /// The file that is written last. A folder without it is left from an interrupted installation.
 const STAMP: &str = "installed";
 

@@ -23,6 +23,7 @@
 //! - [`architecture`]: the processors that they are made for
 //! - [`cross`]: compiling for arm64 on x86-64
 //! - [`package`]: Debian packages, archives and images of them, and the chat SDKs
+//! - [`publish`]: those files on a forge and in registries
 //! - [`released`]: programs of earlier releases
 //! - [`reference`](mod@reference): the generated pages of errors, metrics, keys and commands
 //! - [`mod@bench`]: benchmarks, with machine and commit beside the figures
@@ -51,6 +52,7 @@ mod package;
 mod parts;
 mod plan;
 mod profile;
+mod publish;
 mod reference;
 mod release;
 mod released;
@@ -91,6 +93,8 @@ enum Task {
     Types,
     /// Makes Debian packages, an archive, images, the chart, the chat SDKs and their checksums.
     Package(package::Options),
+    /// Publishes those files as a release: on a forge, and in the registries that are named.
+    Publish(publish::Options),
     /// Packs the chat SDKs for the tests and compiles their conformance adapters; `test` runs this.
     Adapters {
         /// The folder with libstoa_chat.so and sdk-bindgen. The files go to its folder `sdk`.
@@ -171,6 +175,7 @@ fn main() -> ExitCode {
         Task::Pages => pages(),
         Task::Types => types(),
         Task::Package(options) => package::package(&options),
+        Task::Publish(options) => publish::publish(&options),
         Task::Adapters { library } => package::prepare_adapters(&library),
         Task::Release => release::release(),
         Task::Cross { release } => cross_compile(release),

@@ -37,7 +37,7 @@ const RELEASED_INPUTS: &[&str] = &["Cargo.lock", "docs/reference/", "tests/relea
 const LONG_RUNS: &[(&str, &[&str])] = &[
     // A new version of a library or a client can break any part.
     ("a whole run", &["Cargo.lock", "tests/package-lock.json", "tests/requirements.txt"]),
-    ("the step deploy", &["deploy/", "tests/deploy/", "xtask/src/package/"]),
+    ("the step deploy", &["deploy/", "tests/deploy/", "xtask/src/package/", "xtask/src/publish/"]),
     (
         "the step arm64",
         &[
