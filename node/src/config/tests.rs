@@ -419,7 +419,7 @@ fn key_grants_name_configured_keys_and_known_grants() {
 fn a_key_in_the_wrong_section_is_told_its_place() {
     for (text, place) in [
         ("[tls]\nbehind_proxy = true", "behind_proxy, above the first section"),
-        ("domains = []", "domains below [tls]"),
+        ("hsts_s = 1", "hsts_s below [tls]"),
         ("[tls]\nnode_ips = []", "node_ips below [rtc]"),
     ] {
         let error = load(text).unwrap_err().to_string();
