@@ -195,9 +195,11 @@ impl Reloader {
 /// Tells a restart whether the node would come back.
 pub(crate) fn probe(started: &Config) -> cluster_admin::ConfigurationProbe {
     let Source { file, flags, .. } = started.source.clone();
+    let addresses = crate::addresses::for_media(started);
     Arc::new(move || {
         let config = Config::load(file.as_deref(), flags.clone()).and_then(checked);
-        config.err().map(|error| crate::failure::describe(&error))
+        let outcome = config.and_then(|config| crate::preflight::check(&config, &addresses));
+        outcome.err().map(|error| crate::failure::describe(&error))
     })
 }
 

@@ -240,7 +240,7 @@ extended("of seven nodes that join at once, five vote", {}, async ({ later }) =>
   assert.deepEqual(counts, [7, 5]);
 });
 
-scenario("a replacement takes its predecessor's vote, however far it seems", {}, async ({ later }) => {
+scenario("a replacement takes its predecessor's vote or the third one, however far it seems", {}, async ({ later }) => {
   const cluster = await plan(later, 3, { STOA_CLUSTER__ROUND_TRIP_MS: "200" });
   const [first, second, third] = cluster.all;
   let isFar = false;
@@ -254,6 +254,12 @@ scenario("a replacement takes its predecessor's vote, however far it seems", {},
   await third.spawn();
   const { nodes } = await ask(third, "GET", "/nodes");
   assert.equal(nodes.find(({ node }) => node === 4).role, "voter", "it is ready without a vote");
+
+  await command(first, "remove", "--node", "4");
+  await loseDisk(third);
+  await third.spawn();
+  const after = await ask(third, "GET", "/nodes");
+  assert.equal(after.nodes.find(({ node }) => node === 5).role, "voter", "it is ready beside two voters");
 });
 
 extended("a cluster with more voters than the limit keeps them, also when one is replaced", {}, async ({ later }) => {

@@ -172,10 +172,7 @@ impl Join {
                     cluster.demote(old).await?;
                 }
                 Step::Promote(node) => {
-                    // An earlier leader may have demoted the predecessor, and left an even number.
-                    let lacks_one = voters::count(&nodes).is_multiple_of(2);
-                    let inherits =
-                        self.demoted.is_some() || (lacks_one && self.predecessor(&nodes).is_some());
+                    let inherits = self.demoted.is_some();
                     if voters.place(turn, node, self.voters_before, inherits).await?
                         == Role::Learner
                     {

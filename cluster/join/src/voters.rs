@@ -55,7 +55,9 @@ impl Voters {
         }
 
         let is_full = count(&self.cluster.status().nodes) >= self.voters_max.max(voters_before);
-        let is_near = inherits || self.is_newcomer_near(node).await;
+        // Two voters can spare neither, so a far third one is better than none.
+        let is_needed = inherits || count(&self.cluster.status().nodes) == 2;
+        let is_near = is_needed || self.is_newcomer_near(node).await;
         // Without standbys, nothing would remember the node when a vote becomes free.
         if (is_full || !is_near) && self.log.level().has(Rule::Standbys) {
             self.log.submit::<Joins>(&JoinCommand::StandBy(node)).await?;

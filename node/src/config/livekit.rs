@@ -225,7 +225,8 @@ impl Translation {
         let listed = theirs.list("room.enabled_codecs");
         let names = listed.iter().filter_map(|codec| codec.get("mime")).map(text_of);
         // RED and RTX need no setting.
-        let is_offered = |mime: &String| Codec::from_mime(mime).is_some_and(|it| it != Codec::Red);
+        let is_offered =
+            |mime: &String| Codec::from_mime(mime).is_some_and(|it| it != Codec::OpusRed);
         let known: Vec<String> = names.filter(is_offered).collect();
         if !known.is_empty() {
             self.settings.insert("rtc.codecs", known.into());
