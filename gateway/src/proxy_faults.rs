@@ -6,7 +6,7 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use axum::{
     extract::{Request, State},
-    http::{HeaderMap, header, uri::Authority},
+    http::{HeaderMap, HeaderName, header, request::Parts, uri::Authority},
 };
 use conditions::Condition;
 use parking_lot::Mutex;
@@ -71,6 +71,19 @@ pub(crate) async fn notice(State(watch): State<ProxyWatch>, request: Request) ->
         }
     }
     request
+}
+
+/// Headers that tell `stoa check --url` what has arrived of its request: the node's URL, from which
+/// those that it gives out follow, and the proxy's fault.
+pub(crate) fn describe(parts: &Parts, behind_proxy: bool) -> HeaderMap {
+    let url = rooms_routes::own_url("http", &parts.headers);
+    let fault = fault(&parts.headers, address(&parts.extensions), behind_proxy);
+    let fault = fault.filter(|_| parts.extensions.get::<Origin>().is_none());
+    let values = [("stoa-url", Some(url.as_str())), ("stoa-proxy-fault", fault)];
+    let header = |(name, value): (&'static str, Option<&str>)| {
+        Some((HeaderName::from_static(name), value?.parse().ok()?))
+    };
+    values.into_iter().filter_map(header).collect()
 }
 
 /// `client` is the peer, unless the node is `behind_proxy`.

@@ -100,6 +100,11 @@ pub(crate) fn has_family(bind: IpAddr, ip: IpAddr) -> bool {
 }
 /// Why an address is not heard, for operators.
 pub(crate) fn unheard(key: &str, ip: IpAddr, bind: IpAddr) -> String {
+    if ip.is_unspecified() {
+        return format!(
+            "{key} advertises {ip}, which nobody can send to: write the machine's public address"
+        );
+    }
     format!(
         "{key} advertises {ip}, on which nothing listens: the node binds {bind} (\"::\" is every address of IPv4 and IPv6)"
     )

@@ -78,7 +78,7 @@ impl Args {
             "{} exists already; edit it, or pass --out",
             self.out.display()
         );
-        let Translation { keys, settings, left_out } = match &self.from {
+        let Translation { keys, settings, mut left_out } = match &self.from {
             Some(file) => Translation::of(&files::read("--from", file)?)
                 .with_context(|| format!("reading {}", file.display()))?,
             None => Translation::default(),
@@ -87,6 +87,9 @@ impl Args {
         self.add_flags(&mut draft)?;
         if draft.keys.is_empty() && !draft.settings.contains_key("keys_file") {
             draft.add_new_key();
+            if self.from.is_some() {
+                left_out.push("The file has no API key, so a new one is made. Add those of LIVEKIT_KEYS to [keys].".to_owned());
+            }
         }
 
         if let Some(file) = &self.keys_file {

@@ -73,21 +73,19 @@ pub(crate) async fn print_when_serving(config: Config) -> anyhow::Result<()> {
     let mut link = link(&config, console_url(&config).as_deref())?;
     if had_operator {
         link.set_fragment(None);
-        return say(&format!("\nStoa runs. Its console is at {link}\n"));
+        return say(&format!("Stoa runs. Its console is at {link}"));
     }
 
-    let key = match &config.source.file {
-        Some(file) if file.ends_with(LOCAL_FILE) && has_keys(file) => {
-            format!(
-                "\nThe API key for your back end is in {}.",
-                std::path::absolute(file)?.display()
-            )
+    let invitation =
+        format!("Stoa runs. Open this link within {HOURS} hours to make the first operator:");
+    ["", &invitation, "", &format!("    {link}"), ""].into_iter().try_for_each(say)?;
+    match config.source.file.as_ref().filter(|file| file.ends_with(LOCAL_FILE) && has_keys(file)) {
+        Some(file) => {
+            let file = std::path::absolute(file)?;
+            say(&format!("The API key for your back end is in {}.", file.display()))
         }
-        _ => String::new(),
-    };
-    say(&format!(
-        "\nStoa runs. Open this link within {HOURS} hours to make the first operator:\n\n    {link}\n{key}\n"
-    ))
+        None => Ok(()),
+    }
 }
 
 fn has_keys(file: &Path) -> bool {

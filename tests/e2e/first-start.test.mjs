@@ -60,7 +60,10 @@ async function finding(node, name) {
 scenario("a node without any setting makes its key, prints its link, and keeps both", {}, async ({ later }) => {
   const node = await startNode(later, { args: ["--init"], env: { STOA_KEYS: "", STOA_BIND: "0.0.0.0" } });
   const beside = (...args) => stoa(args, { cwd: node.data, env: { STOA_PORT_BASE: `${node.base}` } });
-  const link = await until("the link", () => node.tail().match(/http:\/\/localhost:\d+\/console#setup=\S+/)?.[0]);
+  const link = await until(
+    "the link",
+    () => node.tail().match(/^ +http:\/\/localhost:\d+\/console#setup=[\w.-]+$/m)?.[0],
+  );
   assert.ok(link.includes(`:${node.base}/`));
   const file = join(node.data, "stoa.toml");
   const written = await readFile(file, "utf8");
@@ -141,9 +144,9 @@ a=fingerprint:sha-256 ${Array(32).fill("AB").join(":")}\na=rtpmap:111 opus/48000
 
 scenario("the check names the step that a wrong URL, key or proxy fails at", {}, async ({ later }) => {
   const node = await startNode(later);
-  // As nginx does by default, it passes no hop-by-hop headers on.
+  // As nginx does by default, it passes neither Host nor hop-by-hop headers on.
   const proxy = createHttpServer((asked, answer) => {
-    const { upgrade: _upgrade, connection: _connection, ...headers } = asked.headers;
+    const { upgrade: _upgrade, connection: _connection, host: _host, ...headers } = asked.headers;
     const passed = request(node.http + asked.url, { method: asked.method, headers, agent: false }, (got) => {
       got.pipe(answer.writeHead(got.statusCode, got.headers));
     });
@@ -166,6 +169,8 @@ scenario("the check names the step that a wrong URL, key or proxy fails at", {},
     assert.match(text, told);
     assert.equal(code, 1);
   }
+  const { text } = await stoa(["check", "--url", `127.0.0.1:${proxyPort}`]);
+  assert.ok(text.includes(`warning proxy      the node gives out URLs below ${node.http};`), text);
   assert.match((await until("the finding", () => finding(node, "proxyWrong"))).text, /drops the headers Upgrade/);
 });
 

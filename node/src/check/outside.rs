@@ -7,7 +7,10 @@ use cluster_admin::say;
 use futures_util::future::join_all;
 use platform_auth::Token;
 use platform_logging::Escaped;
-use reqwest::{Client, RequestBuilder, Response, StatusCode, Url, header};
+use reqwest::{
+    Client, RequestBuilder, Response, StatusCode, Url,
+    header::{self, HeaderMap},
+};
 use serde_json::{Value, json};
 use tokio::{
     net::{TcpStream, lookup_host},
@@ -66,7 +69,13 @@ pub(super) async fn check(mut url: Url, config: &Config) -> anyhow::Result<()> {
         visit.may_create = false;
         validated = visit.validate().await;
     }
-    report("API key", validated)?;
+    let seen = validated.as_ref().ok().cloned().unwrap_or_default();
+    report("API key", validated.map(|_| Outcome::Works("the node accepts it".to_owned())))?;
+    // A node of 0.4.0 does not tell.
+    if let Some(outcome) = visit.judge_proxy(&seen) {
+        report("proxy", Ok(outcome))?;
+    }
+
     let in_room = async {
         report("WebSocket", visit.open_socket().await)?;
         report("media", media::check(&visit, &addresses).await)
@@ -130,11 +139,16 @@ impl Visit<'_> {
 
     async fn ask_ready(&self) -> anyhow::Result<Outcome> {
         let answer = self.http.get(self.url_of("/readyz")).send().await.map_err(|error| {
-            let remedy = match self.url.scheme() {
-                "https" => "; `stoa cluster status` on the server says whether it has a certificate, and its HTTP port takes http://",
-                _ => "",
-            };
-            anyhow!("{}{remedy}", unanswered(&error))
+            let cause = unanswered(&error);
+            match (self.url.scheme(), self.url.port()) {
+                ("https", None) => anyhow!(
+                    "{cause}; `stoa cluster status` on the server says whether it has a certificate"
+                ),
+                ("https", Some(_)) => anyhow!(
+                    "HTTPS fails; if this is the node's HTTP port, it takes http:// ({cause})"
+                ),
+                _ => anyhow!("no HTTP on this port; the node's is 7880, or port_base ({cause})"),
+            }
         })?;
         let value = |name| answer.headers().get(name).and_then(|value| value.to_str().ok());
         if let Some(location) = value(header::LOCATION) {
@@ -144,6 +158,10 @@ impl Visit<'_> {
         let is_page = value(header::CONTENT_TYPE).is_some_and(|kind| kind.contains("html"));
         match answer.status().as_u16() {
             200 if !is_page => {}
+            401 | 403 => bail!(
+                "a proxy demands a login ({}); remove that, as Stoa checks its own tokens",
+                answer.status()
+            ),
             503 if !is_page => bail!("the node is not ready: {}", refusal(answer).await),
             502..=504 => {
                 bail!("a proxy answers {}, and so does not reach the node", answer.status())
@@ -166,16 +184,34 @@ impl Visit<'_> {
         })
     }
 
-    async fn validate(&self) -> anyhow::Result<Outcome> {
-        let request =
-            self.http.get(self.url_of("/rtc/validate")).bearer_auth(self.token("socket")?);
+    /// Returns the headers of the answer.
+    async fn validate(&self) -> anyhow::Result<HeaderMap> {
+        let request = self.http.get(self.url_of("/rtc/validate"));
+        // The node looks for a proxy's faults only in what browsers send.
+        let request = request.bearer_auth(self.token("socket")?).header("sec-fetch-site", "none");
         let answer = request.send().await.map_err(|error| unanswered(&error))?;
         ensure!(
             answer.status().is_success(),
             "{}; the key and its secret must be the node's, and both clocks right",
             refusal(answer).await
         );
-        Ok(Outcome::Works("the node accepts it".to_owned()))
+
+        let headers = answer.headers().clone();
+        let body = platform_outbound::read_body(answer, BODY_BYTES_MAX).await?;
+        ensure!(body.is_some_and(|body| body == b"success"), "another server than Stoa answers");
+        Ok(headers)
+    }
+
+    fn judge_proxy(&self, seen: &HeaderMap) -> Option<Outcome> {
+        let value = |name: &str| seen.get(name)?.to_str().ok();
+        let own_url = value("stoa-url")?;
+        Some(match value("stoa-proxy-fault") {
+            Some(fault) => Outcome::Doubtful(fault.to_owned()),
+            None if own_url != self.url_of("") => Outcome::Doubtful(format!(
+                "the node gives out URLs below {own_url}; a proxy must pass Host and set X-Forwarded-Proto, and a subpath needs path_prefix"
+            )),
+            None => Outcome::Works("the node sees its URL as clients do".to_owned()),
+        })
     }
 
     async fn open_socket(&self) -> anyhow::Result<Outcome> {

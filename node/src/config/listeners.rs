@@ -64,6 +64,11 @@ impl Listener {
     pub(crate) fn refusal(&self, error: &io::Error) -> anyhow::Error {
         let Self { key, transport, address, .. } = self;
         let remedy = match error.kind() {
+            io::ErrorKind::AddrInUse if key.starts_with("tls.") => {
+                format!(
+                    "; if a web server there is to pass requests on, set behind_proxy = true and no [tls], or else set {key}"
+                )
+            }
             io::ErrorKind::AddrInUse => {
                 format!("; stop the program that `sudo ss -lntup` shows there, or set {key}")
             }

@@ -100,8 +100,15 @@ impl Translation {
         let Some(root @ Value::Table(_)) = documents.first().and_then(value_of) else {
             bail!("it has no settings such as `port: 7880`");
         };
+        // The values of LiveKit's Helm chart have the same below one key.
+        let root = root.get("livekit").cloned().unwrap_or(root);
         let mut theirs = Remaining(BTreeMap::new());
         theirs.add(String::new(), root);
+        if let Some(Value::Array(servers)) = theirs.0.get_mut("rtc.stun_servers") {
+            for server in servers {
+                *server = text_of(server).trim_start_matches("stun:").into();
+            }
+        }
 
         let mut ours = Self::default();
         ours.take_keys(&mut theirs)?;

@@ -297,6 +297,7 @@ impl Config {
     /// The checks that hold for a node and for an edge.
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
+        self.check_misplaced_domain()?;
         self.key_settings().check()?;
         if self.source.ignores("applications") {
             bail!("[applications] in keys_file limits no key: move it to the configuration file");
@@ -320,7 +321,10 @@ impl Config {
             );
         }
         if !self.webhook.urls.is_empty() && !self.keys.contains_key(&self.webhook.api_key) {
-            bail!("webhook.api_key is not the name of a configured key");
+            let names = Vec::from_iter(self.keys.keys().map(String::as_str)).join(", ");
+            bail!(
+                "webhook.api_key is not the name of a configured key; set it to the one that is to sign webhooks, out of: {names}"
+            );
         }
         if !self.callbacks.api_key.is_empty() && !self.keys.contains_key(&self.callbacks.api_key) {
             bail!("callbacks.api_key is not the name of a configured key");

@@ -195,6 +195,7 @@ fn an_error_names_the_key_and_a_right_value_and_never_the_wrong_one() {
         ("drain_s = 'hunter2'", "drain_s must be a whole number of seconds, such as 30 or"),
         ("tls.hsts_s = '6M'", "tls.hsts_s must be a whole number of seconds"),
         ("push.webhook.url = 'hunter2.example'", "push.webhook.url must be a URL"),
+        ("[keys]\ndomain = 'hunter2.example'", "domain stands among the API keys"),
         ("drain_s = '1500ms'", "drain_s must be a whole number of seconds"),
         ("cluster.cache_mib = '2kB'", "cluster.cache_mib must be a size such as"),
         ("tls.port = 70000", "tls.port must be a port number such as 8443, at most 65535"),

@@ -17,9 +17,10 @@ pub(crate) struct Args {
     /// Seconds until the addresses expire.
     #[arg(long, default_value_t = 86_400)]
     valid_for: u64,
-    /// The name or address at which the node's plain ports are reached.
-    #[arg(long, default_value = "127.0.0.1")]
-    host: String,
+    /// The name or address at which the node's plain ports are reached [default: its domain, else
+    /// 127.0.0.1].
+    #[arg(long)]
+    host: Option<String>,
     /// Where browsers reach the node, such as its HTTPS address.
     #[arg(long, value_parser = parse_url, conflicts_with = "host")]
     url: Option<Url>,
@@ -40,7 +41,8 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
         is_name(&args.stream),
         "a stream's name has 1 to 128 letters, digits, _, - and ."
     );
-    anyhow::ensure!(!args.host.contains("://"), "--host takes a name; give a URL to --url");
+    let is_url = args.host.as_ref().is_some_and(|host| host.contains("://"));
+    anyhow::ensure!(!is_url, "--host takes a name; give a URL to --url");
     let config = Config::for_command(args.config.as_deref(), args.dev)?;
     let until_s = log_time().as_secs() + args.valid_for;
     let signed = |access, what| {
@@ -50,8 +52,10 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     let (push, play) = (signed(&config.live.push, "push"), signed(&config.live.play, "play"));
 
     let stream = &args.stream;
-    let host = args.url.as_ref().and_then(Url::host_str).unwrap_or(args.host.as_str());
-    let base = match &args.url {
+    let of_domain = config.https_url().filter(|_| config.domain.is_some() && args.host.is_none());
+    let url = args.url.clone().or_else(|| parse_url(&of_domain?).ok());
+    let host = url.as_ref().and_then(Url::host_str).or(args.host.as_deref()).unwrap_or("127.0.0.1");
+    let base = match &url {
         Some(url) => url.origin().ascii_serialization() + url.path().trim_end_matches('/'),
         None => format!("http://{host}:{}", config.http().port()),
     };
@@ -71,7 +75,7 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     }
 
     // Scripts read these lines, so without `--url` they stay as they were released.
-    if args.url.is_none() {
+    if url.is_none() {
         if let Some(url) = config.https_url() {
             writeln!(std::io::stderr(), "For URLs with TLS, add --url {url}")?;
         }

@@ -239,10 +239,11 @@ impl Trouble {
                 "Free space or enlarge the disk. When disks are full, new messages are refused."
             }
             Self::FilesExhausted { .. } => "Raise the limit, or add a node.",
-            Self::CertificateMissing { .. }
-            | Self::CertificateExpired { .. }
-            | Self::CertificateExpiring { .. } => {
-                "Renew its certificate. With tls.domains, the log says why the order fails."
+            Self::CertificateMissing { .. } => {
+                "Its name must lead to the node, and port 80 or 443 must be open. `stoa cluster jobs` says why the order fails."
+            }
+            Self::CertificateExpired { .. } | Self::CertificateExpiring { .. } => {
+                "Renew its certificate. If the node orders it, `stoa cluster jobs` says why that fails."
             }
             Self::ObjectsLost { .. } => {
                 "`stoa cluster storage` lists them. Restore them from a backup, or delete them."

@@ -76,7 +76,10 @@ async fn enter(State(shared): State<GatewayState>, request: Request) -> Response
 async fn validate(State(shared): State<GatewayState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     match check(&shared, &parts).await {
-        Ok(()) => "success".into_response(),
+        Ok(()) => {
+            let seen = crate::proxy_faults::describe(&parts, shared.config.behind_proxy);
+            (seen, "success").into_response()
+        }
         Err(error) => {
             let mut response = refuse(&parts, &error);
             // Browsers see nothing of a refused socket. Their clients ask here for the reason, and
