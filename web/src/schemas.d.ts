@@ -762,6 +762,7 @@ export interface components {
             applied?: number | null;
             commit?: string;
             commitOnDisk?: string | null;
+            configurationError?: string | null;
             drainSeconds?: number;
             draining?: boolean;
             engines?: components["schemas"]["EngineStatus"][];

@@ -320,15 +320,7 @@ impl Config {
                 "rtc.track_timeout_s must be at least 1, and rtc.participant_timeout_s must be larger"
             );
         }
-        if !self.webhook.urls.is_empty() && !self.keys.contains_key(&self.webhook.api_key) {
-            let names = Vec::from_iter(self.keys.keys().map(String::as_str)).join(", ");
-            bail!(
-                "webhook.api_key is not the name of a configured key; set it to the one that is to sign webhooks, out of: {names}"
-            );
-        }
-        if !self.callbacks.api_key.is_empty() && !self.keys.contains_key(&self.callbacks.api_key) {
-            bail!("callbacks.api_key is not the name of a configured key");
-        }
+        self.check_signing_keys()?;
         self.chat.limits.check()?;
         self.timeouts.check()?;
         self.storage.check().map_err(anyhow::Error::msg)?;
@@ -368,6 +360,19 @@ impl Config {
                     "rtc.codecs names {mime:?}, which is not forwarded; known are audio/opus, video/VP8, video/H264, video/VP9, video/AV1, video/H265"
                 );
             }
+        }
+        Ok(())
+    }
+
+    fn check_signing_keys(&self) -> anyhow::Result<()> {
+        if !self.webhook.urls.is_empty() && !self.keys.contains_key(&self.webhook.api_key) {
+            let names = Vec::from_iter(self.keys.keys().map(String::as_str)).join(", ");
+            bail!(
+                "webhook.api_key is not the name of a configured key; set it to the one that is to sign webhooks, out of: {names}"
+            );
+        }
+        if !self.callbacks.api_key.is_empty() && !self.keys.contains_key(&self.callbacks.api_key) {
+            bail!("callbacks.api_key is not the name of a configured key");
         }
         Ok(())
     }
