@@ -456,7 +456,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "packages",
-        sources: &["deploy/", "xtask/src/package/"],
+        sources: &["Dockerfile", ".dockerignore", "deploy/", "xtask/src/package/"],
         scenarios: &["e2e/balancer.", "e2e/monitoring.", "e2e/package."],
     },
 ];

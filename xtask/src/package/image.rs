@@ -1,4 +1,4 @@
-//! Container images, built by buildah from `deploy/Containerfile*`.
+//! Container images, built by buildah from the `Dockerfile` and finished programs.
 
 use std::{fs, process::Command};
 
@@ -14,24 +14,37 @@ use crate::{
     system::Distribution,
 };
 
-/// Builds the node's image and, on top of it, the mixer's; returns their file names.
+/// The images, which are stages of the `Dockerfile`. Each is the base of the next.
+pub(super) const NAMES: [&str; 3] = ["stoa", "stoa-mixer", COMPLETE];
+/// It has a health check, for which only Docker's format has a place.
+const COMPLETE: &str = "stoa-full";
+
+/// Builds the first `count` of [`NAMES`]; returns their file names.
 pub(super) fn images(
     staging: &Staging,
     architecture: Architecture,
     base: Option<&str>,
-    mixer: bool,
+    count: usize,
 ) -> Result<Vec<String>> {
     needs::packages(For::Image)?;
     if !architecture.is_native() {
         emulator::register()?;
     }
 
-    staging.normalise("input")?;
+    staging.copy("input", "context/programs")?;
+    staging.copy(at("deploy/entrypoint.sh"), "context/deploy/entrypoint.sh")?;
+    staging.normalise("context")?;
     let base = base.map_or_else(|| bootstrap(staging, architecture), |base| Ok(base.to_owned()))?;
-    let mut files = vec![image(staging, architecture, "stoa", "deploy/Containerfile", &base)?];
-    if mixer {
-        let containerfile = "deploy/Containerfile.mixer";
-        files.push(image(staging, architecture, "stoa-mixer", containerfile, &tag("stoa"))?);
+
+    // Stages that are given need not be built.
+    let mut given = vec!["compiled=context".to_owned()];
+    let mut files = Vec::new();
+    for name in NAMES.into_iter().take(count) {
+        build(staging, architecture, name, &base, &given)?;
+        given.push(format!("{name}=docker-image://{}", tag(name)));
+        let folder = export(staging, name)?;
+        let file = format!("{name}-image-{VERSION}-{}.tar", architecture.kernel_name());
+        files.push(staging.tar(&folder, file)?);
     }
     // Without root, the layers belong to subordinate users, whose files only buildah can remove.
     output(&mut buildah(staging, &["rmi", "--all", "--force"]))?;
@@ -55,42 +68,57 @@ fn bootstrap(staging: &Staging, architecture: Architecture) -> Result<String> {
     Ok(name)
 }
 
-fn image(
+/// Builds the stage `name`. `given` has other stages' replacements, as `STAGE=SOURCE`.
+fn build(
     staging: &Staging,
     architecture: Architecture,
     name: &str,
-    containerfile: &str,
     base: &str,
-) -> Result<String> {
-    let (tag, layout) = (tag(name), format!("image-{name}"));
-    let mut build = buildah(staging, &["build", "--isolation=chroot", "--tag", &tag]);
+    given: &[String],
+) -> Result<()> {
+    let mut build = buildah(staging, &["build", "--isolation=chroot", "--target", name]);
+    build.args(["--tag", &tag(name), "--format", if name == COMPLETE { "docker" } else { "oci" }]);
     build.arg(format!("--platform=linux/{}", architecture.debian_name()));
     build.arg(format!("--timestamp={}", staging.epoch));
-    build.args([format!("--build-arg=BASE={base}"), format!("--build-arg=VERSION={VERSION}")]);
-    run(build.arg("--file").arg(at(containerfile)).arg("input"))?;
-    let level = if staging.fast { "--compression-level=1" } else { "--compression-level=9" };
-    run(&mut buildah(staging, &["push", "--quiet", level, &tag, &format!("oci:{layout}:{tag}")]))?;
-    add_docker_manifest(staging, &layout, &tag)?;
-    staging.tar(&layout, format!("{name}-image-{VERSION}-{}.tar", architecture.kernel_name()))
+    build.arg(format!("--label=org.opencontainers.image.version={VERSION}"));
+    build.arg(format!("--build-arg=BASE={base}"));
+    build.args(given.iter().map(|stage| format!("--build-context={stage}")));
+    run(build.arg("--file").arg(at("Dockerfile")).arg("context"))
 }
 
-/// Adds the file by which `docker load` reads an OCI layout.
-fn add_docker_manifest(staging: &Staging, layout: &str, tag: &str) -> Result<()> {
+/// Writes an image into a folder whose archive `docker load` reads; returns that folder. Those of
+/// the smaller images are OCI layouts too.
+fn export(staging: &Staging, name: &str) -> Result<String> {
+    let (tag, folder) = (tag(name), format!("image-{name}"));
     let read = |path: &str| -> Result<Value> {
-        Ok(serde_json::from_slice(&fs::read(staging.path(layout).join(path))?)?)
+        Ok(serde_json::from_slice(&fs::read(staging.path(&folder).join(path))?)?)
     };
-    let manifest = read(&blob(read("index.json")?.pointer("/manifests/0"))?)?;
+    let level = if staging.fast { "--compression-level=1" } else { "--compression-level=9" };
+    let mut push = buildah(staging, &["push", "--quiet", "--compression-format=gzip", level, &tag]);
+
+    let (blobs, manifest) = if name == COMPLETE {
+        run(push.arg(format!("dir:{folder}")))?;
+        fs::remove_file(staging.path(&folder).join("version"))?;
+        ("", read("manifest.json")?)
+    } else {
+        run(push.arg(format!("oci:{folder}:{tag}")))?;
+        let blobs = "blobs/sha256/";
+        (blobs, read(&blob(blobs, read("index.json")?.pointer("/manifests/0"))?)?)
+    };
+
     let layers = manifest.get("layers").and_then(Value::as_array).context("no image layers")?;
-    let layers = layers.iter().map(Some).map(blob).collect::<Result<Vec<_>>>()?;
-    let config = blob(manifest.get("config"))?;
+    let layers = layers.iter().map(|layer| blob(blobs, Some(layer))).collect::<Result<Vec<_>>>()?;
+    let config = blob(blobs, manifest.get("config"))?;
     let docker = json!([{ "Config": config, "Layers": layers, "RepoTags": [tag] }]);
-    staging.write(&format!("{layout}/manifest.json"), &docker.to_string())
+    staging.write(&format!("{folder}/manifest.json"), &docker.to_string())?;
+    Ok(folder)
 }
 
-/// The path of the blob that an OCI descriptor names.
-fn blob(descriptor: Option<&Value>) -> Result<String> {
+/// The path of the blob that a descriptor names, if the paths of blobs begin with `blobs`.
+fn blob(blobs: &str, descriptor: Option<&Value>) -> Result<String> {
     let digest = descriptor.and_then(|descriptor| descriptor.get("digest")?.as_str());
-    Ok(format!("blobs/{}", digest.context("an OCI descriptor has no digest")?.replace(':', "/")))
+    let hash = digest.and_then(|digest| digest.strip_prefix("sha256:"));
+    Ok(format!("{blobs}{}", hash.context("an image's descriptor has no SHA-256 digest")?))
 }
 
 /// Tags cannot have the `+` of build metadata.

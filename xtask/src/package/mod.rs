@@ -1,6 +1,6 @@
 //! The files that others install. The same programs and commit give the same bytes.
 //!
-//! - [`debian`]: the packages `stoa` and `stoa-mixer`
+//! - [`debian`]: the packages `stoa`, `stoa-mixer` and `stoa-full`
 //! - [`archive`]: the programs for other distributions, and the Helm chart
 //! - [`image`]: container images
 //! - [`sdk`]: the chat SDKs
@@ -76,12 +76,16 @@ enum Format {
     Image,
     /// Includes `image`, which is its base.
     MixerImage,
+    /// The complete image. It includes the other two, which are its base.
+    FullImage,
     Npm,
     Wheel,
     Jar,
     Swift,
 }
 
+/// The formats of [`image::NAMES`].
+const IMAGES: [Format; 3] = [Format::Image, Format::MixerImage, Format::FullImage];
 /// The formats with the chat SDKs' native library, which is compiled only for this machine.
 const NATIVE_SDKS: [Format; 3] = [Format::Wheel, Format::Jar, Format::Swift];
 
@@ -136,8 +140,8 @@ pub(crate) fn package(options: &Options) -> Result<()> {
 /// Makes the wanted files of the server; returns their names.
 fn server_files(staging: &Staging, options: &Options) -> Result<Vec<String>> {
     let mut files = Vec::new();
-    let has_images = options.wants_any(&[Format::Image, Format::MixerImage]);
-    if !has_images && !options.wants_any(&[Format::Chart, Format::Deb, Format::Archive]) {
+    let last_image = IMAGES.iter().rposition(|format| options.wants(*format));
+    if last_image.is_none() && !options.wants_any(&[Format::Chart, Format::Deb, Format::Archive]) {
         return Ok(files);
     }
 
@@ -163,9 +167,8 @@ fn server_files(staging: &Staging, options: &Options) -> Result<Vec<String>> {
     if options.wants(Format::Archive) {
         files.push(archive::programs(staging, architecture)?);
     }
-    if has_images {
-        let with_mixer = options.wants(Format::MixerImage);
-        files.extend(image::images(staging, architecture, options.base.as_deref(), with_mixer)?);
+    if let Some(last) = last_image {
+        files.extend(image::images(staging, architecture, options.base.as_deref(), last + 1)?);
     }
     Ok(files)
 }
