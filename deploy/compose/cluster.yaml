@@ -1,5 +1,5 @@
 # Three nodes on one machine, at ports 7880, 7980 and 8080, to try failover and upgrades. They form a cluster by
-# themselves. Set CLUSTER_SECRET in `.env`, besides what compose.yaml needs.
+# themselves. Set NODE_IP, API_SECRET and CLUSTER_SECRET in `.env`, and no STOA_DOMAIN: the three cannot share port 443.
 # RTMP is at the TCP ports 1935, 7991 and 8091, and SRT at the UDP ports 9000, 7991 and 8091.
 name: stoa-cluster
 
@@ -7,7 +7,9 @@ x-node: &node
   extends: { file: compose.yaml, service: stoa }
 
 x-cluster: &cluster
-  STOA_CLUSTER__PEERS: ${NODE_IP}:7890,${NODE_IP}:7990,${NODE_IP}:8090
+  # Each node would otherwise make a key of its own.
+  STOA_KEYS: "${STOA_KEYS:-backend: ${API_SECRET:?the output of openssl rand -hex 32}}"
+  STOA_CLUSTER__PEERS: ${NODE_IP:?the address at which clients reach this machine}:7890,${NODE_IP}:7990,${NODE_IP}:8090
   STOA_CLUSTER__SECRET: ${CLUSTER_SECRET:?the output of openssl rand -hex 32}
 
 services:
