@@ -34,7 +34,9 @@ export async function installedServer() {
   await cp(folder, join(root, "mnt"), { recursive: true });
 
   const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
-  await output("chroot", [root, "sh", "-ec", "dpkg --install /mnt/*.deb; rm /mnt/*"], { env });
+  await output("chroot", [root, "sh", "-ec", "dpkg --install /mnt/stoa_*.deb /mnt/stoa-mixer_*.deb; rm /mnt/*"], {
+    env,
+  });
   return root;
 }
 

@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Context, Result};
 
-use super::staging::{Staging, VERSION};
+use super::staging::{PROGRAMS, Staging, VERSION};
 use crate::{
     architecture::Architecture,
     cross::sysroot,
@@ -13,43 +13,52 @@ use crate::{
     system::Distribution,
 };
 
-/// Files of `deploy/`, and where the package `stoa` installs them.
-const FILES: [(&str, &str); 7] = [
+/// Files of `deploy/`, and where the packages with the node install them.
+const FILES: [(&str, &str); 6] = [
     ("systemd/stoa.service", "lib/systemd/system/stoa.service"),
     ("systemd/stoa-edge.service", "lib/systemd/system/stoa-edge.service"),
     ("systemd/page-recording.conf", "usr/share/doc/stoa/page-recording.conf"),
     ("systemd/sysusers.conf", "usr/lib/sysusers.d/stoa.conf"),
-    ("systemd/stoa.toml", "etc/stoa/stoa.toml"),
     ("systemd/edge.toml", "etc/stoa/edge.toml"),
     ("debian/needrestart.conf", "etc/needrestart/conf.d/stoa.conf"),
 ];
 
-/// Builds both packages and returns their file names.
+/// Builds a package of each program and `stoa-full` of both; returns their file names.
 pub(super) fn packages(staging: &Staging, architecture: Architecture) -> Result<Vec<String>> {
     needs::packages(For::Deb)?;
-    for (from, to) in FILES {
-        staging.copy(at("deploy").join(from), &format!("stoa/{to}"))?;
+    for name in ["stoa", "stoa-full"] {
+        for (from, to) in FILES {
+            staging.copy(at("deploy").join(from), &format!("{name}/{to}"))?;
+        }
     }
+    // The complete package has the node's scripts, and a control file of its own.
+    staging.copy(at("deploy/debian/stoa"), "stoa-full/DEBIAN")?;
 
     // The node runs on every later release too, but the mixer only with this release's FFmpeg.
     let version = debian_version(VERSION);
     let mixer_version = format!("{version}+{}", Distribution::current()?.label());
     Ok(vec![
-        package(staging, "stoa", &version, architecture)?,
-        package(staging, "stoa-mixer", &mixer_version, architecture)?,
+        package(staging, "stoa", &["stoa"], &version, architecture)?,
+        package(staging, "stoa-mixer", &["stoa-mixer"], &mixer_version, architecture)?,
+        package(staging, "stoa-full", &PROGRAMS, &mixer_version, architecture)?,
     ])
 }
 
 fn package(
     staging: &Staging,
     name: &str,
+    programs: &[&str],
     version: &str,
     architecture: Architecture,
 ) -> Result<String> {
-    let program = format!("input/{name}");
-    staging.copy(&program, &format!("{name}/usr/bin/{name}"))?;
-    staging
-        .copy(format!("{program}.copyright"), &format!("{name}/usr/share/doc/{name}/copyright"))?;
+    let mut notices = Vec::new();
+    for program in programs {
+        staging.copy(format!("input/{program}"), &format!("{name}/usr/bin/{program}"))?;
+        notices.push(fs::read_to_string(staging.path(&format!("input/{program}.copyright")))?);
+    }
+    let copyright = notices.join(&format!("\n{}\n\n", "=".repeat(78)));
+    staging.write(&format!("{name}/usr/share/doc/{name}/copyright"), &copyright)?;
+
     let sizes = output(&mut staging.command("find", &[name, "-type", "f", "-printf", "%s\n"]))?;
     let kib: u64 = sizes.lines().flat_map(str::parse::<u64>).map(|size| size.div_ceil(1024)).sum();
     staging.copy(at("deploy/debian").join(name), &format!("{name}/DEBIAN"))?;
@@ -60,7 +69,7 @@ fn package(
         .replace("${source:Version}", &debian_version(VERSION))
         .replace("${Architecture}", architecture.debian_name())
         .replace("${Installed-Size}", &kib.to_string())
-        .replace("${shlibs:Depends}", &libraries(staging, &program, architecture)?);
+        .replace("${shlibs:Depends}", &libraries(staging, programs, architecture)?);
     fs::write(control, filled)?;
     staging.normalise(name)?;
 
@@ -71,8 +80,8 @@ fn package(
     Ok(file)
 }
 
-/// The packages of the libraries that a program links, as a `Depends` list.
-fn libraries(staging: &Staging, program: &str, architecture: Architecture) -> Result<String> {
+/// The packages of the libraries that programs link, as a `Depends` list.
+fn libraries(staging: &Staging, programs: &[&str], architecture: Architecture) -> Result<String> {
     // dpkg-shlibdeps only runs in what looks like a source package.
     staging.write("debian/control", "Source: stoa\n")?;
     let mut search = staging.command("dpkg-shlibdeps", &["-O"]);
@@ -81,9 +90,11 @@ fn libraries(staging: &Staging, program: &str, architecture: Architecture) -> Re
         search.env("DEB_HOST_ARCH", architecture.debian_name());
     }
 
-    let printed = output(search.arg(program).env_remove("LD_LIBRARY_PATH"))?;
+    search.args(programs.iter().map(|program| format!("input/{program}")));
+    let printed = output(search.env_remove("LD_LIBRARY_PATH"))?;
     let list = printed.trim().strip_prefix("shlibs:Depends=");
-    list.map(String::from).with_context(|| format!("dpkg-shlibdeps found no library in {program}"))
+    list.map(String::from)
+        .with_context(|| format!("dpkg-shlibdeps found no library in {programs:?}"))
 }
 
 /// For Debian, `1.0.0-rc.1` is later than `1.0.0`, and `1.0.0~rc.1` earlier.
