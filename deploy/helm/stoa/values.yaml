@@ -5,6 +5,10 @@ voters: 0
 # The longest round trip between two machines, if that is more than 40 ms; at most 300.
 roundTripMs: 0
 
+# The name at which clients reach the Service, which then has port 443. The nodes order a certificate for it from Let's
+# Encrypt, unless there is tls.secretName, or `config` has behind_proxy.
+domain: ""
+
 # Where the nodes are.
 region:
   # Such as eu-central.
@@ -16,8 +20,8 @@ region:
   # longitude: 8.7
 
 image:
-  # `cargo xtask package` builds it; push it to your registry. The image stoa-mixer adds composite egress.
-  repository: localhost/stoa
+  # `docker build` or `cargo xtask package` builds it; push it to your registry. The smaller image stoa has no FFmpeg.
+  repository: localhost/stoa-full
   # Empty: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent

@@ -7,6 +7,12 @@
 {{- .Values.existingSecret | default (include "stoa.fullname" .) -}}
 {{- end -}}
 
+{{/* Not empty if the nodes serve HTTPS: with a certificate of the operator's, or with one that they order. */}}
+{{- define "stoa.https" -}}
+{{- $proxied := regexMatch "(?m)^[ \t]*behind_proxy[ \t]*=[ \t]*true" (toString .Values.config) -}}
+{{- if or .Values.tls.secretName (and .Values.domain (not $proxied)) }}true{{ end -}}
+{{- end -}}
+
 {{- define "stoa.selectorLabels" -}}
 app.kubernetes.io/name: stoa
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

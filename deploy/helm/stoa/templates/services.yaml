@@ -14,7 +14,7 @@ spec:
   {{- end }}
   selector: {{- include "stoa.selectorLabels" . | nindent 4 }}
   ports:
-    {{- if or (eq .Values.service.type "ClusterIP") (not .Values.tls.secretName) }}
+    {{- if or (eq .Values.service.type "ClusterIP") (not (include "stoa.https" .)) }}
     - {name: http, port: 7880, targetPort: http}
     {{- end }}
     - {name: rtmp, port: 1935, targetPort: rtmp}
@@ -24,7 +24,7 @@ spec:
     {{- with (.Values.live).srtPort }}
     - {name: srt, port: {{ . }}, targetPort: srt, protocol: UDP}
     {{- end }}
-    {{- if .Values.tls.secretName }}
+    {{- if include "stoa.https" . }}
     - {name: https, port: 443, targetPort: https}
     {{- end }}
 ---

@@ -83,9 +83,14 @@ spec:
             {{- with .Values.turn.tcpPort }}
             - {name: STOA_TURN__TCP_PORT, value: "{{ . }}"}
             {{- end }}
+            {{- with .Values.domain }}
+            - {name: STOA_DOMAIN, value: {{ quote . }}}
+            {{- end }}
             {{- if .Values.tls.secretName }}
             - {name: STOA_TLS__CERTIFICATE, value: /etc/stoa/tls/tls.crt}
             - {name: STOA_TLS__KEY, value: /etc/stoa/tls/tls.key}
+            {{- end }}
+            {{- if include "stoa.https" . }}
             - {name: STOA_TLS__PORT, value: "{{ .Values.tls.port }}"}
             - {name: STOA_TLS__REDIRECT_PORT, value: "0"}
             {{- end }}
@@ -112,7 +117,7 @@ spec:
             - {name: srt, containerPort: {{ . }}, protocol: UDP}
             {{- end }}
             - {name: mesh, containerPort: {{ add $base 10 }}, protocol: UDP}
-            {{- if .Values.tls.secretName }}
+            {{- if include "stoa.https" . }}
             - {name: https, containerPort: {{ .Values.tls.port }}}
             {{- end }}
             - {{ include "stoa.hostPort" (list "ice-tcp" (add $base 1) "TCP") }}
