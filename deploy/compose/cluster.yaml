@@ -7,7 +7,7 @@ x-node: &node
   extends: { file: compose.yaml, service: stoa }
 
 x-cluster: &cluster
-  # Each node would otherwise make a key of its own.
+  # All nodes need the same key, so none makes its own.
   STOA_KEYS: "${STOA_KEYS:-backend: ${API_SECRET:?the output of openssl rand -hex 32}}"
   STOA_CLUSTER__PEERS: ${NODE_IP:?the address at which clients reach this machine}:7890,${NODE_IP}:7990,${NODE_IP}:8090
   STOA_CLUSTER__SECRET: ${CLUSTER_SECRET:?the output of openssl rand -hex 32}
