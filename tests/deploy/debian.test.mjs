@@ -1,12 +1,12 @@
-// The life of the Debian packages on a booted system of this machine's release, from the README's commands to purging.
-// Each test goes on where the previous one ended.
+// The life of the Debian packages on a booted system of this machine's release, from installing to purging. Each
+// test goes on where the previous one ended.
 
 import { strict as assert } from "node:assert";
 import { after, before, test } from "node:test";
 
-import { Browser } from "../harness/browser.mjs";
 import { bootServer, tunnel } from "../harness/container.mjs";
 import { EDGE_KEY } from "../harness/edge.mjs";
+import { meet, setupRequest } from "../harness/first-call.mjs";
 import { film, LibraryClient } from "../harness/library.mjs";
 import { documented } from "../harness/package.mjs";
 import { readClock, recordingIs, Site } from "../harness/pages.mjs";
@@ -54,40 +54,17 @@ async function restartWith(directive) {
   await ready();
 }
 
-test("the README's commands lead from a bare Debian to a call of two browsers", async (t) => {
+test("the node's package serves on a bare Debian", async (t) => {
   assert.equal(await server.sh("for tool in cc cargo node; do command -v $tool || true; done"), "");
-  const [install, enable, invite, ...others] = documented("README.md", "Install it on a server");
-  assert.deepEqual(others, []);
   const start = performance.now();
-  const [, origin, secret] = /^(http:\S+)\/console#setup=(\S+)/m.exec(await server.sh(`cd /mnt; ${install}`));
+  const { origin, request } = setupRequest(await server.sh("apt-get install -qq /mnt/stoa_*.deb"));
   assert.equal(await property("ActiveState"), "inactive");
-  await server.sh(enable);
+  await server.sh("systemctl enable --now stoa");
   t.diagnostic(`serving after ${secondsSince(start)}`);
 
   assert.equal(origin, node.http);
-  const first = JSON.stringify({ secret, name: "lead", password: "password of lead" });
-  const session = await fetch(`${origin}/v1/console/setup`, { method: "POST", headers: { "content-type": "application/json" }, body: first });
-  assert.equal((await session.json()).operator.role, "admin");
-
-  const [browser, port, pages] = [await Browser.chromium(), await tunnel(network.host(1), 7880), {}];
-  t.after(() => browser.close());
-  for (const name of ["Ana", "Ben"]) {
-    const page = (pages[name] = await browser.open((await server.sh(invite)).replace(":7880/", `:${port}/`)));
-    // The token has left the address, and outlives a reload.
-    await page.waitForSelector("input[name=name]");
-    await page.reload();
-    assert.doesNotMatch(page.url(), /token/);
-    await page.locator("input[name=name]").fill(name);
-    await page.locator("button[type=submit]").click();
-  }
-  for (const [page, other] of [[pages.Ana, "Ben"], [pages.Ben, "Ana"]]) {
-    await until(`the name and video of ${other}`, () => page.evaluate((other) => {
-      const moving = [...document.querySelectorAll("video")].filter((video) => video.getVideoPlaybackQuality().totalVideoFrames > 10);
-      return moving.length === 2 && document.body.innerText.includes(other);
-    }, other));
-  }
-  t.diagnostic(`in a call after ${secondsSince(start)}`);
-  assert.equal(await server.sh("stat -c '%a %U:%G' /etc/stoa/keys.toml"), "640 root:stoa");
+  assert.equal((await (await fetch(`${origin}/v1/console/setup`, request)).json()).operator.role, "admin");
+  assert.equal(await server.sh("stat -c '%a %U:%G' /etc/stoa/keys.toml /etc/stoa/stoa.toml"), "640 root:stoa\n644 root:root");
 });
 
 for (const [fate, signal] of [["killed", "KILL"], ["frozen", "STOP"]]) {
@@ -211,9 +188,36 @@ test("an edge runs without the node and its keys, and a package upgrade restarts
   await until("the edge to have an upstream", async () => (await readiness()) === 200);
 });
 
-test("removing the package stops node and edge and keeps the data; purging deletes it", async () => {
+test("removing the package stops node and edge and keeps the data, which stoa-full does not take over; purging deletes it", async () => {
   await server.sh("apt-get remove -qq stoa; test -d /var/lib/stoa/cluster; test -s /etc/stoa/keys.toml");
   assert.equal(await property("MainPID"), "0");
   assert.equal(await property("MainPID", "stoa-edge"), "0");
+  await assert.rejects(server.sh("dpkg -i /mnt/stoa-full_*.deb"), /This machine has the package stoa,/);
+  await server.sh("dpkg --purge stoa-full; test -d /var/lib/stoa/cluster");
   await server.sh("apt-get purge -qq stoa; test ! -e /var/lib/stoa; test ! -e /etc/stoa");
+});
+
+test("on a bare Debian, the README's commands lead to a call of two browsers, its egress and an upload", async (t) => {
+  await server.close();
+  await network.close();
+  ({ network, server, node } = await bootServer("server"));
+  const [install, enable, invite, ...others] = documented("README.md", "Install it on a server");
+  assert.deepEqual(others, []);
+  await server.sh("apt-get update -qq", { online: true });
+  const start = performance.now();
+  setupRequest(await server.sh(`cd /mnt; ${install.replace("install", "install --yes --no-install-recommends")}`, { online: true }));
+  await server.sh(enable);
+
+  const port = await tunnel(network.host(1), 7880);
+  const pages = await meet(t, async () => (await server.sh(invite)).replace(":7880/", `:${port}/`));
+  t.diagnostic(`in a call after ${secondsSince(start)}`);
+  const egress = await startEgress("standup");
+  await until("the egress to be live", async () => (await (await egress("GET")).json()).state === "live");
+  await egress("DELETE");
+  await Promise.all(pages.map((page) => page.close()));
+  assert.equal((await (await operator()).upload(await film("short.mkv", { seconds: 1, size: "160x90" }))).state, "ready");
+
+  await assert.rejects(server.sh("dpkg -i /mnt/stoa_*.deb"), /This machine has the package stoa-full,/);
+  assert.equal(await property("ActiveState"), "active");
+  assert.match(await server.sh("cat /usr/share/doc/stoa-full/copyright"), /^Stoa is under the Apache[^]*^stoa-mixer is under the GNU/m);
 });

@@ -1,16 +1,19 @@
 // The life of one Helm release on a real control plane, whose pods are real nodes. Each test goes on from the last.
 
 import { strict as assert } from "node:assert";
-import { writeFile } from "node:fs/promises";
+import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 
 import { RoomServiceClient } from "livekit-server-sdk";
 
+import { tunnel } from "../harness/container.mjs";
+import { DOMAIN, HttpsClient } from "../harness/https.mjs";
 import { Kubelets, isReady, probe } from "../harness/kubelet.mjs";
 import { ControlPlane } from "../harness/kubernetes.mjs";
 import { Network } from "../harness/network.mjs";
 import { ROOT } from "../harness/node.mjs";
+import { Pebble } from "../harness/pebble.mjs";
 import { until } from "../harness/wait.mjs";
 
 const CHART = join(ROOT, "deploy/helm/stoa");
@@ -61,6 +64,7 @@ test("a typo or an impossible value is refused by name", async () => {
   for (const [value, named] of [
     ["replica=3", /'replica'/], ["image.tags=x", /'tags'/], ["resources.request.cpu=1", /'request'/], ["shards=9", /shards/],
     ["tls.port=443", /tls.port/], ["persistence.size=20GB", /persistence.size/], ["publicIPs.a=example.org", /publicIPs/],
+    ["domain=https://example.org", /domain/],
     ["voters=2", /voters/], ["roundTripMs=301", /roundTripMs/], ["region.name=a b", /region.name/], ["region.latitude=50", /longitude/],
     ["edges.replica=2", /'replica'/], ["edges.upstreams={example.org}", /edges.upstreams/], ["replicas=0", /edges.upstreams/],
     ["edges.enabled=true,edges.autoscaling.maxReplicas=1", /maxReplicas/],
@@ -220,4 +224,31 @@ test("a release without nodes is a second tier, with TLS and an autoscaler", asy
     const answer = await fetch(`http://${node.status.podIP}:8880/v1/edges`, { headers: { authorization: `Bearer ${token.trim()}` } });
     return (await answer.json()).edges.some(({ name, tier }) => name === lower.metadata.name && tier === 2);
   });
+});
+
+test("with a domain name a node orders its certificate through the Service's HTTPS port, but not behind a proxy", async (t) => {
+  const values = [`--set=domain=${DOMAIN},service.type=LoadBalancer`];
+  const proxied = await helm("template", CHART, ...values, "--set=config=behind_proxy = true");
+  assert.deepEqual([/STOA_DOMAIN/.test(proxied), /port: 7880/.test(proxied), /https/.test(proxied)], [true, true, false]);
+
+  const pebble = await Pebble.prepare();
+  t.after(() => pebble.close());
+  await pebble.start();
+  const bridge = `${network.subnet}.254`;
+  const extraEnv = Object.entries({
+    STOA_TLS__DIRECTORY: `https://${DOMAIN}:${await tunnel("127.0.0.1", pebble.base, bridge)}/dir`,
+    STOA_TLS__DIRECTORY_CA: "/etc/stoa/secret/pebble",
+    STOA_TLS__RETRY_S: "1",
+  }).map(([name, value]) => ({ name, value }));
+  await plane.ok("PATCH", `${API}/secrets/stoa`, { stringData: { pebble: pebble.own.pem } });
+  const old = await ready(3);
+  await helm("upgrade", "small", CHART, "--reuse-values", ...values, `--set-json=extraEnv=${JSON.stringify(extraEnv)}`);
+  const [pod] = await ready(1, old);
+
+  const { targetPort } = (await plane.ok("GET", `${API}/services/small-stoa`)).spec.ports.find(({ port }) => port === 443);
+  const { containerPort } = pod.spec.containers[0].ports.find(({ name }) => name === targetPort);
+  const port = await tunnel(pod.status.podIP, containerPort);
+  pebble.route = (kind) => kind === "tls" && port;
+  await appendFile(kubelets.hosts, `${bridge} ${DOMAIN}\n`);
+  await until("a valid certificate", () => new HttpsClient(port, pebble.root).certificate());
 });

@@ -1,128 +1,240 @@
-// The images and the archive. Compose resolves the compose files, and systemd-nspawn runs their services.
+// The images under Podman, by the commands of the README and the manual, and the archive.
+
+import { ONLINE } from "../harness/own-network.mjs";
 
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 
 import { RoomServiceClient } from "livekit-server-sdk";
 
-import { Container } from "../harness/container.mjs";
 import { EDGE_KEY } from "../harness/edge.mjs";
-import { Network } from "../harness/network.mjs";
-import { ROOT, STOA } from "../harness/node.mjs";
-import { output, packaged, scratch, VERSION } from "../harness/package.mjs";
+import { Engine } from "../harness/engine.mjs";
+import { meet, setupRequest } from "../harness/first-call.mjs";
+import { codeBlocks } from "../harness/guide.mjs";
+import { DOMAIN, HttpsClient } from "../harness/https.mjs";
+import { ffprobe, film, LibraryClient } from "../harness/library.mjs";
+import { ROOT } from "../harness/node.mjs";
+import { documented, output, packaged, scratch, VERSION } from "../harness/package.mjs";
+import { Pebble } from "../harness/pebble.mjs";
 import { until } from "../harness/wait.mjs";
 
-const FORMATS = "archive,image,mixer-image";
+const FORMATS = "archive,full-image";
+const IMAGES = ["stoa", "stoa-mixer", "stoa-full"];
+const MANUAL = "docs/operating/docker.md";
+const RUN = documented(MANUAL, "Start with docker run")[0];
+/** The address of this file's own network. */
+const HOST = "10.63.0.1";
 const [API_SECRET, CLUSTER_SECRET] = [0, 1].map(() => randomBytes(32).toString("hex"));
-const [images, volumes] = [{}, scratch()];
-let files, network;
+const RELEASED_SETTINGS = `NODE_IP=${HOST}\nAPI_SECRET=${API_SECRET}\nCLUSTER_SECRET=${CLUSTER_SECRET}\n`;
+
+let files;
+let engine;
 
 before(async () => {
-  files = await packaged(FORMATS);
-  for (const name of ["stoa", "stoa-mixer"]) {
-    const [folder, archive, tag] = [scratch(), files.file(`${name}-image-`), `localhost/${name}:${VERSION}`];
-    await output("tar", ["-xf", archive, "-C", folder]);
-    await output("umoci", ["raw", "unpack", "--image", `${folder}:${tag}`, join(folder, "root")]);
-    const { config } = JSON.parse(await output("skopeo", ["inspect", "--config", `docker-archive:${archive}:${tag}`]));
-    images[tag] = { root: join(folder, "root"), config };
-  }
-  network = await Network.create(1);
+  files = await packaged(FORMATS, { under: ONLINE });
+  engine = await Engine.start();
+  for (const name of IMAGES) await engine.sh(`docker load -i ${files.file(`${name}-image-`)}`);
+  await engine.sh(`docker tag localhost/stoa-full:${VERSION} stoa-full`);
 });
 
-after(() => network?.close());
+afterEach(() => engine.clear());
 
-async function services(file, image) {
-  const settings = join(scratch(), ".env");
-  await writeFile(settings, `IMAGE=localhost/${image}:${VERSION}\nNODE_IP=${network.host(1)}\nAPI_SECRET=${API_SECRET}\nCLUSTER_SECRET=${CLUSTER_SECRET}\n`);
-  const args = ["--env-file", settings, "-f", join(ROOT, "deploy/compose", file), "config", "--format", "json"];
-  return Object.values(JSON.parse(await output("docker-compose", args, { env: { PATH: process.env.PATH } })).services);
+after(() => engine?.close());
+
+const url = (port) => `http://localhost:${port}`;
+const ready = (port = 7880) => until(`a ready node at ${port}`, async () => (await fetch(`${url(port)}/readyz`)).ok);
+const rooms = (secret, port = 7880) => new RoomServiceClient(url(port), "backend", secret);
+const hasRoom = (client, name) => until(`the room ${name}`, async () => (await client.listRooms([name])).length === 1);
+const printedLink = (logs) => until("the console's link", async () => setupRequest(await logs()));
+
+/** A copy of the Compose files with `settings` as `.env`. Resolves with the function that runs commands there. */
+async function composeFolder(settings, override) {
+  const folder = scratch();
+  await cp(join(ROOT, "deploy/compose"), folder, { recursive: true, filter: (path) => !path.endsWith(".env") });
+  if (settings) await writeFile(join(folder, ".env"), settings);
+  if (override)
+    await writeFile(join(folder, "compose.override.yaml"), JSON.stringify({ services: { stoa: override } }));
+  return (commands) => engine.sh(commands, folder);
 }
 
-/** Starts a service as an engine would. */
-async function start(t, service) {
-  const { root, config } = images[service.image];
-  const { environment, volumes: [{ source, target }] } = service;
-  assert.deepEqual([service.network_mode, service.ports, service.read_only, service.volumes.length], ["host", undefined, true, 1]);
-  const [, minutes = 0, seconds] = /^(?:(\d+)m)?(\d+)s$/.exec(service.stop_grace_period);
-  assert.ok(minutes * 60 + Number(seconds) > environment.STOA_DRAIN_S, "the node has time to drain");
+/** A call of two pages, its recording, and an upload. `stoa` runs that command in the container. */
+async function callRecordAndUpload(t, start, stoa) {
+  const report = (what) =>
+    t.diagnostic(`${what} ${((performance.now() - start) / 1000).toFixed(0)} s after the command`);
+  const flags = ["--ignore-certificate-errors", `--host-resolver-rules=MAP ${DOMAIN} ${HOST}`];
+  const pages = await meet(t, () => stoa("invite standup"), flags);
+  report("in a call");
 
-  const volume = join(volumes, source);
-  if (!existsSync(volume)) await output("cp", ["-a", join(root, target), volume]);
-  const variables = [...config.Env, ...Object.entries(environment).map((pair) => pair.join("="))];
-  const [uid, gid] = config.User.split(":");
-  const container = await Container.start(root, network, "stoa", [
-    "--read-only", `--bind=${volume}:${target}`, "--bind-ro=+/var/tmp:/tmp", `--chdir=${config.WorkingDir}`,
-    ...variables.map((variable) => `--setenv=${variable}`),
-    "setpriv", `--reuid=${uid}`, `--regid=${gid}`, "--clear-groups", "--no-new-privs", "--bounding-set=-all",
-    ...config.Entrypoint, ...(service.command ?? config.Cmd),
-  ]);
-  t.after(() => container.close());
-  const http = `http://${network.host(1)}:${environment.STOA_PORT_BASE ?? 7880}`;
-  return Object.assign(container, { http, rooms: new RoomServiceClient(http, "backend", API_SECRET) });
+  const api = new LibraryClient({ http: url(7880) }, await stoa("token --identity me --grants record,library"));
+  const egress = "/v1/rooms/standup/egress";
+  const { playback } = await api.ask("POST", egress, { recording: {}, video: { width: 320, height: 180, fps: 10 } });
+  const playlist = api.url(playback.hls.replace(/^\w+:\/\/[^/]+/, ""));
+  await until("some seconds of the egress", async () => (await fetch(playlist)).ok);
+  await api.ask("DELETE", egress);
+  await Promise.all(pages.map((page) => page.close()));
+
+  const recording = await until("a recording", async () => (await api.ask("GET", "/v1/assets?source=call")).assets[0]);
+  const assets = [await api.prepared(recording.id), await api.upload(await film("short.mkv", { seconds: 1 }))];
+  for (const asset of assets) {
+    assert.equal(asset.state, "ready", JSON.stringify(asset));
+    const { video, audio } = await ffprobe(api.url((await api.play(asset.id)).mp4));
+    assert.deepEqual([video.codec_name, audio.codec_name], ["h264", "aac"]);
+  }
+  report("recording and upload play");
 }
 
-const ready = (node) => until("a node to be ready", async () => (await fetch(`${node.http}/readyz`)).ok).catch(() => assert.fail(node.log.join("")));
-const hasRoom = (node, name) => until(`the room ${name}`, async () => (await node.rooms.listRooms([name])).length === 1);
+test("images and archive have the workspace's version, and no image has a setuid program", async () => {
+  for (const image of IMAGES.map((name) => `localhost/${name}:${VERSION}`)) {
+    const [{ Config }] = JSON.parse(await engine.sh(`docker image inspect ${image}`));
+    assert.equal(Config.Labels["org.opencontainers.image.version"], VERSION);
+    assert.equal(await engine.sh(`docker run --user=0 --entrypoint=find ${image} / -xdev -type f -perm /6000`), "");
+  }
 
-async function api(node, path, options) {
-  const token = await output(STOA, ["token", "--identity", "me", "--grants", "nodes,record"], { env: { STOA_KEYS: `backend: ${API_SECRET}` } });
-  return (await fetch(`${node.http}${path}`, { headers: { authorization: `Bearer ${token}` }, ...options })).json();
-}
-
-test("images and archive have the workspace's version", async () => {
-  for (const { config } of Object.values(images)) assert.equal(config.Labels["org.opencontainers.image.version"], VERSION);
   const folder = scratch();
   await output("tar", ["-xf", files.file(`stoa-${VERSION}-linux-`), "-C", folder, "--strip-components=1"]);
   assert.equal((await output(join(folder, "stoa"), ["--version"])).split(" ")[1], VERSION);
-  for (const unit of ["stoa.service", "stoa-edge.service"]) assert.match(await readFile(join(folder, unit), "utf8"), /^ExecStart=/m);
+  for (const unit of ["stoa.service", "stoa-edge.service"]) {
+    assert.match(await readFile(join(folder, unit), "utf8"), /^ExecStart=/m);
+  }
   await output("sha256sum", ["--check", "SHA256SUMS"], { cwd: files.folder });
 });
 
-test("one node runs as an ordinary user on a read-only root, and its volume outlives the container", async (t) => {
-  const [service] = await services("compose.yaml", "stoa");
-  const node = await start(t, service);
-  await ready(node);
-  assert.match(await node.status(), /^Uid:\t65532\t[^]*^CapEff:\t0+$/m);
-  await assert.rejects(node.sh("touch /etc/file"), /Read-only/);
-  assert.match(await (await fetch(node.http)).text(), /<script/);
-  await node.rooms.createRoom({ name: "kept" });
-  assert.equal(await node.close("SIGTERM"), 0);
-  await hasRoom(await start(t, service), "kept");
+test("docker build gets the clone's files and no others, and the workspace's version of Rust", async () => {
+  const folder = scratch();
+  await writeFile(join(folder, "Dockerfile"), "FROM scratch\nCOPY . /\n");
+  await engine.sh(`docker build --file ${folder}/Dockerfile --output ${folder}/context ${ROOT}`);
+  const sorted = async (command, cwd) => (await output("sh", ["-c", command], { cwd })).split("\n").sort();
+  assert.deepEqual(
+    await sorted("find . ! -type d -printf '%P\\n'", join(folder, "context")),
+    await sorted("git -c core.quotePath=false ls-files --cached --others --exclude-standard", ROOT),
+  );
+
+  const [, rust] = /^rust-version = "(.+)"/m.exec(await readFile(join(ROOT, "Cargo.toml"), "utf8"));
+  assert.ok((await readFile(join(ROOT, "Dockerfile"), "utf8")).includes(`/rust:${rust}-`));
 });
 
-test("the image runs an edge, although its variables are a node's", async (t) => {
-  const [service] = await services("compose.yaml", "stoa");
-  const node = await start(t, { ...service, environment: { ...service.environment, STOA_LIVE__EDGE_KEYS: EDGE_KEY } });
-  const environment = { STOA_EDGE__KEY: EDGE_KEY, STOA_PORT_BASE: 8880, STOA_RTC__NODE_IPS: network.host(1), STOA_DRAIN_S: 60 };
-  const edge = await start(t, { ...service, environment, volumes: [{ source: "unused", target: "/data" }], command: ["edge", "--upstream", node.http] });
-  await ready(edge);
-  assert.equal(await edge.close("SIGTERM"), 0);
+// As under Docker Desktop, slirp4netns forwards the published ports, and the container's own address is out of reach.
+const forwarded = (withoutPort) => RUN.replace(withoutPort, "--network=slirp4netns");
+
+for (const [how, command] of [
+  ["as the README has it", RUN],
+  ["with media by one forwarded UDP port", forwarded("-p 7881:7881")],
+  ["with media by forwarded TCP alone", forwarded("-p 7882:7882/udp")],
+]) {
+  test(`docker run ${how} leads to the console, a call, a recording and an upload`, async (t) => {
+    assert.ok(codeBlocks("README.md", "sh").join("").includes(RUN));
+    const start = performance.now();
+    await engine.sh(command.replace("run", "run --detach"));
+    const { origin, request } = await printedLink(() => engine.sh("docker logs stoa"));
+    assert.equal(origin, url(7880));
+    await ready();
+    assert.equal((await (await fetch(`${origin}/v1/console/setup`, request)).json()).operator.role, "admin");
+    await callRecordAndUpload(t, start, (line) => engine.sh(`docker exec stoa stoa ${line}`));
+  });
+}
+
+test("the health check passes for a ready node, and fails for one that waits for its cluster", async () => {
+  const cluster = `-e STOA_CLUSTER__PEERS=127.0.0.1:7890,127.0.0.1:7990 -e STOA_CLUSTER__SECRET=${CLUSTER_SECRET} -e STOA_KEYS__BACKEND=${API_SECRET}`;
+  await engine.sh(
+    `docker run -d --name alone stoa-full; docker run -d --name waiting -p 7880:7880 ${cluster} stoa-full`,
+  );
+  await until("a healthy container", () => engine.sh("docker healthcheck run alone; echo healthy"));
+  await until("a live node", async () => (await fetch(`${url(7880)}/healthz`)).ok);
+  await assert.rejects(engine.sh("docker healthcheck run waiting"), { code: 1 });
 });
 
-test("the mixer's image composites a room", async (t) => {
-  const node = await start(t, ...(await services("compose.yaml", "stoa-mixer")));
-  await ready(node);
-  await node.rooms.createRoom({ name: "mixed" });
-  await api(node, "/v1/rooms/mixed/egress", { method: "POST", body: JSON.stringify({ video: { width: 320, height: 180 } }) });
-  await until("the egress to be live", async () => (await api(node, "/v1/rooms/mixed/egress")).state === "live");
+test("Compose needs no .env, confines the node, and keeps key and data for the next container", async () => {
+  const sh = await composeFolder();
+  await sh("docker compose up -d");
+  await printedLink(() => sh("docker compose logs"));
+  await ready();
+  const inside = (command) => sh(`docker compose exec stoa ${command}`);
+  assert.match(
+    await inside("cat /proc/1/status"),
+    /^Name:\tstoa$.*^Uid:\t65532\t.*^CapBnd:\t0+400$.*^NoNewPrivs:\t1/ms,
+  );
+  await assert.rejects(inside("touch /etc/file"), /Read-only/);
+
+  const [, secret] = /^backend = "(.+)"/m.exec(await inside("cat stoa.toml"));
+  await rooms(secret).createRoom({ name: "kept" });
+  assert.equal(await sh("docker compose stop; docker inspect --format '{{.State.ExitCode}}' stoa-stoa-1"), "0");
+  await sh("docker compose down; echo STOA_ROOM__MAX_PARTICIPANTS=7 > .env; docker compose up -d");
+  await hasRoom(rooms(secret), "kept");
+  assert.equal((await rooms(secret).createRoom({ name: "new" })).maxParticipants, 7);
 });
 
-test("three nodes form a cluster by themselves, which outlives one of them", async (t) => {
-  const [all, nodes] = [await services("cluster.yaml", "stoa"), []];
-  for (const service of all) nodes.push(await start(t, service));
-  for (const node of nodes) await ready(node);
-  for (const node of nodes) {
-    await until("three voters", async () => (await api(node, "/v1/nodes")).nodes.filter(({ role }) => role === "voter").length === 3);
-  }
-  await nodes[0].close();
-  await until("a write without the first node", () => nodes[1].rooms.createRoom({ name: "meanwhile" }));
-  await hasRoom(await start(t, all[0]), "meanwhile");
+test("Compose with a domain name leads to HTTPS, the console, a call, a recording and an upload", async (t) => {
+  const pebble = await Pebble.prepare();
+  t.after(() => pebble.close());
+  pebble.route = (kind) => (kind === "tls" ? 443 : 80);
+  await pebble.start();
+  const { STOA_TLS__DIRECTORY, STOA_TLS__DIRECTORY_CA } = await pebble.environment();
+  const sh = await composeFolder("", {
+    environment: { STOA_TLS__DIRECTORY, STOA_TLS__DIRECTORY_CA: "/etc/pebble.crt" },
+    volumes: [`${STOA_TLS__DIRECTORY_CA}:/etc/pebble.crt:ro`],
+    extra_hosts: [`${DOMAIN}:${HOST}`],
+  });
+
+  const start = performance.now();
+  await sh(documented(MANUAL, "Start with Docker Compose").join("\n").replace("meet.example.org", DOMAIN));
+  const { origin, request } = await printedLink(() => sh("docker compose logs"));
+  assert.equal(origin, `https://${DOMAIN}`);
+  const client = new HttpsClient(443, pebble.root, { protocol: "http/1.1" });
+  await until("a valid certificate", () => client.certificate());
+  assert.equal(JSON.parse((await client.ok("/v1/console/setup", request)).text).operator.role, "admin");
+  assert.equal((await fetch("http://127.0.0.1/", { redirect: "manual" })).status, 308);
+
+  const stoa = (line) => sh(`docker compose exec stoa stoa ${line}`);
+  assert.ok((await stoa("invite standup")).startsWith(`${origin}/`));
+  await callRecordAndUpload(t, start, stoa);
 });
+
+test("the node gets the capability for low ports from an engine that hands none on, and keeps TMPDIR", async () => {
+  // Without --cap-add, Podman gives an ordinary user what Docker always does: only the bounding set.
+  await engine.sh("docker run -d --name stoa --network host -e TMPDIR=/data stoa-full");
+  await ready();
+  assert.match(await engine.sh("docker exec stoa cat /proc/self/status"), /^CapPrm:\t0+$/m);
+  const pid = await engine.sh("docker inspect --format '{{.State.Pid}}' stoa");
+  assert.match(await readFile(`/proc/${pid}/status`, "utf8"), /^CapEff:\t0+400$/m);
+  assert.ok((await readFile(`/proc/${pid}/environ`, "utf8")).split("\0").includes("TMPDIR=/data"));
+});
+
+test("a released .env runs the mixer's image with its key, and the manual's edge finds that node", async () => {
+  const image = `IMAGE=localhost/stoa-mixer:${VERSION}`;
+  const sh = await composeFolder(`${image}\n${RELEASED_SETTINGS}STOA_LIVE__EDGE_KEYS=${EDGE_KEY}\n`);
+  await sh("docker compose up -d");
+  await ready();
+  await rooms(API_SECRET).createRoom({ name: "mixed" });
+  const token = await sh("docker compose exec stoa stoa token --identity me --grants record");
+  const api = new LibraryClient({ http: url(7880) }, token);
+  await api.ask("POST", "/v1/rooms/mixed/egress", { video: { width: 320, height: 180 } });
+  await until("the egress to be live", async () => (await api.ask("GET", "/v1/rooms/mixed/egress")).state === "live");
+
+  const edge = documented(MANUAL, "Run an edge in Docker").join("\n").replace("THE KEY", EDGE_KEY);
+  const id = await sh(edge.replace("-e", "-e STOA_PORT_BASE=8880 -e").replace(/https:\S+/, url(7880)));
+  await ready(8880);
+  await sh(`docker healthcheck run ${id}`);
+});
+
+for (const name of ["stoa", "stoa-full"]) {
+  test(`three nodes of the image ${name} form a cluster by themselves, which outlives one of them`, async () => {
+    const sh = await composeFolder(`IMAGE=localhost/${name}:${VERSION}\n${RELEASED_SETTINGS}`);
+    const compose = (line) => sh(`docker compose -f cluster.yaml ${line}`);
+    await compose("up -d");
+    for (const node of ["a", "b", "c"]) {
+      const status = () => compose(`exec ${node} stoa cluster status`);
+      await until("three voters", async () => (await status()).match(/ voter /g).length === 3);
+    }
+    await compose("stop --timeout 0 a");
+    await until("a write without the first node", () => rooms(API_SECRET, 7980).createRoom({ name: "meanwhile" }));
+    await compose("up -d");
+    await hasRoom(rooms(API_SECRET), "meanwhile");
+  });
+}
 
 test("a second build, in another folder and with another umask, has the same bytes", async () => {
-  assert.equal((await packaged(FORMATS, { umask: "077" })).sums, files.sums);
+  assert.equal((await packaged(FORMATS, { umask: "077", under: ONLINE })).sums, files.sums);
 });

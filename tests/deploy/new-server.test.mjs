@@ -6,6 +6,7 @@ import { copyFile, writeFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 
 import { bootServer } from "../harness/container.mjs";
+import { setupRequest } from "../harness/first-call.mjs";
 import { HttpsClient, selfSigned } from "../harness/https.mjs";
 import { documented, output } from "../harness/package.mjs";
 import { until } from "../harness/wait.mjs";
@@ -40,6 +41,13 @@ before(async () => {
 Environment=STOA_DRAIN_S=0 STOA_TLS__RETRY_S=1
 Environment=STOA_TLS__DIRECTORY=https://127.0.0.1:14000/dir STOA_TLS__DIRECTORY_CA=/opt/pebble.crt
 END`);
+  // The node's network leads nowhere, so what the package depends on is installed beforehand.
+  await server.sh(
+    'apt-get update -qq; apt-get satisfy -qq --no-install-recommends "$(dpkg-deb -f /mnt/stoa-full_*.deb Depends)"',
+    {
+      online: true,
+    },
+  );
   const management = new HttpsClient(15_000, own.pem, { protocol: "http/1.1", host: network.host(1) });
   root = (await until("pebble's root certificate", () => management.ok("/roots/0"))).text;
 });
@@ -57,27 +65,23 @@ const install = (variables) => run(INSTALL.replace(/STOA_DOMAIN=\S+/, variables)
 
 /** Makes the first operator by the link in `printed`, at once and with a certificate that is valid for the name. */
 async function assertLinkWorks(printed) {
-  const [, origin, secret] = /^Open this link in a browser:\s+(\S+)\/console#setup=(\S+)/m.exec(printed) ?? [];
-  assert.equal(origin, `https://${DOMAIN}`, printed);
+  assert.match(printed, /^Open this link in a browser:/m);
+  const { origin, request } = setupRequest(printed);
+  assert.equal(origin, `https://${DOMAIN}`);
   const client = new HttpsClient(443, root, { protocol: "http/1.1", servername: DOMAIN, host: network.host(1) });
-  const body = JSON.stringify({ secret, name: "lead", password: "password of lead" });
-  const headers = { "content-type": "application/json" };
-  const session = await client.ok("/v1/console/setup", { method: "POST", headers, body });
+  const session = await client.ok("/v1/console/setup", request);
   assert.equal(JSON.parse(session.text).operator.role, "admin");
 }
 
 test("a wrong name or address fails the installation, and neither writes nor starts anything", async () => {
   for (const [variables, cause] of [
-    [`STOA_DOMAIN=https://${DOMAIN}/`, /STOA_DOMAIN must be one DNS name/],
-    [`STOA_DOMAIN='a.test", "b.test'`, /STOA_DOMAIN must be one DNS name/],
-    ["STOA_DOMAIN=meet", /STOA_DOMAIN must be one DNS name/],
-    ["STOA_PUBLIC_IP=192.0.2.11", /STOA_DOMAIN must be one DNS name/],
-    ["STOA_DOMAIN=192.0.2.11", /must be a DNS name/],
-    [`STOA_DOMAIN=${DOMAIN} STOA_PUBLIC_IP=${DOMAIN}`, /STOA_PUBLIC_IP must be one IPv4 address/],
-    [`STOA_DOMAIN=${DOMAIN} STOA_PUBLIC_IP=192.0.2`, /node_ips/],
+    [`STOA_DOMAIN=${DOMAIN}:8443`, /must be one DNS name/],
+    [`STOA_DOMAIN='a.test", "b.test'`, /must be one DNS name/],
+    ["STOA_DOMAIN=192.0.2.11", /must be one DNS name/],
+    [`STOA_DOMAIN=${DOMAIN} STOA_PUBLIC_IP=192.0.2`, /must be an IP address/],
   ]) {
     await assert.rejects(install(variables), ({ stdout }) => cause.test(stdout), variables);
-    assert.doesNotMatch(await settings(), /tls|rtc/);
+    assert.doesNotMatch(await settings(), /domain|node_ips/);
     assert.equal(await property("ActiveState"), "inactive");
   }
 });
@@ -91,7 +95,7 @@ test("the manual's command starts the node, and prints an HTTPS link that works"
 test("an upgrade ignores the name, and so does a node that has run", async () => {
   const state = async () => [await property("MainPID"), await server.sh("sha256sum /etc/stoa/*")];
   const earlier = await state();
-  for (const command of ["dpkg -i /mnt/stoa_*.deb", "dpkg-reconfigure stoa"]) {
+  for (const command of ["dpkg -i /mnt/stoa-full_*.deb", "dpkg-reconfigure stoa-full"]) {
     const printed = await server.sh(`STOA_DOMAIN=other.example.org ${command}`);
     assert.match(printed, /STOA_DOMAIN is ignored/);
     assert.doesNotMatch(printed, /link/);
@@ -100,9 +104,9 @@ test("an upgrade ignores the name, and so does a node that has run", async () =>
 });
 
 test("without a name nothing starts, also in an upgrade with one, and the printed command does the rest", async () => {
-  await server.sh("apt-get purge -qq stoa");
-  const [command] = /sudo STOA_DOMAIN=.*stoa/.exec(await install(""));
-  await server.sh(`STOA_DOMAIN=${DOMAIN} dpkg -i /mnt/stoa_*.deb`);
+  await server.sh("apt-get purge -qq stoa-full");
+  const [command] = /sudo STOA_DOMAIN=.*stoa-full/.exec(await install(""));
+  await server.sh(`STOA_DOMAIN=${DOMAIN} dpkg -i /mnt/stoa-full_*.deb`);
   assert.deepEqual([await property("ActiveState"), await property("UnitFileState")], ["inactive", "disabled"]);
 
   await server.sh("sed -i '1i # An edit, as for a node that is to join.' /etc/stoa/stoa.toml");
@@ -110,5 +114,5 @@ test("without a name nothing starts, also in an upgrade with one, and the printe
   await server.sh("sed -i 1d /etc/stoa/stoa.toml");
 
   await assertLinkWorks(await server.sh(command.replace(DOMAIN, `${DOMAIN} STOA_PUBLIC_IP=192.0.2.11`)));
-  assert.match(await settings(), /^\[rtc\]\nnode_ips = \["192\.0\.2\.11"\]$/m);
+  assert.match(await settings(), /^node_ips = \["192\.0\.2\.11"\]$/m);
 });

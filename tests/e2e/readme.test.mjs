@@ -26,10 +26,11 @@ scenario("every example of the README does what it says", shared, async () => {
   const { node } = shared;
   const cwd = node.data;
   const [python, ...otherPrograms] = codeBlocks("README.md", "python");
-  const [build, egress, publish, signUp, install, ...otherCommands] = codeBlocks("README.md", "sh");
+  const [build, container, egress, publish, signUp, install, ...otherCommands] = codeBlocks("README.md", "sh");
   assert.deepEqual([...otherPrograms, ...otherCommands], [], "an example that nobody tries");
-  // CI runs the first block, and deploy/debian.test.mjs the last.
+  // CI runs the first block, deploy/image.test.mjs the second, and deploy/debian.test.mjs the last.
   assert.match(build, /^cargo xtask up .*\ncargo xtask test /);
+  assert.match(container, /^docker build .*\ndocker run /);
   assert.match(install, /^sudo apt install /);
 
   await writeFile(join(cwd, "call.py"), forNode(python, node));

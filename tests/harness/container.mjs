@@ -1,8 +1,8 @@
-// Containers by systemd-nspawn on a test network: a booted Debian, or one program of an image. Needs root.
+// A booted Debian in a container by systemd-nspawn, on a test network. Needs root.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { copyFile, readFile } from "node:fs/promises";
+import { copyFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
@@ -38,11 +38,6 @@ export class Container {
     return output("nsenter", [`--target=${this.pid}`, ...namespaces, "sh", "-ec", command], { env });
   }
 
-  /** The first process's `/proc/PID/status`. */
-  status() {
-    return readFile(`/proc/${this.pid}/status`, "utf8");
-  }
-
   signal(signal) {
     if (this.child.exitCode === null && !this.child.signalCode) process.kill(this.pid ?? this.child.pid, signal);
   }
@@ -74,9 +69,9 @@ export async function bootServer(name) {
   return { network, server, node };
 }
 
-/** Forwards a free port of localhost, where browsers allow cameras, as `ssh -L` does. */
-export async function tunnel(host, port) {
+/** Forwards a free port, as `ssh -L` does. By default it is localhost's, where browsers allow cameras. */
+export async function tunnel(host, port, from = "127.0.0.1") {
   const server = createServer((near) => pipeline(near, connect(port, host), near, () => {}));
-  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  await once(server.listen(0, from).unref(), "listening");
   return server.address().port;
 }

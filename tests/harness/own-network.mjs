@@ -9,6 +9,9 @@ import { spawnSync } from "node:child_process";
 const SETUP = `ip link set lo up; ip link add nowhere type veth peer name back; ip link set back up
   ip address add 10.63.0.1/24 dev nowhere; ip link set nowhere up; ip route add default dev nowhere; exec "$@"`;
 
+/** Runs a program in the network that the test was started in, as for apt. */
+export const ONLINE = ["nsenter", `--net=/proc/${process.ppid}/ns/net`];
+
 if (!process.env.HAS_OWN_NETWORK) {
   const again = ["sh", "-ec", SETUP, "sh", process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   const env = { ...process.env, HAS_OWN_NETWORK: "1" };

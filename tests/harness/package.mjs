@@ -26,9 +26,9 @@ export function scratch() {
 }
 
 /** Packages `formats` into a new folder. `file` finds a file there by the start of its name. */
-export async function packaged(formats, { umask = "022", programs = dirname(STOA), arch } = {}) {
+export async function packaged(formats, { umask = "022", programs = dirname(STOA), arch, under = [] } = {}) {
   const folder = scratch();
-  const xtask = [join(TARGET, "debug/xtask"), "package", "--fast", "--only", formats, "--programs", programs, "--out", folder];
+  const xtask = [...under, join(TARGET, "debug/xtask"), "package", "--fast", "--only", formats, "--programs", programs, "--out", folder];
   if (arch) xtask.push("--arch", arch);
   await output("sh", ["-c", `umask ${umask} && exec "$@"`, "sh", ...xtask], { env: { ...process.env, SOURCE_DATE_EPOCH: "1700000000" } });
   const file = (start) => join(folder, readdirSync(folder).find((name) => name.startsWith(start)));

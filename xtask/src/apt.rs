@@ -178,6 +178,10 @@ const PACKAGES: &[Package] = &[
     Package("umoci", For::Deploy, "unpacks images"),
     Package("skopeo", For::Deploy, "reads image archives as Docker and Podman do"),
     Package("docker-registry", For::Deploy, "a registry to publish images to"),
+    Package("podman", For::Deploy, "runs the images, and serves Docker's API to Compose"),
+    Package("runc", For::Deploy, "starts its containers, also where cgroups are of both versions"),
+    Package("netavark", For::Deploy, "gives them a bridge and published ports"),
+    Package("slirp4netns", For::Deploy, "forwards published ports as Docker Desktop does"),
     Package("systemd-container", For::Container, "systemd-nspawn, which runs containers"),
 ];
 
