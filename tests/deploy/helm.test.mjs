@@ -243,7 +243,7 @@ test("with a domain name a node orders its certificate through the Service's HTT
   await plane.ok("PATCH", `${API}/secrets/stoa`, { stringData: { pebble: pebble.own.pem } });
   const old = await ready(3);
   await helm("upgrade", "small", CHART, "--reuse-values", ...values, `--set-json=extraEnv=${JSON.stringify(extraEnv)}`);
-  const [pod] = await ready(1, old);
+  const pod = (await ready(1, old)).find(({ metadata }) => metadata.name === "small-stoa-0");
 
   const { targetPort } = (await plane.ok("GET", `${API}/services/small-stoa`)).spec.ports.find(({ port }) => port === 443);
   const { containerPort } = pod.spec.containers[0].ports.find(({ name }) => name === targetPort);
