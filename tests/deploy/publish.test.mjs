@@ -34,7 +34,8 @@ const PACKAGES = String.raw`
   echo deb > package/stoa_$V~1+debian12_amd64.deb
   image() {
     umoci init --layout $1-$2 && umoci new --image $1-$2:it && umoci insert --image $1-$2:it jar /jar
-    umoci config --image $1-$2:it --architecture $2 && tar -cf $3/$1-image-$V-$2.tar -C $1-$2 .
+    umoci config --image $1-$2:it --architecture $2
+    skopeo copy --quiet oci:$1-$2:it docker-archive:$3/$1-image-$V-$2.tar:localhost/$1:$V
   }
   image stoa amd64 package; image stoa arm64 package-arm64; image stoa-other amd64 package
   cp "$ROOT/web/im/package.json" npm/package && tar -czf package/stoa-im-$V.tgz -C npm package
@@ -177,6 +178,10 @@ test("each image has one name for its processors, which the chart uses", async (
       assert.deepEqual(index.manifests.map(({ platform }) => platform.architecture).sort(), processors);
     }
   }
+  await sh(`skopeo copy --src-creds ada:$TOKEN --override-arch amd64 docker://${IMAGES}/ada/stoa:latest dir:pulled`);
+  const { layers } = JSON.parse(readFileSync(join(folder, "pulled/manifest.json")));
+  await sh(`gzip --test < pulled/${layers[0].digest.replace("sha256:", "")}`);
+
   const values = await sh(`helm show values oci://${IMAGES}/ada/charts/stoa --username ada --password $TOKEN`);
   assert.ok(values.includes(`repository: ${IMAGES}/ada/stoa`), values);
 });

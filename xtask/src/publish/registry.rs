@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, process::Command};
 use anyhow::{Context, Result};
 
 use super::{Release, VERSION, credential, files::chart, input, is_prerelease};
-use crate::run::run;
+use crate::run::{output, run};
 
 /// Pushes the archives of each image under one name for all processors, and then the chart.
 pub(super) fn push(release: &Release, registry: &str) -> Result<()> {
@@ -41,11 +41,18 @@ pub(super) fn push(release: &Release, registry: &str) -> Result<()> {
         let list = format!("localhost/{name}:all");
         run(&mut buildah(&["manifest", "create", &list]))?;
         for archive in archives {
-            run(&mut buildah(&["manifest", "add", &list, &format!("oci-archive:{archive}")]))?;
+            // Straight from the archive, layers would be pushed uncompressed under the name of
+            // gzip.
+            let id =
+                output(&mut buildah(&["pull", "--quiet", &format!("docker-archive:{archive}")]))?;
+            let image = format!("containers-storage:{}", id.trim());
+            run(&mut buildah(&["manifest", "add", &list, &image]))?;
         }
         for tag in tags(VERSION) {
             let place = format!("docker://{registry}/{name}:{tag}");
-            run(&mut buildah(&["manifest", "push", "--all", "--quiet", &list, &place]))?;
+            // Only Docker's format has a place for a health check.
+            let push = ["manifest", "push", "--all", "--format=v2s2", "--quiet", &list, &place];
+            run(&mut buildah(&push))?;
         }
     }
 
