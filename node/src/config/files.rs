@@ -86,6 +86,7 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Map<String, Value>> {
         } else {
             &format!("is not TOML ({cause})")
         };
-        anyhow!("line {} {mistake}", number + 1)
+        let column = before.chars().rev().take_while(|letter| *letter != '\n').count();
+        anyhow!("line {}, at column {}, {mistake}", number + 1, column + 1)
     })
 }

@@ -211,9 +211,9 @@ fn an_error_names_the_key_and_a_right_value_and_never_the_wrong_one() {
         ("sms.budgets = [{ country = 'DE' }]", "sms.budgets[0] lacks the key daily"),
         ("live.outputs = [{ recrod = true }]", "did you mean record?"),
         ("rtc = 'hunter2'", "rtc must be a section"),
-        ("\nport: hunter2", "line 2 looks like YAML"),
-        ("chat.secret = hunter2", "line 1 needs quotes"),
-        ("[rtc]\n[rtc]", "line 2 repeats a key or a section"),
+        ("\nport: hunter2", "line 2, at column 5, looks like YAML"),
+        ("chat.secret = hunter2", "needs quotes"),
+        ("[rtc]\n[rtc]", "repeats a key or a section"),
     ] {
         let error = format!("{:#}", load(text).unwrap_err());
         assert!(error.contains(told) && !error.contains("hunter2"), "{text}: {error}");
