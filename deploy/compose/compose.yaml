@@ -29,7 +29,8 @@ services:
     restart: unless-stopped
     read_only: true
     cap_drop: [ALL]
-    # For ports 80 and 443. no-new-privileges would take it away; the image sets that itself, once it has this.
+    # For ports 80 and 443. no-new-privileges would take it away. Images from 0.5.0 on set that themselves, once they
+    # have this; for an older one, add `security_opt: [no-new-privileges:true]`.
     cap_add: [NET_BIND_SERVICE]
 
 volumes:

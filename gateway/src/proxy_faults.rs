@@ -103,6 +103,9 @@ fn fault(headers: &HeaderMap, client: IpAddr, behind_proxy: bool) -> Option<&'st
     let is_local = host.is_ok_and(|host| ["localhost", "127.0.0.1"].contains(&host.host()));
 
     match (behind_proxy, has("x-forwarded-for")) {
+        // A public peer may be a guest or the guest's own proxy, which nobody must be told to
+        // trust.
+        (false, _) if !is_private(client) => None,
         _ if is_socket && !is_upgrade => Some(DROPS_UPGRADE),
         (false, true) => Some(IS_UNKNOWN),
         (true, false) if has("x-real-ip") || has("x-forwarded-proto") => Some(HIDES_CLIENT),
@@ -130,6 +133,7 @@ mod tests {
             ),
             (upgraded, near, false, None),
             ("sec-fetch-site=none x-forwarded-for=a", near, false, Some(IS_UNKNOWN)),
+            ("sec-fetch-site=none x-forwarded-for=a", far, false, None),
             ("x-forwarded-for=a", near, false, None),
             ("sec-fetch-site=none x-real-ip=a", near, true, Some(HIDES_CLIENT)),
             ("sec-fetch-site=none", near, true, None),

@@ -288,6 +288,7 @@ const SAMPLES = {
   "tls.bind": '"127.0.0.1"',
   "cluster.dead_voter_after_s": "600",
   "live.rtmps_port": "0",
+  "sip.port": "23",
   "live.applications.name": '"studio"',
   "live.outputs.streams": '"cam-*"',
   "callbacks.before.url": '"https://backend.example.org"',

@@ -133,7 +133,7 @@ test("an invalid configuration changes nothing, and its error quotes no secret",
   for (const [text, cause] of [
     ["limit.socket_max = 1", /did you mean limit.sockets_max/],
     ['chat.secret = "hunter2', /line 4,/],
-    ['live.play.keys = "hunter2"', /live.play.keys/],
+    ['live.play.keys = "hunter2,x"', /live.play.keys/],
     ['keys.new = "hunter2"', /another in keys_file/],
     ['webhook = { urls = ["hunter2"], api_key = "new" }', /webhook.urls/],
     ['live.recording_names = "{nothing}"', /live.recording_names/],

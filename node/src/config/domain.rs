@@ -1,6 +1,6 @@
 //! The key `domain`: one name, from which a server's HTTPS, links and public address follow.
 
-use std::{net::IpAddr, str::FromStr};
+use std::str::FromStr;
 
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
@@ -61,21 +61,6 @@ impl Config {
         {
             self.tls.domains = vec![domain.0.clone()];
         }
-    }
-
-    /// Below `[keys]`, a server's name or address would be a secret that everybody knows.
-    pub(super) fn check_misplaced_domain(&self) -> anyhow::Result<()> {
-        let is_name = |text: &String| text.parse::<Domain>().is_ok();
-        let is_address = |text: &String| text.parse::<IpAddr>().is_ok();
-        for key in ["domain", "public_ip"] {
-            let is_public =
-                self.keys.get(key).is_some_and(|text| is_name(text) || is_address(text));
-            anyhow::ensure!(
-                !is_public,
-                "{key} stands among the API keys; it belongs above the first section"
-            );
-        }
-        Ok(())
     }
 
     /// Where browsers reach the node by HTTPS, if its configuration tells.

@@ -101,9 +101,18 @@ impl Translation {
             bail!("it has no settings such as `port: 7880`");
         };
         // The values of LiveKit's Helm chart have the same below one key.
-        let root = root.get("livekit").cloned().unwrap_or(root);
         let mut theirs = Remaining(BTreeMap::new());
-        theirs.add(String::new(), root);
+        theirs.add(String::new(), root.get("livekit").unwrap_or(&root).clone());
+        let secret = root.get("storeKeysInSecret");
+        let secret = secret.filter(|secret| secret.get("enabled") == Some(&true.into()));
+        if let Some(keys) = secret.and_then(|secret| secret.get("keys")) {
+            // The chart writes them to the file that `key_file` names.
+            theirs.0.remove("key_file");
+            theirs.add(
+                String::new(),
+                toml::Table::from_iter([("keys".to_owned(), keys.clone())]).into(),
+            );
+        }
         if let Some(Value::Array(servers)) = theirs.0.get_mut("rtc.stun_servers") {
             for server in servers {
                 *server = text_of(server).trim_start_matches("stun:").into();
@@ -175,7 +184,10 @@ impl Translation {
             let named = theirs.0.get("rtc.stun_servers").cloned();
             self.settings
                 .insert("rtc.stun_servers", named.unwrap_or_else(|| vec![STUN_SERVER].into()));
-            self.settings.remove("rtc.node_ips");
+            if self.settings.remove("rtc.node_ips").is_some() {
+                let reason = "use_external_ip wins. If STUN fails here, set rtc.node_ips";
+                self.left_out.push(format!("rtc.node_ip is left out: {reason}."));
+            }
         }
     }
 

@@ -297,7 +297,7 @@ impl Config {
     /// The checks that hold for a node and for an edge.
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
-        self.check_misplaced_domain()?;
+        secrets::check_misplaced_settings(self)?;
         self.key_settings().check()?;
         if self.source.ignores("applications") {
             bail!("[applications] in keys_file limits no key: move it to the configuration file");

@@ -72,6 +72,9 @@ impl WrongValue {
             "u64" | "usize" | "i32" | "i64" => number(""),
             "f32" | "f64" => "a number such as 0.5".to_owned(),
             "a boolean" => "true or false".to_owned(),
+            "a string" if matches!(self.path.last(), Some(Step::Name(first)) if first == "keys") => {
+                "a secret in quotes; a setting belongs above the first section".to_owned()
+            }
             "a string" | "path string" => format!("a text in quotes, as in {name} = \"text\""),
             "a sequence" => format!("a list, as in {name} = [\"one\", \"two\"]"),
             "IP address" if name == "node_ips" => {

@@ -1,11 +1,11 @@
 //! Checks of secrets. An empty one lets anyone sign tokens, so a node does not start with it;
 //! one that can be guessed gets a warning.
 
-use std::path::Path;
+use std::{net::IpAddr, path::Path};
 
 use anyhow::bail;
 
-use super::Config;
+use super::{Config, domain::Domain, values::Quantity};
 
 /// As long as what HMAC-SHA-256 makes: a shorter key is easier to guess than its signature (RFC
 /// 7518, 3.2).
@@ -47,6 +47,25 @@ const STRAY_MARKS: [char; 5] = ['/', ';', '\u{feff}', '\u{2018}', '\u{201c}'];
 
 /// A configured secret: where it is written, and what it is.
 type Secret<'c> = (String, &'c str);
+
+/// A setting that was appended below `[keys]` would be an API key whose secret everybody knows.
+pub(super) fn check_misplaced_settings(config: &Config) -> anyhow::Result<()> {
+    for (name, value) in config.keys.iter() {
+        let is_setting = match name.as_str() {
+            "domain" | "public_ip" => {
+                value.parse::<Domain>().is_ok() || value.parse::<IpAddr>().is_ok()
+            }
+            _ if name == "port_base" || Quantity::of(name).is_some() => {
+                value.parse::<u32>().is_ok()
+            }
+            _ => value.parse::<bool>().is_ok(),
+        };
+        if is_setting {
+            bail!("{name} stands among the API keys; it belongs above the first section");
+        }
+    }
+    Ok(())
+}
 
 /// Those that must not be blank where they are given at all.
 fn secrets(config: &Config) -> Vec<Secret<'_>> {

@@ -201,7 +201,10 @@ fn an_error_names_the_key_and_a_right_value_and_never_the_wrong_one() {
         ("tls.port = 70000", "tls.port must be a port number such as 8443, at most 65535"),
         ("rtc.udp_port = 0", "the node cannot do without it"),
         ("chat.sign_up = 'hunter2'", "chat.sign_up must be true or false"),
-        ("keys.a = 12345", "keys.a must be a text in quotes"),
+        ("[keys]\nbehind_proxy = 'true'", "behind_proxy stands among the API keys"),
+        ("[keys]\nport_base = '8880'", "port_base stands among the API keys"),
+        ("[keys]\nbehind_proxy = true", "a setting belongs above the first section"),
+        ("chat.secret = 12345", "chat.secret must be a text in quotes"),
         ("live.push.keys = 'hunter2,b'", "live.push.keys must be a list, as in keys = ["),
         ("rtc.node_ips = ['hunter2.example']", "a name belongs in domain"),
         ("domain = '192.0.2.11'", "an IP address belongs in rtc.node_ips"),
@@ -301,7 +304,11 @@ keys: { a.b: 'a: secret', numeric: 12345678901234567890123456789012 }
     assert_eq!(load(&lines).unwrap().changes(&load(expected).unwrap()).unwrap(), [""; 0]);
     assert_eq!(Vec::from_iter(keys.values()), ["a: secret", "12345678901234567890123456789012"]);
 
-    let [audio, redis] = &left_out[..] else { panic!("{left_out:?}") };
+    let chart = "livekit: { key_file: k }\nstoreKeysInSecret: { enabled: true, keys: { a: b } }";
+    assert_eq!(livekit::Translation::of(chart).unwrap().keys["a"], "b");
+
+    let [address, audio, redis] = &left_out[..] else { panic!("{left_out:?}") };
+    assert!(address.starts_with("rtc.node_ip is left out"), "{address}");
     assert!(audio.starts_with("audio.active_level is left out"), "{audio}");
     assert!(redis.contains("without Redis") && !redis.contains("hunter2"), "{redis}");
 }

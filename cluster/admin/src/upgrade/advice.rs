@@ -85,7 +85,7 @@ pub(super) fn way_back(
     format!(
         "{stopped}
 To go on, fix the cause and run this command again. To go back to {from}:
-    apt install --allow-downgrades ./stoa*_{package}[_+]*.deb  # on every node, or put the old file back
+    apt install --allow-downgrades ./stoa*_{package}[_+]*.deb  # those installed, on every node; or put the old file back
     systemctl restart stoa  # on node {node}
     {command}"
     )
