@@ -176,7 +176,7 @@ impl Settings {
         Ok(())
     }
 
-    /// Whether the node is told of others, whose API keys it then needs.
+    /// Whether the settings name other nodes, whose API keys this one then needs.
     #[must_use]
     pub const fn names_others(&self) -> bool {
         self.join || !self.peers.is_empty()

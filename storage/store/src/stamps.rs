@@ -73,7 +73,7 @@ impl StampedBucket {
 
     /// A bucket that does not answer keeps the warning that it had.
     async fn warning(&self, has_id: bool) -> Option<String> {
-        // A trial deletes nothing, whoever's the stamp is.
+        // A trial deletes nothing, so the stamp's owner does not matter.
         if !self.bucket.is_writable() {
             return None;
         }
