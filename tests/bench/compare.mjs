@@ -145,8 +145,8 @@ const rows = [];
 const notes = [];
 
 /**
- * One run of a part on one side. It has no figures if it failed.
- * @type {(part: Part, side: Side, label: string) => Promise<Figures>}
+ * One run of a part on one side. It has no result if it failed.
+ * @type {(part: Part, side: Side, label: string) => Promise<Figures | undefined>}
  */
 async function measureOnce(part, side, label) {
   const folder = mkdtempSync(join(scratch, `${side.name}-`));
@@ -172,8 +172,7 @@ async function measureOnce(part, side, label) {
   } catch (error) {
     console.error(`${label} failed: ${error.message}`);
     notes.push(`${label} FAILED and is left out: ${error.message.split("\n")[0]}`);
-    process.exitCode = 1;
-    return {};
+    return undefined;
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
@@ -187,7 +186,11 @@ for (const name of chosen) {
   for (let run = 1; run <= numbers.runs; run += 1) {
     // A machine's speed drifts, so no side is always first.
     for (const side of run % 2 === 1 ? takingPart : takingPart.toReversed()) {
-      runs.get(side).push(await measureOnce(part, side, `${name}, ${side.name}, run ${run}`));
+      const label = `${name}, ${side.name}, run ${run}`;
+      // A moment's disturbance should not cost all runs of a part.
+      const figures = (await measureOnce(part, side, label)) ?? (await measureOnce(part, side, `${label} again`));
+      if (!figures) process.exitCode = 1;
+      runs.get(side).push(figures ?? {});
     }
   }
 

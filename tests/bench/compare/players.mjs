@@ -3,6 +3,8 @@
 import { report } from "./loadgen.mjs";
 
 const WATCH_S = 10;
+/** The generator passes on the "kB" of proc(5), which have 1 024 bytes. */
+const KB_PER_KIB = 1.024;
 
 /** @type {(protocol: string, peers: import("../compare.mjs").Peer[]) => import("../compare.mjs").Part} */
 const playersBy = (protocol, peers) => ({
@@ -25,7 +27,7 @@ const playersBy = (protocol, peers) => ({
     const [row] = viewers;
     if (row.bits_per_s_each === 0) throw new Error("the players got nothing");
     return {
-      figures: { perCore: row.players_a_core, memoryKb: row.memory_kb_each },
+      figures: { perCore: row.players_a_core, memoryKb: KB_PER_KIB * row.memory_kb_each },
       overload: row.is_starved ? "players got less than the stream" : "",
     };
   },

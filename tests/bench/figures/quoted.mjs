@@ -22,7 +22,7 @@ export const COMPARISONS = [
   { title: "the same", ...CAMERA, peer: "floor", goal: 1.3 },
   { title: "CPU time per packet: calls", ...CALLS, peer: "LiveKit", goal: 0.2, label: "a packet of a call" },
   { title: "the same", ...CALLS, peer: "floor", goal: 1.3 },
-  { title: "latency of the camera's frames", id: "camera.latencyMs", unit: "ms", peer: "LiveKit" },
+  { title: "median latency of a camera", id: "camera.latencyMs", unit: "ms", peer: "LiveKit" },
   {
     title: "messages a second: 64 writers",
     id: "chat.perSecond64",

@@ -5,6 +5,7 @@ const PICTURES = {
   frames: "framesDecoded",
   freezes: "freezeCount",
   frozenFor: "totalFreezesDuration",
+  pausedFor: "totalPausesDuration",
   dropped: "framesDropped",
   keyFrames: "keyFramesDecoded",
   packets: "packetsReceived",
@@ -75,8 +76,8 @@ export function since(before, after) {
     ...grown,
     width: after.width,
     rate: grown.frames / seconds,
-    // A freeze that began before counts when it ends.
-    frozen: Math.min(100, (100 * grown.frozenFor) / seconds),
+    // A freeze that began before counts when it ends. One of over 5 s may be reported as a pause instead.
+    frozen: Math.min(100, (100 * (grown.frozenFor + grown.pausedFor)) / seconds),
     concealed: (100 * (grown.hidden - grown.silent)) / Math.max(1, grown.samples),
     delayMs: ms(grown.heldFor, grown.held),
     soundDelayMs: ms(grown.soundHeldFor, grown.soundHeld),
