@@ -265,6 +265,7 @@ impl PhoneCall {
             }
             SessionEvent::Moved(moved) => {
                 member.sid = moved.participant.sid;
+                member.permission = moved.participant.permission;
                 let is_other_meeting = member.room.main_room() != moved.room.name.main_room();
                 let needs_check = is_other_meeting || member.is_unchecked;
                 member.room = moved.room.name;

@@ -213,7 +213,7 @@ rules! {
     6 Access ApplicationStates "An application can be suspended, and deleted with its data. Its prefix is then never free again.";
     6 Access UploadReservations "An upload counts against its application's `stored_bytes` from its beginning.";
     6 Access PlaybackLimit "An application can have the limit `played_bytes_a_month`.";
-    6 Access Endings "What an API key or an operator has set up for others ends when the key is revoked, or the operator loses rights.";
+    6 Access Endings "What an API key, an operator or a host has set up for others ends when they lose their rights.";
     6 Library Dubbing "Tasks can speak subtitles into an audio track, and transcodes can take an asset's tracks by language.";
     6 Calls BoardDocuments "A whiteboard presents documents, and its guests get only the pages that a host has shown.";
     6 Calls VerifiedNames "A signed-in user enters a meeting under the name of the account, which is marked as verified.";
@@ -221,6 +221,7 @@ rules! {
     6 Calls DispatchRuleEgress "A dispatch rule of the telephone can start egresses in its rooms.";
     6 Calls SimulcastCodecs "A track can be sent in its first codec and in its backup codec at once.";
     6 Calls GivenNames "A host can rename a participant, who keeps that name until the meeting ends.";
+    6 Calls ScreenedArrivals "Nobody is moved or forwarded into a meeting that keeps them out, and a moved telephone arrives restricted.";
     6 Calls RecordingLinks "The owner of a recording can hand it out by a link.";
     6 Live OwnedStreams "Accounts can own streams.";
     6 Chat GroupOwnerDecides "The owner of a group of any kind can appoint administrators, dismiss it, and decide whether its members may edit it.";
@@ -235,5 +236,6 @@ rules! {
     6 Chat MemberIndex "The members of a large group are indexed by name.";
     6 Chat BanRemoves "Banning a member removes the member from the group.";
     6 Chat RosterImport "A list of accounts and their groups is imported whole or not at all.";
+    6 Chat BlockStopsTransfer "A user cannot transfer a group to somebody with whom there is a block.";
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
 }

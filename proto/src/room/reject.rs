@@ -154,6 +154,9 @@ pub enum Reject {
     /// The room's application has reached a limit, or is shut out.
     #[error(transparent)]
     Application(#[from] ApplicationRefusal),
+    /// The meeting into which somebody is to be moved or forwarded keeps them out.
+    #[error("a host of the destination room keeps {identity} out; admit them there first")]
+    KeptOut { identity: Identity },
 }
 
 impl From<Reject> for NodeError {
@@ -188,6 +191,7 @@ impl Reject {
             Self::TooManyRevocations { .. } => ErrorCode::TooManyRevocations,
             Self::IdentityTaken { .. } => ErrorCode::IdentityTaken,
             Self::ParticipantForwarded { .. } => ErrorCode::ParticipantForwarded,
+            Self::KeptOut { .. } => ErrorCode::AdmissionDenied,
             Self::TooManyForwards { .. } => ErrorCode::TooManyForwards,
             Self::TooManyRooms { .. } => ErrorCode::NodeOverloaded,
         }

@@ -3,7 +3,13 @@
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
-    error::NodeError, id::NodeId, im::UserId, level::Level, room, store::View, time::LogTime,
+    error::NodeError,
+    id::{NodeId, RoomName},
+    im::UserId,
+    level::Level,
+    room,
+    store::View,
+    time::LogTime,
 };
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -43,6 +49,19 @@ pub trait Domain: 'static {
         tx: &mut Transaction<'_>,
         command: Self::Command,
     ) -> Result<Self::Output, Self::Reject>;
+
+    /// Decides about somebody who is about to be moved or forwarded into a room of another meeting.
+    /// A moved participant arrives with the changes made here.
+    ///
+    /// # Errors
+    /// They must not arrive.
+    fn screen_arrival(
+        _tx: &Transaction<'_>,
+        _room: &RoomName,
+        _who: &mut room::Participant,
+    ) -> Result<(), room::Reject> {
+        Ok(())
+    }
 
     /// Reacts to the events of one room command, within that command's transaction.
     fn follow(_tx: &mut Transaction<'_>, _events: &[room::RoomEvent]) {}

@@ -4,6 +4,7 @@ use alloc::{boxed::Box, collections::BTreeSet, sync::Arc, vec::Vec};
 use core::any::Any;
 
 use proto::{
+    id::RoomName,
     im::UserId,
     level::Level,
     room,
@@ -146,6 +147,8 @@ pub struct Registration {
     /// [`Domain::TRACE_NAME`].
     pub trace_name: &'static str,
     apply: fn(&mut Transaction<'_>, &[u8]) -> Result<AnyResult, Unreadable>,
+    pub(crate) screen_arrival:
+        fn(&Transaction<'_>, &RoomName, &mut room::Participant) -> Result<(), room::Reject>,
     pub(crate) follow: fn(&mut Transaction<'_>, &[room::RoomEvent]),
     pub(crate) follow_chat: fn(&mut Transaction<'_>, &ChatChange<'_>),
     pub(crate) follow_egress: fn(&mut Transaction<'_>, &proto::egress::Egress),
@@ -173,6 +176,7 @@ impl Registration {
             tag: D::TAG,
             trace_name: D::TRACE_NAME,
             apply: |tx, bytes| Ok(Box::new(D::apply(tx, domain::decode::<D>(bytes)?))),
+            screen_arrival: D::screen_arrival,
             follow: D::follow,
             follow_chat: D::follow_chat,
             follow_egress: D::follow_egress,

@@ -88,6 +88,7 @@ impl Domain for Rooms {
         let (at, level) = (snapshot::advance(tx), tx.level);
         check_not_ended(tx, &command)?;
         check_rules(tx, &command)?;
+        check_forwarded(tx, &command)?;
         check_application(tx, &command)?;
         if is_stale_expiry(tx, &command) {
             return Ok(());
@@ -180,7 +181,10 @@ impl Domain for RoomTransactions {
 
     fn apply(tx: &mut Transaction<'_>, mut commands: Vec<RoomCommand>) -> Result<(), Reject> {
         let moved = refresh_moved(tx, &mut commands);
-        if let (Some(_), [from, to]) = (&moved, commands.as_slice()) {
+        if let (Some(_), [from, to]) = (&moved, commands.as_mut_slice()) {
+            if let RoomAction::Join { participant, .. } = &mut to.action {
+                screen_arrival(tx, &from.room, &to.room, participant)?;
+            }
             tx.stays_in_application =
                 tx.state().applications.have_same_owner(from.room.as_str(), to.room.as_str());
         }
@@ -189,6 +193,7 @@ impl Domain for RoomTransactions {
         for command in &commands {
             check_application(tx, command)?;
             check_not_ended(tx, command)?;
+            check_forwarded(tx, command)?;
             trial.apply_at_level(snapshot::now(tx), tx.level, command)?;
         }
         if let Some(sid) = moved {
@@ -213,6 +218,25 @@ fn refresh_moved(tx: &Transaction<'_>, commands: &mut [RoomCommand]) -> Option<P
         return Some(participant.sid.clone());
     }
     None
+}
+
+/// A move or a forwarding brings no token that the destination could judge, so the domains do that.
+fn screen_arrival(
+    tx: &Transaction<'_>,
+    source: &RoomName,
+    destination: &RoomName,
+    who: &mut Participant,
+) -> Result<(), Reject> {
+    if !tx.level.has(Rule::ScreenedArrivals) || source.shares_meeting_with(destination) {
+        return Ok(());
+    }
+    tx.domains.iter().try_for_each(|domain| (domain.screen_arrival)(tx, destination, who))
+}
+
+fn check_forwarded(tx: &Transaction<'_>, command: &RoomCommand) -> Result<(), Reject> {
+    let RoomAction::Forward { source, identity, .. } = &command.action else { return Ok(()) };
+    let Some(original) = tx.state().rooms.participant(source, identity) else { return Ok(()) };
+    screen_arrival(tx, source, &command.room, &mut original.clone())
 }
 
 /// Keeps a breakout room closed once it has ended: no host could reach whoever got in.

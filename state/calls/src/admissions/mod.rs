@@ -13,6 +13,7 @@ mod hosting;
 mod names;
 pub mod polls;
 mod room_events;
+mod telephone_arrivals;
 mod telephones;
 #[cfg(test)]
 mod tests;
@@ -50,6 +51,7 @@ pub(crate) use self::visitors::withdraw_guests;
 pub use self::{
     breakouts::BREAKOUTS_MAX,
     hosting::{BREAKOUT_TIMER_MAX, Hosting, HostingAction, HostingCommand, RulesChange},
+    telephone_arrivals::{ArrivingTelephone, TelephoneDecisions},
     visitors::{
         KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, is_guest_of_link, verdict, visitor, visitors,
         waiting, waiting_visitor,
@@ -187,6 +189,21 @@ impl Domain for Admissions {
             for decision in decisions.into_iter().flatten() {
                 telephones::follow_decision(tx, &meeting, &identity, decision);
             }
+        }
+        Ok(())
+    }
+
+    fn screen_arrival(
+        tx: &Transaction<'_>,
+        room: &RoomName,
+        who: &mut room::Participant,
+    ) -> Result<(), Reject> {
+        let kept_out = Reject::KeptOut { identity: who.identity.clone() };
+        if let Some(telephone) = ArrivingTelephone::of_participant(tx, room, who) {
+            let decisions = telephone.decisions(tx.state(), tx).ok_or(kept_out)?;
+            who.permission = decisions.restrict(&who.permission);
+        } else if tx.state().is_kept_out(room, &who.identity) {
+            return Err(kept_out);
         }
         Ok(())
     }

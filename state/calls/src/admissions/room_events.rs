@@ -17,7 +17,10 @@ use state_machine::{
 };
 use state_telephony::sip_calls::{self, IdentityDecision};
 
-use super::{breakouts::act, hosting::forget_token, telephones, visitors};
+use super::{
+    breakouts::act, hosting::forget_token, telephone_arrivals::has_come_by_pin, telephones,
+    visitors,
+};
 
 /// The identity under which the guests' links of a room are revoked.
 const GUEST_LINK: &str = "stoa:guest-link";
@@ -61,9 +64,8 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::RoomEvent
 
 /// A telephone has no token that could carry a change. The PIN by which it came may have ended.
 fn is_caller_of_meeting(tx: &Transaction<'_>, room: &RoomName, who: &Participant) -> bool {
-    let has_come_by_pin = who.attributes.get("sip.ruleID").is_some_and(|rule| rule == "meeting");
     who.kind == ParticipantKind::Sip
-        && (has_come_by_pin || sip_calls::is_meeting(tx.state(), tx, room))
+        && (has_come_by_pin(who) || sip_calls::is_meeting(tx.state(), tx, room))
 }
 
 /// Whether a stream leaves only because its ingress has changed, ended or reconnected. That must
