@@ -123,8 +123,8 @@ impl AuthorizedRequest {
         Ok(Input::ViewedStream { name: viewing.stream, access: Box::new(viewing.access) })
     }
 
-    fn response(&self, api: &LiveApi, ingress: &Ingress) -> pb::Ingress {
-        to_wire(ingress, api.ingest_url(&self.parts.headers, ingress))
+    async fn response(&self, api: &LiveApi, ingress: &Ingress) -> Result<pb::Ingress, Error> {
+        Ok(to_wire(ingress, api.ingest_url(&self.caller, &self.parts.headers, ingress).await?))
     }
 }
 
@@ -153,7 +153,7 @@ async fn create(
     if ingress.guest.room != asked.room {
         return Err(Error::KeyReused);
     }
-    Ok(Created(ProtoJson(asked.response(&api, &ingress))))
+    Ok(Created(ProtoJson(asked.response(&api, &ingress).await?)))
 }
 
 async fn list(
@@ -162,9 +162,13 @@ async fn list(
     request: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::Ingresses>, Error> {
     let asked = AuthorizedRequest::read(room, request)?;
-    let all = api.ingresses(&asked.caller)?.into_iter();
-    let all = all.filter(|one| one.guest.room == asked.room);
-    Ok(ProtoJson(pb::Ingresses { ingresses: all.map(|one| asked.response(&api, &one)).collect() }))
+    let mut ingresses = Vec::new();
+    for ingress in api.ingresses(&asked.caller)? {
+        if ingress.guest.room == asked.room {
+            ingresses.push(asked.response(&api, &ingress).await?);
+        }
+    }
+    Ok(ProtoJson(pb::Ingresses { ingresses }))
 }
 
 async fn show(
@@ -174,7 +178,7 @@ async fn show(
 ) -> Result<ProtoJson<pb::Ingress>, Error> {
     let asked = AuthorizedRequest::read(room, request)?;
     let ingress = asked.ingress(&api, &id)?;
-    Ok(ProtoJson(asked.response(&api, &ingress)))
+    Ok(ProtoJson(asked.response(&api, &ingress).await?))
 }
 
 async fn change(
@@ -190,7 +194,7 @@ async fn change(
     let guest = Box::new(changed(before.guest, &asked.given));
     let update = IngressAction::Update { guest };
     let ingress = api.change_ingress(&asked.caller, before.id, update).await?;
-    Ok(ProtoJson(asked.response(&api, &ingress.ok_or(Error::NotFound)?)))
+    Ok(ProtoJson(asked.response(&api, &ingress.ok_or(Error::NotFound)?).await?))
 }
 
 async fn remove(

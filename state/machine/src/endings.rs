@@ -1,8 +1,9 @@
-//! What API keys and operators have set up for others, and its end with them.
+//! What API keys, operators and hosts have set up for others, and its end with them.
 //!
-//! A *maker* is an API key, or an operator during one unbroken span of its rights. The *provenance*
-//! of a request is the makers behind it. A request that may make something lasting enters the log
-//! [wrapped](wrap) in its provenance, so the *thing* and its makers are stored by one transaction.
+//! A *maker* is an API key, an operator during one unbroken span of its rights, or a participant
+//! until their removal. The *provenance* of a request is the makers behind it. A request that may
+//! make something lasting enters the log [wrapped](wrap) in its provenance, so the *thing* and its
+//! makers are stored by one transaction.
 //!
 //! The domain of a thing calls [`note`] where it makes one and [`forget`] where it removes one, and
 //! removes it in [`Domain::follow_ending`]. The command that ends a maker does the first page of
@@ -20,10 +21,11 @@ use core::mem;
 
 use proto::{
     error::NodeError,
-    id::{EgressId, IngressId, RoomName, StreamName},
+    id::{EgressId, Identity, IngressId, RoomName, StreamName},
     im::{ClientKey, DeviceId, GroupId, SessionId, UserId},
     level::{Level, Rule},
     store::View,
+    time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +53,14 @@ pub enum Maker {
         name: String,
         /// A second since 1970 at which it had its rights.
         since_s: u64,
+    },
+    /// A participant, until they are removed from their meeting.
+    Participant {
+        /// Its main room.
+        meeting: RoomName,
+        identity: Identity,
+        /// Their latest removal before the request, after which they have come back.
+        removed_at: Option<LogTime>,
     },
 }
 
@@ -131,12 +141,25 @@ impl Growth for ContinueEndings {
 }
 
 impl Maker {
+    /// A participant in the meeting of a room, from now on.
+    #[must_use]
+    pub fn participant(state: &State, room: &RoomName, identity: &Identity) -> Self {
+        Self::Participant {
+            meeting: state.meeting(room).main_room().clone(),
+            identity: identity.clone(),
+            removed_at: state.standing(room, identity).and_then(|own| own.ended_at),
+        }
+    }
+
     /// A key that has only left the nodes' files has not ended.
     fn has_ended(&self, state: &State) -> bool {
         match self {
             Self::Key(name) => state.api_keys.is_revoked(name),
             Self::Operator { name, since_s } => {
                 state.operators.has_lost_rights_since(name, *since_s)
+            }
+            Self::Participant { meeting, identity, removed_at } => {
+                state.standings.get(meeting, identity).and_then(|own| own.ended_at) > *removed_at
             }
         }
     }
@@ -152,6 +175,9 @@ impl Maker {
         match self {
             Self::Key(name) => key(&["key", name]),
             Self::Operator { name, since_s } => key(&["operator", name, &since_s.to_string()]),
+            Self::Participant { meeting, identity, .. } => {
+                key(&["participant", meeting.as_str(), identity.as_str()])
+            }
         }
     }
 }
@@ -275,6 +301,13 @@ pub fn end(tx: &mut Transaction<'_>, maker: &Maker) {
     if tx.level.has(Rule::Endings) {
         tx.emit::<Endings>(vec![()]);
         end_page(tx, maker);
+    }
+}
+
+/// Ends what a participant has made. Their tokens end with their standing, so this has no event.
+pub(crate) fn end_participant(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+    if tx.level.has(Rule::Endings) {
+        end_page(tx, &Maker::participant(tx.state(), meeting, identity));
     }
 }
 

@@ -58,6 +58,7 @@ use state_rooms::shared::{SharedMap, SharedSet};
 use crate::{
     Table, Transaction, admission_table,
     application_sweep::Sweep,
+    endings,
     hosting::HostRoles,
     key,
     rooms::{RoomDomainEvent, Rooms},
@@ -319,8 +320,8 @@ pub fn announce_change(tx: &mut Transaction<'_>, meeting: &RoomName, bearer: Opt
     tx.emit::<Rooms>([event].into());
 }
 
-/// Records an ending of a person or a link. This disconnects nobody from the call, and does not
-/// keep them from coming back with a new token.
+/// Records an ending of a person or a link, and ends the person's egresses and ingresses. This
+/// disconnects nobody from the call, and does not keep them from coming back with a new token.
 pub fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
     if !tx.level.has(Rule::Standings) {
         return;
@@ -331,6 +332,7 @@ pub fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
         standing.ended_at = Some(at);
         standing.roles.is_co_host = false;
     });
+    endings::end_participant(tx, meeting, identity);
 }
 
 /// Returns the time of a new ending, which is later than what any token so far has seen.

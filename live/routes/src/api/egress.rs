@@ -80,6 +80,15 @@ fn is_bound_to_meeting(caller: &Caller) -> bool {
     caller.participant_room().is_some() && !caller.grant.room_record
 }
 
+/// Whether nothing of an egress reaches a place that its starter has chosen, or can play.
+fn only_records_off_air(Start { stream, spec, .. }: &Start) -> bool {
+    let (StreamNaming::Exactly(name) | StreamNaming::Again { or: name }) = stream;
+    is_off_air(name.as_str())
+        && spec.targets.is_empty()
+        && spec.exports.is_empty()
+        && spec.webhooks.is_empty()
+}
+
 /// The names of recordings belong to the whole cluster too.
 fn check_recording_names(caller: &Caller, spec: &EgressSpec) -> Result<(), Error> {
     if caller.grant.room.is_some()
@@ -239,7 +248,12 @@ impl LiveApi {
         id: EgressId,
         mut start: Box<Start>,
     ) -> Result<Egress, Error> {
-        let provenance = self.authenticator.provenance(caller);
+        // A recording gives a removed host nothing, and the others want the rest of the meeting.
+        let provenance = if only_records_off_air(&start) {
+            self.authenticator.provenance(caller)
+        } else {
+            self.provenance_with_participant(caller)
+        };
         let Some(user) = user_of(caller).filter(|_| self.log.level().has(Rule::UserQuotas)) else {
             start.quota = self.share_of_room(caller, &id, &start)?;
             return self.change_egress(&provenance, id, EgressAction::Start(start)).await;
@@ -343,7 +357,7 @@ impl LiveApi {
         version: Option<u32>,
         change: impl Fn(&mut EgressSpec) -> Result<(), Error>,
     ) -> Result<Egress, Error> {
-        let provenance = self.authenticator.provenance(caller);
+        let provenance = self.provenance_with_participant(caller);
         let mut changes = 0;
         loop {
             let mut spec = egress.spec.clone();

@@ -13,7 +13,7 @@ use proto::{
 };
 use reqwest::Url;
 use state_calls::shares::{ParticipantIngresses, check_ingress_of_participant};
-use state_machine::ingress::Ingresses;
+use state_machine::{ingress::Ingresses, makers::INGRESS_MAKERS};
 
 use super::{
     LiveApi,
@@ -62,7 +62,7 @@ impl LiveApi {
         caller: &Caller,
         command: IngressCommand,
     ) -> Result<Option<Box<Ingress>>, Error> {
-        let provenance = self.authenticator.provenance(caller);
+        let provenance = self.provenance_with_participant(caller);
         let Some(user) = user_of(caller) else {
             return self.submit_for::<Ingresses>(&provenance, &command).await;
         };
@@ -114,7 +114,7 @@ impl LiveApi {
         if let Some(fault) = origin.source_fault(&url).await {
             return Err(NodeError::new(ErrorCode::MalformedRequest, format!("url: {fault}")).into());
         }
-        let source = stream_keys::seal_target(&self.keys, &caller.key, &Target { url });
+        let source = stream_keys::seal_source(&self.keys, &caller.key, &Target { url });
         Ok(Input::Url { source: source.ok_or(Error::Internal)? })
     }
 
@@ -141,18 +141,37 @@ impl LiveApi {
         Ok(found.ok_or(ErrorCode::IngressNotFound)?)
     }
 
-    /// The ingest URL of an ingress, on the request's host. An ingress of an existing stream has
-    /// none.
-    pub fn ingest_url(&self, headers: &HeaderMap, ingress: &Ingress) -> IngestUrl {
+    /// The ingest URL of an ingress, on the request's host, with its key if the caller may know that.
+    /// An ingress of an existing stream has none.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub async fn ingest_url(
+        &self,
+        caller: &Caller,
+        headers: &HeaderMap,
+        ingress: &Ingress,
+    ) -> Result<IngestUrl, Error> {
         let host = self.host(headers);
         let url = match &ingress.input {
             Input::Encoder { .. } => self.config.rtmp_url(host.name, "live"),
             Input::Whip { .. } => whip_endpoint(&host, &ingress.guest.room).unwrap_or_default(),
-            Input::Stream { .. } | Input::ViewedStream { .. } => return IngestUrl::default(),
+            Input::Stream { .. } | Input::ViewedStream { .. } => return Ok(IngestUrl::default()),
             Input::Url { source } => source.masked(),
         };
-        let key = ingress.key().and_then(|key| stream_keys::open_key(&self.keys, key));
-        IngestUrl { url, key: key.unwrap_or_default() }
+        let may_know_key = self.may_know_key(caller, ingress.id.clone()).await?;
+        let key = ingress.key().filter(|_| may_know_key);
+        let key = key.and_then(|key| stream_keys::open_key(&self.keys, key));
+        Ok(IngestUrl { url, key: key.unwrap_or_default() })
+    }
+
+    /// A key passes every lock and ban. So a host gets only those that end with their removal,
+    /// unless their token has `ingressAdmin`, or the cluster notes no makers yet.
+    async fn may_know_key(&self, caller: &Caller, id: IngressId) -> Result<bool, Error> {
+        let is_limited = !caller.is_ingress_admin() && self.log.level().has(Rule::UserQuotas);
+        let Some(user) = user_of(caller).filter(|_| is_limited) else { return Ok(true) };
+        let maker = self.log.read(move |rows| INGRESS_MAKERS.maker_of(rows, id.as_str())).await?;
+        Ok(maker.is_some_and(|maker| maker.identity == user.identity))
     }
 
     /// Verifies a token, or the stream key of a WHIP ingress in its place.

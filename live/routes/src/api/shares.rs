@@ -1,7 +1,24 @@
-//! Who has a share of the cluster's egresses and ingresses. `state_calls::shares` enforces it.
+//! The participants who make egresses and ingresses. Each has a share of the cluster's, which
+//! `state_calls::shares` enforces, and what they have made ends with their removal.
 
-use platform_http::Caller;
+use platform_http::{Caller, Maker, Provenance};
+use proto::room::model::NAME_BYTES_MAX;
 use state_calls::shares::{ByUser, MakerLineage, User};
+
+use super::LiveApi;
+
+impl LiveApi {
+    /// The makers behind a request, and with them the participant whose token it has.
+    pub(super) fn provenance_with_participant(&self, caller: &Caller) -> Provenance {
+        let provenance = self.authenticator.provenance(caller);
+        // A longer identity can neither join nor be removed.
+        let identity = caller.identity.as_ref().filter(|it| it.as_str().len() <= NAME_BYTES_MAX);
+        let Some((room, identity)) = caller.participant_room().zip(identity) else {
+            return provenance;
+        };
+        provenance.with(Maker::participant(&self.log.state(), room, identity))
+    }
+}
 
 /// The user behind a participant's token. A back end's token names no room, or does not join it.
 pub(super) fn user_of(caller: &Caller) -> Option<User> {

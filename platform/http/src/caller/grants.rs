@@ -160,8 +160,7 @@ impl Caller {
     /// # Errors
     /// The token lacks those grants, or is for another room.
     pub fn require_ingress(&self, room: Option<&RoomName>) -> Result<(), Error> {
-        let claim = self.token.video.as_ref().and_then(|video| video.other.get("ingressAdmin"));
-        let is_ingress_admin = claim.and_then(Value::as_bool) == Some(true);
+        let is_ingress_admin = self.is_ingress_admin();
         if self.grant.room.is_none() {
             room.map_or(Ok(()), |room| self.reach().require(room.as_str()))?;
             return require(is_ingress_admin || self.grant.room_record, "ingressAdmin");
@@ -171,6 +170,13 @@ impl Caller {
             self.refuse_co_host("manage ingresses, whose keys would outlast the role")?;
         }
         self.require_room(room.ok_or(Error::WrongRoom)?)
+    }
+
+    /// Whether the token has the grant `ingressAdmin`.
+    #[must_use]
+    pub fn is_ingress_admin(&self) -> bool {
+        let claim = self.token.video.as_ref().and_then(|video| video.other.get("ingressAdmin"));
+        claim.and_then(Value::as_bool) == Some(true)
     }
 }
 

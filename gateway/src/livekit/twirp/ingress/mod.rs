@@ -23,7 +23,7 @@ impl Rpc<'_> {
         match method {
             "CreateIngress" => self.create_ingress(form.read(body)?).await,
             "UpdateIngress" => self.update_ingress(form.read(body)?).await,
-            "ListIngress" => self.list_ingress(form.read(body)?),
+            "ListIngress" => self.list_ingress(form.read(body)?).await,
             "DeleteIngress" => self.delete_ingress(form.read(body)?).await,
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
@@ -60,7 +60,7 @@ impl Rpc<'_> {
         };
         let shared = &self.api.shared;
         let id = ingress_id(rand::random());
-        self.show(&shared.live_api.create_ingress(&self.caller, id, input, guest).await?)
+        self.show(&shared.live_api.create_ingress(&self.caller, id, input, guest).await?).await
     }
 
     /// Empty fields stay as they are, as LiveKit has it.
@@ -80,18 +80,23 @@ impl Rpc<'_> {
         self.caller.require_ingress(Some(&guest.room))?;
         let update = IngressAction::Update { guest: Box::new(guest) };
         let changed = shared.live_api.change_ingress(&self.caller, before.id, update).await?;
-        self.show(&changed.ok_or(platform_http::Error::NotFound)?)
+        self.show(&changed.ok_or(platform_http::Error::NotFound)?).await
     }
 
-    fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
+    async fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
         let all = self.api.shared.live_api.ingresses(&self.caller)?;
         let room = (!request.room_name.is_empty()).then(|| RoomName::from(request.room_name));
-        let is_meant = |one: &&Ingress| {
+        let is_meant = |one: &Ingress| {
             let id = &request.ingress_id;
             (id.is_empty() || one.id.as_str() == id)
                 && room.as_ref().is_none_or(|room| *room == one.guest.room)
         };
-        let items = all.iter().filter(is_meant).map(|one| self.info(one)).collect();
+        let mut items = Vec::new();
+        for ingress in &all {
+            if is_meant(ingress) {
+                items.push(self.info(ingress).await?);
+            }
+        }
         self.form.write(&pb::ListIngressResponse { items, next_page_token: None })
     }
 
@@ -99,7 +104,7 @@ impl Rpc<'_> {
         let shared = &self.api.shared;
         let ingress = shared.live_api.ingress(&self.caller, &request.ingress_id)?;
         // Its session is forgotten with it.
-        let mut info = self.info(&ingress);
+        let mut info = self.info(&ingress).await?;
         shared.live_api.change_ingress(&self.caller, ingress.id, IngressAction::Delete).await?;
 
         if let Some(state) = &mut info.state {
@@ -108,16 +113,15 @@ impl Rpc<'_> {
         self.form.write(&info)
     }
 
-    fn show(&self, ingress: &Ingress) -> Outcome {
-        self.form.write(&self.info(ingress))
+    async fn show(&self, ingress: &Ingress) -> Outcome {
+        self.form.write(&self.info(ingress).await?)
     }
 
-    /// Includes the stream key: a caller that may manage an ingress may publish to it.
-    fn info(&self, ingress: &Ingress) -> pb::IngressInfo {
+    async fn info(&self, ingress: &Ingress) -> Result<pb::IngressInfo, TwirpError> {
         let IngestUrl { url, key: stream_key } =
-            self.api.shared.live_api.ingest_url(self.headers, ingress);
+            self.api.shared.live_api.ingest_url(&self.caller, self.headers, ingress).await?;
         let session = self.api.shared.log.state().session_of_ingress(ingress);
         let info = ingress::info(ingress, session.as_ref());
-        pb::IngressInfo { url, stream_key, ..info }
+        Ok(pb::IngressInfo { url, stream_key, ..info })
     }
 }
