@@ -149,15 +149,15 @@ extended("a raw H.264 stream keeps its length and rate", shared, async () => {
   assert.equal(info.video[0].frameRate, 10);
 });
 
-extended("an AVIF photo is an image, and one of tiles is not called damaged", shared, async () => {
+extended("an AVIF photo is an image, and one in an unknown codec is not called damaged", shared, async () => {
   const path = await make("photo.avif", "-f lavfi -i testsrc2=s=64x64 -frames:v 1 -c:v libaom-av1 -cpu-used 8 -still-picture 1");
   const { id, info } = await client().upload(path);
   const { hls, cover } = await client().play(id);
   assert.deepEqual([info.duration, info.video[0].width, hls, typeof cover], [0, 64, undefined, "string"]);
 
   const file = readFileSync(path);
-  file.write("grid", file.indexOf("av01", file.indexOf("infe")));
-  await fails(saved("tiles.avif", file), "Unsupported", /tiles/);
+  file.write("vvc1", file.indexOf("av01", file.indexOf("infe")));
+  await fails(saved("other.avif", file), "Unsupported", /HEVC or AV1/);
 });
 
 scenario("a video is refused if it is encrypted, or if its audio cannot be read", shared, async () => {

@@ -11,8 +11,7 @@ const BOXES_MAX: usize = 200_000;
 /// What is read of each: enough for three entries of an edit list.
 const START_BYTES: u64 = 76;
 /// The boxes whose children are read.
-const PARENTS: [&[u8; 4]; 8] =
-    [b"moov", b"trak", b"edts", b"mdia", b"minf", b"stbl", b"iprp", b"ipco"];
+const PARENTS: [&[u8; 4]; 6] = [b"moov", b"trak", b"edts", b"mdia", b"minf", b"stbl"];
 
 /// How an MP4 is laid out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -27,10 +26,6 @@ pub(crate) struct Layout {
     pub(crate) has_audio: bool,
     /// Whether a track states all ones as its duration (section 8.4.2).
     pub(crate) is_duration_unknown: bool,
-    /// Whether a photo is a grid of images.
-    pub(crate) is_tiled: bool,
-    /// Whether a photo is to be rotated.
-    pub(crate) is_turned: bool,
     has_movie: bool,
     has_image_items: bool,
     track: TrackLayout,
@@ -84,11 +79,9 @@ impl Layout {
         }
         self.is_edited |= track.is_played && track.is_edited;
         self.read_content(kind, rest);
-        let first_child = match (kind, rest.first()) {
+        let first_child = match kind {
             _ if header.bytes == BoxHeader::BYTES_MAX => None,
-            (b"meta", _) if !self.has_movie => Some(12),
-            (b"iinf", Some(0)) => Some(14),
-            (b"iinf", _) => Some(16),
+            b"meta" if !self.has_movie => Some(12),
             _ => PARENTS.contains(&kind).then_some(8),
         };
         (8..=bytes_left).contains(&size).then(|| first_child.unwrap_or(size))
@@ -108,8 +101,6 @@ impl Layout {
                 self.is_duration_unknown |= word(duration_at) == [0xFF; 4];
             }
             b"stsd" => self.is_encrypted |= matches!(word(12), b"encv" | b"enca" | b"drms"),
-            b"infe" => self.is_tiled |= word(8) == b"grid",
-            b"irot" => self.is_turned |= body.first().is_some_and(|quarters| quarters & 3 != 0),
             _ => {}
         }
     }

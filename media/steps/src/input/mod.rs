@@ -8,6 +8,7 @@ mod measure;
 mod orientation;
 mod packaging;
 mod packets;
+mod photo;
 mod picture;
 mod probe;
 mod report;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use media_model::{Fault, FaultKind};
+use media_model::{Fault, FaultKind, info::VideoStream};
 use storage_formats::Orientation;
 
 use super::Source;
@@ -21,7 +21,13 @@ pub(super) async fn read(path: PathBuf, source: &mut Source) -> Result<(), Fault
     let (Ok(found), Some(video)) = (found, info.video.first_mut()) else { return Ok(()) };
 
     traits.picture.orientation = found.orientation;
-    let Orientation { transposes, flips_x, flips_y } = found.orientation;
+    turn(video, found.orientation);
+    Ok(())
+}
+
+/// Describes a stored image as it is shown.
+pub(super) const fn turn(video: &mut VideoStream, orientation: Orientation) {
+    let Orientation { transposes, flips_x, flips_y } = orientation;
     video.rotation = match (transposes, flips_x, flips_y) {
         (true, true, _) => 90,
         (true, false, _) => 270,
@@ -31,5 +37,4 @@ pub(super) async fn read(path: PathBuf, source: &mut Source) -> Result<(), Fault
     if transposes {
         (video.width, video.height) = (video.height, video.width);
     }
-    Ok(())
 }

@@ -1,7 +1,7 @@
 //! What a probe finds about the picture of the first video. Pure.
 
 use serde_json::Value;
-use storage_formats::Orientation;
+use storage_formats::{CodePoints, Orientation};
 
 use super::json::{list, number, ratio, text};
 
@@ -9,6 +9,10 @@ use super::json::{list, number, ratio, text};
 const MATRICES: [&str; 6] = ["bt709", "bt470bg", "smpte170m", "bt2020nc", "smpte240m", "fcc"];
 const PRIMARIES: [&str; 6] = ["bt709", "bt470bg", "smpte170m", "bt2020", "smpte431", "smpte432"];
 const TRANSFERS: [&str; 5] = ["bt709", "smpte170m", "iec61966-2-1", "smpte2084", "arib-std-b67"];
+/// Their numbers, in the same order.
+const MATRIX_CODES: [u8; 6] = [1, 5, 6, 9, 7, 4];
+const PRIMARY_CODES: [u8; 6] = [1, 5, 6, 9, 11, 12];
+const TRANSFER_CODES: [u8; 5] = [1, 6, 13, 16, 18];
 /// A video is sparse if its frames come so many times faster than on average.
 const SPARSE_FACTOR: f64 = 1.25;
 /// The size of an `hvcC` box's content without parameter sets.
@@ -37,6 +41,20 @@ pub(crate) struct ColourTags {
     pub(crate) matrix: Option<&'static str>,
     pub(crate) primaries: Option<&'static str>,
     pub(crate) transfer: Option<&'static str>,
+}
+
+impl ColourTags {
+    /// With the tags that a container states in their place (ITU-T H.273, section 8).
+    pub(super) fn overridden(self, stated: CodePoints) -> Self {
+        let name = |names: &[&'static str], codes: &[u8], code| {
+            names.get(codes.iter().position(|known| *known == code)?).copied()
+        };
+        Self {
+            matrix: name(&MATRICES, &MATRIX_CODES, stated.matrix).or(self.matrix),
+            primaries: name(&PRIMARIES, &PRIMARY_CODES, stated.primaries).or(self.primaries),
+            transfer: name(&TRANSFERS, &TRANSFER_CODES, stated.transfer).or(self.transfer),
+        }
+    }
 }
 
 /// Where an MP4 keeps the parameter sets of H.264 or HEVC (ISO/IEC 14496-15).

@@ -8,7 +8,7 @@ use media_sandbox::{Program, Workspace};
 use super::{
     BOUNDS, Layout, Source,
     extents::Extents,
-    measure, orientation,
+    measure, orientation, photo,
     report::{self, Symptoms},
     source::{CONTAINERS, window_options},
 };
@@ -39,7 +39,7 @@ pub(crate) async fn examine(workspace: &Workspace, name: &str) -> Result<Source,
         return Err(unsupported("the input is encrypted (DRM)"));
     }
     if layout.is_photo() {
-        return examine_photo(workspace, name, layout).await;
+        return photo::decode(workspace, name).await;
     }
 
     let headers = read_headers(workspace, name).await?;
@@ -72,28 +72,6 @@ async fn read_headers(workspace: &Workspace, name: &str) -> Result<Headers, Faul
         }
         answer => answer,
     }
-}
-
-/// Of HEIC or AVIF. FFmpeg 5.1 reads only the second, and 7.1 ignores the rotation of both.
-async fn examine_photo(workspace: &Workspace, name: &str, layout: Layout) -> Result<Source, Fault> {
-    if layout.is_tiled {
-        return Err(unsupported("photos in HEIC or AVIF that consist of tiles are not read"));
-    }
-    let mut source = match ask(workspace, name, 0, "", &mut Symptoms::default()).await {
-        Err(Fault { kind: FaultKind::Truncated | FaultKind::NotMedia, log, .. })
-            if !layout.is_cut =>
-        {
-            let fault = unsupported("this node's ffmpeg does not read this photo's format (HEIF)");
-            return Err(Fault { log, ..fault });
-        }
-        answer => answer?.source,
-    };
-
-    if layout.is_turned && source.video().is_some_and(|video| video.rotation == 0) {
-        return Err(unsupported("this node's ffmpeg cannot turn photos in HEIC or AVIF upright"));
-    }
-    report::make_still(&mut source.info);
-    Ok(source)
 }
 
 /// Runs `ffprobe`, which analyses `window_bytes` of the file; 0: as many as it does by default.

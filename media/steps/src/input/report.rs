@@ -1,7 +1,5 @@
 //! Reads what `ffprobe` says of a file. Pure.
 
-use std::cmp::Reverse;
-
 use media_model::{
     Fault, FaultKind,
     info::{AudioStream, MediaInfo, SubtitleStream, VideoStream},
@@ -207,12 +205,10 @@ pub(super) fn is_still(info: &MediaInfo) -> bool {
     info.container.ends_with("_pipe") || (info.container == "gif" && info.is_image())
 }
 
-/// Describes a file as one image. Beside it a photo may hold a thumbnail or a depth map.
-pub(super) fn make_still(info: &mut MediaInfo) {
+/// Describes a file as one image.
+fn make_still(info: &mut MediaInfo) {
     info.duration = Seconds(0.0);
     info.bitrate_kbps = 0;
-    info.video.sort_by_key(|video| Reverse(u64::from(video.width) * u64::from(video.height)));
-    info.video.truncate(1);
     info.video.iter_mut().for_each(|it| (it.duration, it.frame_rate) = (Seconds(0.0), 0.0));
 }
 

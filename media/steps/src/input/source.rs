@@ -36,13 +36,21 @@ pub struct Source {
     pub(crate) traits: Traits,
     /// The file that has its audio, which `info` lists as [`DUB_STREAM`].
     pub(crate) dub: Option<Box<Self>>,
+    /// What the admitted file holds, if this is a decoded copy of it.
+    pub(crate) original: Option<Box<MediaInfo>>,
 }
 
 impl Source {
     /// An input that is known without a probe, such as a live stream.
     #[must_use]
     pub fn new(name: String, info: MediaInfo) -> Self {
-        Self { name, info, traits: Traits::default(), dub: None }
+        Self { name, info, traits: Traits::default(), dub: None, original: None }
+    }
+
+    /// What the admitted file holds, as its owner is told.
+    #[must_use]
+    pub fn description(&self) -> MediaInfo {
+        self.original.as_deref().unwrap_or(&self.info).clone()
     }
 
     /// The same video with the audio of `dub` in place of its own. Only a transcode can read it.
@@ -65,7 +73,7 @@ impl Source {
             ..self.traits
         };
         let info = MediaInfo { audio: vec![stream], ..self.info.clone() };
-        Ok(Self { name: self.name.clone(), info, traits, dub: Some(Box::new(dub)) })
+        Ok(Self { name: self.name.clone(), info, traits, dub: Some(Box::new(dub)), original: None })
     }
 
     /// The arguments of `ffmpeg` or `ffprobe` that open it within bounds, ending with `-i NAME`.

@@ -57,7 +57,8 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
     warnings.extend(of_chapters);
     warnings.extend(audio_tracks::undecoded(work).await?);
     files.extend(subtitles.into_iter().chain(chapters));
-    let has_omitted_tracks = video_count(source) > 1 || audio_count < source.traits.audio_streams;
+    let has_omitted_tracks =
+        source.info.video.len() > 1 || audio_count < source.traits.audio_streams;
     Ok(StepOutcome {
         files,
         source_is_playable,
@@ -65,11 +66,6 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
         warnings,
         ..StepOutcome::default()
     })
-}
-
-/// The tiles and thumbnails of an image are no tracks.
-fn video_count(source: &Source) -> usize {
-    if source.info.is_image() { 0 } else { source.info.video.len() }
 }
 
 /// The warnings for a source of which so many tracks are offered.
@@ -80,7 +76,7 @@ fn left_out(source: &Source, audio_count: usize, subtitle_count: usize) -> Vec<S
     let audio_causes = "the others are empty, undecodable, of other programmes, or too many";
     let text_causes = "the others are empty, unreadable, images, GPS positions, or too many";
 
-    let video = warning("video", video_count(source), 1, "the others stay in the original");
+    let video = warning("video", source.info.video.len(), 1, "the others stay in the original");
     let audio = warning("audio", source.traits.audio_streams, audio_count, audio_causes);
     let text = warning("text", source.traits.subtitle_streams, subtitle_count, text_causes);
     video.into_iter().chain(audio).chain(text).collect()

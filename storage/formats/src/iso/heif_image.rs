@@ -93,6 +93,12 @@ impl<'a> HeifImage<'a> {
 }
 
 impl HeifTile<'_> {
+    /// The bytes that [`Self::bitstream`] reads. Tiles may share them, so their sum can exceed the
+    /// file.
+    pub fn stored_bytes(&self) -> usize {
+        self.configuration.len() + self.extents.iter().map(|extent| extent.len()).sum::<usize>()
+    }
+
     /// One packet that needs no configuration: HEVC as in its annex B, AV1 as it is stored. `None`
     /// if it is damaged.
     pub fn bitstream(&self) -> Option<Vec<u8>> {
