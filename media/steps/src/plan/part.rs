@@ -92,6 +92,21 @@ impl<'a> Part<'a> {
         Opened { part: *self, skip, ..input }
     }
 
+    /// Opens only its video, with the times that it has beside the audio. It adds an output, so the
+    /// command must have none under way.
+    pub(crate) fn open_video(
+        &self,
+        command: &mut FfmpegCommand,
+        options: &str,
+        stream: &VideoStream,
+    ) -> Chain {
+        let opened = self.open(command, options);
+        if self.source.traits.video_delay > SLACK_S {
+            opened.use_both_tracks(command, 0.0);
+        }
+        opened.video(stream)
+    }
+
     /// Opens it at the key frame before its start, for copying.
     pub(crate) fn open_at_key_frame(
         &self,
@@ -156,12 +171,16 @@ impl Opened<'_> {
     /// Ends a command that only measures one track. In MPEG streams, FFmpeg counts time from the
     /// first of the tracks that it uses, so such a pass must use both, as the encoder does.
     pub(crate) fn keep_times(self, command: &mut FfmpegCommand) {
+        self.use_both_tracks(command, self.part.seconds);
+    }
+
+    fn use_both_tracks(self, command: &mut FfmpegCommand, seconds: f64) {
         let source = self.part.source;
         if let (Some(video), Some(audio)) = (source.video(), source.audio())
             && ["mpeg", "mpegts"].contains(&source.info.container.as_str())
         {
             let maps = [video.index, audio.index].map(|stream| self.map(stream)).join(" ");
-            command.output(format_args!("{maps} -c copy -t {:.6} -f null -", self.part.seconds));
+            command.output(format_args!("{maps} -c copy -t {seconds:.6} -f null -"));
         }
     }
 

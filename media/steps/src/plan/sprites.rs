@@ -92,7 +92,7 @@ impl<'a> Sheets<'a> {
         let Self { stream, interval_ms, columns, rows, .. } = *self;
         let mut command = FfmpegCommand::default();
         let options = if self.takes_key_frames { "-skip_frame nokey" } else { "" };
-        let video = Part::whole(self.source).open(&mut command, options).video(stream);
+        let video = Part::whole(self.source).open_video(&mut command, options, stream);
         let video = video.then(format_args!(
             "settb=1/1000,select='isnan(prev_selected_pts)+\
              gt(floor(pts/{interval_ms}),floor(prev_selected_pts/{interval_ms}))',\

@@ -97,8 +97,8 @@ pub(crate) fn frame_at(
     stream: &VideoStream,
     at: f64,
 ) -> Chain {
-    let opened = Part { start: at, ..Part::whole(source) }.open(command, "");
-    displayed(opened.video(stream), "1000").then("trim=end_frame=1")
+    let video = Part { start: at, ..Part::whole(source) }.open_video(command, "", stream);
+    displayed(video, "1000").then("trim=end_frame=1")
 }
 
 /// The frames that are displayed at a rate. Containers round times to a millisecond, and the last
@@ -171,7 +171,7 @@ impl<'a> Shots<'a> {
         };
         if let Some(interval) = self.dense {
             let mut command = FfmpegCommand::default();
-            let video = Part::whole(source).open(&mut command, "").video(stream);
+            let video = Part::whole(source).open_video(&mut command, "", stream);
             let video = displayed(video, &format!("1000000/{}", whole(interval * 1e6)));
             let video = finish(&mut command, video, 0.0)?;
             let count = self.times.len().try_into().unwrap_or(SNAPSHOTS_MAX);
@@ -217,7 +217,7 @@ pub(crate) fn preview(
     }
     let mut command = FfmpegCommand::default();
     let mut scene = |part: &Part<'_>| {
-        let video = displayed(part.open(&mut command, "").video(stream), &rate.to_string());
+        let video = displayed(part.open_video(&mut command, "", stream), &rate.to_string());
         let video = video.then(format_args!("trim=end_frame={}", rate.frames(part.seconds)));
         let video = to_image(&mut command, video, source, stream, size, true);
         Framing::new(size, Fit::Black).apply(&mut command, video, Size::of(stream))
