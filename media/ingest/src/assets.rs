@@ -260,6 +260,7 @@ impl Service {
         self.check_length(bytes, limits)?;
         check_kind(writer.path(), limits).await?;
         let sha256 = active_upload.sha256(writer.path(), bytes).await.map_err(from_tus)?;
-        Ok(self.add_original(asset, Original { path: writer.path(), sha256, name: "" }).await?)
+        let original = Original { path: writer.path(), sha256, name: "", omission: None };
+        Ok(self.add_original(asset, original).await?)
     }
 }

@@ -198,18 +198,21 @@ impl Fetcher {
         })?;
         let (file, progress) =
             (Temporary(blobs.temporary().await?), self.service.progress.track(asset));
-        match &source {
+        let omission = match &source {
             Source::Url(url) => {
                 let cancel = CancellationToken::new();
-                sources.fetch(url, &file.0, &progress, &cancel).await?.require_whole()?;
+                let outline = sources.fetch(url, &file.0, &progress, &cancel).await?;
+                outline.require_whole()?;
+                outline.omission
             }
-            Source::Object(object) => sources.get_with_progress(object, &file.0, &progress).await?,
-        }
+            Source::Object(object) => {
+                sources.get_with_progress(object, &file.0, &progress).await?;
+                None
+            }
+        };
         let (sha256, name) = (disk::sha256(&file.0).await?, source.file_name());
-        Ok(self
-            .service
-            .add_original(asset, Original { path: &file.0, sha256, name: &name })
-            .await?)
+        let original = Original { path: &file.0, sha256, name: &name, omission };
+        Ok(self.service.add_original(asset, original).await?)
     }
 
     async fn on_fault(&self, attempt: &Attempt<Fetch>, fault: Fault) -> AttemptEnd<Fetch> {

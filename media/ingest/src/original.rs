@@ -22,6 +22,8 @@ pub(crate) struct Original<'a> {
     pub(crate) sha256: [u8; 32],
     /// What its sender calls it; may be empty.
     pub(crate) name: &'a str,
+    /// A warning that it lacks tracks of its source.
+    pub(crate) omission: Option<String>,
 }
 
 impl Service {
@@ -75,7 +77,8 @@ async fn describe(original: &Original<'_>) -> Result<AssetFile, Fault> {
         },
     };
     let (id, role, media_type) = (id::random("FI"), FileRole::Original, media_type.to_owned());
-    Ok(AssetFile { id, role, name, media_type, ..AssetFile::default() })
+    let omission = original.omission.clone();
+    Ok(AssetFile { id, role, name, media_type, omission, ..AssetFile::default() })
 }
 
 /// Every fault of storing may pass, and the bytes need not be sent again to find out.

@@ -239,6 +239,9 @@ pub struct AssetFile {
     /// Of a machine's subtitles: whether they have no cue, so that viewers are not offered them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub empty: bool,
+    /// Of an original from HLS or DASH: a warning that it lacks tracks of its source.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub omission: Option<String>,
     /// The time in the video of a snapshot, or of a piece of a recording.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Seconds>,

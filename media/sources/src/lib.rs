@@ -5,8 +5,8 @@
 //! URL, whose query is often a secret.
 //!
 //! Codemap: `http` the guard and resumed downloads; `hls` and `dash` manifests; `segments` what
-//! they list, as one file; `fetch` from a URL to a file; `locations` buckets and folders; `target`
-//! the file that is written, within its limits.
+//! they list, as one file; `omissions` what that lacks; `fetch` from a URL to a file; `locations`
+//! buckets and folders; `target` the file that is written, within its limits.
 
 mod config;
 mod dash;
@@ -14,6 +14,7 @@ mod fetch;
 mod hls;
 mod http;
 mod locations;
+mod omissions;
 mod segments;
 mod target;
 
@@ -26,7 +27,7 @@ use std::{
 };
 
 use media_api::{MediaContext, Scope};
-use media_model::{Fault, FieldError, location::ObjectPath};
+use media_model::{Fault, FaultKind, FieldError, location::ObjectPath};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -35,10 +36,14 @@ pub use self::{
     dash::manifest::{Addressing, Part, Presentation, Representation, read_manifest},
     http::fault_of,
     locations::Object,
+    omissions::OfferedTracks,
     segments::mp4::{AudioJoiner, indexed_segments},
     target::Outline,
 };
 use self::{http::Clients, locations::Locations, target::Limits};
+
+/// How long [`Sources::read`] takes at most; less than the gateway's limit for a request.
+const READ_WITHIN: Duration = Duration::from_secs(15);
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -110,6 +115,27 @@ impl Sources {
         let (client, url) = (self.clients.get(self.allows_private())?, http::parse(url)?);
         let fetch = fetch::fetch(&client, url, to, self.limits, progress);
         cancel.run_until_cancelled(fetch).await.unwrap_or_else(|| Err(Fault::cancelled()))
+    }
+
+    /// Downloads a small file into memory, for a caller who waits.
+    ///
+    /// # Errors
+    /// As [`Self::fetch`], or it has more than `bytes_max`.
+    pub async fn read(&self, url: &str, bytes_max: usize) -> Result<Vec<u8>, Fault> {
+        let (client, url) = (self.clients.get(self.allows_private())?, http::parse(url)?);
+        let mut bytes = Vec::new();
+        let reading = async {
+            let mut download = http::download::Download::open(&client, url, None).await?;
+            download.read_into(&mut bytes, bytes_max + 1).await
+        };
+        let too_slow = |_| Fault::new(FaultKind::Unreachable, "the server does not answer in time");
+        tokio::time::timeout(READ_WITHIN, reading).await.map_err(too_slow)??;
+
+        if bytes.len() > bytes_max {
+            let cause = format_args!("the file has more than {bytes_max} bytes");
+            return Err(Fault::new(FaultKind::TooLarge, cause));
+        }
+        Ok(bytes)
     }
 
     /// Checks a path that a caller gives.

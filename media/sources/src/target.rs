@@ -37,6 +37,8 @@ pub struct Outline {
     pub segments: Vec<Range<u64>>,
     /// Why the file does not play as its source does. It can still be inspected.
     pub defect: Option<Fault>,
+    /// A warning that the source has further audio tracks, or subtitles.
+    pub omission: Option<String>,
 }
 
 impl Outline {

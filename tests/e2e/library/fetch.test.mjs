@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -131,10 +131,13 @@ scenario("HLS becomes one film: encrypted MPEG-TS, and byte ranges of MP4 with s
   await ffmpeg("-i", await short, ...hls, "-hls_key_info_file", join(folder, "key-info"), join(folder, "locked.m3u8"), ...hls, ...apart, join(folder, "part%v.m3u8"));
   const server = later(await origin({ "*": (request, response) => sendFile(request, response, readFileSync(join(folder, request.url))) }));
   const expected = await packets(await short);
+  appendFileSync(join(folder, "apart.m3u8"), '#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID="text",NAME="English",URI="en.m3u8"\n');
+  const warnings = { apart: ["0 of 1 text tracks are fetched from the source"] };
   for (const [playlist, name] of [["locked", "locked.ts"], ["apart", "apart.mp4"]]) {
     const { id, state, fault } = await library.prepared(await library.fetch({ url: `${server.url}/${playlist}.m3u8` }));
     assert.deepEqual([state, fault, (await library.original(id))?.name], ["ready", undefined, name]);
     assert.deepEqual(await packets(await library.link(id)), expected, playlist);
+    assert.deepEqual((await library.ask("GET", `/v1/tasks?asset=${id}&prepare=true`)).tasks[0].steps[0].warnings, warnings[playlist]);
   }
 });
 

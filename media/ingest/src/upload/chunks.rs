@@ -275,8 +275,8 @@ impl Service {
 
         let sha256 = active_upload.sha256(writer.path(), offset).await.map_err(from_tus)?;
         let name = file_name(&Metadata::parse(&upload.metadata).unwrap_or_default().file_name());
-        self.add_original(&upload.asset, Original { path: writer.path(), sha256, name: &name })
-            .await?;
+        let original = Original { path: writer.path(), sha256, name: &name, omission: None };
+        self.add_original(&upload.asset, original).await?;
         Ok(complete(offset))
     }
 

@@ -6,7 +6,10 @@ use media_model::{Fault, FaultKind};
 use reqwest::Url;
 
 use super::{addressing::Levels, xml::Element};
-use crate::segments::{damaged, join};
+use crate::{
+    omissions::OfferedTracks,
+    segments::{damaged, join},
+};
 
 /// Further representations of a period are not looked at.
 const REPRESENTATIONS_MAX: usize = 256;
@@ -20,6 +23,8 @@ pub struct Presentation {
     pub main: Representation,
     /// The audio that goes with the video.
     pub audio: Option<Representation>,
+    /// What it offers, fetched or not.
+    pub offered: OfferedTracks,
 }
 
 /// Where the segments of a representation are.
@@ -108,16 +113,39 @@ pub fn read_manifest(text: &str, url: &str) -> Result<Presentation, Fault> {
     if audio.as_ref().is_some_and(|it| (it.offset - main.offset).abs() > OFFSET_DIFFERENCE_S_MAX) {
         return Err(unsupported("has different presentation time offsets for video and audio"));
     }
-    Ok(Presentation { main, audio })
+    Ok(Presentation { main, audio, offered: offered(period) })
+}
+
+/// Sets of one language and role differ only in their coding, and count once.
+fn offered(period: &Element) -> OfferedTracks {
+    let mut audio = Vec::new();
+    let mut subtitles = Vec::new();
+    for candidate @ Candidate { set, .. } in candidates(period) {
+        let tracks = match candidate {
+            _ if candidate.is_of("audio") => &mut audio,
+            _ if candidate.is_text() => &mut subtitles,
+            _ => continue,
+        };
+        let role = set.child("Role").and_then(|role| role.attribute("value"));
+        let track = (set.attribute("lang"), role.filter(|role| *role != "main"));
+        if !tracks.contains(&track) {
+            tracks.push(track);
+        }
+    }
+    OfferedTracks { audio: audio.len(), subtitles: subtitles.len() }
+}
+
+fn candidates(period: &Element) -> impl Iterator<Item = Candidate<'_>> {
+    let all = period.all("AdaptationSet").enumerate().flat_map(|(position, set)| {
+        set.all("Representation").map(move |own| Candidate { set, own, position })
+    });
+    all.take(REPRESENTATIONS_MAX)
 }
 
 /// The one with the most bits, of the clear ones in MP4 if there are such. Audio comes from the
 /// main or the first set, because the others are other languages.
 fn best<'a>(period: &'a Element, kind: &str) -> Option<Candidate<'a>> {
-    let all = period.all("AdaptationSet").enumerate().flat_map(|(position, set)| {
-        set.all("Representation").map(move |own| Candidate { set, own, position })
-    });
-    let of_kind = all.take(REPRESENTATIONS_MAX).filter(|it| it.is_of(kind));
+    let of_kind = candidates(period).filter(|it| it.is_of(kind));
     of_kind.max_by_key(|it @ Candidate { set, own, position }| {
         let is_clear = [set, own].iter().all(|level| level.child("ContentProtection").is_none());
         let is_main = set.all("Role").any(|role| role.attribute("value") == Some("main"));
@@ -134,6 +162,11 @@ impl Candidate<'_> {
 
     fn is_of(&self, kind: &str) -> bool {
         self.set.attribute("contentType").unwrap_or_else(|| self.media_type()).starts_with(kind)
+    }
+
+    /// TTML, and text in MP4, have the type `application`.
+    fn is_text(&self) -> bool {
+        self.is_of("text") || self.is_of("application")
     }
 
     fn is_mp4(&self) -> bool {

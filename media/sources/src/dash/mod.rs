@@ -40,7 +40,8 @@ pub(crate) async fn fetch(
 ) -> Result<(), Fault> {
     let read = move || read_manifest(&manifest.text, manifest.base.as_str());
     let read = spawn::blocking(read).await.map_err(std::io::Error::other)?;
-    let Presentation { main, audio } = read?;
+    let Presentation { main, audio, offered } = read?;
+    target.outline.omission = offered.warning();
     let main = track(client, &main).await?;
     let audio = match &audio {
         Some(audio) => Some(track(client, audio).await?),

@@ -33,7 +33,7 @@ fn the_best_video_and_the_main_audio_inherit_templates_and_base_urls() {
         <AdaptationSet mimeType="audio/mp4"><Role value="main"/><BaseURL>../audio/</BaseURL>
             <Representation id="main" bandwidth="6"><SegmentTemplate duration="30"/></Representation>
         </AdaptationSet>"#;
-    let Presentation { main, audio } =
+    let Presentation { main, audio, .. } =
         read(r#"mediaPresentationDuration="PT4.5S""#, period).unwrap();
     let audio = audio.unwrap();
     assert_eq!(main.base.as_str(), "https://example.org/films/cdn/?a=1&b=2");
@@ -76,6 +76,20 @@ fn what_cannot_become_one_file_is_refused_by_its_kind() {
 }
 
 #[test]
+fn further_languages_and_subtitles_are_named_in_a_warning() {
+    let period = r#"<SegmentTemplate duration="4" initialization="init" media="$Number$"/>
+        <AdaptationSet mimeType="video/mp4"><Representation id="v"/></AdaptationSet>
+        <AdaptationSet mimeType="audio/mp4" lang="en"><Representation id="aac"/></AdaptationSet>
+        <AdaptationSet mimeType="audio/mp4" lang="en"><Representation id="ac3"/></AdaptationSet>
+        <AdaptationSet mimeType="audio/mp4" lang="de"><Representation id="dub"/></AdaptationSet>
+        <AdaptationSet mimeType="text/vtt" lang="en"><Representation id="vtt"/></AdaptationSet>
+        <AdaptationSet mimeType="application/mp4" lang="de"><Representation/></AdaptationSet>"#;
+    let offered = read(r#"mediaPresentationDuration="PT8S""#, period).unwrap().offered;
+    let expected = "1 of 2 audio tracks and 0 of 2 text tracks are fetched from the source";
+    assert_eq!(offered.warning().unwrap(), expected);
+}
+
+#[test]
 fn durations_have_any_of_their_units() {
     let read = ["PT1H2M3.5S", "P0Y0M1DT0H0M0.000S", "PT90S", "90", "PTinfS"].map(duration);
     assert_eq!(read, [Some(3_723.5), Some(86_400.0), Some(90.0), None, None]);
@@ -86,7 +100,7 @@ fn only_the_audio_may_lack_a_long_last_segment() {
     let period = r#"<SegmentTemplate duration="4" initialization="init" media="$Number$"/>
         <AdaptationSet mimeType="video/mp4"><Representation id="v"/></AdaptationSet>
         <AdaptationSet mimeType="audio/mp4"><Representation id="a"/></AdaptationSet>"#;
-    let Presentation { main, audio } =
+    let Presentation { main, audio, .. } =
         read(r#"mediaPresentationDuration="PT10S""#, period).unwrap();
 
     let may_lack = [main, audio.unwrap()]

@@ -8,6 +8,7 @@ use tokio::sync::watch;
 
 use crate::{
     http::{Client, download::Download},
+    omissions::OfferedTracks,
     segments::{self, Manifest, Segments, Track, damaged, join, without_bom},
     target::Target,
 };
@@ -23,6 +24,7 @@ pub(crate) async fn fetch(
     target: &mut Target,
     progress: &watch::Sender<f64>,
 ) -> Result<(), Fault> {
+    target.outline.omission = OfferedTracks::of_playlist(&first.text).warning();
     let first = Rendition::read(first, target)?;
     let (video, audio) = match &first.playlist {
         Playlist::Multivariant { stream, audio } => {

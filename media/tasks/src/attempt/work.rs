@@ -25,6 +25,7 @@ use state_library::library::{Library, LibraryEvent};
 
 use super::{
     Attempt,
+    ancestry::Ancestry,
     disclosure::Disclosure,
     dub::{self, WithTracks},
     export,
@@ -32,8 +33,7 @@ use super::{
     input::{self, Input},
     keep::{self, StepResults},
     marks::{self, Outset},
-    review::{self, Ancestry},
-    scenes, tracks,
+    review, scenes, tracks,
     written::SubtitleInput,
 };
 use crate::{
@@ -125,11 +125,12 @@ async fn prepare(
         return Err(Fault::new(FaultKind::NotMedia, "the asset has no original"));
     };
     let source = media_steps::probe(workspace, first, SOURCE).await?;
-    *info = Some(source.info.clone());
+    *info = Some(source.description());
     let work =
         StepWork { workspace, source: &source, pieces, inputs: &BTreeMap::new(), export: None };
-    let outcome = media_steps::run(&Step::Prepare, &work).await?;
-    keep::preparation_results(attempt, &record, source.info, outcome).await
+    let mut outcome = media_steps::run(&Step::Prepare, &work).await?;
+    outcome.warnings.extend(record.originals().filter_map(|it| it.file.omission.clone()));
+    keep::preparation_results(attempt, &record, source.description(), outcome).await
 }
 
 async fn process(
@@ -151,9 +152,9 @@ async fn process(
         *info = written.video_info.clone().filter(|_| earlier.is_none());
         return process_written(attempt, task, (spec, step), workspace, written).await;
     }
-    let input = attempt.input(task, named).await?;
+    let (input, whole) = attempt.input_of_step(task, step, named).await?;
     let mut source = media_steps::probe(workspace, &input.file.path, SOURCE).await?;
-    *info = earlier.is_none().then(|| source.info.clone());
+    *info = earlier.is_none().then(|| whole.unwrap_or_else(|| source.description()));
     if step.step == Step::Probe {
         return Ok(StepResults::default());
     }
@@ -186,6 +187,8 @@ async fn process(
     let work = StepWork { workspace, source: &source, pieces: &[], inputs: &inputs, export: None };
     let mut results = process_video(attempt, task, step, (named, &input), work).await?;
     results.note_source(&input);
+    let omission = input.file.outline.omission.clone();
+    results.products.warnings.extend(omission.filter(|_| step.is_encoding()));
     let dub = with_tracks.as_ref().and_then(|found| found.dub.as_ref());
     let used = [tracks::burnt_in(&step.step), dub];
     for (_, track) in further.iter().filter(|(named, _)| used.contains(&Some(named))) {
@@ -223,7 +226,7 @@ async fn keep_marks(
     };
 
     let files = record.descriptions();
-    let watermarks = record.watermarks(&attempt.tasks.context.access.get().secrets);
+    let watermarks = record.watermarks(&attempt.tasks.context.access.get().secrets).renditions;
     let are_lasting = attempt.tasks.context.log.level().has(Rule::Publications);
     let watermarked =
         match marks::restore(step, marks::lost(&files, &[&result]), watermarks.clone()) {
@@ -263,12 +266,21 @@ async fn process_video(
         None => Vec::new(),
     };
     let is_packaged = for_packager(&step.step).is_some() || !dubs.is_empty();
-    let made = match (&step.step, names.as_ref()) {
+    let mut made = match (&step.step, names.as_ref()) {
         (Step::Adaptive(adaptive), Some(names)) if is_packaged => {
             (package(attempt, adaptive, &dubs, &work, names).await?, None)
         }
         (step, export) => run(attempt, step, input, &StepWork { export, ..work }).await?,
     };
+
+    // Renditions with marks hide the cover that was taken from the original.
+    let files = &mut made.0.files;
+    let has_video =
+        files.first().and_then(|it| it.info.as_ref()).is_some_and(|it| !it.video.is_empty());
+    let is_marked_ladder = matches!(step.step, Step::Adaptive(_)) && task.spec.makes_version(step);
+    if is_marked_ladder && has_video && input.timeline == Timeline::Asset {
+        files.extend(media_steps::cover_of_renditions(&work).await?);
+    }
     deliver(attempt, task, step, (input, info), made).await
 }
 
