@@ -2,6 +2,8 @@
 
 use media_speech::Cue;
 
+use crate::captions::{names_speakers, spoken};
+
 /// A longer pause between two cues ends a sentence, so that its rest is not said early.
 const PAUSE_MS_MAX: u32 = 500;
 /// No cue is joined that begins later than this after the first. A voice drifts from the cues, and
@@ -19,15 +21,18 @@ pub(crate) struct Sentence {
     pub(crate) text: String,
 }
 
-/// The sentences of cues that are sorted by their starts. Names of sounds are left out.
+/// The sentences of cues that are sorted by their starts, without names of speakers and sounds.
 pub(crate) fn sentences(cues: &[Cue]) -> Vec<Sentence> {
+    let name_speakers = names_speakers(cues);
+    let said = cues.iter().filter(|cue| !cue.is_remark());
+    let said = said.map(|cue| (cue, spoken(&cue.text, name_speakers)));
+    let said = Vec::from_iter(said.filter(|(_, text)| !text.is_empty()));
     // Nothing tells where the sentences of such subtitles end, so each cue keeps its own time.
-    let has_punctuation = cues.iter().any(|cue| ends_sentence(&cue.text));
+    let has_punctuation = said.iter().any(|(_, text)| ends_sentence(text));
 
     let mut sentences = Vec::<Sentence>::new();
     let mut end_ms = 0;
-    for cue in cues.iter().filter(|cue| !cue.is_remark()) {
-        let text = spoken(&cue.text);
+    for (cue, text) in said {
         let goes_on = |open: &&mut Sentence| {
             has_punctuation
                 && !ends_sentence(&open.text)
@@ -50,29 +55,9 @@ fn ends_sentence(text: &str) -> bool {
     unquoted.ends_with(|letter| SENTENCE_ENDS.contains(letter))
 }
 
-/// The words of a cue on one line, without sounds such as `[laughs]`, notes and speakers' dashes.
-fn spoken(text: &str) -> String {
-    let is_mark = |word: &&str| word.chars().all(|letter| "♪♫>".contains(letter));
-    let lines = text.lines().map(|line| line.strip_prefix("- ").unwrap_or(line));
-
-    let mut words = Vec::new();
-    let mut bracket = None;
-    for word in lines.flat_map(str::split_whitespace).filter(|word| !is_mark(word)) {
-        // A bracket within a word, as in `items[0]`, is code.
-        if word.starts_with('[') {
-            bracket = Some(words.len());
-        }
-        words.push(word);
-        if let Some(first) = bracket.take_if(|_| word.ends_with(']')) {
-            words.truncate(first);
-        }
-    }
-    words.join(" ")
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{Cue, sentences, spoken};
+    use super::{Cue, sentences};
 
     fn joined(cues: &[(u32, u32, &str)]) -> Vec<String> {
         let cue =
@@ -101,8 +86,13 @@ mod tests {
     }
 
     #[test]
-    fn sounds_and_marks_are_not_spoken_but_code_is() {
-        assert_eq!(spoken("- ♪ Yes [laughs loudly] indeed.\n- >> No."), "Yes indeed. No.");
-        assert_eq!(spoken("Read items[0] (the first) [or"), "Read items[0] (the first) [or");
+    fn any_name_is_left_out_if_most_cues_begin_with_one() {
+        let cues = [
+            (0, 900, "Jane Doe: Good morning."),
+            (1_000, 2_000, "Ada: (laughs)"),
+            (2_000, 3_000, "Jane Doe: so, note this:\nWeek one: cells."),
+        ];
+        assert_eq!(joined(&cues), ["0 Good morning.", "2000 so, note this: Week one: cells."]);
+        assert_eq!(joined(&cues[..1]), ["0 Jane Doe: Good morning."]);
     }
 }
