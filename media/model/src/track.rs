@@ -159,9 +159,18 @@ pub fn leading_subtitles<'a>(files: &[&'a AssetFile]) -> Option<&'a AssetFile> {
 #[must_use]
 pub fn correction(upload: AssetFile, replaced: &[&AssetFile], files: &[&AssetFile]) -> AssetFile {
     let is_translation = !replaced.is_empty() && replaced.iter().all(|old| old.is_translation());
+    let leading = leading_subtitles(files);
+
+    // The source of an outdated translation is gone, so the upload follows what steps now read.
+    let mut sources = upload.sources;
+    if is_translation && sources.is_empty() {
+        let successor = leading.filter(|it| !it.is_translation() && !it.outdated);
+        sources.extend(successor.map(|it| it.id.clone()));
+    }
     AssetFile {
+        sources,
         pinned: replaced.iter().any(|old| old.pinned),
-        leading: leading_subtitles(files).is_some_and(|leading| replaced.contains(&leading)),
+        leading: leading.is_some_and(|leading| replaced.contains(&leading)),
         method: is_translation.then_some(TrackMethod::Translation),
         ..upload
     }

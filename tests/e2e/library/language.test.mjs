@@ -255,6 +255,11 @@ scenario("a correction outdates translations and summaries, and one request make
   await library().ask("PUT", `/v1/assets/${asset}/subtitles/de`, Buffer.from(SRT));
   await correct(asset, "Welcome to the pier.");
   assert.ok((await outdated()).includes("de.vtt"));
+
+  await library().ask("PUT", `/v1/assets/${asset}/subtitles/de`, Buffer.from(SRT));
+  assert.ok(!(await outdated()).includes("de.vtt"));
+  await correct(asset, "Welcome to the harbour.");
+  assert.ok((await outdated()).includes("de.vtt"));
 });
 
 scenario("an orchestration makes its translations again after each correction, and no others", shared, async () => {
