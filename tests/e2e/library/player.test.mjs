@@ -49,6 +49,12 @@ async function visit(later, html, host = "127.0.0.1") {
 
 const element = (attributes) => `<script type="module" src="${shared.node.http}/player.js"></script><stoa-player ${attributes}></stoa-player>`;
 
+scenario("a recording of a few frames plays to its end", shared, async ({ later }) => {
+  const { id } = await library().upload(await film("blink.mp4", { seconds: 0.1, video: "testsrc2=s=160x90:r=30", audio: "sine=r=48000" }));
+  const page = await visit(later, element(`asset="${id}" token="${(await library().play(id)).token}" autoplay muted`));
+  await page.hears("ended");
+});
+
 scenario("a viewer chooses quality, speed and subtitles, seeks by thumbnails and keys, and goes on where they left", shared, async ({ later }) => {
   const { id, token } = await harbour();
   const page = await visit(later, element(`asset="${id}" token="${token}"`));
@@ -307,6 +313,7 @@ extended("an operator gives a lecture chapters, a watermark and encryption, and 
 
   const shorter = await film("shorter.mp4", { seconds: 9, video: "testsrc2=s=160x90:r=5" });
   await send("Replace the video", async () => {
+    assert.match(await page.$eval("dialog [name=file]", ({ accept }) => accept), /^video\/\*/);
     await (await page.$("dialog [name=file]")).uploadFile(shorter);
     await page.click("[name=manual]");
   });

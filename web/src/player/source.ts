@@ -34,6 +34,9 @@ export class PlayerError extends Error {
   }
 }
 
+/** A shorter asset is played as a file: through hls.js, Chromium waits for ever on under 0.2 s of audio. */
+const HLS_SECONDS_MIN = 1;
+
 type Urls = Partial<Record<"name" | "hls" | "mp4" | "cover" | "sprites" | "chapters" | "licence", string>> & {
   duration?: number;
   subtitles?: Record<string, string>;
@@ -56,6 +59,7 @@ export async function assetSource(server: URL, asset: string, token: string, sig
   if (!response?.ok) throw errorOf(response?.status ?? 0, "notFound");
   const urls = (await response.json()) as Urls;
   const absolute = (url: string | undefined) => url && new URL(url, server).href;
+  const isBrief = (urls.duration ?? Infinity) < HLS_SECONDS_MIN;
   const tracks = urls.tracks ?? [];
   const nameOf = (language: string) => {
     const track = tracks.find((track) => track.role === "subtitles" && track.language === language);
@@ -65,7 +69,7 @@ export async function assetSource(server: URL, asset: string, token: string, sig
     name: urls.name ?? "",
     isLive: false,
     duration: urls.duration,
-    hls: absolute(urls.hls),
+    hls: isBrief && urls.mp4 ? undefined : absolute(urls.hls),
     mp4: absolute(urls.mp4),
     cover: absolute(urls.cover),
     sprites: absolute(urls.sprites),

@@ -80,6 +80,13 @@ function questionOf(asset: Asset): string | undefined {
   return asset.replaces === undefined ? undefined : t("reallyReplace");
 }
 
+/** Only a file of the asset's kind replaces it unasked. Not every system knows the types of these extensions. */
+function filesLike({ info }: Asset): string {
+  if (info?.video.length === 0) return "audio/*";
+  if (info?.duration === 0) return "image/*,.heic";
+  return info?.video[0]?.codec.match(/^(gif|apng)$/) ? "image/*" : "video/*,.mkv,.flv,.ts,.mts,.mxf";
+}
+
 export function ReplaceVideo({ api, asset }: AssetProps): JSX.Element | null {
   if (asset.state !== "ready" || asset.replaces !== undefined || asset.replacement !== undefined) return null;
 
@@ -91,7 +98,7 @@ export function ReplaceVideo({ api, asset }: AssetProps): JSX.Element | null {
     <FormDialog action={t("upload")} title={t("replaceVideo")} work={upload} needs="admin">
       <p>{t("replaceNote")}</p>
       <Field label={t("file")}>
-        <input name="file" type="file" required />
+        <input name="file" type="file" accept={filesLike(asset)} required />
       </Field>
       <label class="check">
         <input name="manual" type="checkbox" />
