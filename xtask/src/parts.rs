@@ -427,7 +427,7 @@ pub(crate) const PARTS: &[Part] = &[
             "e2e/library/enhancement.", "e2e/library/erasing.", "e2e/library/headers.",
             "e2e/library/inspection.", "e2e/library/newest-ffmpeg.", "e2e/library/picture.",
             "e2e/library/processing.", "e2e/library/takeover.", "e2e/library/tasks.",
-            "e2e/library/tracks.", "e2e/reference.",
+            "e2e/library/stills.", "e2e/library/tracks.", "e2e/reference.",
         ],
     },
     Part {

@@ -1,4 +1,4 @@
-//! Photos in HEIC and AVIF, which steps read as an upright PNG in sRGB.
+//! Photos in HEIC and AVIF, which steps read as a PNG.
 //!
 //! Phones store a grid of tiles. FFmpeg 5.1 opens no HEIC, and 7.1 neither joins tiles nor turns
 //! them. So the tiles become the frames of a video, which every version decodes.
@@ -13,20 +13,19 @@ use media_model::{
     Fault, FaultKind,
     info::{MediaInfo, VideoStream},
 };
-use media_sandbox::Workspace;
-use storage_formats::{CodePoints, Damage, HeifCodec, HeifImage, Orientation, Region};
+use media_sandbox::{Program, Workspace};
+use storage_formats::{CodePoints, Damage, HeifCodec, HeifImage, Orientation, Region, Size};
 
-use super::{Source, orientation, probe::ask, report::Symptoms, source::PIXELS_MAX};
-use crate::plan::{
-    colour::to_image,
-    command::{Chain, FfmpegCommand},
-    frame::Size,
+use super::{
+    Source, orientation, picture::ColourTags, probe::ask, report::Symptoms, source::PIXELS_MAX,
 };
 
 /// Of a file, which the node holds in memory, and of all its tiles, which may share their bytes.
 const BYTES_MAX: u64 = 64 << 20;
 /// Tiles reach beyond the photo, which is then held to [`PIXELS_MAX`].
 const GRID_PIXELS_MAX: u64 = 2 * PIXELS_MAX;
+/// For a few copies of the largest grid.
+const MEMORY_BYTES_MAX: u64 = 4 << 30;
 /// The header of an IVF file with AV1. FFmpeg takes the size from the frames.
 const IVF_HEADER: &[u8; 32] = b"DKIF\0\0\x20\0AV01\0\0\0\0\x01\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\0";
 
@@ -55,8 +54,9 @@ pub(super) async fn decode(workspace: &Workspace, name: &str) -> Result<Source, 
         HeifCodec::Av1 => "-f ivf",
     };
     let tiles = ask(workspace, &tiles_name, 0, format, &mut Symptoms::default()).await?.source;
-    let (command, mut video) = grid.join(tiles, &png_name)?;
-    let checksums = workspace.run(&command.program(0.0, 0.0..0.0)).await?;
+    let coded = tiles.traits.picture.colour;
+    let colour = grid.code_points.map_or(coded, |stated| coded.overridden(stated));
+    let checksums = workspace.run(&grid.join(&tiles, colour, &png_name)?).await?;
     // FFmpeg passes over a frame that it cannot decode, and later tiles would move up.
     let decoded = String::from_utf8_lossy(&checksums);
     let decoded = decoded.lines().filter(|line| !line.starts_with('#')).count();
@@ -65,14 +65,7 @@ pub(super) async fn decode(workspace: &Workspace, name: &str) -> Result<Source, 
     }
 
     let png = ask(workspace, &png_name, 0, "", &mut Symptoms::default()).await?.source;
-    orientation::turn(&mut video, grid.orientation);
-    let original = MediaInfo {
-        container: "mov".into(),
-        bytes: grid.file_bytes,
-        video: vec![video],
-        ..MediaInfo::default()
-    };
-    Ok(Source { original: Some(Box::new(original)), ..png })
+    grid.describe(png, tiles.require_video()?, colour)
 }
 
 /// Writes the tiles of a photo as a video: HEVC as a raw stream, and AV1 in IVF.
@@ -88,7 +81,7 @@ fn write_tiles(photo: &Path, video: &Path) -> Result<Grid, Fault> {
     let tiles = &image.colour.tiles;
     let damaged = || Fault::new(FaultKind::Truncated, "the photo has a damaged tile");
     let first = tiles.first().ok_or_else(damaged)?;
-    let tile = Size(first.region.size.width, first.region.size.height);
+    let tile = first.region.size;
     let count = u32::try_from(tiles.len()).map_err(|_| too_large())?;
     if tile.pixels().saturating_mul(count.into()) > GRID_PIXELS_MAX
         || tiles.iter().map(|tile| tile.stored_bytes() as u64).sum::<u64>() > BYTES_MAX
@@ -124,53 +117,62 @@ fn write_tiles(photo: &Path, video: &Path) -> Result<Grid, Fault> {
 }
 
 impl Grid {
-    /// The command that writes the PNG and prints a line for each tile, and the photo as it is
-    /// stored.
-    fn join(&self, mut tiles: Source, png: &str) -> Result<(FfmpegCommand, VideoStream), Fault> {
+    /// The `ffmpeg` that writes the PNG, and prints a line for each tile.
+    fn join(&self, tiles: &Source, colour: ColourTags, png: &str) -> Result<Program, Fault> {
         let Self { tile, columns, rows, visible: Region { x, y, size }, .. } = *self;
-        let (width, height) = (size.width, size.height);
-        let coded = tiles.require_video()?.clone();
-        let mut video = VideoStream { width, height, frame_rate: 0.0, ..coded };
-        let size = Size::of(&video);
+        let fitting = match self.codec {
+            HeifCodec::Hevc => format!("crop={}:{}:0:0:exact=1", tile.width, tile.height),
+            // AV1 may be coded at another resolution than it is shown at.
+            HeifCodec::Av1 => format!("scale={}:{}", tile.width, tile.height),
+        };
+        let cropping = format!("crop={}:{}:{x}:{y}:exact=1", size.width, size.height);
 
-        let tags = &mut tiles.traits.picture.colour;
-        if let Some(code_points) = self.code_points {
-            *tags = tags.overridden(code_points);
-        }
-        video.hdr = matches!(tags.transfer, Some("smpte2084" | "arib-std-b67"));
-        // Unlike video, a photo of any size is BT.601 unless it says otherwise (ISO/IEC 23000-22).
-        let matrix = *tags.matrix.get_or_insert("smpte170m");
         let range = match self.code_points {
             Some(CodePoints { is_full_range: true, .. }) => "pc",
             Some(_) => "tv",
             None => "auto",
         };
-        let fitting = match self.codec {
-            HeifCodec::Hevc => format!("crop={tile}:0:0:exact=1"),
-            // AV1 may be coded at another resolution than it is shown at.
-            HeifCodec::Av1 => format!("scale={tile}"),
-        };
+        // Unlike video, a photo of any size is BT.601 unless it says otherwise.
+        let matrix = colour.matrix.unwrap_or("smpte170m");
+        let is_yuv = tiles.require_video()?.pixel_format.starts_with("yuv");
+        let matrix = if is_yuv { matrix } else { "auto" };
+        let pixel_format = if colour.is_hdr() { "rgb48be" } else { "rgb24" };
 
-        let mut command = FfmpegCommand::default();
-        command.reserve(size);
-        let input = command.input(&tiles, "");
-        let (frames, counted) = command.fork(Chain::of(input, 0).then(fitting));
-        let joined =
-            frames.then(format_args!("tile={columns}x{rows},crop={size}:{x}:{y}:exact=1")).then_if(
-                video.pixel_format.starts_with("yuv"),
-                format_args!("setparams=range={range}:colorspace={matrix}"),
-            );
-        // The conversion makes odd sides even.
-        let photo = to_image(&mut command, joined, &tiles, &video, size, false)
-            .then(format_args!("scale={size},setsar=1"))
-            .turned(self.orientation);
+        let options = format!(
+            "-filter_complex [0:0]{fitting},split[tiles][counted];\
+             [tiles]tile={columns}x{rows},{cropping},setparams=range={range}:colorspace={matrix},\
+             scale=flags=bicubic+accurate_rnd+full_chroma_int,format={pixel_format},\
+             setsar=1[photo] \
+             -map [photo] -c:v png -compression_level 0 -threads 1 -fps_mode passthrough \
+             -f image2 -update 1 {png} \
+             -map [counted] -fps_mode passthrough -f framecrc pipe:1"
+        );
+        let options = options.split_whitespace().map(String::from);
+        let program = Program::ffmpeg(tiles.arguments().into_iter().chain(options));
+        Ok(Program { memory_bytes_max: MEMORY_BYTES_MAX, share: 0.0..0.0, ..program })
+    }
 
-        command.map(photo);
-        command.output("-c:v png -pix_fmt rgb24 -compression_level 0 -fps_mode passthrough");
-        command.output(format_args!("-f image2 -update 1 {png}"));
-        command.map(counted);
-        command.output("-fps_mode passthrough -f framecrc pipe:1");
-        Ok((command, video))
+    /// Gives the `png` the photo's orientation and gamut, which steps apply, and its description.
+    fn describe(
+        &self,
+        mut png: Source,
+        tile: &VideoStream,
+        colour: ColourTags,
+    ) -> Result<Source, Fault> {
+        let mut video = VideoStream { hdr: colour.is_hdr(), ..png.require_video()?.clone() };
+        orientation::turn(&mut video, self.orientation);
+        png.traits.picture.orientation = self.orientation;
+        png.traits.picture.colour = ColourTags { matrix: None, ..colour };
+        png.info.video = vec![video.clone()];
+
+        let VideoStream { codec, profile, pixel_format, .. } = tile.clone();
+        png.original = Some(Box::new(MediaInfo {
+            container: "mov".into(),
+            bytes: self.file_bytes,
+            video: vec![VideoStream { codec, profile, pixel_format, ..video }],
+            ..MediaInfo::default()
+        }));
+        Ok(png)
     }
 }
 

@@ -44,6 +44,10 @@ pub(crate) struct ColourTags {
 }
 
 impl ColourTags {
+    pub(super) fn is_hdr(self) -> bool {
+        matches!(self.transfer, Some("smpte2084" | "arib-std-b67"))
+    }
+
     /// With the tags that a container states in their place (ITU-T H.273, section 8).
     pub(super) fn overridden(self, stated: CodePoints) -> Self {
         let name = |names: &[&'static str], codes: &[u8], code| {
