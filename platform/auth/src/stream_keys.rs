@@ -21,6 +21,13 @@ pub fn seal_target(keys: &Keys, api_key: &str, target: &Target) -> Option<Target
     Some(target.sealed(&seal(keys, api_key, &target_purpose(target), &target.url)?))
 }
 
+/// As [`seal_target`], for the source of an ingress, which may have a password.
+#[must_use]
+pub fn seal_source(keys: &Keys, api_key: &str, source: &Target) -> Option<Target> {
+    let shown = Target { url: source.masked_source() };
+    Some(shown.sealed(&seal(keys, api_key, &target_purpose(&shown), &source.url)?))
+}
+
 /// A stored target with its stream key. `None`: the API key that sealed it is gone.
 #[must_use]
 pub fn open_target(keys: &Keys, stored: &Target) -> Option<Target> {
@@ -80,7 +87,7 @@ mod tests {
     use proto::ingress::KEY_BYTES_MAX;
 
     use super::{
-        Keys, StreamKey, Target, digest, open_key, open_target, seal_key, seal_target,
+        Keys, StreamKey, Target, digest, open_key, open_target, seal_key, seal_source, seal_target,
         stored_digest,
     };
 
@@ -102,6 +109,19 @@ mod tests {
             assert_eq!(open_target(&keys(&["a"]), &target).as_ref(), Some(&target), "in clear");
             let moved = Target { url: sealed.url.replace("a.example", "b.example") };
             assert_eq!(open_target(&keys(&["b"]), &moved), None);
+        }
+    }
+
+    #[test]
+    fn a_sealed_source_shows_no_part_of_a_password() {
+        for (url, shown) in [
+            ("rtsp://me:12%2334@a.example/live/1", "rtsp://a.example/live/***"),
+            ("rtsp://me:12#34@a.example/live/1", "rtsp://***/***"),
+        ] {
+            let source = Target { url: url.to_owned() };
+            let sealed = seal_source(&keys(&["a"]), "a", &source).unwrap();
+            assert_eq!(sealed.masked(), shown);
+            assert_eq!(open_target(&keys(&["a"]), &sealed), Some(source));
         }
     }
 

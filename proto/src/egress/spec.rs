@@ -303,6 +303,27 @@ impl Target {
         let from = place.get(..host).and_then(|host| host.rfind('@')).map_or(0, |at| at + 1);
         format!("{scheme}{}/***", place.get(from..).unwrap_or_default())
     }
+
+    /// Whether a password with a `/`, `?` or `#` that is not percent-encoded may reach beyond what
+    /// is read as the host. `admin:12/34@camera` could as well be a host, a port and a path.
+    #[must_use]
+    pub fn may_have_unescaped_password(&self) -> bool {
+        let rest = self.url.split_once("://").map_or("", |(_, rest)| rest);
+        let parts = rest.split_once(['/', '?', '#']);
+        parts.is_some_and(|(authority, tail)| authority.contains(':') && tail.contains('@'))
+    }
+
+    /// As [`Self::masked`], for a source, which may have a password. That form itself must not
+    /// change: sealed targets are bound to it, and old logs are replayed by it.
+    #[must_use]
+    pub fn masked_source(&self) -> String {
+        match self.url.split_once("://") {
+            Some((scheme, _)) if self.may_have_unescaped_password() => {
+                format!("{scheme}://***/***")
+            }
+            _ => self.masked(),
+        }
+    }
 }
 
 impl core::fmt::Debug for Target {

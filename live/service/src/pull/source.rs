@@ -39,6 +39,8 @@ const REDIRECTS_MAX: usize = 5;
 const URL_BYTES_MAX: usize = 2_048;
 const NO_SOURCE: &str = "source is neither rtmp://, rtmps://, rtsp://, rtsps:// nor an \
                          http:// or https:// address of a .flv, .m3u8 or .mp4, without name and password";
+const UNESCAPED_PASSWORD: &str =
+    "source is no URL; in a password, write %23 for #, %2F for / and %3F for ?";
 
 /// The address of a stream of another server. What it prints is without the stream's name and what
 /// follows: that is most often a secret.
@@ -162,7 +164,8 @@ fn is_web(url: &Url) -> bool {
 }
 
 fn by_url(text: &str) -> Result<PullProtocol, &'static str> {
-    let url = read_url(text).ok_or(NO_SOURCE)?;
+    let may_be_password = proto::egress::Target { url: text.into() }.may_have_unescaped_password();
+    let url = read_url(text).ok_or(if may_be_password { UNESCAPED_PASSWORD } else { NO_SOURCE })?;
     match url.scheme() {
         // Cameras want a name and a password.
         "rtsp" | "rtsps" => Ok(PullProtocol::Rtsp(url)),
@@ -175,7 +178,7 @@ fn by_url(text: &str) -> Result<PullProtocol, &'static str> {
 
 impl fmt::Display for PullUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&proto::egress::Target { url: self.url.clone() }.masked())
+        f.write_str(&proto::egress::Target { url: self.url.clone() }.masked_source())
     }
 }
 
@@ -370,6 +373,10 @@ mod tests {
             ("http://a.example/key.m3u8", "http://a.example/***"),
             ("http://a.example/key.MP4?sign=1", "http://a.example/***"),
             ("rtsp://me:secret@a.example/Streaming/101", "rtsp://a.example/Streaming/***"),
+            ("rtsp://me:12#34@a.example/Streaming/101", "rtsp://***/***"),
+            ("rtsp://me:12/34@a.example/Streaming/101", "rtsp://***/***"),
+            ("rtsp://me:se@cr?et@a.example/101", "rtsp://***/***"),
+            ("https://a.example/show@1/key.m3u8", "https://a.example/show@1/***"),
         ] {
             assert_eq!(format!("{:?}", url.parse::<PullUrl>().unwrap()), shown);
         }
@@ -383,5 +390,6 @@ mod tests {
         ] {
             assert!(url.parse::<PullUrl>().is_err(), "{url}");
         }
+        assert!("rtsp://me:se#cret@a.example/101".parse::<PullUrl>().unwrap_err().contains("%23"));
     }
 }

@@ -45,6 +45,11 @@ const NAME_BYTES_MAX: usize = 64;
 /// A stream name for a URL: the last part of its path, without its extension.
 #[must_use]
 pub fn name_of(url: &str) -> String {
+    let source = proto::egress::Target { url: url.into() };
+    if url.starts_with("rtsp") && source.may_have_unescaped_password() {
+        return "stream".into();
+    }
+
     let path = url.split(['?', '#']).next().unwrap_or_default();
     let path =
         path.split_once("://").and_then(|(_, rest)| rest.split_once('/')).unwrap_or_default().1;
@@ -421,6 +426,7 @@ mod tests {
             ("https://a.example/live/late%20show.flv", "late_20show"),
             ("https://a.example/show.m3u8#t", "show"),
             ("rtsp://ada:secret@a.example", "stream"),
+            ("rtsp://ada:12/secret@a.example", "stream"),
             ("rtsp://a.example/..", "stream"),
         ] {
             assert_eq!(name_of(url), name);
