@@ -85,6 +85,13 @@ pub enum EgressAction {
     /// Has a room start egresses by itself, unless it does so already. The command's id is that of
     /// the room's composite, and the others' ids begin with it.
     Automate(Box<AutoEgress>),
+    /// A node has looked for files at the paths of its images and segments in a bucket, before it
+    /// writes there. Only the first report about a path counts.
+    PathsChecked {
+        bucket: String,
+        /// The keys at which it has seen a file.
+        occupied: Vec<String>,
+    },
 }
 
 /// What an egress begins with.

@@ -161,6 +161,21 @@ impl Exports {
         file.chain(segments).chain(self.images.iter().map(|images| &images.prefix))
     }
 
+    /// Whether the file, the segments or a playlist of both have one path in a bucket.
+    #[must_use]
+    pub fn share_recording_path(&self, other: &Self) -> bool {
+        let files = self.file.as_ref().zip(other.file.as_ref());
+        let segments = self.segments.as_ref().zip(other.segments.as_ref());
+
+        files.is_some_and(|(own, other)| own.bucket.is_some() && own == other)
+            || segments.is_some_and(|(own, other)| {
+                let shares_path = own.playlist == other.playlist
+                    || own.key(&own.prefix) == other.key(&other.prefix)
+                    || (own.live_playlist.is_some() && own.live_playlist == other.live_playlist);
+                own.bucket == other.bucket && shares_path
+            })
+    }
+
     /// Appends a variable to the paths that lack it, so that the egresses which are made of one
     /// template do not replace each other's files.
     pub fn keep_apart_by(&mut self, variable: &str) {
@@ -351,6 +366,20 @@ mod tests {
         assert_eq!(path_of(128, Level::RELEASE_0_4), "a".repeat(128));
         assert_eq!(path_of(129, Level::RELEASE_0_4).len(), 128);
         assert_ne!(path_of(129, Level::RELEASE_0_4), path_of(130, Level::RELEASE_0_4));
+    }
+
+    #[test]
+    fn files_share_a_path_only_in_one_bucket() {
+        let at = |bucket: Option<&str>, path: &str| {
+            let bucket = bucket.map(Into::into);
+            let file = FileExport { bucket, path: path.into(), container: Container::Mp4 };
+            Exports { file: Some(file), ..Exports::default() }
+        };
+        let own = at(Some("archive"), "last");
+        assert!(own.share_recording_path(&own));
+        assert!(!own.share_recording_path(&at(Some("archive"), "first")));
+        assert!(!own.share_recording_path(&at(Some("other"), "last")));
+        assert!(!at(None, "last").share_recording_path(&at(None, "last")));
     }
 
     #[test]

@@ -16,6 +16,8 @@ pub const FINALIZE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Begins the name of a gap. No file's name has it.
 const GAP_PREFIX: char = '#';
+/// Begins the name of the note about a file that is replaced, whose key follows.
+const REPLACED_PREFIX: &str = "##";
 /// A longer pause between two files is a gap. Their start times are whole seconds.
 pub const PAUSE_MAX: Duration = Duration::from_secs(3);
 /// The same before the first file, which waits for a worker and a key frame, and after the last.
@@ -24,7 +26,8 @@ pub const EDGE_MAX: Duration = Duration::from_secs(10);
 /// The outputs of an egress so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EgressOutputs {
-    /// Finished files and [gaps](File::gap); at most [`FILES_MAX`].
+    /// Finished files, [gaps](File::gap) and [replaced files](File::replaced); at most
+    /// [`FILES_MAX`].
     pub files: Vec<File>,
     /// Thumbnails that were taken, as far as nodes that ended with the egress have counted them.
     pub thumbnails: Thumbnails,
@@ -71,9 +74,14 @@ pub enum PendingOutput {
 }
 
 impl EgressOutputs {
-    /// The files, without the gaps.
+    /// The files that the egress has made.
     pub fn finished_files(&self) -> impl Iterator<Item = &File> {
-        self.files.iter().filter(|file| !file.is_gap())
+        self.files.iter().filter(|file| !file.is_gap() && file.replaced_key().is_none())
+    }
+
+    /// The keys of the older files that it replaces. The first file of a series stands for all.
+    pub fn replaced_keys(&self) -> impl Iterator<Item = &str> {
+        self.files.iter().filter_map(File::replaced_key)
     }
 }
 
@@ -137,7 +145,17 @@ impl File {
     /// Whether this is a [gap](Self::gap) and no file.
     #[must_use]
     pub fn is_gap(&self) -> bool {
-        self.name.starts_with(GAP_PREFIX)
+        self.name.starts_with(GAP_PREFIX) && self.replaced_key().is_none()
+    }
+
+    /// Notes that the egress replaces an older file. Like a gap, this is an entry of the file list.
+    #[must_use]
+    pub fn replaced(key: &str) -> Self {
+        Self { name: format!("{REPLACED_PREFIX}{key}"), ..Self::default() }
+    }
+
+    fn replaced_key(&self) -> Option<&str> {
+        self.name.strip_prefix(REPLACED_PREFIX)
     }
 }
 

@@ -339,7 +339,9 @@ scenario("StartEgress records a room, a participant and a track, also as MP3", s
       const { egressId } = await egresses(node).startEgress(request);
       await recorded(node, egressId, 3);
       await egresses(node).stopEgress(egressId);
-      const { location, codecs, path } = await fileOf(await completed(node, egressId));
+      const info = await completed(node, egressId);
+      assert.equal(info.details, spares ? "" : `the egress replaces the file ${room}/${name}`);
+      const { location, codecs, path } = await fileOf(info);
       assert.deepEqual(
         [location, codecs, await heard(path)],
         [`s3://archive/${room}/${spares ? `bob-${egressId}.mp4` : name}`, [codec], [hertz, hertz]],
@@ -347,6 +349,31 @@ scenario("StartEgress records a room, a participant and a track, also as MP3", s
     }),
   );
   assert.equal(await (await store.get(`s3://archive/${room}/bob.mp4`)).text(), "foreign");
+});
+
+scenario("playlists and images spare another program's files", shared, async ({ room, later }) => {
+  const { node } = shared;
+  later(await speaker(node, room, "ada", LOW));
+  const foreign = [`${room}/index.m3u8`, `${room}/still_00000.jpeg`];
+  for (const key of foreign) await fetch(`${store.url}/archive/${key}`, { method: "PUT", body: "foreign" });
+
+  const segments = new SegmentedFileOutput({
+    filenamePrefix: "{room_name}/part",
+    playlistName: "index.m3u8",
+    segmentDuration: 2,
+    output: s3(),
+  });
+  const images = new ImageOutput({ filenamePrefix: "{room_name}/still", captureInterval: 1, output: s3() });
+  const client = egresses(node);
+  const { egressId } = await client.startRoomCompositeEgress(room, { segments, images }, { encodingOptions: SMALL });
+  await recorded(node, egressId, 3);
+  await client.stopEgress(egressId);
+
+  const { segmentResults, imageResults } = await completed(node, egressId);
+  assert.match(segmentResults[0].playlistName, /\/index-\d{17}\.m3u8$/);
+  assert.match((await listing(segmentResults[0].playlistLocation, 1)).text, /ENDLIST/);
+  await download(`s3://archive/${imageResults[0].filenamePrefix}_00000.jpeg`);
+  for (const key of foreign) assert.equal(await (await store.get(`s3://archive/${key}`)).text(), "foreign");
 });
 
 scenario(

@@ -3,6 +3,7 @@
 use std::io;
 
 use bytes::Bytes;
+use platform_log::LogClient;
 use proto::{
     egress::{
         Egress, EgressCommand, EgressState, File, Thumbnails, command::EgressAction,
@@ -15,6 +16,7 @@ use state_machine::egress::Egresses;
 use storage_io::Bucket;
 use tokio::{sync::mpsc, task::JoinHandle};
 
+use super::PathCheck;
 use crate::{buckets::Buckets, reporter::Reporter};
 
 /// Images that wait for a slow bucket. Further ones are left out.
@@ -30,6 +32,8 @@ pub(super) struct ImageUploads {
 struct Uploader {
     egress: EgressId,
     export: ImageExport,
+    /// `None`: it is done, and `export` has the final prefix.
+    path_check: Option<PathCheck>,
     /// `None`: this node's configuration lacks it.
     bucket: Option<Bucket>,
     reports: Reporter<Egresses>,
@@ -39,6 +43,7 @@ struct Uploader {
 impl ImageUploads {
     /// Starts them, if the egress exports images.
     pub(super) fn start(
+        log: &LogClient,
         egress: &Egress,
         buckets: &Buckets,
         reports: &Reporter<Egresses>,
@@ -56,6 +61,7 @@ impl ImageUploads {
             egress: egress.id.clone(),
             bucket: buckets.get(&export.bucket).cloned(),
             export,
+            path_check: Some(PathCheck::new(log, egress)),
             reports: reports.clone(),
             has_failed: false,
         };
@@ -105,10 +111,18 @@ impl Uploader {
         stored
     }
 
-    async fn upload(&self, index: u64, at: LogTime, jpeg: Bytes) -> io::Result<()> {
+    async fn upload(&mut self, index: u64, at: LogTime, jpeg: Bytes) -> io::Result<()> {
         let absent = || io::Error::other("this node's configuration lacks the bucket");
+        let bucket = self.bucket.as_ref().ok_or_else(absent)?;
+        if let Some(check) = &self.path_check {
+            if let Some(checked) = check.run(&self.export.bucket, bucket).await?.images {
+                self.export = checked;
+            }
+            self.path_check = None;
+        }
+
         let key = format!("{}{}.jpeg", self.export.prefix, self.export.suffix.text(index, at));
-        self.bucket.as_ref().ok_or_else(absent)?.put_bytes(&key, jpeg, "image/jpeg").await
+        bucket.put_bytes(&key, jpeg, "image/jpeg").await
     }
 
     /// Notes the first loss in the egress's result.

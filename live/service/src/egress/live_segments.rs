@@ -8,6 +8,7 @@ use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
 use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
 use live_origin::record::export::Piece;
+use platform_log::LogClient;
 use proto::{
     egress::{Egress, EgressState, export::SegmentExport},
     id::EgressId,
@@ -17,7 +18,7 @@ use storage_io::Bucket;
 use tokio::{fs, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::EgressContext;
+use super::{EgressContext, PathCheck};
 use crate::recording::playlists;
 
 /// The recorder writes a fragment each second.
@@ -29,6 +30,8 @@ const SEGMENTS_MAX: usize = 200_000;
 pub(super) struct SegmentUploader {
     egress: EgressId,
     export: SegmentExport,
+    /// `None`: it is done, and `export` has the final paths.
+    path_check: Option<PathCheck>,
     bucket: Bucket,
     /// Where the recorder writes.
     folder: PathBuf,
@@ -57,10 +60,15 @@ struct FollowedPiece {
 
 impl SegmentUploader {
     /// Uploads until the guard is dropped, if the egress has segments and this node their bucket.
-    pub(super) fn start(context: &EgressContext, egress: &Egress) -> Option<DropGuard> {
+    pub(super) fn start(
+        log: &LogClient,
+        context: &EgressContext,
+        egress: &Egress,
+    ) -> Option<DropGuard> {
         let export = egress.spec.exports.segments.clone()?;
         let uploader = Self {
             egress: egress.id.clone(),
+            path_check: Some(PathCheck::new(log, egress)),
             bucket: context.buckets.get(&export.bucket)?.clone(),
             folder: context.recordings.config().folder.clone(),
             piece_prefix: piece_prefix(&egress.spec.recording.as_ref()?.names, &egress.id),
@@ -93,6 +101,12 @@ impl SegmentUploader {
     }
 
     async fn catch_up(&mut self) -> io::Result<()> {
+        if let Some(check) = &self.path_check {
+            if let Some(checked) = check.run(&self.export.bucket, &self.bucket).await?.segments {
+                self.export = checked;
+            }
+            self.path_check = None;
+        }
         if self.may_resume {
             let stored = playlists::read_growing(&self.bucket, &self.export, &self.egress).await?;
             if let Some(stored) = stored {

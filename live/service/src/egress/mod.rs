@@ -9,13 +9,14 @@
 //! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
 //! `images` logos and backgrounds; `pushes` push targets; `recording`; `scene` the tracks that an
 //! egress takes; `rehearsal` when it goes on air in a show; `image_export` screenshots for a
-//! bucket, and `live_segments` segments.
+//! bucket, and `live_segments` segments; `path_check` older files at their paths.
 
 mod assignment;
 mod image_export;
 mod images;
 mod live_segments;
 mod passthrough;
+mod path_check;
 mod pushes;
 mod recording;
 mod rehearsal;
@@ -49,6 +50,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use self::{assignment::AssignedEgresses, task::EgressTask};
 pub(crate) use self::{
+    path_check::PathCheck,
     pushes::TargetGuard,
     worker_link::{WorkerLink, packet_of},
 };
@@ -140,7 +142,7 @@ impl EgressService {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (assigned, held) = watch::channel(AssignedEgresses::new());
         tasks.spawn(spawn::boxed(assignment::follow(log.clone(), assigned, stop.clone())));
-        tasks.spawn(spawn::boxed(run(Arc::new(context), held, tasks.clone())));
+        tasks.spawn(spawn::boxed(run(log.clone(), Arc::new(context), held, tasks.clone())));
         tasks.close();
         Self { stop, tasks }
     }
@@ -154,6 +156,7 @@ impl EgressService {
 
 /// Gives every held egress a task. They end by themselves.
 async fn run(
+    log: LogClient,
     shared: Arc<EgressContext>,
     mut held: watch::Receiver<AssignedEgresses>,
     tracker: TaskTracker,
@@ -165,7 +168,7 @@ async fn run(
         let can = |egress: &&Egress| shared.worker.is_some() || egress.spec.passthrough.is_some();
         for egress in egresses.values().filter(|egress| egress.runs()).filter(can) {
             let Some(holder) = egress.holder else { continue };
-            let task = || EgressTask::new(Arc::clone(&shared), held.clone(), egress, holder);
+            let task = || EgressTask::new(&log, Arc::clone(&shared), held.clone(), egress, holder);
             let name = (egress.id.clone(), holder.epoch);
             tasks.entry(name).or_insert_with(|| tracker.spawn(spawn::boxed(task().run())));
         }

@@ -7,6 +7,7 @@ use live_origin::{
     clock::unix_ms,
     record::{Recording, RecordingOptions, Recordings},
 };
+use platform_log::LogClient;
 use proto::{
     egress::{Egress, Recording as RecordingSpec, Thumbnails},
     id::StreamName,
@@ -32,7 +33,7 @@ pub(super) struct EgressRecording {
 }
 
 impl EgressRecording {
-    pub(super) fn new(context: &EgressContext, egress: &Egress) -> Self {
+    pub(super) fn new(log: &LogClient, context: &EgressContext, egress: &Egress) -> Self {
         let (id, room, stream) = (egress.id.clone(), egress.room.clone(), egress.stream.clone());
         let subject = RecordingSource { stream: Some(stream), egress: Some(id), room: Some(room) };
         Self {
@@ -40,8 +41,8 @@ impl EgressRecording {
             subject,
             running: None,
             thumbnails: Thumbnails::default(),
-            uploads: ImageUploads::start(egress, &context.buckets, &context.reports),
-            live_segments: SegmentUploader::start(context, egress),
+            uploads: ImageUploads::start(log, egress, &context.buckets, &context.reports),
+            live_segments: SegmentUploader::start(log, context, egress),
         }
     }
 

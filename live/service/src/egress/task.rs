@@ -7,6 +7,7 @@ use live_origin::{
     registry::{Publisher, PublisherSource, StreamError},
     supervisor::{PipeEvent, RestartPolicy, Supervisor},
 };
+use platform_log::LogClient;
 use proto::{
     backoff::Backoff,
     egress::{
@@ -74,13 +75,14 @@ enum WorkerExit {
 
 impl EgressTask {
     pub(super) fn new(
+        log: &LogClient,
         shared: Arc<EgressContext>,
         held: watch::Receiver<AssignedEgresses>,
         egress: &Egress,
         holder: Lease,
     ) -> Self {
         let pushes = Pushes::new(shared.pusher.clone(), shared.keys.clone());
-        let kept = EgressRecording::new(&shared, egress);
+        let kept = EgressRecording::new(log, &shared, egress);
         Self {
             shared,
             held,

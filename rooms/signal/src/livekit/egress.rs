@@ -36,7 +36,7 @@ pub fn info(egress: &Egress, room_sid: Option<RoomSid>) -> pb::EgressInfo {
         segments: segments(egress),
         images: images(egress),
         error: error(egress),
-        details: egress.recording_gaps().join("; "),
+        details: details(egress),
     })
 }
 
@@ -116,6 +116,14 @@ fn error(egress: &Egress) -> String {
         _ if has_gap => "a part of the recording is missing".to_owned(),
         _ => String::new(),
     }
+}
+
+/// What its recording lacks, and which older files it replaces.
+fn details(egress: &Egress) -> String {
+    let mut notes = egress.recording_gaps();
+    let replaced = egress.outputs.replaced_keys();
+    notes.extend(replaced.map(|key| format!("the egress replaces the file {key}")));
+    notes.join("; ")
 }
 
 /// The files. An export that is still to come has only its name.

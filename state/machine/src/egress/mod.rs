@@ -28,6 +28,7 @@ use proto::{
 pub use self::{
     auto::is_automated,
     jobs::{ExportJob, WebhookJob},
+    paths::first_keys_of_series,
 };
 use crate::{
     Domain, State, Tick, Transaction,
@@ -64,6 +65,7 @@ impl Domain for Egresses {
             EgressAction::Update { spec, .. } => spec.level(),
             EgressAction::Exported(_) => Rule::EgressExports.level(),
             EgressAction::Automate(_) => Rule::AutoEgress.level(),
+            EgressAction::PathsChecked { .. } => Rule::PathClaims.level(),
             _ => Level::BASE,
         }
     }
@@ -85,6 +87,10 @@ impl Domain for Egresses {
         }
         if let EgressAction::Automate(auto) = &command.action {
             auto::begin(tx, &command.egress, auto)?;
+        }
+        if let EgressAction::PathsChecked { bucket, occupied } = &command.action {
+            let events = paths::on_checked(tx, &command.egress, bucket, occupied);
+            commit(tx, events);
         }
         Ok(tx.state().egresses.egress(&command.egress).cloned().map(Box::new))
     }
@@ -185,7 +191,7 @@ fn change(
     for EgressEvent { kind, egress } in &mut events {
         if *kind == EventKind::Started && level.has(Rule::PathClaims) {
             *egress.spec.exports = paths::claim(tx, egress, requested);
-            tx.state_mut().egresses.set_exports(&egress.id, &egress.spec.exports);
+            tx.state_mut().egresses.set_paths(&egress.id, &egress.spec.exports, &[]);
         }
     }
     commit(tx, events);

@@ -27,6 +27,9 @@
 //!
 //! Exports claim by a command. Egresses use `holder` and `assign` within the command that starts
 //! them.
+//!
+//! The top folders in which egresses have claimed paths are remembered for good. They tell a backup
+//! which folders of a shared bucket are this cluster's.
 
 #[cfg(test)]
 mod tests;
@@ -57,6 +60,11 @@ const CLAIMS: Table<PathClaim> = Table::of::<PathClaims>(0);
 const BY_ACCOUNT: Table<(u64, PathHash)> = Table::of::<PathClaims>(1);
 /// The order of expiry: by time and path.
 const BY_EXPIRY: Table<(LogTime, PathHash)> = Table::of::<PathClaims>(2);
+/// The top folders that egresses write to, by [`folder_key`].
+const EGRESS_FOLDERS: Table<bool> = Table::of::<PathClaims>(3);
+/// So much of a folder's hash is its key, which limits the rows without ever forgetting a folder.
+/// A collision only puts another folder into the backups.
+const FOLDER_KEY_BYTES: usize = 3;
 
 /// The domain of path claims.
 pub struct PathClaims;
@@ -98,6 +106,8 @@ pub struct ClaimEviction;
 struct PathClaim {
     holder: PathWriter,
     may_replace: bool,
+    /// Whether an egress has looked for an older file. What it finds from then on is its own.
+    is_checked: bool,
     /// Counts the claims of the holder's account.
     serial: u64,
     expires_at: LogTime,
@@ -176,6 +186,15 @@ pub fn is_replaceable(rows: &dyn View, path: PathHash) -> bool {
     CLAIMS.get(rows, &path.0).is_some_and(|claim| claim.may_replace)
 }
 
+/// Notes that a path's holder has looked for an older file. `false`: it has done so before, or this
+/// writer does not hold the path.
+pub(crate) fn mark_checked(tx: &mut Transaction<'_>, path: PathHash, writer: &str) -> bool {
+    let unchecked = |claim: &PathClaim| claim.holder.id == writer && !claim.is_checked;
+    let Some(claim) = CLAIMS.get(tx, &path.0).filter(unchecked) else { return false };
+    CLAIMS.put(tx, &path.0, &PathClaim { is_checked: true, ..claim });
+    true
+}
+
 /// Makes a writer the holder of a path. The caller has checked who holds it.
 pub(crate) fn assign(
     tx: &mut Transaction<'_>,
@@ -197,10 +216,30 @@ pub(crate) fn assign(
     }
 
     let expires_at = tx.at + KEPT_FOR;
-    let claim = PathClaim { holder: writer.clone(), may_replace, serial, expires_at };
+    let claim =
+        PathClaim { holder: writer.clone(), may_replace, is_checked: false, serial, expires_at };
     CLAIMS.put(tx, &path.0, &claim);
     BY_ACCOUNT.put(tx, &account_key(account, serial), &(serial, path));
     BY_EXPIRY.put(tx, &expiry_key(expires_at, path), &(expires_at, path));
+}
+
+/// Remembers the top folder of a key that an egress will write.
+pub(crate) fn note_egress_folder(tx: &mut Transaction<'_>, key: &str) {
+    if let Some(folder) = folder_key(key) {
+        EGRESS_FOLDERS.put(tx, &folder, &true);
+    }
+}
+
+/// Whether an egress has written below the top folder of this key.
+#[must_use]
+pub fn is_in_egress_folder(rows: &dyn View, key: &str) -> bool {
+    folder_key(key).is_some_and(|folder| EGRESS_FOLDERS.get(rows, &folder).is_some())
+}
+
+/// The bucket is no part of it, because a restore may fill another one.
+fn folder_key(key: &str) -> Option<[u8; FOLDER_KEY_BYTES]> {
+    let (folder, _) = key.split_once('/')?;
+    PathHash::new("", folder).0.last_chunk().copied()
 }
 
 fn free(tx: &mut Transaction<'_>, path: PathHash) {

@@ -16,7 +16,11 @@ use proto::{
     },
     time::LogTime,
 };
-use state_machine::{egress::Egresses, testing::Replica};
+use state_machine::{
+    egress::{Egresses, first_keys_of_series},
+    path_claims::{self, PathClaims, PathCommand},
+    testing::Replica,
+};
 use state_registry::DOMAINS;
 
 const QUOTA: Quota = Quota { egresses: 10, minutes: 0 };
@@ -74,6 +78,18 @@ fn a_taken_path_gets_a_suffix_from_level_6_on_and_a_repeated_start_keeps_its_pat
 }
 
 #[test]
+fn the_top_folder_of_an_egress_is_known_after_its_claim_has_expired() {
+    let mut replica = school();
+    start(&mut replica, Level::MAX, "a", file("lessons/monday/{room_name}"));
+    replica.at = replica.at + path_claims::KEPT_FOR;
+    replica.apply::<PathClaims>(&PathCommand::Expire).unwrap();
+
+    let keys = ["lessons/monday/hall.mp4", "lessons/older.mp4", "scans/lessons/a.jpeg", "lessons"];
+    let known = keys.map(|key| path_claims::is_in_egress_folder(&replica.rows, key));
+    assert_eq!(known, [true, true, false, false]);
+}
+
+#[test]
 fn only_a_request_with_a_literal_path_replaces_a_file_and_only_of_an_ended_egress() {
     let mut replica = school();
     assert_eq!(start(&mut replica, Level::MAX, "a", file("last")), ["last"]);
@@ -91,7 +107,7 @@ fn the_lesson_of_next_week_replaces_only_the_live_playlist() {
     check_two_lessons("hall/all.m3u8", "{room_name}");
 }
 
-fn check_two_lessons(playlist: &str, prefix: &str) {
+fn lesson(playlist: &str, prefix: &str) -> EgressSpec {
     let segments = SegmentExport {
         bucket: "archive".into(),
         playlist: playlist.into(),
@@ -101,7 +117,11 @@ fn check_two_lessons(playlist: &str, prefix: &str) {
         count: 0,
         live_playlist: Some(playlist.replace("all.m3u8", "live.m3u8")),
     };
-    let lesson = spec(Exports { segments: Some(segments), ..Exports::default() });
+    spec(Exports { segments: Some(segments), ..Exports::default() })
+}
+
+fn check_two_lessons(playlist: &str, prefix: &str) {
+    let lesson = lesson(playlist, prefix);
     let mut replica = school();
     let paths = start(&mut replica, Level::MAX, "a", lesson.clone());
     assert_eq!(paths, ["hall/all.m3u8", "hall", "hall/live.m3u8"]);
@@ -117,6 +137,46 @@ fn check_two_lessons(playlist: &str, prefix: &str) {
         start(&mut replica, Level::MAX, "b", lesson),
         ["hall/all-19700108000000000.m3u8", "hall-19700108000000000", "hall/live.m3u8"]
     );
+}
+
+/// Reports a file at each of the egress's paths, and returns its paths and the keys it replaces.
+fn report_all_occupied(replica: &mut Replica, id: &str) -> (Vec<String>, Vec<String>) {
+    let egress = |replica: &Replica| replica.machine.state().egresses.egress(&id.into()).cloned();
+    let occupied = first_keys_of_series(&egress(replica).unwrap(), "archive");
+    let report = EgressAction::PathsChecked { bucket: "archive".into(), occupied };
+
+    let paths = apply(replica, Level::MAX, id, report);
+    (paths, egress(replica).unwrap().outputs.replaced_keys().map(Into::into).collect())
+}
+
+#[test]
+fn a_file_without_a_claim_is_spared_and_the_egresss_own_files_do_not_count() {
+    let mut replica = school();
+    start(&mut replica, Level::MAX, "a", lesson("{room_name}/all.m3u8", "part"));
+
+    // The second report is that of a node which takes over.
+    for _ in 0..2 {
+        let (paths, replaced) = report_all_occupied(&mut replica, "a");
+        assert_eq!(
+            paths,
+            ["hall/all-19700101000000000.m3u8", "part-19700101000000000", "hall/live.m3u8"]
+        );
+        assert_eq!(replaced, ["hall/live.m3u8"]);
+    }
+}
+
+#[test]
+fn an_egress_with_literal_paths_notes_the_files_that_it_replaces() {
+    let mut replica = school();
+    let wanted = start(&mut replica, Level::MAX, "a", lesson("hall/all.m3u8", "part"));
+
+    let (paths, replaced) = report_all_occupied(&mut replica, "a");
+    assert_eq!(paths, wanted);
+    assert_eq!(replaced, ["hall/part_init_0.mp4", "hall/live.m3u8", "hall/all.m3u8"]);
+
+    let state = replica.machine.state();
+    let egress = state.egresses.egress(&"a".into()).unwrap();
+    assert_eq!((egress.outputs.finished_files().count(), egress.recording_gaps().len()), (0, 0));
 }
 
 #[test]

@@ -111,6 +111,8 @@ impl Egresses {
             EgressAction::Exported(result) => Ok(self.exported(id, result)),
             // The machine keeps these in rows, and starts each egress by a command of its own.
             EgressAction::Automate(_) => Ok(Vec::new()),
+            // The machine has the claims of paths.
+            EgressAction::PathsChecked { .. } => Ok(Vec::new()),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Egress output files. They are finished and uploaded some time after the egress ends.
 
-use alloc::{boxed::Box, format, vec::Vec};
+use alloc::{boxed::Box, format, string::String, vec::Vec};
 use core::time::Duration;
 
 use proto::{
@@ -66,10 +66,17 @@ fn replace_pieces(egress: &mut Egress, exported: &Exported) {
 }
 
 impl Egresses {
-    /// Gives an egress the paths that it has claimed. This is a part of its start, and has no event
-    /// of its own.
-    pub fn set_exports(&mut self, id: &EgressId, exports: &Exports) {
-        self.change(id, |egress| Exports::clone_from(&mut egress.spec.exports, exports));
+    /// Gives an egress the paths that it has claimed, and notes the files that it replaces.
+    pub fn set_paths(
+        &mut self,
+        id: &EgressId,
+        exports: &Exports,
+        replaced: &[String],
+    ) -> Vec<EgressEvent> {
+        self.change(id, |egress| {
+            Exports::clone_from(&mut egress.spec.exports, exports);
+            egress.outputs.files.extend(replaced.iter().map(|key| File::replaced(key)));
+        })
     }
 
     /// Records a file from any node: one that an earlier holder finishes late also belongs to this

@@ -19,7 +19,8 @@ use live_origin::record::{
 use platform_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
 use proto::{
     egress::{
-        self, Container, Egress, ExportFault,
+        self, Container, Egress, EgressCommand, ExportFault,
+        command::EgressAction,
         export::{Exported, FileExport, SegmentExport},
         outputs::FILES_MAX,
     },
@@ -29,7 +30,7 @@ use proto::{
     time::LogTime,
 };
 use state_machine::{
-    egress::ExportJob,
+    egress::{Egresses, ExportJob},
     path_claims::{self, PathClaims, PathCommand, PathHash, PathWriter},
 };
 use state_streams::recordings::{RecordingCommand, Recordings};
@@ -40,6 +41,7 @@ use tokio::sync::Semaphore;
 use super::{ClusterCatalog, files::derived_id, io_error};
 use crate::{
     buckets::Buckets,
+    egress::PathCheck,
     recording::{mp3, playlists},
 };
 
@@ -106,6 +108,7 @@ impl Worker for ExportWorker {
         self.slots.available_permits() > 0
             && (self.mixer.is_some() || !needs_mixer)
             && buckets.iter().all(|name| self.buckets.get(name).is_some())
+            && !egress.is_some_and(|own| state.egresses.egresses().any(|it| goes_before(it, own)))
     }
 
     async fn run(&self, attempt: Attempt<ExportJob>) -> AttemptEnd<ExportJob> {
@@ -142,8 +145,8 @@ impl ExportWorker {
 
         // Players wait for the end of the playlists, and the file takes longer.
         let mut playlist = None;
-        if let Some(segments) = &egress.spec.exports.segments {
-            let (file, count) = self.export_segments(segments, &pieces).await?;
+        if let Some(segments) = self.checked_segments(egress).await? {
+            let (file, count) = self.export_segments(&segments, &pieces).await?;
             playlist = Some(file);
             exported.segments = count;
         }
@@ -157,6 +160,15 @@ impl ExportWorker {
         }
         exported.files.extend(playlist);
         Ok(exported)
+    }
+
+    /// The segments with their final paths. The egress may have ended before its node could look.
+    async fn checked_segments(&self, egress: &Egress) -> io::Result<Option<SegmentExport>> {
+        let Some(SegmentExport { bucket, .. }) = &egress.spec.exports.segments else {
+            return Ok(None);
+        };
+        let check = PathCheck::new(&self.catalog.log, egress);
+        Ok(check.run(bucket, self.bucket(bucket)?).await?.segments)
     }
 
     /// Ends the playlists with the segments that were stored while the egress ran.
@@ -241,7 +253,7 @@ impl ExportWorker {
     }
 
     /// The key of a file. It gets the egress's id if another writer holds the wanted key, or if a
-    /// foreign file is there that the caller has not asked to replace.
+    /// foreign file is there that the caller has not asked to replace. A replacement is noted.
     async fn claim_key(
         &self,
         egress: &Egress,
@@ -277,12 +289,19 @@ impl ExportWorker {
         };
         let may_replace = log.read(move |rows| path_claims::is_replaceable(rows, hash));
         let is_occupied = has_foreign_file && !may_replace.await.map_err(io::Error::other)?;
-        if is_held && !is_occupied {
-            return Ok(key);
+        if !is_held || is_occupied {
+            let path = format!("{}-{}", export.path, egress.id);
+            return Ok(FileExport { path, ..export.clone() }.key(container, number));
         }
 
-        let path = format!("{}-{}", export.path, egress.id);
-        Ok(FileExport { path, ..export.clone() }.key(container, number))
+        // The note comes first, because the next attempt would not see the older file.
+        if has_foreign_file {
+            let file = Box::new(egress::File::replaced(&key));
+            let action = EgressAction::File { was: file.name.clone(), file };
+            let command = EgressCommand { egress: egress.id.clone(), action };
+            log.submit_until_applied::<Egresses>(&command).await.map_err(io::Error::other)?;
+        }
+        Ok(key)
     }
 
     /// Lists a file among the recordings, and returns its name there.
@@ -398,6 +417,15 @@ impl Drop for Scratch {
         // What stays is swept with the scratch folder.
         let _ = std::fs::remove_file(&self.0);
     }
+}
+
+/// Whether one export must be over before another begins: both write to one path, where the files
+/// of the egress that ended last are to stay.
+fn goes_before(earlier: &Egress, later: &Egress) -> bool {
+    !earlier.runs()
+        && earlier.awaits_export()
+        && (earlier.since, &earlier.id) < (later.since, &later.id)
+        && earlier.spec.exports.share_recording_path(&later.spec.exports)
 }
 
 async fn blocking<T: Send + 'static>(

@@ -122,7 +122,8 @@ impl Reference {
             | EgressAction::FilesFinished { .. }
             | EgressAction::MissingImages { .. }
             | EgressAction::Exported(_)
-            | EgressAction::Automate(_) => {}
+            | EgressAction::Automate(_)
+            | EgressAction::PathsChecked { .. } => {}
         }
         if state != egress.state {
             (egress.state, egress.since) = (state, now);
