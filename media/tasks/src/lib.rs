@@ -10,7 +10,7 @@
 //! tell each other; `downloads` inputs on this node; `attempt` the work of one step; `arrivals`
 //! the preparation of new assets; `publishing` the tasks that viewers wait for;
 //! `refreshing` outdated results; `replacing` the results of a replaced video; `triggers` watched
-//! folders; `callbacks`; `rest` the routes.
+//! folders; `export_paths` claims in buckets and folders; `callbacks`; `rest` the routes.
 
 mod arrivals;
 mod attempt;
@@ -20,6 +20,7 @@ mod config;
 mod definitions;
 mod dispatcher;
 mod downloads;
+mod export_paths;
 mod orchestrations;
 mod publishing;
 mod refreshing;
@@ -35,6 +36,7 @@ mod triggers;
 
 pub use self::{
     config::Config,
+    export_paths::{REPLACED_WARNING, TIMESTAMP_LABEL, suffix_of},
     requests::TaskQuery,
     rules::names::{INPUT_FOLDER, OUTPUT_FOLDER},
     service::{CallbackEvent, MpsWriter, Parts, Tasks},

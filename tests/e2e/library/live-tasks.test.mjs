@@ -162,6 +162,14 @@ scenario("snapshots of a stream are exported at their interval with a watermark,
   assert.deepEqual(await Promise.all(paths.map((path) => colours(path, [2, 6], [14, 1]))), [["r", "g"], ["b", "g"]]);
   assert.equal((await ffprobe(paths[0])).video.width, 160);
 
+  const named = async (main) => {
+    const { images } = await take({ parameters: { interval: 2 }, names: { main }, output: { export: { location: "out", path: "/named/" } } });
+    return images.map(({ object, hasReplaced }) => `${object.path}${hasReplaced ? " replaced" : ""}`).join();
+  };
+  const [numbered, cover] = await Promise.all([named("{streamId}_{number}"), named("cover")]);
+  assert.deepEqual([numbered, cover], ["named/colours_0.jpg,named/colours_1.jpg", "named/cover.jpg,named/cover.jpg replaced"]);
+  assert.match(await named("{streamId}_{number}"), /^named\/colours_0(-[0-9a-f]{10})\.jpg,named\/colours_1\1\.jpg$/);
+
   const [first, second] = (await take({ parameters: { interval: 2, format: "png" } })).images;
   assert.deepEqual([second.asset, (await client().prepared(first.asset)).state], [first.asset, "ready"]);
   assert.deepEqual(await colours(client().url((await client().play(first.asset)).files[second.file]), [2, 6]), ["b"]);

@@ -106,6 +106,9 @@ scenario("file names with variables come out letter by letter in the bucket, and
   assert.equal(event.Sign, md5(`${event.Timestamp}ada's key`));
   assert.ok(event.Timestamp * 1000 > Date.now());
   assert.match(await mps.refusal("ProcessMedia", request), new RegExp(`^InvalidParameterValue.SessionId: .*${task.TaskId}`));
+
+  const again = await mps.run("ProcessMedia", { InputInfo: cos(FILM), OutputDir: "/names/", MediaProcessTask: { TranscodeTaskSet: TranscodeTaskSet.slice(0, 1) } });
+  assert.equal(again.MediaProcessResultSet[0].TranscodeTask.Message, "SUCCESS: the export replaced the file names/AnimalWorldE01_100010.mp4");
 });
 
 scenario("the Node.js client, which signs the host without its port, erases a box given in shares of the frame", shared, async () => {
@@ -124,6 +127,11 @@ scenario("the Node.js client, which signs the host without its port, erases a bo
   const { Path } = outputOf(WorkflowTask.AiAnalysisResultSet[0].DeLogoTask);
   assert.match(Path, /^\/node\/干净-20\d{10}\.mp4$/);
   assert.equal((await probe(encodeURI(Path))).video.width, 256);
+
+  // Other work of the same minute gets another name.
+  box.rect.rb_x = 0.5;
+  const other = await mps.run("ProcessMedia", { ...request, AiAnalysisTask: { Definition: 25, ExtendedParameter: JSON.stringify({ delogo }) } });
+  assert.notEqual(outputOf(other.AiAnalysisResultSet[0].DeLogoTask).Path, Path);
 });
 
 extended("templates of every kind are created, changed, listed, used on a URL and deleted", shared, async () => {

@@ -9,6 +9,7 @@ use media_model::{
     task::{NewStep, NewTask},
     unit::Timestamp,
 };
+use media_tasks::TIMESTAMP_LABEL;
 use serde_json::{Value, json};
 
 use super::{
@@ -206,6 +207,9 @@ pub(crate) fn name_files(task: &mut NewTask, external_id: &str, now: Timestamp) 
         for name in
             [&mut names.main, &mut names.secondary, &mut names.segment].into_iter().flatten()
         {
+            if name.contains("{timestamp}") {
+                task.labels.insert(TIMESTAMP_LABEL.into(), minute.clone());
+            }
             *name = name.replace("{taskId}", external_id).replace("{timestamp}", &minute);
         }
     }

@@ -8,6 +8,7 @@ use media_model::{
     task::{StepFile, Task, TaskState, TaskStep},
     unit::Position,
 };
+use media_tasks::REPLACED_WARNING;
 use serde_json::{Value, json};
 
 use super::{
@@ -248,6 +249,10 @@ fn result(writer: Writer<'_>, subtask: Subtask, step: &TaskStep, task: &Task) ->
         (subtask_status(step.state, step.fault.as_ref()), subtask.echo(writer, step));
     let output = (step.state == TaskState::Done).then(|| output(writer, subtask, step, task));
     set(&mut result, "Output", output);
+    // Tencent's results have no field for warnings.
+    if let Some(warning) = step.warnings.iter().find(|it| it.starts_with(REPLACED_WARNING)) {
+        set(&mut result, "Message", format!("SUCCESS: {warning}"));
+    }
     match subtask {
         Subtask::Analysis => drop(remove(&mut result, "ErrCodeExt")),
         Subtask::Transcode | Subtask::Inspection | Subtask::Subtitles | Subtask::Recognition => {

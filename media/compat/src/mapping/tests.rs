@@ -583,4 +583,5 @@ fn options_of_an_upright_video_are_refused_only_where_they_would_not_be_carried_
     let mut named = task(&upright(5, json!({"OutputPattern": "{sessionId}-{timestamp}"})));
     requests::name_files(&mut named, "id", "2027-01-31T12:05:59.5Z".parse().unwrap());
     assert_eq!(named.steps[0].names.main.as_deref(), Some("id-202701311205.{format}"));
+    assert_eq!(named.labels[media_tasks::TIMESTAMP_LABEL], "202701311205");
 }

@@ -24,7 +24,8 @@ use media_model::{
 };
 use media_sandbox::Workspace;
 use media_steps::{ExportNames, MadeFile, StepWork};
-use tokio::sync::mpsc;
+use state_machine::path_claims::PathWriter;
+use tokio::sync::{OnceCell, mpsc};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -59,6 +60,8 @@ pub(crate) struct Snapshotter<'a> {
     images: Images,
     /// By all attempts.
     taken: AtomicU64,
+    /// What follows the names of exported images, once the task has claimed them.
+    suffix: OnceCell<String>,
     notes: &'a Notes,
     cancel: &'a CancellationToken,
 }
@@ -101,7 +104,8 @@ impl<'a> Snapshotter<'a> {
         let at = vec![Position::At(Seconds(0.0))];
         let step = Step::Snapshots(Snapshots { at, interval: None, ..snapshots.clone() });
         let taken = AtomicU64::new(taken);
-        Ok(Some(Self { node, spec, asked, interval, step, images, taken, notes, cancel }))
+        let suffix = OnceCell::new();
+        Ok(Some(Self { node, spec, asked, interval, step, images, taken, suffix, notes, cancel }))
     }
 
     /// The work ends when the key frames are dropped and all their snapshots are stored.
@@ -134,8 +138,9 @@ impl<'a> Snapshotter<'a> {
         let mut snapshot = LiveSnapshot { number, bytes, taken_at, ..LiveSnapshot::default() };
         match &self.asked.output {
             Some(MediaOutput::Export(folder)) => {
-                let path = self.path(&folder.path, &made, number)?;
-                let object = snapshot.object.insert(ObjectPath { path, ..folder.clone() });
+                let suffix = self.suffix.get_or_try_init(|| self.claim(folder, &made)).await?;
+                let object = snapshot.object.insert(self.object(folder, &made, number, suffix)?);
+                snapshot.has_replaced = self.node.sources.exists(object).await?;
                 self.node.sources.put(&made.path, object, &made.media_type).await?;
             }
             Some(MediaOutput::Library) | None => self.store(made, &mut snapshot).await?,
@@ -148,23 +153,53 @@ impl<'a> Snapshotter<'a> {
         Ok(())
     }
 
+    /// Claims the path of the first image, which stands for all, and returns the suffix of their
+    /// names. It is empty unless another task's images are there.
+    async fn claim(&self, folder: &ObjectPath, made: &MadeFile) -> Result<String, Fault> {
+        let Spec { task, scope, .. } = self.spec;
+        let id = id::derived("", &[task.id.as_bytes()]);
+        let writer = PathWriter { id, account: scope.key.clone() };
+        let may_replace = !self.is_numbered() || ExportNames::are_literal(&self.asked.names);
+
+        let first = self.object(folder, made, 0, "")?;
+        let exists = self.node.sources.exists(&first).await?;
+        let paths = std::slice::from_ref(&first);
+        let occupied = if exists { paths } else { &[] };
+
+        let is_granted = self.node.tasks.claim_paths(&writer, paths, occupied, may_replace).await?;
+        Ok(if is_granted { String::new() } else { media_tasks::suffix_of(&writer) })
+    }
+
+    fn pattern(&self) -> &str {
+        self.asked.names.main.as_deref().unwrap_or(NAME)
+    }
+
     /// A name without `{number}` is always that of the newest snapshot.
-    fn path(&self, folder: &str, made: &MadeFile, number: u64) -> Result<String, Fault> {
-        let (task, names) = (&self.spec.task, &self.asked.names);
-        let main = names.main.clone().unwrap_or_else(|| NAME.into());
-        let is_numbered = main.to_lowercase().contains("{number}");
+    fn is_numbered(&self) -> bool {
+        self.pattern().to_lowercase().contains("{number}")
+    }
+
+    fn object(
+        &self,
+        folder: &ObjectPath,
+        made: &MadeFile,
+        number: u64,
+        suffix: &str,
+    ) -> Result<ObjectPath, Fault> {
+        let task = &self.spec.task;
         let names = ExportNames {
-            patterns: FileNames { main: Some(main), ..names.clone() },
-            folder: folder.into(),
+            patterns: FileNames { main: Some(self.pattern().into()), ..self.asked.names.clone() },
+            folder: folder.path.clone(),
             input_name: task.stream.clone(),
             input_format: "live".into(),
             definition: self.asked.template.unwrap_or_default(),
             task_id: task.id.clone(),
             stream_id: task.stream.clone(),
             rand: id::random("").chars().skip(1).take(10).collect(),
-            suffix: String::new(),
+            suffix: suffix.into(),
         };
-        names.main("snapshot", extension(made), is_numbered.then_some(number))
+        let path = names.main("snapshot", extension(made), self.is_numbered().then_some(number))?;
+        Ok(ObjectPath { path, ..folder.clone() })
     }
 
     /// Adds it to the task's asset, whose original is its first snapshot.

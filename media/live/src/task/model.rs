@@ -282,6 +282,9 @@ pub struct LiveSnapshot {
     /// Exported: the image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<ObjectPath>,
+    /// Exported: whether it has replaced an older file.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_replaced: bool,
     /// Its size.
     pub bytes: u64,
     /// When its frame arrived.

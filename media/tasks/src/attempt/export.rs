@@ -15,18 +15,16 @@ use media_model::{
     info::MediaInfo,
     location::{MediaInput, ObjectPath},
     step::{Step, VideoCodec},
-    task::StepFile,
+    task::{FileNames, StepFile},
     timeline::Timeline,
 };
 use media_steps::{ExportNames, MadeFile, StepOutcome};
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
-use state_machine::path_claims::{PathClaims, PathCommand, PathHash, PathWriter};
+use proto::error::ErrorCode;
+use state_machine::path_claims::PathWriter;
 
 use super::{Attempt, input::Input};
 use crate::{
+    export_paths::{REPLACED_WARNING, TIMESTAMP_LABEL, suffix_of},
     rules::{names::normalised, status::StepProducts},
     store::StoredTask,
 };
@@ -36,8 +34,6 @@ const WRITES_MAX: usize = 4;
 /// How many of a step's listed files, and of its parts, are claimed and looked for. Numbered ones
 /// collide from the first on.
 const LOOKUPS_MAX: usize = 16;
-/// A suffix has so many hexadecimal digits of its writer's id.
-const SUFFIX_DIGITS: usize = 10;
 const READ_BYTES: usize = 256 << 10;
 
 /// Fails before any work is done if the results could not be written.
@@ -160,7 +156,7 @@ pub(super) async fn write(
     }
     let StepOutcome { report, mut warnings, erased, found, .. } = outcome;
     let replaced = existing.first().map(|object| normalised(&object.path));
-    warnings.extend(replaced.map(|path| format!("the export replaced the file {path}")));
+    warnings.extend(replaced.map(|path| format!("{REPLACED_WARNING} {path}")));
     let suffix = attempt.export_suffix.get();
     warnings.extend(suffix.map(|suffix| format!("a path was taken, so the names have {suffix}")));
     Ok(StepProducts { files, report, warnings, erased, found, ..StepProducts::default() })
@@ -173,14 +169,9 @@ async fn claim(
     objects: &[ObjectPath],
     existing: &[ObjectPath],
 ) -> Result<(), Fault> {
-    let context = &attempt.tasks.context;
-    if !context.log.level().has(Rule::PathClaims) {
-        return Ok(());
-    }
-
     // The writer is the work, not the task: a caller who has the same input processed in the same
     // way again expects the new results in place of the old. Only the opened spec has whole URLs.
-    let spec = task.open(&context.access.get().secrets)?;
+    let spec = task.open(&attempt.tasks.context.access.get().secrets)?;
     let step = spec.steps.get(attempt.lease.step).ok_or_else(Fault::cancelled)?;
     let chain = std::iter::successors(Some(step), |later| spec.predecessor(later));
     let parameters: Vec<_> = chain.map(|link| &link.step).collect();
@@ -190,29 +181,25 @@ async fn claim(
 
     // Recorders fill in their own variables, so their names only look spelt out. And the export of
     // an earlier recording may be its only copy.
-    let may_replace =
-        ExportNames::are_literal(&step.names) && !may_be_recording(attempt, task).await;
+    let may_replace = is_spelt_out(task, &step.names) && !may_be_recording(attempt, task).await;
 
-    let hash_of = |object: &ObjectPath| {
-        let stored = attempt.tasks.parts.sources.in_store(object);
-        PathHash::new(&stored.location, &normalised(&stored.path))
-    };
     // A file with this writer's suffix is its own, also after the claim has expired.
     let occupied = if attempt.export_suffix.get().is_none() { existing } else { &[] };
-    let command = PathCommand::Claim {
-        writer: PathWriter { id: writer_id.clone(), account: task.scope.key.clone() },
-        paths: objects.iter().map(hash_of).collect(),
-        occupied: occupied.iter().map(hash_of).collect(),
-        may_replace,
-    };
-    let is_granted = context.log.submit_until_applied::<PathClaims>(&command).await;
-    if is_granted.map_err(NodeError::from)? {
+    let writer = PathWriter { id: writer_id, account: task.scope.key.clone() };
+    if attempt.tasks.claim_paths(&writer, objects, occupied, may_replace).await? {
         return Ok(());
     }
 
-    let digits: String = writer_id.trim_start_matches('_').chars().take(SUFFIX_DIGITS).collect();
-    attempt.export_suffix.get_or_init(|| format!("-{digits}"));
+    attempt.export_suffix.get_or_init(|| suffix_of(&writer));
     Err(Fault::new(FaultKind::OutputRefused, "another export holds the path of a result"))
+}
+
+/// Whether the caller has written the names without variables.
+fn is_spelt_out(task: &StoredTask, names: &FileNames) -> bool {
+    let timestamp = task.spec.labels.get(TIMESTAMP_LABEL);
+    let mut patterns = names.main.iter().chain(&names.secondary).chain(&names.segment);
+    let has_timestamp = timestamp.is_some_and(|it| patterns.any(|pattern| pattern.contains(it)));
+    ExportNames::are_literal(names) && !has_timestamp
 }
 
 /// Whether the task's input may be the recording of a stream, a call or a web page.
