@@ -96,6 +96,9 @@ test("links name the address that the operator has given, not a certificate's fi
   const sign = (...args) => stoa("sign", "--config", "stoa.toml", "--stream", "show", ...args);
   const { stdout } = sign("--url", "meet.test/stoa/");
   for (const url of ["https://meet.test/stoa/watch/show?", `rtmps://meet.test:${base + 10}/live/show?`]) assert.ok(stdout.includes(url), stdout);
+  const query = (start) => stdout.split(start)[1].split("\n")[0];
+  assert.equal(query("whip  https://meet.test/stoa/whip/live/show?"), query(`rtmps://meet.test:${base + 10}/live/show?`));
+  assert.equal(query("whep  https://meet.test/stoa/whep/live/show?"), query("/watch/show?"));
   assert.ok(sign().stdout.includes(`http://127.0.0.1:${base}/watch/show?`));
   assert.match(sign("--host", "https://meet.test").stderr, /give a URL to --url/);
 });

@@ -74,7 +74,8 @@ pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
         writeln!(out, "srt   srt://{host}:{port}?streamid=live/{stream},{push}")?;
     }
 
-    // Scripts read these lines, so without `--url` they stay as they were released.
+    // Scripts read these lines by their labels and places, so further ones come last, and only
+    // `--url` adds a second `push`.
     if url.is_none() {
         if let Some(url) = config.https_url() {
             writeln!(std::io::stderr(), "For URLs with TLS, add --url {url}")?;
@@ -82,6 +83,8 @@ pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
     } else if let Some(rtmps) = config.rtmps() {
         writeln!(out, "push  rtmps://{host}:{}/live/{stream}?{push}", rtmps.address.port())?;
     }
+    writeln!(out, "whip  {base}/whip/live/{stream}?{push}")?;
+    writeln!(out, "whep  {base}/whep/live/{stream}?{play}")?;
     Ok(())
 }
 
