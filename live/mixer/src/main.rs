@@ -33,6 +33,7 @@ mod overlays;
 mod phone;
 mod pipe;
 mod resample;
+mod right_to_left;
 mod sandbox;
 mod sei;
 mod text;

@@ -1,6 +1,6 @@
 //! Text rasterisation into alpha masks.
 //!
-//! There is no text shaping: cursive scripts and emoji are not drawn correctly.
+//! Only Arabic is shaped: the scripts of India lack their ligatures, and emoji are left out.
 
 use std::{
     cell::OnceCell,
@@ -10,6 +10,8 @@ use std::{
 
 use ab_glyph::{Font as _, FontArc, FontVec, Glyph, OutlinedGlyph, Point, PxScale, ScaleFont as _};
 use live_core::mix::{Mask, even};
+
+use crate::right_to_left;
 
 /// Latin, Greek and Cyrillic; see `font/LICENCE`.
 const LETTERS: &[u8] = include_bytes!("../font/names.ttf");
@@ -56,18 +58,25 @@ impl Fonts {
         let Some(ascent) = self.own.as_ref().map(|own| own.as_scaled(scale).ascent()) else {
             return Mask::default();
         };
+        let advance =
+            |font: &FontArc, letter| font.as_scaled(scale).h_advance(font.glyph_id(letter));
+
+        // A text is cut at its end, on whichever side that is drawn.
+        let letters: Vec<char> = text.chars().take(LETTERS_MAX).collect();
+        let mut letters = right_to_left::join(&letters, &|form| self.font(form).is_some());
+        let mut used = 0.0;
+        letters.retain(|&letter| {
+            used += self.font(letter).map_or(0.0, |font| advance(font, letter));
+            used <= width as f32
+        });
+
         let mut right = 0.0;
         let mut drawn = Vec::new();
-        for letter in text.chars().take(LETTERS_MAX) {
+        for letter in right_to_left::visual_order(&letters) {
             let Some(font) = self.font(letter) else { continue };
-            let id = font.glyph_id(letter);
-            let next = right + font.as_scaled(scale).h_advance(id);
-            if next > width as f32 {
-                break;
-            }
-            let glyph = Glyph { id, scale, position: Point { x: right, y: ascent } };
-            drawn.extend(font.outline_glyph(glyph));
-            right = next;
+            let position = Point { x: right, y: ascent };
+            drawn.extend(font.outline_glyph(Glyph { id: font.glyph_id(letter), scale, position }));
+            right += advance(font, letter);
         }
         mask(&drawn, even(whole(right.ceil()).min(width) + 1), even(height + 1))
     }
