@@ -109,7 +109,7 @@ async fn describe(
     let left = export.expires_at.since(now);
     Ok(pb::AccountExport {
         state: "ready".into(),
-        url: caller.own_links(&context.chat).sign_for(Address::original(file.id), &file.name, left),
+        url: caller.links(&context.chat).sign_for(Address::original(file.id), &file.name, left),
         bytes: file.charged_bytes,
         expires_at: export.expires_at.0,
         ..described

@@ -36,6 +36,7 @@ use proto::{
         query::{Access, QueryKind},
         reject::Reject,
     },
+    level::Rule,
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat_services::chat_invitations::ChatInvitations;
@@ -149,6 +150,17 @@ impl Chat {
         let tokens = Tokens::new(&secrets.current, self.shared.keys.clone());
         self.tokens.set(tokens.accepting(&secrets.earlier).refreshing_by(lasting));
         self.links.set_secrets(secrets.clone());
+    }
+
+    /// Signs the links to files for a reader with these makers.
+    pub(crate) fn links_for(&self, reader: &Provenance) -> Links {
+        self.links.ending_with(&self.link_makers(reader))
+    }
+
+    /// The makers that a reader's links name: none while an older node would refuse them.
+    pub(crate) fn link_makers(&self, reader: &Provenance) -> Provenance {
+        let may_name = self.shared.log.level().has(Rule::Endings);
+        if may_name { reader.clone() } else { Provenance::default() }
     }
 
     /// Delivers node events and runs timers. Ends when the node closes its queue.

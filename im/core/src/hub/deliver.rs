@@ -6,7 +6,7 @@ use proto::im::{
     account::AccountState,
     event::{ChatEvent, GroupPart, SessionEnd},
     id::{ConversationId, GroupId, Sequence, UserId},
-    message::Message,
+    message::{Body as MessageBody, Message},
 };
 
 use super::Hub;
@@ -117,50 +117,41 @@ impl Hub {
 
     /// Every node sees every message, and most have no recipient for it.
     fn on_message(&self, conversation: &ConversationId, message: &Message) {
-        let push = || {
-            Encoded::new(Body::Message(pb::MessagePush {
+        let body = |shown| {
+            Body::Message(pb::MessagePush {
                 conversation: conversation.into(),
-                message: Some(self.with_file_links(message)),
+                message: Some(shown),
                 sender_read: message.sender_read.map(|read| read.0),
-            }))
+            })
         };
         let item = |frame| QueueItem::Message(frame, conversation.clone(), message.seq);
-        match conversation {
-            ConversationId::Private(pair) => {
-                let here = [pair.low(), pair.high()].map(|name| self.users.get(name));
-                if here.iter().any(Option::is_some) {
-                    let mut frame = push();
-                    here.into_iter()
-                        .flatten()
-                        .for_each(|user| self.enqueue(user, &mut frame, item));
-                }
-            }
-            ConversationId::Group(group) => {
-                if let Some(members) = self.groups.get(group) {
-                    let mut frame = push();
-                    members.iter().for_each(|name| self.notify(name, &mut frame, item));
-                }
-            }
-        }
+        self.push_message(conversation, message, &body, &item);
     }
 
     /// Members who joined after the message may not be allowed to see it, and the hub does not know
     /// which they are. Groups therefore get only a hint, and each member fetches what it may see.
     fn on_message_changed(&self, conversation: &ConversationId, message: &Message) {
-        let body = match conversation {
-            ConversationId::Private(_) => Body::MessageChanged(pb::MessagePush {
-                conversation: conversation.to_string(),
-                message: Some(self.with_file_links(message)),
-                sender_read: None,
-            }),
-            ConversationId::Group(_) => Body::Hint(pb::Hint {
-                conversation: conversation.to_string(),
-                head: message.seq.0,
-                changed: true,
-            }),
-        };
         let item = |frame| QueueItem::MessageChanged(frame, conversation.clone(), message.seq);
-        self.fan_out(conversation, body, &item);
+        match conversation {
+            ConversationId::Private(_) => {
+                let body = |shown| {
+                    Body::MessageChanged(pb::MessagePush {
+                        conversation: conversation.to_string(),
+                        message: Some(shown),
+                        sender_read: None,
+                    })
+                };
+                self.push_message(conversation, message, &body, &item);
+            }
+            ConversationId::Group(_) => {
+                let hint = Body::Hint(pb::Hint {
+                    conversation: conversation.to_string(),
+                    head: message.seq.0,
+                    changed: true,
+                });
+                self.fan_out(conversation, hint, &item);
+            }
+        }
     }
 
     fn on_messages_changed(&self, conversation: &ConversationId, messages: &[Message]) {
@@ -170,12 +161,42 @@ impl Hub {
         self.fan_out(conversation, Body::Hint(hint), &item);
     }
 
-    fn with_file_links(&self, message: &Message) -> pb::Message {
-        let mut message = output::message(message);
-        if let Some(links) = &self.links {
-            links.add_to_message(&mut message);
+    /// Encodes a message once, or with files once for the sessions whose links have the same
+    /// makers.
+    fn push_message(
+        &self,
+        conversation: &ConversationId,
+        message: &Message,
+        body: &dyn Fn(pb::Message) -> Body,
+        item: &dyn Fn(bytes::Bytes) -> QueueItem,
+    ) {
+        let has_files =
+            matches!(&message.body, MessageBody::Content(it) if it.files().next().is_some());
+        let links = self.links.as_ref().filter(|_| has_files);
+        let (mut for_all, mut by_makers) = (None, Vec::new());
+
+        let pair = conversation.pair().into_iter().flat_map(|pair| [pair.low(), pair.high()]);
+        let group = conversation.group().and_then(|group| self.groups.get(group));
+        for session in pair.chain(group.into_iter().flatten()).flat_map(|name| self.sessions(name))
+        {
+            let Some(links) = links else {
+                let push =
+                    for_all.get_or_insert_with(|| Encoded::new(body(output::message(message))));
+                self.put(session, item(session.frame_of(push)));
+                continue;
+            };
+
+            let makers = session.link_makers();
+            if let Some((_, push)) = by_makers.iter_mut().find(|(known, _)| *known == makers) {
+                self.put(session, item(session.frame_of(push)));
+            } else {
+                let mut shown = output::message(message);
+                links.ending_with(&makers).add_to_message(&mut shown);
+                let mut push = Encoded::new(body(shown));
+                self.put(session, item(session.frame_of(&mut push)));
+                by_makers.push((makers, push));
+            }
         }
-        message
     }
 
     /// As with presence, those whom the user has blocked are not told.

@@ -330,9 +330,13 @@ impl Hub {
 
     fn enqueue(&self, user: &HubUser, frame: &mut Encoded, item: impl Fn(Bytes) -> QueueItem) {
         for resume_buffer in &user.sessions {
-            if resume_buffer.put(item(resume_buffer.frame_of(frame))) {
-                self.asleep.borrow_mut().push(Arc::clone(resume_buffer));
-            }
+            self.put(resume_buffer, item(resume_buffer.frame_of(frame)));
+        }
+    }
+
+    fn put(&self, resume_buffer: &Arc<ResumeBuffer>, item: QueueItem) {
+        if resume_buffer.put(item) {
+            self.asleep.borrow_mut().push(Arc::clone(resume_buffer));
         }
     }
 

@@ -1,9 +1,9 @@
 //! Signed links to uploaded files:
 //! `/v1/files/ID/NAME?[variant=V&][by=MAKERS&]until=SECONDS&sig=MAC`.
 //!
-//! Messages and avatars store addresses. A link is the same for all readers and for a whole day, so
-//! a frame is still encoded once, and browsers cache the file. Only the links of back ends and
-//! operators, and those of exports, name the makers with whom they end.
+//! Messages and avatars store addresses. A link names the makers behind its reader, with whom it
+//! ends. It is the same for all readers with those makers and for a whole day, so a frame is
+//! encoded once for them all, and browsers cache the file.
 
 #[cfg(test)]
 mod tests;

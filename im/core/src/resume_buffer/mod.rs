@@ -10,6 +10,7 @@ use std::{
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
+use platform_http::Provenance;
 use proto::{
     error::ErrorCode,
     im::id::{DeviceId, SessionId, UserId},
@@ -149,6 +150,8 @@ struct Inner {
     /// Which socket it is: a task that finds another number has been taken over.
     socket: u64,
     closed: Option<Close>,
+    /// The makers with whom the links to files in its pushes end.
+    link_makers: Provenance,
 }
 
 #[derive(Debug)]
@@ -175,6 +178,15 @@ impl ResumeBuffer {
         } else {
             push.frame_naming_attachments(self.codec)
         }
+    }
+
+    /// Has the links to files in further pushes end with these makers.
+    pub fn set_link_makers(&self, makers: Provenance) {
+        self.lock().link_makers = makers;
+    }
+
+    pub(crate) fn link_makers(&self) -> Provenance {
+        self.lock().link_makers.clone()
     }
 
     /// The text by which a client names the session.

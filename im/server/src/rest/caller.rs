@@ -20,7 +20,6 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
     im::{AccountState, UserId, command::Actor},
-    level::Rule,
 };
 use state_chat::ChatRows;
 use tokio::time::Instant;
@@ -91,20 +90,10 @@ impl ChatCaller {
         &self.origin.provenance
     }
 
-    /// Signs its links to files. Those of a user are the ones that all other readers get.
+    /// Signs its links to files, which end with its makers.
     #[must_use]
     pub fn links(&self, chat: &Chat) -> Links {
-        if self.is_backend() { self.own_links(chat) } else { chat.links.clone() }
-    }
-
-    /// Signs links that end with its makers.
-    #[must_use]
-    pub fn own_links(&self, chat: &Chat) -> Links {
-        // An older node would refuse them.
-        if !chat.shared.log.level().has(Rule::Endings) {
-            return chat.links.clone();
-        }
-        chat.links.ending_with(self.provenance())
+        chat.links_for(self.provenance())
     }
 
     /// The actor for commands to the node.

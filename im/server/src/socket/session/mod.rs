@@ -546,6 +546,7 @@ impl ChatConnection {
         }
 
         self.chat.check_access(&user).await?;
+        self.resume_buffer.set_link_makers(self.chat.link_makers(&provenance));
         *self.makers = self.chat.shared.log.watch_ending(provenance);
         self.expires_at = expiry_of(&self.chat, Instant::now(), user.expires_at_s);
         Ok(())

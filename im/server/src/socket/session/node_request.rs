@@ -2,6 +2,7 @@
 
 use futures_util::future::BoxFuture;
 use im_core::{
+    links::Links,
     requests::{self, ChatRequest, FrameGuard, RequestActor, output},
     resume_buffer::ResumeBuffer,
     wire::{
@@ -73,10 +74,10 @@ pub(super) async fn start(
             let is_send = matches!(change.action.unguarded(), ChatAction::Send(_));
             let options = ReviewOptions::default().for_action(&change.action, provenance);
             let pending = chat.start_reviewed(change, options).await?;
-            let answer = response_to_command(chat, rid, pending, then, subject);
+            let answer = response_to_command(chat, rid, pending, then, subject, provenance);
             Ok(if is_send { answer } else { final_on_full_disk(answer) })
         }
-        (None, Some(query)) => Ok(response_to_query(chat, rid, query, subject)),
+        (None, Some(query)) => Ok(response_to_query(chat, rid, query, subject, provenance)),
         (None, None) => Err(Error::Internal),
     }
 }
@@ -88,6 +89,7 @@ fn response_to_command(
     pending: PendingReply,
     then: Option<Query>,
     subject: String,
+    provenance: &Provenance,
 ) -> ResponseFuture {
     let chat = chat.clone();
     match (pending, then) {
@@ -97,19 +99,28 @@ fn response_to_command(
             (rid, response(reply.map(|reply| output::reply(reply, &subject))))
         }),
         (pending, then) => {
-            Box::pin(async move { (rid, response(complete(&chat, pending, then, &subject).await)) })
+            let links = chat.links_for(provenance);
+            Box::pin(async move {
+                (rid, response(complete(&chat, pending, then, &subject, &links).await))
+            })
         }
     }
 }
 
 /// The answer to a query, with all that any node has acknowledged before it. A query that follows a
 /// change needs no catching up, because the change was applied here.
-fn response_to_query(chat: &Chat, rid: u32, query: Query, subject: String) -> ResponseFuture {
-    let chat = chat.clone();
+fn response_to_query(
+    chat: &Chat,
+    rid: u32,
+    query: Query,
+    subject: String,
+    provenance: &Provenance,
+) -> ResponseFuture {
+    let (chat, links) = (chat.clone(), chat.links_for(provenance));
     let answer = async move {
         chat.catch_up().await?;
         let pending = chat.start_query(query).await?;
-        complete(&chat, pending, None, &subject).await
+        complete(&chat, pending, None, &subject, &links).await
     };
     Box::pin(async move { (rid, response(answer.await)) })
 }
@@ -138,6 +149,7 @@ async fn complete(
     pending: PendingReply,
     then: Option<Query>,
     subject: &str,
+    links: &Links,
 ) -> Result<ServerBody, Error> {
     let level = chat.shared.log.level();
     let response = match pending {
@@ -154,7 +166,7 @@ async fn complete(
             }
         }
     };
-    Ok(chat.links.add_to(response.ok_or(Error::Internal)?))
+    Ok(links.add_to(response.ok_or(Error::Internal)?))
 }
 
 #[cfg(test)]
