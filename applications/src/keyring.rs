@@ -27,7 +27,10 @@ use proto::{
 };
 use state_machine::{State, api_key_table::Vault, application_table::Application};
 
-use crate::vault::{MasterKey, Sealed, fingerprint};
+use crate::{
+    vault::{MasterKey, Sealed, fingerprint},
+    webhook_urls::{self, WebhookUrl},
+};
 
 /// What a signed URL lets its bearer do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +57,30 @@ impl LinkPurpose {
     }
 }
 
+/// The keys of the configuration, with which back ends sign URLs themselves.
+#[derive(Clone, Copy, Default)]
+pub struct ConfiguredKeys<'a> {
+    /// The present one first.
+    pub keys: &'a [String],
+    /// Whether a cache may check signatures with them. They must then sign Stoa's URLs too, which
+    /// therefore outlast their makers.
+    pub are_checked_outside: bool,
+}
+
+impl ConfiguredKeys<'_> {
+    const fn are_signing(self) -> bool {
+        self.are_checked_outside && !self.keys.is_empty()
+    }
+
+    /// A maker's `own` key with each of them behind a dot, so that its URLs also end with these.
+    fn bind(self, maker: &LinkMaker, own: &str) -> Vec<(LinkMaker, String)> {
+        if self.keys.is_empty() {
+            return vec![(maker.clone(), own.to_owned())];
+        }
+        self.keys.iter().map(|key| (maker.clone(), format!("{own}.{key}"))).collect()
+    }
+}
+
 /// The secrets of a node at one moment.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Keyring {
@@ -64,7 +91,7 @@ pub struct Keyring {
     refusals: Vec<(ApplicationName, LinkRefusal)>,
     revoked: Vec<String>,
     /// Those of the stored applications.
-    webhook_urls: Vec<(ApplicationName, Vec<String>)>,
+    webhook_urls: Vec<(ApplicationName, Vec<WebhookUrl>)>,
     opening_secrets: BTreeMap<String, String>,
 }
 
@@ -169,11 +196,13 @@ impl Keyring {
 
     /// The makers' keys for streams, beside the `configured` ones.
     ///
-    /// Configured keys go on signing, because a CDN or a back end may check with them. Only what
-    /// publishes an application's stream is its makers' even then, and ends with the configured
-    /// keys too.
+    /// What publishes an application's stream is its makers' even where the configured keys sign.
     #[must_use]
-    pub fn stream_link_keys(&self, purpose: LinkPurpose, configured: &[String]) -> Arc<LinkKeys> {
+    pub fn stream_link_keys(
+        &self,
+        purpose: LinkPurpose,
+        configured: ConfiguredKeys<'_>,
+    ) -> Arc<LinkKeys> {
         let mut keys = LinkKeys { revoked: self.revoked.clone(), ..LinkKeys::default() };
         for (application, refusal) in &self.refusals {
             if purpose == LinkPurpose::Play || *refusal == LinkRefusal::Suspended {
@@ -182,19 +211,17 @@ impl Keyring {
         }
         let Some(seeds) = &self.seeds else { return Arc::new(keys) };
 
-        let is_checked_outside = purpose == LinkPurpose::Play && !configured.is_empty();
-        for (application, seed) in seeds.rotated.iter().filter(|_| !is_checked_outside) {
+        // A suffix would also end the viewers' URLs that back ends sign themselves.
+        let takes_suffix = purpose == LinkPurpose::Push || configured.keys.is_empty();
+        for (application, seed) in seeds.rotated.iter().filter(|_| takes_suffix) {
             entry(&mut keys, application).suffix = link_key(seed, purpose, "");
         }
         for (maker, application, secret) in &seeds.makers {
-            let key = |salt: &str| (maker.clone(), link_key(secret, purpose, salt));
+            let own = configured.bind(maker, &link_key(secret, purpose, ""));
             match application {
-                None if configured.is_empty() => keys.of_cluster.push(key("")),
-                Some(owner) if configured.is_empty() => {
-                    entry(&mut keys, owner).makers.push(key(""));
-                }
-                Some(owner) if purpose == LinkPurpose::Push => {
-                    entry(&mut keys, owner).makers.extend(configured.iter().map(|salt| key(salt)));
+                None if !configured.are_signing() => keys.of_cluster.extend(own),
+                Some(owner) if !configured.are_signing() || purpose == LinkPurpose::Push => {
+                    entry(&mut keys, owner).makers.extend(own);
                 }
                 Some(_) | None => {}
             }
@@ -202,17 +229,26 @@ impl Keyring {
         Arc::new(keys)
     }
 
-    /// The makers' keys for assets, which also depend on the configuration's `secret`.
+    /// The makers' keys for assets, beside the `configured` ones. They also depend on the
+    /// configuration's `secret`.
     #[must_use]
-    pub fn asset_link_keys(&self, purpose: LinkPurpose, secret: &str) -> Arc<LinkKeys> {
+    pub fn asset_link_keys(
+        &self,
+        purpose: LinkPurpose,
+        secret: &str,
+        configured: ConfiguredKeys<'_>,
+    ) -> Arc<LinkKeys> {
+        let mut keys = LinkKeys::default();
         let makers = self.seeds.iter().flat_map(|seeds| &seeds.makers);
-        let keys = makers.map(|(maker, _, own)| (maker.clone(), link_key(own, purpose, secret)));
-        Arc::new(LinkKeys { of_cluster: keys.collect(), ..LinkKeys::default() })
+        for (maker, _, own) in makers.filter(|_| !configured.are_signing()) {
+            keys.of_cluster.extend(configured.bind(maker, &link_key(own, purpose, secret)));
+        }
+        Arc::new(keys)
     }
 
     /// The webhook addresses of the stored applications.
     #[must_use]
-    pub fn webhook_urls(&self) -> &[(ApplicationName, Vec<String>)] {
+    pub fn webhook_urls(&self) -> &[(ApplicationName, Vec<WebhookUrl>)] {
         &self.webhook_urls
     }
 
@@ -310,10 +346,10 @@ pub(crate) fn inheritance(history: &KeyHistory) -> String {
 }
 
 /// The addresses of a stored application's webhooks.
-fn webhook_urls(master: &MasterKey, application: &Application) -> Vec<String> {
+fn webhook_urls(master: &MasterKey, application: &Application) -> Vec<WebhookUrl> {
     let sealed = Sealed::WebhookUrls(application.name.as_str());
     let lines = master.open(sealed, &application.administration.webhook_urls).unwrap_or_default();
-    lines.lines().map(str::to_owned).collect()
+    webhook_urls::read(&lines)
 }
 
 fn key_marks(history: &KeyHistory) -> impl Iterator<Item = String> {

@@ -8,7 +8,7 @@
 //! Codemap: `config` the section; `files` how the files meet the cluster's keys; `vault` the master
 //! key; `keyring` what a node signs with; `registrar` keeps all that in step, and `warnings` tells
 //! of it; `adoption` whether a prefix is in use; `deletion` the job that removes an application's
-//! data; `reporter` submits usage, with the `time_meter` of what
+//! data; `webhook_urls` its addresses; `reporter` submits usage, with the `time_meter` of what
 //! runs here and the `storage_meter`; `routes`; `usage_query` and `usage_report` for `/v1/usage`.
 
 mod adoption;
@@ -25,13 +25,15 @@ mod usage_query;
 mod usage_report;
 mod vault;
 mod warnings;
+mod webhook_urls;
 
 pub use self::{
     config::{ApplicationConfig, ApplicationSections, ConfigError, check, key_owners},
     deletion::run_deletions,
     files::KeyFiles,
-    keyring::{Keyring, LinkPurpose},
+    keyring::{ConfiguredKeys, Keyring, LinkPurpose},
     registrar::{KeyringFollower, Registrar},
     reporter::UsageReporter,
     routes::endpoints,
+    webhook_urls::WebhookUrl,
 };

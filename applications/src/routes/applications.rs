@@ -30,7 +30,12 @@ use state_streams::stream_sessions::{self, Session, SessionState};
 use state_telephony::trunks;
 
 use super::{Customers, READER, fields::Fields, keys::ApiKey, visible};
-use crate::{adoption, config, vault::Sealed};
+use crate::{
+    adoption, config,
+    keyring::Keyring,
+    vault::Sealed,
+    webhook_urls::{self, WebhookUrl},
+};
 
 /// Most webhook addresses of one stored application. The cluster has 64 for all.
 const WEBHOOK_URLS_MAX: usize = 4;
@@ -208,6 +213,8 @@ async fn change(
     let settings = ApplicationSettings::read(&fields)?;
     let update = ApplicationUpdate { suspended: fields.flag("suspended")?, settings };
 
+    // Another node may have changed the webhook addresses, whose queues must be kept.
+    customers.api.log.try_catch_up().await;
     let settings = customers.checked_settings(&name, update.settings)?;
     if settings != ApplicationChange::default() {
         customers
@@ -331,6 +338,8 @@ impl Customers {
             }
         }
 
+        // This also brings the keyring up to date.
+        let master = self.registrar.master()?;
         let keyring = self.registrar.keyring();
         let of_others = keyring.webhook_urls().iter().filter(|(other, _)| other != name);
         let taken: usize = of_others.map(|(_, urls)| urls.len()).sum();
@@ -338,7 +347,8 @@ impl Customers {
             let message = "webhookUrls: the cluster has as many webhook addresses as it may";
             return Err(NodeError::new(ErrorCode::TooMany, message).into());
         }
-        Ok(self.registrar.master()?.seal(Sealed::WebhookUrls(name.as_str()), &urls.join("\n"))?)
+        let lines = webhook_urls::replace(stored_urls(&keyring, name), urls);
+        Ok(master.seal(Sealed::WebhookUrls(name.as_str()), &lines)?)
     }
 
     /// That of one application, for an admin.
@@ -366,8 +376,8 @@ impl Customers {
                     && source.is_none_or(|source| source.protocol != "egress")
             });
             let with_urls = |application: &Application| {
-                let own = keyring.webhook_urls().iter().find(|(name, _)| *name == application.name);
-                let urls = own.map(|(_, urls)| urls.clone()).unwrap_or_default();
+                let own = stored_urls(&keyring, &application.name);
+                let urls = own.iter().map(|stored| stored.url.clone()).collect();
                 let webhook_urls =
                     (is_for_admin && application.administration.is_stored).then_some(urls);
                 ApplicationStatus {
@@ -379,6 +389,11 @@ impl Customers {
         });
         Ok(statuses.await?)
     }
+}
+
+fn stored_urls<'a>(keyring: &'a Keyring, application: &ApplicationName) -> &'a [WebhookUrl] {
+    let own = keyring.webhook_urls().iter().find(|(name, _)| name == application);
+    own.map_or(&[], |(_, urls)| urls)
 }
 
 /// One entry of `limits`, whose key may also be in camel case.

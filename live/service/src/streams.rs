@@ -90,11 +90,14 @@ impl Origin for Streams {
     ) -> BoxFuture<'a, Result<AdmittedViewer, NodeError>> {
         Box::pin(async move {
             let request = visit(Protocol::Hls, stream, watcher);
+            // Before the admission, during which the maker may end and so become unknown.
+            let maker = self.registry.maker_of(&request);
             let grant = self.registry.admit_viewer(&request).await.map_err(refusal_of)?;
             Ok(AdmittedViewer {
                 stream: grant.stream.unwrap_or_else(|| stream.clone()),
                 lifetime: grant.lifetime,
                 label: grant.viewer.map(|label| label.to_string()),
+                maker,
             })
         })
     }

@@ -45,7 +45,7 @@ pub struct Access {
     pub private_networks: bool,
 }
 
-/// What signs the URLs of assets, unless `library.play.keys` do.
+/// What signs the URLs of assets, beside `library.play.keys`.
 #[derive(Clone, Debug)]
 pub struct AssetLinkKeys {
     /// The shared keys derive from these.

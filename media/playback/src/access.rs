@@ -70,14 +70,13 @@ impl Gate {
             let derive = |secret: &Secret| hex::encode(secret.mac(purpose, &[]));
             links.secrets.all().map(derive).collect()
         };
-        let (keys, play_links) = if config.keys.is_empty() {
-            (derived("library play"), Arc::clone(&links.play))
-        } else {
-            (config.keys.clone(), Arc::default())
-        };
         let play = AccessRules {
-            keys,
-            links: play_links,
+            keys: if config.keys.is_empty() {
+                derived("library play")
+            } else {
+                config.keys.clone()
+            },
+            links: Arc::clone(&links.play),
             open: config.open || is_dev,
             referers: config.referers.clone(),
             addresses: config.addresses.clone(),

@@ -15,9 +15,12 @@ const CACHE_MIB_MAX: usize = 1 << 16;
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The keys for signed URLs, each of at least 16 bytes. The first signs and all verify. If the
-    /// list is empty, a key is derived from `library.secret`.
+    /// The keys with which back ends sign URLs, each of at least 16 bytes. Stoa's own URLs end with
+    /// the first.
     pub keys: Vec<String>,
+    /// As `live.play.sign_with_keys`. If unset, it is on with `behind_proxy` or
+    /// `library.public_url`.
+    pub sign_with_keys: Option<bool>,
     /// Whether URLs work without a signature. In development mode they always do.
     pub open: bool,
     /// The hosts whose pages may play assets or frame the player; `*.example.org` stands for all
@@ -72,6 +75,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             keys: Vec::new(),
+            sign_with_keys: None,
             open: false,
             referers: Vec::new(),
             addresses: Vec::new(),

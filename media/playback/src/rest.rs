@@ -188,7 +188,7 @@ fn signed_urls(
         Some(Ok(_)) => return Err(Error::field("seconds", "must be at least 1")),
         Some(Err(error)) => return Err(Error::field("seconds", error)),
     };
-    // With `library.play.keys`, a signature outlasts its operator.
+    // With `library.play.sign_with_keys`, a signature outlasts its operator.
     if request.is_of_lower_role() && seconds > usual_lifetime_s(record) {
         let message =
             format!("seconds: more than {} need the role admin", usual_lifetime_s(record));

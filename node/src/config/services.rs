@@ -87,13 +87,13 @@ impl Config {
         let sections = self.applications.iter();
         let urls =
             sections.map(|(name, section)| (name.as_str().into(), section.webhook_urls.clone()));
-        // The registrar warns of those that find no room.
-        let mut spare = self.spare_webhooks();
-        let mut stored_application_urls = self.keyring.webhook_urls().to_vec();
-        for (_, urls) in &mut stored_application_urls {
-            urls.truncate(spare);
-            spare -= urls.len();
+        let mut stored_application_urls = Vec::new();
+        for (name, urls) in self.keyring.webhook_urls() {
+            let own = urls.iter().map(|stored| (name.clone(), stored.queue, stored.url.clone()));
+            stored_application_urls.extend(own);
         }
+        // The registrar warns of those that find no room.
+        stored_application_urls.truncate(self.spare_webhooks());
 
         rooms_webhooks::Config {
             application_urls: urls.collect(),
@@ -126,6 +126,7 @@ impl Config {
             chat_secret: &self.chat.secret,
             data: &self.data,
             http: self.http(),
+            is_behind_proxy: self.behind_proxy,
             is_dev: self.dev,
         }
     }

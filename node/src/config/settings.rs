@@ -440,10 +440,12 @@ pub(crate) struct Webhook {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct AccessConfig {
-    /// The keys for signed URLs. The first signs and all verify, so a second one keeps old URLs
-    /// valid while you change keys. If the list is empty, a key is derived from the API keys, and
-    /// `stoa sign` makes URLs with it.
+    /// The keys with which back ends sign URLs. Stoa's own URLs end with the first. A second one
+    /// keeps old URLs valid while you change keys.
     pub(crate) keys: Vec<String>,
+    /// Whether the first key also signs Stoa's own URLs, so that a cache can check them. They then
+    /// outlast revocations. If unset, it does for playing with `behind_proxy`.
+    pub(crate) sign_with_keys: Option<bool>,
     /// Whether URLs work without a signature. In development mode they always do.
     pub(crate) open: bool,
     /// The hosts whose pages are allowed; `*.example.org` stands for all hosts below that one.

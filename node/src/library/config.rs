@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::ensure;
-use applications::{Keyring, LinkPurpose};
+use applications::{ConfiguredKeys, Keyring, LinkPurpose};
 use media_api::{Access, AssetLinkKeys};
 use media_engines::Engines;
 use platform_auth::secret::{Secret, Secrets};
@@ -100,6 +100,8 @@ pub(crate) struct Settings<'a> {
     pub(crate) data: &'a Path,
     /// Its HTTP listener.
     pub(crate) http: SocketAddr,
+    /// `behind_proxy`.
+    pub(crate) is_behind_proxy: bool,
     /// Whether it runs with `--dev`.
     pub(crate) is_dev: bool,
 }
@@ -164,10 +166,16 @@ impl Settings<'_> {
 
     pub(crate) fn access(&self) -> Access {
         let (library, keyring) = (self.library, self.keyring);
+        let may_have_cache = self.is_behind_proxy || !library.public_url.base().is_empty();
+        let configured = ConfiguredKeys {
+            keys: &library.play.keys,
+            are_checked_outside: library.play.sign_with_keys.unwrap_or(may_have_cache),
+        };
+        let link_keys = |purpose, beside| keyring.asset_link_keys(purpose, &library.secret, beside);
         let links = AssetLinkKeys {
             secrets: self.configured_before(keyring.chat_secrets()),
-            play: keyring.asset_link_keys(LinkPurpose::Asset, &library.secret),
-            preview: keyring.asset_link_keys(LinkPurpose::Preview, &library.secret),
+            play: link_keys(LinkPurpose::Asset, configured),
+            preview: link_keys(LinkPurpose::Preview, ConfiguredKeys::default()),
         };
         Access {
             secrets: self.configured_before(keyring.sealing_secrets()),

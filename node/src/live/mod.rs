@@ -7,7 +7,7 @@ pub(crate) mod sign;
 use std::time::Duration;
 
 use anyhow::Context;
-use applications::LinkPurpose;
+use applications::{ConfiguredKeys, LinkPurpose};
 use live_core::{
     hls::Settings,
     record::Template,
@@ -73,13 +73,16 @@ pub(crate) fn access(config: &Config) -> StreamAccess {
 
 fn rules(config: &Config, access: &AccessConfig, purpose: LinkPurpose) -> AccessRules {
     let is_configured = !access.keys.is_empty();
+    let may_have_cache = purpose == LinkPurpose::Play && config.behind_proxy;
+    let are_checked_outside = access.sign_with_keys.unwrap_or(may_have_cache);
+    let configured = ConfiguredKeys { keys: &access.keys, are_checked_outside };
     AccessRules {
         keys: if is_configured {
             access.keys.clone()
         } else {
             config.keyring.shared_stream_keys(purpose)
         },
-        links: config.keyring.stream_link_keys(purpose, &access.keys),
+        links: config.keyring.stream_link_keys(purpose, configured),
         open: access.open || config.dev,
         referers: access.referers.clone(),
         addresses: access.addresses.clone(),

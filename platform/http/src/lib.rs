@@ -22,7 +22,7 @@ pub use state_machine::endings::{Maker, Provenance};
 pub use self::{
     caller::{
         Authenticator, Caller, Credentials, Reach, has_claim, provenance_from_text,
-        provenance_to_text,
+        provenance_to_text, with_url_makers,
     },
     state::{ApiParts, ApiState},
 };

@@ -54,7 +54,8 @@ pub trait Origin: Playback {
         stream: &'a StreamName,
         watcher: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<AdmittedViewer, NodeError>> {
-        let viewer = || AdmittedViewer { stream: stream.clone(), lifetime: None, label: None };
+        let viewer =
+            || AdmittedViewer { stream: stream.clone(), lifetime: None, label: None, maker: None };
         let admitted = self.admits(stream, watcher).then(viewer);
         Box::pin(async { admitted.ok_or_else(|| ErrorCode::StreamDenied.into()) })
     }
@@ -116,6 +117,8 @@ pub struct AdmittedViewer {
     pub lifetime: Option<Duration>,
     /// The back end's label, by which it can be banned.
     pub label: Option<String>,
+    /// Who has asked for its URL, if the signature tells.
+    pub maker: Option<LinkMaker>,
 }
 
 /// A folder in a bucket of the configuration.

@@ -43,9 +43,9 @@ pub struct Config {
     pub urls: Vec<String>,
     /// Those of applications, which get only their own events, signed with their own key.
     pub application_urls: BTreeMap<ApplicationName, Vec<String>>,
-    /// The same for applications that the cluster stores. The events that wait for one of these go
-    /// to the address that takes its place.
-    pub stored_application_urls: Vec<(ApplicationName, Vec<String>)>,
+    /// The same for applications that the cluster stores. Each has the number of its queue among
+    /// its application's, and gets the events that wait there.
+    pub stored_application_urls: Vec<(ApplicationName, usize, String)>,
     /// The API key whose secret signs the others.
     pub api_key: String,
     /// The receivers of callbacks in the format of Tencent Cloud.
@@ -129,7 +129,7 @@ pub struct Receivers {
 
 #[derive(PartialEq, Eq)]
 struct Receiver {
-    /// Its place in the configuration's list, which names it in logs.
+    /// Its place in the configuration's list, or the number of its queue. It names it in logs.
     index: usize,
     url: Url,
     format: Format,
@@ -143,6 +143,18 @@ enum Format {
     Tencent(Template),
 }
 
+impl Receiver {
+    fn of_application(
+        name: &ApplicationName,
+        index: usize,
+        url: &str,
+    ) -> Result<Self, WebhookError> {
+        let invalid = || WebhookError::ApplicationAddress(name.clone(), index);
+        let url = http_url(url).ok_or_else(invalid)?;
+        Ok(Self { index, url, format: Format::OfApplication(name.clone()) })
+    }
+}
+
 impl Receivers {
     /// Checks the addresses and the filter.
     ///
@@ -153,7 +165,7 @@ impl Receivers {
         let archive = config.archive.parse().map_err(WebhookError::Archive)?;
         let archive = archive.map(|it| (receiver_id(&format!("archive {}", it.location)), it));
         let of_applications = config.application_urls.values().flatten().count()
-            + config.stored_application_urls.iter().map(|(_, urls)| urls.len()).sum::<usize>();
+            + config.stored_application_urls.len();
         if of_applications + config.urls.len() + config.tencent.len() + archive.iter().len()
             > RECEIVERS_MAX
         {
@@ -167,19 +179,15 @@ impl Receivers {
             urls.insert(id, Receiver { index, url, format: Format::LiveKit });
         }
 
-        let configured = config.application_urls.into_iter().map(|own| (false, own));
-        let stored = config.stored_application_urls.into_iter().map(|own| (true, own));
-        for (is_stored, (name, of_application)) in configured.chain(stored) {
+        for (name, of_application) in &config.application_urls {
             for (index, url) in of_application.iter().enumerate() {
-                let invalid = || WebhookError::ApplicationAddress(name.clone(), index);
-                let url = http_url(url).ok_or_else(invalid)?;
-                let place = if is_stored { index.to_string() } else { url.to_string() };
-                let id = receiver_id(&format!("application {name} {place}"));
-                urls.insert(
-                    id,
-                    Receiver { index, url, format: Format::OfApplication(name.clone()) },
-                );
+                let receiver = Receiver::of_application(name, index, url)?;
+                urls.insert(receiver_id(&format!("application {name} {}", receiver.url)), receiver);
             }
+        }
+        for (name, queue, url) in &config.stored_application_urls {
+            let receiver = Receiver::of_application(name, *queue, url)?;
+            urls.insert(receiver_id(&format!("application {name} {queue}")), receiver);
         }
 
         for (index, receiver) in config.tencent.into_iter().enumerate() {

@@ -181,6 +181,14 @@ pub struct SignatureOrigin {
     suffix: String,
 }
 
+impl SignatureOrigin {
+    /// Who has asked for the URL. `None`: a shared key has signed.
+    #[must_use]
+    pub fn into_maker(self) -> Option<LinkMaker> {
+        self.maker.map(|(maker, _)| maker)
+    }
+}
+
 impl StreamAccess {
     /// Checks a request at a Unix time in seconds.
     ///
@@ -244,10 +252,11 @@ impl AccessRules {
     pub fn has_ended(&self, origin: &SignatureOrigin) -> bool {
         let links = &self.links;
         links.suffix(&origin.stream) != origin.suffix
-            || origin.maker.as_ref().is_some_and(|signer| match &signer.0 {
+            || origin.maker.as_ref().is_some_and(|(maker, key)| match maker {
                 LinkMaker::Key(name) => links.revoked.contains(name),
                 LinkMaker::Operator(_) => {
-                    !links.of_cluster.is_empty() && !links.of_cluster.contains(signer)
+                    let is_same = |(_, other): &(_, String)| own_part(other) == own_part(key);
+                    !links.of_cluster.is_empty() && !links.of_cluster.iter().any(is_same)
                 }
             })
     }
@@ -328,6 +337,11 @@ pub fn is_name(text: &str) -> bool {
 #[must_use]
 pub fn other_app(app: &str) -> Option<&str> {
     Some(app).filter(|app| !matches!(*app, "" | OWN_APP))
+}
+
+/// A maker's key without the configured key that may follow it behind a dot.
+fn own_part(key: &str) -> &str {
+    key.split_once('.').map_or(key, |(own, _)| own)
 }
 
 /// The `txSecret` and `txTime` of a query.

@@ -249,6 +249,13 @@ impl StreamRegistry {
         Ok(name)
     }
 
+    /// Who has asked for a viewer's URL. `None`: nobody's own key has signed it.
+    #[must_use]
+    pub fn maker_of(&self, visit: &AccessRequest<'_>) -> Option<LinkMaker> {
+        let name = self.stream_in_app(visit.app, visit.stream)?;
+        self.access().play.origin_of(&name, visit.query)?.into_maker()
+    }
+
     /// As [`Self::check`], for a request that has the stream's name here.
     fn check_rules(&self, visit: &AccessRequest<'_>) -> Result<(), StreamError> {
         if self.is_cut_off() {

@@ -319,6 +319,29 @@ fn the_target_of_an_operator_outlasts_the_key_that_signed_its_request() {
 }
 
 #[test]
+fn a_webhook_address_keeps_its_waiting_events_when_an_earlier_one_leaves() {
+    simulate(async |world| {
+        let failing = StandIn::start(|_| Answer::status(503)).await;
+        let sound = StandIn::start(|_| Answer::status(204)).await;
+        let node = world.node(json!({})).await;
+        let body = json!({ "name": "shop", "webhookUrls": [sound.url(), failing.url()] });
+        let backend = Key::of_new_application(&node, body).await.backend(&node);
+        pass(5 * SECOND).await;
+        backend.twirp("RoomService/CreateRoom", json!({ "name": "shop--hall" })).ok().await;
+        sound.call("the event", |_| true).await;
+        failing.call("the first attempt", |_| true).await;
+
+        let change = json!({ "webhookUrls": [failing.url()] });
+        node.operator().patch("/v1/applications/shop", change).ok().await;
+        pass(5 * SECOND).await;
+        let refused = failing.calls().len();
+        failing.answer(|_| Answer::status(204));
+        let next = until("another attempt", async || failing.calls().get(refused).cloned()).await;
+        assert_eq!(next.json["event"], "room_started");
+    });
+}
+
+#[test]
 fn waiting_webhooks_go_to_the_corrected_address() {
     simulate(async |world| {
         let wrong = StandIn::start(|_| Answer::status(503)).await;

@@ -183,12 +183,44 @@ fn a_link_from_before_the_upgrade_lasts_while_its_key_does() {
 }
 
 #[test]
-fn configured_keys_go_on_signing_for_viewers_and_an_applications_stream_key_still_ends_alone() {
+fn beside_configured_keys_a_link_ends_with_its_maker_or_with_those_keys() {
+    simulate(async |world| {
+        skip_to_today().await;
+        let [push, play, next] = ["key-of-push", "key-of-play", "key-of-next"].map(secret_of);
+        let with_keys = |push: Value, play: Value| json!({ "live": { "push": { "keys": push }, "play": { "keys": play } } });
+        let node = world.node(with_keys(json!([push]), json!([play]))).await;
+        add_operator(&node, "ada", "admin").await;
+        let key = Key::of_new_application(&node, json!({ "name": "shop" })).await;
+        let of_key = Links::fetch(&key.backend(&node), "shop--show").await;
+        let of_ada = Links::fetch(&sign_in(&node, "ada").await, "show").await;
+        let of_owner = Links::fetch(&owner(&node), "other").await;
+        let all = [&of_key, &of_ada, &of_owner];
+        let mut encoder = of_ada.push().await.unwrap();
+
+        node.reload(with_keys(json!([secret_of("key-of-heir")]), json!([next, play]))).await;
+        assert!(stays(&mut encoder).await && of_owner.push().await.is_err());
+        assert_eq!(which_play(&node, all).await, [true; 3]);
+
+        node.operator().delete(&key.path()).ok().await;
+        node.operator().delete("/v1/operators/ada").ok().await;
+        assert!(!stays(&mut encoder).await);
+        assert_eq!(which_play(&node, all).await, [false, false, true]);
+        let of_back_end = url_signing::sign(&play, "shop--show", u32::MAX.into());
+        assert!(plays(&node, "shop--show", &of_back_end).await);
+
+        node.reload(with_keys(json!([push]), json!([next]))).await;
+        assert!(!of_owner.plays(&node).await);
+    });
+}
+
+#[test]
+fn behind_a_proxy_configured_keys_sign_for_viewers_and_a_stream_key_still_ends_alone() {
     simulate(async |world| {
         skip_to_today().await;
         let mut config = two_applications();
         let [push, play] = ["key-of-push", "key-of-play"].map(secret_of);
         config["live"] = json!({ "push": { "keys": [push] }, "play": { "keys": [play] } });
+        config["behind_proxy"] = true.into();
         let node = world.node(config).await;
         let links = Links::fetch(&SHOP.backend(&node), "shop--show").await;
         let until_s = links.answer["expiresAt"].as_str().unwrap().parse().unwrap();

@@ -23,7 +23,7 @@ use proto::{egress::Egress, time::LogTime};
 
 pub use self::{
     grants::has_claim,
-    provenance::{provenance_from_text, provenance_to_text},
+    provenance::{provenance_from_text, provenance_to_text, with_url_makers},
     reach::Reach,
 };
 use crate::{Clock, Error};

@@ -17,6 +17,11 @@ use super::Authenticator;
 
 /// The claim with a provenance as text, the [`claimed_grants`] and the MAC, between dots.
 pub(super) const VOUCHER_CLAIM: &str = "stoaMakers";
+/// The claim with the makers of the URL for which a viewer has got the token. It needs no voucher,
+/// because they count beside the signer and so can only end the token sooner.
+pub(super) const URL_MAKERS_CLAIM: &str = "stoaUrlMakers";
+/// A longer one is not Stoa's, and would only fill the log.
+const URL_MAKERS_BYTES_MAX: usize = 1024;
 const PURPOSE: &str = "makers of a token";
 /// The claims that reach beyond a token's room.
 const WIDE_CLAIMS: [&str; 5] = ["im", "imAdmin", "nodeAdmin", "library", "sip"];
@@ -42,7 +47,8 @@ impl Authenticator {
             key.map(|key| Maker::Key(key.name().to_owned())),
             operator.map(|it| Maker::Operator { name: it.name, since_s: it.since_s }),
         ];
-        sources.into_iter().flatten().fold(Provenance::of_key(&claims.key), Provenance::with)
+        let with_signer = url_makers(&claims.token).with(Maker::Key(claims.key.clone()));
+        sources.into_iter().flatten().fold(with_signer, Provenance::with)
     }
 
     /// With whom the signed URLs end that a verified token asks for: its operator, or else its key.
@@ -97,6 +103,21 @@ impl Authenticator {
     fn seed(&self) -> Option<Secret> {
         self.log.state().api_keys.vault().map(|vault| Secret::from(vault.seed))
     }
+}
+
+/// Has a viewer's token end with the makers of the URL for which it is given.
+#[must_use]
+pub fn with_url_makers(mut token: Token, makers: &Provenance) -> Token {
+    if !makers.is_empty() {
+        token.other.insert(URL_MAKERS_CLAIM.to_owned(), provenance_to_text(makers).into());
+    }
+    token
+}
+
+fn url_makers(token: &Token) -> Provenance {
+    let text = token.other.get(URL_MAKERS_CLAIM).and_then(|claim| claim.as_str());
+    let text = text.filter(|text| text.len() <= URL_MAKERS_BYTES_MAX);
+    text.and_then(provenance_from_text).unwrap_or_default()
 }
 
 /// What a voucher is bound to, so that it is worthless in a token for anything else. A refresh, and

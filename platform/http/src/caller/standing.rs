@@ -20,7 +20,10 @@ use state_machine::{
     standings::{Derivation, Lapse, RoomCredential},
 };
 
-use super::{Authenticator, co_hosts, grants, provenance::VOUCHER_CLAIM};
+use super::{
+    Authenticator, co_hosts, grants,
+    provenance::{URL_MAKERS_CLAIM, VOUCHER_CLAIM},
+};
 use crate::Error;
 
 impl Authenticator {
@@ -157,8 +160,8 @@ impl Authenticator {
 
         let lineage = claims.token.lineage();
         // Being in the call spares nobody the end of a key or an operator.
-        let is_derived = (lineage.is_some() || claims.token.other.contains_key(VOUCHER_CLAIM))
-            && !grants::is_viewer_pass(claims);
+        let is_derived =
+            lineage.is_some() || claim(VOUCHER_CLAIM).or_else(|| claim(URL_MAKERS_CLAIM)).is_some();
         if is_derived
             && self.log.level().has(Rule::Endings)
             && self.provenance(claims).has_ended(state)

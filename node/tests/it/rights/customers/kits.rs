@@ -116,7 +116,7 @@ impl<'a> Kit<'a> {
         let login = self.log_in().await;
         let is_by_login = is_by_login || matches!(self.maker, Maker::Password);
         let acting = if is_by_login { login } else { self.caller.clone() };
-        self.add_chat_links(&acting, is_by_login).await;
+        self.add_chat_links(&acting).await;
         self.add_tokens_from_chat(&acting, is_by_login).await;
 
         if let Maker::Key(key) = self.maker {
@@ -142,12 +142,6 @@ impl<'a> Kit<'a> {
     /// All of a kit ends with its maker, and rests while its application does.
     fn add(&mut self, kind: Kind, ties: &[Tie], trial: Trial) {
         self.add_of_cluster(kind, &[ties, &[Tie::Active(self.owner)]].concat(), trial);
-    }
-
-    /// For what does not end with the maker, although it has come through it.
-    fn add_outlasting(&mut self, kind: Kind, tie: Tie, trial: Trial) {
-        let ties = vec![tie, Tie::Active(self.owner)];
-        self.credentials.push(Credential { kind, origin: self.name.clone(), ties, trial });
     }
 
     fn add_of_cluster(&mut self, kind: Kind, ties: &[Tie], trial: Trial) {
@@ -218,7 +212,7 @@ impl<'a> Kit<'a> {
         holder(self.node, &login)
     }
 
-    async fn add_chat_links(&mut self, acting: &Client, is_by_login: bool) {
+    async fn add_chat_links(&mut self, acting: &Client) {
         let (name, seed) = (self.name.clone(), self.model.seed(CLUSTER));
         let user = self.node.user(&name);
         let [friend] = self.node.enroll([&format!("{name}-friend")]).await;
@@ -230,13 +224,7 @@ impl<'a> Kit<'a> {
 
         let file = upload(&user, "payslip.txt", b"payslip").await;
         let file = acting.get(&format!("/v1/files/{}", file.id)).ok().await;
-        let download = Trial::open(&string(&file["url"]));
-        if is_by_login {
-            // A user gets the link that all other readers get.
-            self.add_outlasting(Kind::FileLink, seed, download);
-        } else {
-            self.add(Kind::FileLink, &[seed], download);
-        }
+        self.add(Kind::FileLink, &[seed], Trial::open(&string(&file["url"])));
 
         let path = format!("/v1/accounts/{name}/export");
         acting.post(&path, Value::Null).ok().await;
@@ -400,12 +388,12 @@ impl<'a> Kit<'a> {
         let details = viewer.get(&format!("{path}/details?{query}")).ok().await;
         let token = string(&details["reminderToken"]);
         let reminder = Trial::get(&token, "/v1/push/reminder");
-        self.add_outlasting(Kind::ReminderToken, self.signers_secret(&token), reminder);
+        self.add(Kind::ReminderToken, &[self.signers_secret(&token)], reminder);
 
         let pass = viewer.post(&format!("{path}/pass?{query}"), json!({})).ok().await;
         let token = string(&pass["token"]);
         let audience = Trial::get(&token, &format!("{chat}/audience"));
-        self.add_outlasting(Kind::ViewersPass, self.signers_secret(&token), audience);
+        self.add(Kind::ViewersPass, &[self.signers_secret(&token)], audience);
     }
 
     /// A recording and a broadcast, with a viewer who is invited into the call.
