@@ -462,7 +462,7 @@ impl Control {
                 self.notify(&participant.sid, SessionEvent::Permission(participant.clone()));
             }
         }
-        self.notifications.participant(room, participant);
+        self.show_participant(room, participant);
     }
 
     fn on_participant_left(&mut self, room: &RoomName, gone: Participant, reason: LeaveReason) {

@@ -56,7 +56,7 @@ impl Control {
         self.taps.touch(&room);
         match kind {
             EventKind::ParticipantJoined(who) | EventKind::ParticipantChanged(who) => {
-                self.notifications.participant(&room, who);
+                self.show_participant(&room, who);
             }
             EventKind::ParticipantLeft(gone, reason) => {
                 self.note_departure(&room, &gone, reason);

@@ -157,7 +157,9 @@ impl Control {
         let Some(session) = self.sessions.get(subscriber).filter(|own| own.feeds.is_none()) else {
             return;
         };
-        let wanted = self.rooms().is_subscribed(&session.room, &session.identity, track);
+        let rooms = self.rooms();
+        let wanted = rooms.is_subscribed(&session.room, &session.identity, track)
+            && rooms.track(&session.room, track).is_some_and(|(owner, _)| !owner.permission.hidden);
         if wanted == session.downlink.tracks.contains(track) {
             return;
         }

@@ -100,6 +100,28 @@ impl Notifications {
 }
 
 impl Control {
+    /// Passes on a change of a participant. Their tracks go and come when they are hidden or shown.
+    pub(super) fn show_participant(&mut self, room: &RoomName, participant: Participant) {
+        let feed = self.notifications.feeds.get(room);
+        let was_listed = feed.map(|feed| feed.lists(&participant.identity));
+        let mut tracks: Vec<TrackSid> = Vec::new();
+        if was_listed == Some(participant.permission.hidden) {
+            tracks.extend(participant.publications.keys().cloned());
+        }
+        self.notifications.participant(room, participant);
+        if tracks.is_empty() {
+            return;
+        }
+
+        // SDKs drop a track for good if they do not know its publisher by the offer.
+        self.flush_roster(room);
+        for subscriber in self.local(room) {
+            for track in &tracks {
+                self.reconcile_subscription(&subscriber, track);
+            }
+        }
+    }
+
     /// Sends the notifications that do not wait for a batch.
     pub(super) fn flush_notifications(&mut self) {
         for (sid, participant) in std::mem::take(&mut self.notifications.own) {

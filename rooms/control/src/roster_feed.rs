@@ -76,6 +76,11 @@ impl RosterFeed {
         others.map(|(_, entry)| entry.clone()).collect()
     }
 
+    /// Whether a participant is present and not hidden.
+    pub(super) fn lists(&self, identity: &Identity) -> bool {
+        self.visible.contains_key(identity)
+    }
+
     /// Notes that a participant has joined, changed or left.
     pub(super) fn set_participant(&mut self, entry: RosterEntry) {
         let identity = entry.identity.clone();
@@ -110,9 +115,12 @@ impl RosterFeed {
             }
             self.batch.urgency = self.batch.urgency.max(urgency);
             self.batch.entries.insert(identity, entry);
-        } else if old.is_some() {
-            // An earlier change would reveal it to those who join before the batch is sent.
-            self.batch.entries.remove(&identity);
+        } else if let Some(old) = old {
+            // The protocol has only the departure. An agent would end its session at another reason.
+            let departure = RosterEntry::departed(Participant::clone(&old), LeaveReason::Moved);
+            self.batch.entries.insert(identity, departure);
+            // A batch that waits would reveal it to those who join meanwhile.
+            self.batch.urgency = Urgency::Immediate;
         }
     }
 
@@ -288,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_does_not_reveal_who_has_been_hidden_since() {
+    fn who_becomes_hidden_is_seen_to_leave_at_once() {
         let mut feed = feed();
         let mut eve = listener("eve");
         feed.set_participant(eve.clone().into());
@@ -296,7 +304,11 @@ mod tests {
         feed.set_participant(eve.into());
 
         assert!(feed.newcomer(&"eve".into()).is_none());
-        assert!(feed.take_batch().is_empty());
+        assert!(feed.is_urgent(LARGE));
+        let events = feed.take_batch();
+        let [SessionEvent::Roster(update)] = events.as_slice() else { panic!("{events:?}") };
+        assert!(update.departed().map(|who| who.sid.as_str()).eq(["PA_eve"]));
+        assert_eq!(update.present().count(), 0);
         assert_eq!(feed.others(&"ada".into()).len(), 1);
     }
 }
