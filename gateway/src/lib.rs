@@ -72,5 +72,5 @@ pub use edge::{EdgeGateway, EdgeHealth};
 pub use server::Gateway;
 pub use web::{
     Brand, BrandConfig, BrandError, EmbedConfig, EmbedError, EmbedOrigins, Manual, ManualFile,
-    embed_page,
+    ShortLinkTitles, embed_page,
 };

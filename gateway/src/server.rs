@@ -61,6 +61,7 @@ pub struct Gateway {
     files: Option<Files>,
     agents: Option<AgentService>,
     operators: Option<OperatorService>,
+    short_link_titles: Option<web::ShortLinkTitles>,
     services: Endpoints<()>,
 }
 
@@ -70,7 +71,14 @@ impl Gateway {
     pub fn new(config: Config, requests: node_api::Requests, log: LogClient, clock: Clock) -> Self {
         let shared = GatewayState::new(config, requests, log, clock);
         let services = Endpoints::default();
-        Self { shared, files: None, agents: None, operators: None, services }
+        Self {
+            shared,
+            files: None,
+            agents: None,
+            operators: None,
+            short_link_titles: None,
+            services,
+        }
     }
 
     /// Adds the REST API of services.
@@ -93,6 +101,12 @@ impl Gateway {
             live_routes::poster_endpoints(self.shared.live_api.clone(), Arc::clone(&store));
         let slides = rooms_routes::slide_endpoints(self.shared.api.clone(), store);
         self.with_endpoints(slides).with_endpoints(posters)
+    }
+
+    /// Puts titles into the pages of short links.
+    #[must_use]
+    pub fn with_short_link_titles(self, titles: web::ShortLinkTitles) -> Self {
+        Self { short_link_titles: Some(titles), ..self }
     }
 
     /// Adds the `sendfile` fast path.
@@ -143,7 +157,7 @@ impl Gateway {
             .merge(livekit::twirp::router(self.shared.clone()))
             .merge(whip::router(self.shared.clone()))
             .merge(probes.router)
-            .merge(web::router(&self.shared))
+            .merge(web::router(&self.shared, self.short_link_titles.clone()))
             .merge(workers.unwrap_or_default())
             .merge(rest)
             .merge(chat.map(im_server::socket::router).unwrap_or_default())

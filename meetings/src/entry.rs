@@ -69,10 +69,10 @@ const HOST: Endpoint<ChatCaller> = Endpoint::post(
 /// What a short link leads to.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-struct OpenedShortLink {
+pub(crate) struct OpenedShortLink {
     /// The room's name.
     room: String,
-    title: String,
+    pub(crate) title: String,
     /// The code as it is written.
     code: String,
     /// The token of an invite link, with which a guest knocks. It lasts a day.
@@ -115,7 +115,7 @@ async fn open(
     request.body()?.open(&meetings, request.address(), attempt).await
 }
 
-async fn exchange(
+pub(crate) async fn exchange(
     meetings: &Meetings,
     code: LinkCode,
     origin: &str,

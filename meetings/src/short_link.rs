@@ -10,7 +10,7 @@ use serde::Deserialize;
 use state_calls::owned_rooms::LinkCode;
 use tokio::time::Instant;
 
-use crate::Meetings;
+use crate::{Meetings, entry, viewing};
 
 /// The wrong codes that one address may try in a minute, on each node. A class may share it.
 const MISSES_PER_MINUTE_MAX: u32 = 60;
@@ -52,5 +52,23 @@ impl ShortLink {
                 metrics::counter!("stoa_short_link_misses_total").increment(1);
             }
         })
+    }
+}
+
+impl Meetings {
+    /// The title behind a path such as `/m/CODE`, if the link would open. This counts as a preview,
+    /// because a title tells that a code is right.
+    pub async fn title_of_short_link(self, path: String, address: IpAddr) -> Option<String> {
+        let (folder, code) = path.rsplit_once('/')?;
+        let meetings = &self;
+        let attempt = |code| async move {
+            Ok(match folder {
+                "/m" => entry::exchange(meetings, code, "").await?.title,
+                "/s" => viewing::stream_of(meetings, code).await?.title,
+                _ => viewing::recording_of(meetings, code, None).await?.title,
+            })
+        };
+        let link = ShortLink { code: code.to_owned(), preview: true };
+        link.open(meetings, address, attempt).await.ok().map(|Json(title)| title)
     }
 }

@@ -66,10 +66,10 @@ const OPEN_RECORDING_AS_ACCOUNT: Endpoint<ChatCaller> = Endpoint::post(
 /// What a stream's short link leads to.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-struct OpenedStreamLink {
+pub(crate) struct OpenedStreamLink {
     /// The stream's name.
     stream: String,
-    title: String,
+    pub(crate) title: String,
     /// The query that signs the URLs of the live stream.
     signature: String,
     /// Its 20 newest recordings, the newest first.
@@ -91,9 +91,9 @@ struct StreamReplay {
 /// What a recording's link leads to.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-struct OpenedRecordingLink {
+pub(crate) struct OpenedRecordingLink {
     /// The title of its room or stream.
-    title: String,
+    pub(crate) title: String,
     started_at: Timestamp,
     duration_seconds: u64,
     /// When the link ends.
@@ -134,7 +134,10 @@ async fn open_recording_as_account(
     request.body()?.open(&meetings, request.address(), attempt).await
 }
 
-async fn stream_of(meetings: &Meetings, code: LinkCode) -> Result<OpenedStreamLink, Error> {
+pub(crate) async fn stream_of(
+    meetings: &Meetings,
+    code: LinkCode,
+) -> Result<OpenedStreamLink, Error> {
     let policy = meetings.owner_policy();
     let found = meetings.log().read(move |rows| {
         let name = owned_rooms::stream_of_code(rows, code)?;
@@ -184,7 +187,7 @@ fn replay(
     })
 }
 
-async fn recording_of(
+pub(crate) async fn recording_of(
     meetings: &Meetings,
     code: LinkCode,
     account: Option<&ChatCaller>,

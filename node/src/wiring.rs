@@ -66,7 +66,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
-    let (store, _startup) = start_store(&config, &shared, &cluster, &log, &join)?;
+    let (store, _startup) = start_store(&config, &shared, &cluster, &log, &join).await?;
     let media =
         Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
     let Media { live, shards, gauges, requests, routes, tcp, mut control, threads, .. } = media;
@@ -146,14 +146,20 @@ async fn start_log(
 }
 
 /// Starts the store, and the task that keeps the node unready while the store lacks copies.
-fn start_store(
+async fn start_store(
     config: &Config,
     shared: &SharedSettings,
     cluster: &ClusterHandle,
     log: &LogClient,
     join: &JoinService,
 ) -> anyhow::Result<(Store, AbortOnDropHandle<()>)> {
-    let store = Store::start(config.store_settings()?, log, &cluster.mesh())?;
+    let settings = config.store_settings()?;
+    // A node that has lost its disks may already have the rows that list its copies.
+    if !join.is_new() {
+        storage_store::refuse_unmounted(&settings, log).await?;
+    }
+
+    let store = Store::start(settings, log, &cluster.mesh())?;
     let startup = startup::finish(join, &store, &shared.reason_to_wait);
     Ok((store, startup))
 }
@@ -210,6 +216,11 @@ fn with_meetings(
         rtmp_port: live.rtmp_port(),
         policy: shared.owners.clone(),
     });
+    let of_titles = meetings.clone();
+    let gateway =
+        gateway.with_short_link_titles(gateway::ShortLinkTitles(Arc::new(move |path, address| {
+            Box::pin(of_titles.clone().title_of_short_link(path, address))
+        })));
     (gateway.with_endpoints(meetings.endpoints()), spawn::task(meetings.run_upkeep()))
 }
 
@@ -306,7 +317,7 @@ fn start_process(
     let probe = readiness(requests, &shared.reason_to_wait);
     let process = Process::start(telemetry::build(), site, config.drain_s, probe, cluster);
     process.report_engines(crate::models::probe(config));
-    process.report_configuration(crate::reload::probe(config));
+    process.report_configuration(crate::reload::probe(config), config.source.check_arguments());
     Ok(process)
 }
 
@@ -466,6 +477,7 @@ fn chat_config(
         live_in_calls_open: config.chat.live_in_calls_open,
         calls_in_conversations: !config.chat.calls_disabled && config.room.auto_create,
         findable_by_default: config.chat.findable_by_default.or_else(|| config.dev.then_some(true)),
+        oidc_session: Duration::from_hours(config.chat.oidc.session_h.into()),
         node: log.node(),
         calls,
         offline_after: config.timeouts.offline(),

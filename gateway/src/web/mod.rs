@@ -9,6 +9,7 @@ mod encoding;
 mod frames;
 mod manual;
 mod page;
+mod previews;
 #[cfg(test)]
 mod tests;
 mod token;
@@ -34,6 +35,7 @@ pub use self::{
     brand::{Brand, BrandConfig, BrandError},
     frames::{EmbedConfig, EmbedError, EmbedOrigins},
     manual::{Manual, ManualFile},
+    previews::ShortLinkTitles,
 };
 use crate::GatewayState;
 
@@ -75,12 +77,15 @@ pub(crate) fn endpoints(shared: GatewayState) -> Endpoints<()> {
 }
 
 /// Routes of the pages.
-pub(crate) fn router(shared: &GatewayState) -> Router {
+pub(crate) fn router(shared: &GatewayState, of_short_links: Option<ShortLinkTitles>) -> Router {
+    let titles = previews::Titles { gateway: shared.clone(), of_short_links };
+    let meeting = any(previews::meeting).with_state(titles.clone());
+    let watch = any(previews::watch).with_state(titles);
     let branded = from_fn_with_state(shared.config.brand.clone(), brand::apply);
     let pages = Router::new()
         .route("/", any(index))
-        .route("/m/{code}", any(meeting))
-        .route("/r/{code}", any(meeting))
+        .route("/m/{code}", meeting.clone())
+        .route("/r/{code}", meeting)
         .route("/{*path}", any(asset))
         .merge(docs::router())
         .layer(branded.clone())
@@ -95,8 +100,8 @@ pub(crate) fn router(shared: &GatewayState) -> Router {
         .layer(map_response(guard_console));
     let frames = frames::router(&shared.config.embed).layer(branded.clone());
     let watch = Router::new()
-        .route("/watch/{stream}", any(watch))
-        .route("/s/{code}", any(watch))
+        .route("/watch/{stream}", watch.clone())
+        .route("/s/{code}", watch)
         .layer(branded)
         .layer(map_response(guard_watch));
     console.merge(frames).merge(watch).merge(manual).merge(pages)
@@ -106,18 +111,8 @@ async fn index(method: Method, headers: HeaderMap) -> Response {
     page::answer(&method, &headers, "index.html").await.unwrap_or_else(page::running)
 }
 
-/// The start page, one folder deeper. It reads the code of a short link from its own address.
-async fn meeting(method: Method, headers: HeaderMap) -> Response {
-    page::answer(&method, &headers, "meeting.html").await.unwrap_or_else(page::running)
-}
-
 async fn console(method: Method, headers: HeaderMap) -> Response {
     page::answer(&method, &headers, "console.html").await.unwrap_or_else(page::running)
-}
-
-/// One page for every stream: it reads the name, or a short link's code, from its own address.
-async fn watch(method: Method, headers: HeaderMap) -> Response {
-    page::answer(&method, &headers, "watch.html").await.unwrap_or_else(page::running)
 }
 
 /// The player's page, for a frame on pages of these hosts, with `*.` for all below; none: on any

@@ -52,6 +52,16 @@ pub(super) async fn answer(method: &Method, headers: &HeaderMap, path: &str) -> 
     Some(response)
 }
 
+/// A page with further elements in its head. It is about a kilobyte, and is sent as it is.
+pub(super) fn with_head(path: &str, elements: &str) -> Option<Response> {
+    let built = embedded(path)?;
+    let page =
+        String::from_utf8_lossy(&built).replacen("</head>", &format!("{elements}</head>"), 1);
+    let headers =
+        [(header::CONTENT_TYPE, media_type("text/html")), (header::CACHE_CONTROL, ASK_AGAIN)];
+    Some((headers, page).into_response())
+}
+
 async fn best_encoded(path: &str, headers: &HeaderMap) -> Option<(Bytes, Encoding)> {
     for encoding in encoding::accepted(headers) {
         let body = match encoding {

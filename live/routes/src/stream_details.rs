@@ -1,6 +1,9 @@
 //! Endpoints of the details of live streams: `/v1/streams/{stream}/details`.
 
-use axum::{extract::State, http::header};
+use axum::{
+    extract::State,
+    http::{header, request::Parts},
+};
 use live_core::url_signing::is_name;
 use platform_http::{
     Caller, Error,
@@ -63,17 +66,41 @@ pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<Audien
     endpoints.serve(SHOW, show).serve(PUT, put).serve(REMOVE, remove).serve(LIST, list)
 }
 
+impl LiveApi {
+    /// The title of a stream, which may be empty, for a client that may play it.
+    ///
+    /// # Errors
+    /// The client may not, or asks too often.
+    pub async fn title_for_viewer(
+        &self,
+        stream: &StreamName,
+        request: &Parts,
+    ) -> Result<String, Error> {
+        let name = self.admit_to_details(stream, request).await?.viewing.stream;
+        let details = self.log.read(move |rows| stream_details::details(rows, name.as_str()));
+        Ok(details.await?.map(|details| details.title).unwrap_or_default())
+    }
+
+    async fn admit_to_details(
+        &self,
+        stream: &StreamName,
+        request: &Parts,
+    ) -> Result<Viewer, Error> {
+        let client = StreamClient::of(request);
+        let limit = self.limiter.limits.get().rest_user_per_second;
+        let bucket = format!("card {}", network_of(client.address));
+        self.rest_limiter.second(Instant::now(), bucket, limit)?;
+        self.admit_viewer(stream, &client).await
+    }
+}
+
 /// Pages poll it, so it shows what this node has applied, without asking the leader.
 async fn show(
     State(AudienceState { api, chats }): State<AudienceState>,
     PathParameters(stream): PathParameters<StreamName>,
     request: ApiRequest<Anonymous, Unread>,
 ) -> Result<Reply<ProtoJson<pb::StreamCard>>, Error> {
-    let client = StreamClient::of(&request.parts);
-    let limit = api.limiter.limits.get().rest_user_per_second;
-    let bucket = format!("card {}", network_of(client.address));
-    api.rest_limiter.second(Instant::now(), bucket, limit)?;
-    let viewer = api.admit_viewer(&stream, &client).await?;
+    let viewer = api.admit_to_details(&stream, &request.parts).await?;
 
     let name = viewer.viewing.stream.clone();
     let rows = api.log.read(move |rows| {

@@ -117,6 +117,40 @@ fn a_room_is_made_once_and_only_its_owner_changes_it_or_sees_its_link() {
 }
 
 #[test]
+fn the_page_of_a_link_that_opens_has_its_title_for_previews() {
+    simulate(async |world| {
+        let mut config = owners("all");
+        config["live"] = json!({ "play": { "keys": ["the key that signs the URLs for playing"] } });
+        let node = world.node(config).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let titled = json!({ "title": "<Maths> & \"more\"" });
+        let room = ada.post(ROOMS, titled.clone()).ok().await;
+        let stream = ada.post("/v1/owned-streams", titled.clone()).ok().await;
+        let back_end = node.anonymous().with_claims(json!({ "video": { "roomRecord": true } }));
+        back_end.put("/v1/streams/show/details", titled).ok().await;
+
+        let meta = r#"<meta property="og:title" content="&lt;Maths> &amp; &quot;more&quot;" />"#;
+        let signature = live_core::url_signing::sign(
+            "the key that signs the URLs for playing",
+            "show",
+            4_000_000_000,
+        );
+        for (link, has_title) in [
+            (format!("/m/{}", string(&room["code"])), true),
+            (format!("/s/{}", string(&stream["code"])), true),
+            (format!("/watch/show?{signature}"), true),
+            ("/watch/show".to_owned(), false),
+            ("/m/aaa-aaaa-aaa".to_owned(), false),
+        ] {
+            let page = node.anonymous().get(&link).await.text();
+            assert!(page.contains("</head>"), "{link}: {page}");
+            assert_eq!(page.contains(meta), has_title, "{link}");
+        }
+        assert_eq!(node.metric("stoa_short_link_misses_total", &[]).await, 1);
+    });
+}
+
+#[test]
 fn an_address_tries_only_so_many_wrong_codes_and_none_is_logged() {
     simulate(async |world| {
         world.log_also("gateway=debug,meetings=debug");
