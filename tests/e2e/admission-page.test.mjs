@@ -105,8 +105,10 @@ extended(
     await guest.reloadAndJoin();
     await guest.page.waitForSelector(".bar [aria-label=Microphone][aria-pressed=false]");
 
+    const earlier = await identityOf(guest);
     await joinAsInNewTab();
     await guest.page.waitForSelector("[aria-label=Invite]");
+    assert.notEqual(await identityOf(guest), earlier, "the next user of the browser is not this guest");
     await guest.press("Leave");
     await until("the call to leave the history", () => guest.page.evaluate(() => history.state === null));
     await guest.page.evaluate(() => sessionStorage.clear());

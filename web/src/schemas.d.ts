@@ -1088,6 +1088,7 @@ export interface components {
         };
         Done: Record<string, never>;
         DoorAnswer: {
+            assigned?: string;
             awaitsHost?: boolean;
             ended?: boolean;
             identity?: string;

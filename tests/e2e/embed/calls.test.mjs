@@ -108,10 +108,10 @@ extended("a call's next user gets the lobby, and nothing of the one before", sha
   await user.press("Join");
   await roomHas(room, ["bob heard"]);
   const guests = JSON.stringify([{ room: "earlier", secret: "secret", names: ["bob"] }]);
-  await user.page.evaluate((guests) => localStorage.setItem("stoa.call.guests", guests), guests);
+  await user.page.evaluate((guests) => sessionStorage.setItem("stoa.guests", guests), guests);
   await user.command("logOut");
   await user.reports("loggedOut");
-  assert.equal(await user.page.evaluate(() => localStorage.getItem("stoa.call.guests")), "[]");
+  assert.equal(await user.page.evaluate(() => sessionStorage.getItem("stoa.guests")), "[]");
   await roomHas(room, []);
 
   await page.$eval("#call", (element) => {

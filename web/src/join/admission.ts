@@ -99,9 +99,7 @@ async function byLink(link: string, applicant: Applicant, patience: Patience): P
   if ("kind" in guest) return guest;
   keepGuest(guest);
 
-  // A co-host's role stays with the tab that was in the call: this one may be that of the browser's next user.
-  const dropRole = keptForTab(`token.${room}`) === undefined;
-  const answer = await waitForAdmission(link, { name, device: guest.secret, dropRole }, patience);
+  const answer = await waitForAdmission(link, { name, device: guest.secret }, patience);
   if (answer === undefined) return { kind: "cancelled" };
   if (isKeptOut(answer)) setKeptOut(guest, true);
 
@@ -170,7 +168,7 @@ async function waitForAdmission(
 ): Promise<Answer | undefined> {
   const withdraw = () => void knock(token, { ...fields, cancel: true });
   let answer = await knock(token, fields);
-  if (answer.state !== "waiting") return answer;
+  if (answer.state !== "waiting") return noteAssignment(answer);
 
   let reason: WaitReason | undefined;
   window.addEventListener("pagehide", withdraw);
@@ -187,9 +185,15 @@ async function waitForAdmission(
   window.removeEventListener("pagehide", withdraw);
   void awake.then((end) => end?.());
 
-  if (!signal.aborted) return answer;
+  if (!signal.aborted) return noteAssignment(answer);
   withdraw();
   return undefined;
+}
+
+/** The call publishes nothing on the way there, also in a tab that has never been in that room. */
+function noteAssignment(answer: Answer): Answer {
+  if (answer.state === "admitted" && answer.assigned) keepForTab("last-room", answer.assigned);
+  return answer;
 }
 
 function reasonOf({ awaitsHost, ended, meeting }: Schemas["DoorAnswer"]): WaitReason {

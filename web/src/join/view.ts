@@ -67,8 +67,6 @@ export class JoinView {
       form.reportValidity();
       return;
     }
-    // The secret that an older page has left is that of the name which it left.
-    if (recall("call.device")) remember("call.device-name", recall("call.device-name") ?? recall("name") ?? "");
     remember("name", request.name);
     this.onJoin(request);
   }

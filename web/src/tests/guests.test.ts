@@ -12,9 +12,15 @@ import {
 } from "../join/guests";
 
 const stored = new Map<string, string>();
-const value = { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored) };
-Object.defineProperty(globalThis, "localStorage", { value });
-beforeEach(() => stored.clear());
+const ofTab = new Map<string, string>();
+for (const [name, map] of Object.entries({ localStorage: stored, sessionStorage: ofTab })) {
+  Object.defineProperty(globalThis, name, { value: { getItem: map.get.bind(map), setItem: map.set.bind(map) } });
+}
+const allStored = () => [...stored.values(), ...ofTab.values()].join();
+beforeEach(() => {
+  stored.clear();
+  ofTab.clear();
+});
 
 test("a secret is that of one name in one room, outlasts a renaming, and can be forgotten", () => {
   const alice = newGuest("a", "Alice");
@@ -25,7 +31,7 @@ test("a secret is that of one name in one room, outlasts a renaming, and can be 
   assert.equal(knownGuest("b", "Alice"), undefined);
 
   forgetGuest(alice);
-  assert.doesNotMatch([...stored.values()].join(), new RegExp(`Alice|${alice.secret}`));
+  assert.doesNotMatch(allStored(), new RegExp(`Alice|${alice.secret}`));
 });
 
 test("somebody who is kept out is not forgotten", () => {
@@ -36,14 +42,14 @@ test("somebody who is kept out is not forgotten", () => {
   assert.deepEqual(["a", "b"].map(keptOutGuest), [alice, undefined]);
 });
 
-test("the secret of an older page is that of its last user, until another comes", () => {
-  stored.set("stoa.call.device", "older").set("stoa.call.device-name", "Alice");
-  assert.equal(knownGuest("a", "Alice")?.secret, "older");
-  assert.equal(knownGuest("a", "Bob"), undefined);
-  assert.equal(keptOutGuest("a")?.secret, "older");
+test("the next tab knows no guest, but that one is kept out", () => {
+  const removed = newGuest("b", "Bob");
+  for (const guest of [newGuest("a", "Alice"), removed]) keepGuest(guest);
+  setKeptOut(removed, true);
 
-  assert.notEqual(newGuest("a", "Bob").secret, "older");
-  assert.equal(knownGuest("a", "Alice"), undefined);
+  ofTab.clear();
+  assert.deepEqual([knownGuest("a", "Alice"), knownGuest("b", "Bob")], [undefined, undefined]);
+  assert.deepEqual(keptOutGuest("b"), removed);
 });
 
 test("a logout forgets the guests of all rooms, but not that one is kept out", () => {
@@ -52,6 +58,6 @@ test("a logout forgets the guests of all rooms, but not that one is kept out", (
   setKeptOut(removed, true);
 
   forgetGuests();
-  assert.doesNotMatch([...stored.values()].join(), /Alice/);
+  assert.doesNotMatch(allStored(), /Alice/);
   assert.deepEqual(keptOutGuest("c"), removed);
 });

@@ -311,7 +311,17 @@ async fn answer_knock(
         let token = token.with_lineage(&lineage.unwrap_or_default());
         answer.token = sign(api, caller, token)?;
     }
+    let assigned =
+        breakout_of(api, &room, &identity).filter(|_| verdict == AdmissionVerdict::Enter);
+    answer.assigned = assigned.unwrap_or_default();
     Ok(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer })
+}
+
+/// The breakout room to which somebody is assigned, unless it has ended.
+fn breakout_of(api: &RoomsApi, room: &RoomName, identity: &Identity) -> Option<String> {
+    let state = api.log.state();
+    let assigned = state.standing(room, identity)?.breakout.as_ref()?;
+    state.meeting(room).has_breakout(assigned).then(|| assigned.to_string())
 }
 
 fn is_co_host_by_link(api: &RoomsApi, room: &RoomName, identity: &Identity) -> bool {

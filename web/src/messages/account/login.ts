@@ -79,9 +79,9 @@ export function keep(login: LogIn | undefined): void {
 
 /** Forgets what would make the browser's next user pass for this one. `call.kept-out` stays, and with it a removal. */
 function forgetUser(): void {
-  for (const key of [LOGIN, "stoa.name", "stoa.call.links", "stoa.call.guests"]) localStorage.removeItem(key);
+  for (const key of [LOGIN, "stoa.name", "stoa.call.links"]) localStorage.removeItem(key);
   for (const key of Object.keys(sessionStorage))
-    if (/^stoa\.(token|invitation)\./.test(key)) sessionStorage.removeItem(key);
+    if (/^stoa\.(token\.|invitation\.|guests)/.test(key)) sessionStorage.removeItem(key);
 }
 
 /** This browser's name, chosen once. */
