@@ -275,7 +275,11 @@ extended("a group that users ask to come in is led by its owner: let in, meant, 
   await cleo.reads("You are not in this group", ".join-group");
   await cleo.press("Join", ".join-group");
   await cleo.reads("wait for an answer");
+  await ana.press("Requests to join Climbers", ".waiting-rows");
+  await ana.reads(cleo.name, "dialog");
+  await ana.key("Escape");
   await ana.press("Accept", "ul[aria-label='Requests to join']");
+  await until("the row of requests to go", async () => (await ana.text(".waiting-rows")) === "");
   await ana.reads(cleo.name, "ul[aria-label=Members]");
   await cleo.page.waitForSelector(".compose:not([hidden])", { visible: true });
   await ben.press("Chats", ".tabs");
@@ -294,11 +298,12 @@ extended("a group that users ask to come in is led by its owner: let in, meant, 
   await ana.press("Mute all", "dialog");
   await ana.reads("Unmute all", "dialog");
   await ana.key("Escape");
-  await cleo.say("may I?");
-  await cleo.hears("muted");
+  await cleo.reads("Only admins can write now", ".join-group");
+  await cleo.page.waitForSelector(".compose", { hidden: true });
   await ana.press(`Manage ${ben.name}`, ".members");
   await ana.press("Make admin", ".members");
   await ana.reads("admin", "ul[aria-label=Members]");
+  await ben.page.waitForSelector(".compose", { visible: true });
   await ana.press(`Manage ${cleo.name}`, ".members");
   await ana.pressSurely("Remove", `.members li:has([aria-label="Manage ${cleo.name}"])`);
   await until("cleo to leave the list", async () => !(await ana.text("ul[aria-label=Members]")).includes(cleo.name));
@@ -608,6 +613,10 @@ scenario("who may not come in is told why", shared, async ({ later }) => {
   await ana.page.$eval("input[name=username]", (field) => (field.value = field.value.toUpperCase()));
   await ana.press("Sign in");
   await ana.reads("Capital letters matter");
+
+  await ana.page.$eval("input[type=password]", (field) => (field.value = ""));
+  await ana.type("Password", `password of ${ana.name}`);
+  await ana.reads("People");
 });
 
 extended("messages fit a phone", shared, async ({ later }) => {

@@ -63,7 +63,9 @@ export async function fillForm(form: HTMLFormElement, enter: Enter, done: Done, 
     setText(pressed, messages("oneMoment"));
     showProblem(problem, undefined);
     try {
-      done(await enter(user.value.trim(), password.value, pressed === signUpButton, displayName.value.trim()));
+      const typed = user.value.trim();
+      const login = enter(typed, password.value, pressed === signUpButton, displayName.value.trim());
+      done(await login.catch((error: Error) => enterInLowerCase(enter, typed, password.value, error)));
     } catch (error) {
       showProblem(problem, loginProblem(error, user.value));
     } finally {
@@ -111,4 +113,10 @@ function phoneButton(codes: Codes, form: HTMLFormElement, problem: HTMLElement, 
 
 function submitButton(text: string, value: string, look: "primary" | "quiet"): HTMLButtonElement {
   return h("button", { class: look, text, attrs: { type: "submit", value } });
+}
+
+/** People write their names with capitals, and the user names of an imported school have none. */
+function enterInLowerCase(enter: Enter, typed: string, password: string, refusal: Error): Promise<LogIn> {
+  if (refusal.name !== "PasswordWrong" || typed === typed.toLowerCase()) throw refusal;
+  return enter(typed.toLowerCase(), password, false);
 }
