@@ -163,10 +163,12 @@ scenario("a move brings no number past a decision", shared, async ({ room, later
 
   await decide(room, "customer", { muted: true });
   const muted = await moveIn("second");
-  await until("the mute", async () => (await participantOf(room, muted)).permission.canPublishSources.length > 0);
+  assert.ok((await participantOf(room, muted)).permission.canPublishSources.length > 0);
   await decide(room, "customer", { admitted: false });
   await muted.gets("BYE");
-  await (await moveIn("third")).gets("BYE");
+  await assert.rejects(moveIn("third"), { code: "permission_denied" });
+  const forwarding = roomsOf(shared.node).forwardParticipant(`${room}-aside`, "third", room);
+  await assert.rejects(forwarding, { code: "permission_denied" });
 });
 
 scenario("a removed caller is not moved back in from another room", shared, async ({ room, later }) => {
@@ -178,8 +180,9 @@ scenario("a removed caller is not moved back in from another room", shared, asyn
 
   const lobby = `${room}-lobby`;
   const call = await carrier.call(node, ADA, await numberOfRoom(node, lobby));
-  await roomsOf(node).moveParticipant(lobby, (await participantOf(lobby, call)).identity, room);
-  assert.equal((await call.response()).status, 603);
+  const move = roomsOf(node).moveParticipant(lobby, (await participantOf(lobby, call)).identity, room);
+  await assert.rejects(move, { code: "permission_denied" });
+  await participantOf(lobby, call);
 });
 
 scenario("dialling takes an identity from a call in a breakout room at once", shared, async ({ room, later }) => {

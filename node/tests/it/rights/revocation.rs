@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::{announce, sequences::string, texts_of, validate};
 use crate::harness::{
-    ChatSocket, Node, SignalSocket, host_token, now_ms, pass, sign, simulate, until,
+    Answer, ChatSocket, Node, SignalSocket, StandIn, host_token, now_ms, pass, sign, simulate,
+    until,
 };
 
 /// A host's token that does not say when it was issued.
@@ -57,6 +58,39 @@ fn a_host_who_rejoined_with_a_refreshed_token_loses_that_and_the_undated_origina
             let refusal = node.anonymous().with_token(token).get("/v1/rooms/hall/ingress").await;
             assert_eq!(refusal.json["name"], "TokenExpired");
         }
+    });
+}
+
+#[test]
+fn a_removed_host_knows_no_key_that_works_and_loses_an_egress_that_they_added_a_target_to() {
+    simulate(async |world| {
+        let egress = json!({ "worker": "/bin/true", "private_networks": true });
+        let node = world.node(json!({ "egress": egress })).await;
+        let token = undated_host_token("mallory");
+        let _mallory = SignalSocket::join(&node, &token).await;
+        let _ada = SignalSocket::join(&node, &undated_host_token("ada")).await;
+        let host = node.anonymous().with_token(&token);
+        let back_end = node.anonymous().with_claims(json!({ "video": { "roomRecord": true } }));
+
+        let [ingresses, egress] = ["ingress", "egress"].map(|it| format!("/v1/rooms/hall/{it}"));
+        let others = back_end.post(&ingresses, json!({ "input": "whip" })).ok().await;
+        let own = host.post(&ingresses, json!({ "input": "whip" })).ok().await;
+        for (made, key) in [(&own, &own["streamKey"]), (&others, &Value::Null)] {
+            let shown = host.get(&format!("{ingresses}/{}", string(&made["id"]))).ok().await;
+            assert_eq!(shown["streamKey"], *key);
+        }
+        let listed = host.twirp("Ingress/ListIngress", json!({})).await.text();
+        assert!(listed.contains(&string(&own["streamKey"])), "{listed}");
+        assert!(!listed.contains(&string(&others["streamKey"])), "{listed}");
+
+        let platform = StandIn::start(|_: &_| Answer::status(404)).await;
+        let url = format!("{}/live/key", platform.url().replace("http", "rtmp"));
+        back_end.post(&egress, json!({ "identity": "ada", "transcode": false })).ok().await;
+        host.patch(&egress, json!({ "targets": [{ "url": url }] })).ok().await;
+
+        remove(&node, "mallory").await;
+        assert_eq!(back_end.get(&egress).ok().await["state"], "ended");
+        assert_eq!(back_end.get(&ingresses).ok().await["ingresses"], json!([others]));
     });
 }
 

@@ -23,6 +23,8 @@ pub(super) struct Broadcasts {
     running: Option<RunningEgress>,
     /// Whether that was started with a token which came from the operator.
     is_of_operator: bool,
+    /// The host who has taken that on air. A mere recording outlasts its host's removal.
+    host_on_air: Option<String>,
     /// Counts the audiences so far. A back end's broadcast keeps the last one.
     last_audience: usize,
     /// The names that valid URLs were handed out for.
@@ -127,6 +129,7 @@ impl Meeting<'_> {
             broadcasts.urls.push(running.clone());
         }
         broadcasts.running = Some(running);
+        broadcasts.host_on_air = host.as_ref().filter(|_| is_on_air).map(|it| it.bearer().into());
         broadcasts.is_of_operator = host.as_ref().is_some_and(Credential::is_of_operator);
         Some(format!("{:?} starts {spec}", host.map(|host| host.chain)))
     }
@@ -139,6 +142,12 @@ impl Meeting<'_> {
 
     pub(super) fn end_egress_of_operator(&mut self) {
         if self.broadcasts.is_of_operator && !self.broadcasts.is_idle() {
+            self.end_egress();
+        }
+    }
+
+    pub(super) fn end_egress_of_host(&mut self, person: &str) {
+        if self.broadcasts.host_on_air.as_deref() == Some(person) && !self.broadcasts.is_idle() {
             self.end_egress();
         }
     }

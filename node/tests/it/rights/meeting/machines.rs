@@ -36,12 +36,18 @@ struct IngressKey {
     key: String,
     /// The place in the model of the token that made it, unless the back end has signed that.
     maker: Option<usize>,
+    /// The bearer of that token, whoever has signed it.
+    host: String,
     is_valid: bool,
 }
 
 impl Machines {
     pub(super) const fn has_agent(&self) -> bool {
         self.agent.is_some()
+    }
+
+    pub(super) fn end_ingresses_of_host(&mut self, person: &str) {
+        self.ingress_keys.iter_mut().for_each(|ingress| ingress.is_valid &= ingress.host != person);
     }
 
     /// An ingress that has ended with its maker's token does not come back with it.
@@ -87,7 +93,7 @@ impl Meeting<'_> {
         }
 
         let endpoint = format!("/whip/{}", self.rooms[MAIN_ROOM]);
-        for IngressKey { key, maker, is_valid } in ingress_keys {
+        for IngressKey { key, maker, is_valid, .. } in ingress_keys {
             // A known key gets as far as the missing offer.
             let offer = self.node.anonymous().with_token(key).post(&endpoint, Value::Null).await;
             probes.push(Probe::new(
@@ -107,7 +113,12 @@ impl Meeting<'_> {
         let place = self.model.credentials.iter().position(|one| one.token == host.token);
         let maker = place.filter(|_| matches!(host.kind, Kind::Derived(_)));
         let key = string(&ingress["streamKey"]);
-        self.machines.ingress_keys.push(IngressKey { key, maker, is_valid: true });
+        self.machines.ingress_keys.push(IngressKey {
+            key,
+            maker,
+            host: host.bearer().into(),
+            is_valid: true,
+        });
         Some(format!("{} makes an ingress", host.bearer()))
     }
 

@@ -295,6 +295,8 @@ impl<'a> Meeting<'a> {
 
         self.visits.remove(&person)?.0.told("leave", |_| true).await;
         self.model.remove(&person);
+        self.end_egress_of_host(&person);
+        self.machines.end_ingresses_of_host(&person);
         Some(format!("the server API removes {person} from room {room}"))
     }
 
@@ -311,6 +313,8 @@ impl<'a> Meeting<'a> {
             socket.told("leave", |_| true).await;
         }
         self.model.keep_out(&person);
+        self.end_egress_of_host(&person);
+        self.machines.end_ingresses_of_host(&person);
         Some(format!("{person} is kept out"))
     }
 
