@@ -116,7 +116,7 @@ impl RosterFeed {
             self.batch.urgency = self.batch.urgency.max(urgency);
             self.batch.entries.insert(identity, entry);
         } else if let Some(old) = old {
-            // The protocol has only the departure. An agent would end its session at another reason.
+            // The protocol can only say that it left. At other reasons, agents end their sessions.
             let departure = RosterEntry::departed(Participant::clone(&old), LeaveReason::Moved);
             self.batch.entries.insert(identity, departure);
             // A batch that waits would reveal it to those who join meanwhile.

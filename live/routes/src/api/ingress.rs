@@ -141,8 +141,8 @@ impl LiveApi {
         Ok(found.ok_or(ErrorCode::IngressNotFound)?)
     }
 
-    /// The ingest URL of an ingress, on the request's host, with its key if the caller may know that.
-    /// An ingress of an existing stream has none.
+    /// The ingest URL of an ingress, on the request's host, with its key if the caller may know
+    /// that. An ingress of an existing stream has none.
     ///
     /// # Errors
     /// The rows cannot be read.
