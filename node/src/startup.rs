@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Why the node is not ready yet. Once it is `None`, it stays so.
+/// Why the node is not ready yet, or later, that a disk of its files hangs.
 pub(crate) type ReasonToWait = Reloadable<Option<NodeError>>;
 
 pub(crate) fn first_reason() -> ReasonToWait {
@@ -19,6 +19,7 @@ pub(crate) fn first_reason() -> ReasonToWait {
 }
 
 /// Keeps `reason` up to date until the node has its role, and the stored objects their copies.
+/// From then on it follows the disks.
 pub(crate) fn finish(
     join: &JoinService,
     store: &Store,
@@ -30,6 +31,7 @@ pub(crate) fn finish(
         let is_new = join.until_placed(explain).await;
         store.until_replicated(is_new, explain).await;
         reason.set(None);
+        store.follow_disks(|text| reason.set(text.map(refusal))).await;
     }))
 }
 

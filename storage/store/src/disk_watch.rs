@@ -33,6 +33,10 @@ impl DiskWatch {
         DiskOperation { watch: self.clone(), number }
     }
 
+    pub(crate) fn is_idle(&self) -> bool {
+        self.0.lock().began_at.is_empty()
+    }
+
     /// The number of operations that should have ended long ago.
     pub(crate) fn overdue(&self) -> usize {
         let in_flight = self.0.lock();

@@ -67,6 +67,16 @@ pub enum FolderError {
         key: &'static str,
         folder: PathBuf,
     },
+    /// It is new, although this node has stored files.
+    #[error(
+        "{key} {path} has none of the files that this node has stored: mount its volume, or move the files there. If they are gone, create the empty file {path}/node",
+        path = folder.display()
+    )]
+    Unmounted {
+        /// The key that names it.
+        key: &'static str,
+        folder: PathBuf,
+    },
     /// A process with this node's id uses it.
     #[error("{key} {} is in use by a clone of this node: give each a folder of its own", folder.display())]
     InUse {
@@ -303,6 +313,23 @@ impl Folder {
         self.writes.overdue() > 0 || self.reads.overdue() >= HANGING_READS_MAX
     }
 
+    /// Starts a write that changes nothing, so that [`Self::hangs`] knows before an upload waits.
+    /// Only one at a time, since each may take a thread for ever.
+    pub(crate) fn probe(&self) {
+        if !self.writes.is_idle() {
+            return;
+        }
+
+        let in_flight = self.writes.begin();
+        let marker = self.marker();
+        drop(spawn::blocking(move || {
+            let _in_flight = in_flight;
+            // A disk that answers with an error does not hang.
+            let file = std::fs::File::options().append(true).open(marker);
+            let _answered = file.and_then(|file| file.set_len(file.metadata()?.len()));
+        }));
+    }
+
     /// Creates an empty file in the scratch folder. A disk that hangs is noticed by it.
     pub(crate) async fn create_temporary(&self) -> io::Result<PathBuf> {
         let path = self.temporary().await?;
@@ -444,10 +471,19 @@ pub fn own_folder(collection: Collection, settings: &VolumeSettings, node: NodeI
     }
 
     let aside = root.root.join(format!("node-{}", node.0));
-    let has_stepped_aside = ["node", "stored"].iter().any(|name| aside.join(name).exists());
+    let has_stepped_aside = was_used(&aside);
     // The usual folder is in a node's data folder, where another id is damage.
     let is_anothers = settings.is_folder_configured && owner.is_some();
     if has_stepped_aside || is_anothers { aside } else { root.root }
+}
+
+/// Whether no node has used a collection's folder yet.
+pub(crate) fn is_unused(collection: Collection, settings: &VolumeSettings, node: NodeId) -> bool {
+    !was_used(&settings.folder) && !was_used(&own_folder(collection, settings, node))
+}
+
+fn was_used(folder: &Path) -> bool {
+    ["node", "stored"].iter().any(|name| folder.join(name).exists())
 }
 
 fn owner_in(marker: &[u8]) -> Option<u16> {

@@ -15,8 +15,8 @@
 //! `local_copy` verifies ranges, and `verify` whole copies; `placement` decides, without I/O, where
 //! copies belong, by the nodes' `regions`; `upkeep` repairs, scrubs and deletes, where the `stamps`
 //! allow it; `census` counts, `status` shows the counts; `departure` hands a node's copies over;
-//! `readiness` what a node waits for after its start; `peers` requests between nodes, and
-//! `transfers` their progress.
+//! `readiness` what a node waits for after its start; `own_volumes` a folder that is not mounted or
+//! hangs; `peers` requests between nodes, and `transfers` their progress.
 
 mod blobs;
 mod census;
@@ -27,6 +27,7 @@ mod failures;
 mod folder;
 mod local_copy;
 mod object_lock;
+mod own_volumes;
 mod peers;
 mod placement;
 mod presence;
@@ -59,6 +60,7 @@ pub use self::{
     failures::{Failure, Operation},
     folder::{FolderError, copy_path, is_part_of_backups, own_folder, stems_in},
     local_copy::CachedCopy,
+    own_volumes::refuse_unmounted,
     peers::FilesRequest,
     space::Reservation,
     stamps::TakenOver,

@@ -1,12 +1,16 @@
-// A few cases of the sweep over damaged files. `cargo xtask sweep --disks N` runs more.
+// A few cases of the sweep over damaged files, of which `cargo xtask sweep --disks N` runs more, and a disk that hangs.
 
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
+import { unready } from "../../harness/join.mjs";
 import { STOA } from "../../harness/node.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
+import { until } from "../../harness/wait.mjs";
+import { form, machines } from "./kit.mjs";
 
 const CHAOS = process.env.CHAOS ?? join(dirname(STOA), "stoa-chaos");
 
@@ -24,4 +28,22 @@ scenario("a flipped bit in a file of each kind of owner gives no wrong answer", 
 
 extended("neither does a file that is cut short, deleted, old or another cluster's", {}, () => sweep(5, 20), {
   timeoutMs: 900_000,
+});
+
+extended("a node is not ready while the volume of its files hangs", {}, async ({ later }) => {
+  const cluster = later(await machines(2));
+  const [, node] = cluster.all;
+  const [folder, pipe] = [join(node.data, "volume"), join(node.data, "pipe")];
+  node.env.STOA_FILES__FOLDER = folder;
+  await form(cluster.all);
+
+  // Opening a pipe for writing hangs until it has a reader.
+  await promisify(execFile)("mkfifo", [pipe]);
+  await rename(pipe, join(folder, "node"));
+  await unready(node, /volume hangs/);
+
+  const reader = await open(join(folder, "node"));
+  await rm(join(folder, "node"));
+  await reader.close();
+  await until("the node to be ready", async () => (await fetch(`${node.http}/readyz`)).ok);
 });
