@@ -262,6 +262,24 @@ scenario("a replacement takes its predecessor's vote or the third one, however f
   assert.equal(after.nodes.find(({ node }) => node === 5).role, "voter", "it is ready beside two voters");
 });
 
+scenario("a new node at a new address takes a dead voter's vote before it is ready", {}, async ({ room, later }) => {
+  const cluster = await plan(later, 4);
+  const [first, second, third, fourth] = cluster.all;
+  await first.spawn();
+  for (const node of [second, third]) await admit(node, first);
+  await hasRoles(first, [1, 2, 3]);
+
+  await third.end();
+  await until("the lost link", async () => !(await ask(first, "GET", "/nodes")).nodes[2].linked);
+  await admit(fourth, first);
+  await second.end();
+  await until("a write", () => rooms(first).createRoom({ name: room }));
+  await hasRoles(first, [1, 2, 4], [3]);
+
+  await third.spawn();
+  await hasRoles(first, [1, 2, 3, 4]);
+});
+
 extended("a cluster with more voters than the limit keeps them, also when one is replaced", {}, async ({ later }) => {
   const cluster = await plan(later, 3);
   const [first, second, third] = cluster.all;

@@ -55,7 +55,7 @@ impl JoinService {
         cluster: ClusterHandle,
         log: LogClient,
     ) -> anyhow::Result<Self> {
-        let voters = Voters::new(cluster.clone(), log.clone(), local.settings.voters_max());
+        let voters = Voters::new(cluster.clone(), log.clone(), &local.settings);
         let region = local.settings.site()?.region;
         let dead_after = local.settings.dead_voter_after();
         let watch = dead_after.map(|after| DeadVoterWatch::new(cluster.node(), region, after));
@@ -79,6 +79,12 @@ impl JoinService {
         }
         spawn::task(service.clone().advertise());
         Ok(service)
+    }
+
+    /// Whether this process began without data.
+    #[must_use]
+    pub const fn is_new(&self) -> bool {
+        self.is_new
     }
 
     /// Returns when this node has the role that its join gives it, and says whether it is new.

@@ -117,10 +117,10 @@ pub struct JoinFlags {
     /// Join the cluster of the nodes at these mesh addresses. A node that has joined already
     /// searches there for members that have moved.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
-    join: Vec<String>,
+    pub join: Vec<String>,
     /// File with a token from `stoa cluster token`; or set STOA_CLUSTER__TOKEN.
     #[arg(long, alias = "token", value_name = "FILE")]
-    token_file: Option<PathBuf>,
+    pub token_file: Option<PathBuf>,
 }
 
 impl Settings {

@@ -1,6 +1,9 @@
 //! The limit on voters: which learner gets a vote, and which stands by for one.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Nodes, Role};
@@ -13,6 +16,8 @@ use tokio::{
     time::sleep,
 };
 
+use crate::settings::Settings;
+
 /// A standby that needs longer for an entry lags. Its promotion would wait for it, and keep the
 /// vote from the others meanwhile.
 const REPLICATED_WITHIN: Duration = Duration::from_secs(1);
@@ -22,6 +27,8 @@ pub(crate) struct Voters {
     pub(crate) cluster: ClusterHandle,
     pub(crate) log: LogClient,
     voters_max: usize,
+    /// Whether a dead voter may lose its vote to another node.
+    replaces_dead: bool,
     turn: Mutex<()>,
 }
 
@@ -31,8 +38,10 @@ pub(crate) struct VotersTurn<'a> {
 }
 
 impl Voters {
-    pub(crate) fn new(cluster: ClusterHandle, log: LogClient, voters_max: usize) -> Self {
-        Self { cluster, log, voters_max, turn: Mutex::default() }
+    pub(crate) fn new(cluster: ClusterHandle, log: LogClient, settings: &Settings) -> Self {
+        let voters_max = settings.voters_max();
+        let replaces_dead = settings.dead_voter_after().is_some();
+        Self { cluster, log, voters_max, replaces_dead, turn: Mutex::default() }
     }
 
     pub(crate) async fn turn(&self) -> VotersTurn<'_> {
@@ -43,6 +52,9 @@ impl Voters {
     /// then. A replacement may fill up to `voters_before`, so that a cluster above the limit
     /// keeps its size. One that `inherits` a vote takes it however far it seems: the cluster
     /// would otherwise lose a voter with each machine that is renewed while it is busy.
+    ///
+    /// A node that would leave the cluster unable to spare a voter takes the vote of an absent one.
+    /// It is ready afterwards, and whoever replaces machines in turn then ends the next.
     pub(crate) async fn place(
         &self,
         _turn: &VotersTurn<'_>,
@@ -58,8 +70,22 @@ impl Voters {
         // Two voters can spare neither, so a far third one is better than none.
         let is_needed = inherits || count(&self.cluster.status().nodes) == 2;
         let is_near = is_needed || self.is_newcomer_near(node).await;
-        // Without standbys, nothing would remember the node when a vote becomes free.
-        if (is_full || !is_near) && self.log.level().has(Rule::Standbys) {
+        // Without standbys, nothing would remember a node when a vote becomes free.
+        let has_standbys = self.log.level().has(Rule::Standbys);
+
+        let may_replace = self.replaces_dead && has_standbys && is_near && !inherits;
+        let absent = to_replace(&self.cluster.status().nodes, &self.log.reachable(), node, is_full);
+        if let Some(absent) = absent.filter(|_| may_replace) {
+            self.move_vote(absent, node).await?;
+            tracing::info!(
+                node = node.0,
+                absent = absent.0,
+                "a new node takes an absent voter's vote"
+            );
+            return Ok(Role::Voter);
+        }
+
+        if (is_full || !is_near) && has_standbys {
             self.log.submit::<Joins>(&JoinCommand::StandBy(node)).await?;
             tracing::info!(
                 node = node.0,
@@ -113,12 +139,16 @@ impl Voters {
             stands_by && has_role(standby, Role::Learner) && has_role(dead, Role::Voter),
             "the members have changed"
         );
+        self.move_vote(dead, standby).await
+    }
 
+    /// Needs the turn.
+    async fn move_vote(&self, dead: NodeId, successor: NodeId) -> anyhow::Result<()> {
         // First, since a learner that is no standby would never vote again. If nothing follows,
         // `refill` forgets it.
         self.log.submit::<Joins>(&JoinCommand::StandBy(dead)).await?;
         self.cluster.demote(dead).await?;
-        self.promote(standby).await
+        self.promote(successor).await
     }
 
     pub(crate) async fn has_standbys(&self) -> anyhow::Result<bool> {
@@ -198,6 +228,23 @@ pub(crate) fn count(nodes: &Nodes) -> usize {
     nodes.values().filter(|(_, role)| *role == Role::Voter).count()
 }
 
+/// The absent voter whose vote a `newcomer` takes, if the cluster could otherwise spare no voter.
+/// With `is_full`, the newcomer would get no vote of its own.
+fn to_replace(
+    nodes: &Nodes,
+    reachable: &BTreeSet<NodeId>,
+    newcomer: NodeId,
+    is_full: bool,
+) -> Option<NodeId> {
+    let voters = nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
+    let absent: Vec<NodeId> =
+        voters.map(|(node, _)| *node).filter(|node| !reachable.contains(node)).collect();
+
+    let votes = count(nodes) + usize::from(!is_full);
+    let can_spare_one = (absent.len() + 1) * 2 < votes;
+    absent.first().copied().filter(|_| !can_spare_one && reachable.contains(&newcomer))
+}
+
 #[derive(Debug, PartialEq, Eq)]
 enum Refill {
     Forget(NodeId),
@@ -228,7 +275,7 @@ fn refill(
 mod tests {
     use cluster_raft::Member;
 
-    use super::{Duration, NodeId, Refill, Role, refill};
+    use super::{Duration, NodeId, Refill, Role, refill, to_replace};
 
     /// Nodes 1 and 2 vote. Of the learners, 3 is dead, and 5 is nearer than 4.
     fn step(standbys: &[u16], voters_max: usize) -> Option<Refill> {
@@ -245,6 +292,21 @@ mod tests {
         assert_eq!(step(&[3, 4], 3), Some(Refill::Promote(NodeId(4))));
         assert_eq!(step(&[3], 3), None);
         assert_eq!(step(&[3, 4, 5], 2), None);
+    }
+
+    #[test]
+    fn a_newcomer_takes_an_absent_vote_only_if_the_cluster_could_spare_no_voter() {
+        // The first voters are the absent ones, and node 9 is new.
+        let replaced = |voters: u16, absent: u16, is_full| {
+            let nodes = (1..=voters).map(|id| (NodeId(id), (Member::default(), Role::Voter)));
+            let reachable = (absent + 1..=9).map(NodeId).collect();
+            to_replace(&nodes.collect(), &reachable, NodeId(9), is_full).map(|node| node.0)
+        };
+        assert_eq!(
+            [replaced(3, 1, false), replaced(3, 1, true), replaced(5, 2, true)],
+            [Some(1); 3]
+        );
+        assert_eq!([replaced(1, 0, false), replaced(4, 1, false), replaced(5, 1, true)], [None; 3]);
     }
 
     #[test]
