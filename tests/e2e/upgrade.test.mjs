@@ -66,13 +66,19 @@ scenario("only an operator restarts a node, and only one that will be started ag
 });
 
 scenario("a node is not restarted into a configuration that it would refuse", {}, async ({ later }) => {
-  const node = await StoaNode.start({ config: "room.max_participants = 3" });
+  const supervisor = later(await Supervisor.start());
+  await supervisor.install(supervisor.old, [1]);
+  const node = await StoaNode.start({ config: "room.max_participants = 3", program: supervisor.path(1) });
   later({ close: () => node.stop() });
   await writeFile(join(node.data, "stoa.toml"), "room.max_partcipants = 3");
+  const refusal = /nothing was restarted.*refuses its configuration.*did you mean room.max_participants/s;
 
   const { code, text } = await operate(STOA, "cluster", "restart", "--url", node.http, "--supervised");
-  assert.match(text, /nothing was restarted.*would not start.*did you mean room.max_participants/s);
+  assert.match(text, refusal);
   assert.deepEqual([code, node.child.exitCode], [1, null]);
+
+  await supervisor.install(supervisor.next, [1]);
+  await until("the new program's refusal", async () => refusal.test((await upgrade(node, "--supervised", "--dry-run")).text));
 });
 
 scenario("systemd hears of start, readiness, liveness and a long drain", {}, async ({ later }) => {

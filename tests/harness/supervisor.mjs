@@ -28,7 +28,7 @@ export class Supervisor {
     assert.ok(at > 0, "the program has a build id");
     await file.write("22222222", at + BUILD_ID_NOTE.length, "hex");
     await file.close();
-    await writeFile(broken, `#!/bin/sh\n[ "$1" = --version ] && exec "${next}" --version\nexit ${NO_RESTART}\n`, { mode: 0o755 });
+    await writeFile(broken, `#!/bin/sh\n[ "$1" = serve ] || exec "${next}" "$@"\nexit ${NO_RESTART}\n`, { mode: 0o755 });
     return Object.assign(new Supervisor(), { dir, old: resolve(STOA), next, broken });
   }
 

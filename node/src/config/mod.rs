@@ -34,6 +34,7 @@ mod unknown_keys;
 pub(crate) mod values;
 
 use std::{
+    ffi::OsString,
     net::{IpAddr, Ipv4Addr},
     path::{Path, PathBuf},
     time::Duration,
@@ -93,6 +94,26 @@ pub(crate) struct Source {
 }
 
 impl Source {
+    /// The arguments with which another release checks this configuration.
+    pub(crate) fn check_arguments(&self) -> Vec<OsString> {
+        let Flags { dev, data, port_base, bind, join: joining, .. } = &self.flags;
+        let options: [(&str, Option<OsString>); 6] = [
+            ("--config", self.file.clone().map(Into::into)),
+            ("--data", data.clone().map(Into::into)),
+            ("--port-base", port_base.map(|port| port.to_string().into())),
+            ("--bind", bind.map(|ip| ip.to_string().into())),
+            ("--join", (!joining.join.is_empty()).then(|| joining.join.join(",").into())),
+            ("--token-file", joining.token_file.clone().map(Into::into)),
+        ];
+
+        let mut arguments = vec![OsString::from("check")];
+        arguments.extend(dev.then(|| "--dev".into()));
+        for (name, value) in options {
+            arguments.extend(value.into_iter().flat_map(|value| [name.into(), value]));
+        }
+        arguments
+    }
+
     /// Whether this section stands in `keys_file`, where it has no effect.
     pub(crate) fn ignores(&self, section: &str) -> bool {
         self.ignored.iter().any(|name| name == section)
@@ -220,6 +241,7 @@ impl Config {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = secrets::warnings(self);
         warnings.extend_from_slice(&self.source.warnings);
+        warnings.extend(self.certificate_warnings());
         if !self.source.ignored.is_empty() {
             warnings.push(format!(
                 "Only [keys] is read from keys_file, so this is ignored there: {}. Settings belong in the configuration file, and API keys below [keys].",

@@ -5,6 +5,7 @@ mod rpc;
 
 use std::{
     env,
+    ffi::OsString,
     hash::{BuildHasher as _, RandomState},
     sync::{
         Arc, OnceLock, Weak,
@@ -66,7 +67,7 @@ pub struct Process {
     monitor: OnceLock<Weak<Monitor>>,
     upkeep: OnceLock<Weak<Upkeep>>,
     engines: OnceLock<EnginesProbe>,
-    configuration: OnceLock<ConfigurationProbe>,
+    configuration: OnceLock<(ConfigurationProbe, Vec<OsString>)>,
     disk_questions: Arc<Semaphore>,
     pub(crate) faults: NodeFaults,
 }
@@ -107,9 +108,10 @@ impl Process {
         self.engines.get_or_init(|| probe);
     }
 
-    /// Adds the configuration's error to the status. Only the first call counts.
-    pub fn report_configuration(&self, probe: ConfigurationProbe) {
-        self.configuration.get_or_init(|| probe);
+    /// Adds the configuration's error to the status. Another program on the disk is asked for it
+    /// with `check_arguments`. Only the first call counts.
+    pub fn report_configuration(&self, probe: ConfigurationProbe, check_arguments: Vec<OsString>) {
+        self.configuration.get_or_init(|| (probe, check_arguments));
     }
 
     /// Marks the process as draining. Unlike a second signal, a second call cuts nothing short.
@@ -205,13 +207,26 @@ impl Process {
         self.ask_disk(move || probe()).await.unwrap_or_default()
     }
 
+    /// Why the `next` program refuses the configuration. It may know other keys than this one.
+    async fn configuration_error(&self, next: Option<&BuildInfo>) -> Option<String> {
+        let (probe, check_arguments) = self.configuration.get()?;
+        let version = &next?.version;
+        if *version != self.build.version {
+            return self.on_disk.refusal(version, check_arguments).await;
+        }
+
+        let probe = Arc::clone(probe);
+        self.ask_disk(move || probe()).await?
+    }
+
     async fn status(&self) -> ProcessStatus {
-        let configuration = async {
-            let probe = Arc::clone(self.configuration.get()?);
-            self.ask_disk(move || probe()).await?
+        let of_disk = async {
+            let on_disk = self.on_disk.build().await;
+            let configuration_error = self.configuration_error(on_disk.as_ref().ok()).await;
+            (on_disk, configuration_error)
         };
-        let (readiness, on_disk, engines, configuration_error) =
-            tokio::join!(self.readiness(), self.on_disk.build(), self.engines(), configuration);
+        let (readiness, (on_disk, configuration_error), engines) =
+            tokio::join!(self.readiness(), of_disk, self.engines());
         let readiness = readiness.unwrap_or_else(|| Err("its control loop does not answer".into()));
         let next = on_disk.as_ref().ok();
         ProcessStatus {

@@ -77,7 +77,7 @@ pub(crate) enum Obstacle {
     WrongVersion { node: u16, version: String },
     #[error("the program on the disk of node {node} does not run: {reason}")]
     Unusable { node: u16, reason: String },
-    #[error("node {node} would not start with its configuration: {reason}")]
+    #[error("the program on the disk of node {node} refuses its configuration: {reason}")]
     Misconfigured { node: u16, reason: String },
     #[error(
         "the program on the disk of node {node} knows level {highest}, and the cluster has level {current}: only a backup leads back"
@@ -240,9 +240,7 @@ fn check_comes_back(
     if highest < current {
         return Err(Obstacle::LevelTooLow { node, highest, current });
     }
-    // Another program may know keys that the running one refuses.
-    let is_same_program = process.version_on_disk.as_ref() == Some(&process.version);
-    if let Some(reason) = process.configuration_error.clone().filter(|_| is_same_program) {
+    if let Some(reason) = process.configuration_error.clone() {
         return Err(Obstacle::Misconfigured { node, reason });
     }
     if process.supervisor == Supervisor::Unknown && !is_supervised {

@@ -74,6 +74,7 @@ fn an_unhealthy_cluster_is_left_alone() {
 #[test]
 fn a_node_that_would_not_come_back_stops_the_upgrade_before_it_begins() {
     refuses("does not run", |s| process(s, 1).level_on_disk = None);
+    refuses("configuration: a key", |s| process(s, 1).configuration_error = Some("a key".into()));
     refuses("only a backup", |s| process(s, 1).level_on_disk = Some(Level::BASE));
     refuses("its machine", |s| (process(s, 1).level_on_disk, s.level) = (Some(Level::BASE), None));
     refuses("--supervised", |s| process(s, 1).supervisor = Supervisor::Unknown);
