@@ -63,6 +63,27 @@ impl Config {
         }
     }
 
+    /// A warning for each name by which clients reach this node's TLS, and which its certificate
+    /// lacks.
+    pub(super) fn certificate_warnings(&self) -> Vec<String> {
+        let Ok(tls) = crate::tls::settings(self) else { return Vec::new() };
+        let https = self.domain.as_ref().filter(|_| tls.port != 0 && !self.behind_proxy);
+        let turn = &self.turn.domain;
+        let has_turn_name = self.turn.tcp_port != 0 && turn.contains(char::is_alphabetic);
+
+        let names = [
+            ("domain", https.map(|Domain(name)| name)),
+            ("turn.domain", has_turn_name.then_some(turn)),
+        ];
+        let warning = |(key, name): (&str, Option<&String>)| {
+            let name = name.filter(|name| tls.lacks_name(name))?;
+            Some(format!(
+                "{key} is {name}, which the certificate lacks, so clients refuse TLS there."
+            ))
+        };
+        names.into_iter().filter_map(warning).collect()
+    }
+
     /// Where browsers reach the node by HTTPS, if its configuration tells.
     pub(crate) fn https_url(&self) -> Option<String> {
         let Some(Domain(name)) = self.domain.as_ref().filter(|_| !self.dev) else {

@@ -241,6 +241,22 @@ fn a_guess_gets_advice_or_the_choices_and_no_key_of_another_meaning() {
 }
 
 #[test]
+fn a_name_that_the_certificate_lacks_is_a_warning() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for (more, expected) in [
+        ("turn = { tcp_port = 443, domain = 'A.example' }", ""),
+        ("turn = { tcp_port = 443, domain = 'b.example' }", "turn.domain is b.example"),
+        ("turn = { udp_port = 3478, domain = 'b.example' }", ""),
+        ("tls.domains = ['b.example']", "domain is a.example"),
+    ] {
+        std::fs::write(&file, format!("domain = 'a.example'\n{more}")).unwrap();
+        let config = Config::read(Some(file.path()), Flags::default()).unwrap();
+        let warnings = config.certificate_warnings().concat();
+        assert_eq!(warnings.split(',').next(), Some(expected), "{more}");
+    }
+}
+
+#[test]
 fn a_domain_brings_a_certificate_unless_something_else_has_https() {
     let file = tempfile::NamedTempFile::new().unwrap();
     for (more, ordered, url) in [

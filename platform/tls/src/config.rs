@@ -127,6 +127,25 @@ impl Config {
         (self.port != 0).then(|| https_origin(&host, self.port))
     }
 
+    /// Whether there is a certificate, in a file or to be ordered, that is not valid for `host`.
+    #[must_use]
+    pub fn lacks_name(&self, host: &str) -> bool {
+        let names = if self.has_files() {
+            let leaf = identity::read_chain(&self.certificate).and_then(|chain| Leaf::of(&chain));
+            leaf.ok().map(|leaf| leaf.names)
+        } else {
+            self.subject().map(|subject| subject.domains)
+        };
+
+        let host = host.trim_end_matches('.');
+        let wildcard = host.split_once('.').map(|(_, parent)| format!("*.{parent}"));
+        let fits = |name: &String| {
+            name.eq_ignore_ascii_case(host)
+                || wildcard.as_ref().is_some_and(|wildcard| name.eq_ignore_ascii_case(wildcard))
+        };
+        names.is_some_and(|names| !names.iter().any(fits))
+    }
+
     pub(crate) fn has_files(&self) -> bool {
         !self.certificate.as_os_str().is_empty()
     }
@@ -183,6 +202,17 @@ mod tests {
         let typed = acme(&["Bücher.test", " A.test.\n", "a.test"]);
         assert_eq!(typed.subject(), acme(&["a.test", "xn--bcher-kva.test"]).subject());
         assert_eq!(typed.public_url().unwrap(), "https://xn--bcher-kva.test");
+    }
+
+    #[test]
+    fn a_wildcard_in_a_file_stands_for_one_label() {
+        let made = rcgen::generate_simple_self_signed(["*.a.test".to_owned()]).unwrap();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, made.cert.pem()).unwrap();
+
+        let config = Config { certificate: file.path().into(), ..Config::default() };
+        let lacks = ["Turn.a.test.", "a.test", "x.turn.a.test"].map(|host| config.lacks_name(host));
+        assert_eq!(lacks, [false, true, true]);
     }
 
     #[test]
