@@ -1,19 +1,20 @@
 //! The keys that egresses write in the bucket of `live.store`. Unlike the names of recordings, they
 //! may have folders and any characters. Pure.
 
-use proto::recorded_file::is_name;
+use proto::{recorded_file::is_name, store::View};
+use state_machine::path_claims::is_in_egress_folder;
 
 const EXTENSIONS: [&str; 7] = ["mp4", "ogg", "webm", "mp3", "m3u8", "m4s", "jpeg"];
 
-/// Whether an egress may have written this key. Unless the store has a folder of its own, the
-/// bucket's folders may belong to other programs.
-pub(crate) fn is_export(key: &str, has_own_folder: bool) -> bool {
-    has_extension(key, &EXTENSIONS) && (has_own_folder || !key.contains('/'))
+/// Whether a recording or an egress can have this key.
+pub(crate) fn is_media(key: &str) -> bool {
+    is_name(key) || has_extension(key, &EXTENSIONS)
 }
 
-/// Whether only the lack of such a folder keeps this key from counting as an export.
-pub(crate) fn is_skipped(key: &str, has_own_folder: bool) -> bool {
-    is_export(key, true) && !is_export(key, has_own_folder)
+/// Whether a media file counts as this cluster's. Unless the store has a folder of its own, the
+/// bucket's folders may belong to other programs.
+pub(crate) fn is_own(rows: &dyn View, key: &str, has_own_folder: bool) -> bool {
+    has_own_folder || !key.contains('/') || is_in_egress_folder(rows, key)
 }
 
 /// Whether a running egress may write this key again and again.
@@ -39,22 +40,15 @@ fn has_extension(key: &str, extensions: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{decode, encode, is_export, is_skipped};
-
-    #[test]
-    fn only_media_files_in_folders_of_a_shared_bucket_count_as_skipped() {
-        assert!(is_skipped("shop/a.mp4", false) && !is_skipped("shop/a.mp4", true));
-        assert!(!is_skipped("a.mp4", false) && !is_skipped("shop/notes.txt", false));
-    }
+    use super::{decode, encode, is_media};
 
     #[test]
     fn exports_have_folders_and_any_characters() {
         for key in ["talks/one.mp4", "a b+#ü.mp3", "shop/a.m3u8", "a_00000.m4s", "~61.jpeg"] {
-            assert!(is_export(key, true), "{key}");
+            assert!(is_media(key), "{key}");
             assert_eq!(decode(&encode(key)), key);
         }
-        assert!(!is_export(".stoa-cluster", true) && !is_export("talks/notes.txt", true));
-        assert!(is_export("a b.mp3", false) && !is_export("scans/passport.jpeg", false));
+        assert!(!is_media(".stoa-cluster") && !is_media("talks/notes.txt"));
         assert_eq!([encode("talk.mp4"), encode("a/b")], ["talk.mp4", "~612f62"]);
     }
 }

@@ -74,8 +74,7 @@ pub(crate) struct ProcessStatus {
     pub(crate) level_on_disk: Option<Level>,
     /// Why those three are missing.
     pub(crate) error_on_disk: Option<String>,
-    /// Why the running program would not start again with the configuration that its files have
-    /// now.
+    /// Why that program refuses the configuration that the node's files have now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) configuration_error: Option<String>,
     pub(crate) supervisor: Supervisor,
@@ -237,7 +236,8 @@ pub(crate) struct UploadedPage {
     /// The other files of egresses, whose names may have folders and any characters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) exports: Vec<UploadedRecording>,
-    /// How many media files in folders this page leaves out because `live.store.folder` is empty.
+    /// How many media files this page leaves out because `live.store.folder` is empty, and no
+    /// egress is known to have written to their folders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) skipped: Option<usize>,
     /// The `after` of the next page; `None` at the end.

@@ -30,7 +30,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Admin,
     api::{AdminApi, Refusal, answers_accepted},
-    export_key::{self, is_export, is_skipped},
+    export_key::{self, is_media, is_own},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
     output::listed,
     routes::{RETRY_AFTER, malformed, refused, unchanged},
@@ -279,17 +279,24 @@ async fn uploaded(
     let Query(UploadedQuery { after }) = query.map_err(|error| malformed(error.body_text()))?;
     let Some(bucket) = &admin.recordings_bucket else { return Ok(Json(UploadedPage::default())) };
 
+    let has_own_folder = bucket.has_folder();
     let bucket = bucket.with_exact_names();
     let after = export_key::decode(&after);
-    let listed = bucket.list("", &after, UPLOADED_PAGE_MAX).await.map_err(of_bucket)?;
+    let mut listed = bucket.list("", &after, UPLOADED_PAGE_MAX).await.map_err(of_bucket)?;
     let last = listed.last().filter(|_| listed.len() == UPLOADED_PAGE_MAX);
     let next = last.map(|last| export_key::encode(&last.name));
-    let skipped = listed.iter().filter(|file| is_skipped(&file.name, bucket.has_folder())).count();
-    let skipped = (skipped > 0).then_some(skipped);
 
-    let (recordings, exports) = listed
+    listed.retain(|file| is_media(&file.name));
+    let media_files = listed.len();
+    let own = admin.log.read(move |rows| {
+        listed.retain(|file| is_own(rows, &file.name, has_own_folder));
+        listed
+    });
+    let own = own.await?;
+    let skipped = Some(media_files - own.len()).filter(|skipped| *skipped > 0);
+
+    let (recordings, exports) = own
         .into_iter()
-        .filter(|file| is_name(&file.name) || is_export(&file.name, bucket.has_folder()))
         .map(|file| UploadedRecording { name: file.name, bytes: file.bytes, tag: file.tag })
         .partition(|file| is_name(&file.name));
     Ok(Json(UploadedPage { recordings, exports, skipped, next }))
@@ -302,10 +309,16 @@ async fn uploaded_recording(
 ) -> Result<Response, Error> {
     let Path(name) = name.map_err(|error| malformed(error.body_text()))?;
     let name = export_key::decode(&name);
-    let bucket = admin.recordings_bucket.as_ref();
-    let bucket = bucket.filter(|bucket| is_name(&name) || is_export(&name, bucket.has_folder()));
-    let bucket = bucket.ok_or(ErrorCode::FileNotFound)?.with_exact_names();
+    let bucket = admin.recordings_bucket.as_ref().filter(|_| is_media(&name));
+    let bucket = bucket.ok_or(ErrorCode::FileNotFound)?;
 
+    let has_own_folder = bucket.has_folder();
+    let key = name.clone();
+    if !admin.log.read(move |rows| is_own(rows, &key, has_own_folder)).await? {
+        return Err(ErrorCode::FileNotFound.into());
+    }
+
+    let bucket = bucket.with_exact_names();
     let bytes = bucket.len(&name).await.map_err(of_bucket)?;
     Ok(download(bytes, Body::from_stream(bucket.read(&name, 0, bytes))))
 }

@@ -5,9 +5,12 @@ import { randomBytes } from "node:crypto";
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { EgressClient, EncodedFileOutput, S3Upload } from "livekit-server-sdk";
+
 import { backendToken, ok } from "../../harness/chat.mjs";
 import { download } from "../../harness/files.mjs";
-import { loseDisk } from "../../harness/join.mjs";
+import { loseDisk, rooms } from "../../harness/join.mjs";
+import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
 import { stoa } from "../../harness/cluster.mjs";
 import { scenario } from "../../harness/scenario.mjs";
 import { BUCKET, Seaweed } from "../../harness/seaweed.mjs";
@@ -198,4 +201,32 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   assert.ok((await fetch(`${store.url}/lives/old/talk.mp4`, { method: "DELETE", headers: { authorization } })).ok);
   assert.ok((await exported("old", { method: "DELETE" })).ok);
   assert.match(await succeeds(["backup", "--url", node.http, "--to", folder, "--keep", "14"]), /^warning: .*the new one has none/m);
+});
+
+scenario("without live.store.folder, a backup takes the folders of egresses and no other", {}, async ({ room, later }) => {
+  const store = later(await Store.plan());
+  await store.start();
+  const node = await StoaNode.start({ config: store.config.replace('folder = "calls"', "") });
+  later({ log: node.log, close: () => node.stop() });
+  const backup = ["backup", "--url", node.http, "--to", join(node.data, "backup")];
+
+  await rooms(node).createRoom({ name: room });
+  const output = { case: "s3", value: new S3Upload({ bucket: "lives" }) };
+  const file = new EncodedFileOutput({ filepath: "lessons/{room_name}.ogg", output });
+  await new EgressClient(node.http, KEY, SECRET).startRoomCompositeEgress(room, { file }, { audioOnly: true });
+  for (const key of ["lessons/earlier.mp4", "scans/passport.jpeg"]) {
+    assert.ok((await fetch(`${store.url}/lives/${key}`, { method: "PUT", body: key })).ok);
+  }
+
+  const printed = await succeeds(backup);
+  assert.match(printed, /, and 1 recording of the bucket$/m);
+  assert.match(printed, /^warning: this backup leaves out 1 media file/m);
+  const token = (await succeeds(["token", "--identity", "me", "--grants", "nodes"])).trim();
+  const foreign = await download(node, "/v1/storage/uploaded/scans%2Fpassport.jpeg", { authorization: `Bearer ${token}` });
+  assert.equal(foreign.status, 404);
+
+  await node.end("SIGTERM");
+  node.env = { STOA_LIVE__STORE__FOLDER: "/" };
+  await node.spawn();
+  assert.doesNotMatch(await succeeds(backup), /leaves out/);
 });

@@ -120,11 +120,11 @@ impl UploadedRecordings {
 
         drop(progress);
 
-        // Unless the store has a folder of its own, the node skips media files in the bucket's
-        // folders. That is no omission, because they may be another program's.
+        // Unless the store has a folder of its own, the node skips media files in folders that no
+        // egress has used. That is no omission, because they may be another program's.
         if skipped > 0 {
             warn(&format!(
-                "this backup leaves out {} in folders of the bucket, because live.store.folder is empty. Outputs of egresses there need a backup of their own",
+                "this backup leaves out {} in folders of the bucket that no egress has used since feature level 6. If the whole bucket is this cluster's, set live.store.folder to \"/\"",
                 quantity(skipped, "media file")
             ));
         }

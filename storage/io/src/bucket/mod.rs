@@ -151,10 +151,10 @@ impl Bucket {
         Self { folder: self.key("").to_string(), has_exact_keys: true, ..self.clone() }
     }
 
-    /// Whether the files are in a folder, and not at the bucket's root.
+    /// Whether a folder is configured, all of which is then this cluster's. `/` names the root.
     #[must_use]
-    pub fn has_folder(&self) -> bool {
-        !self.folder.trim_matches('/').is_empty()
+    pub const fn has_folder(&self) -> bool {
+        !self.folder.is_empty()
     }
 
     /// Whether this process may change it, which the trial of a restore may not.
