@@ -4,7 +4,7 @@
 import { strict as assert } from "node:assert";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { rename } from "node:fs/promises";
+import { cp, rename } from "node:fs/promises";
 import { createServer } from "node:https";
 import { join } from "node:path";
 
@@ -60,6 +60,23 @@ scenario("a location that has turned up empty is refused until that is said to b
   await succeeds(backup("--forget", `${folder}a`));
   assert.doesNotMatch(await succeeds(backup("--list")), /stoaa/);
   await fails(backup("--forget", `${folder}a`), /knows no such location/);
+});
+
+scenario("a copy of a node that takes the location spares the original's last backup", {}, async ({ later }) => {
+  const cluster = later(await machines(2));
+  const [original, copy] = cluster.all;
+  const folder = join(cluster.dir, "backup");
+  const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2"];
+  await form([original]);
+  const [, last] = /rows\/(\S+)\.backup/.exec(await succeeds(backup(original)));
+  await original.end("SIGTERM");
+  await cp(dataOf(original), dataOf(copy), { recursive: true });
+  await Promise.all([original.spawn(), copy.spawn()]);
+
+  await succeeds(backup(copy));
+  await fails(backup(original), /use a new (location|folder)/);
+  assert.match(await succeeds(backup(copy)), new RegExp(`^warning: the backup ${last} is spared`, "m"));
+  assert.match(await succeeds(["backup", "--check", join(folder, "rows", `${last}.backup`)]), /is whole/);
 });
 
 scenario("a store with a private authority is trusted by AWS_CA_BUNDLE or SSL_CERT_FILE", {}, async ({ later }) => {

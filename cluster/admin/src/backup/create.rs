@@ -22,7 +22,7 @@ use super::{
     position::{Break, Position},
     prune::{Retention, prune},
     reader::SharedFile,
-    receipt,
+    receipt::{self, RECEIPT},
     rows::{self, Rows},
     show_faults,
     uploaded::UploadedRecordings,
@@ -198,7 +198,7 @@ async fn report_success(
 async fn record(target: &Client, location: &Location, backup: &Position) -> bool {
     let recorded = async {
         report(target, backup, false).await?;
-        receipt::write(location, backup).await
+        receipt::write(location, RECEIPT, backup).await
     };
     let Err(error) = recorded.await else { return true };
     warn(&format!("the backup is stored, but not recorded, so no older one is deleted: {error:#}"));
@@ -227,11 +227,14 @@ async fn gather(
         };
         let rows = rows::download(target, into, options.without_leader).await?;
         if let Some((shown, newest)) = &newest {
-            check_successor(&rows.position, newest, shown)?;
-            // An unconfirmed backup deletes nothing, and its node may be behind.
-            if !rows.is_unconfirmed {
-                receipt::check(writer.location, &rows).await?;
-            }
+            // An unconfirmed backup deletes nothing, and its node may be behind. The receipt is
+            // checked in any case, because an original that is behind its copy must leave its note.
+            let is_known = if rows.is_unconfirmed {
+                Ok(())
+            } else {
+                receipt::check(writer.location, catalog, &rows).await
+            };
+            check_successor(&rows.position, newest, shown).and(is_known)?;
         }
         let faults = fetch::missing(target, writer, &rows.inventory, copied).await?;
 

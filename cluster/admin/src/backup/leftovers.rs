@@ -11,7 +11,7 @@ use super::{
     location::Location,
     lock::{LEASES, is_lease},
     prune::is_shared_file,
-    receipt::RECEIPT,
+    receipt::{CONTESTED, RECEIPT},
     uploaded::UPLOADED,
     warn,
 };
@@ -26,7 +26,7 @@ pub(super) async fn free_versions(
 ) {
     let Location::Bucket(bucket) = location else { return };
     let shared = Collection::ALL.map(Collection::name);
-    let prefixes = [&shared[..], &[UPLOADED, ROWS, LEASES, RECEIPT]].concat();
+    let prefixes = [&shared[..], &[UPLOADED, ROWS, LEASES, RECEIPT, CONTESTED]].concat();
 
     let is_kept = |key: &str| {
         needed.contains(key) || parse_key(key).is_some_and(|(name, ..)| name >= oldest_kept)
@@ -60,7 +60,10 @@ pub(super) async fn abort_uploads(location: &Location) {
 
 /// Whether a backup can have written a key. Other programs may use the same prefix.
 fn is_own(key: &str) -> bool {
-    key == RECEIPT || is_lease(key) || parse_key(key).is_some() || is_shared_file(key)
+    [RECEIPT, CONTESTED].contains(&key)
+        || is_lease(key)
+        || parse_key(key).is_some()
+        || is_shared_file(key)
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, fmt};
 
 use cluster_raft::BackupSummary;
 use serde::{Deserialize, Serialize};
+use state_cluster::backups::BackupMark;
 
 /// A point in the history of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,6 +62,11 @@ impl Position {
     /// its own, unless it was restored from a cluster that had one.
     pub(super) fn owns(&self, other: &Self) -> bool {
         self.cluster == other.cluster || (other.cluster.is_none() && !self.was_restored())
+    }
+
+    /// What the cluster records of a backup at this position.
+    pub(super) fn mark(&self) -> Option<BackupMark> {
+        Some(BackupMark { index: self.index, sum: u64::from_str_radix(&self.sum, 16).ok()? })
     }
 
     pub(super) fn was_restored(&self) -> bool {

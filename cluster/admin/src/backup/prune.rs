@@ -13,6 +13,7 @@ use super::{
     location::Location,
     lock::Lock,
     reader::{CHECKSUM_SUFFIX, SharedFile},
+    receipt::{self, CONTESTED},
     show_faults,
     uploaded::{UPLOADED, is_recording_name},
     warn,
@@ -46,6 +47,7 @@ pub(super) async fn prune(
         catalog.backups.iter().map(stored).partition(|stored| stored.backup.name == newest);
     let new = new.first().context(NOT_WHOLE)?;
     let (mut kept, mut old) = split_kept(new, earlier, retention).await?;
+    kept.extend(take_contested(location, new, &mut old).await?);
 
     let files = new.needs().await.context(NOT_WHOLE)?;
     if expects_uploaded && !has_uploaded(&files) && !location.list(UPLOADED).await?.is_empty() {
@@ -130,6 +132,31 @@ async fn is_readable(stored: &Stored) -> bool {
     stored.needs().await.is_ok()
         && (stored.backup.encoding.is_plain()
             || stored.verify_as_stored(&[]).await.is_ok_and(|faults| faults.is_empty()))
+}
+
+/// A copy of a cluster that has taken the location must not delete the original's last backup.
+async fn take_contested(
+    location: &Location,
+    new: &Stored,
+    old: &mut Vec<Stored>,
+) -> anyhow::Result<Option<Stored>> {
+    let own = new.position().await?.context(NOT_WHOLE)?;
+    let Some(noted) = receipt::read(location, CONTESTED, &own).await? else { return Ok(None) };
+    let is_noted = |stored: &Stored| {
+        stored
+            .backup
+            .sound_manifest()
+            .is_some_and(|manifest| manifest.position.mark() == Some(noted))
+    };
+    let Some(index) = old.iter().rposition(is_noted) else { return Ok(None) };
+
+    let spared = old.remove(index);
+    warn(&format!(
+        "the backup {} is spared, as the last one of a cluster with the same id that was refused here. If this node is a copy, stop its backups. Otherwise delete {}",
+        spared.backup.name,
+        location.show(CONTESTED)
+    ));
+    Ok(Some(spared))
 }
 
 /// A wiped bucket, or a node without `live.store`, must not cost the last copy of the recordings.

@@ -20,6 +20,7 @@ use super::{
     position::tests::at,
     prune::{Retention, prune},
     reader::{Flaw, Reader},
+    receipt::{self, RECEIPT},
     restore_mark::{RestoreMark, refuse_unfinished_restore},
     rows::{Inventory, Rows, has_caught_up},
     uploaded::{UploadedRecordings, shared_file},
@@ -267,12 +268,12 @@ async fn a_location_notes_the_last_recorded_backup_for_its_cluster_alone() {
     let vault = Vault::new();
     vault.add(1, &[]).await;
     let noted = async |cluster| {
-        let noted = super::receipt::read(&vault.location, &at(Some(cluster), 90)).await.unwrap();
+        let noted = receipt::read(&vault.location, RECEIPT, &at(Some(cluster), 90)).await.unwrap();
         noted.map(|backup| backup.index)
     };
     assert_eq!(noted("a").await, None);
 
-    super::receipt::write(&vault.location, &at(Some("a"), 7)).await.unwrap();
+    receipt::write(&vault.location, RECEIPT, &at(Some("a"), 7)).await.unwrap();
     assert_eq!([noted("a").await, noted("b").await], [Some(7), None]);
 }
 
