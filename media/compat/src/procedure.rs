@@ -10,7 +10,8 @@ pub(crate) async fn orchestration_named(
     name: &str,
 ) -> Result<Option<u32>, Error> {
     let all = tasks.orchestrations(scope).await?;
-    let named = all.iter().find(|known| known.name == name);
+    // A library's own come last, and go before a preset of the same name.
+    let named = all.iter().rfind(|known| known.name == name);
     let found = named.or_else(|| all.iter().find(|known| name.parse() == Ok(known.number)));
     Ok(found.map(|found| found.number))
 }

@@ -2,13 +2,12 @@
 
 use media_api::{MediaContext, Permit, Scope};
 use media_model::{
-    Fault, FieldError,
+    Fault, FaultKind, FieldError,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},
     encryption::Encryption,
     info::MediaInfo,
     publication::PublishWhen,
     review::{ClassifierReview, ReviewDecision, ReviewReport, Verdict},
-    step::Watermark,
     unit::Timestamp,
 };
 use proto::{
@@ -28,7 +27,7 @@ use state_library::{
 use crate::{
     blobs::Blob,
     details,
-    record::{ENCRYPTION_SEAL, WATERMARKS_SEAL, unreadable},
+    record::{DrawnWatermarks, ENCRYPTION_SEAL, WATERMARKS_SEAL, unreadable},
 };
 
 /// A change of the library. `asset` is an asset's id, unless it says otherwise.
@@ -84,8 +83,15 @@ pub enum Change {
     WithdrawDecision { asset: String },
     /// Changes whether viewers get it. It needs `Rule::Publications`.
     Publication { asset: String, change: PublicationChange },
-    /// Records what was drawn on its new renditions. It needs the same rule.
-    Watermark { asset: String, watermarks: Vec<Watermark> },
+    /// Records what was drawn on the version that viewers now get. It needs the same rule.
+    Watermark { asset: String, watermarks: DrawnWatermarks },
+}
+
+/// The change after which only a request publishes an asset. The caller reads the `cause`.
+#[must_use]
+pub fn stop_publication(cause: &str) -> PublicationChange {
+    let fault = Fault::new(FaultKind::InvalidParameter, cause);
+    PublicationChange::Stop(serde_json::json!(fault).to_string())
 }
 
 /// Changes of an asset. Absent fields stay; `null` or an empty text removes a value.
@@ -293,8 +299,11 @@ pub(crate) fn holds(changes: &[rows::Change]) -> Vec<rows::Change> {
     creations.map(hold).collect()
 }
 
-fn watermark(context: &MediaContext, watermarks: &[Watermark]) -> Result<AssetAction, NodeError> {
-    let drawn = Some(&watermarks).filter(|all| !all.is_empty());
+fn watermark(
+    context: &MediaContext,
+    watermarks: &DrawnWatermarks,
+) -> Result<AssetAction, NodeError> {
+    let drawn = Some(watermarks).filter(|all| **all != DrawnWatermarks::default());
     let sealed = drawn.map(|all| seal(context, WATERMARKS_SEAL, &json(all)?)).transpose()?;
     Ok(AssetAction::Publication(PublicationChange::Watermark(sealed)))
 }

@@ -22,14 +22,14 @@ mod statistics;
 mod versions;
 
 pub use media_subtitles::{CueList, EncodingHints, to_webvtt};
-pub use state_library::library::{Plays, RecordedEvent};
+pub use state_library::library::{Plays, PublicationChange, RecordedEvent};
 
 pub use self::{
     categories::AssetCategory,
-    change::{AssetEdit, Change},
+    change::{AssetEdit, Change, stop_publication},
     details::check_new,
-    record::{AssetRecord, StoredFile},
-    rest::StagedFile,
+    record::{AssetRecord, DrawnWatermarks, StoredFile},
+    rest::{COVER_BYTES_MAX, StagedFile},
     search::{AssetKind, AssetList, Search, Term, is_for_admins},
     service::{EmbedPage, Embedded, Library},
     versions::{

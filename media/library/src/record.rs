@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use media_api::Scope;
 use media_model::{
-    asset::{Asset, AssetFile, FileRole},
+    asset::{Asset, AssetFile, AssetState, FileRole},
     encryption::Encryption,
+    review::ReviewState,
     sources,
     step::Watermark,
     timeline::Timeline,
@@ -13,6 +14,7 @@ use media_model::{
 };
 use platform_auth::secret::Secrets;
 use proto::error::{ErrorCode, NodeError};
+use serde::{Deserialize, Serialize};
 use state_library::library as rows;
 
 use crate::versions::{self, Offer};
@@ -39,6 +41,15 @@ pub struct AssetRecord {
     superseded: BTreeSet<String>,
     /// Sealed, because only steps need them.
     watermarks: Option<Vec<u8>>,
+}
+
+/// What steps have drawn on the version of an asset that viewers get.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct DrawnWatermarks {
+    /// On its renditions, beyond the watermarks of their input.
+    pub renditions: Vec<Watermark>,
+    /// On its played transcode, by a step that named none and inherited them.
+    pub played: Vec<Watermark>,
 }
 
 /// A file, and where its bytes are.
@@ -136,15 +147,43 @@ impl AssetRecord {
         !self.superseded.is_empty()
     }
 
-    /// What was drawn on the renditions that viewers get, beyond the watermarks of their input.
-    /// None if that was sealed with a retired secret.
+    /// The largest video among the renditions that viewers get.
     #[must_use]
-    pub fn watermarks(&self, secrets: &Secrets) -> Vec<Watermark> {
+    pub fn largest_rendition(&self) -> Option<&StoredFile> {
+        let streamed = self.files_of(FileRole::Rendition);
+        let streamed = streamed.filter(|it| !self.is_superseded(it) && !it.file.has_own_timeline());
+        let videos = streamed.filter_map(|it| Some((it, it.file.info.as_ref()?.video.first()?)));
+        Some(videos.max_by_key(|(_, video)| video.height)?.0)
+    }
+
+    /// Whether its viewers get less than was recorded, apart from encryption. A recording that goes
+    /// on cannot have been reviewed yet, and its viewers have just seen it live.
+    pub(crate) fn withholds_recording(&self) -> bool {
+        let review = self.asset.review.as_ref().map(|review| review.state);
+        let is_running = self.asset.state == AssetState::Uploading;
+        let awaits_review = is_running && review == Some(ReviewState::Held);
+
+        (self.asset.is_withheld() && !awaits_review)
+            || !self.asset.is_published()
+            || self.asset.replacements() > 0
+            || self.hides_original()
+    }
+
+    /// What was drawn on the version that viewers get. None if it was sealed with a retired secret.
+    #[must_use]
+    pub fn watermarks(&self, secrets: &Secrets) -> DrawnWatermarks {
+        let json = self.watermarks.as_ref().and_then(|it| secrets.open(WATERMARKS_SEAL, it));
+        let drawn = json.and_then(|json| serde_json::from_slice(&json).ok());
+        let mut drawn: DrawnWatermarks = drawn.unwrap_or_default();
+
         let streamed = versions::streamed_version(&self.descriptions());
-        let is_drawn = streamed.is_some_and(|it| it.role == FileRole::Rendition && it.watermarked);
-        let sealed = self.watermarks.as_ref().filter(|_| is_drawn);
-        let json = sealed.and_then(|sealed| secrets.open(WATERMARKS_SEAL, sealed));
-        json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+        if !streamed.is_some_and(|it| it.role == FileRole::Rendition && it.watermarked) {
+            drawn.renditions.clear();
+        }
+        if !self.played_version().is_some_and(|it| it.file.watermarked) {
+            drawn.played.clear();
+        }
+        drawn
     }
 
     /// Refuses to put these of its `files` on air, unless its own viewers may see them.
@@ -167,7 +206,7 @@ impl AssetRecord {
     /// How viewers get a file, once the asset is published.
     #[must_use]
     pub fn offer(&self, stored: &StoredFile) -> Offer {
-        if self.is_superseded(stored) {
+        if self.is_superseded(stored) || versions::has_lasting_metadata(&stored.file) {
             return Offer::Hidden;
         }
         Offer::of(stored.file.role, self.encryption.is_some())

@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, HashMap},
     io,
+    ops::RangeInclusive,
     path::PathBuf,
     sync::{Arc, OnceLock},
     time::Duration,
@@ -190,6 +191,32 @@ impl Library {
         limit: usize,
     ) -> Result<Vec<AssetRecord>, NodeError> {
         self.records(move |view| rows::recordings(view, stream.as_deref(), limit)).await
+    }
+
+    /// Those of a stream's recorded files with these `starts` that are part of protected assets, as
+    /// this node knows them.
+    ///
+    /// # Errors
+    /// The log cannot be read.
+    pub async fn protected_recordings(
+        &self,
+        stream: String,
+        starts: RangeInclusive<String>,
+    ) -> Result<Vec<RangeInclusive<String>>, NodeError> {
+        let look = move |view: &dyn View| {
+            let mut protected = Vec::new();
+            for row in rows::recorded(view, &stream, starts.start(), starts.end()) {
+                let span = row.publication.recorded.clone();
+                let files = rows::files(view, &row.id);
+                if row.encryption.is_some()
+                    || AssetRecord::without_encryption(row, files)?.withholds_recording()
+                {
+                    protected.extend(span.map(|span| span.first..=span.last));
+                }
+            }
+            Ok(protected)
+        };
+        self.context.log.read(look).await?
     }
 
     /// A page of the caller's assets, after a linearizable read.

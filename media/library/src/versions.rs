@@ -5,8 +5,8 @@
 //!
 //! - A *played* transcode, such as one with hidden faces. Viewers get only the video and images
 //!   that descend from it, and later steps read it.
-//! - Streamed renditions with *marks*: watermarks, or erased parts. Viewers get no video with fewer
-//!   marks, and after erasing no such image either.
+//! - Streamed renditions with *marks*: watermarks, or erased parts. Viewers get no video or image
+//!   with fewer marks, but keep earlier sprites unless something was erased.
 //! - Encryption. Video and audio are then only streamed.
 //!
 //! [`Marks`] last. Only a request about what the asset plays takes one away, so whatever else
@@ -156,7 +156,9 @@ pub fn unpublished(files: &[&AssetFile]) -> BTreeSet<String> {
     let needs_marks = |file: &AssetFile| {
         let is_audio = file.role == FileRole::Transcode
             && file.info.as_ref().is_some_and(|info| info.video.is_empty());
-        !is_audio && (is_video(file.role) || (marked.erased && shows_video(file)))
+        // Nobody could read a watermark on a thumbnail, and players would lose their previews.
+        let is_thumbnail = matches!(file.role, FileRole::Sprite | FileRole::SpriteIndex);
+        !is_audio && shows_video(file) && (marked.erased || !is_thumbnail)
     };
     hidden.extend(others_than(files, has_marks, needs_marks));
     hidden
@@ -223,6 +225,16 @@ pub(crate) fn streams_transcode(file: &AssetFile) -> bool {
         && !file.has_own_timeline()
 }
 
+/// Whether a file is an uploaded video in a format from which playback cannot remove a GPS position,
+/// such as AVI or MPEG-TS. Viewers have its conversion.
+pub(crate) fn has_lasting_metadata(file: &AssetFile) -> bool {
+    let Some(info) = file.info.as_ref().filter(|_| file.role == FileRole::Original) else {
+        return false;
+    };
+    let is_harmless = matches!(info.container.as_str(), "mov" | "matroska" | "gif" | "apng");
+    !info.video.is_empty() && !info.is_image() && !is_harmless
+}
+
 const fn is_video(role: FileRole) -> bool {
     matches!(role, FileRole::Original | FileRole::Main | FileRole::Rendition | FileRole::Transcode)
 }
@@ -237,8 +249,9 @@ const fn shows_video(file: &AssetFile) -> bool {
         | FileRole::Sprite
         | FileRole::SpriteIndex
         | FileRole::Preview => true,
-        // One that was uploaded is a person's choice.
-        FileRole::Cover => file.task.is_some(),
+        // One that was uploaded is a person's choice, and is not probed. A recording that was
+        // prepared before its end has got its cover without a task.
+        FileRole::Cover => file.task.is_some() || file.info.is_some(),
         FileRole::Subtitles
         | FileRole::Chapters
         | FileRole::Audio
@@ -272,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn marked_renditions_leave_viewers_no_video_with_fewer_marks() {
+    fn marked_renditions_leave_viewers_no_video_or_cover_with_fewer_marks() {
         let file = |id: &str, role| AssetFile {
             id: id.into(),
             role,
@@ -288,15 +301,16 @@ mod tests {
             AssetFile { made_from: Some("720p".into()), ..file("frame", FileRole::Snapshot) },
             file("words", FileRole::Subtitles),
             AssetFile { info: Some(MediaInfo::default()), ..file("podcast", FileRole::Transcode) },
+            file("sheet", FileRole::Sprite),
         ];
-        let hidden = |files: &[AssetFile; 8]| Vec::from_iter(unpublished(&files.each_ref()));
+        let hidden = |files: &[AssetFile; 9]| Vec::from_iter(unpublished(&files.each_ref()));
         assert!(hidden(&files).is_empty());
 
         files[4].watermarked = true;
-        assert_eq!(hidden(&files), ["original", "plain"]);
+        assert_eq!(hidden(&files), ["cover", "original", "plain"]);
 
         files[4].erased = true;
-        assert_eq!(hidden(&files), ["cover", "download", "original", "plain"]);
+        assert_eq!(hidden(&files), ["cover", "download", "original", "plain", "sheet"]);
 
         files[4].timeline = Some(Timeline::Own);
         assert!(hidden(&files).is_empty());

@@ -25,7 +25,7 @@ pub use self::{
     presets::presets,
     step::{
         CAPTION_COLUMNS, CAPTION_FILES, DubSpeech, SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO,
-        export_info, inputs, run, slate, watermark_live, write_dub,
+        cover_of_renditions, export_info, inputs, run, slate, watermark_live, write_dub,
     },
     work::{Cut, MadeFile, StepOutcome, StepWork},
 };

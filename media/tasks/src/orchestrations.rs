@@ -41,7 +41,14 @@ impl Tasks {
     /// The log cannot be read.
     pub async fn orchestrations(&self, scope: &Scope) -> Result<Vec<Orchestration>, Error> {
         let own = self.own_orchestrations(scope).await?;
-        Ok(presets::orchestrations(true).into_iter().chain(own).collect())
+        Ok(self.presets().chain(own).collect())
+    }
+
+    /// A node of 0.4.0 lacks the procedures, and would publish their assets unencrypted.
+    fn presets(&self) -> impl Iterator<Item = Orchestration> {
+        let has_procedures = self.context.log.level().has(Rule::Publications);
+        let procedures = presets::procedures().into_iter().filter(move |_| has_procedures);
+        presets::orchestrations(true).into_iter().chain(procedures)
     }
 
     /// One of them.
@@ -49,7 +56,7 @@ impl Tasks {
     /// # Errors
     /// There is none of this number.
     pub async fn orchestration(&self, scope: &Scope, number: u32) -> Result<Orchestration, Error> {
-        if let Some(preset) = presets::orchestration(number, true) {
+        if let Some(preset) = self.presets().find(|preset| preset.number == number) {
             return Ok(preset);
         }
         Ok(store::parse(&self.definition(scope, ORCHESTRATION, number).await?.document.json)?)

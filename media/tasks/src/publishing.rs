@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use media_library::{AssetRecord, Change};
+use media_library::{AssetRecord, Change, stop_publication as stop};
 use media_model::{Fault, FaultKind, info::MediaInfo, task::TaskState};
 use proto::{error::NodeError, level::Rule};
 use state_library::{
@@ -14,7 +14,7 @@ use state_library::{
 use crate::{
     rules::{
         protection,
-        spec::{StepSpec, TaskSpec},
+        spec::TaskSpec,
         status::{TaskStatus, has_ended},
     },
     service::Tasks,
@@ -24,6 +24,9 @@ use crate::{
 /// Why a replacement stops if viewers would see more of it than of the old video.
 const SHOWS_MORE: &str = "viewers got the old video only watermarked or otherwise processed; \
                           process this one too, and publish it";
+/// Why an upload stops whose orchestration protects only an edit. Its uploader knows only its id.
+const LEFT_OPEN: &str = "its orchestration protects only the assets that it makes; use those, or \
+                         publish this one as it was uploaded";
 
 impl Tasks {
     /// The changes by which an asset that becomes ready awaits the `tasks` that it starts: those
@@ -63,6 +66,9 @@ impl Tasks {
             && self.shows_more(&specs, old).await?
         {
             changes.push(stop(SHOWS_MORE));
+        }
+        if target.is_none() && is_left_open(record, &specs) {
+            changes.push(stop(LEFT_OPEN));
         }
         let asset = &record.asset.id;
         let of_asset = |change| Change::Publication { asset: asset.clone(), change };
@@ -118,32 +124,6 @@ impl Tasks {
         is_known.then(|| Change::Publication { asset: asset.into(), change })
     }
 
-    /// The warning of an orchestration's step that protects a new asset, such as an edit, while
-    /// viewers get the task's input as it is. Its uploader knows only that one's id.
-    pub(crate) async fn unprotected_input(
-        &self,
-        task: &StoredTask,
-        step: &StepSpec,
-    ) -> Option<String> {
-        let id = task.status.asset.as_ref()?;
-        if !task.spec.protects_only_result(step) {
-            return None;
-        }
-
-        let input = self.parts.library.record(id).await.ok()?;
-        let is_protected = if task.spec.makes_version(step) {
-            input.hides_original()
-        } else {
-            input.encryption.is_some()
-        };
-        (input.asset.is_published() && !is_protected).then(|| {
-            format!(
-                "only the new asset is protected, and viewers get {id} as it was uploaded; \
-                 unpublish that, or upload with publish set to manual"
-            )
-        })
-    }
-
     /// The changes that tell the assets which may await a task of its end, or of its restart.
     pub(crate) async fn reports(&self, before: &TaskStatus, task: &StoredTask) -> Vec<Change> {
         let StoredTask { spec, status, .. } = task;
@@ -185,6 +165,18 @@ impl Tasks {
     }
 }
 
+/// Whether viewers would get a new asset without the protection that its `tasks` give only to what
+/// they make of it.
+fn is_left_open(record: &AssetRecord, tasks: &[TaskSpec]) -> bool {
+    let protects_more = |task: &TaskSpec| {
+        let mut steps = task.protections_of_results_only();
+        steps.any(|step| task.makes_version(step) || record.encryption.is_none())
+    };
+    record.publish_when != PublishWhen::Manual
+        && tasks.iter().all(|task| task.protections(None).next().is_none())
+        && tasks.iter().any(protects_more)
+}
+
 /// The change that stops the replacement `record`, which `info` describes, if it is another kind of
 /// media than its `target`. A file that was picked by mistake would delete the video.
 pub(crate) fn mismatch(
@@ -210,10 +202,6 @@ fn kind_of_media(info: &MediaInfo) -> &'static str {
     } else {
         "a video"
     }
-}
-
-fn stop(cause: &str) -> PublicationChange {
-    PublicationChange::Stop(fault_json(cause))
 }
 
 fn fault_json(cause: &str) -> String {

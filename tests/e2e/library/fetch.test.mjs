@@ -34,8 +34,8 @@ const client = () => new IngestClient(shared.node);
 const short = film("short.mp4", { seconds: 3 });
 
 /** The packets that ffprobe reads of the video and of the audio. */
-async function packets(input) {
-  const { video, audio } = await ffprobe(input, "-count_packets");
+async function packets(input, ...options) {
+  const { video, audio } = await ffprobe(input, "-count_packets", ...options);
   return [video.nb_read_packets, audio?.nb_read_packets];
 }
 
@@ -136,7 +136,8 @@ scenario("HLS becomes one film: encrypted MPEG-TS, and byte ranges of MP4 with s
   for (const [playlist, name] of [["locked", "locked.ts"], ["apart", "apart.mp4"]]) {
     const { id, state, fault } = await library.prepared(await library.fetch({ url: `${server.url}/${playlist}.m3u8` }));
     assert.deepEqual([state, fault, (await library.original(id))?.name], ["ready", undefined, name]);
-    assert.deepEqual(await packets(await library.link(id)), expected, playlist);
+    const content = library.url(`/v1/assets/${id}/files/${(await library.original(id)).id}/content`);
+    assert.deepEqual(await packets(content, "-headers", `Authorization: Bearer ${library.token}\r\n`), expected, playlist);
     assert.deepEqual((await library.ask("GET", `/v1/tasks?asset=${id}&prepare=true`)).tasks[0].steps[0].warnings, warnings[playlist]);
   }
 });

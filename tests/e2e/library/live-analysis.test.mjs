@@ -190,6 +190,8 @@ scenario(
     await backend.ask("DELETE", `/v1/streams/${stream}/ban`);
     later(await encoder(node, stream));
     assert.notEqual((await reviewIs(node, stream, "pass")).task, task);
+    assert.equal((await fetch(`${node.http}/live/${stream}/recorded/index.m3u8`)).status, 404);
+    await library.ask("PUT", `/v1/assets/${recording.id}/review`, { verdict: "pass" });
     assert.equal((await fetch(`${node.http}/live/${stream}/recorded/index.m3u8`)).status, 200);
   },
 );

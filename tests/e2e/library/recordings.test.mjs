@@ -208,6 +208,56 @@ scenario("the last seconds of a running recording become a clip", shared, async 
   await stop(stream);
 });
 
+scenario("time shift leaves out a recording while its asset is protected, and plays the next one", shared, async ({ room: stream, later }) => {
+  const library = new LibraryClient(shared.node);
+  const { start, stop, client } = await recorder(shared.node);
+  const past = (name) => client.send("GET", `/live/${stream}/recorded/${name}`);
+  const listed = async () => [...new Set(`${(await past("index.m3u8")).body}`.match(/\d{8}-\d{6}\.mp4/g))];
+  await start(stream);
+  later(await publish(shared.node, stream));
+  await growing(shared.node, stream);
+  await stop(stream);
+  const path = `/v1/assets/${(await finished(shared.node, stream)).asset.id}`;
+  const [file] = await listed();
+  const statuses = async () => [(await past("index.m3u8")).status, (await past(file)).status];
+
+  for (const [protect, release] of [
+    [["DELETE", `${path}/publication`], ["PUT", `${path}/publication`]],
+    [["PUT", `${path}/encryption`, {}], ["DELETE", `${path}/encryption`]],
+    [["PUT", `${path}/review`, { verdict: "block" }], ["PUT", `${path}/review`, { verdict: "pass" }]],
+  ]) {
+    await library.ask(...protect);
+    assert.deepEqual(await statuses(), [404, 404], protect[1]);
+    await library.ask(...release);
+    assert.deepEqual(await statuses(), [200, 200], release[1]);
+  }
+
+  const parameters = { renditions: [{ height: 90, speed: "fastest" }], picture: { watermarks: [{ text: "Course" }] } };
+  await library.task({ input: { asset: path.split("/").at(-1) }, steps: [{ kind: "adaptive", parameters }] });
+  await start(stream);
+  const next = await until("the next recording", async () => (await listed()).length > 0 && listed());
+  assert.deepEqual([next.includes(file), (await past(file)).status], [false, 404]);
+  await stop(stream);
+});
+
+extended("a recording that goes on after it was watermarked is closed to viewers", shared, async ({ room: stream, later }) => {
+  const library = new LibraryClient(shared.node);
+  const { start, stop } = await recorder(shared.node);
+  await start(stream, { names: "{streamId}_a" });
+  later(await publish(shared.node, stream));
+  await growing(shared.node, `${stream}_a`);
+  await start(stream, { names: "{streamId}_b" });
+  const { id } = await until("the first piece", async () => (await assetsOf(shared.node, stream))[0]);
+  const [file] = (await fileIds(library, id)).original;
+  const parameters = { renditions: [{ height: 90, speed: "fastest" }], picture: { watermarks: [{ text: "Course" }] } };
+  assert.equal((await library.task({ input: { file }, steps: [{ kind: "adaptive", parameters }] })).state, "done");
+
+  await growing(shared.node, `${stream}_b`);
+  await stop(stream);
+  assert.match((await library.prepared(id)).publication.fault.message, /the recording went on/);
+  assert.equal((await library.send("GET", `/v1/assets/${id}/play`)).status, 409);
+});
+
 extended("the recording of a room is an asset with the room's name", shared, async ({ room }) => {
   const { node } = shared;
   await new RoomServiceClient(node.http, KEY, SECRET).createRoom({ name: room });

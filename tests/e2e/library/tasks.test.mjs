@@ -482,9 +482,64 @@ scenario("a draft is closed to viewers, and the link to an MP4 outlasts its vide
   await client().ask("DELETE", `/v1/assets/${id}/publication`);
   assert.equal((await viewed(mp4)).status, 409);
 
+  // No GPS position can be removed from this format.
+  const camera = await client().upload(await film("camera.ts", { seconds: 1, size: "160x120" }));
+  const [[original], urls] = [await files(camera.id, "original"), await client().play(camera.id)];
+  assert.deepEqual([(await viewed(urls.mp4)).status, (await viewed(`/library/${camera.id}/${original.id}/original.ts?${urls.token}`)).status], [200, 404]);
+
   const encrypted = await client().upload(retake, { encryption: {} });
   assert.equal((await client().play(encrypted.id)).mp4, undefined);
   assert.match((await client().send("POST", "/v1/assets", { encryption: { key: "00" } })).body.detail, /encryption\.key/);
+});
+
+scenario("what is cut from a draft is a draft, and an upload stays closed if only its edit is protected", shared, async () => {
+  const edit = { kind: "edit", parameters: { clips: [{ start: 1 }] } };
+  const draft = await client().upload(shared.film, { publish: "manual" });
+  const [cut, split] = (await done({ input: { asset: draft.id }, steps: [edit, { kind: "split", parameters: { by: "shots" } }] })).steps;
+  assert.match(`${cut.warnings}`, /the new assets are drafts/);
+  for (const id of [cut.files[0].asset, split.scenes.passages[0].video.asset]) {
+    await client().prepared(id);
+    assert.equal((await client().send("GET", `/v1/assets/${id}/play`)).status, 409);
+  }
+
+  const steps = [edit, { kind: "adaptive", inputStep: 0, parameters: { renditions: [SMALL.video], encryption: {} } }];
+  const { number } = await client().ask("POST", "/v1/orchestrations", { name: "trim", steps });
+  const { id } = await client().upload(shared.film, { orchestration: number });
+  assert.match((await publication(id, "stopped")).fault.message, /protects only the assets that it makes/);
+  const task = await client().ended((await listed(`asset=${id}`)).find(({ orchestration }) => orchestration === number).id);
+  await publication(task.steps[0].files[0].asset, "published");
+  assert.equal((await client().send("GET", `/v1/assets/${id}/play`)).status, 409);
+  await client().ask("DELETE", `/v1/orchestrations/${number}`);
+});
+
+scenario("the images of a watermarked video have its watermark, also after a replacement", shared, async () => {
+  const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="4" height="3"><rect width="4" height="3" fill="#00ff00"/></svg>';
+  const marked = { kind: "adaptive", parameters: { renditions: [SMALL.video], picture: { watermarks: [{ svg, width: "100%" }] } } };
+  const snapshot = { kind: "snapshots", parameters: { at: [0.5] } };
+  const images = [snapshot, { kind: "preview", parameters: { format: "gif" } }, { kind: "sprites", parameters: { rows: 1, columns: 1, interval: 5 } }];
+  const isGreen = async (url) => {
+    const args = ["-v", "error", "-i", client().url(url), "-vf", "scale=1:1:flags=area", "-frames:v", "1", "-f", "rawvideo", "-pix_fmt", "rgb24", "-"];
+    const [red, green] = (await run("ffmpeg", args, { encoding: "buffer" })).stdout;
+    return green > red + 150;
+  };
+  const shown = async (id) => {
+    const urls = Object.values((await client().play(id)).files).filter((url) => /\.(jpg|gif)\?/.test(url));
+    return Promise.all(urls.map(isGreen));
+  };
+
+  const { id } = await client().upload(shared.film);
+  await done({ input: { asset: id }, steps: [snapshot] });
+  assert.deepEqual(await shown(id), [false, false]);
+  const task = await done({ input: { asset: id }, steps: [...images, marked] });
+  assert.match(`${task.steps[3].warnings}`, /earlier images/);
+  assert.deepEqual([await shown(id), await isGreen((await client().play(id)).cover)], [[true, true, true, true], true]);
+
+  // This transcode inherits the watermark, and so does the one that repeats it.
+  await done({ input: { asset: id }, steps: [{ kind: "transcode", parameters: { ...SMALL, play: true } }] });
+  const next = await client().upload(await film("fourth.mp4", { seconds: 1, size: "160x120" }), { replaces: id });
+  await publication(next.id, "published");
+  const { mp4, cover } = await client().play(id);
+  assert.deepEqual(await Promise.all([mp4, cover].map(isGreen)), [true, true]);
 });
 
 scenario("an excerpt is encrypted although the step that encrypts its source has not ended", shared, async () => {

@@ -2,9 +2,10 @@
 
 import { strict as assert } from "node:assert";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { after } from "node:test";
 
-import { EAGER, ffprobe, film, LibraryClient } from "../../harness/library.mjs";
+import { EAGER, ffmpeg, ffprobe, film, LibraryClient, scratch } from "../../harness/library.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Backend, MpsClient } from "./kit/mps.mjs";
@@ -14,7 +15,10 @@ const NEVER = "9999-12-31T23:59:59Z";
 let backend;
 const shared = stage({
   node: async () => {
-    backend = await Backend.listen({ "/harbour.mp4": await readFile(await film("harbour.mp4", { seconds: 1, size: "160x90" })) });
+    const poster = join(scratch, "poster.png");
+    await ffmpeg("-f", "lavfi", "-i", "color=red:s=32x18", "-frames:v", "1", poster);
+    const harbour = await film("harbour.mp4", { seconds: 1, size: "160x90" });
+    backend = await Backend.listen({ "/harbour.mp4": await readFile(harbour), "/poster.png": await readFile(poster) });
     return { config: "library.private_networks = true", env: EAGER };
   },
 });
@@ -185,6 +189,32 @@ scenario("a lecture is encrypted, given a cover and key frames, and banned for a
   await statusAfter("forbid");
   await library().ask("DELETE", `/v1/assets/${FileId}/publication`);
   assert.deepEqual(await statusAfter("recover"), ["Forbidden", false]);
+});
+
+scenario("a paid lecture arrives with its cover, and plays when the preset procedure has encrypted it", shared, async () => {
+  const request = { MediaUrl: `${backend.url}/harbour.mp4`, Procedure: "SimpleAesEncryptPreset", SessionId: "paid" };
+  for (const name of ["missing.png", "harbour.mp4"]) {
+    assert.match(await vod.refusal("PullUpload", { ...request, CoverUrl: `${backend.url}/${name}` }), /^InvalidParameterValue.*CoverUrl/);
+  }
+
+  const { FileId } = await pulled({ ...request, CoverUrl: `${backend.url}/poster.png` });
+  const { ProcedureStateChangeEvent: task } = await pulledEvent("the procedure's event", (event) => event.ProcedureStateChangeEvent?.FileId === FileId);
+  const [{ AdaptiveDynamicStreamingTask }, { ImageSpriteTask }] = task.MediaProcessResultSet;
+  assert.deepEqual([AdaptiveDynamicStreamingTask.Output.DrmType, ImageSpriteTask.Status], ["SimpleAES", "SUCCESS"]);
+  const { Type, Status, CoverUrl } = await basicInfo(FileId);
+  assert.deepEqual([Type, Status, (await ffprobe(CoverUrl)).video.width], ["m3u8", "Normal", 32]);
+});
+
+scenario("a transcode with a watermark by the MPS API closes the original", shared, async () => {
+  const { FileId } = await pulled({});
+  const TextTemplate = { FontType: "arial.ttf", FontSize: "16px", FontColor: "0xFFFFFF", FontAlpha: 1 };
+  const { Definition } = await mps.call("CreateWatermarkTemplate", { Type: "text", TextTemplate });
+  const TranscodeTaskSet = [{ Definition: 100010, WatermarkSet: [{ Definition, TextContent: "Course" }] }];
+  await mps.run("ProcessMedia", { InputInfo: { Type: "VOD", VODInputInfo: { FileId } }, MediaProcessTask: { TranscodeTaskSet } });
+
+  const [{ files }, urls] = [await library().ask("GET", `/v1/assets/${FileId}/files`), await library().play(FileId)];
+  const offered = new Set(files.filter(({ id }) => urls.files[id]).map(({ role }) => role));
+  assert.deepEqual([...offered].sort(), ["cover", "rendition", "transcode"]);
 });
 
 scenario("hot words are a glossary template, which a template of subtitles keeps from being deleted", shared, async () => {

@@ -35,7 +35,7 @@ use std::{
     collections::{BTreeMap, HashMap},
     io,
     path::PathBuf,
-    sync::{Arc, Weak},
+    sync::{Arc, OnceLock, Weak},
     time::Duration,
 };
 
@@ -166,6 +166,7 @@ struct RecordingsInner {
     writing: Mutex<Vec<Weak<RecordingSource>>>,
     /// Segment indexes of recently played files.
     chapters: Mutex<HashMap<String, Arc<VodSegmentIndex>>>,
+    withheld_files: OnceLock<time_shift::WithheldFiles>,
 }
 
 /// A running recording. It ends with [`Recording::stop`], or when this is dropped.
@@ -228,6 +229,7 @@ impl Recordings {
             interruptions: broadcast::Sender::new(INTERRUPTIONS_MAX),
             writing: Mutex::default(),
             chapters: Mutex::default(),
+            withheld_files: OnceLock::new(),
         });
         let recordings = Self { shared };
         recordings.blocking(RecordingsInner::repair_all).await?;

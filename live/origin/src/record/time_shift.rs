@@ -1,9 +1,10 @@
 //! Time shift (DVR): playback of a stream's recordings by its viewers, while it is live and after.
 //!
 //! Only files with the default name template can be attributed to a stream. They may be in the
-//! folder, in the catalog, growing on another node, or in S3.
+//! folder, in the catalog, growing on another node, or in S3. A file whose asset in the media
+//! library is protected is left out, because viewers would get it as it was recorded.
 
-use std::{collections::BTreeMap, fs, io, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, fmt, fs, io, ops::RangeInclusive, sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -12,7 +13,7 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
-use futures_util::StreamExt as _;
+use futures_util::{StreamExt as _, future::BoxFuture};
 use live_core::{
     record::{PARTIAL_SUFFIX, PlaylistFile, VodSegmentIndex, playlist, started},
     url_signing::{AccessRequest, Protocol},
@@ -53,7 +54,27 @@ const FILE: Endpoint<Anonymous> = viewer_route(
     "Returns a recorded file that such a playlist names. Takes Range.",
 );
 
+/// Files of a stream, by the starts that their names give.
+type Starts = RangeInclusive<String>;
+/// Finds those among the files of a stream that its viewers do not get.
+type FindWithheld =
+    Box<dyn Fn(String, Starts) -> BoxFuture<'static, io::Result<Vec<Starts>>> + Send + Sync>;
+
+pub(super) struct WithheldFiles(FindWithheld);
+
+impl fmt::Debug for WithheldFiles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("WithheldFiles")
+    }
+}
+
 impl Recordings {
+    /// Leaves out of time shift the files that `find` returns for a stream and a range of starts,
+    /// such as `20270131-120000`. Only the first call counts.
+    pub fn withhold_from_time_shift(&self, find: FindWithheld) {
+        self.shared.withheld_files.get_or_init(|| WithheldFiles(find));
+    }
+
     /// `GET /live/{stream}/recorded/index.m3u8?start=&end=`, in seconds since 1970, and the files
     /// that it names. The stream's play rules apply.
     #[must_use]
@@ -76,6 +97,13 @@ impl Recordings {
         let is_blocked = catalog.is_blocked(stream).await;
         let is_blocked = is_blocked.map_err(|error| super::http::failed(&error))?;
         if is_blocked { Err(StreamError::Banned.into()) } else { Ok(()) }
+    }
+
+    async fn withheld(&self, stream: &str, first: &str, last: &str) -> io::Result<Vec<Starts>> {
+        let Some(WithheldFiles(find)) = self.shared.withheld_files.get() else {
+            return Ok(Vec::new());
+        };
+        find(stream.to_owned(), first.to_owned()..=last.to_owned()).await
     }
 }
 
@@ -166,6 +194,10 @@ impl Recordings {
     async fn named(&self, stream: &str, start: &str) -> io::Result<Location> {
         let start = start.strip_suffix(".mp4").filter(|start| is_time(start));
         let start = start.ok_or(io::ErrorKind::NotFound)?;
+        if !self.withheld(stream, start, start).await?.is_empty() {
+            return Err(io::ErrorKind::NotFound.into());
+        }
+
         if let Some(here) = self.parts_here(stream).await?.remove(start) {
             return Ok(here);
         }
@@ -226,7 +258,12 @@ impl Recordings {
         stream: &str,
         span: &TimeRange,
     ) -> io::Result<Vec<PartSegments>> {
-        let parts = self.parts_between(stream, span.from_ms, span.until_ms).await?;
+        let mut parts = self.parts_between(stream, span.from_ms, span.until_ms).await?;
+        if let Some((first, last)) = parts.keys().next().zip(parts.keys().next_back()) {
+            let withheld = self.withheld(stream, first, last).await?;
+            parts.retain(|start, _| !withheld.iter().any(|starts| starts.contains(start)));
+        }
+
         let parts = parts.into_iter().take(PLAYLIST_FILES_MAX);
         let looks = parts.map(|(start, location)| self.look_into(start, location));
         Ok(futures_util::stream::iter(looks).buffered(LOOKS_MAX).collect().await)

@@ -11,6 +11,7 @@ mod images;
 mod inspection;
 pub(crate) mod listing;
 pub(crate) mod live;
+pub(crate) mod marks;
 pub(crate) mod notification;
 mod overlays;
 pub(crate) mod pages;

@@ -3,10 +3,12 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use media_api::{Error, Scope, id};
+use media_library::AssetRecord;
 use media_live::NewLiveTask;
 use media_model::{
+    location::MediaInput,
     step::StepKind,
-    task::{NewTask, Task, TaskState},
+    task::{NewTask, Task, TaskState, TemplateKind},
     unit::Timestamp,
 };
 use media_tasks::TaskQuery;
@@ -19,7 +21,7 @@ use crate::{
     action::TaskFilter,
     mapping::{
         id::TaskType,
-        live,
+        live, marks,
         requests::{self, SESSION_LABEL},
         results,
     },
@@ -44,10 +46,25 @@ impl Compat {
             let schedule = self.tasks.orchestration(scope, number).await?;
             requests::inherit_storage(&mut task, schedule.output.as_ref())?;
         }
+        if kind == TaskType::Workflow {
+            self.stream_marks(scope, &mut task).await?;
+        }
         let id = self.new_id(scope, kind, &task.labels).await?;
         requests::name_files(&mut task, &kind.external(&id), self.context.now());
         let (_, is_new) = self.tasks.create(scope, &id, task).await?;
         started(kind, &id, is_new)
+    }
+
+    async fn stream_marks(&self, scope: &Scope, task: &mut NewTask) -> Result<(), Failure> {
+        let templates = self.tasks.templates(scope, TemplateKind::Transcode).await?;
+        // The task's creation refuses an asset that cannot be read.
+        let record = match &task.input {
+            MediaInput::Asset(id) => self.vod.library.find(scope, id).await.ok(),
+            _ => None,
+        };
+        let files = record.as_ref().map(AssetRecord::descriptions).unwrap_or_default();
+        marks::stream_marks(task, &templates, &files);
+        Ok(())
     }
 
     pub(super) async fn start_live_task(

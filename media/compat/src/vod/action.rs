@@ -59,7 +59,8 @@ const PULL_UPLOAD: Table = &[
     value("SourceContext", "asset.context", Text),
     value("SessionContext", "asset.taskContext", Text),
     ignored("MediaUrl ClassId Procedure SessionId SubAppId MediaType StorageRegion TasksPriority"),
-    unsupported("CoverUrl ExtInfo MediaStoragePath"),
+    ignored("CoverUrl"),
+    unsupported("ExtInfo MediaStoragePath"),
 ];
 
 /// What a request asks for. Classes have their numbers, and files the ids of assets.
@@ -129,6 +130,7 @@ pub(super) struct NewSubtitles {
 /// The request of `PullUpload`.
 pub(crate) struct Fetch {
     pub(super) url: String,
+    pub(super) cover_url: Option<String>,
     /// Without the category and the orchestration.
     pub(super) asset: NewAsset,
     pub(super) class: i64,
@@ -313,6 +315,7 @@ impl Fetch {
         let asset: Option<NewAsset> = json::read(at(&reader.read(PULL_UPLOAD, given)?, "asset"))?;
         Ok(Self {
             url: required(given, "MediaUrl")?,
+            cover_url: field(given, "CoverUrl")?,
             asset: asset.unwrap_or_default(),
             class: field(given, "ClassId")?.unwrap_or_default(),
             procedure: field(given, "Procedure")?,

@@ -4,11 +4,8 @@
 //! API's form and read there.
 
 use media_model::{
-    asset::{AssetFile, FileRole},
-    json,
     step::{Adaptive, Container, StepKind, Transcode},
     task::{NewStep, NewTask, Template},
-    unit::Seconds,
 };
 use serde_json::{Value, json};
 
@@ -18,7 +15,10 @@ use super::{
 };
 use crate::{
     Failure,
-    mapping::requests,
+    mapping::{
+        marks::{adaptive_step, transcode_of},
+        requests,
+    },
     table::{Reader, Table, field, get, group, ignored, include, list, set, unsupported},
 };
 
@@ -130,59 +130,10 @@ pub(super) fn join_playlists(task: &mut NewTask, templates: &[Template]) -> Resu
     Ok(())
 }
 
-/// Adds the usual renditions with the largest transcode's marks, if all transcodes of the whole
-/// video have watermarks or mosaics. A signature opens a whole asset, and only marked renditions
-/// hide its original. `files` are the asset's.
-pub(super) fn stream_marks(task: &mut NewTask, templates: &[Template], files: &[&AssetFile]) {
-    if task.steps.iter().any(|step| step.kind == StepKind::Adaptive) {
-        return;
-    }
-
-    let transcodes = task.steps.iter().filter_map(|step| transcode_of(step, templates));
-    let is_whole = |it: &Transcode| {
-        it.keeps_times(Seconds(f64::MAX)) && !it.remove_video && !it.container.is_audio()
-    };
-    let transcodes = Vec::from_iter(transcodes.filter(is_whole));
-    let is_marked =
-        |it: &Transcode| !it.picture.watermarks.is_empty() || !it.picture.erase.is_empty();
-    if !transcodes.iter().all(is_marked) {
-        return;
-    }
-
-    // One that gives no size has the original's.
-    let size = |it: &Transcode| it.video.height.or(it.video.width).unwrap_or(u32::MAX);
-    let Some(largest) = transcodes.into_iter().max_by_key(size) else { return };
-
-    // Renditions that would show what the present ones hide fail, and nobody has asked for these.
-    // A played transcode passes its erasures on.
-    let erased = || files.iter().filter(|file| file.erased);
-    let would_reveal = erased().any(|file| file.role == FileRole::Rendition)
-        && !erased().any(|file| file.pinned)
-        && largest.picture.erase.is_empty();
-    if !would_reveal {
-        let Transcode { picture, remove_audio, .. } = largest;
-        task.steps.push(adaptive_step(&Adaptive { remove_audio, picture, ..Adaptive::default() }));
-    }
-}
-
-fn adaptive_step(adaptive: &Adaptive) -> NewStep {
-    let parameters = json!(adaptive).as_object().cloned().unwrap_or_default();
-    NewStep { parameters, ..NewStep::new(StepKind::Adaptive, None) }
-}
-
 /// A template is shown without its key, so one that encrypts is left to be refused.
 fn playlist_of(step: &NewStep, templates: &[Template]) -> Option<Transcode> {
     let transcode = transcode_of(step, templates)?;
     (transcode.container == Container::Hls && transcode.encryption.is_none()).then_some(transcode)
-}
-
-/// The parameters of a step with its template's, if it is a transcode.
-fn transcode_of(step: &NewStep, templates: &[Template]) -> Option<Transcode> {
-    let number = step.template.filter(|_| step.kind == StepKind::Transcode)?;
-    let template = templates.iter().find(|template| template.number == number)?;
-    let mut parameters = Value::from(template.parameters.clone());
-    json::merge(&mut parameters, &step.parameters.clone().into());
-    json::read(&parameters).ok()
 }
 
 fn task(reader: Reader<'_>, given: &Value, mut request: Value) -> Result<NewTask, Failure> {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use media_api::{Scope, id};
 use media_ingest::Ingest;
-use media_library::{AssetEdit, AssetRecord, Change, Library, StagedFile};
+use media_library::{AssetEdit, AssetRecord, COVER_BYTES_MAX, Change, Library, StagedFile};
 use media_model::{
     asset::{FileRole, NewAsset},
     location::MediaInput,
@@ -300,13 +300,6 @@ impl Call<'_> {
     async fn process(&self, mut task: NewTask) -> Result<Value, Failure> {
         let templates = self.vod.tasks.templates(self.scope, TemplateKind::Transcode).await?;
         processing::join_playlists(&mut task, &templates)?;
-
-        let record = match &task.input {
-            MediaInput::Asset(id) => self.remaining(Some(id)).await?,
-            _ => None,
-        };
-        let files = record.as_ref().map(AssetRecord::descriptions).unwrap_or_default();
-        processing::stream_marks(&mut task, &templates, &files);
         self.compat.start_task(self.scope, task, TaskType::Workflow).await
     }
 
@@ -347,14 +340,33 @@ impl Call<'_> {
     }
 
     async fn fetch(&self, fetch: Fetch) -> Result<Value, Failure> {
-        let Fetch { url, asset, class, procedure, session } = fetch;
+        let Fetch { url, cover_url, asset, class, procedure, session } = fetch;
         let id = self.new_asset_id(session.as_deref()).await?;
         let mut asset = NewAsset { category: self.classes.id(class, "ClassId")?, ..asset };
         if let Some(name) = procedure {
             asset.orchestration = Some(self.orchestration(&name, "Procedure").await?);
         }
+        let mut cover = None;
+        if let Some(url) = cover_url {
+            let image = self.compat.sources.read(&url, COVER_BYTES_MAX).await;
+            cover = Some(image.map_err(|fault| Failure::invalid(fault).within("CoverUrl"))?);
+        }
+
         self.vod.ingest.fetch(self.scope, &id, asset, MediaInput::Url(url)).await?;
+        if let Some(image) = cover
+            && let Err(failure) = self.set_cover(&id, &image).await
+        {
+            // The caller does not learn of the asset, and may repeat the request.
+            self.vod.library.commit(vec![Change::Delete { asset: id }]).await?;
+            return Err(failure.within("CoverUrl"));
+        }
         Ok(json!({"TaskId": media::task_id(&id)}))
+    }
+
+    async fn set_cover(&self, asset: &str, image: &[u8]) -> Result<(), Failure> {
+        let library = &self.vod.library;
+        let staged = library.stage_cover(&library.find(self.scope, asset).await?, image).await?;
+        Ok(library.commit(staged.changes).await?)
     }
 
     /// A `SessionId` has one asset, and is refused for as long as that exists.

@@ -9,12 +9,12 @@ use media_model::{
 };
 use serde_json::{Value, json};
 
-use super::{
-    Action,
-    classes::number_of,
-    processing::{join_playlists, stream_marks},
+use super::{Action, classes::number_of, processing::join_playlists};
+use crate::{
+    Buckets,
+    mapping::{marks::stream_marks, requests},
+    table::{NEVER, Reader},
 };
-use crate::{Buckets, table::NEVER};
 
 struct NoBuckets;
 
@@ -79,6 +79,27 @@ fn transcodes_that_are_all_watermarked_take_the_place_of_the_original() {
     let mosaic = json!({"Definition": 1, "MosaicSet": [{"Width": "20%"}]});
     assert_eq!(streamed(json!([marked(1)]), &[&erased]), None);
     assert_eq!(streamed(json!([mosaic]), &[&erased]), Some((0, 1)));
+}
+
+#[test]
+fn an_mps_transcode_with_watermarks_takes_the_place_of_the_original_only_in_the_library() {
+    let request = json!({
+        "InputInfo": {"Type": "VOD", "VODInputInfo": {"FileId": "a"}},
+        "MediaProcessTask": {"TranscodeTaskSet": [{
+            "RawParameter": {"Container": "mp4"},
+            "WatermarkSet": [{"Definition": 7}],
+        }]},
+    });
+    let kinds = |output| {
+        let mut task = requests::process_media(Reader::new(&NoBuckets), &request).unwrap();
+        task.output = output;
+        stream_marks(&mut task, &[], &[]);
+        Vec::from_iter(task.steps.iter().map(|step| step.kind))
+    };
+
+    assert_eq!(kinds(None), [StepKind::Transcode, StepKind::Adaptive]);
+    let export = json::read(&json!({"export": {"location": "out", "path": "/"}})).unwrap();
+    assert_eq!(kinds(export), [StepKind::Transcode]);
 }
 
 #[test]

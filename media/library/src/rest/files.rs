@@ -24,7 +24,8 @@ use storage_formats::MediaType;
 use super::{StagedFile, assets::change};
 use crate::{AssetEdit, AssetRecord, Change, Library, Marks, StoredFile, check_version, versions};
 
-const COVER_BYTES_MAX: usize = 10 << 20;
+/// The largest image that a caller can make a cover.
+pub const COVER_BYTES_MAX: usize = 10 << 20;
 const PLAYED: &str = "/v1/assets/{id}/played";
 
 const LIST: Endpoint<LibraryCaller> =

@@ -20,7 +20,7 @@ mod transcripts;
 
 use media_api::Endpoints;
 
-pub use self::staged::StagedFile;
+pub use self::{files::COVER_BYTES_MAX, staged::StagedFile};
 use crate::Library;
 
 impl Library {

@@ -3,7 +3,9 @@
 use std::{path::Path, time::Duration};
 
 use media_api::{Exemption, MediaContext, Permit, Scope, id};
-use media_library::{AssetRecord, Change, Library, StoredFile, blobs::Blob};
+use media_library::{
+    AssetRecord, Change, Library, PublicationChange, StoredFile, blobs::Blob, stop_publication,
+};
 use media_model::{
     Fault,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},
@@ -12,6 +14,7 @@ use media_model::{
 use proto::{
     level::Rule,
     recorded_file::{RecordedFile, RecordingSource},
+    utc::Utc,
 };
 use state_machine::owned_room_table::is_owned_stream_name;
 use state_streams::stream_details;
@@ -144,7 +147,8 @@ impl Pieces {
         };
         open.retain(|record| record.scope == scope || is_of_application(record));
         let with_room = || open.iter().find(|record| self.has_room(record, &piece.file));
-        let (asset, mut changes) = match continued.as_ref().or_else(with_room) {
+        let extended = continued.as_ref().or_else(with_room);
+        let (asset, mut changes) = match extended {
             Some(AssetRecord { asset, files, .. }) => {
                 let unchanged =
                     Change::RequireVersion { asset: asset.id.clone(), version: asset.version };
@@ -162,8 +166,31 @@ impl Pieces {
             }
         };
         changes.extend(withholding::of_stream(&self.context, stream, &asset).await?);
+        changes.extend(self.publication(&asset, recorded, extended));
         self.library.commit(changes).await?;
         Ok(asset)
+    }
+
+    /// What a new piece means for the viewers of its asset, which is `extended` unless it is new.
+    fn publication(
+        &self,
+        asset: &str,
+        piece: &RecordedFile,
+        extended: Option<&AssetRecord>,
+    ) -> Vec<Change> {
+        if !self.context.log.level().has(Rule::Publications) {
+            return Vec::new();
+        }
+
+        let of_asset = |change| Change::Publication { asset: asset.into(), change };
+        let start = Utc::from_unix_ms(piece.began_at.0).compact();
+        let mut changes = vec![of_asset(PublicationChange::Record(start))];
+        if extended.is_some_and(AssetRecord::hides_original) {
+            let cause = "the recording went on, and has lost its renditions with their marks; \
+                         make those again, and publish it";
+            changes.push(of_asset(stop_publication(cause)));
+        }
+        changes
     }
 
     fn has_room(&self, record: &AssetRecord, piece: &AssetFile) -> bool {

@@ -2,6 +2,7 @@
 
 use std::{io, sync::Arc, time::Duration};
 
+use futures_util::{FutureExt as _, TryFutureExt as _};
 use live_service::LiveService;
 use media_api::{Endpoints, MediaContext};
 use media_library::{Embedded, Library};
@@ -56,6 +57,12 @@ impl RecordedAssets {
         library.restrict_frames(Embedded::Live, referers);
         let (stopping, running) = (CancellationToken::new(), TaskTracker::new());
         let recordings = live.recordings();
+        let assets = library.clone();
+        recordings.withhold_from_time_shift(Box::new(move |stream, starts| {
+            let assets = assets.clone();
+            let found = async move { assets.protected_recordings(stream, starts).await };
+            found.map_err(io::Error::other).boxed()
+        }));
         let pieces = Arc::new(Pieces {
             config: config.clone(),
             context: context.clone(),

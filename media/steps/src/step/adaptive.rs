@@ -11,6 +11,7 @@ use media_model::{
 use super::{
     assemble::{check_length, check_limit},
     audio_tracks, layers,
+    prepare::choose_cover,
     segments::Segmenter,
     sound,
 };
@@ -23,6 +24,7 @@ use crate::{
         hls::{Variant, multivariant},
         reference,
     },
+    input::examine,
     plan::{
         assembly::{SEGMENT_S, limit},
         audio_tracks::{all_streams, further_audio_file},
@@ -59,6 +61,14 @@ pub(super) async fn run(adaptive: &Adaptive, work: &StepWork<'_>) -> Result<Step
     let files = encode(adaptive, &ladder, &picture, work).await?;
 
     Ok(layers::outcome(picture, files, warnings))
+}
+
+/// A cover from the largest rendition, after a step `adaptive` that has made video.
+///
+/// # Errors
+/// A worker fails.
+pub async fn cover_of_renditions(work: &StepWork<'_>) -> Result<Option<MadeFile>, Fault> {
+    choose_cover(&examine(work.workspace, &rendition_file(0)).await?, work).await
 }
 
 /// Measures each audio track by itself, and returns the warnings.

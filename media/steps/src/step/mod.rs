@@ -25,7 +25,7 @@ use media_model::{
 };
 
 pub use self::{
-    adaptive::export_info,
+    adaptive::{cover_of_renditions, export_info},
     dub::{DubSpeech, write_dub},
     live::{CAPTION_COLUMNS, CAPTION_FILES, watermark_live},
     slate::{SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO, slate},

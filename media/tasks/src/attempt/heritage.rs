@@ -1,7 +1,7 @@
 //! What parts, reels and edits get from the assets that they show: encryption, expiry, subtitles
 //! and chapters. Whatever they lack of these, or of the audio tracks, is a warning.
 //!
-//! Holds and blocks are in `review`, because they also pass through watermarks.
+//! Holds, blocks and drafts are in `ancestry`, because they also reach other new assets.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,16 +2,17 @@
 
 use media_library::{AssetRecord, StoredFile};
 use media_model::{
-    Fault, FaultKind, asset::FileRole, location::MediaInput, task::StepFile, timeline::Timeline,
+    Fault, FaultKind, asset::FileRole, info::MediaInfo, location::MediaInput, task::StepFile,
+    timeline::Timeline,
 };
 use media_sources::Outline;
 use tokio::sync::watch;
 
-use super::Attempt;
+use super::{Attempt, keep};
 use crate::{
     arrivals::source_file,
     downloads::{Download, Origin},
-    rules::names::InputName,
+    rules::{names::InputName, spec::StepSpec},
     store::StoredTask,
 };
 
@@ -85,6 +86,37 @@ impl Attempt {
             timeline,
             is_named_file: matches!(input, MediaInput::File(_)),
         })
+    }
+
+    /// What a step reads of the `named` input. Images are taken from a rendition if only those have
+    /// the marks that viewers must get. The description of the whole asset then comes with it.
+    pub(super) async fn input_of_step(
+        &self,
+        task: &StoredTask,
+        step: &StepSpec,
+        named: &MediaInput,
+    ) -> Result<(Input, Option<MediaInfo>), Fault> {
+        let asset = match named {
+            MediaInput::Asset(id) => Some(id.clone()),
+            MediaInput::Url(_) | MediaInput::Object(_) => {
+                Some(keep::adopted_asset_id(task, step.input_step))
+            }
+            MediaInput::File(_) => None,
+        };
+
+        if let Some(id) = asset.filter(|_| step.makes_images())
+            && let Ok(record) = self.tasks.parts.library.find(&task.scope, &id).await
+            && source_file(&record).is_some_and(|whole| record.is_superseded(whole))
+            && let Some(rendition) = record.largest_rendition()
+            && (rendition.file.erased || !step.has_watermarks())
+        {
+            let input = self.beside(&record, rendition).await?;
+            // Watermarked images outlast their renditions, but not the transcode that those show.
+            let transcode = input.transcode.or_else(|| rendition.file.made_from.clone());
+            let whole = record.asset.info.clone();
+            return Ok((Input { transcode, is_named_file: false, ..input }, whole));
+        }
+        Ok((self.input(task, named).await?, None))
     }
 
     /// A further file of an asset, under the asset's name.

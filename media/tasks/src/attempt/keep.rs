@@ -38,7 +38,7 @@ use std::{path::PathBuf, time::Duration};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use media_api::{Exemption, Permit, id};
-use media_library::{AssetRecord, Change, blobs::Blob, check_version};
+use media_library::{AssetRecord, Change, DrawnWatermarks, blobs::Blob, check_version};
 use media_model::{
     Fault, FaultKind,
     asset::{Asset, AssetFile, AssetSource, AssetState, FileRole, NewAsset},
@@ -53,11 +53,11 @@ use proto::{error::ErrorCode, level::Rule};
 
 use super::{
     Attempt,
+    ancestry::Ancestry,
     disclosure::Disclosure,
     heritage::Heir,
     input::Input,
     marks::{self, Outcome, Outset},
-    review::Ancestry,
     tracks,
 };
 use crate::{
@@ -96,7 +96,7 @@ pub(super) struct StepResults {
     /// The new assets that are cut from the step's inputs, and inherit their tracks and
     /// protection.
     pub(super) heirs: Vec<Heir>,
-    /// The assets that the step read. If a review withholds one, the new assets are withheld too.
+    /// The assets that the step read. If viewers do not get one, the new assets are withheld too.
     pub(super) ancestry: Ancestry,
     /// Warns if the results show what a source hides or encrypts.
     pub(super) disclosure: Disclosure,
@@ -123,13 +123,14 @@ impl StepResults {
     pub(super) async fn commit(
         self,
         attempt: &Attempt,
+        task: &StoredTask,
         info: Option<&MediaInfo>,
     ) -> Result<bool, Fault> {
         let Self { mut products, mut effects, .. } = self;
 
         // Asked this late because a source may have been blocked during hours of encoding.
-        let inheritance = self.ancestry.inheritance(attempt, &effects.library).await?;
-        effects.library.extend(inheritance);
+        let withheld = self.ancestry.pass_on(attempt, task, &mut effects.library).await?;
+        products.warnings.extend(withheld);
         let disclosed = self.disclosure.warnings(attempt, &products).await?;
         products.warnings.extend(disclosed);
 
@@ -150,8 +151,8 @@ impl StepResults {
                 let old = record.descriptions();
                 let new: Vec<_> = added_files(&mut effects, asset).map(|file| &*file).collect();
                 let are_lasting = attempt.tasks.context.log.level().has(Rule::Publications);
-                let watermarks = record.watermarks(&attempt.tasks.context.access.get().secrets);
-                match self.outset.outcome(&old, &new, &watermarks, are_lasting)? {
+                let drawn = record.watermarks(&attempt.tasks.context.access.get().secrets);
+                match self.outset.outcome(&old, &new, &drawn.renditions, are_lasting)? {
                     Outcome::Keep(warning) => products.warnings.extend(warning),
                     Outcome::DropRenditions => drop_renditions(&mut effects, &mut products),
                     Outcome::RunAgain => {
@@ -165,7 +166,12 @@ impl StepResults {
                 products.warnings.extend(marks::warnings(&old, &new));
                 let removals = removals(&record, &new);
                 if are_lasting && marks::are_streamed(&old, &new) {
-                    let watermarks = self.watermarks.clone();
+                    let plays = new.iter().any(|file| file.pinned);
+                    let played = self.outset.inherited.clone().filter(|_| plays);
+                    let watermarks = DrawnWatermarks {
+                        renditions: self.watermarks.clone(),
+                        played: played.unwrap_or(drawn.played),
+                    };
                     effects.library.push(Change::Watermark { asset: asset.clone(), watermarks });
                 }
                 // In front, so that the version is compared before any change of this step.
@@ -279,7 +285,7 @@ impl StepResults {
         self.products.warnings.extend(warning);
     }
 
-    /// Records the watermarks and erasures in the videos that a step adds to `asset`.
+    /// Records the watermarks and erasures in the videos and images that a step adds to `asset`.
     async fn note_marks(
         &mut self,
         attempt: &Attempt,
@@ -288,7 +294,8 @@ impl StepResults {
         asset: &str,
     ) -> Result<(), Fault> {
         let mut source = None;
-        if let Some(id) = input.file_id.as_ref().filter(|_| step.picture().is_some()) {
+        let shows_input = step.picture().is_some() || step.makes_images();
+        if let Some(id) = input.file_id.as_ref().filter(|_| shows_input) {
             source = attempt.tasks.parts.library.record(asset).await?.file(id).cloned();
         }
 
@@ -296,11 +303,17 @@ impl StepResults {
         for file in added_files(&mut self.effects, asset) {
             marks::note(step, (source, info), file);
         }
-        if step.marks() {
+        if step.marks() || step.makes_images() {
             self.contested_asset = Some(asset.to_owned());
         }
         if let Step::Adaptive(adaptive) = &step.step {
             self.watermarks.clone_from(&adaptive.picture.watermarks);
+
+            // Viewers get their cover for as long as they get these renditions.
+            let mut files = added_files(&mut self.effects, asset);
+            let largest = files.find(|it| it.role == FileRole::Rendition).map(|it| it.id.clone());
+            let covers = files.filter(|file| file.role == FileRole::Cover);
+            covers.for_each(|cover| cover.made_from.clone_from(&largest));
         }
         Ok(())
     }
@@ -492,7 +505,6 @@ pub(super) async fn step_results(
     let StepOutcome { mut files, report, warnings, erased, found, cuts, .. } = outcome;
     let products = StepProducts { report, warnings, erased, found, ..StepProducts::default() };
     let mut results = StepResults { products, ..StepResults::default() };
-    results.products.warnings.extend(attempt.tasks.unprotected_input(task, step).await);
 
     // An edit's video is the original of a new asset, which is then prepared like an upload.
     if let Step::Edit(edit) = &step.step {
@@ -607,10 +619,11 @@ fn added_files<'a>(
 }
 
 fn drop_renditions(effects: &mut Effects, products: &mut StepProducts) {
-    effects.library.retain(
-        |change| !matches!(change, Change::AddFile { file, .. } if file.role == FileRole::Rendition),
-    );
-    products.files.retain(|file| file.role != FileRole::Rendition);
+    let is_dropped = |role| matches!(role, FileRole::Rendition | FileRole::Cover);
+    effects
+        .library
+        .retain(|change| !matches!(change, Change::AddFile { file, .. } if is_dropped(file.role)));
+    products.files.retain(|file| !is_dropped(file.role));
     let cause = "the asset has got others with watermarks or erasures since the task was created";
     products.warnings.push(format!("the renditions are not kept: {cause}"));
 }

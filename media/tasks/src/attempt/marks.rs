@@ -82,6 +82,9 @@ pub(super) fn note(
 ) {
     if matches!(file.role, FileRole::Transcode | FileRole::Rendition) && !info.video.is_empty() {
         mark(step, source, file);
+    } else if step.makes_images() && file.role != FileRole::Original {
+        // An image has erasures only by its descent, since the next ones may hide other parts.
+        file.watermarked = step.has_watermarks() || source.is_some_and(|it| it.watermarked);
     }
 }
 
@@ -156,7 +159,14 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Option<String>
         files.any(|file| hidden.contains(&file.id) && !hidden_before.contains(&file.id))
     };
     let is_played = |file: &&AssetFile| file.role == FileRole::Transcode && file.pinned;
-    let is_erased_rendition = |file: &&AssetFile| file.role == FileRole::Rendition && file.erased;
+    let is_marked_rendition =
+        |file: &&AssetFile| file.role == FileRole::Rendition && !Marks::of(file).is_empty();
+    let is_hidden_image = |file: &&AssetFile| {
+        matches!(file.role, FileRole::Snapshot | FileRole::Preview) && hidden.contains(&file.id)
+    };
+    let loses_images =
+        [FileRole::Snapshot, FileRole::Preview, FileRole::Sprite].into_iter().any(loses)
+            || (loses(FileRole::Cover) && !new.iter().any(|file| file.role == FileRole::Cover));
     let is_marked_transcode = |file: &&AssetFile| {
         file.role == FileRole::Transcode && !Marks::of(file).is_empty() && !file.has_own_timeline()
     };
@@ -165,8 +175,10 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Option<String>
         && (loses(FileRole::Rendition) || loses(FileRole::Sprite))
     {
         "viewers no longer get the earlier renditions or sprites; run adaptive and sprites again"
-    } else if new.iter().any(is_erased_rendition) && loses(FileRole::Cover) {
-        "viewers get no cover or thumbnails until those are taken from one of these renditions"
+    } else if new.iter().any(is_marked_rendition) && loses_images {
+        "viewers no longer get the earlier images, which lack the marks; take those again"
+    } else if new.iter().any(is_hidden_image) {
+        "viewers do not get the new images, which lack the asset's marks; take them from the asset"
     } else if hidden.is_empty() && new.iter().any(is_marked_transcode) {
         "viewers still get the video without this transcode's watermarks or erasures; set play"
     } else {
@@ -300,8 +312,17 @@ mod tests {
         let marked = AssetFile { watermarked: true, ..file("marked", FileRole::Rendition) };
         let erased = AssetFile { erased: true, ..file("erased", FileRole::Rendition) };
 
-        assert_eq!(warnings(&[&original, &cover, &plain], &[&marked]), None);
-        assert!(warnings(&[&original, &cover], &[&erased]).unwrap().contains("no cover"));
+        let sheet = file("sheet", FileRole::Sprite);
+        let frame = file("frame", FileRole::Snapshot);
+        let new_cover = file("new cover", FileRole::Cover);
+
+        assert_eq!(warnings(&[&original, &cover, &plain, &sheet], &[&marked, &new_cover]), None);
+        for (image, rendition) in [(&cover, &marked), (&frame, &marked), (&sheet, &erased)] {
+            assert!(
+                warnings(&[&original, image], &[rendition]).unwrap().contains("earlier images")
+            );
+        }
+        assert!(warnings(&[&original, &marked], &[&frame]).unwrap().contains("new images"));
 
         let download = AssetFile { watermarked: true, ..file("download", FileRole::Transcode) };
         assert!(warnings(&[&original], &[&download]).unwrap().ends_with("set play"));

@@ -4,8 +4,10 @@
 //! worker; `scenes` parts and highlights; `review` verdicts; `export` results into a bucket or
 //! folder; `keep` results into the library; `tracks` what they displace; `heritage` what new
 //! assets get from their sources; `disclosure` what results show that their sources hide;
-//! `marks` their watermarks and erasures; `dub` dubs, and the tracks that transcodes name.
+//! `marks` their watermarks and erasures; `dub` dubs, and the tracks that transcodes name;
+//! `ancestry` new assets that are withheld like their sources.
 
+mod ancestry;
 mod disclosure;
 mod dub;
 mod export;
@@ -128,7 +130,7 @@ impl Attempt {
 
         let transcoded_ms = u64::try_from(results.transcoded.as_millis()).unwrap_or(0);
         // After a lost lease, another node does the step and counts it.
-        let was_held = results.commit(self, info.as_ref()).await?;
+        let was_held = results.commit(self, task, info.as_ref()).await?;
         if was_held {
             self.tasks.context.log.count_usage(
                 &task.scope.library,

@@ -14,6 +14,9 @@ pub(crate) const OWN_NUMBER_MIN: u32 = 1_000_001;
 /// Transcoding templates of 720 lines.
 const MP4_720: u32 = 100_030;
 const HLS_720: u32 = 100_230;
+/// The usual templates of renditions and of sprites.
+const ADAPTIVE_HLS: u32 = 10;
+const SPRITES: u32 = 10;
 
 static TEMPLATES: LazyLock<Vec<Template>> = LazyLock::new(|| {
     let (steps, inspect) = (media_steps::presets(), media_inspect::presets());
@@ -39,21 +42,29 @@ pub(crate) fn orchestrations(is_export: bool) -> [Orchestration; 3] {
     let mut rendition = ladder.clone();
     let hd = json!([{ "height": 720, "followOrientation": true, "bitrateKbps": 1_800 }]);
     rendition.parameters.insert("renditions".into(), hd);
-    let preset = |(number, name, step): (u32, &str, NewStep)| Orchestration {
-        number,
-        name: name.into(),
-        preset: true,
-        steps: vec![step],
-        ..Orchestration::default()
-    };
     [
         (10_100, "HLS", if is_export { transcode(HLS_720) } else { rendition }),
         (10_101, "MP4", transcode(MP4_720)),
         (10_102, "Adaptive HLS", ladder),
     ]
-    .map(preset)
+    .map(|(number, name, step)| preset(number, name, vec![step]))
+}
+
+/// The procedures that Tencent's VOD has built in. They take no cover, since every asset has one.
+pub(crate) fn procedures() -> [Orchestration; 2] {
+    let clear = NewStep::new(StepKind::Adaptive, Some(ADAPTIVE_HLS));
+    let mut encrypted = clear.clone();
+    encrypted.parameters.insert("encryption".into(), json!({}));
+
+    let sprites = NewStep::new(StepKind::Sprites, Some(SPRITES));
+    [(10_103, "LongVideoPreset", clear), (10_104, "SimpleAesEncryptPreset", encrypted)]
+        .map(|(number, name, step)| preset(number, name, vec![step, sprites.clone()]))
+}
+
+fn preset(number: u32, name: &str, steps: Vec<NewStep>) -> Orchestration {
+    Orchestration { number, name: name.into(), preset: true, steps, ..Orchestration::default() }
 }
 
 pub(crate) fn orchestration(number: u32, is_export: bool) -> Option<Orchestration> {
-    orchestrations(is_export).into_iter().find(|preset| preset.number == number)
+    orchestrations(is_export).into_iter().chain(procedures()).find(|preset| preset.number == number)
 }

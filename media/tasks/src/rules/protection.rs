@@ -6,8 +6,9 @@
 use media_library::unpublished_files;
 use media_model::{
     Fault,
-    asset::{AssetFile, FileRole},
-    location::MediaInput,
+    asset::{Asset, AssetFile, FileRole},
+    location::{MediaInput, MediaOutput},
+    publication::PublicationState,
     step::{PictureFilters, Step, StepKind},
     task::{NewStep, TaskState},
 };
@@ -43,6 +44,18 @@ impl StepSpec {
         self.export().is_none() && matches!(&self.step, Step::Transcode(it) if it.play)
     }
 
+    /// Whether it makes images of a video for an asset's viewers.
+    pub(crate) const fn makes_images(&self) -> bool {
+        matches!(self.output, MediaOutput::Library)
+            && matches!(self.step, Step::Sprites(_) | Step::Snapshots(_) | Step::Preview(_))
+    }
+
+    /// Whether it draws watermarks, on a video or on snapshots.
+    pub(crate) fn has_watermarks(&self) -> bool {
+        matches!(&self.step, Step::Snapshots(it) if !it.watermarks.is_empty())
+            || self.picture().is_some_and(|it| !it.watermarks.is_empty())
+    }
+
     /// Whether it adds watermarks to a video, or hides parts of it.
     pub(crate) fn marks(&self) -> bool {
         self.picture().is_some_and(|it| !it.watermarks.is_empty() || !it.erase.is_empty())
@@ -71,30 +84,29 @@ impl TaskSpec {
         }
     }
 
-    /// Whether `step` waits for the end of `other`, to read the transcode which that makes their
+    /// Whether `step` waits for the end of `other`, to read the version which that makes their
     /// asset play. Viewers would get nothing that it made of the original.
     pub(crate) fn awaits_version(&self, step: &StepSpec, other: &StepSpec) -> bool {
-        let is_for_viewers = matches!(
-            step.step,
-            Step::Adaptive(_) | Step::Sprites(_) | Step::Snapshots(_) | Step::Preview(_)
-        );
-        let reads_asset = self.predecessor(step).map_or_else(
-            || matches!(self.input, MediaInput::Asset(_)),
-            |earlier| matches!(earlier.step, Step::Edit(_)) && earlier.export().is_none(),
-        );
-        other.plays()
-            && is_for_viewers
-            && reads_asset
-            && step.export().is_none()
-            && self.origin(step) == self.origin(other)
+        let follows_edit = self.predecessor(step).is_some_and(|earlier| {
+            matches!(earlier.step, Step::Edit(_)) && earlier.export().is_none()
+        });
+        let reads_input = step.input_step.is_none();
+
+        let reads_version = if other.plays() {
+            let is_for_viewers = step.makes_images()
+                || (matches!(step.step, Step::Adaptive(_)) && step.export().is_none());
+            let reads_asset = reads_input && matches!(self.input, MediaInput::Asset(_));
+            is_for_viewers && (reads_asset || follows_edit)
+        } else {
+            self.makes_version(other) && step.makes_images() && (reads_input || follows_edit)
+        };
+        reads_version && self.origin(step) == self.origin(other)
     }
 
-    /// Whether `step` is an orchestration's that protects a new asset, and none protects the input.
-    pub(crate) fn protects_only_result(&self, step: &StepSpec) -> bool {
-        self.orchestration.is_some()
-            && self.protects(step)
-            && self.origin(step).is_some()
-            && self.protections(None).next().is_none()
+    /// The steps of an orchestration that protect new assets, if none protects its input.
+    pub(crate) fn protections_of_results_only(&self) -> impl Iterator<Item = &StepSpec> {
+        let is_open = self.orchestration.is_some() && self.protections(None).next().is_none();
+        self.steps.iter().filter(move |step| is_open && self.protects(step))
     }
 
     fn protects(&self, step: &StepSpec) -> bool {
@@ -144,6 +156,20 @@ pub(crate) fn protect_like(tasks: &[TaskSpec], old: &[&AssetFile], history: &His
         })
 }
 
+/// Whether the assets that a task cuts from `source` are drafts, because viewers do not get that. A
+/// source that is withheld only on account of this task does not count: the task says itself how
+/// its results are protected.
+pub(crate) fn is_draft(source: &Asset, task: &str, spec: &TaskSpec) -> bool {
+    let Some(publication) = &source.publication else { return false };
+    match publication.state {
+        PublicationState::Published => false,
+        _ if publication.manual => true,
+        PublicationState::Stopped => spec.protections_of_results_only().next().is_none(),
+        // A replacement awaits all its tasks, whatever they do.
+        PublicationState::Pending => source.replaces.is_none() && publication.tasks != [task],
+    }
+}
+
 /// Whether a step that cannot be planned may have been meant to protect. The preset templates do
 /// not.
 pub(crate) fn may_protect(step: &NewStep) -> bool {
@@ -183,8 +209,8 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::{
-        AssetFile, FileRole, History, Step, StepKind, StepSpec, TaskOutcome, TaskSpec, TaskState,
-        TaskStatus, outcome, protect_like,
+        Asset, AssetFile, FileRole, History, PublicationState, Step, StepKind, StepSpec,
+        TaskOutcome, TaskSpec, TaskState, TaskStatus, is_draft, outcome, protect_like,
     };
 
     fn task(steps: &[(StepKind, Value, Option<u32>)]) -> TaskSpec {
@@ -273,9 +299,54 @@ mod tests {
         assert_eq!([None, Some(0)].map(|origin| spec.protections(origin).count()), [0, 1]);
 
         spec.orchestration = Some(1);
-        assert!(spec.protects_only_result(&spec.steps[2]));
+        assert_eq!(Vec::from_iter(spec.protections_of_results_only()), [&spec.steps[2]]);
         spec.steps.push(StepSpec { input_step: None, ..spec.steps[2].clone() });
-        assert!(!spec.protects_only_result(&spec.steps[2]));
+        assert_eq!(spec.protections_of_results_only().count(), 0);
+    }
+
+    #[test]
+    fn what_is_cut_from_an_unpublished_asset_is_a_draft_unless_only_its_own_task_is_awaited() {
+        use PublicationState::{Pending, Published, Stopped};
+        let source = |state, manual, tasks: &[&str]| {
+            let publication = json!({
+                "state": state, "manual": manual, "tasks": tasks, "replacements": 0,
+            });
+            Asset {
+                publication: media_model::json::read(&publication).unwrap(),
+                ..Asset::default()
+            }
+        };
+        let mut spec = task(&[
+            (StepKind::Edit, json!({}), None),
+            (StepKind::Adaptive, json!({"encryption": {}}), Some(0)),
+        ]);
+
+        for (source, expected) in [
+            (Asset::default(), false),
+            (source(Published, false, &[]), false),
+            (source(Pending, false, &["own"]), false),
+            (source(Pending, false, &["other", "own"]), true),
+            (source(Pending, true, &["own"]), true),
+            (source(Stopped, false, &[]), true),
+        ] {
+            assert_eq!(is_draft(&source, "own", &spec), expected, "{:?}", source.publication);
+        }
+
+        spec.orchestration = Some(1);
+        assert!(!is_draft(&source(Stopped, false, &[]), "own", &spec));
+    }
+
+    #[test]
+    fn images_wait_for_the_renditions_that_their_task_marks() {
+        let ready = |picture| {
+            let spec = task(&[
+                (StepKind::Snapshots, json!({}), None),
+                (StepKind::Adaptive, json!({ "picture": picture }), None),
+            ]);
+            [0, 1].map(|index| TaskStatus::new(&spec, LogTime(0)).is_ready(&spec, index))
+        };
+        assert_eq!(ready(json!({})), [true, true]);
+        assert_eq!(ready(json!({"watermarks": [{"text": "Course"}]})), [false, true]);
     }
 
     #[test]

@@ -10,17 +10,17 @@
 
 use std::collections::BTreeMap;
 
-use media_library::unpublished_files;
+use media_library::{DrawnWatermarks, unpublished_files};
 use media_model::{
     asset::{AssetFile, FileRole},
     location::MediaOutput,
-    step::{ErasedBox, Sprites, Step, Watermark},
+    step::{ErasedBox, Sprites, Step},
     task::FileNames,
     track,
 };
 
 use super::{
-    plan::STEPS_MAX,
+    plan::{STEPS_MAX, check_step},
     spec::{StepSpec, TaskSpec},
     status::TaskStatus,
 };
@@ -31,8 +31,7 @@ pub(crate) type History = BTreeMap<String, (TaskSpec, TaskStatus)>;
 /// How an asset is protected when it gets a replacement. The default changes no task.
 #[derive(Debug, Default)]
 pub(crate) struct PresentProtection {
-    /// What was drawn on its renditions.
-    pub(crate) watermarks: Vec<Watermark>,
+    pub(crate) watermarks: DrawnWatermarks,
     pub(crate) is_encrypted: bool,
     /// The orchestration that the replacement names instead of the asset's. Its settings count.
     pub(crate) new_orchestration: Option<u32>,
@@ -44,17 +43,46 @@ impl PresentProtection {
         let is_new = task.orchestration.is_some() && task.orchestration == self.new_orchestration;
         let mut pictures = task.steps.iter().filter_map(StepSpec::picture);
         let has_own_watermarks = is_new && pictures.any(|it| !it.watermarks.is_empty());
-        let stays = Vec::from_iter(task.steps.iter().map(|step| stays(task, step)));
 
-        for (step, _) in task.steps.iter_mut().zip(stays).filter(|(_, stays)| *stays) {
-            // Only renditions are encrypted in the library.
-            let Step::Adaptive(adaptive) = &mut step.step else { continue };
-            if !self.watermarks.is_empty() && !has_own_watermarks {
-                adaptive.picture.watermarks.clone_from(&self.watermarks);
+        let steps = task.steps.iter().map(|step| {
+            let mut carried = step.clone();
+            if stays(task, step) && !has_own_watermarks {
+                self.draw(task, &mut carried);
             }
-            if self.is_encrypted && !is_new {
+            // Only renditions are encrypted in the library.
+            if let Step::Adaptive(adaptive) = &mut carried.step
+                && stays(task, step)
+                && self.is_encrypted
+                && !is_new
+            {
                 adaptive.encryption = None;
             }
+            carried
+        });
+        task.steps = steps.collect();
+    }
+
+    /// Gives a step of `task` the watermarks that its result has in the asset.
+    fn draw(&self, task: &TaskSpec, step: &mut StepSpec) {
+        let mut chain = std::iter::successors(Some(&*step), |later| task.predecessor(later));
+        let is_unmarked = !chain.any(StepSpec::has_watermarks);
+        let DrawnWatermarks { renditions, played } = &self.watermarks;
+
+        let mut marked = step.step.clone();
+        match &mut marked {
+            Step::Adaptive(it) if !renditions.is_empty() => {
+                it.picture.watermarks.clone_from(renditions)
+            }
+            // Another task's renditions may come too late for them.
+            Step::Snapshots(it) if is_unmarked => it.watermarks.clone_from(renditions),
+            Step::Transcode(it) if it.play && is_unmarked => {
+                it.picture.watermarks.clone_from(played)
+            }
+            _ => return,
+        }
+        // Video that is only copied takes no watermarks.
+        if check_step(&marked, None).is_ok() {
+            step.step = marked;
         }
     }
 }
@@ -199,13 +227,17 @@ fn has_rival(step: &StepSpec, orchestrated: &[TaskSpec]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use media_model::{location::MediaInput, step::StepKind, task::StepFile};
+    use media_model::{
+        location::MediaInput,
+        step::{StepKind, Watermark},
+        task::StepFile,
+    };
     use proto::time::LogTime;
     use serde_json::{Value, json};
 
     use super::{
-        AssetFile, FileRole, History, PresentProtection, Step, TaskSpec, TaskStatus, Watermark,
-        plan,
+        AssetFile, DrawnWatermarks, FileRole, History, PresentProtection, Step, TaskSpec,
+        TaskStatus, plan,
     };
 
     /// An asset of which each file was made by a task of its own.
@@ -234,6 +266,10 @@ mod tests {
             let steps = plan(&Vec::from_iter(&self.files), &self.history, orchestrated);
             steps.into_iter().map(|step| (step.step, step.input_step)).collect()
         }
+    }
+
+    fn text(text: &str) -> Vec<Watermark> {
+        vec![Watermark { text: Some(text.into()), ..Watermark::default() }]
     }
 
     fn step(kind: StepKind, parameters: &Value) -> Step {
@@ -267,7 +303,7 @@ mod tests {
     #[test]
     fn the_assets_watermarks_and_encryption_go_before_those_of_its_orchestration() {
         let present = PresentProtection {
-            watermarks: vec![Watermark { text: Some("new".into()), ..Watermark::default() }],
+            watermarks: DrawnWatermarks { renditions: text("new"), played: Vec::new() },
             is_encrypted: true,
             new_orchestration: Some(2),
         };
@@ -284,6 +320,25 @@ mod tests {
         assert_eq!(carried(1, &json!({})), new);
         assert_eq!(carried(2, &json!({})), new);
         assert_eq!(carried(2, &old), step(StepKind::Adaptive, &old));
+    }
+
+    #[test]
+    fn a_played_transcode_gets_the_watermarks_that_it_had_inherited() {
+        let watermarks = DrawnWatermarks { renditions: Vec::new(), played: text("Course") };
+        let present = PresentProtection { watermarks, ..PresentProtection::default() };
+        let drawn = |parameters: Value| {
+            let mut spec = task(StepKind::Transcode, &parameters);
+            present.carry_into(&mut spec);
+            spec.steps[0].picture().unwrap().watermarks.clone()
+        };
+
+        assert_eq!(drawn(json!({"play": true})), text("Course"));
+        assert_eq!(
+            drawn(json!({"play": true, "picture": {"watermarks": text("own")}})),
+            text("own")
+        );
+        assert_eq!(drawn(json!({"play": true, "video": {"codec": "copy"}})), []);
+        assert_eq!(drawn(json!({})), []);
     }
 
     #[test]

@@ -291,6 +291,7 @@ fn publish(
         }
         Withdraw => asset.publication.withdraw(),
         PublicationChange::Watermark(sealed) => asset.publication.watermarks = sealed,
+        PublicationChange::Record(start) => asset.publication.record(start),
         PublicationChange::RequireReplacements(count)
             if count != asset.publication.replacements =>
         {

@@ -53,11 +53,14 @@ pub use self::{
         Asset, AssetAction, Category, Change, Details, Field, File, LibraryCommand, LibraryEvent,
         NewAsset, NewFile, Probe, RecordedEvent, Stage, Usage,
     },
-    publications::{Publication, PublicationChange, PublicationPlan, PublishWhen, TaskOutcome},
+    publications::{
+        Publication, PublicationChange, PublicationPlan, PublishWhen, RecordedSpan, TaskOutcome,
+    },
     replacements::SPENT_KEPT_FOR,
     reviews::{Judgement, Review, ReviewChange, ReviewState, Verdict},
     rows::{
-        asset, assets, file, files, journal, preparing, recordings, revision, total_bytes, usage,
+        asset, assets, file, files, journal, preparing, recorded, recordings, revision,
+        total_bytes, usage,
     },
     statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
 };

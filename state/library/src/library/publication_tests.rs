@@ -9,7 +9,7 @@ use super::{
     Asset, AssetAction, Details, Field, Judgement, NewAsset, NewFile,
     PublicationChange::{self, Await, Publish, RequireReplacements, Withdraw},
     PublicationPlan, PublishWhen, ReviewChange, ReviewState, SPENT_KEPT_FOR, TaskOutcome, Verdict,
-    asset, file, files,
+    asset, file, files, recorded,
     tests::{change, create, event_names, ready, references, with_blobs},
     usage,
 };
@@ -186,6 +186,35 @@ fn what_was_made_from_a_persons_track_outlasts_the_video_and_what_is_lost_is_nam
     for id in ["lecture", "next"] {
         assert_eq!(stored(replica, id).to_json()["publication"]["lost"], lost);
     }
+}
+
+#[test]
+fn a_recording_is_found_by_the_start_of_each_of_its_files_until_it_is_deleted() {
+    let replica = &mut with_blobs(&[]);
+    for (id, stream, start) in [
+        ("monday", "class", "20270104-093000"),
+        ("monday", "class", "20270104-100000"),
+        ("monday", "class", "20270104-090000"),
+        ("tuesday", "class", "20270105-090000"),
+        ("other", "class2", "20270104-090000"),
+    ] {
+        let new = NewAsset { stream: stream.into(), ..NewAsset::default() };
+        let record = AssetAction::Publication(PublicationChange::Record(start.into()));
+        change(replica, id, &[AssetAction::Create(Box::new(new)), record]).unwrap();
+    }
+    let found = |replica: &Replica, first, last| {
+        Vec::from_iter(recorded(&replica.rows, "class", first, last).into_iter().map(|it| it.id))
+    };
+
+    for start in ["20270104-090000", "20270104-093000", "20270104-100000"] {
+        assert_eq!(found(replica, start, start), ["monday"]);
+    }
+    assert!(found(replica, "20270104-100001", "20270105-085959").is_empty());
+    assert_eq!(found(replica, "20270101-000000", "20270201-000000"), ["monday", "tuesday"]);
+
+    change(replica, "monday", &[AssetAction::Delete]).unwrap();
+    change(replica, "monday", &[create(Details::default())]).unwrap();
+    assert_eq!(found(replica, "20270101-000000", "20270201-000000"), ["tuesday"]);
 }
 
 #[test]

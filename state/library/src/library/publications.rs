@@ -76,6 +76,8 @@ pub enum PublicationChange {
     RequireReplacements(u32),
     /// Sets [`Publication::watermarks`].
     Watermark(Option<Vec<u8>>),
+    /// Extends [`Publication::recorded`] to a file with this start.
+    Record(String),
 }
 
 /// The publication of an asset. The default is that of one that viewers have had from the start.
@@ -98,8 +100,17 @@ pub struct Publication {
     pub replaced_at: Option<LogTime>,
     /// What the old video had then, and the new one lacked: a role, and a track's language.
     pub lost: Vec<(String, String)>,
-    /// What the step of its newest renditions drew on them, sealed. It outlasts that step's task.
+    /// What steps drew on the version that viewers get, sealed. It outlasts their tasks.
     pub watermarks: Option<Vec<u8>>,
+    /// The files of its stream that it was made of. Time shift plays the same files.
+    pub recorded: Option<RecordedSpan>,
+}
+
+/// Recorded files of a stream, by the starts that their names give, such as `20270131-120000`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordedSpan {
+    pub first: String,
+    pub last: String,
 }
 
 impl Publication {
@@ -136,6 +147,16 @@ impl Publication {
     pub(super) const fn withdraw(&mut self) {
         self.is_withheld = true;
         self.when = PublishWhen::Manual;
+    }
+
+    /// The file of a node that was down arrives after later ones.
+    pub(super) fn record(&mut self, start: String) {
+        self.recorded = Some(match self.recorded.take() {
+            Some(RecordedSpan { first, last }) => {
+                RecordedSpan { first: first.min(start.clone()), last: last.max(start) }
+            }
+            None => RecordedSpan { first: start.clone(), last: start },
+        });
     }
 
     /// Forgets the tasks and faults that it waits on.

@@ -12,6 +12,8 @@ use super::{Asset, FILES_MAX, File, Library, Publication, Review, Stage, Usage, 
 const JOURNAL_MAX: u64 = 16_384;
 /// Most API keys that a usage report lists.
 const KEYS_MAX: usize = 4_096;
+/// Most assets of a stream that one search by time looks at.
+const RECORDED_MAX: usize = 1_024;
 
 /// One row.
 const TOTALS: Table<Totals> = Table::of::<Library>(0);
@@ -36,6 +38,8 @@ const USAGE: Table<Usage> = Table::of::<Library>(8);
 const REVIEWS: Table<Review> = Table::of::<Library>(16);
 /// By asset, for those whose publication is not the default.
 const PUBLICATIONS: Table<Publication> = Table::of::<Library>(17);
+/// The first start of [`Publication::recorded`] and the asset's id, by stream, last start and id.
+const RECORDED: Table<(String, String)> = Table::of::<Library>(18);
 
 #[derive(Default, Serialize, Deserialize)]
 struct Totals {
@@ -103,6 +107,14 @@ pub fn recordings(rows: &dyn View, stream: Option<&str>, limit: usize) -> Vec<As
     ids.iter().filter_map(|id| asset(rows, id)).collect()
 }
 
+/// The assets that were made of a stream's files with starts from `first` to `last`, oldest first.
+#[must_use]
+pub fn recorded(rows: &dyn View, stream: &str, first: &str, last: &str) -> Vec<Asset> {
+    let later = RECORDED.page(rows, &key(&[stream]), &key(&[stream, first]), RECORDED_MAX);
+    let within = later.iter().filter(|(start, _)| start.as_str() <= last);
+    within.filter_map(|(_, id)| asset(rows, id)).collect()
+}
+
 /// The number of changes of assets so far.
 #[must_use]
 pub fn revision(rows: &dyn View) -> u64 {
@@ -156,6 +168,10 @@ pub(super) fn insert(tx: &mut Transaction<'_>, asset: &Asset) {
     if asset.publication != Publication::default() {
         PUBLICATIONS.put(tx, asset.id.as_bytes(), &asset.publication);
     }
+    if let Some(span) = &asset.publication.recorded {
+        let key = key(&[&asset.spec.stream, &span.last, &asset.id]);
+        RECORDED.put(tx, &key, &(span.first.clone(), asset.id.clone()));
+    }
     if let Some(at) = asset.deadline() {
         DEADLINES.put(tx, &timed_key(at, asset), &Deadline { at, asset: asset.id.clone() });
     }
@@ -173,6 +189,9 @@ pub(super) fn remove(tx: &mut Transaction<'_>, asset: &Asset) {
     }
     if asset.publication != Publication::default() {
         PUBLICATIONS.remove(tx, asset.id.as_bytes());
+    }
+    if let Some(span) = &asset.publication.recorded {
+        RECORDED.remove(tx, &key(&[&asset.spec.stream, &span.last, &asset.id]));
     }
     if let Some(at) = asset.deadline() {
         DEADLINES.remove(tx, &timed_key(at, asset));

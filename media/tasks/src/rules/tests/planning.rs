@@ -87,6 +87,15 @@ fn every_preset_orchestration_runs_for_the_library_and_beside_an_object() {
 }
 
 #[test]
+fn of_the_procedures_only_the_one_that_encrypts_withholds_its_asset() {
+    let protections = presets::procedures().map(|preset| {
+        let task = planned(&json!({ "orchestration": preset.number })).unwrap();
+        task.protections(None).count()
+    });
+    assert_eq!(protections, [0, 1]);
+}
+
+#[test]
 fn every_preset_would_be_accepted_as_a_template_and_has_a_number_below_the_own_ones() {
     use TemplateKind::{
         Adaptive, Inspect, Preview, Record, Snapshots, Sprites, Subtitles, Summary, Transcode,
