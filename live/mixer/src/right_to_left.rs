@@ -1,7 +1,7 @@
 //! Arabic and Hebrew in one line of text: the joined forms of letters, and their order.
 //!
-//! Fonts have the forms as Unicode's presentation forms, so no font table is read. The order follows
-//! UAX #9, without embeddings and bracket pairs.
+//! Fonts have the forms as Unicode's presentation forms, so no font table is read. The order
+//! follows UAX #9, without embeddings and bracket pairs.
 
 const LAM: char = '\u{644}';
 /// The stroke that stretches a word. It joins on both sides, and has one form.

@@ -15,7 +15,7 @@
 //! serves WHEP on one. `inspection` the health and the viewers of one stream; `automatic_outputs`
 //! recording and forwarding without a request; `node_questions` what both ask other nodes;
 //! `withholding` bans that cover recordings; `rtmp_sessions` mini programs in calls; `timed`
-//! recordings and pulls for a span of time.
+//! recordings and pulls for a span of time; `path_check` older files at the paths of an egress.
 
 mod announcement;
 mod application_limits;
@@ -31,6 +31,7 @@ mod inspection;
 mod live_to_rtp;
 mod mint;
 mod node_questions;
+mod path_check;
 pub mod pull;
 mod recording;
 mod remote_streams;

@@ -16,8 +16,7 @@ use state_machine::egress::Egresses;
 use storage_io::Bucket;
 use tokio::{sync::mpsc, task::JoinHandle};
 
-use super::PathCheck;
-use crate::{buckets::Buckets, reporter::Reporter};
+use crate::{buckets::Buckets, path_check::PathCheck, reporter::Reporter};
 
 /// Images that wait for a slow bucket. Further ones are left out.
 const WAITING_MAX: usize = 8;

@@ -18,8 +18,8 @@ use storage_io::Bucket;
 use tokio::{fs, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::{EgressContext, PathCheck};
-use crate::recording::playlists;
+use super::EgressContext;
+use crate::{path_check::PathCheck, recording::playlists};
 
 /// The recorder writes a fragment each second.
 const LOOK_EVERY: Duration = Duration::from_millis(500);

@@ -9,14 +9,13 @@
 //! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
 //! `images` logos and backgrounds; `pushes` push targets; `recording`; `scene` the tracks that an
 //! egress takes; `rehearsal` when it goes on air in a show; `image_export` screenshots for a
-//! bucket, and `live_segments` segments; `path_check` older files at their paths.
+//! bucket, and `live_segments` segments.
 
 mod assignment;
 mod image_export;
 mod images;
 mod live_segments;
 mod passthrough;
-mod path_check;
 mod pushes;
 mod recording;
 mod rehearsal;
@@ -50,7 +49,6 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use self::{assignment::AssignedEgresses, task::EgressTask};
 pub(crate) use self::{
-    path_check::PathCheck,
     pushes::TargetGuard,
     worker_link::{WorkerLink, packet_of},
 };

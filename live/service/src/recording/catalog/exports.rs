@@ -41,7 +41,7 @@ use tokio::sync::Semaphore;
 use super::{ClusterCatalog, files::derived_id, io_error};
 use crate::{
     buckets::Buckets,
-    egress::PathCheck,
+    path_check::PathCheck,
     recording::{mp3, playlists},
 };
 
