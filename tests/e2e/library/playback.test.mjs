@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { after } from "node:test";
 import { pathToFileURL } from "node:url";
 
+import { operatorToken } from "../../harness/call-history.mjs";
 import { EAGER, ffmpeg, ffprobe, film, LibraryClient, libraryToken, scratch } from "../../harness/library.mjs";
 import { bytesOf, checksums, decrypted, encryptedByShaka, keyIdOf, ladder, mediaDataOf, saved, startKeyServer, streamsOf, textOf } from "../../harness/playback.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -79,6 +80,17 @@ scenario("an asset plays for the holder of its signature, and caches keep it for
   const part = await fetch(library().url(urls.mp4), { headers: { range: "bytes=100-199" } });
   assert.deepEqual(Buffer.from(await part.arrayBuffer()), readFileSync(await richFilm()).subarray(100, 200));
   assert.equal((await library().send("GET", `/v1/assets/${id}/play?seconds=soon`)).status, 400);
+});
+
+scenario("a URL ends with the key that asked for it, and one that a back end has signed stays", shared, async () => {
+  const operator = new LibraryClient(shared.node, operatorToken());
+  const { key } = await operator.ask("POST", "/v1/applications", { name: "cafe" });
+  const cafe = new LibraryClient(shared.node, libraryToken("admin", { key: key.name, secret: key.secret }));
+  const { id } = await cafe.upload(await richFilm());
+  const { hls } = await cafe.play(id);
+  assert.equal(await statusOf(hls), 200);
+  await operator.ask("DELETE", `/v1/keys/${key.name}`);
+  assert.deepEqual([await statusOf(hls), await statusOf(`${unsigned(hls)}?${signature(id, 600)}`)], [403, 200]);
 });
 
 scenario("a reload applies lists of referers and addresses", shared, async ({ later }) => {
