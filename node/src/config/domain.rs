@@ -66,7 +66,10 @@ impl Config {
     /// A warning for each name by which clients reach this node's TLS, and which its certificate
     /// lacks.
     pub(super) fn certificate_warnings(&self) -> Vec<String> {
-        let Ok(tls) = crate::tls::settings(self) else { return Vec::new() };
+        let certificate = self.turn.cert_file.clone();
+        let of_turn = platform_tls::Config { certificate, port: 0, ..self.tls.clone() };
+        let tls = if self.tls.is_enabled() { &self.tls } else { &of_turn };
+
         let https = self.domain.as_ref().filter(|_| tls.port != 0 && !self.behind_proxy);
         let turn = &self.turn.domain;
         let has_turn_name = self.turn.tcp_port != 0 && turn.contains(char::is_alphabetic);

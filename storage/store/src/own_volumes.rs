@@ -1,5 +1,5 @@
-//! What befalls a configured folder on a volume of its own, while the log's disk is well: the volume
-//! is not mounted, or it hangs.
+//! What befalls a configured folder on a volume of its own, while the log's disk is well: the
+//! volume is not mounted, or it hangs.
 
 use std::{io, time::Duration};
 
