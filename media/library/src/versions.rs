@@ -225,8 +225,8 @@ pub(crate) fn streams_transcode(file: &AssetFile) -> bool {
         && !file.has_own_timeline()
 }
 
-/// Whether a file is an uploaded video in a format from which playback cannot remove a GPS position,
-/// such as AVI or MPEG-TS. Viewers have its conversion.
+/// Whether a file is an uploaded video in a format from which playback cannot remove a GPS
+/// position, such as AVI or MPEG-TS. Viewers have its conversion.
 pub(crate) fn has_lasting_metadata(file: &AssetFile) -> bool {
     let Some(info) = file.info.as_ref().filter(|_| file.role == FileRole::Original) else {
         return false;

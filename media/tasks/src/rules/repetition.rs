@@ -71,12 +71,12 @@ impl PresentProtection {
         let mut marked = step.step.clone();
         match &mut marked {
             Step::Adaptive(it) if !renditions.is_empty() => {
-                it.picture.watermarks.clone_from(renditions)
+                it.picture.watermarks.clone_from(renditions);
             }
             // Another task's renditions may come too late for them.
             Step::Snapshots(it) if is_unmarked => it.watermarks.clone_from(renditions),
             Step::Transcode(it) if it.play && is_unmarked => {
-                it.picture.watermarks.clone_from(played)
+                it.picture.watermarks.clone_from(played);
             }
             _ => return,
         }
