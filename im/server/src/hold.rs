@@ -18,7 +18,10 @@ use proto::{
     level::Rule,
 };
 use state_chat::ChatRows;
-use state_chat_effects::callbacks::{self, Callbacks};
+use state_chat_effects::{
+    callbacks::{self, Callbacks},
+    files,
+};
 use tokio::{sync::oneshot, time::Instant};
 
 use crate::{
@@ -65,6 +68,9 @@ impl Chat {
             return Err(Error::SignUpClosed);
         }
         self.review(ReviewSubject::SignUp(&mut sign_up), "").await?;
+
+        let named = files::named_by_profile(&sign_up.profile).into_iter();
+        self.check_files(&named.map(|file| (sign_up.user.as_str(), file)).collect::<Vec<_>>())?;
         Ok(sign_up.profile)
     }
 
@@ -270,6 +276,9 @@ impl Chat {
         command: ChatCommand,
         context: String,
     ) -> Result<ChatReply, Error> {
+        // This way passes no `admit` after the back end has rewritten the command.
+        self.check_files(&files::named_by_action(&command.action))?;
+
         let command =
             callbacks::CallbackCommand::WithContext { command: Box::new(command), context };
         let patience = self.shared.limits.answer_after_max;

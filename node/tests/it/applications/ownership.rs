@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{BLOG, NAME_NOT_OWNED, SHOP, signer, two_applications, write};
 use crate::{
     chat::support::{column, refusal, string},
+    files::upload,
     harness::{
         API_KEY, Answer, Client, SECOND, SignalSocket, StandIn, claims_of, join_claims, pass, sign,
         simulate,
@@ -223,6 +224,53 @@ fn gifts_envelopes_and_imports_name_no_foreign_account() {
             (&cluster, "/v1/friends/import", friends),
         ] {
             assert_eq!(backend.post(path, body).refused().await, NAME_NOT_OWNED, "{path}");
+        }
+    });
+}
+
+#[test]
+fn the_file_of_a_user_goes_into_no_message_or_profile_of_another_application() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        config["files"] = json!({ "limits": { "reserve_bytes": 1_000_000 } });
+        let node = world.node(config).await;
+        let [ada, _] = SHOP.enroll(&node, ["ada", "bob"]).await;
+        let [eve, _] = BLOG.enroll(&node, ["eve", "bob"]).await;
+        let [outsider, _] = node.enroll(["eve", "bob"]).await;
+        let id = upload(&ada, "payslip.txt", b"payslip").await.id;
+
+        let (file, address) = (json!({ "file": { "id": id } }), format!("stoa:{id}"));
+        let elsewhere = json!({ "url": "https://example.org/a.png" });
+        let contents = [
+            json!({ "file": file }),
+            json!({ "text": { "attachments": [{ "file": file }] } }),
+            json!({ "image": { "file": elsewhere, "thumbnail": address } }),
+            // A report of it would link to the file.
+            json!({ "custom": { "kind": "card", "summary": id } }),
+        ];
+        for (user, prefix) in [(&ada, "shop--"), (&eve, "blog--"), (&outsider, "")] {
+            let peer = format!("{prefix}bob");
+            let sent = write(user, &peer, "hello").ok().await;
+            let chat = string(&sent["conversation"]);
+            let (first, group) =
+                (format!("/v1/conversations/{chat}/messages/1"), format!("{prefix}g"));
+            let mut requests = vec![
+                user.put(&first, json!({ "content": contents[1] })),
+                user.patch("/v1/profile", json!({ "avatar": address })),
+                user.post("/v1/groups", json!({ "id": group, "name": "G", "avatar": address })),
+            ];
+            for content in &contents {
+                requests
+                    .push(user.post("/v1/messages", json!({ "user": peer, "content": content })));
+            }
+
+            for request in requests {
+                if prefix == "shop--" {
+                    request.ok().await;
+                } else {
+                    assert_eq!(request.refused().await, NAME_NOT_OWNED);
+                }
+            }
         }
     });
 }

@@ -6,13 +6,14 @@
 //!
 //! Codemap: `address` how messages name files; `model` rows and commands; `rows` tables and
 //! queries; `references` the messages that hold files; `profiles` the avatars that do; `scan`
-//! finds ids in an application's data; `evidence` the files of reports; `archives` those of
-//! exports.
+//! finds ids in an application's data, and `named` in a command; `evidence` the files of reports;
+//! `archives` those of exports.
 
 mod address;
 pub mod archives;
 pub mod evidence;
 mod model;
+mod named;
 mod profiles;
 mod references;
 mod rows;
@@ -53,6 +54,7 @@ pub use self::{
         File, FileCommand, FileEvent, Lifetimes, Media, NewFile, Part, Stage, Stored, Tombstone,
         Upload, Usage,
     },
+    named::{named_by_action, named_by_profile},
     rows::{FILES, Position, by_id, get, is_used, list, tombstone, trash, usage},
 };
 use crate::callbacks::{self, Kind};

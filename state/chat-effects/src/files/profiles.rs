@@ -9,7 +9,11 @@ use proto::im::{
 use state_chat::ChatRows;
 use state_machine::{Table, Transaction, chat::ChatChange, key};
 
-use super::{FileId, Files, rows, scan};
+use super::{
+    FileId, Files,
+    named::{named_by_group, named_by_profile},
+    rows,
+};
 
 /// By "user" or "group" and its id. A profile without files has no row.
 const PROFILE_HOLDS: Table<BTreeSet<FileId>> = Table::of::<Files>(10);
@@ -57,16 +61,12 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
 
 fn on_user(tx: &mut Transaction<'_>, user: &UserId) {
     let profile = ChatRows(tx).profile(user).unwrap_or_default();
-    let texts = profile.custom.values().map(|field| &field.value).chain([&profile.avatar]);
-    let named = scan::ids_in(texts.map(|text| text.as_bytes()));
-    hold_only(tx, &key(&["user", user.as_str()]), named);
+    hold_only(tx, &key(&["user", user.as_str()]), named_by_profile(&profile));
 }
 
 fn on_group(tx: &mut Transaction<'_>, group: &GroupId) {
     let info = ChatRows(tx).group(group).map(|group| group.info).unwrap_or_default();
-    let texts = info.custom.values().chain([&info.avatar]);
-    let named = scan::ids_in(texts.map(|text| text.as_bytes()));
-    hold_only(tx, &key(&["group", group.as_str()]), named);
+    hold_only(tx, &key(&["group", group.as_str()]), named_by_group(&info));
 }
 
 /// Holds those of the `named` files that exist, and releases all others of the profile.
