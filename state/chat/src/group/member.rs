@@ -22,7 +22,8 @@ use proto::{
 
 use super::{GroupContext, Rank, channel, import, info};
 use crate::{
-    check, conversation, key, member_index, message, mute::is_banned, thread_cursor, tx::Tx,
+    check, conversation, key, member_index, message, mute::is_banned, relation, thread_cursor,
+    tx::Tx,
 };
 
 /// How many of those who were removed are named in the conversation.
@@ -274,6 +275,12 @@ pub(crate) fn transfer(
     }
     if tx.level.has(Rule::ActiveSuccessor) {
         crate::actor::active(tx, to)?;
+    }
+    // An owner cannot simply leave, so a block stops this as it stops an invitation.
+    if let Some(owner) = open.actor.by().filter(|_| !open.actor.backend)
+        && tx.level.has(Rule::BlockStopsTransfer)
+    {
+        relation::check_blocks(tx, owner, to)?;
     }
     channel::check_new_owner(tx, open.id, to)?;
     set_owner(tx, open, to);

@@ -7,7 +7,7 @@ use proto::{
         AccountState, Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind,
         Reject, Role, UserId,
         account::{Allowed, ContactRules},
-        command::{AccountAction, GroupAction, GroupChange},
+        command::{AccountAction, GroupAction, GroupChange, RelationAction},
         event::RequestOutcome,
         group::{GroupRules, InviteRule, JoinRule},
         query::PageOf,
@@ -325,6 +325,20 @@ fn a_group_is_not_transferred_to_a_disabled_account() {
         world.account("cyd", AccountAction::SetState { state: AccountState::Disabled }).unwrap();
         let transfer = GroupAction::Transfer { to: user("cyd") };
         assert_eq!(world.on_group("ada", "club", transfer).err(), refusal);
+    }
+}
+
+#[test]
+fn only_a_back_end_transfers_a_group_to_a_user_who_has_blocked_its_owner() {
+    for (level, refusal) in [(Level::RELEASE_0_4, None), (Level::MAX, Some(Reject::Blocked))] {
+        let mut world = club(GroupKind::Public);
+        world.level = level;
+        world.relate("cyd", "ada", RelationAction::Block).unwrap();
+        let transfer = || GroupAction::Transfer { to: user("cyd") };
+        assert_eq!(world.on_group("ada", "club", transfer()).err(), refusal);
+
+        let action = ChatAction::Group { group: group("club"), action: transfer() };
+        world.act(Actor::Backend { user: None }, action).unwrap();
     }
 }
 
