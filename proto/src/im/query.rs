@@ -466,7 +466,7 @@ pub struct CursorView {
     pub read: Sequence,
     /// Has received up to here.
     pub delivered: Sequence,
-    /// Joined too late to see the messages before this one.
+    /// Joined after the messages before this one, so the cursors say nothing of them.
     pub visible_from: Sequence,
 }
 

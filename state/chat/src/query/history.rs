@@ -243,7 +243,7 @@ impl<'a> VisibleRange<'a> {
             tx::rows(self.reader.view, &prefix, most, |rest| rest.user());
         let mut receipts = Receipts::default();
         for (user, member) in members {
-            if message.sender.as_ref() == Some(&user) || member.visible_from > seq {
+            if message.sender.as_ref() == Some(&user) || !self.is_recipient(&member, &message) {
                 continue;
             }
             let in_thread =
@@ -265,9 +265,42 @@ impl<'a> VisibleRange<'a> {
         let prefix = key::of_conversation(table::MEMBER, self.conversation);
         let found: Page<UserId, Member> = self.reader.users(&prefix, page);
         let cursor = |(user, member): (UserId, Member)| {
-            let Member { read, delivered, visible_from, .. } = member;
-            (user, CursorView { read, delivered, visible_from })
+            let Member { read, delivered, .. } = member;
+            (user, CursorView { read, delivered, visible_from: self.first_received(&member) })
         };
         Page { rows: found.rows.into_iter().map(cursor).collect(), more: found.more }
+    }
+
+    /// Whether a member counts in the receipts of a message. In a group with an open history, a
+    /// newcomer's cursors begin after the earlier messages, and so say nothing of them.
+    fn is_recipient(&self, member: &Member, message: &Message) -> bool {
+        let is_before_joining = self.conversation.group().is_some()
+            && message.seq <= member.read
+            && message.at < member.joined_at;
+        message.seq >= member.visible_from && !is_before_joining
+    }
+
+    /// The first message of which a member [is a recipient](Self::is_recipient).
+    fn first_received(&self, member: &Member) -> Sequence {
+        let is_recipient = |seq| {
+            let message = self.reader.read(&key::message(self.conversation, Sequence(seq)));
+            message.is_none_or(|message| self.is_recipient(member, &message))
+        };
+        let mut before = member.visible_from.max(self.head.first).0;
+        if is_recipient(before) {
+            return member.visible_from;
+        }
+
+        // No row keeps where a member has joined, so it is found by bisection.
+        let mut first = member.read.next().0;
+        while first - before > 1 {
+            let middle = before.midpoint(first);
+            if is_recipient(middle) {
+                first = middle;
+            } else {
+                before = middle;
+            }
+        }
+        Sequence(first)
     }
 }

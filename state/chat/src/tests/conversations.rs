@@ -5,7 +5,7 @@ use alloc::{boxed::Box, vec::Vec};
 use proto::{
     im::{
         Answer, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
-        command::{ConversationAction, MessageAction, SettingsChange},
+        command::{ConversationAction, GroupAction, MessageAction, SettingsChange},
         message::RemovalReason,
         query::{ListCursor, PageOf, UnreadTotal},
     },
@@ -72,7 +72,7 @@ fn each_kind_of_group_counts_and_shows_what_it_should() {
         world.on_group("ada", "club", new_group(kind, users(["bob"]))).unwrap();
         let talk = of_group("club");
         world.say("ada", &talk, "before").unwrap();
-        let invite = proto::im::command::GroupAction::Invite { users: users(["cyd"]) };
+        let invite = GroupAction::Invite { users: users(["cyd"]) };
         world.on_group("ada", "club", invite).unwrap();
         assert_eq!(world.unread("cyd", &talk), 0, "{kind:?}: nothing before one came");
         world.say("ada", &talk, "after").unwrap();
@@ -82,6 +82,37 @@ fn each_kind_of_group_counts_and_shows_what_it_should() {
         let said = seen.iter().filter(|message| message.sender.is_some()).count();
         assert_eq!(said, if sees_before { 2 } else { 1 }, "{kind:?}");
     }
+}
+
+#[test]
+fn a_newcomer_to_an_open_history_is_in_no_receipt_of_earlier_messages() {
+    let mut world = World::of(["ada", "bob", "cyd"]);
+    world.on_group("ada", "club", new_group(GroupKind::Meeting, users(["bob"]))).unwrap();
+    let talk = of_group("club");
+    for _ in 1..=5 {
+        world.say("ada", &talk, "before").unwrap();
+        world.later(1);
+    }
+    world.on_group("ada", "club", GroupAction::Invite { users: users(["cyd"]) }).unwrap();
+    for _ in 6..=9 {
+        world.say("ada", &talk, "after").unwrap();
+    }
+    world.read("bob", &talk, 9);
+    world.read("cyd", &talk, 8);
+    assert_eq!(world.history(Some("cyd"), &talk).len(), 9);
+
+    let readers = |seq| match world.ask(None, QueryKind::Receipts(talk.clone(), Sequence(seq))) {
+        Ok(Answer::Receipts(receipts)) => (receipts.read, receipts.unread),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(readers(5), (users(["bob"]), users([])));
+    assert_eq!(readers(6), (users(["bob", "cyd"]), users([])));
+    assert_eq!(readers(9), (users(["bob"]), users(["cyd"])));
+
+    let all = QueryKind::Cursors(talk.clone(), PageOf { after: None, limit: 10 });
+    let Ok(Answer::Cursors(cursors)) = world.ask(None, all) else { panic!("no cursors") };
+    let firsts: Vec<u64> = cursors.rows.iter().map(|(_, cursor)| cursor.visible_from.0).collect();
+    assert_eq!(firsts, [1, 1, 6]);
 }
 
 #[test]

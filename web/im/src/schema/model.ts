@@ -339,8 +339,8 @@ export interface Cursor {
   read?: Long;
   delivered?: Long;
   /**
-   * The member joined too late to see the messages before this one, so the cursors say nothing of
-   * them. 0: the member sees all.
+   * The member joined after the messages before this one, so the cursors say nothing of them.
+   * 0: the member was there for all.
    */
   visibleFrom?: Long;
 }

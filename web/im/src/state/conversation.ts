@@ -62,7 +62,7 @@ export interface Thread {
 export interface Cursor {
   read: number;
   delivered: number;
-  /** The member joined too late to see the messages before this one. */
+  /** The member joined after the messages before this one. */
   visibleFrom?: number;
 }
 
