@@ -5,6 +5,9 @@ use std::fmt;
 use platform_oidc::{Identity, Registration, secure_url};
 use serde::{Deserialize, Serialize};
 
+/// The longest `session_h`: ten years.
+const SESSION_H_MAX: u32 = 87_600;
+
 /// The identity provider of accounts.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
@@ -32,6 +35,8 @@ pub struct AccountOidcConfig {
     pub users: Vec<String>,
     /// Whether all whom the provider signs in may log in. At a public provider, that is anybody.
     pub everybody: bool,
+    /// The hours after which a person must log in at the provider again, from 1 to 87600.
+    pub session_h: u32,
 }
 
 impl Default for AccountOidcConfig {
@@ -47,6 +52,7 @@ impl Default for AccountOidcConfig {
             domains: Vec::new(),
             users: Vec::new(),
             everybody: false,
+            session_h: 720,
         }
     }
 }
@@ -57,6 +63,9 @@ impl AccountOidcConfig {
     /// # Errors
     /// [`AccountOidcError`].
     pub fn check(&self) -> Result<(), AccountOidcError> {
+        if !(1..=SESSION_H_MAX).contains(&self.session_h) {
+            return Err(AccountOidcError::SessionLength(self.session_h));
+        }
         if self.issuer.is_empty() && self.client_id.is_empty() {
             return Ok(());
         }
@@ -131,4 +140,7 @@ pub enum AccountOidcError {
     /// The lists look like a restriction, and would be none.
     #[error("chat.oidc.everybody admits all: leave it out, or groups, domains and users")]
     EverybodyAndList,
+    /// The length of logins is out of range.
+    #[error("chat.oidc.session_h is {0}, allowed are 1 to {SESSION_H_MAX}")]
+    SessionLength(u32),
 }

@@ -1,7 +1,7 @@
 //! Logins of accounts at the organisation's OpenID provider.
 //!
 //! `platform-oidc` has the protocol, and `state_chat_services::oidc_bindings` the rows. The result
-//! is an ordinary login, which does not ask the provider again.
+//! is an ordinary login, but it ends after `session_h`, so that the provider is asked again.
 //!
 //! Codemap: `config` the section, and whom it admits; `names` those of a new account; `rest` the
 //! endpoints.

@@ -183,8 +183,9 @@ async fn log_in(
     };
 
     let created = sign_up.is_some();
-    let (login, refresh_token) =
+    let (mut login, refresh_token) =
         chat.new_login(&user, device.id.clone(), device.platform, device.name.clone());
+    login.expires_at = login.expires_at.min(chat.shared.log.log_time() + chat.config.oidc_session);
     let command = OidcCommand::LogIn {
         person: person.clone(),
         user: user.clone(),

@@ -28,6 +28,8 @@ use proto::{
     level::Rule,
     time::LogTime,
 };
+use state_chat::ChatRows;
+use state_chat_services::oidc_bindings;
 use state_machine::endings::{self, Thing};
 use tokio::time::Instant;
 
@@ -250,6 +252,8 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<ProtoJson<pb::TokenPa
     // comes again, get one pair.
     let random = chat.tokens.get().after(&asked.refresh_token);
     let (token, expires_at) = refresh_token((&user, &device, session), &random, chat);
+    let end = end_of_login(chat, &user, &device, session).await?;
+    let expires_at = end.map_or(expires_at, |end| end.min(expires_at));
     let next = refresh_hash(&token);
     let action =
         AccountAction::Refresh { device: device.clone(), session, presented, next, expires_at };
@@ -257,11 +261,33 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<ProtoJson<pb::TokenPa
         // It had been used before: the login is over.
         return Err(Reject::RefreshInvalid.into());
     };
+    // It was made under a longer `session_h`. The command has stored its end, which stops pushes.
+    if end.is_some_and(|end| end <= chat.shared.log.log_time()) {
+        return Err(Reject::SessionEnded.into());
+    }
 
     let login = Thing::Login(user.clone(), session);
     let provenance = chat.shared.log.read(move |rows| endings::provenance_of(rows, &login)).await?;
     let access = Access { user, device, login: session, epoch, provenance };
     pair(chat, access, token, expires_at).map(ProtoJson)
+}
+
+/// When a login ends although it is in use. That of an identity provider's account does, since only
+/// the next login shows whether the provider still admits the person.
+async fn end_of_login(
+    chat: &Chat,
+    user: &UserId,
+    device: &DeviceId,
+    session: SessionId,
+) -> Result<Option<LogTime>, Error> {
+    let (user, device, now) = (user.clone(), device.clone(), chat.shared.log.log_time());
+    let since = chat.shared.log.read(move |rows| {
+        oidc_bindings::of_user(rows, &user)?;
+        // A login that this node has not applied yet is new.
+        let login = ChatRows(rows).login(&user, &device).filter(|login| login.session == session);
+        Some(login.map_or(now, |login| login.since))
+    });
+    Ok(since.await?.map(|since| since + chat.config.oidc_session))
 }
 
 /// What a refresh token names; ids have no colons.

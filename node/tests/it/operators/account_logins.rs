@@ -1,14 +1,17 @@
 //! Accounts that log in at the identity provider which operators use too.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
 use super::provider::Provider;
-use crate::harness::{Client, Node, simulate, until};
+use crate::harness::{Client, Node, simulate, skip, until};
 
 const PATH: &str = "/v1/sessions/oidc";
 const FINISH: &str = "/v1/sessions/oidc/finish";
 const NOT_PERMITTED: u64 = 3007;
 const DISABLED: u64 = 3003;
+const SESSION_ENDED: u64 = 3004;
 
 /// The configuration, with these keys that say who is admitted.
 fn admitting(provider: &Provider, mut oidc: Value) -> Value {
@@ -95,6 +98,29 @@ fn groups_domains_and_users_admit_and_a_refusal_ends_earlier_logins() {
         assert_eq!(node.reload(stricter).await["restartRequired"], json!([]));
         assert_eq!(log_in(&provider, &node, member).await["code"], NOT_PERMITTED);
         assert_eq!(user.get("/v1/conversations").await.status, 401);
+    });
+}
+
+#[test]
+fn a_login_ends_after_its_hours_however_often_it_is_refreshed() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let config = admitting(&provider, json!({ "everybody": true, "session_h": 3 }));
+        let node = world.node(config).await;
+        let anybody = node.anonymous();
+        let refresh = |tokens: &Value| {
+            anybody.post("/v1/sessions/refresh", json!({ "refreshToken": tokens["refreshToken"] }))
+        };
+        let first = log_in(&provider, &node, json!({ "sub": "7" })).await["tokens"].take();
+        node.import_accounts(&["bob"]).await;
+        let bob = json!({ "user": "bob", "device": "laptop" });
+        let of_bob = node.backend().post("/v1/sessions", bob).ok().await;
+
+        skip(Duration::from_hours(2)).await;
+        let second = refresh(&first).ok().await;
+        skip(Duration::from_hours(2)).await;
+        assert_eq!(refresh(&second).refused().await, (401, SESSION_ENDED));
+        refresh(&of_bob).ok().await;
     });
 }
 
