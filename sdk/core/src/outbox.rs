@@ -70,6 +70,8 @@ const ECHO_TIMEOUT: Duration = Duration::from_millis(500);
 pub enum Draft {
     /// Content that is ready.
     Content(Content),
+    /// The `content` and the `attachments` of another message.
+    Forwarded { content: Content, attachments: Vec<Content> },
     /// A file that the driver keeps under the message's `cmid`.
     File {
         /// The name that recipients see.
@@ -189,6 +191,9 @@ impl ChatCore {
         let upload_of = |(name, bytes)| UploadRecord { name, bytes, ..UploadRecord::default() };
         let (content, upload) = match draft {
             Draft::Content(content) => (Some(content.try_into()?), None),
+            Draft::Forwarded { content, attachments } => {
+                (Some(content.with_attachments(attachments)?), None)
+            }
             Draft::File { name, bytes } => (None, Some(upload_of((name, bytes)))),
             Draft::TextWithFiles { text, files } => {
                 let bytes = files.iter().map(|(_, bytes)| bytes).sum();

@@ -45,6 +45,17 @@ impl NativeClient {
         self.0.send(&conversation, Content::Text { text }, options).await
     }
 
+    /// The same as `send`, for what another message holds, with its attachments.
+    #[uniffi::method(default(options = None))]
+    async fn forward(
+        &self,
+        conversation: String,
+        message: Message,
+        options: Option<SendOptions>,
+    ) -> Result<String, ChatError> {
+        self.0.forward(&conversation, message, options.unwrap_or_default()).await
+    }
+
     /// Puts the file at `path` into the outbox, and returns the message's id.
     #[uniffi::method(default(options = None))]
     async fn send_file(

@@ -60,6 +60,28 @@ impl Client {
         self.send(conversation, content, SendOptions::default()).await
     }
 
+    /// [`Self::send`] for what another message holds, with its attachments. Nothing is uploaded.
+    ///
+    /// # Errors
+    /// Also [`Error::Invalid`] for a message whose files are still being uploaded.
+    pub async fn forward(
+        &self,
+        conversation: &str,
+        message: Message,
+        options: SendOptions,
+    ) -> Result<String, Error> {
+        let Message { content, attachments, .. } = message;
+        let is_uploading = |part: &Content| {
+            part.attachment().is_some_and(|file| file.id.is_empty() && file.url.is_empty())
+        };
+        if is_uploading(&content) || attachments.iter().any(is_uploading) {
+            return Err(Error::invalid("message", "its files are not uploaded yet"));
+        }
+
+        let draft = Draft::Forwarded { content, attachments };
+        self.enqueue(clock::new_cmid()?, conversation, draft, options).await
+    }
+
     /// [`Self::send`] for a file, which is copied first. The server makes an image, a voice message
     /// or a video of it by its content.
     ///

@@ -13,7 +13,7 @@ use reqwest::{Method, RequestBuilder, Response, StatusCode, header};
 use sdk_core::{
     UploadOutcome,
     ids::Cmid,
-    model::Failure,
+    model::{Content, Failure},
     pb::{self, content::Kind},
     record::UploadRecord,
 };
@@ -82,7 +82,8 @@ impl Upload {
         let mut start = 0;
         for (index, record) in self.record.attachments.iter().enumerate() {
             let created = |id| UploadOutcome::AttachmentCreated(index, id);
-            text.attachments.push(attachment_of(self.transfer(record, start, created).await?));
+            let uploaded = self.transfer(record, start, created).await?;
+            text.attachments.push(Content::attachment_from(uploaded));
             start += record.bytes;
         }
         Ok(pb::Content { kind: Some(Kind::Text(text)) })
@@ -180,19 +181,6 @@ fn open_regular(source: &Path) -> Result<fs::File, Error> {
     }
 
     fs::File::open(source).map_err(|error| invalid(&error))
-}
-
-/// An uploaded file as a text's attachment. A recording goes as a plain file.
-fn attachment_of(content: pb::Content) -> pb::Attachment {
-    let kind = content.kind.and_then(|kind| match kind {
-        Kind::Image(image) => Some(pb::attachment::Kind::Image(image)),
-        Kind::Video(video) => Some(pb::attachment::Kind::Video(video)),
-        Kind::File(pb::FileContent { file }) | Kind::Voice(pb::Voice { file, .. }) => {
-            Some(pb::attachment::Kind::File(pb::FileContent { file }))
-        }
-        _ => None,
-    });
-    pb::Attachment { kind }
 }
 
 async fn read_chunk(file: &mut File, offset: u64, length: u64) -> io::Result<Vec<u8>> {

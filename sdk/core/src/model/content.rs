@@ -149,6 +149,31 @@ impl Content {
         text.attachments.iter().map(content_of).collect()
     }
 
+    /// An uploaded file as a text's attachment. A recording goes as a plain file.
+    #[must_use]
+    pub fn attachment_from(content: pb::Content) -> pb::Attachment {
+        let kind = content.kind.and_then(|kind| match kind {
+            Kind::Image(image) => Some(pb::attachment::Kind::Image(image)),
+            Kind::Video(video) => Some(pb::attachment::Kind::Video(video)),
+            Kind::File(pb::FileContent { file }) | Kind::Voice(pb::Voice { file, .. }) => {
+                Some(pb::attachment::Kind::File(pb::FileContent { file }))
+            }
+            _ => None,
+        });
+        pb::Attachment { kind }
+    }
+
+    /// Its wire form, with the files that come with it. Only a text has such.
+    pub(crate) fn with_attachments(self, attachments: Vec<Self>) -> Result<pb::Content, Error> {
+        let mut content = pb::Content::try_from(self)?;
+        if let Some(Kind::Text(text)) = &mut content.kind {
+            for attachment in attachments {
+                text.attachments.push(Self::attachment_from(attachment.try_into()?));
+            }
+        }
+        Ok(content)
+    }
+
     /// Its words, title or file name: what a list shows of it, and what search finds.
     #[must_use]
     pub fn plain_text(&self) -> String {

@@ -1,10 +1,10 @@
-//! When an upload is tried again.
+//! When an upload is tried again, and when none is needed.
 
 use std::time::Duration;
 
 use sdk_core::{
     Draft, Output, UploadOutcome,
-    model::SendOptions,
+    model::{Attachment, Content, Preview, SendOptions},
     pb::{self, client_frame::Body as Request},
 };
 
@@ -53,4 +53,24 @@ fn a_finished_upload_is_resumed_before_its_message_goes_to_a_new_session() {
     client.core.handle_upload(client.now, [1; 16], UploadOutcome::Done(Box::default()));
     client.run();
     assert!(client.frame(is_send).is_some());
+}
+
+#[test]
+fn a_forwarded_text_keeps_its_files() {
+    let file = |id: &str| Attachment { id: id.to_owned(), ..Attachment::default() };
+    let content = Content::Text { text: "Two views".to_owned() };
+    let attachments = vec![
+        Content::Image { file: file("f1"), preview: Preview { width: 4, ..Preview::default() } },
+        Content::File { file: file("f2") },
+    ];
+    let draft = Draft::Forwarded { content: content.clone(), attachments: attachments.clone() };
+
+    let mut client = Harness::with_chat(pb::Conversation::default());
+    client.core.send(client.now, [1; 16], CHAT, draft, SendOptions::default()).unwrap();
+    client.connect();
+
+    let frame = client.frame(|request| matches!(request, Request::Send(_)));
+    let Some(Request::Send(send)) = frame.unwrap().body.clone() else { panic!("no send") };
+    assert_eq!(Content::attachments_of(send.content.as_ref()), attachments);
+    assert_eq!(Content::from(send.content), content);
 }
