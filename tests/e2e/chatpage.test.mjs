@@ -281,7 +281,7 @@ extended("a group that users ask to come in is led by its owner: let in, meant, 
   await ana.press("Accept", "ul[aria-label='Requests to join']");
   await until("the row of requests to go", async () => (await ana.text(".waiting-rows")) === "");
   await ana.reads(cleo.name, "ul[aria-label=Members]");
-  await cleo.page.waitForSelector(".compose:not([hidden])", { visible: true });
+  await cleo.page.waitForSelector(".compose", { visible: true });
   await ben.press("Chats", ".tabs");
   await ben.reads("Climbers", "ul[aria-label=Conversations]");
   await ana.type("Message", `who climbs, @${ben.name.slice(0, 5)}`, false);

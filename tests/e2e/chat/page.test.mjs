@@ -210,6 +210,9 @@ scenario(
     await desk.press("Members", ".thread-head");
     await desk.page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
     await desk.press("Members", ".thread-head");
+    // A change of the group spares the wait for its next turn.
+    await as(teacher, "PATCH", `/groups/${community}`, { about: "Ropes" });
+    await desk.reads("Reports in Climbers", ".waiting-rows");
     await desk.press("Reports (1)", ".members");
     await desk.reads("Buy my ropes", "dialog");
     await inspect(desk, "community-reports");

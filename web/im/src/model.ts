@@ -510,7 +510,12 @@ export class Model {
 
   private applyPage({ changes = [], conversations = [], profiles = [] }: Synced): void {
     for (const change of changes) this.applyChange(change);
-    for (const wire of conversations) this.conversations.update(wire);
+    for (const wire of conversations) {
+      this.conversations.update(wire);
+      // The push of the change has come while the device was away.
+      const known = this.groups.get(this.conversations.peek(wire.id).group ?? "");
+      if (known !== undefined && long(wire.version) > long(known.version)) this.regroup(known.id);
+    }
     for (const profile of profiles) this.profiles.saw(profile);
     this.conversations.announcePage();
   }

@@ -1,17 +1,21 @@
-// What replaces the composer for a user who is no member of the group.
+// What replaces the composer for a user who is no member of the group, or may not write in it.
 
-import type { Client } from "@stoa/im";
+import type { Client, Group } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
 import { t as messages } from "../words/messages";
 import { t } from "../words/messages-later";
 import { failureText } from "./failure";
 import { textButton } from "./parts";
 
+/** No push tells of the end of a mute, so the clock is looked at this often. */
+const MUTE_CHECK_MS = 1_000;
+
 export class JoinBar {
   private readonly text = h("span");
   private readonly button = textButton(messages("join"), "primary", () => void this.join());
   private readonly group: string | undefined;
   private hasAsked = false;
+  private timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     private readonly element: HTMLElement,
@@ -29,11 +33,26 @@ export class JoinBar {
     const rule = info?.rules?.join;
     const isClosed = rule === "JOIN_RULE_CLOSED";
     const advice = isClosed ? "groupClosed" : rule === "JOIN_RULE_APPROVAL" ? "groupNeedsApproval" : "groupOpen";
-    if (info?.member !== undefined) this.hasAsked = false;
+    if (info?.member !== undefined) {
+      this.hasAsked = false;
+      this.renderMute(info);
+      return;
+    }
 
-    show(this.element, info !== undefined && info.member === undefined);
+    show(this.element, info !== undefined);
     show(this.button, !isClosed);
-    setText(this.text, this.hasAsked ? messages("joinAsked") : t(advice));
+    setText(this.text, this.hasAsked ? t("joinAsked") : t(advice));
+  }
+
+  private renderMute({ member, mutedAll }: Group): void {
+    const isMuted = Number(member?.mutedUntil ?? 0) > this.client.serverNow();
+    const onlyAdminsWrite = mutedAll === true && (member?.role ?? "ROLE_MEMBER") === "ROLE_MEMBER";
+    show(this.element, isMuted || onlyAdminsWrite);
+    show(this.button, false);
+    setText(this.text, isMuted ? messages("errorMuted") : onlyAdminsWrite ? messages("groupMuted") : "");
+
+    clearTimeout(this.timer);
+    if (isMuted) this.timer = setTimeout(() => this.element.isConnected && this.render(), MUTE_CHECK_MS);
   }
 
   private async join(): Promise<void> {

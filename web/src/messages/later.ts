@@ -25,6 +25,7 @@ export { PinsView } from "./pins";
 export { RepliesBar } from "./replies";
 export { ScheduledButton } from "./schedule/button";
 export { SearchView } from "./search";
+export { showWaiting } from "./waiting";
 export { membersNamedIn } from "./write/members";
 export { changedMentions, mentionsIn } from "./write/mention";
 export { MentionList } from "./write/mention_list";

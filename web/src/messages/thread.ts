@@ -89,11 +89,6 @@ export class ThreadView {
     void this.carry(this.refreshPins());
   }
 
-  /** A user's name or friendship changed. */
-  repeople(): void {
-    this.render();
-  }
-
   /** Draws what there is now. */
   render(): void {
     this.renderHead();
@@ -128,9 +123,6 @@ export class ThreadView {
     const called = (user: string) => client.name(user);
     const name = title(conversation, info?.name, called);
     const status = peer === undefined ? undefined : client.roster.status(peer);
-    for (const timeline of [this.main, this.side]) {
-      if (timeline !== undefined) show(timeline.compose.element, info === undefined || info.member !== undefined);
-    }
     // A private conversation has no settings before its first message.
     show(this.menuButton, conversation.exists);
     setText(this.name, name);

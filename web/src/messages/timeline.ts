@@ -85,7 +85,7 @@ export class Timeline {
 
     this.resizes.observe(this.log);
     this.resizes.observe(this.list);
-    acceptFiles(this.element, (files) => this.compose.element.hidden || this.compose.addFiles(files));
+    acceptFiles(this.element, (files) => this.compose.element.offsetParent === null || this.compose.addFiles(files));
     onMenuGesture(this.list, "[data-seq]:not(.gone) :is(.bubble, slot)", (bubble, anchor) =>
       this.carry(this.openMenu(Number(bubble.closest<HTMLElement>("[data-seq]")?.dataset.seq), anchor)),
     );

@@ -229,7 +229,6 @@ class Desk {
   private listen(): void {
     const lists = soon(() => this.renderLists());
     const thread = soon(() => this.thread?.render());
-    const people = soon(() => this.thread?.repeople());
     const { client } = this;
     this.endings.push(
       client.on("state", () => {
@@ -242,7 +241,7 @@ class Desk {
       client.on("calls", () => this.onCall()),
       client.on("people", () => {
         lists();
-        people();
+        thread();
       }),
       client.on("presence", () => {
         lists();
@@ -278,18 +277,14 @@ class Desk {
       event.preventDefault();
       this.openNew();
     };
-    document.addEventListener("keydown", onKey);
-    document.addEventListener("visibilitychange", seen);
-    window.addEventListener("online", hurry);
-    window.addEventListener("storage", checkLogin);
-    window.addEventListener("beforeunload", warn);
-    this.endings.push(
-      () => document.removeEventListener("visibilitychange", seen),
-      () => document.removeEventListener("keydown", onKey),
-      () => window.removeEventListener("online", hurry),
-      () => window.removeEventListener("storage", checkLogin),
-      () => window.removeEventListener("beforeunload", warn),
-    );
+    const listening = new AbortController();
+    const { signal } = listening;
+    document.addEventListener("keydown", onKey, { signal });
+    document.addEventListener("visibilitychange", seen, { signal });
+    window.addEventListener("online", hurry, { signal });
+    window.addEventListener("storage", checkLogin, { signal });
+    window.addEventListener("beforeunload", warn, { signal });
+    this.endings.push(() => listening.abort());
   }
 
   private renderAll(): void {
@@ -392,7 +387,7 @@ class Desk {
     });
   }
 
-  private start({ Notifier, notificationOffer, PushApi, SearchView }: Later): void {
+  private start({ Notifier, notificationOffer, PushApi, SearchView, showWaiting }: Later): void {
     const { client } = this;
     const found = (id: string, seq?: number) => {
       go(id);
@@ -402,6 +397,7 @@ class Desk {
     this.search = new SearchView(this.searchPane, this.searchField, client, found, () => this.renderLists());
     this.notifier = new Notifier(client, new PushApi(client.rest), soon(() => this.renderNotifications()), (id) => void (id !== "" && go(id)));
     this.offer.append(...notificationOffer(this.notifier));
+    this.endings.push(showWaiting(this.list.element, client, (error) => this.fail(error)));
     this.renderNotifications();
     this.thread?.render();
   }

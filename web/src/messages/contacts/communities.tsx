@@ -10,6 +10,7 @@ import { hue, initials } from "../../call/model";
 import { limitBytes } from "../../core/length";
 import { t } from "../../words/communities";
 import { t as messages } from "../../words/messages";
+import { t as later } from "../../words/messages-later";
 import { Button, Field, Note, openSheet, Submit, useWork } from "../kit";
 import { ABOUT_BYTES_MAX, NAME_BYTES_MAX } from "../limits";
 import { PagesEnd, QueryField, useGroupChanges, usePages } from "./pages";
@@ -94,7 +95,7 @@ function Discovery({ client, open }: Props): JSX.Element {
 
   const join = async (id: string): Promise<unknown> => {
     const { isMember } = await new Channel(client, id).join();
-    return isMember ? open(id) : messages("joinAsked");
+    return isMember ? open(id) : later("joinAsked");
   };
 
   return (

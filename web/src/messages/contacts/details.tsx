@@ -91,3 +91,6 @@ function PersonDetails({ client, user, work }: { client: Client; user: string; w
     </>
   );
 }
+
+// For the rows above the list. A lazy part of its own would cut the shared ones into files that compress worse.
+export { openQueue } from "./moderation";

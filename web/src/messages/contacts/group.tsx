@@ -6,13 +6,12 @@ import type { JSX } from "preact";
 import { t as communities } from "../../words/communities";
 import { t } from "../../words/contacts";
 import { t as later } from "../../words/messages-later";
-import { Avatar, Button, Person, SureButton, type Work } from "../kit";
+import { Button, SureButton, type Work } from "../kit";
 import { openChannels } from "./communities";
 import { openGroupSettings } from "./group_settings";
 import { openInviteLink } from "./invitation";
 import { addMember, Candidate, CommunityMemberSearch, MemberList } from "./members";
-import { openBans, ReportsButton } from "./moderation";
-import { PagesEnd, useGroupChanges, usePages } from "./pages";
+import { JoinRequests, openBans, ReportsButton } from "./moderation";
 import { governingGroup, isCommunity, isPrivateGroup, rightsIn } from "./rights";
 import { PeopleSearch } from "./search";
 
@@ -79,28 +78,5 @@ function Actions({ client, info, work, leave, open }: Props): JSX.Element {
         rightsIn(governing).leaves &&
         leaveButton(later("leaveCommunity"), governingGroup(info))}
     </div>
-  );
-}
-
-/** A channel has those of its community. */
-function JoinRequests({ client, info, work }: Props): JSX.Element {
-  const group = new Channel(client, governingGroup(info));
-  const pages = usePages((after) => group.queryJoinRequests({ after }));
-  useGroupChanges(client, [governingGroup(info)], pages.reload);
-
-  return (
-    <>
-      <ul class="people-rows" aria-label={t("joinRequests")}>
-        {pages.items.map(({ user, message }) => (
-          <li key={user}>
-            <Avatar client={client} user={user} />
-            <Person client={client} user={user} line={message || t("asksToJoin")} />
-            <Button text={t("accept")} look="primary" press={() => work.run(() => group.acceptJoinRequest(user))} />
-            <Button text={t("decline")} press={() => work.run(() => group.rejectJoinRequest(user))} />
-          </li>
-        ))}
-      </ul>
-      <PagesEnd pages={pages} empty="" />
-    </>
   );
 }

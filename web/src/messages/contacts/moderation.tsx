@@ -1,4 +1,4 @@
-// The dialogs of a group's administrators: its reports and its bans. A channel has those of its community.
+// What a group's administrators decide: requests to join, reports and bans. A channel has those of its community.
 
 import type { Client, Content, Group } from "@stoa/im";
 import { Channel } from "@stoa/im/api/channel";
@@ -7,10 +7,12 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import { locale } from "../../core/words";
 import { t } from "../../words/communities";
+import { t as contacts } from "../../words/contacts";
 import { t as reports } from "../../words/reports";
 import { fullTitle, messageText } from "../format";
-import { Avatar, Button, Foreign, Note, openSheet, Person, SureButton, useClient, useWork } from "../kit";
+import { Avatar, Button, Foreign, Note, openSheet, Person, SureButton, useClient, useWork, type Work } from "../kit";
 import { fileCards } from "../media/media";
+import type { Queue } from "../waiting";
 import { RemoveMessagesButton } from "./members";
 import { PagesEnd, useGroupChanges, usePages } from "./pages";
 import { governingGroup } from "./rights";
@@ -31,6 +33,11 @@ export function openBans(client: Client, info: Group): void {
   openSheet(t("banned"), () => <Bans client={client} info={info} />);
 }
 
+export function openQueue(client: Client, info: Group, queue: Queue, closed: () => void): void {
+  if (queue === "reports") openSheet(reports("reports"), () => <Reports client={client} info={info} />, closed);
+  else openSheet(contacts("joinRequests"), () => <JoinRequestsSheet client={client} info={info} />, closed);
+}
+
 /** Opens the reports, and shows how many wait. No push announces one, so it counts whenever it comes into sight. */
 export function ReportsButton({ client, info }: Props): JSX.Element {
   const group = new Channel(client, governingGroup(info));
@@ -42,12 +49,49 @@ export function ReportsButton({ client, info }: Props): JSX.Element {
     return () => observer.disconnect();
   }, []);
 
-  const open = (): void => openSheet(reports("reports"), () => <Reports client={client} info={info} />, reload);
+  const open = (): void => openQueue(client, info, "reports", reload);
   const count = `${items.length.toLocaleString(locale())}${more === undefined ? "" : "+"}`;
   return (
     <button ref={button} type="button" class="quiet small" onClick={open}>
       {items.length === 0 ? reports("reports") : `${reports("reports")} (${count})`}
     </button>
+  );
+}
+
+export function JoinRequests({ client, info, work }: Props & { work: Work }): JSX.Element {
+  const group = new Channel(client, governingGroup(info));
+  const pages = usePages((after) => group.queryJoinRequests({ after }));
+  useGroupChanges(client, [governingGroup(info)], pages.reload);
+
+  return (
+    <>
+      <ul class="people-rows" aria-label={contacts("joinRequests")}>
+        {pages.items.map(({ user, message }) => (
+          <li key={user}>
+            <Avatar client={client} user={user} />
+            <Person client={client} user={user} line={message || contacts("asksToJoin")} />
+            <Button
+              text={contacts("accept")}
+              look="primary"
+              press={() => work.run(() => group.acceptJoinRequest(user))}
+            />
+            <Button text={contacts("decline")} press={() => work.run(() => group.rejectJoinRequest(user))} />
+          </li>
+        ))}
+      </ul>
+      <PagesEnd pages={pages} empty="" />
+    </>
+  );
+}
+
+function JoinRequestsSheet({ client, info }: Props): JSX.Element {
+  useClient(client, "people");
+  const work = useWork();
+  return (
+    <>
+      <Note text={work.note} />
+      <JoinRequests client={client} info={info} work={work} />
+    </>
   );
 }
 

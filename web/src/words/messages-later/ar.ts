@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   deadLinkAdvice: "اطلب رابطًا جديدًا.",
   groupClosed: "لست في هذه المجموعة. يمكن لأعضائها فقط إضافتك.",
   groupNeedsApproval: "لست في هذه المجموعة. يجب أن يوافق مشرف على طلبك.",
+  joinAsked: "طلبت الانضمام؛ انتظر الرد.",
   groupOpen: "لست في هذه المجموعة بعد.",
   deleteChoices: "حذف…",
   tooManyFiles: "الحد الأقصى لملفات الرسالة: {count}. أرسل البقية في الرسالة التالية.",
@@ -107,5 +108,7 @@ export const words: Translation<typeof en> = {
   noNotifications: "بلا إشعارات",
   everybody: "كل من هنا",
   turnOn: "تفعيل",
+  joinRequestsIn: "طلبات الانضمام إلى {name}",
+  reportsIn: "البلاغات في {name}",
   partOf: "{part} من {whole}",
 };

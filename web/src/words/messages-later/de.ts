@@ -82,6 +82,7 @@ export const words: Translation<typeof en> = {
   deadLinkAdvice: "Bitten Sie um einen neuen.",
   groupClosed: "Sie sind nicht in dieser Gruppe. Nur ihre Mitglieder können Sie hinzufügen.",
   groupNeedsApproval: "Sie sind nicht in dieser Gruppe. Ein Admin muss Ihre Anfrage annehmen.",
+  joinAsked: "Ihre Anfrage ist gesendet; warten Sie auf die Antwort.",
   groupOpen: "Sie sind noch nicht in dieser Gruppe.",
   deleteChoices: "Löschen…",
   tooManyFiles: "Eine Nachricht hat höchstens {count} Dateien. Senden Sie die übrigen mit der nächsten.",
@@ -103,5 +104,7 @@ export const words: Translation<typeof en> = {
   noNotifications: "Keine Benachrichtigungen",
   everybody: "Alle hier",
   turnOn: "Einschalten",
+  joinRequestsIn: "Beitrittsanfragen für {name}",
+  reportsIn: "Meldungen in {name}",
   partOf: "{part} von {whole}",
 };

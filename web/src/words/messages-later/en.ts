@@ -78,6 +78,7 @@ export const en = {
   deadLinkAdvice: "Ask for a new one.",
   groupClosed: "You are not in this group. Only its members can add you.",
   groupNeedsApproval: "You are not in this group. An admin has to approve your request.",
+  joinAsked: "You asked to join; wait for an answer.",
   groupOpen: "You are not in this group yet.",
   deleteChoices: "Delete…",
   tooManyFiles: "A message has at most {count} files. Send the others in the next one.",
@@ -99,5 +100,7 @@ export const en = {
   noNotifications: "No notifications",
   everybody: "Everybody here",
   turnOn: "Turn on",
+  joinRequestsIn: "Requests to join {name}",
+  reportsIn: "Reports in {name}",
   partOf: "{part} of {whole}",
 } as const;

@@ -81,6 +81,7 @@ export const words: Translation<typeof en> = {
   deadLinkAdvice: "Pide uno nuevo.",
   groupClosed: "No estás en este grupo. Solo sus miembros pueden añadirte.",
   groupNeedsApproval: "No estás en este grupo. Un administrador debe aprobar tu solicitud.",
+  joinAsked: "Has pedido unirte; espera la respuesta.",
   groupOpen: "Aún no estás en este grupo.",
   deleteChoices: "Eliminar…",
   tooManyFiles: "Un mensaje tiene como máximo {count} archivos. Envía los demás en el siguiente.",
@@ -102,5 +103,7 @@ export const words: Translation<typeof en> = {
   noNotifications: "Sin notificaciones",
   everybody: "Todos los presentes",
   turnOn: "Activar",
+  joinRequestsIn: "Solicitudes para unirse a {name}",
+  reportsIn: "Denuncias en {name}",
   partOf: "{part} de {whole}",
 };

@@ -81,6 +81,7 @@ export const words: Translation<typeof en> = {
   deadLinkAdvice: "请索取新链接。",
   groupClosed: "你不在此群组中，只有成员可以添加你。",
   groupNeedsApproval: "你不在此群组中，加入需要管理员批准。",
+  joinAsked: "已申请加入，请等待回复。",
   groupOpen: "你还未加入此群组。",
   deleteChoices: "删除…",
   tooManyFiles: "一条消息最多包含 {count} 个文件。请在下一条消息中发送其余文件。",
@@ -102,5 +103,7 @@ export const words: Translation<typeof en> = {
   noNotifications: "不接收通知",
   everybody: "所有人",
   turnOn: "开启",
+  joinRequestsIn: "{name} 的入群申请",
+  reportsIn: "{name} 中的举报",
   partOf: "{part} / {whole}",
 };

@@ -93,7 +93,6 @@ export const words: Translation<typeof en> = {
   toEndUnread: "الانتقال إلى أحدث رسالة، غير المقروء: {count}",
   messageUnavailable: "لم تعد هذه الرسالة متاحة.",
   join: "انضمام",
-  joinAsked: "طلبت الانضمام؛ انتظر الرد.",
   theService: "الخدمة",
   youInList: "أنت",
   moreCount: "{count} غيرهم",

@@ -82,7 +82,6 @@ export const words: Translation<typeof en> = {
   toEndUnread: "Zur neuesten Nachricht, {count} ungelesen",
   messageUnavailable: "Diese Nachricht ist nicht mehr verfügbar.",
   join: "Beitreten",
-  joinAsked: "Ihre Anfrage ist gesendet; warten Sie auf die Antwort.",
   theService: "Der Dienst",
   youInList: "Sie",
   moreCount: "{count} weitere",

@@ -73,7 +73,6 @@ export const en = {
   toEndUnread: "Go to the latest message, {count} unread",
   messageUnavailable: "This message is no longer available.",
   join: "Join",
-  joinAsked: "You asked to join; wait for an answer.",
   theService: "The service",
   youInList: "you",
   moreCount: "{count} more",

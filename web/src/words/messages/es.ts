@@ -79,7 +79,6 @@ export const words: Translation<typeof en> = {
   toEndUnread: "Ir al último mensaje, {count} sin leer",
   messageUnavailable: "Este mensaje ya no está disponible.",
   join: "Unirse",
-  joinAsked: "Has pedido unirte; espera la respuesta.",
   theService: "El servicio",
   youInList: "tú",
   moreCount: "{count} más",

@@ -76,7 +76,6 @@ export const words: Translation<typeof en> = {
   toEndUnread: "跳到最新消息，{count} 条未读",
   messageUnavailable: "此消息已不可用。",
   join: "加入",
-  joinAsked: "已申请加入，请等待回复。",
   theService: "系统",
   youInList: "你",
   moreCount: "另外 {count} 个",
