@@ -168,7 +168,7 @@ export class ThreadView {
     const { client, id } = this;
     const replies = new RepliesBar(client, id, (root) => this.openThread(root));
     const changes = new ChangesBar(client, id);
-    const scheduled = new ScheduledButton(client, id, () => void this.carry(this.listScheduled()));
+    const scheduled = new ScheduledButton(client, id, (text) => this.fail(text));
     const join = new JoinBar(this.join, client, id, () => this.main.toEnd(), (text) => this.fail(text));
     this.details.after(replies.element);
     this.join.before(changes.element, scheduled.element);
@@ -206,11 +206,6 @@ export class ThreadView {
     const { openChatMenu } = await loadLater();
     const open = { id: () => (this.element.isConnected ? this.id : undefined), leave: this.back };
     openChatMenu(this.client, this.id, this.menuButton.getBoundingClientRect(), (error) => this.fail(failureText(error)), open);
-  }
-
-  private async listScheduled(): Promise<void> {
-    const { openScheduledList } = await withWords(import("./schedule/dialogs"));
-    if (this.element.isConnected) openScheduledList(this.client, this.id);
   }
 
   private async askWhereTo(message: Message, caption?: Message): Promise<void> {

@@ -2,7 +2,9 @@
 
 import type { Client } from "@stoa/im";
 import { setText, show } from "../../core/dom";
+import { withWords } from "../../core/words";
 import { t } from "../../words/messages-later";
+import { failureText } from "../failure";
 import { textButton } from "../parts";
 
 export class ScheduledButton {
@@ -11,8 +13,9 @@ export class ScheduledButton {
   constructor(
     private readonly client: Client,
     private readonly id: string,
-    press: () => void,
+    fail: (text: string) => void,
   ) {
+    const press = (): void => void this.openList().catch((error: unknown) => fail(failureText(error)));
     this.element = textButton("", "quiet", press);
     this.element.classList.add("scheduled-count");
   }
@@ -22,5 +25,10 @@ export class ScheduledButton {
     const hasFailed = scheduled.some(({ failure }) => failure !== undefined);
     setText(this.element, hasFailed ? t("scheduledFailed") : t("scheduledCount", { count: scheduled.length }));
     show(this.element, scheduled.length > 0);
+  }
+
+  private async openList(): Promise<void> {
+    const { openScheduledList } = await withWords(import("./dialogs"));
+    if (this.element.isConnected) openScheduledList(this.client, this.id);
   }
 }
