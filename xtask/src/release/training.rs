@@ -83,6 +83,7 @@ impl<'a> Training<'a> {
         let profile = self.profile();
         for Load(driver, worker, processes) in LOADS {
             empty(&self.counters())?;
+            empty(&self.shared_counters())?;
             run(&mut self.command(driver, programs))?;
 
             let found = self.processes_that_ran(worker)?;
@@ -133,7 +134,8 @@ impl<'a> Training<'a> {
                 bench
             }
         };
-        load.arg(stoa).arg("--data").arg(self.folder.join("data")).env_remove("LLVM_PROFILE_FILE");
+        load.arg(stoa).arg("--data").arg(self.folder.join("data"));
+        load.env("LLVM_PROFILE_FILE", self.shared_counters().join("%p%c-%m.profraw"));
         load
     }
 
@@ -157,6 +159,12 @@ impl<'a> Training<'a> {
 
     fn counters(&self) -> PathBuf {
         self.folder.join("counters")
+    }
+
+    /// The folder of the processes that keep their environment. A child of a counting process makes
+    /// no folder of its own, because LLVM's runtime tells it that all is prepared.
+    fn shared_counters(&self) -> PathBuf {
+        self.counters().join("shared")
     }
 
     fn profile(&self) -> PathBuf {
