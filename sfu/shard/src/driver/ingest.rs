@@ -61,15 +61,18 @@ impl Shard {
     }
 
     /// Decides whether datagrams wake the thread; `true` when the socket is to be read at once,
-    /// because the turn took much of the time between two reads.
+    /// because the turn took much of the time between two reads, or a sender's socket waits to be
+    /// closed.
     pub(super) fn moderate(&mut self, poll: &Poll, began_at: Instant) -> bool {
-        if self.work.moderation.handle_timeout(self.now.us) {
-            self.udp.connect(&self.work.moderation.senders(), poll.registry(), UDP);
-        }
+        let is_closing = self.work.moderation.handle_timeout(self.now.us)
+            && self.udp.connect(&self.work.moderation.senders(), poll.registry(), UDP);
+        self.work.udp_ready |= is_closing;
+
         let is_moderated = self.work.moderation.read_every(self.now.us).is_some();
         // If it fails, the socket is still read as before, and the next turn tries again.
         let _ = self.udp.watch(poll.registry(), (!is_moderated).then_some(UDP));
-        self.read_every().is_some_and(|every| self.now.us.since(began_at) >= every / 2)
+        is_closing
+            || self.read_every().is_some_and(|every| self.now.us.since(began_at) >= every / 2)
     }
 
     /// The interval at which the shared socket must be read, if it does not wake the thread.

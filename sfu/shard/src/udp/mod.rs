@@ -236,11 +236,17 @@ impl Udp {
     }
 
     /// Gives these senders, and no others, sockets of their own, which the poller reports under
-    /// `token`.
-    pub(crate) fn connect(&mut self, senders: &[MediaSender], registry: &Registry, token: Token) {
+    /// `token`. Returns `true` if sockets of others are left: the next read empties and closes
+    /// them, and the poller may never ask for one.
+    pub(crate) fn connect(
+        &mut self,
+        senders: &[MediaSender],
+        registry: &Registry,
+        token: Token,
+    ) -> bool {
         match self {
             Self::Socket(socket) => socket.connect(senders, registry, token),
-            Self::Memory(_) => {}
+            Self::Memory(_) => false,
         }
     }
 

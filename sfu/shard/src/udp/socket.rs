@@ -80,7 +80,12 @@ impl Socket {
     }
 
     /// See [`super::Udp::connect`].
-    pub(super) fn connect(&mut self, wanted: &[MediaSender], registry: &Registry, token: Token) {
+    pub(super) fn connect(
+        &mut self,
+        wanted: &[MediaSender],
+        registry: &Registry,
+        token: Token,
+    ) -> bool {
         for open in &mut self.senders {
             open.is_wanted = wanted.contains(&open.sender);
             open.is_readable |= !open.is_wanted;
@@ -97,6 +102,7 @@ impl Socket {
             // If it fails, the sender's media goes on coming by the shared socket.
             self.senders.extend(opened.ok());
         }
+        self.senders.iter().any(|open| !open.is_wanted)
     }
 
     /// All sockets have one token, so any of them may be meant.

@@ -102,7 +102,7 @@ fn only_a_sender_with_its_own_socket_wakes_the_thread_and_loses_nothing_by_the_c
         let sender = MediaSender { source: publisher.local_addr().unwrap(), local_ip: place.ip() };
 
         publisher.send_to(&[1], place).unwrap();
-        udp.connect(&[sender], poll.registry(), Token(7));
+        assert!(!udp.connect(&[sender], poll.registry(), Token(7)));
         viewer.send_to(&[2], place).unwrap();
         poll.poll(&mut events, Some(READ_EVERY)).unwrap();
         assert!(events.is_empty());
@@ -114,8 +114,9 @@ fn only_a_sender_with_its_own_socket_wakes_the_thread_and_loses_nothing_by_the_c
         assert_eq!(waiting(&mut udp), [(1, true), (2, true), (3, false)]);
 
         publisher.send_to(&[4], place).unwrap();
-        udp.connect(&[], poll.registry(), Token(7));
+        assert!(udp.connect(&[], poll.registry(), Token(7)), "it asks for a last read");
         assert_eq!(waiting(&mut udp), [(4, false)]);
+        assert!(!udp.connect(&[], poll.registry(), Token(7)), "which has closed the socket");
         publisher.send_to(&[5], place).unwrap();
         assert_eq!(waiting(&mut udp), [(5, true)]);
     }
