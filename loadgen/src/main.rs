@@ -44,7 +44,7 @@ struct Args {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Loads nodes that are running with chat.
+    /// Loads nodes that are running with chat. The accounts `loadgen-…` and their messages stay.
     Chat(chat::Args),
     /// Fills rooms with participants who send and receive video, audio and messages.
     Media(media::Args),

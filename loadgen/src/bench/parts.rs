@@ -26,6 +26,7 @@ fn plan(args: &Args, nodes: &Nodes, writers: usize, rate: Option<f64>) -> writes
     writes::Plan {
         urls: nodes.urls(),
         key: nodes.key.clone(),
+        user_prefix: "",
         writers,
         in_flight: IN_FLIGHT,
         rate,
@@ -146,6 +147,7 @@ pub(super) async fn live(args: &Args) -> Result<Value> {
         let plan = live_chat::Plan {
             urls: nodes.urls(),
             key: nodes.key.clone(),
+            user_prefix: "",
             room: format!("hall-{audience}"),
             audience: *audience,
             rate: 60.0,

@@ -23,6 +23,7 @@ pub(super) async fn restart(args: &Args) -> Result<Value> {
     let plan = writes::Plan {
         urls: nodes.urls(),
         key: nodes.key.clone(),
+        user_prefix: "",
         writers: WRITERS,
         in_flight: IN_FLIGHT,
         rate: None,

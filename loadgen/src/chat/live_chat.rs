@@ -41,6 +41,8 @@ const WARM_UP: Duration = Duration::from_secs(1);
 pub(crate) struct Plan {
     pub(crate) urls: Vec<String>,
     pub(crate) key: Key,
+    /// How the names of the accounts begin.
+    pub(crate) user_prefix: &'static str,
     pub(crate) room: String,
     pub(crate) audience: usize,
     /// Messages a second in the room.
@@ -95,7 +97,9 @@ struct DeliveryStats {
 /// # Errors
 /// Sockets do not open or do not get into the room.
 pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
-    let listeners = create_users(&plan.urls, &plan.key, "listener", plan.audience).await?;
+    let [listener, speaker] =
+        ["listener", "speaker"].map(|role| format!("{}{role}", plan.user_prefix));
+    let listeners = create_users(&plan.urls, &plan.key, &listener, plan.audience).await?;
     let heard = Arc::new(DeliveryStats::default());
     let mut audience = JoinSet::new();
     for (number, mut socket) in open_all(&listeners).await?.into_iter().enumerate() {
@@ -104,7 +108,7 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     }
     let speakers = speakers(plan);
     let mut stage =
-        open_all(&create_users(&plan.urls, &plan.key, "speaker", speakers).await?).await?;
+        open_all(&create_users(&plan.urls, &plan.key, &speaker, speakers).await?).await?;
     for socket in &mut stage {
         join(socket, &plan.room).await?;
     }

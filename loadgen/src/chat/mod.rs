@@ -28,6 +28,9 @@ use crate::{
 /// Sockets that are opened at once.
 const OPENING_MAX: usize = 64;
 
+/// Keeps the generator from writing as one of a cluster's real users.
+const USER_PREFIX: &str = "loadgen-";
+
 /// Flags of `stoa-loadgen chat`.
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -82,8 +85,9 @@ pub(crate) async fn command(args: Args) -> Result<()> {
     let mut results = serde_json::Map::new();
     let mut crowd = None;
     if args.connections > 0 {
+        let name = format!("{USER_PREFIX}idle");
         let (came, opened) =
-            idle::IdleConnections::open(&args.url, &key, "idle", args.connections).await?;
+            idle::IdleConnections::open(&args.url, &key, &name, args.connections).await?;
         report::say(&opened.line());
         results.insert("connections".into(), json!(opened));
         crowd = Some(came);
@@ -92,6 +96,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
         let plan = writes::Plan {
             urls: args.url.clone(),
             key: key.clone(),
+            user_prefix: USER_PREFIX,
             writers: args.writers,
             in_flight: args.in_flight,
             rate: (args.rate > 0.0).then_some(args.rate),
@@ -111,6 +116,7 @@ pub(crate) async fn command(args: Args) -> Result<()> {
         let plan = live_chat::Plan {
             urls: args.url.clone(),
             key: key.clone(),
+            user_prefix: USER_PREFIX,
             room: "loadgen".into(),
             audience: args.live_audience,
             rate: args.live_rate,

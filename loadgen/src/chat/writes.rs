@@ -38,6 +38,8 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 pub(crate) struct Plan {
     pub(crate) urls: Vec<String>,
     pub(crate) key: Key,
+    /// How the names of the accounts begin.
+    pub(crate) user_prefix: &'static str,
     pub(crate) writers: usize,
     pub(crate) in_flight: usize,
     /// Messages a second of all together; `None`: as fast as they are answered.
@@ -85,7 +87,8 @@ pub(crate) const COLUMNS: [&str; 11] = [
 pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let load = report::load();
     let count = plan.writers.max(2).next_multiple_of(2);
-    let users = create_users(&plan.urls, &plan.key, "writer", count).await?;
+    let name = format!("{}writer", plan.user_prefix);
+    let users = create_users(&plan.urls, &plan.key, &name, count).await?;
     let mut sockets = open_all(&users).await?;
     let addressees = addressees(plan, &users, &mut sockets).await?;
     let apis = NodeMetrics::clients(&plan.urls, &plan.key)?;

@@ -22,16 +22,22 @@ mod server;
 mod stats;
 mod test_media;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 pub(crate) use self::scenario::Args;
 
 /// Runs the command.
 ///
 /// # Errors
-/// The scenario makes no sense, or a file of results cannot be written.
+/// The scenario makes no sense, a file of results cannot be written, or nobody has joined.
 pub(crate) async fn command(args: Args) -> Result<()> {
     // The program and the name of the command come first.
     let own: Vec<String> = std::env::args().skip(2).collect();
-    run::run(args.with_file(&own)?).await?.print()
+    let outcome = run::run(args.with_file(&own)?).await?;
+    outcome.print()?;
+    ensure!(
+        outcome.has_anybody_joined(),
+        "nobody has joined: check --url, the key and its secret, and that UDP reaches the media ports"
+    );
+    Ok(())
 }

@@ -29,11 +29,11 @@ export class Load {
   }
 
   /** Interrupts it and returns its metrics. */
-  async figures() {
+  async figures(exitCode = 0) {
     const ended = once(this.child, "exit");
     this.child.kill("SIGINT");
     const [code] = await ended;
-    assert.equal(code, 0, this.log.join("\n"));
+    assert.equal(code, exitCode, this.log.join("\n"));
     return JSON.parse(await readFile(this.json, "utf8"));
   }
 

@@ -180,8 +180,22 @@ impl Outcome {
         parts.join(", ")
     }
 
+    /// Whether any participant's media connection came about.
+    pub(crate) fn has_anybody_joined(&self) -> bool {
+        self.arrivals.join.count() > 0
+    }
+
+    /// Whether the results say something about the server.
+    fn is_trusted(&self) -> bool {
+        self.has_anybody_joined() && self.saturation.complaints().is_empty()
+    }
+
     /// Whether the results are to be trusted, and why not.
     fn verdict(&self) -> String {
+        if !self.has_anybody_joined() {
+            return "NOTHING WAS MEASURED".to_owned();
+        }
+
         let complaints = self.saturation.complaints();
         if complaints.is_empty() {
             let Saturation { late_p99_ms, busy, .. } = self.saturation;
@@ -210,7 +224,7 @@ impl Outcome {
             "pictures": { "seen": video.layers, "ofOthers": video.foreign, "frozenPercent": video.frozen_part() * 100.0,
                 "freezes": video.freezes, "views": video.views, "frozenViews": video.frozen_views },
             "serverCpuS": self.server_s, "serverUsEach": self.server_us_each(),
-            "generator": self.saturation, "trusted": self.saturation.complaints().is_empty(),
+            "generator": self.saturation, "trusted": self.is_trusted(),
             "measuredFrom": self.measured_from, "seconds": self.seconds,
         })
     }

@@ -31,8 +31,7 @@ pub(super) fn page(outcome: &Outcome) -> String {
          <title>stoa-loadgen</title><style>{STYLE}</style>\n<h1>{}</h1>\n",
         outcome.args.load.describe()
     );
-    let is_tired = !outcome.saturation.complaints().is_empty();
-    let class = if is_tired { "verdict tired" } else { "verdict" };
+    let class = if outcome.is_trusted() { "verdict" } else { "verdict tired" };
     let _ = writeln!(page, "<p class=\"{class}\">{}</p>", escape(&outcome.verdict()));
     page += "<table><tr><th>Latency<th>median<th>95 %<th>99 %<th>longest\n";
     for (name, waits) in outcome.waits() {

@@ -111,7 +111,8 @@ pub(crate) struct Load {
     /// Seconds after which subscribers switch between the smallest and the largest encoding.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) switch: Option<u16>,
-    /// Participants resume or rejoin when their socket closes, as client SDKs do.
+    /// Participants resume when their socket closes. If their node is gone, they join again at
+    /// another `--url`.
     #[arg(long, num_args = 0..=1, default_missing_value = "true", default_value_t = false, action = ArgAction::Set)]
     pub(crate) reconnect: bool,
     /// Publishers have microphones and speak in turns.
@@ -212,14 +213,22 @@ struct MergedArgs {
 }
 
 impl Args {
-    /// A participant's node. Those of a room take turns, and each room starts one node further.
-    pub(crate) fn url_of(&self, participant: Participant) -> Option<&str> {
-        let Participant { room, number, publishes, .. } = participant;
+    /// A participant's own node, and then those that it falls back on. Those of a room take turns,
+    /// and each room starts one node further.
+    pub(crate) fn urls_of(&self, participant: Participant) -> Vec<&str> {
+        let Participant { room, number, publishes, id } = participant;
         let Target { url, publisher_url, .. } = &self.target;
         let urls = if publishes && !publisher_url.is_empty() { publisher_url } else { url };
         let before = if publishes { 0 } else { self.load.publishers };
-        let turn = usize::try_from((room + before + number).saturating_sub(2)).ok()?;
-        urls.get(turn.checked_rem(urls.len())?).map(|url| url.trim_end_matches('/'))
+        let rotate = |urls: &mut [&str], by: u32| {
+            urls.rotate_left(usize::try_from(by).unwrap_or(0) % urls.len().max(1));
+        };
+
+        let mut urls: Vec<&str> = urls.iter().map(|url| url.trim_end_matches('/')).collect();
+        rotate(&mut urls, (room + before + number).saturating_sub(2));
+        // The participants of a node that fails spread over all others.
+        rotate(urls.get_mut(1..).unwrap_or_default(), id);
+        urls
     }
 
     /// Takes in what the scenario's file says. `own` are the words that followed the name of the

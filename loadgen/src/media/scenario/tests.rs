@@ -74,9 +74,17 @@ fn a_load_is_described_by_what_is_in_it() {
 fn every_room_is_spread_over_all_nodes() {
     let nodes = |flags: &str, room| -> String {
         let args = parse("rooms = 3\nurl = ['a', 'b', 'c']", flags).unwrap();
-        let url = |(publishes, number)| args.url_of(Participant { room, number, publishes, id: 0 });
-        [(true, 1), (false, 1), (false, 2)].into_iter().filter_map(url).collect()
+        let url =
+            |(publishes, number)| args.urls_of(Participant { room, number, publishes, id: 0 })[0];
+        [(true, 1), (false, 1), (false, 2)].into_iter().map(url).collect()
     };
     assert_eq!([1, 2, 3].map(|room| nodes("", room)), ["abc", "bca", "cab"]);
     assert_eq!(nodes("--publisher-url p", 1), "pbc");
+}
+
+#[test]
+fn the_participants_of_one_node_fall_back_on_different_others() {
+    let args = parse("url = ['a', 'b', 'c']", "").unwrap();
+    let urls = |id| args.urls_of(Participant { room: 2, number: 1, publishes: true, id }).concat();
+    assert_eq!([0, 1].map(urls), ["bca", "bac"]);
 }

@@ -70,7 +70,7 @@ impl ParticipantSession {
     }
 
     fn url(&self) -> Result<&str> {
-        self.shared.args.url_of(self.person).context("no server was named")
+        self.shared.args.urls_of(self.person).first().copied().context("no server was named")
     }
 
     fn key(&self) -> Key {

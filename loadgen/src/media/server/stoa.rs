@@ -38,12 +38,20 @@ use crate::{
 const PROTOCOL: i32 = 17;
 /// Clients say so often that they are there.
 const PING_EVERY: Duration = Duration::from_secs(5);
+/// A node that has said nothing for so long is gone. A machine that loses power closes no socket.
+const SILENCE_MAX: Duration = Duration::from_secs(15);
+/// The pause after a join that has failed, before the next node is tried.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// Joins in a row that may fail after a session was lost. They take at least a minute, which
+/// outlasts an election, a restart, and the nodes' limit on joins when all come back at once.
+const REJOINS_MAX: usize = 120;
 /// Keeps switches from always falling on the same moment between two frames.
 const SWITCH_DRIFT: Duration = Duration::from_millis(13);
 
 /// One participant's signalling connection.
 struct SignalClient<'a> {
     visit: &'a ParticipantSession,
+    url: &'a str,
     place: ClientSlot,
     socket: Socket,
     /// The number of the last offer.
@@ -60,29 +68,56 @@ struct SignalClient<'a> {
     is_accepted: bool,
 }
 
-/// How a session ended without an error.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How a session ended, unless it failed for good.
+#[derive(Debug)]
 enum SessionEnd {
     Left,
-    /// The server asked for a full reconnect.
+    /// The node is gone, or has asked for a full reconnect.
     Rejoin,
+    /// The node did not answer, or refused the join.
+    NotAdmitted(anyhow::Error),
 }
 
-/// Is in a room until it is time to leave.
+/// Is in a room until it is time to leave. With `--reconnect`, each further join goes to the next
+/// node, as it would behind a load balancer.
 pub(super) async fn attend(visit: &ParticipantSession) -> Result<()> {
-    while session(visit).await? == SessionEnd::Rejoin {}
-    Ok(())
+    let args = &visit.shared.args;
+    let urls = args.urls_of(visit.person);
+    let mut tries_left = if args.load.reconnect { urls.len() } else { 1 };
+
+    for url in urls.iter().cycle() {
+        match session(visit, url).await? {
+            SessionEnd::Left => return Ok(()),
+            SessionEnd::Rejoin => tries_left = REJOINS_MAX,
+            SessionEnd::NotAdmitted(error) if tries_left == 1 => return Err(error),
+            SessionEnd::NotAdmitted(_) => {
+                tries_left -= 1;
+                select! {
+                    () = visit.leaves.cancelled() => return Ok(()),
+                    () = sleep_until(clock::now() + RETRY_AFTER) => {}
+                }
+            }
+        }
+    }
+    bail!("no server was named")
 }
 
-async fn session(visit: &ParticipantSession) -> Result<SessionEnd> {
+async fn session(visit: &ParticipantSession, url: &str) -> Result<SessionEnd> {
     let began = clock::since_beginning(clock::instant());
-    let connection = Connection::reach(visit.url()?).await?;
+    let connection = match Connection::reach(url).await {
+        Ok(connection) => connection,
+        Err(error) => return Ok(SessionEnd::NotAdmitted(error)),
+    };
     let (place, offer) = visit.shared.crew.open(visit.setup(began, connection.ip)).await?;
     let done = async {
         let request = join_request(visit, offer.context("nothing to offer")?);
-        let socket = open_socket(visit, connection, &request).await?;
+        let socket = match open_socket(visit, connection, &request).await {
+            Ok(socket) => socket,
+            Err(error) => return Ok(SessionEnd::NotAdmitted(error)),
+        };
         SignalClient {
             visit,
+            url,
             place,
             socket,
             offers: 1,
@@ -107,6 +142,7 @@ impl SignalClient<'_> {
         let switch = self.visit.shared.args.load.switch.filter(|_| self.visit.receives());
         let every = Duration::from_secs(switch.unwrap_or(0).into()) + SWITCH_DRIFT;
         let (mut switch_at, mut is_large) = (clock::now() + every, true);
+        let mut heard_at = clock::now();
         loop {
             select! {
                 () = self.visit.leaves.cancelled() => {
@@ -119,6 +155,9 @@ impl SignalClient<'_> {
                     self.switch(is_large).await?;
                 }
                 _ = ping.tick() => {
+                    if reconnects && clock::now() > heard_at + SILENCE_MAX {
+                        return Ok(SessionEnd::Rejoin);
+                    }
                     let timestamp = i64::try_from(clock::unix_s()).unwrap_or(0) * 1_000;
                     self.say(ClientBody::PingReq(pb::Ping { timestamp, rtt: 0 })).await?;
                 }
@@ -129,10 +168,21 @@ impl SignalClient<'_> {
                         {
                             return Ok(SessionEnd::Rejoin);
                         }
-                        Some(response) => self.on_response(response).await?,
-                        None => {}
+                        response => {
+                            heard_at = clock::now();
+                            if let Some(response) = response {
+                                self.on_response(response).await?;
+                            }
+                        }
                     },
-                    Err(_) if reconnects && self.is_accepted => self.resume().await?,
+                    Err(error) if self.sid.is_empty() => return Ok(SessionEnd::NotAdmitted(error)),
+                    // Another node would wait for a migration, which these clients cannot do. So
+                    // they resume only at the same address.
+                    Err(_) if reconnects => {
+                        if !self.is_accepted || self.resume().await.is_err() {
+                            return Ok(SessionEnd::Rejoin);
+                        }
+                    }
                     Err(error) => return Err(error),
                 }
             }
@@ -146,7 +196,7 @@ impl SignalClient<'_> {
             participant_sid: self.sid.clone(),
             ..client_request(self.visit)
         };
-        let connection = Connection::reach(self.visit.url()?).await?;
+        let connection = Connection::reach(self.url).await?;
         self.socket = open_socket(self.visit, connection, &request).await?;
         self.is_accepted = false;
         Ok(())
@@ -227,7 +277,9 @@ impl SignalClient<'_> {
 
     async fn say(&mut self, ask: ClientBody) -> Result<()> {
         let frame = pb::SignalRequest { message: Some(ask) }.encode_to_vec();
-        Ok(self.socket.send(Message::Binary(Bytes::from(frame))).await?)
+        let sent = self.socket.send(Message::Binary(Bytes::from(frame))).await;
+        // The next read finds the socket broken too, and reconnects.
+        if self.visit.shared.args.load.reconnect { Ok(()) } else { Ok(sent?) }
     }
 }
 
