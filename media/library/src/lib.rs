@@ -29,7 +29,7 @@ pub use self::{
     change::{AssetEdit, Change, stop_publication},
     details::check_new,
     record::{AssetRecord, DrawnWatermarks, StoredFile},
-    rest::{COVER_BYTES_MAX, StagedFile},
+    rest::{COVER_BYTES_MAX, StagedFile, check_cover},
     search::{AssetKind, AssetList, Search, Term, is_for_admins},
     service::{EmbedPage, Embedded, Library},
     versions::{

@@ -4,7 +4,9 @@ use std::{collections::BTreeMap, time::Duration};
 
 use media_api::{Scope, id};
 use media_ingest::Ingest;
-use media_library::{AssetEdit, AssetRecord, COVER_BYTES_MAX, Change, Library, StagedFile};
+use media_library::{
+    AssetEdit, AssetRecord, COVER_BYTES_MAX, Change, Library, StagedFile, check_cover,
+};
 use media_model::{
     asset::{FileRole, NewAsset},
     location::MediaInput,
@@ -348,8 +350,7 @@ impl Call<'_> {
         }
         let mut cover = None;
         if let Some(url) = cover_url {
-            let image = self.compat.sources.read(&url, COVER_BYTES_MAX).await;
-            cover = Some(image.map_err(|fault| Failure::invalid(fault).within("CoverUrl"))?);
+            cover = Some(self.read_cover(&url).await.map_err(|it| it.within("CoverUrl"))?);
         }
 
         self.vod.ingest.fetch(self.scope, &id, asset, MediaInput::Url(url)).await?;
@@ -361,6 +362,13 @@ impl Call<'_> {
             return Err(failure.within("CoverUrl"));
         }
         Ok(json!({"TaskId": media::task_id(&id)}))
+    }
+
+    async fn read_cover(&self, url: &str) -> Result<Vec<u8>, Failure> {
+        let image =
+            self.compat.sources.read(url, COVER_BYTES_MAX).await.map_err(Failure::invalid)?;
+        check_cover(&image)?;
+        Ok(image)
     }
 
     async fn set_cover(&self, asset: &str, image: &[u8]) -> Result<(), Failure> {

@@ -179,6 +179,14 @@ impl Library {
     }
 }
 
+/// Checks a cover before its asset exists.
+///
+/// # Errors
+/// It is no image that browsers show.
+pub fn check_cover(upload: &[u8]) -> Result<(), Error> {
+    clean_image(upload).map(drop)
+}
+
 /// Its media type, and the image without its metadata: a cover is public, and a photo may say where
 /// it was taken.
 fn clean_image(upload: &[u8]) -> Result<(&'static str, Vec<u8>), Error> {

@@ -20,7 +20,10 @@ mod transcripts;
 
 use media_api::Endpoints;
 
-pub use self::{files::COVER_BYTES_MAX, staged::StagedFile};
+pub use self::{
+    files::{COVER_BYTES_MAX, check_cover},
+    staged::StagedFile,
+};
 use crate::Library;
 
 impl Library {
