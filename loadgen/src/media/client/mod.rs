@@ -6,7 +6,7 @@ mod sender;
 mod socket;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashSet},
     net::{IpAddr, SocketAddr},
     time::{Duration, Instant},
 };
@@ -187,6 +187,21 @@ impl Client {
                 camera.end(turn.at, from, turn.stats);
             }
         }
+    }
+
+    /// Sums up the cameras that the server's description no longer lists. Their publishers have
+    /// left or rejoined, so they would count as frozen for the rest of the run.
+    pub(crate) fn sum_up_unlisted(&mut self, sdp: &str, from: Duration, turn: &mut Tick<'_>) {
+        let ssrc_of = |line: &str| line.strip_prefix("a=ssrc:")?.split_once(' ')?.0.parse().ok();
+        let listed: HashSet<u32> = sdp.lines().filter_map(ssrc_of).collect();
+
+        self.peer.streams.retain(|ssrc, stream| match stream {
+            Stream::Video(camera) if !listed.contains(ssrc) => {
+                camera.end(turn.at, from, turn.stats);
+                false
+            }
+            Stream::Video(_) | Stream::Audio(_) => true,
+        });
     }
 
     /// Leaves.

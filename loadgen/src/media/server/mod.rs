@@ -119,9 +119,13 @@ impl ParticipantSession {
         }
     }
 
+    /// When measuring began, since the program began.
+    fn measured_from(&self) -> Duration {
+        Duration::from_micros(self.shared.measured_from.load(Ordering::Relaxed))
+    }
+
     /// Leaves the threads.
     async fn close(&self, place: ClientSlot) -> Result<()> {
-        let from = Duration::from_micros(self.shared.measured_from.load(Ordering::Relaxed));
-        self.shared.crew.close(place, from).await
+        self.shared.crew.close(place, self.measured_from()).await
     }
 }

@@ -231,7 +231,12 @@ impl SignalClient<'_> {
         match response {
             ServerBody::Answer(answer) if answer.id == self.offers => {
                 let sdp = redirect(&answer.sdp, &self.visit.shared.args.target.via);
-                crew.with(place, move |client, _| client.on_answer(&sdp)).await??;
+                let from = self.visit.measured_from();
+                let answered = crew.with(place, move |client, turn| {
+                    client.sum_up_unlisted(&sdp, from, turn);
+                    client.on_answer(&sdp)
+                });
+                answered.await??;
                 self.waits = false;
             }
             ServerBody::MediaSectionsRequirement(needed) => {
