@@ -192,10 +192,11 @@ fn beside_configured_keys_a_link_ends_with_its_maker_or_with_those_keys() {
         add_operator(&node, "ada", "admin").await;
         let key = Key::of_new_application(&node, json!({ "name": "shop" })).await;
         let of_key = Links::fetch(&key.backend(&node), "shop--show").await;
-        let of_ada = Links::fetch(&sign_in(&node, "ada").await, "show").await;
+        let ada = sign_in(&node, "ada").await;
+        let of_ada = Links::fetch(&ada, "show").await;
         let of_owner = Links::fetch(&owner(&node), "other").await;
         let all = [&of_key, &of_ada, &of_owner];
-        let mut encoder = of_ada.push().await.unwrap();
+        let mut encoder = Links::fetch(&ada, "live").await.push().await.unwrap();
 
         node.reload(with_keys(json!([secret_of("key-of-heir")]), json!([next, play]))).await;
         assert!(stays(&mut encoder).await && of_owner.push().await.is_err());
