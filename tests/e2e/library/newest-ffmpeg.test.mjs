@@ -62,6 +62,13 @@ scenario("an upload that browsers do not play is converted whole", shared, async
   assert.match(Buffer.from(await (await fetch(mp4)).arrayBuffer()).toString("latin1"), /Lavf63\./, "the node has not run FFmpeg 9");
 });
 
+scenario("MPEG-TS whose video starts late gets a preview", shared, async () => {
+  const late = join(scratch, "late.ts");
+  await ffmpeg("-itsoffset", "2", "-i", clip, "-f", "lavfi", "-i", "sine=d=8", "-map", "0:v", "-map", "1", "-c:v", "copy", "-c:a", "aac", late);
+  const [preview] = await runSteps(late, { kind: "preview", parameters: { format: "gif", frameRate: 5 } });
+  assert.equal(await frameCount(preview.paths[0]), 15);
+});
+
 scenario("a video is transcoded, packaged, cut, shown in images and transcribed", shared, async () => {
   const [transcode, adaptive, edit, snapshots, sprites, preview] = await runSteps(
     clip,

@@ -102,7 +102,8 @@ impl<'a> Part<'a> {
     ) -> Chain {
         let opened = self.open(command, options);
         if self.source.traits.video_delay > SLACK_S {
-            opened.use_both_tracks(command, 0.0);
+            // Under `-abort_on empty_output`, FFmpeg 9 wants a packet in each output.
+            opened.use_both_tracks(command, "-copyinkf -frames 1");
         }
         opened.video(stream)
     }
@@ -171,16 +172,16 @@ impl Opened<'_> {
     /// Ends a command that only measures one track. In MPEG streams, FFmpeg counts time from the
     /// first of the tracks that it uses, so such a pass must use both, as the encoder does.
     pub(crate) fn keep_times(self, command: &mut FfmpegCommand) {
-        self.use_both_tracks(command, self.part.seconds);
+        self.use_both_tracks(command, &format!("-t {:.6}", self.part.seconds));
     }
 
-    fn use_both_tracks(self, command: &mut FfmpegCommand, seconds: f64) {
+    fn use_both_tracks(self, command: &mut FfmpegCommand, limit: &str) {
         let source = self.part.source;
         if let (Some(video), Some(audio)) = (source.video(), source.audio())
             && ["mpeg", "mpegts"].contains(&source.info.container.as_str())
         {
             let maps = [video.index, audio.index].map(|stream| self.map(stream)).join(" ");
-            command.output(format_args!("{maps} -c copy -t {seconds:.6} -f null -"));
+            command.output(format_args!("{maps} -c copy {limit} -f null -"));
         }
     }
 
