@@ -275,6 +275,7 @@ extended("a group that users ask to come in is led by its owner: let in, meant, 
   await cleo.reads("You are not in this group", ".join-group");
   await cleo.press("Join", ".join-group");
   await cleo.reads("wait for an answer");
+  await ana.press("Chats", ".tabs");
   await ana.press("Requests to join Climbers", ".waiting-rows");
   await ana.reads(cleo.name, "dialog");
   await ana.key("Escape");
