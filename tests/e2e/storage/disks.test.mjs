@@ -1,8 +1,9 @@
-// A few cases of the sweep over damaged files, of which `cargo xtask sweep --disks N` runs more, and a disk that hangs.
+// A few cases of the sweep over damaged files, of which `cargo xtask sweep --disks N` runs more, and a volume of files
+// that is not mounted or hangs.
 
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
-import { open, rename, rm } from "node:fs/promises";
+import { mkdir, open, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
@@ -10,7 +11,7 @@ import { unready } from "../../harness/join.mjs";
 import { STOA } from "../../harness/node.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
-import { form, machines } from "./kit.mjs";
+import { assertServed, form, machines, storeFile } from "./kit.mjs";
 
 const CHAOS = process.env.CHAOS ?? join(dirname(STOA), "stoa-chaos");
 
@@ -28,6 +29,39 @@ scenario("a flipped bit in a file of each kind of owner gives no wrong answer", 
 
 extended("neither does a file that is cut short, deleted, old or another cluster's", {}, () => sweep(5, 20), {
   timeoutMs: 900_000,
+});
+
+scenario("a node with files does not take an empty mount point for a new folder", {}, async ({ later }) => {
+  const cluster = later(await machines(1));
+  const [node] = cluster.all;
+  const [folder, volume] = [join(node.data, "mount"), join(node.data, "volume")];
+  const unmount = async () => {
+    await node.end("SIGTERM");
+    await rm(volume, { recursive: true, force: true });
+    await rename(folder, volume);
+    await mkdir(folder);
+  };
+  node.env.STOA_FILES__FOLDER = folder;
+  await node.spawn();
+
+  // A folder that has no copies may come and go, as one in memory does.
+  await unmount();
+  await node.spawn();
+
+  const file = await storeFile(node);
+  await unmount();
+  const { code, printed } = await node.failsToStart();
+  assert.match(printed, /files.folder .* mount its volume/);
+  assert.equal(code, 1, "systemd tries again");
+
+  // This fails unless the mount point is still empty.
+  await rename(volume, folder);
+  await node.spawn();
+  await assertServed([node], [file]);
+
+  await unmount();
+  await writeFile(join(folder, "node"), "");
+  await node.spawn();
 });
 
 extended("a node is not ready while the volume of its files hangs", {}, async ({ later }) => {

@@ -237,35 +237,3 @@ fn a_restarted_node_is_ready_when_it_has_what_it_missed_and_what_it_lost() {
         }
     });
 }
-
-#[test]
-fn a_node_with_files_does_not_take_an_empty_mount_point_for_a_new_folder() {
-    simulate(async |world| {
-        let [folder, volume] = ["mount", "volume"].map(|name| world.folder().join(name));
-        let files = json!({ "folder": folder, "limits": { "reserve_bytes": 1_000_000 } });
-        let node = world.node(json!({ "files": files })).await;
-        let unmount = || fs::rename(&folder, &volume).and_then(|()| fs::create_dir(&folder));
-
-        // A folder that has no copies may come and go, as one in memory does.
-        node.stop().await;
-        fs::remove_dir_all(&folder).unwrap();
-        node.restart().await;
-
-        let [ada] = node.enroll(["ada"]).await;
-        let file = upload(&ada, "notes.txt", b"kept").await;
-        node.stop().await;
-        unmount().unwrap();
-        let refusal = node.failed_restart().await;
-        assert!(refusal.contains("files.folder") && refusal.contains("mount its"), "{refusal}");
-
-        // This fails unless the mount point is still empty.
-        fs::rename(&volume, &folder).unwrap();
-        node.restart().await;
-        assert_eq!(node.anonymous().get(&file.url).await.text(), "kept");
-
-        node.stop().await;
-        unmount().unwrap();
-        fs::write(folder.join("node"), "").unwrap();
-        node.restart().await;
-    });
-}

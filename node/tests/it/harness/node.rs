@@ -174,12 +174,6 @@ impl Node {
         self.until_ready().await;
     }
 
-    /// Starts a stopped node that must fail, and returns its error.
-    pub(crate) async fn failed_restart(&self) -> String {
-        self.spawn();
-        self.failure().await
-    }
-
     /// Waits until the node ends by itself, and returns its error.
     pub(super) async fn failure(&self) -> String {
         let running = self.0.running.take().unwrap();
