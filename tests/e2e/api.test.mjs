@@ -55,6 +55,11 @@ scenario("the JavaScript server SDK drives every call of the room service", shar
   await rests("sound for cleo", () => cleo.received());
   await rooms.updateSubscriptions(room, "cleo", [sid], true);
   await cleo.hears("py");
+  const hide = (hidden) => rooms.updateParticipant(room, "py", { permission: { canPublish: true, canSubscribe: true, hidden } });
+  await hide(true);
+  await cleo.event("participantDisconnected");
+  await hide(false);
+  await cleo.hears("py");
   const muted = await rooms.mutePublishedTrack(room, "py", sid, true);
   assert.equal(muted.muted, true);
   await assert.rejects(rooms.mutePublishedTrack(room, "py", sid, false), /unmute|precondition/i);

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use proto::{
     grant::ParticipantKind,
     id::{Identity, ParticipantSid},
-    room::{LeaveReason, Participant, Room},
+    room::{LeaveReason, Participant, ParticipantState, Room},
 };
 use rooms_signal::node_api::{RosterEntry, RosterUpdate, SessionEvent};
 
@@ -117,8 +117,9 @@ impl RosterFeed {
             self.batch.entries.insert(identity, entry);
         } else if let Some(old) = old {
             // The protocol can only say that it left. At other reasons, agents end their sessions.
-            let departure = RosterEntry::departed(Participant::clone(&old), LeaveReason::Moved);
-            self.batch.entries.insert(identity, departure);
+            let state = ParticipantState::Disconnected;
+            let gone = Participant { state, version: entry.version, ..Participant::clone(&old) };
+            self.batch.entries.insert(identity, RosterEntry::departed(gone, LeaveReason::Moved));
             // A batch that waits would reveal it to those who join meanwhile.
             self.batch.urgency = Urgency::Immediate;
         }
@@ -307,7 +308,8 @@ mod tests {
         assert!(feed.is_urgent(LARGE));
         let events = feed.take_batch();
         let [SessionEvent::Roster(update)] = events.as_slice() else { panic!("{events:?}") };
-        assert!(update.departed().map(|who| who.sid.as_str()).eq(["PA_eve"]));
+        let departed = update.departed().map(|who| (who.sid.as_str(), who.state));
+        assert!(departed.eq([("PA_eve", ParticipantState::Disconnected)]));
         assert_eq!(update.present().count(), 0);
         assert_eq!(feed.others(&"ada".into()).len(), 1);
     }
