@@ -15,7 +15,7 @@
 use std::{collections::BTreeSet, fmt};
 
 use media_model::{
-    asset::{AssetFile, FileRole},
+    asset::{AssetFile, AssetSource, FileRole},
     info::MediaInfo,
     timeline::DURATION_ERROR_S_MAX,
 };
@@ -227,12 +227,14 @@ pub(crate) fn streams_transcode(file: &AssetFile) -> bool {
 
 /// Whether a file is an uploaded video in a format from which playback cannot remove a GPS
 /// position, such as AVI or MPEG-TS. Viewers have its conversion.
-pub(crate) fn has_lasting_metadata(file: &AssetFile) -> bool {
+pub(crate) fn has_lasting_metadata(file: &AssetFile, source: AssetSource) -> bool {
     let Some(info) = file.info.as_ref().filter(|_| file.role == FileRole::Original) else {
         return false;
     };
     let is_harmless = matches!(info.container.as_str(), "mov" | "matroska" | "gif" | "apng");
-    !info.video.is_empty() && !info.is_image() && !is_harmless
+    // The mirror of an old server answers players of FLV, which play nothing else.
+    let may_be_mirrored = info.container == "flv" && source == AssetSource::Fetch;
+    !info.video.is_empty() && !info.is_image() && !is_harmless && !may_be_mirrored
 }
 
 const fn is_video(role: FileRole) -> bool {
@@ -262,11 +264,15 @@ const fn shows_video(file: &AssetFile) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use media_model::{info::AudioStream, timeline::Timeline};
+    use media_model::{
+        info::{AudioStream, VideoStream},
+        timeline::Timeline,
+        unit::Seconds,
+    };
 
     use super::{
-        AssetFile, FileRole, MediaInfo, check_version, lost_with, streams_transcode, superseded,
-        unpublished,
+        AssetFile, AssetSource, FileRole, MediaInfo, check_version, has_lasting_metadata,
+        lost_with, streams_transcode, superseded, unpublished,
     };
 
     #[test]
@@ -314,6 +320,23 @@ mod tests {
 
         files[4].timeline = Some(Timeline::Own);
         assert!(hidden(&files).is_empty());
+    }
+
+    #[test]
+    fn an_original_that_keeps_its_place_is_offered_only_as_fetched_flv() {
+        let is_hidden = |container: &str, source| {
+            let info = MediaInfo {
+                container: container.into(),
+                duration: Seconds(1.0),
+                video: vec![VideoStream::default()],
+                ..MediaInfo::default()
+            };
+            has_lasting_metadata(&AssetFile { info: Some(info), ..AssetFile::default() }, source)
+        };
+        let hidden = |source| ["mov", "avi", "mpegts", "flv"].map(|it| is_hidden(it, source));
+
+        assert_eq!(hidden(AssetSource::Upload), [false, true, true, true]);
+        assert_eq!(hidden(AssetSource::Fetch), [false, true, true, false]);
     }
 
     #[test]
