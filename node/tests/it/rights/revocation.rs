@@ -86,7 +86,7 @@ fn a_removed_host_knows_no_key_that_works_and_loses_an_egress_that_they_added_a_
         let platform = StandIn::start(|_: &_| Answer::status(404)).await;
         let url = format!("{}/live/key", platform.url().replace("http", "rtmp"));
         back_end.post(&egress, json!({ "identity": "ada", "transcode": false })).ok().await;
-        host.patch(&egress, json!({ "targets": [{ "url": url }] })).ok().await;
+        host.patch(&egress, json!({ "targets": [url] })).ok().await;
 
         remove(&node, "mallory").await;
         assert_eq!(back_end.get(&egress).ok().await["state"], "ended");
