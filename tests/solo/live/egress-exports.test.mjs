@@ -351,6 +351,24 @@ scenario("StartEgress records a room, a participant and a track, also as MP3", s
   assert.equal(await (await store.get(`s3://archive/${room}/bob.mp4`)).text(), "foreign");
 });
 
+extended("of two egresses to one fixed path, the later one's file stays", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const ada = later(await speaker(node, room, "ada", LOW));
+  const bob = later(await speaker(node, room, "bob", HIGH));
+  const output = new DirectFileOutput({ filepath: `${room}/last.ogg`, output: s3() });
+  const record = async (person, fragments) => {
+    const { egressId } = await egresses(node).startTrackEgress(room, output, person.microphone);
+    await recorded(node, egressId, fragments);
+    await egresses(node).stopEgress(egressId);
+    return egressId;
+  };
+
+  await record(ada, 5);
+  const info = await completed(node, await record(bob, 2));
+  assert.equal(info.details, `the egress replaces the file ${room}/last.ogg`);
+  assert.deepEqual(await heard((await fileOf(info)).path), [[HIGH], [HIGH]]);
+});
+
 scenario("playlists and images spare another program's files", shared, async ({ room, later }) => {
   const { node } = shared;
   later(await speaker(node, room, "ada", LOW));
