@@ -68,16 +68,17 @@ pub struct ConfiguredKeys<'a> {
 }
 
 impl ConfiguredKeys<'_> {
-    const fn are_signing(self) -> bool {
-        self.are_checked_outside && !self.keys.is_empty()
-    }
-
-    /// A maker's `own` key with each of them behind a dot, so that its URLs also end with these.
+    /// A maker's keys, of which the first signs: its `own` with each of them behind a dot, so that
+    /// its URLs also end with these.
     fn bind(self, maker: &LinkMaker, own: &str) -> Vec<(LinkMaker, String)> {
         if self.keys.is_empty() {
             return vec![(maker.clone(), own.to_owned())];
         }
-        self.keys.iter().map(|key| (maker.clone(), format!("{own}.{key}"))).collect()
+
+        // The others still verify, as another node or an earlier setting may have signed with them.
+        let for_caches = self.keys.first().filter(|_| self.are_checked_outside).cloned();
+        let bound = self.keys.iter().map(|key| format!("{own}.{key}"));
+        for_caches.into_iter().chain(bound).map(|key| (maker.clone(), key)).collect()
     }
 }
 
@@ -216,14 +217,14 @@ impl Keyring {
         for (application, seed) in seeds.rotated.iter().filter(|_| takes_suffix) {
             entry(&mut keys, application).suffix = link_key(seed, purpose, "");
         }
+        let are_checked_outside = configured.are_checked_outside && purpose == LinkPurpose::Play;
+        let for_applications = ConfiguredKeys { are_checked_outside, ..configured };
         for (maker, application, secret) in &seeds.makers {
-            let own = configured.bind(maker, &link_key(secret, purpose, ""));
-            match application {
-                None if !configured.are_signing() => keys.of_cluster.extend(own),
-                Some(owner) if !configured.are_signing() || purpose == LinkPurpose::Push => {
-                    entry(&mut keys, owner).makers.extend(own);
-                }
-                Some(_) | None => {}
+            let own = link_key(secret, purpose, "");
+            if let Some(owner) = application {
+                entry(&mut keys, owner).makers.extend(for_applications.bind(maker, &own));
+            } else {
+                keys.of_cluster.extend(configured.bind(maker, &own));
             }
         }
         Arc::new(keys)
@@ -240,7 +241,7 @@ impl Keyring {
     ) -> Arc<LinkKeys> {
         let mut keys = LinkKeys::default();
         let makers = self.seeds.iter().flat_map(|seeds| &seeds.makers);
-        for (maker, _, own) in makers.filter(|_| !configured.are_signing()) {
+        for (maker, _, own) in makers {
             keys.of_cluster.extend(configured.bind(maker, &link_key(own, purpose, secret)));
         }
         Arc::new(keys)

@@ -202,6 +202,11 @@ fn beside_configured_keys_a_link_ends_with_its_maker_or_with_those_keys() {
         assert!(stays(&mut encoder).await && of_owner.push().await.is_err());
         assert_eq!(which_play(&node, all).await, [true; 3]);
 
+        let mut for_a_cache = with_keys(json!([push]), json!([next, play]));
+        for_a_cache["live"]["play"]["sign_with_keys"] = true.into();
+        node.reload(for_a_cache).await;
+        assert_eq!(which_play(&node, all).await, [true; 3]);
+
         node.operator().delete(&key.path()).ok().await;
         node.operator().delete("/v1/operators/ada").ok().await;
         assert!(!stays(&mut encoder).await);
