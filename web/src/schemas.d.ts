@@ -214,6 +214,7 @@ export interface components {
             mediaType: string;
             method?: components["schemas"]["TrackMethod"] | null;
             name: string;
+            omission?: string | null;
             origin?: components["schemas"]["TrackOrigin"] | null;
             outdated?: boolean;
             pinned?: boolean;
@@ -2348,6 +2349,7 @@ export interface components {
             asset?: string | null;
             bytes: number;
             file?: string | null;
+            hasReplaced?: boolean;
             number: number;
             object?: components["schemas"]["ObjectPath"] | null;
             takenAt: string;
