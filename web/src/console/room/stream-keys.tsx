@@ -72,9 +72,7 @@ export function StreamKeys({ api, showProblem, room }: RoomProps): JSX.Element {
 
   return (
     <Detail title={t("streamKeys")} buttons={dialog}>
-      <p class="about">
-        {t("streamKeysAbout")} {t("hostsReadKeys")}
-      </p>
+      <p class="about">{t("streamKeysAbout")}</p>
       {shown && <KeyHandout key={shown.id} {...shown} />}
       <Table
         label={t("streamKeys")}

@@ -44,7 +44,6 @@ export const words: Translation<typeof en> = {
   streamKeys: "مفاتيح البث",
   streamKeysAbout:
     "بمفتاح البث يرسل برنامج مثل OBS إلى هذه الغرفة. وما يرسله بث مباشر أيضًا، لا تعرض صفحة مشاهدته أحدًا آخر في الغرفة.",
-  hostsReadKeys: "يمكن لمضيفي الغرفة قراءة مفاتيحها.",
   keysAreInRooms: "أنشئ مفتاح بث لبرنامج OBS في قسم الغرف",
   nameInCall: "الاسم في المكالمة",
   createKey: "إنشاء مفتاح بث",

@@ -46,7 +46,6 @@ export const words: Translation<typeof en> = {
   streamKeys: "Streamschlüssel",
   streamKeysAbout:
     "Mit einem Streamschlüssel sendet ein Encoder wie OBS in diesen Raum. Was er sendet, ist auch ein Livestream, dessen Zuschauerseite niemanden sonst aus dem Raum zeigt.",
-  hostsReadKeys: "Die Hosts des Raums können seine Schlüssel lesen.",
   keysAreInRooms: "Streamschlüssel für OBS unter Räume erstellen",
   nameInCall: "Name im Anruf",
   createKey: "Streamschlüssel erstellen",

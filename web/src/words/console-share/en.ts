@@ -43,7 +43,6 @@ export const en = {
   streamKeys: "Stream keys",
   streamKeysAbout:
     "With a stream key, an encoder such as OBS sends into this room. What it sends is also a live stream, whose watch page shows nobody else in the room.",
-  hostsReadKeys: "The room’s hosts can read its keys.",
   keysAreInRooms: "Create a stream key for OBS under Rooms",
   nameInCall: "Name in the call",
   createKey: "Create stream key",

@@ -46,7 +46,6 @@ export const words: Translation<typeof en> = {
   streamKeys: "Claves de emisión",
   streamKeysAbout:
     "Con una clave de emisión, un codificador como OBS emite a esta sala. Lo que envía es también una emisión en directo, cuya página para espectadores no muestra a nadie más de la sala.",
-  hostsReadKeys: "Los anfitriones de la sala pueden leer sus claves.",
   keysAreInRooms: "Crea una clave de emisión para OBS en Salas",
   nameInCall: "Nombre en la llamada",
   createKey: "Crear clave de emisión",

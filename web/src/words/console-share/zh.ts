@@ -43,7 +43,6 @@ export const words: Translation<typeof en> = {
 
   streamKeys: "推流密钥",
   streamKeysAbout: "OBS 等编码器可凭推流密钥向此房间推流。所推内容同时也是一路直播，其观看页面不会显示房间里的其他人。",
-  hostsReadKeys: "房间的主持人可以读取这些密钥。",
   keysAreInRooms: "在“房间”中为 OBS 创建推流密钥",
   nameInCall: "通话中的名称",
   createKey: "创建推流密钥",
