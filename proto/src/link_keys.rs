@@ -24,7 +24,7 @@ pub enum LinkMaker {
 /// The makers' keys for one purpose, such as publishing. Edges get it.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkKeys {
-    /// The makers who may ask for any name. Empty where keys of the configuration sign instead.
+    /// The makers who may ask for any name.
     pub of_cluster: Vec<(LinkMaker, String)>,
     /// By the name of the application.
     pub of_applications: BTreeMap<String, ApplicationLinkKeys>,

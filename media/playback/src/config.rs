@@ -18,8 +18,7 @@ pub struct Config {
     /// The keys with which back ends sign URLs, each of at least 16 bytes. Stoa's own URLs end with
     /// the first.
     pub keys: Vec<String>,
-    /// As `live.play.sign_with_keys`. If unset, it is on with `behind_proxy` or
-    /// `library.public_url`.
+    /// As `live.play.sign_with_keys`.
     pub sign_with_keys: Option<bool>,
     /// Whether URLs work without a signature. In development mode they always do.
     pub open: bool,

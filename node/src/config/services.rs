@@ -126,7 +126,6 @@ impl Config {
             chat_secret: &self.chat.secret,
             data: &self.data,
             http: self.http(),
-            is_behind_proxy: self.behind_proxy,
             is_dev: self.dev,
         }
     }

@@ -100,8 +100,6 @@ pub(crate) struct Settings<'a> {
     pub(crate) data: &'a Path,
     /// Its HTTP listener.
     pub(crate) http: SocketAddr,
-    /// `behind_proxy`.
-    pub(crate) is_behind_proxy: bool,
     /// Whether it runs with `--dev`.
     pub(crate) is_dev: bool,
 }
@@ -166,10 +164,9 @@ impl Settings<'_> {
 
     pub(crate) fn access(&self) -> Access {
         let (library, keyring) = (self.library, self.keyring);
-        let may_have_cache = self.is_behind_proxy || !library.public_url.base().is_empty();
         let configured = ConfiguredKeys {
             keys: &library.play.keys,
-            are_checked_outside: library.play.sign_with_keys.unwrap_or(may_have_cache),
+            are_checked_outside: library.play.sign_with_keys.unwrap_or(true),
         };
         let link_keys = |purpose, beside| keyring.asset_link_keys(purpose, &library.secret, beside);
         let links = AssetLinkKeys {

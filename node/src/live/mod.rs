@@ -73,8 +73,7 @@ pub(crate) fn access(config: &Config) -> StreamAccess {
 
 fn rules(config: &Config, access: &AccessConfig, purpose: LinkPurpose) -> AccessRules {
     let is_configured = !access.keys.is_empty();
-    let may_have_cache = purpose == LinkPurpose::Play && config.behind_proxy;
-    let are_checked_outside = access.sign_with_keys.unwrap_or(may_have_cache);
+    let are_checked_outside = access.sign_with_keys.unwrap_or(true);
     let configured = ConfiguredKeys { keys: &access.keys, are_checked_outside };
     AccessRules {
         keys: if is_configured {
