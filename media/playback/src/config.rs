@@ -15,8 +15,8 @@ const CACHE_MIB_MAX: usize = 1 << 16;
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// The keys with which back ends sign URLs, each of at least 16 bytes. Stoa's own URLs end with
-    /// the first.
+    /// The keys with which back ends sign URLs, each of at least 16 bytes. Stoa's own URLs end
+    /// with the first.
     pub keys: Vec<String>,
     /// As `live.play.sign_with_keys`.
     pub sign_with_keys: Option<bool>,

@@ -25,8 +25,8 @@ pub struct ArrivingTelephone {
     pub identity: Identity,
     /// See [`sip_calls::SipCall::far_number`].
     pub number: Option<PhoneNumber>,
-    /// The identity that the number has if this room hides it. That takes a secret of the nodes, so
-    /// a domain knows it only as a [`Party`].
+    /// The identity that the number has if this room hides it. That takes a secret of the nodes,
+    /// so a domain knows it only as a [`Party`].
     pub hidden_identity: Option<Identity>,
     pub direction: Direction,
     /// The caller has entered the PIN of a meeting.
