@@ -157,8 +157,6 @@ pub(crate) fn refusal(status: StatusCode, body: &str) -> String {
     let part = |name: &str| problem.get(name).and_then(serde_json::Value::as_str);
     // There is nothing to add where the message says everything.
     let action = part("action").filter(|action| !action.starts_with("The message says"));
-    // A command's user does not see that field.
-    let action = action.map(|it| if it.contains("retry field") { "Try again later." } else { it });
     match (part("detail").or_else(|| part("title")), action) {
         (Some(what), Some(action)) => format!("{what}. {action}"),
         (Some(what), None) => what.to_owned(),
@@ -186,9 +184,6 @@ mod tests {
         let problem = r#"{"title":"no grant","detail":"nodeAdmin is missing","action":"Ask for a token with it."}"#;
         let text = refusal(StatusCode::FORBIDDEN, problem);
         assert_eq!(text, "nodeAdmin is missing. Ask for a token with it.");
-        let problem = r#"{"detail":"no leader","action":"Try again after the retry field says."}"#;
-        let text = refusal(StatusCode::SERVICE_UNAVAILABLE, problem);
-        assert_eq!(text, "no leader. Try again later.");
         assert_eq!(refusal(StatusCode::BAD_GATEWAY, "<html>"), "502 Bad Gateway <html>");
     }
 }

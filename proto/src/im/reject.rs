@@ -245,7 +245,7 @@ pub enum Reject {
         until: Option<LogTime>,
     },
     /// The member or the whole group is muted.
-    #[error("muted until {}", until.0)]
+    #[error("muted until {}", end_of_mute(*until))]
     Muted {
         /// Until when; `LogTime(u64::MAX)`: until it is lifted.
         until: LogTime,
@@ -339,6 +339,13 @@ pub enum Reject {
         /// How long it is until the member may write again.
         wait: Duration,
     },
+}
+
+fn end_of_mute(until: LogTime) -> impl fmt::Display {
+    fmt::from_fn(move |out| match until.0 {
+        u64::MAX => out.write_str("it is lifted"),
+        millis => write!(out, "{millis}"),
+    })
 }
 
 impl From<Reject> for NodeError {
