@@ -5,7 +5,7 @@
 //! Other services change assets by lists of [`Change`]s, which apply whole or not at all.
 //!
 //! Codemap: `service` the [`Library`]; `record` reading rows; `change` writing them; `details` the
-//! limits of names and tags; `versions` the files that viewers get;
+//! limits of names and tags; `versions` the files that viewers get; `viewers` their revocation;
 //! `categories`; `search` the index in memory; `statistics` counts of plays; `rest` routes;
 //! `event_queue` events that consumers confirm; [`blobs`] the bytes of assets in the store.
 
@@ -20,9 +20,10 @@ mod search;
 mod service;
 mod statistics;
 mod versions;
+mod viewers;
 
 pub use media_subtitles::{CueList, EncodingHints, to_webvtt};
-pub use state_library::library::{Plays, PublicationChange, RecordedEvent};
+pub use state_library::library::{Plays, PublicationChange, RecordedEvent, VIEWER_URL_AGE_MAX};
 
 pub use self::{
     categories::AssetCategory,

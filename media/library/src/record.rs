@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use media_api::Scope;
 use media_model::{
-    asset::{Asset, AssetFile, FileRole},
+    asset::{Asset, AssetFile, AssetSource, AssetState, FileRole},
     encryption::Encryption,
     sources,
     step::Watermark,
@@ -158,9 +158,7 @@ impl AssetRecord {
     /// What was drawn on the version that viewers get. None if it was sealed with a retired secret.
     #[must_use]
     pub fn watermarks(&self, secrets: &Secrets) -> DrawnWatermarks {
-        let json = self.watermarks.as_ref().and_then(|it| secrets.open(WATERMARKS_SEAL, it));
-        let drawn = json.and_then(|json| serde_json::from_slice(&json).ok());
-        let mut drawn: DrawnWatermarks = drawn.unwrap_or_default();
+        let mut drawn = self.stored_watermarks(secrets);
 
         let streamed = versions::streamed_version(&self.descriptions());
         if !streamed.is_some_and(|it| it.role == FileRole::Rendition && it.watermarked) {
@@ -170,6 +168,20 @@ impl AssetRecord {
             drawn.played.clear();
         }
         drawn
+    }
+
+    /// The watermarks that a cut has inherited, while it waits for renditions with them.
+    #[must_use]
+    pub fn inherited_watermarks(&self, secrets: &Secrets) -> Vec<Watermark> {
+        let waits = self.asset.source == AssetSource::Task
+            && (self.asset.state != AssetState::Ready || !self.asset.is_published())
+            && !self.hides_original();
+        if waits { self.stored_watermarks(secrets).renditions } else { Vec::new() }
+    }
+
+    fn stored_watermarks(&self, secrets: &Secrets) -> DrawnWatermarks {
+        let json = self.watermarks.as_ref().and_then(|it| secrets.open(WATERMARKS_SEAL, it));
+        json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
     }
 
     /// Refuses to put these of its `files` on air, unless its own viewers may see them.

@@ -38,12 +38,17 @@ use crate::{
     AssetList, AssetRecord, Change, Search, StoredFile,
     blobs::Blobs,
     change,
-    search::{Index, TRANSCRIPT_SEARCHES_MAX, recordings},
+    search::{
+        Index, TRANSCRIPT_SEARCHES_MAX,
+        recordings::{self, UnnotedAssets},
+    },
     statistics::Reporter,
 };
 
 /// How long a command may take before its outcome counts as unknown.
 const SUBMIT_WITHIN: Duration = Duration::from_secs(20);
+/// Often enough that the journal of assets still has all changes.
+const FOLLOW_RECORDINGS_EVERY: Duration = Duration::from_mins(1);
 /// Most uploads and fetches whose progress a node shows.
 const PROGRESS_MAX: usize = 4_096;
 
@@ -86,6 +91,7 @@ pub struct Library {
     holds_new_assets: Arc<OnceLock<HoldsNewAssets>>,
     encryption_check: Arc<OnceLock<EncryptionCheck>>,
     pub(crate) index: Arc<tokio::sync::Mutex<Index>>,
+    unnoted: Arc<tokio::sync::Mutex<UnnotedAssets>>,
     pub(crate) transcript_searches: Arc<tokio::sync::Semaphore>,
     progress: Arc<Mutex<HashMap<String, f64>>>,
 }
@@ -116,6 +122,7 @@ impl Library {
             holds_new_assets: Arc::default(),
             encryption_check: Arc::default(),
             index: Arc::default(),
+            unnoted: Arc::default(),
             transcript_searches: Arc::new(tokio::sync::Semaphore::new(TRANSCRIPT_SEARCHES_MAX)),
             progress: Arc::default(),
         })
@@ -203,14 +210,30 @@ impl Library {
         stream: String,
         starts: RangeInclusive<String>,
     ) -> Result<Vec<RangeInclusive<String>>, NodeError> {
+        let (first, last) = starts.into_inner();
+        let wanted = rows::RecordedSpan { first, last };
         loop {
-            let mut index = Arc::clone(&self.index).lock_owned().await;
-            let (stream, starts) = (stream.clone(), starts.clone());
+            let mut unnoted = Arc::clone(&self.unnoted).lock_owned().await;
+            let (stream, wanted) = (stream.clone(), wanted.clone());
             let look = move |view: &dyn View| {
-                index.follow(view).then(|| recordings::protected(view, &index, &stream, &starts))
+                let ids = unnoted.follow(view).then(|| unnoted.within(&stream, &wanted));
+                drop(unnoted);
+                Some(recordings::protected(view, &stream, &wanted, &ids?))
             };
             if let Some(found) = self.context.log.read(look).await? {
                 return Ok(found);
+            }
+        }
+    }
+
+    /// Reads ahead what [`Self::protected_recordings`] needs, so that no viewer waits for that.
+    pub async fn follow_recordings(self) {
+        loop {
+            let mut unnoted = Arc::clone(&self.unnoted).lock_owned().await;
+            let is_current = self.context.log.read(move |view| unnoted.follow(view)).await;
+            // After an error, the next round or a viewer's request goes on.
+            if is_current.unwrap_or(true) {
+                tokio::time::sleep(FOLLOW_RECORDINGS_EVERY).await;
             }
         }
     }
@@ -371,7 +394,7 @@ impl Library {
         self.context.log.require_rule(Rule::Library)
     }
 
-    async fn submit(&self, command: &LibraryCommand) -> Result<(), NodeError> {
+    pub(crate) async fn submit(&self, command: &LibraryCommand) -> Result<(), NodeError> {
         let submitted = self.context.log.submit_screened_if_large::<rows::Library>(command);
         let submitted = tokio::time::timeout(SUBMIT_WITHIN, submitted).await;
         Ok(submitted.map_err(|_| ErrorCode::OutcomeUnknown)??)

@@ -16,7 +16,7 @@ use proto::{
     link_keys::LinkMaker,
 };
 
-use crate::{AssetShare, Config};
+use crate::{AssetShare, Config, viewer_claim::ViewerClaim};
 
 /// So long may a cache give out an asset that was deleted, blocked or encrypted since.
 pub(crate) const MEDIA_AGE_S_MAX: u64 = 3_600;
@@ -30,6 +30,8 @@ pub(crate) struct Gate {
     previews: StreamAccess,
     /// What the passes of `viewers` give.
     kind: PassKind,
+    /// Whom the passes that it signs name.
+    signs_for: Option<ViewerClaim>,
 }
 
 /// Who has signed a viewer's pass.
@@ -61,6 +63,8 @@ pub(crate) struct Pass {
     is_public: bool,
     /// Whether it is the owner's, which also opens a withheld or unpublished asset, and evidence.
     pub(crate) is_preview: bool,
+    /// Whom it names. The caller must check that they have not been revoked since.
+    pub(crate) viewer: Option<ViewerClaim>,
     kind: PassKind,
 }
 
@@ -91,6 +95,7 @@ impl Gate {
             viewers: StreamAccess { play, ..StreamAccess::default() },
             previews: StreamAccess { play: preview, ..StreamAccess::default() },
             kind: PassKind::Library,
+            signs_for: None,
         }
     }
 
@@ -102,6 +107,7 @@ impl Gate {
             viewers: StreamAccess { play, ..StreamAccess::default() },
             previews: StreamAccess::default(),
             kind: PassKind::Share { allows_download: share.allows_download },
+            signs_for: None,
         }
     }
 
@@ -115,8 +121,13 @@ impl Gate {
         self
     }
 
+    /// Has the passes that it signs name a viewer.
+    pub(crate) fn for_viewer(self, signs_for: Option<ViewerClaim>) -> Self {
+        Self { signs_for, ..self }
+    }
+
     pub(crate) fn sign(&self, asset: &str, until_s: u64, maker: Option<&LinkMaker>) -> Pass {
-        self.pass(&self.viewers.play.sign(asset, until_s, maker).unwrap_or_default())
+        self.sign_by(&self.viewers.play, asset, until_s, maker)
     }
 
     pub(crate) fn sign_preview(
@@ -125,18 +136,37 @@ impl Gate {
         until_s: u64,
         maker: Option<&LinkMaker>,
     ) -> Pass {
-        let query = self.previews.play.sign(asset, until_s, maker).unwrap_or_default();
-        Pass { is_preview: true, ..self.pass(&query) }
+        Pass { is_preview: true, ..self.sign_by(&self.previews.play, asset, until_s, maker) }
+    }
+
+    fn sign_by(
+        &self,
+        rules: &AccessRules,
+        asset: &str,
+        until_s: u64,
+        maker: Option<&LinkMaker>,
+    ) -> Pass {
+        let sign = |name: &str| rules.sign(name, until_s, maker).unwrap_or_default();
+        self.pass(&match &self.signs_for {
+            Some(viewer) => viewer.add_to(&sign(&viewer.signed_name(asset))),
+            None => sign(asset),
+        })
     }
 
     pub(crate) fn admit(&self, visit: &Visit<'_>, now_s: u64) -> Result<Pass, Error> {
         let Visit { asset, query, referer, address } = *visit;
+        let claimed = signature_in(query).and_then(|(secret, time)| {
+            let (md5, viewer) = ViewerClaim::split(secret)?;
+            Some((viewer.signed_name(asset), format!("txSecret={md5}&txTime={time}")))
+        });
+        let (stream, signed) =
+            claimed.as_ref().map_or((asset, query), |(name, own)| (name.as_str(), own.as_str()));
         let request = AccessRequest {
             action: Action::Play,
             protocol: Protocol::Hls,
             app: None,
-            stream: asset,
-            query,
+            stream,
+            query: signed,
             referer,
             address: Some(address),
         };
@@ -150,7 +180,7 @@ impl Gate {
                 NodeError::from(ErrorCode::AssetNotFound)
             }
             AccessDenied::Referer | AccessDenied::Address | AccessDenied::Owner(_) => {
-                NodeError::new(ErrorCode::NotPermitted, denied)
+                NodeError::new(denied.code_or(ErrorCode::NotPermitted), denied)
             }
             AccessDenied::Unsigned | AccessDenied::Forged | AccessDenied::Expired => {
                 NodeError::new(ErrorCode::LinkInvalid, denied)
@@ -161,17 +191,18 @@ impl Gate {
 
     /// Only the signature goes into manifests: the rest of a query is anybody's text.
     fn pass(&self, query: &str) -> Pass {
-        let digits = |name| {
-            parameter(query, name).filter(|text| text.bytes().all(|byte| byte.is_ascii_hexdigit()))
-        };
-        let signature = digits("txSecret").or_else(|| digits("txSerect")).zip(digits("txTime"));
+        let signature = signature_in(query);
+        let viewer = signature.and_then(|(secret, _)| Some(ViewerClaim::split(secret)?.1));
         Pass {
             token: signature
                 .map(|(secret, time)| format!("txSecret={secret}&txTime={time}"))
                 .unwrap_or_default(),
             until_s: signature.and_then(|(_, time)| u64::from_str_radix(time, 16).ok()),
-            is_public: self.viewers.play.is_cacheable() && self.kind == PassKind::Library,
+            is_public: self.viewers.play.is_cacheable()
+                && self.kind == PassKind::Library
+                && viewer.is_none(),
             is_preview: false,
+            viewer,
             kind: self.kind,
         }
     }
@@ -234,6 +265,14 @@ fn check_published(asset: &Asset) -> Result<(), Error> {
         _ => "the asset is unpublished until its tasks have ended; wait for asset_published",
     };
     Err(NodeError::new(ErrorCode::AssetNotReady, cause).into())
+}
+
+/// The `txSecret` and `txTime` of a query.
+fn signature_in(query: &str) -> Option<(&str, &str)> {
+    let digits = |name| {
+        parameter(query, name).filter(|text| text.bytes().all(|byte| byte.is_ascii_hexdigit()))
+    };
+    digits("txSecret").or_else(|| digits("txSerect")).zip(digits("txTime"))
 }
 
 /// The first value of a parameter, as it was sent.

@@ -13,7 +13,7 @@
 //! `selection` which files play; `urls`; `encryption` checks of its parameters; `keys` own keys;
 //! `speke` a vendor's; `source` reading and packaging; `cache`; `location` hides places;
 //! `meter` what is sent; `shares` the links of other parts; `routes` below `/library`; `rest` below
-//! `/v1`; `export`, and `exported_tracks` its subtitles.
+//! `/v1`; `export`, and `exported_tracks` its subtitles; `viewer_claim` whose a signature is.
 
 mod access;
 mod cache;
@@ -32,6 +32,7 @@ mod shares;
 mod source;
 mod speke;
 mod urls;
+mod viewer_claim;
 
 pub use self::{
     config::Config,

@@ -5,10 +5,11 @@ use media_api::{
     ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Right,
     invalid,
 };
-use media_library::{AssetRecord, Change, is_for_admins};
+use media_library::{AssetRecord, Change, VIEWER_URL_AGE_MAX, is_for_admins};
 use media_model::{asset::PlaybackUrls, encryption::Encryption, review::Verdict, unit::Seconds};
 use proto::{
     error::{ErrorCode, NodeError},
+    level::Rule,
     link_keys::LinkMaker,
 };
 
@@ -20,6 +21,7 @@ use crate::{
     routes, selection,
     service::refusal,
     urls,
+    viewer_claim::{ViewerClaim, digest_of},
 };
 
 /// How long a signature lasts by default, beyond the asset's duration.
@@ -30,10 +32,11 @@ const ENCRYPTION: &str = "/v1/assets/{id}/encryption";
 const PLAY: Endpoint<LibraryCaller> = Endpoint::get(
     "/v1/assets/{id}/play",
     LibraryCaller::READ,
-    "Returns signed URLs that last for `seconds`; by default two hours more than the asset.",
+    "Returns signed URLs that last for `seconds`; by default two hours more than the asset. \
+     With your id of a `viewer`, they can be revoked, and last at most 30 days.",
 )
 .names_in_token()
-.query(&["seconds"])
+.query(&["seconds", "viewer"])
 .errors(&[
     ErrorCode::AssetNotFound,
     ErrorCode::AssetNotReady,
@@ -48,6 +51,13 @@ const PREVIEW: Endpoint<LibraryCaller> = Endpoint::get(
 .names_in_token()
 .query(PLAY.operation.query)
 .errors(&[ErrorCode::AssetNotFound, ErrorCode::AssetNotReady, ErrorCode::RoleMissing]);
+const REVOKE: Endpoint<LibraryCaller> = Endpoint::delete(
+    "/v1/library/viewers/{viewer}/urls",
+    LibraryCaller::WRITE,
+    "Revokes the URLs of all assets that have been signed for a viewer so far.",
+)
+.names_in_token()
+.errors(&[ErrorCode::TooMany]);
 const DOWNLOAD: Endpoint<LibraryCaller> = Endpoint::get(
     "/v1/assets/{id}/files/{file}/content",
     LibraryCaller::WRITE,
@@ -85,6 +95,7 @@ impl Playback {
         Endpoints::default()
             .serve(PLAY, play)
             .serve(PREVIEW, preview)
+            .serve(REVOKE, revoke)
             .serve(DOWNLOAD, download)
             .serve(SHOW, show)
             .serve(ENCRYPT, encrypt)
@@ -151,6 +162,7 @@ async fn play(
         &record,
         if is_preview { Gate::sign_preview } else { Gate::sign },
     )
+    .await
 }
 
 async fn preview(
@@ -164,7 +176,7 @@ async fn preview(
     if classified.is_none_or(|classified| classified.report.verdict == Verdict::Pass) {
         check_may_hear(&request, &record)?;
     }
-    signed_urls(&playback, &request, &record, Gate::sign_preview)
+    signed_urls(&playback, &request, &record, Gate::sign_preview).await
 }
 
 /// Of the operators, only admins listen to recorded calls. A task may have been given one.
@@ -176,13 +188,14 @@ fn check_may_hear(request: &ApiRequest<LibraryCaller>, record: &AssetRecord) -> 
     Ok(())
 }
 
-fn signed_urls(
+async fn signed_urls(
     playback: &Playback,
     request: &ApiRequest<LibraryCaller>,
     record: &AssetRecord,
     sign: fn(&Gate, &str, u64, Option<&LinkMaker>) -> Pass,
 ) -> Result<Json<PlaybackUrls>, Error> {
-    let seconds = match request.query()?.get("seconds").map(|text| text.parse::<Seconds>()) {
+    let query = request.query()?;
+    let seconds = match query.get("seconds").map(|text| text.parse::<Seconds>()) {
         None => usual_lifetime_s(record),
         Some(Ok(seconds)) if seconds.0 >= 1.0 => seconds.duration().as_secs(),
         Some(Ok(_)) => return Err(Error::field("seconds", "must be at least 1")),
@@ -195,10 +208,43 @@ fn signed_urls(
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
     }
 
+    let viewer = match query.get("viewer") {
+        Some(viewer) => Some(claim_of(playback, record, viewer, seconds).await?),
+        None => None,
+    };
+
     let (until_s, maker) =
         (playback.now_s() + seconds, request.caller.link_maker(&playback.context));
-    let pass = sign(&playback.gate(), &record.asset.id, until_s, Some(&maker));
+    let pass = sign(&playback.gate().for_viewer(viewer), &record.asset.id, until_s, Some(&maker));
     Ok(Json(urls::playback_urls(record, &pass, &playback.base_url())?))
+}
+
+/// What names a viewer in a signature for `seconds`. The caller has found the `record` by a
+/// linearizable read, so the claim has seen every revocation that was answered before.
+async fn claim_of(
+    playback: &Playback,
+    record: &AssetRecord,
+    viewer: &str,
+    seconds: u64,
+) -> Result<ViewerClaim, Error> {
+    playback.context.log.require_rule_for("viewer", Rule::ViewerRevocations)?;
+    let seconds_max = VIEWER_URL_AGE_MAX.as_secs();
+    if seconds > seconds_max {
+        return Err(Error::field("seconds", format!("must be at most {seconds_max} with viewer")));
+    }
+
+    let digest = digest_of(viewer)?;
+    let seen = playback.library.viewer_revoked_at(&record.scope, digest.clone()).await?;
+    Ok(ViewerClaim { digest, seen })
+}
+
+async fn revoke(
+    State(playback): State<Playback>,
+    PathParameters(viewer): PathParameters<String>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<StatusCode, Error> {
+    playback.library.revoke_viewer(request.caller.scope(), digest_of(&viewer)?).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 async fn download(

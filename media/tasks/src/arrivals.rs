@@ -9,7 +9,7 @@ use media_model::{
     asset::{Asset, AssetSource, AssetState, FileRole},
     info::MediaInfo,
     location::MediaInput,
-    step::{Review, Step},
+    step::{Adaptive, PictureFilters, Review, Step},
     task::{NewTask, Orchestration},
 };
 use platform_log::Update;
@@ -135,6 +135,9 @@ impl Tasks {
         }
 
         let mut then = self.orchestrated(&record, &present).await?;
+        if !info.video.is_empty() {
+            then.extend(self.watermarking_of(&record).await?);
+        }
         let mismatch = target.as_ref().and_then(|old| publishing::mismatch(&record, info, old));
         if let Some(target) = target.as_ref().filter(|_| mismatch.is_none()) {
             then.extend(self.repetition(&record, (target, &present), &then).await?);
@@ -193,6 +196,25 @@ impl Tasks {
         let triggered = all.iter().filter(|it| is_triggered(it, record) && Some(it.number) != own);
         let triggered = triggered.map(|it| it.number).take(LIBRARY_TRIGGERS_MAX);
         Ok(own.into_iter().chain(triggered).collect())
+    }
+
+    /// The task that makes the default renditions of a cut, if that has inherited watermarks.
+    async fn watermarking_of(
+        &self,
+        record: &AssetRecord,
+    ) -> Result<Option<rows::NewTask>, NodeError> {
+        let watermarks = record.inherited_watermarks(&self.context.access.get().secrets);
+        if watermarks.is_empty() {
+            return Ok(None);
+        }
+
+        let picture = PictureFilters { watermarks, ..PictureFilters::default() };
+        let step = Step::Adaptive(Box::new(Adaptive { picture, ..Adaptive::default() }));
+        let spec = TaskSpec::plain(MediaInput::Asset(record.asset.id.clone()), step);
+        let id = automatic_task_id(&record.asset, b"watermarks");
+        let status = self.first_status(&spec, source_file(record)).await;
+        let permit = Permit::exempt(Exemption::Automatic);
+        self.new_row((&id, &record.scope), &spec, status, DEFINITION_BYTES_MAX, permit).map(Some)
     }
 
     /// The task that reviews a new asset, if the operator asks for that, or the asset waits for it.

@@ -203,6 +203,7 @@ rules! {
     6 Library Publications "An asset can wait for its tasks before viewers get it, and a new upload can replace its video.";
     6 Library SignedUploads "A back end can sign an upload, whose URL then needs no token.";
     6 Library EventQueue "Tencent's `PullEvents` leases a library's events until they are confirmed.";
+    6 Library ViewerRevocations "A playback URL can name its viewer, all of whose URLs can be revoked.";
     6 Library GlossaryTemplates "A glossary can be a template, which other glossaries name.";
     6 Storage ReplacedCopies "The copies of a node that has been replaced count as gone at once.";
     6 Library Translations "Tasks can have the step `translate`, and outdated results can be made again.";
@@ -224,6 +225,8 @@ rules! {
     6 Calls ScreenedArrivals "Nobody is moved or forwarded into a meeting that keeps them out, and a moved telephone arrives restricted.";
     6 Calls RecordingLinks "The owner of a recording can hand it out by a link.";
     6 Live OwnedStreams "Accounts can own streams.";
+    6 Live LivePins "A live chat can have a pinned message.";
+    6 Calls OwnerTransfer "An owned room or stream can be transferred to another account.";
     6 Chat GroupOwnerDecides "The owner of a group of any kind can appoint administrators, dismiss it, and decide whether its members may edit it.";
     6 Chat Attachments "A text message can have several files.";
     6 Chat GroupSlowMode "Groups, communities and channels can have a slow mode.";
@@ -236,6 +239,8 @@ rules! {
     6 Chat MemberIndex "The members of a large group are indexed by name.";
     6 Chat BanRemoves "Banning a member removes the member from the group.";
     6 Chat RosterImport "A list of accounts and their groups is imported whole or not at all.";
+    6 Chat OidcRechecks "The identity provider is asked again every hour, and its refusal ends a person's logins.";
+    6 Calls UnmuteRestores "`muted: false` gives a microphone only to a participant who had one.";
     6 Chat BlockStopsTransfer "A user cannot transfer a group to somebody with whom there is a block.";
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
 }

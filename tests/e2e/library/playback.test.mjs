@@ -94,6 +94,34 @@ scenario("a URL ends with the key that asked for it, and one that a back end has
   assert.deepEqual([await statusOf(hls), await statusOf(`${unsigned(hls)}?${signature(id, 600)}`)], [403, 200]);
 });
 
+scenario("a revocation ends the URLs and keys of one viewer, and no later ones", shared, async () => {
+  const [id, encrypted] = [await plain(), await uploaded(await richFilm())];
+  await encrypt(encrypted, {});
+  const urlsOf = async (viewer) => {
+    const query = `?${new URLSearchParams({ viewer })}`;
+    const [{ hls, mp4 }, { token }] = [await library().play(id, query), await library().play(encrypted, query)];
+    const [video] = await streamsOf(library().url(hls));
+    return [hls, mp4, video.segments[0], `/library/${encrypted}/key?${token}`];
+  };
+  const statuses = async (urls) => [...new Set(await Promise.all(urls.map((url) => statusOf(url))))];
+  const revoke = (client) => client.send("DELETE", `/v1/library/viewers/${encodeURIComponent("ada/1@example.org")}/urls`);
+
+  const [ada, bob] = [await urlsOf("ada/1@example.org"), await urlsOf("bob")];
+  assert.equal((await revoke(new LibraryClient(shared.node, libraryToken("read")))).status, 403);
+  assert.deepEqual(await statuses(ada), [200]);
+  assert.match((await fetch(ada[2])).headers.get("cache-control"), /^private/);
+  assert.equal((await revoke(library())).status, 204);
+  const again = await urlsOf("ada/1@example.org");
+  assert.deepEqual(await Promise.all([ada, bob, again].map(statuses)), [[403], [200], [200]]);
+
+  // What names the viewer follows the MD5, and cannot be cut off or exchanged.
+  const claim = /(?<=txSecret=\w{32})\w+/;
+  assert.deepEqual(await statuses(["", claim.exec(bob[0])[0], claim.exec(again[0])[0]].map((other) => ada[0].replace(claim, other))), [403]);
+  await revoke(library());
+  assert.deepEqual(await statuses(again), [403]);
+  assert.deepEqual(await Promise.all(["viewer=", "viewer=bob&seconds=2592001"].map(async (query) => (await library().send("GET", `/v1/assets/${id}/play?${query}`)).status)), [400, 400]);
+});
+
 scenario("a reload applies lists of referers and addresses", shared, async ({ later }) => {
   const hls = await hlsOf(await plain());
   const reload = (play, status) => {

@@ -489,7 +489,7 @@ scenario("what is cut from a draft is a draft, and an upload stays closed if onl
   await client().ask("DELETE", `/v1/orchestrations/${number}`);
 });
 
-scenario("the images of a watermarked video have its watermark, also after a replacement", shared, async () => {
+scenario("the images and cuts of a watermarked video have its watermark, also after a replacement", shared, async () => {
   const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="4" height="3"><rect width="4" height="3" fill="#00ff00"/></svg>';
   const marked = { kind: "adaptive", parameters: { renditions: [SMALL.video], picture: { watermarks: [{ svg, width: "100%" }] } } };
   const snapshot = { kind: "snapshots", parameters: { at: [0.5] } };
@@ -510,6 +510,13 @@ scenario("the images of a watermarked video have its watermark, also after a rep
   const task = await done({ input: { asset: id }, steps: [...images, marked] });
   assert.match(`${task.steps[3].warnings}`, /earlier images/);
   assert.deepEqual([await shown(id), await isGreen((await client().play(id)).cover)], [[true, true, true, true], true]);
+
+  const [cut] = (await done({ input: { asset: id }, steps: [{ kind: "edit", parameters: { clips: [{ start: 2 }] } }] })).steps;
+  assert.doesNotMatch(`${cut.warnings}`, /watermarks/);
+  await client().prepared(cut.files[0].asset);
+  await until("the cut to be published", async () => (await client().send("GET", `/v1/assets/${cut.files[0].asset}/play`)).status === 200);
+  const ofCut = await client().play(cut.files[0].asset);
+  assert.deepEqual([await isGreen(ofCut.hls), await isGreen(ofCut.cover), ofCut.mp4], [true, true, undefined]);
 
   // This transcode inherits the watermark, and so does the one that repeats it.
   await done({ input: { asset: id }, steps: [{ kind: "transcode", parameters: { ...SMALL, play: true } }] });

@@ -256,6 +256,7 @@ const LIBRARY: &[Topic] = &[
             "/v1/assets/{id}/encryption",
             "/v1/assets/{id}/play",
             "/v1/library/statistics",
+            "/v1/library/viewers",
         ],
     ),
     ("Publishing and replacing", "library/publishing", &["/v1/assets/{id}/publication"]),

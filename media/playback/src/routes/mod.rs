@@ -18,7 +18,7 @@ use axum::{
 };
 use media_api::{Demand, Error};
 use media_library::{AssetRecord, StoredFile};
-use proto::error::ErrorCode;
+use proto::error::{ErrorCode, NodeError};
 
 pub(crate) use self::descriptions::descriptions;
 use crate::{
@@ -85,6 +85,14 @@ impl FromRequestParts<Playback> for Viewer {
             .filter(|_| public_url.is_empty())
             .map_or_else(|| playback.base_url(), |host| format!("//{host}{}", playback.base_url()));
         let record = playback.library.record(visit.asset).await?;
+        if let Some(claim) = &pass.viewer {
+            let revoked_at =
+                playback.library.viewer_revoked_at(&record.scope, claim.digest.clone());
+            if revoked_at.await? > claim.seen {
+                let cause = "the viewer's URLs have been revoked";
+                return Err(NodeError::new(ErrorCode::LinkInvalid, cause).into());
+            }
+        }
         pass.check_asset(&record.asset)?;
 
         let is_by_licence = visit.query.split('&').any(|pair| pair == BY_LICENCE);

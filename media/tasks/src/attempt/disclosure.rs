@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use media_library::{AssetRecord, superseded_files};
+use media_library::{AssetRecord, Change, Marks, superseded_files};
 use media_model::{Fault, location::MediaInput, step::Step, task::TaskState};
 
 use super::{Attempt, input::Input};
@@ -54,6 +54,7 @@ impl Disclosure {
         &self,
         attempt: &Attempt,
         made: &StepProducts,
+        changes: &[Change],
     ) -> Result<BTreeSet<String>, Fault> {
         let early = self.unfinished_play.map(|play| {
             format!(
@@ -72,14 +73,17 @@ impl Disclosure {
             Some(owner) => library.record(owner).await.is_ok_and(|it| it.encryption.is_some()),
             None => false,
         };
+        let passes_watermarks = changes.iter().any(|it| matches!(it, Change::Watermark { .. }));
         for (asset, file) in &self.files {
             let Ok(record) = library.record(asset).await else { continue };
+            let has_erasures = Marks::published(&record.descriptions()).erasures;
             if is_hidden(&record, file) {
                 warnings.insert(format!(
                     "the results may show what {asset} hides: they are not made from the \
                      transcode that it plays by now"
                 ));
             } else if !self.has_marks
+                && (has_erasures || !passes_watermarks)
                 && record.file(file).is_some_and(|it| record.is_superseded(it))
             {
                 warnings.insert(format!(

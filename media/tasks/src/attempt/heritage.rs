@@ -1,11 +1,12 @@
-//! What parts, reels and edits get from the assets that they show: encryption, expiry, subtitles
-//! and chapters. Whatever they lack of these, or of the audio tracks, is a warning.
+//! What parts, reels and edits get from the assets that they show: encryption, watermarks,
+//! expiry, subtitles and chapters. Whatever they lack of these, or of the audio tracks, is a
+//! warning.
 //!
 //! Holds, blocks and drafts are in `ancestry`, because they also reach other new assets.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use media_library::{AssetRecord, Change, CueList, StoredFile};
+use media_library::{AssetRecord, Change, CueList, DrawnWatermarks, StoredFile};
 use media_model::{
     Fault, FaultKind,
     asset::{Asset, AssetFile, AssetSource, FileRole},
@@ -33,6 +34,8 @@ use crate::{
 
 /// The files of subtitles and chapters that one step passes on. They share its command of 1 MiB.
 const TRACK_FILES_MAX: usize = 400;
+/// The watermarks of all heirs of one step, as JSON. They share that command too.
+const WATERMARKS_BYTES_MAX: usize = 128 << 10;
 /// A file whose length differs from its asset's by more seconds has times of its own.
 const DURATION_ERROR_S_MAX: f64 = 0.25;
 /// Begins the id of a live task, which is the context of its pieces.
@@ -53,6 +56,8 @@ struct Ancestor {
     record: AssetRecord,
     /// Whether the asset's tracks fit the input.
     has_same_times: bool,
+    /// Whether the input is a file of the asset that has watermarks already.
+    is_watermarked: bool,
 }
 
 /// The assets behind the inputs of a step that makes assets, and nothing for any other step.
@@ -69,6 +74,8 @@ pub(super) struct Heritage {
     /// What another step of the task gives the input's asset, or that gets from the asset which it
     /// replaces. Which step ends first is chance.
     planned_encryption: Option<Encryption>,
+    /// Whether a later step of the task makes the version that viewers get of the step's result.
+    has_planned_version: bool,
 }
 
 /// The same track in the ancestors that have it.
@@ -101,6 +108,8 @@ impl Heritage {
         let mut heritage = Self { adopted: keep::adopted_asset_id(task, None), ..Self::default() };
         let mut protections = spec.protections(spec.origin(step));
         heritage.planned_encryption = protections.find_map(StepSpec::encryption).cloned();
+        let mut later = spec.protections(Some(attempt.lease.step));
+        heritage.has_planned_version = later.any(|step| spec.makes_version(step));
 
         for input in inputs {
             if heritage.ancestors.contains_key(&input) {
@@ -112,7 +121,7 @@ impl Heritage {
                 // An earlier step's export shows the task's own input.
                 heritage.is_outside_cut = !spec.keeps_times_until(step, info.duration);
                 found = ancestor(attempt, task, &spec.input).await?;
-                if let Some(Ancestor { record, has_same_times }) = &mut found {
+                if let Some(Ancestor { record, has_same_times, .. }) = &mut found {
                     *has_same_times &= !heritage.is_outside_cut && fits(record, info);
                 }
             }
@@ -139,7 +148,8 @@ impl Heritage {
         match attempt.tasks.parts.library.record(&self.adopted).await {
             Ok(record) => {
                 let has_same_times = !self.is_outside_cut && fits(&record, info);
-                self.ancestors.insert(None, Ancestor { record, has_same_times });
+                let ancestor = Ancestor { record, has_same_times, is_watermarked: false };
+                self.ancestors.insert(None, ancestor);
                 Ok(())
             }
             Err(error) if error.code == ErrorCode::AssetNotFound => Ok(()),
@@ -167,6 +177,7 @@ impl Heritage {
         self.refresh(attempt).await?;
         self.find_adopted(attempt).await?;
         self.protect(&heirs, results);
+        results.effects.library.extend(self.watermarks(attempt, &heirs));
         let mut files_left = TRACK_FILES_MAX;
         let mut left_behind = Vec::new();
         let mut pins = BTreeSet::new();
@@ -206,7 +217,7 @@ impl Heritage {
 
     /// An asset may have been encrypted or corrected during hours of encoding.
     async fn refresh(&mut self, attempt: &Attempt) -> Result<(), Fault> {
-        for Ancestor { record, has_same_times } in self.ancestors.values_mut() {
+        for Ancestor { record, has_same_times, .. } in self.ancestors.values_mut() {
             match attempt.tasks.parts.library.find(&record.scope, &record.asset.id).await {
                 Ok(current) => *record = current,
                 // Its protection still counts, but its files are gone.
@@ -253,6 +264,29 @@ impl Heritage {
             let encryption = first.encryption.clone();
             results.effects.library.push(Change::Encrypt { asset: asset.clone(), encryption });
         }
+    }
+
+    /// Every heir stores the watermarks of the first of its sources whose renditions have some. It
+    /// gets renditions with them when it is ready, and viewers wait for those.
+    fn watermarks(&self, attempt: &Attempt, heirs: &[Heir]) -> Vec<Change> {
+        let secrets = &attempt.tasks.context.access.get().secrets;
+        let of_source = |Ancestor { record, .. }: &Ancestor| {
+            let all = [record.watermarks(secrets).renditions, record.inherited_watermarks(secrets)];
+            all.into_iter().find(|watermarks| !watermarks.is_empty())
+        };
+
+        let mut changes = Vec::new();
+        let mut bytes = 0;
+        for Heir { asset, stretches, .. } in heirs {
+            let sources = stretches.iter().filter_map(|(input, _)| self.ancestors.get(input));
+            if let Some(renditions) = sources.filter(|it| !it.is_watermarked).find_map(of_source) {
+                bytes += serde_json::json!(renditions).to_string().len();
+                let watermarks = DrawnWatermarks { renditions, played: Vec::new() };
+                changes.push(Change::Watermark { asset: asset.clone(), watermarks });
+            }
+        }
+        // Without them, the step's disclosure warns.
+        if self.has_planned_version || bytes > WATERMARKS_BYTES_MAX { Vec::new() } else { changes }
     }
 
     /// The tracks that viewers get. They keep their order and pins, so the same ones are chosen.
@@ -330,14 +364,15 @@ async fn ancestor(
     let library = &attempt.tasks.parts.library;
     Ok(match input {
         MediaInput::Asset(id) => {
-            Some(Ancestor { record: library.find(&task.scope, id).await?, has_same_times: true })
+            let record = library.find(&task.scope, id).await?;
+            Some(Ancestor { record, has_same_times: true, is_watermarked: false })
         }
         MediaInput::File(id) => {
             let stored = library.find_file(&task.scope, id).await?;
             let record = library.find(&task.scope, &stored.asset).await?;
             let has_same_times = record.timeline_of(&stored) == Timeline::Asset
                 && stored.file.info.is_some_and(|info| fits(&record, &info));
-            Some(Ancestor { record, has_same_times })
+            Some(Ancestor { record, has_same_times, is_watermarked: stored.file.watermarked })
         }
         MediaInput::Url(_) | MediaInput::Object(_) => None,
     })

@@ -131,7 +131,7 @@ impl StepResults {
         // Asked this late because a source may have been blocked during hours of encoding.
         let withheld = self.ancestry.pass_on(attempt, task, &mut effects.library).await?;
         products.warnings.extend(withheld);
-        let disclosed = self.disclosure.warnings(attempt, &products).await?;
+        let disclosed = self.disclosure.warnings(attempt, &products, &effects.library).await?;
         products.warnings.extend(disclosed);
 
         // Optimistic concurrency: each round decides afresh, on copies, by the asset's current

@@ -9,7 +9,7 @@
 //! much was played; `lost_files` assets whose bytes are lost; `reviews` held and blocked assets;
 //! `publications` whether viewers get one yet; `replacements` a new video under an old id;
 //! `json` an asset in the API's form; `event_queue` events that consumers confirm; `time_shift`
-//! the recorded files that assets withhold.
+//! the recorded files that assets withhold; `viewers` whose URLs are revoked.
 
 mod categories;
 mod draft;
@@ -28,6 +28,7 @@ mod statistics;
 #[cfg(test)]
 mod tests;
 mod time_shift;
+mod viewers;
 
 use alloc::{vec, vec::Vec};
 use core::time::Duration;
@@ -65,6 +66,7 @@ pub use self::{
     },
     statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
     time_shift::withheld_files,
+    viewers::{VIEWER_URL_AGE_MAX, viewer_revoked_at},
 };
 use self::{draft::Drafts, rows::Deadline};
 
@@ -117,6 +119,9 @@ impl Domain for Library {
                 event_queue::apply(tx, &library, action)?;
             }
             LibraryCommand::Reserve { asset, bytes } => reserve(tx, &asset, bytes)?,
+            LibraryCommand::RevokeViewer { library, viewer } => {
+                viewers::revoke(tx, &library, viewer)?;
+            }
         }
         Ok(())
     }
@@ -149,6 +154,7 @@ impl Domain for Library {
         event_queue::sweep(tx, sweep);
         statistics::sweep(tx, sweep);
         time_shift::sweep(tx, sweep);
+        viewers::sweep(tx, sweep);
     }
 }
 
@@ -162,6 +168,7 @@ impl Growth for LibraryCommand {
             | Self::Expire
             | Self::CountPlays(_)
             | Self::EventQueue { .. }
+            | Self::RevokeViewer { .. }
             | Self::Reserve { .. } => false,
         }
     }

@@ -55,6 +55,8 @@ pub enum LibraryCommand {
     Reserve { asset: String, bytes: u64 },
     /// Leases or confirms events of a library.
     EventQueue { library: String, action: super::QueueAction },
+    /// Ends the playback URLs that have been signed for a viewer of a library.
+    RevokeViewer { library: String, viewer: String },
 }
 
 impl LibraryCommand {
@@ -64,6 +66,7 @@ impl LibraryCommand {
         let changes = match self {
             Self::Change(changes) => changes,
             Self::EventQueue { .. } => return Rule::EventQueue.level(),
+            Self::RevokeViewer { .. } => return Rule::ViewerRevocations.level(),
             Self::Reserve { .. } => return Rule::UploadReservations.level(),
             _ => return Rule::Library.level(),
         };
