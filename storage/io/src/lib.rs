@@ -18,7 +18,7 @@ pub mod tus;
 pub use self::{
     bucket::{
         Addressing, Bucket, ForeignBucket, KeptVersions, Listed, ListingPage, OwnCluster,
-        Ownership, S3,
+        Ownership, Presence, S3,
     },
     download::RangeRequest,
     hashed::Hashed,

@@ -47,12 +47,14 @@ const SMALL = new EncodingOptions({ width: 320, height: 180, framerate: 10, vide
 const ENDED = [EgressStatus.EGRESS_COMPLETE, EgressStatus.EGRESS_FAILED, EgressStatus.EGRESS_ABORTED];
 
 const store = await Store.plan();
-const STORES = `${store.config}[egress]\nbuckets = ["archive", "never-made"]\n`;
+const STORES = `${store.config}[egress]\nbuckets = ["archive", "drop-box", "never-made"]\n`;
 const shared = stage({
   node: async () => {
     await store.start();
     await store.add("archive");
-    return { config: `${STORES}private_networks = true\n`, env: OPEN_STREAMS };
+    await store.add("drop-box");
+    const stores = STORES.replace(store.url, await store.denyReadsOf("drop-box"));
+    return { config: `${stores}private_networks = true\n`, env: OPEN_STREAMS };
   },
 });
 after(() => store.close());
@@ -369,30 +371,40 @@ extended("of two egresses to one fixed path, the later one's file stays", shared
   assert.deepEqual(await heard((await fileOf(info)).path), [[HIGH], [HIGH]]);
 });
 
-scenario("playlists and images spare another program's files", shared, async ({ room, later }) => {
+async function sparesForeignFiles(bucket, { room, later }) {
   const { node } = shared;
   later(await speaker(node, room, "ada", LOW));
-  const foreign = [`${room}/index.m3u8`, `${room}/still_00000.jpeg`];
-  for (const key of foreign) await fetch(`${store.url}/archive/${key}`, { method: "PUT", body: "foreign" });
+  const foreign = [`${room}/index.m3u8`, `${room}/still_00000.jpeg`, `${room}/call.mp4`];
+  for (const key of foreign) await fetch(`${store.url}/${bucket}/${key}`, { method: "PUT", body: "foreign" });
 
+  const output = s3(bucket);
   const segments = new SegmentedFileOutput({
     filenamePrefix: "{room_name}/part",
     playlistName: "index.m3u8",
     segmentDuration: 2,
-    output: s3(),
+    output,
   });
-  const images = new ImageOutput({ filenamePrefix: "{room_name}/still", captureInterval: 1, output: s3() });
+  const images = new ImageOutput({ filenamePrefix: "{room_name}/still", captureInterval: 1, output });
+  const outputs = { segments, images, file: file("{room_name}/call.mp4", output) };
   const client = egresses(node);
-  const { egressId } = await client.startRoomCompositeEgress(room, { segments, images }, { encodingOptions: SMALL });
+  const { egressId } = await client.startRoomCompositeEgress(room, outputs, { encodingOptions: SMALL });
   await recorded(node, egressId, 3);
   await client.stopEgress(egressId);
 
-  const { segmentResults, imageResults } = await completed(node, egressId);
+  const { segmentResults, imageResults, fileResults } = await completed(node, egressId);
+  for (const key of foreign) assert.ok((await (await store.get(`s3://${bucket}/${key}`)).text()) === "foreign", key);
   assert.match(segmentResults[0].playlistName, /\/index-\d{17}\.m3u8$/);
-  assert.match((await listing(segmentResults[0].playlistLocation, 1)).text, /ENDLIST/);
-  await download(`s3://archive/${imageResults[0].filenamePrefix}_00000.jpeg`);
-  for (const key of foreign) assert.equal(await (await store.get(`s3://archive/${key}`)).text(), "foreign");
-});
+  const playlist = await listing(segmentResults[0].playlistLocation, 1);
+  assert.match(playlist.text, /ENDLIST/);
+  await inspect(await joined(segmentResults[0].playlistLocation, ["part_init_0.mp4", ...playlist.segments]));
+  await download(`s3://${bucket}/${imageResults[0].filenamePrefix}_00000.jpeg`);
+  assert.equal((await fileOf({ fileResults })).location, `s3://${bucket}/${room}/call-${egressId}.mp4`);
+}
+
+scenario("an egress spares another program's files, though its keys may only write", shared, (context) =>
+  sparesForeignFiles("drop-box", context),
+);
+extended("an egress spares another program's files", shared, (context) => sparesForeignFiles("archive", context));
 
 scenario(
   "the token of a WHIP client starts an egress, and those that cannot start are counted",

@@ -3,7 +3,6 @@
 use std::io;
 
 use bytes::Bytes;
-use platform_log::LogClient;
 use proto::{
     egress::{
         Egress, EgressCommand, EgressState, File, Thumbnails, command::EgressAction,
@@ -42,7 +41,7 @@ struct Uploader {
 impl ImageUploads {
     /// Starts them, if the egress exports images.
     pub(super) fn start(
-        log: &LogClient,
+        path_check: &PathCheck,
         egress: &Egress,
         buckets: &Buckets,
         reports: &Reporter<Egresses>,
@@ -60,7 +59,7 @@ impl ImageUploads {
             egress: egress.id.clone(),
             bucket: buckets.get(&export.bucket).cloned(),
             export,
-            path_check: Some(PathCheck::new(log, egress)),
+            path_check: Some(path_check.clone()),
             reports: reports.clone(),
             has_failed: false,
         };
@@ -113,15 +112,22 @@ impl Uploader {
     async fn upload(&mut self, index: u64, at: LogTime, jpeg: Bytes) -> io::Result<()> {
         let absent = || io::Error::other("this node's configuration lacks the bucket");
         let bucket = self.bucket.as_ref().ok_or_else(absent)?;
+        let key_in = |export: &ImageExport| {
+            format!("{}{}.jpeg", export.prefix, export.suffix.text(index, at))
+        };
+
         if let Some(check) = &self.path_check {
-            if let Some(checked) = check.run(&self.export.bucket, bucket).await?.images {
-                self.export = checked;
+            let wanted = key_in(&self.export);
+            let checked = check.run(&self.export.bucket, bucket, Some((&wanted, &jpeg))).await?;
+            if let Some(export) = checked.exports.images {
+                self.export = export;
             }
             self.path_check = None;
+            if checked.has_stored_image && wanted == key_in(&self.export) {
+                return Ok(());
+            }
         }
-
-        let key = format!("{}{}.jpeg", self.export.prefix, self.export.suffix.text(index, at));
-        bucket.put_bytes(&key, jpeg, "image/jpeg").await
+        bucket.put_bytes(&key_in(&self.export), jpeg, "image/jpeg").await
     }
 
     /// Notes the first loss in the egress's result.

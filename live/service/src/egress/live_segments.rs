@@ -8,7 +8,6 @@ use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
 use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
 use live_origin::record::export::Piece;
-use platform_log::LogClient;
 use proto::{
     egress::{Egress, EgressState, export::SegmentExport},
     id::EgressId,
@@ -61,14 +60,14 @@ struct FollowedPiece {
 impl SegmentUploader {
     /// Uploads until the guard is dropped, if the egress has segments and this node their bucket.
     pub(super) fn start(
-        log: &LogClient,
+        path_check: &PathCheck,
         context: &EgressContext,
         egress: &Egress,
     ) -> Option<DropGuard> {
         let export = egress.spec.exports.segments.clone()?;
         let uploader = Self {
             egress: egress.id.clone(),
-            path_check: Some(PathCheck::new(log, egress)),
+            path_check: Some(path_check.clone()),
             bucket: context.buckets.get(&export.bucket)?.clone(),
             folder: context.recordings.config().folder.clone(),
             piece_prefix: piece_prefix(&egress.spec.recording.as_ref()?.names, &egress.id),
@@ -102,8 +101,9 @@ impl SegmentUploader {
 
     async fn catch_up(&mut self) -> io::Result<()> {
         if let Some(check) = &self.path_check {
-            if let Some(checked) = check.run(&self.export.bucket, &self.bucket).await?.segments {
-                self.export = checked;
+            let checked = check.run(&self.export.bucket, &self.bucket, None).await?;
+            if let Some(export) = checked.exports.segments {
+                self.export = export;
             }
             self.path_check = None;
         }

@@ -17,7 +17,7 @@ use proto::{
 use tokio_util::sync::DropGuard;
 
 use super::{EgressContext, image_export::ImageUploads, live_segments::SegmentUploader};
-use crate::mint::random_suffix;
+use crate::{mint::random_suffix, path_check::PathCheck};
 
 /// The recording of an egress.
 pub(super) struct EgressRecording {
@@ -36,13 +36,14 @@ impl EgressRecording {
     pub(super) fn new(log: &LogClient, context: &EgressContext, egress: &Egress) -> Self {
         let (id, room, stream) = (egress.id.clone(), egress.room.clone(), egress.stream.clone());
         let subject = RecordingSource { stream: Some(stream), egress: Some(id), room: Some(room) };
+        let path_check = PathCheck::new(log, egress);
         Self {
             recordings: context.recordings.clone(),
             subject,
             running: None,
             thumbnails: Thumbnails::default(),
-            uploads: ImageUploads::start(log, egress, &context.buckets, &context.reports),
-            live_segments: SegmentUploader::start(log, context, egress),
+            uploads: ImageUploads::start(&path_check, egress, &context.buckets, &context.reports),
+            live_segments: SegmentUploader::start(&path_check, context, egress),
         }
     }
 

@@ -237,6 +237,9 @@ fn fault(object: &ObjectPath, access: Access, error: &io::Error) -> Fault {
         IsADirectory | InvalidFilename => (access.refusal(), "is not the name of a file"),
         PermissionDenied | ReadOnlyFilesystem => (access.refusal(), "is not open to the node"),
         _ if folder::is_link(error) => (access.refusal(), "leads through a link or a file"),
+        _ if access == Access::Write && Bucket::is_denial(error) => {
+            (access.refusal(), "is refused by its bucket, whose keys must write and read there")
+        }
         _ if Bucket::is_refusal(error) => (access.refusal(), "is refused by its bucket"),
         _ => {
             let reason: String = error.to_string().chars().take(REASON_CHARS_MAX).collect();

@@ -20,6 +20,8 @@ use super::{
 const SLICE_BYTES: u64 = 32 << 20;
 /// Always the same, because a bucket's key may lack the right to delete.
 const WRITE_TEST: &str = ".stoa-write-test";
+/// Another task may delete that file, and S3 denies an absent one to keys that may not list.
+const WRITE_TESTS_MAX: usize = 3;
 
 /// Where a location's files are.
 pub(super) enum Store {
@@ -97,9 +99,17 @@ impl Store {
         match self {
             Self::Bucket(bucket) => {
                 let name = path.join(WRITE_TEST).ok_or(io::ErrorKind::InvalidFilename)?.to_string();
-                bucket.put(&name, tokio::fs::File::open("/dev/null").await?).await?;
+                // Keys that may not read would replace a file unseen, and fail only afterwards.
+                let mut denial = None;
+                for _ in 0..WRITE_TESTS_MAX {
+                    bucket.put(&name, tokio::fs::File::open("/dev/null").await?).await?;
+                    denial = bucket.describe(&name).await.err().filter(Bucket::is_denial);
+                    if denial.is_none() {
+                        break;
+                    }
+                }
                 let _ = bucket.delete(&name).await;
-                Ok(())
+                denial.map_or(Ok(()), Err)
             }
             Self::Folder(root) => {
                 in_folder(root, path, |root, path| root.draft(path.names()).map(drop)).await

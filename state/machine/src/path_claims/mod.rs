@@ -186,6 +186,11 @@ pub fn is_replaceable(rows: &dyn View, path: PathHash) -> bool {
     CLAIMS.get(rows, &path.0).is_some_and(|claim| claim.may_replace)
 }
 
+/// Whether a writer holds a path, and has not yet looked for an older file there.
+pub fn awaits_check(rows: &dyn View, path: PathHash, writer: &str) -> bool {
+    CLAIMS.get(rows, &path.0).is_some_and(|claim| claim.holder.id == writer && !claim.is_checked)
+}
+
 /// Notes that a path's holder has looked for an older file. `false`: it has done so before, or this
 /// writer does not hold the path.
 pub(crate) fn mark_checked(tx: &mut Transaction<'_>, path: PathHash, writer: &str) -> bool {

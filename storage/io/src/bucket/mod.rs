@@ -3,9 +3,10 @@
 //! Codemap: `connection` from settings to clients; `addressing` where requests name the bucket;
 //! `transport` their time limits; `signer` their checksums; `failure` their errors; `listing` keys
 //! that are no paths; `stamp` which cluster may delete; `leftovers` hidden versions and unfinished
-//! uploads; `xml` the store's answers.
+//! uploads; `condition` writes that replace nothing; `xml` the store's answers.
 
 mod addressing;
+mod condition;
 mod connection;
 mod failure;
 mod leftovers;
@@ -29,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     addressing::Addressing,
+    condition::Presence,
     leftovers::KeptVersions,
     listing::ListingPage,
     stamp::{ForeignBucket, OwnCluster, Ownership},
@@ -114,6 +116,12 @@ impl Bucket {
     #[must_use]
     pub fn is_refusal(error: &io::Error) -> bool {
         matches!(StoreError::status_of(error), Some(401 | 403 | 404))
+    }
+
+    /// Whether such a refusal is one of the keys, and so leaves open whether the file is there.
+    #[must_use]
+    pub fn is_denial(error: &io::Error) -> bool {
+        matches!(StoreError::status_of(error), Some(401 | 403))
     }
 
     /// Whether an error is one of a store, or of the way to it, and not of a local file.

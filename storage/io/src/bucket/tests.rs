@@ -13,7 +13,7 @@ use md5::{Digest as _, Md5};
 use object_store::{ObjectMeta, memory::InMemory};
 use parking_lot::Mutex;
 
-use super::{Addressing, Bucket, OwnCluster, PART_BYTES, S3, part_bytes};
+use super::{Addressing, Bucket, OwnCluster, PART_BYTES, Presence, S3, part_bytes};
 
 #[derive(Default)]
 struct Store {
@@ -139,6 +139,44 @@ async fn every_write_and_every_part_has_the_signed_checksum_that_all_stores_know
     large.set_len(PART_BYTES as u64 + 1).unwrap();
     bucket.put("large", large.into()).await.unwrap();
     assert_eq!(store.lock().keys(), ["parts/small", "parts/large", "parts/large"]);
+}
+
+#[tokio::test]
+async fn keys_that_only_write_spare_a_file_wherever_the_store_has_conditional_writes() {
+    // The answer to a condition, what the write then returns, and whether it replaces the file.
+    for (status, code, expected) in [
+        (412, "PreconditionFailed", Some(false)),
+        (501, "NotImplemented", Some(true)),
+        (400, "NotImplemented", Some(true)),
+        (403, "AccessDenied", Some(true)),
+        (400, "RequestTimeout", None),
+    ] {
+        let replaced = Arc::new(Mutex::new(false));
+        let noted = Arc::clone(&replaced);
+        let store = move |method: Method, uri: Uri, headers: HeaderMap, _: Bytes| {
+            let is_last = uri.query().is_none_or(|query| query.starts_with("uploadId"));
+            let (status, body) = if !matches!(method.as_str(), "PUT" | "POST") {
+                (403, String::new())
+            } else if headers.contains_key("if-none-match") {
+                (if is_last { status } else { 405 }, format!("<Code>{code}</Code>"))
+            } else {
+                *noted.lock() |= is_last;
+                (200, "<Result><UploadId>1</UploadId><ETag>1</ETag></Result>".into())
+            };
+            std::future::ready((StatusCode::from_u16(status).unwrap(), [("etag", "1")], body))
+        };
+        let router = axum::Router::new().fallback(store).layer(DefaultBodyLimit::disable());
+        let bucket = bucket_at(router, "").await;
+        assert_eq!(bucket.presence("talk").await.unwrap(), Presence::Hidden);
+
+        for bytes in [1, PART_BYTES as u64 + 1] {
+            let file = tempfile::tempfile().unwrap();
+            file.set_len(bytes).unwrap();
+            let written = Bucket::if_absent(bucket.put("talk", file.into())).await.ok();
+            let has_replaced = std::mem::take(&mut *replaced.lock());
+            assert_eq!((written, has_replaced), (expected, expected == Some(true)), "{code}");
+        }
+    }
 }
 
 #[tokio::test]

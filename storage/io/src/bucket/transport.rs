@@ -33,6 +33,7 @@ use parking_lot::Mutex;
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::{
+    condition,
     listing::ListingPage,
     signer::{Signer, unsent},
 };
@@ -120,7 +121,31 @@ struct Transport {
 
 #[async_trait]
 impl HttpService for Transport {
-    async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        // The request for a role's keys is a `PUT` too.
+        let conditional =
+            self.session.signer.get().and_then(|_| condition::with_condition(&request));
+        let Some(conditional) = conditional else { return self.send(request).await };
+        if let Some(response) = condition::on_answer(self.send(conditional).await?).await? {
+            return Ok(response);
+        }
+
+        let key = request.uri().path().to_owned();
+        let response = self.send(request).await?;
+        if response.status().is_success() {
+            // No finding: it concerns one object.
+            tracing::warn!(
+                bucket = self.bucket,
+                key,
+                "the store has no conditional writes and the keys cannot see its files, so one may have been replaced; let the keys read and list"
+            );
+        }
+        Ok(response)
+    }
+}
+
+impl Transport {
+    async fn send(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
         if let Some(signer) = self.session.signer.get().filter(|_| !request.method().is_safe()) {
             platform_outbound::trial::check().map_err(unsent)?;
             if request.method() == Method::PUT {
@@ -153,9 +178,7 @@ impl HttpService for Transport {
         }
         Ok(HttpResponse::from_parts(head, body))
     }
-}
 
-impl Transport {
     /// Each method is judged by itself, because keys that may read need not be able to write.
     fn report(&self, method: &str, response: &Result<HttpResponse, HttpError>) {
         let failure = match response.as_ref().map(HttpResponse::status) {

@@ -1,6 +1,8 @@
 // A real S3 server of its own: moto, from PyPI with the other tools of the tests.
 
 import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer, request } from "node:http";
 import { join } from "node:path";
 
 import { ROOT } from "../../../harness/node.mjs";
@@ -48,7 +50,20 @@ export class Store {
     return [...listed.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => name).filter((name) => !name.endsWith(".stoa-cluster"));
   }
 
+  /** Returns another endpoint of the store, at which the keys may only write to one bucket. */
+  async denyReadsOf(bucket) {
+    this.proxy = createServer((asked, answer) => {
+      const { method, url, headers } = asked;
+      if (url.startsWith(`/${bucket}/`) && !["PUT", "POST"].includes(method)) return answer.writeHead(403).end();
+      const passed = request(this.url + url, { method, headers }, (got) => got.pipe(answer.writeHead(got.statusCode, got.headers)));
+      asked.pipe(passed.on("error", () => answer.destroy()));
+    });
+    await once(this.proxy.listen(0, "127.0.0.1").unref(), "listening");
+    return `http://127.0.0.1:${this.proxy.address().port}`;
+  }
+
   async close() {
+    this.proxy?.close();
     this.child?.kill("SIGKILL");
   }
 }

@@ -73,6 +73,16 @@ struct Pieces {
     opened: Arc<[Piece]>,
 }
 
+/// A file of an export, on the local disk.
+#[derive(Clone, Copy)]
+struct MadeFile<'a> {
+    path: &'a Path,
+    container: Container,
+    /// Among the export's files, from 1.
+    number: usize,
+    bytes: u64,
+}
+
 /// A file that is removed when this is dropped.
 struct Scratch(PathBuf);
 
@@ -168,7 +178,7 @@ impl ExportWorker {
             return Ok(None);
         };
         let check = PathCheck::new(&self.catalog.log, egress);
-        Ok(check.run(bucket, self.bucket(bucket)?).await?.segments)
+        Ok(check.run(bucket, self.bucket(bucket)?, None).await?.exports.segments)
     }
 
     /// Ends the playlists with the segments that were stored while the egress ran.
@@ -237,14 +247,13 @@ impl ExportWorker {
         }
 
         let bytes = tokio::fs::metadata(&scratch.0).await?.len();
-        let name = self.claim_key(egress, export, container, number, bytes).await?;
+        let name = export.key(container, number);
         let mut file =
             RecordedFile { name, bytes, began_at, duration_ms, ..RecordedFile::default() };
         if let Some(bucket) = &export.bucket {
-            let bucket = self.bucket(bucket)?;
-            let made = tokio::fs::File::open(&scratch.0).await?;
-            bucket.put_as(&file.name, made, container.media_type()).await?;
-            file.location = bucket.location(&file.name);
+            let made = MadeFile { path: &scratch.0, container, number, bytes };
+            file.name = self.upload_file(egress, export, bucket, made).await?;
+            file.location = self.bucket(bucket)?.location(&file.name);
         } else {
             file.name = self.add_to_catalog(egress, &scratch.0, &file).await?;
             file.location = self.catalog.address.of_recording(&file.name);
@@ -252,21 +261,20 @@ impl ExportWorker {
         Ok(file.to_egress_file(false))
     }
 
-    /// The key of a file. It gets the egress's id if another writer holds the wanted key, or if a
-    /// foreign file is there that the caller has not asked to replace. A replacement is noted.
-    async fn claim_key(
+    /// Returns the file's key. It gets the egress's id if another writer holds the wanted key, or
+    /// if a foreign file is there that the caller has not asked to replace. A replacement is noted.
+    async fn upload_file(
         &self,
         egress: &Egress,
         export: &FileExport,
-        container: Container,
-        number: usize,
-        bytes: u64,
+        bucket: &str,
+        made: MadeFile<'_>,
     ) -> io::Result<String> {
-        let log = &self.catalog.log;
-        let key = export.key(container, number);
-        let Some(bucket) = &export.bucket else { return Ok(key) };
+        let MadeFile { container, number, bytes, .. } = made;
+        let (log, store) = (&self.catalog.log, self.bucket(bucket)?);
+        let mut key = export.key(container, number);
         if !log.level().has(Rule::PathClaims) {
-            return Ok(key);
+            return made.put(store, &key).await.map(|()| key);
         }
 
         // The egress's start has claimed only the key of its first file in the wanted container.
@@ -280,10 +288,16 @@ impl ExportWorker {
         let is_held = key == export.key(export.container, 1)
             || log.submit_until_applied::<PathClaims>(&command).await.map_err(io::Error::other)?;
 
-        let has_foreign_file = match self.bucket(bucket)?.describe(&key).await {
+        let has_foreign_file = match store.describe(&key).await {
             // The file of an earlier attempt is newer than the egress, and has the same size.
             Ok(file) => file.modified_ms < egress.created_at.0 || file.bytes != bytes,
-            // There is none, or the keys may only write.
+            // The keys may only write. To them, the file of an earlier attempt is foreign too.
+            Err(error) if is_held && Bucket::is_denial(&error) => {
+                if Bucket::if_absent(made.put(store, &key)).await? {
+                    return Ok(key);
+                }
+                true
+            }
             Err(error) if Bucket::is_refusal(&error) => false,
             Err(error) => return Err(error),
         };
@@ -291,17 +305,15 @@ impl ExportWorker {
         let is_occupied = has_foreign_file && !may_replace.await.map_err(io::Error::other)?;
         if !is_held || is_occupied {
             let path = format!("{}-{}", export.path, egress.id);
-            return Ok(FileExport { path, ..export.clone() }.key(container, number));
-        }
-
-        // The note comes first, because the next attempt would not see the older file.
-        if has_foreign_file {
+            key = FileExport { path, ..export.clone() }.key(container, number);
+        } else if has_foreign_file {
+            // The note comes first, because the next attempt would not see the older file.
             let file = Box::new(egress::File::replaced(&key));
             let action = EgressAction::File { was: file.name.clone(), file };
             let command = EgressCommand { egress: egress.id.clone(), action };
             log.submit_until_applied::<Egresses>(&command).await.map_err(io::Error::other)?;
         }
-        Ok(key)
+        made.put(store, &key).await.map(|()| key)
     }
 
     /// Lists a file among the recordings, and returns its name there.
@@ -377,6 +389,13 @@ impl ExportWorker {
 
     fn bucket(&self, name: &str) -> io::Result<&Bucket> {
         self.buckets.get(name).ok_or_else(|| io::Error::other("this node lacks the bucket"))
+    }
+}
+
+impl MadeFile<'_> {
+    async fn put(self, bucket: &Bucket, key: &str) -> io::Result<()> {
+        let file = tokio::fs::File::open(self.path).await?;
+        bucket.put_as(key, file, self.container.media_type()).await
     }
 }
 

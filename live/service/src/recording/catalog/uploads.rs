@@ -16,7 +16,7 @@ use state_storage::objects;
 use state_streams::recordings::{
     self, CatalogEntry, FileKind, Outcome, RecordingCommand, RecordingEvent, Upload,
 };
-use storage_io::Bucket;
+use storage_io::{Bucket, Presence};
 use tokio::{sync::Notify, time::timeout};
 
 use super::ClusterCatalog;
@@ -121,22 +121,29 @@ impl Uploader<'_> {
                 return Ok(());
             }
         }
-        if !overwrites && self.is_name_taken(&entry.file, &row.sha256).await? {
+
+        let RecordedFile { name, bytes, .. } = &entry.file;
+        let presence =
+            if overwrites { Presence::Absent } else { self.bucket.presence(name).await? };
+        if let Presence::Present(there) = presence
+            && (there != *bytes || self.has_other_bytes(&entry.file, &row.sha256).await?)
+        {
             return self.rename(&entry).await;
         }
-        self.upload(entry).await
+
+        let put = self.bucket.put(name, self.catalog.open_blob(&entry.blob).await?);
+        if presence != Presence::Hidden {
+            put.await?;
+        } else if !Bucket::if_absent(put).await? {
+            return self.rename(&entry).await;
+        }
+        self.on_uploaded(entry).await
     }
 
-    /// Whether the bucket has another file of this name. Write-only credentials see no objects.
-    async fn is_name_taken(&self, file: &RecordedFile, sha256: &[u8; 32]) -> io::Result<bool> {
-        let Some(bytes) = self.bucket.len_if_visible(&file.name).await? else { return Ok(false) };
-        if bytes != file.bytes {
-            return Ok(true);
-        }
-
-        // It may be this file, whose upload the log has not heard of.
+    /// A file of the same size may be this one, whose upload the log has not heard of.
+    async fn has_other_bytes(&self, file: &RecordedFile, sha256: &[u8; 32]) -> io::Result<bool> {
         let mut digest = Context::new(&SHA256);
-        let mut pieces = pin!(self.bucket.read(&file.name, 0, bytes));
+        let mut pieces = pin!(self.bucket.read(&file.name, 0, file.bytes));
         while let Some(piece) = pieces.try_next().await? {
             digest.update(&piece);
         }
@@ -153,10 +160,8 @@ impl Uploader<'_> {
         self.catalog.submit(&RecordingCommand::Rename { file: entry.version(), to }).await.map(drop)
     }
 
-    async fn upload(&self, entry: CatalogEntry) -> io::Result<()> {
+    async fn on_uploaded(&self, entry: CatalogEntry) -> io::Result<()> {
         let name = &entry.file.name;
-        self.bucket.put(name, self.catalog.open_blob(&entry.blob).await?).await?;
-
         let location = self.bucket.location(name);
         let uploaded = RecordingCommand::Uploaded {
             file: entry.version(),
