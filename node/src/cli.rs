@@ -49,13 +49,11 @@ pub(crate) struct Backup {
     /// the store of the `AWS_` variables. Only what that location lacks is copied.
     #[arg(long, value_name = "LOCATION", conflicts_with = "check")]
     to: Option<PathBuf>,
-    /// After a complete backup, delete this cluster's backups that are older than its newest N
-    /// complete backups.
-    #[arg(long, value_name = "N", requires = "to", conflicts_with_all = ["file", "check"])]
-    keep: Option<NonZeroUsize>,
+    #[command(flatten)]
+    keep: Keep,
     /// Let `--keep` also delete the backups of other clusters, such as the cluster that this
     /// cluster was restored from.
-    #[arg(long, requires = "keep", conflicts_with_all = ["file", "check"])]
+    #[arg(long, requires = "Keep", conflicts_with_all = ["file", "check"])]
     prune_other_clusters: bool,
     /// Start over in a location that has had backups and is empty now. Without it, such a location
     /// is taken for a volume that is not mounted, and refused.
@@ -93,11 +91,30 @@ pub(crate) struct Backup {
     host: Option<String>,
 }
 
+/// Which backups stay.
+#[derive(Debug, Args)]
+#[group(requires = "to", conflicts_with_all = ["file", "check"])]
+struct Keep {
+    /// After a complete backup, keep this cluster's newest N complete backups, and delete those
+    /// that no `--keep` flag wants.
+    #[arg(long = "keep", alias = "keep-last", value_name = "N")]
+    last: Option<NonZeroUsize>,
+    /// Keep the newest of each of N days.
+    #[arg(long = "keep-daily", value_name = "N")]
+    daily: Option<NonZeroUsize>,
+    /// Likewise of N weeks.
+    #[arg(long = "keep-weekly", value_name = "N")]
+    weekly: Option<NonZeroUsize>,
+    /// Likewise of N months.
+    #[arg(long = "keep-monthly", value_name = "N")]
+    monthly: Option<NonZeroUsize>,
+}
+
 /// The arguments that make or check a backup.
 const NOT_FOR_LOCATIONS: [&str; 11] = [
     "file",
     "to",
-    "keep",
+    "Keep",
     "prune_other_clusters",
     "new_location",
     "skip_uploaded",
@@ -288,10 +305,7 @@ impl Backup {
         let options = backup::Options {
             encoder: Encoder::new(self.compress, &self.encrypt_to)?,
             without_leader: self.without_leader,
-            retention: self.keep.map(|keep| backup::Retention {
-                keep,
-                prunes_other_clusters: self.prune_other_clusters,
-            }),
+            retention: self.keep.retention(self.prune_other_clusters),
             skips_uploaded: self.skip_uploaded,
             is_new_location: self.new_location,
         };
@@ -303,6 +317,16 @@ impl Backup {
             (None, Some(file)) => backup::write_file(&client, file, &options).await,
             (None, None) => anyhow::bail!("name a folder with --to"),
         }
+    }
+}
+
+impl Keep {
+    /// `None`: all stay.
+    fn retention(&self, prunes_other_clusters: bool) -> Option<backup::Retention> {
+        let counts = [self.last, self.daily, self.weekly, self.monthly];
+        let [last, daily, weekly, monthly] = counts.map(|count| count.map_or(0, NonZeroUsize::get));
+        let retention = backup::Retention { last, daily, weekly, monthly, prunes_other_clusters };
+        counts.iter().any(Option::is_some).then_some(retention)
     }
 }
 

@@ -18,18 +18,18 @@ use super::{
 use crate::output::megabytes;
 
 /// Frees the bytes of deleted and replaced files, or says that they stay. The versions of what is
-/// `needed`, and of the backups from `oldest_kept` on, may be their only way back from a mishap.
+/// `needed`, and of the backups that are wanted, may be their only way back from a mishap.
 pub(super) async fn free_versions(
     location: &Location,
     needed: &BTreeSet<String>,
-    oldest_kept: &str,
+    is_wanted: &(dyn Fn(&str) -> bool + Sync),
 ) {
     let Location::Bucket(bucket) = location else { return };
     let shared = Collection::ALL.map(Collection::name);
     let prefixes = [&shared[..], &[UPLOADED, ROWS, LEASES, RECEIPT, CONTESTED]].concat();
 
     let is_kept = |key: &str| {
-        needed.contains(key) || parse_key(key).is_some_and(|(name, ..)| name >= oldest_kept)
+        needed.contains(key) || parse_key(key).is_some_and(|(name, ..)| is_wanted(name))
     };
     match bucket.free_versions(&prefixes, &|key| is_own(key) && !is_kept(key)).await {
         Ok(None) => {}

@@ -12,7 +12,7 @@
 //!
 //! Codemap: the commands are `create`, `list`, `check`, `prune` and `restore`, with its
 //! `restore_mark` and the `erasures` that it repeats. `places` is what the cluster knows of its
-//! locations, and `leftovers` what a bucket hides.
+//! locations, `retention` which backups stay, and `leftovers` what a bucket hides.
 //! `rows`, `fetch` and `uploaded` ask the node. `catalog` the backups of a location; `manifest`
 //! what each says of itself; `position` which may follow which; `contents` one backup, opened.
 //! `writer` and `reader` move single files through their `encoding`, to and from a `location`,
@@ -38,6 +38,7 @@ mod reader;
 mod receipt;
 mod restore;
 mod restore_mark;
+mod retention;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -54,9 +55,9 @@ pub use self::{
     encoding::{Encoder, Identities},
     list::{list_backups, list_locations},
     places::forget,
-    prune::Retention,
     restore::{Restoration, restore},
     restore_mark::refuse_unfinished_restore,
+    retention::Retention,
 };
 use crate::output::say;
 

@@ -1,6 +1,6 @@
 //! `--keep`: deleting older backups, and the files that only they needed. It needs no secret key.
 
-use std::{collections::BTreeSet, num::NonZeroUsize};
+use std::collections::BTreeSet;
 
 use anyhow::{Context as _, ensure};
 use storage_store::{Collection, PartName};
@@ -14,6 +14,7 @@ use super::{
     lock::Lock,
     reader::{CHECKSUM_SUFFIX, SharedFile},
     receipt::{self, CONTESTED},
+    retention::{Quota, Retention},
     show_faults,
     uploaded::{UPLOADED, is_recording_name},
     warn,
@@ -23,17 +24,8 @@ use crate::output::{quantity, say};
 
 const NOT_WHOLE: &str = "the new backup is not whole, so no older one was deleted";
 
-/// Which backups stay.
-#[derive(Clone, Copy)]
-pub struct Retention {
-    /// So many that are confirmed and whole, and all that are newer than the oldest of those.
-    pub keep: NonZeroUsize,
-    /// Whether backups of other or unknown clusters are deleted like this cluster's.
-    pub prunes_other_clusters: bool,
-}
-
-/// Deletes all but the newest backups, of which `newest` was just made. With `expects_uploaded`,
-/// that one was meant to have the recordings of the bucket.
+/// Deletes the backups that `retention` does not want. `newest` was just made. With
+/// `expects_uploaded`, it was meant to have the recordings of the bucket.
 pub(super) async fn prune(
     location: &Location,
     lock: &Lock,
@@ -71,7 +63,12 @@ pub(super) async fn prune(
             lock.confirm().await?;
             let deleted = delete_all_but(location, &needed).await?;
             let names = kept.iter().map(|stored| stored.backup.name.as_str());
-            leftovers::free_versions(location, &needed, names.fold(newest, Ord::min)).await;
+            let names: BTreeSet<&str> = names.chain([newest]).collect();
+            // Unless the retention leaves gaps, a backup that is missing between these is a mishap.
+            let since = names.first().filter(|_| !retention.leaves_gaps());
+            let is_wanted =
+                |name: &str| names.contains(name) || since.is_some_and(|since| name >= *since);
+            leftovers::free_versions(location, &needed, &is_wanted).await;
             deleted
         }
         Err(error) => {
@@ -92,7 +89,8 @@ async fn split_kept(
 ) -> anyhow::Result<(Vec<Stored>, Vec<Stored>)> {
     let own = new.position().await?.context(NOT_WHOLE)?;
     let (mut kept, mut old) = (Vec::new(), Vec::new());
-    let mut still_wanted = retention.keep.get() - 1;
+    let mut quota = Quota::new(retention);
+    quota.count(&new.backup.name);
     let mut foreign = 0;
 
     // `None`: it is too damaged to tell.
@@ -108,9 +106,11 @@ async fn split_kept(
         if !may_delete {
             foreign += 1;
             kept.push(stored);
-        } else if still_wanted > 0 {
+        } else if quota.wants(&stored.backup.name) {
             let is_good = stored.backup.was_good() && stored.backup.damaged.is_empty();
-            still_wanted -= usize::from(is_good && is_readable(&stored).await);
+            if is_good && is_readable(&stored).await {
+                quota.count(&stored.backup.name);
+            }
             kept.push(stored);
         } else {
             old.push(stored);

@@ -1,7 +1,7 @@
 //! Tests of locations without a node. Their rows are a text, so they need no cluster;
 //! `tests/e2e/storage/backup.test.mjs` has real ones.
 
-use std::{fs, io::Read as _, num::NonZeroUsize, path::PathBuf};
+use std::{fs, io::Read as _, path::PathBuf};
 
 use age::{secrecy::ExposeSecret as _, x25519};
 use futures_util::stream;
@@ -18,10 +18,11 @@ use super::{
     location::Location,
     lock::Lock,
     position::tests::at,
-    prune::{Retention, prune},
+    prune::prune,
     reader::{Flaw, Reader},
     receipt::{self, RECEIPT},
     restore_mark::{RestoreMark, refuse_unfinished_restore},
+    retention::Retention,
     rows::{Inventory, Rows, has_caught_up},
     uploaded::{UploadedRecordings, shared_file},
     writer::Writer,
@@ -81,9 +82,12 @@ impl Vault {
         name
     }
 
-    async fn prune(&self, keep: usize, prunes_other_clusters: bool) -> anyhow::Result<()> {
+    async fn prune(&self, last: usize, prunes_other_clusters: bool) -> anyhow::Result<()> {
+        self.prune_by(Retention { last, prunes_other_clusters, ..Retention::default() }).await
+    }
+
+    async fn prune_by(&self, retention: Retention) -> anyhow::Result<()> {
         let lock = Lock::take(&self.location, LogTime(0)).await.unwrap();
-        let retention = Retention { keep: NonZeroUsize::new(keep).unwrap(), prunes_other_clusters };
         prune(&self.location, &lock, &self.names().await.pop().unwrap(), retention, false).await
     }
 
@@ -189,9 +193,24 @@ async fn pruning_needs_no_key_and_deletes_nothing_for_a_damaged_backup() {
 }
 
 #[tokio::test]
+async fn a_month_keeps_its_newest_good_backup_with_the_files_that_it_needs() {
+    let vault = Vault::new();
+    vault.add(1, &["early"]).await;
+    let january = vault.add(2, &["january"]).await;
+    let unconfirmed = vault.add_changed(3, &[], |it| it.rows.is_unconfirmed = true).await;
+    vault.add(40 * 24, &["february"]).await;
+    let newest = vault.add(41 * 24, &["talk"]).await;
+
+    vault.prune_by(Retention { monthly: 2, ..Retention::default() }).await.unwrap();
+    assert_eq!(vault.names().await, [january, unconfirmed, newest]);
+    let is_stored = |name| vault.folder.path().join(vault.key_of(name)).exists();
+    assert_eq!(["early", "january", "february", "talk"].map(is_stored), [false, true, false, true]);
+}
+
+#[tokio::test]
 async fn the_last_backup_with_recordings_stays_while_the_bucket_shows_none() {
     let vault = Vault::new();
-    let retention = Retention { keep: NonZeroUsize::MIN, prunes_other_clusters: false };
+    let retention = Retention { last: 1, ..Retention::default() };
     vault.add(1, &["expired", "talk"]).await;
     let last = vault.add(2, &["talk"]).await;
 
