@@ -59,7 +59,7 @@ impl ChatServices {
             files: crate::files::start(config, &context, store).context("starting file storage")?,
             sms,
             exporter: im_export::Exporter::start(&context, store, sections),
-            oidc: OidcLogins::new(&config.chat.oidc, chat)?,
+            oidc: OidcLogins::start(&config.chat.oidc, chat, config.lasting_chat_secrets())?,
             context,
         })
     }
@@ -102,6 +102,7 @@ impl ChatServices {
         let secrets = config.chat_secrets();
         self.context.chat.set_secrets(&secrets, &config.lasting_chat_secret());
         self.context.secrets.set(secrets);
+        self.oidc.set_secrets(config.lasting_chat_secrets());
     }
 
     pub(crate) fn reload(&self, config: &Config) {
@@ -118,7 +119,8 @@ impl ChatServices {
             self.push.stop(),
             self.files.stop(),
             self.sms.stop(),
-            self.exporter.stop()
+            self.exporter.stop(),
+            self.oidc.stop()
         );
     }
 }

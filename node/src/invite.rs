@@ -10,7 +10,7 @@ use platform_auth::{
 use proto::room::model::NAME_BYTES_MAX;
 use reqwest::Url;
 
-use crate::{cli::reached_here, clock::log_time, config::Config};
+use crate::{cli::reached_here, clock::log_time, config::Config, token::signing_key};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -41,7 +41,7 @@ pub(crate) struct Args {
 }
 
 /// Prints the link on standard output, and hints on standard error.
-pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
+pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
     let config = Config::for_command(args.config.as_deref(), args.dev)?;
     let public = args.url.clone().map(String::from).or_else(|| config.https_url());
     let (local, port) = (reached_here(config.http()), config.http().port());
@@ -53,8 +53,8 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     // Browsers do not send the fragment, so the page's address leaves no token in access logs.
     let role = args.hosts.then_some(Role::Host).or_else(|| args.guests.then_some(Role::Guest));
     let token = match role {
-        Some(role) => shared_token(args, &config, role)?,
-        None => token(args, &config)?,
+        Some(role) => shared_token(args, &config, role).await?,
+        None => token(args, &config).await?,
     };
     link.set_fragment(Some(&format!("token={token}")));
     writeln!(std::io::stdout(), "{link}")?;
@@ -77,7 +77,7 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
 }
 
 /// A token with a random identity: a second join under one identity would replace the first.
-fn token(args: &Args, config: &Config) -> anyhow::Result<String> {
+async fn token(args: &Args, config: &Config) -> anyhow::Result<String> {
     let mut random = [0; 8];
     aws_lc_rs::rand::fill(&mut random).context("drawing an identity")?;
     let identity = format!("guest-{:016x}", u64::from_le_bytes(random));
@@ -86,15 +86,12 @@ fn token(args: &Args, config: &Config) -> anyhow::Result<String> {
     token.name = Some(args.name.as_deref().unwrap_or("Guest").to_owned());
     // The page sets the name that the guest types.
     token.video.get_or_insert_default().can_update_own_metadata = Some(true);
-    config
-        .key_settings()
-        .keys()
-        .sign(config.chosen_key(&token), &token)
-        .context("signing the token")
+    let key = signing_key(config, None, &token).await?;
+    config.key_settings().keys().sign(Some(&key), &token).context("signing the token")
 }
 
 /// The token of a link that each bearer exchanges for one of their own.
-fn shared_token(args: &Args, config: &Config, role: Role) -> anyhow::Result<String> {
+async fn shared_token(args: &Args, config: &Config, role: Role) -> anyhow::Result<String> {
     let valid_s = u64::from(args.valid_for);
     ensure!(valid_s <= VALID_S_MAX, "--valid-for: such a link lasts {VALID_S_MAX} seconds at most");
     let now_s = log_time().as_secs();
@@ -103,9 +100,7 @@ fn shared_token(args: &Args, config: &Config, role: Role) -> anyhow::Result<Stri
     // The link's key will sign its bearers' tokens, so it must be one that may.
     let mut sample = Token::join("bearer", &args.room, now_s);
     sample.video.get_or_insert_default().room_admin = Some(role == Role::Host);
-    let sample =
-        keys.sign(config.chosen_key(&sample), &sample).context("finding a key for the link")?;
-    let key = keys.verify(&sample, now_s)?.key;
+    let key = signing_key(config, None, &sample).await.context("finding a key for the link")?;
 
     let link = role.link(&args.room, now_s, now_s + valid_s);
     keys.sign(Some(&key), &link).context("signing the link")

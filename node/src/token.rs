@@ -4,9 +4,11 @@ use std::{collections::BTreeMap, io::Write as _, path::PathBuf};
 
 use anyhow::{Context as _, bail};
 use clap::Args as ClapArgs;
+use cluster_admin::Client;
 use platform_auth::{Token, VideoGrant};
+use platform_http::Clock;
 
-use crate::{clock::log_time, config::Config};
+use crate::{cli::reached_here, clock::log_time, config::Config};
 
 /// What the token says.
 #[derive(Debug, ClapArgs)]
@@ -45,7 +47,7 @@ pub(crate) struct Args {
 ///
 /// # Errors
 /// No key is configured, a right is unknown, or the key may not sign it.
-pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
+pub(crate) async fn print(args: &Args) -> anyhow::Result<()> {
     let config = Config::for_command(args.config.as_deref(), args.dev)?;
     let keys = config.key_settings().keys();
     let token = Token {
@@ -61,16 +63,52 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
             "no such API key is configured; if the cluster stores it, give its secret as STOA_KEYS=\"{key}: SECRET\""
         );
     }
-    let signed = keys
-        .sign(args.key.as_deref().or_else(|| config.chosen_key(&token)), &token)
-        .context("signing the token")?;
-    // The key of an application may not name every room.
-    keys.verify(&signed, log_time().as_secs())?;
+    let key = signing_key(&config, args.key.as_deref(), &token).await?;
+    let signed = keys.sign(Some(&key), &token).context("signing the token")?;
     writeln!(std::io::stdout(), "{signed}")?;
     if args.room.is_none() && args.grants == ["join"] {
         writeln!(std::io::stderr(), "Without --room, this token joins no call.")?;
     }
     Ok(())
+}
+
+/// The `named` key, or else the first that may sign `token` and that this machine's node accepts.
+/// Only the cluster knows that a key of the files was rotated or revoked.
+///
+/// # Errors
+/// No key may sign the token.
+pub(crate) async fn signing_key(
+    config: &Config,
+    named: Option<&str>,
+    token: &Token,
+) -> anyhow::Result<String> {
+    let named = named.or_else(|| config.chosen_key(token));
+    let url = reached_here(config.http()).to_string();
+    let mut keys = config.key_settings().keys();
+    let node = Client { url, keys: keys.clone(), clock: Clock::new(log_time) };
+    loop {
+        let signed = keys.sign(named, token).context("signing the token")?;
+        // The key of an application may not name every room.
+        let key = keys.verify(&signed, log_time().as_secs())?.key;
+        // Without a file, nothing says that the keys are those of a node on this machine.
+        if config.source.file.is_none()
+            || node.is_key_known_at(&node.url, Some(&key)).await != Some(false)
+        {
+            return Ok(key);
+        }
+
+        match keys.without_signer_of(token).filter(|_| named.is_none()) {
+            Some(others) => keys = others,
+            // No error, because the key may be new, and wait for a reload.
+            None => {
+                writeln!(
+                    std::io::stderr(),
+                    "The node refuses the API key {key:?}, and so this token. If the key was rotated or revoked, give a valid one as STOA_KEYS=\"KEY: SECRET\"."
+                )?;
+                return Ok(key);
+            }
+        }
+    }
 }
 
 /// Rights beside rooms, and the claims that give them, with their value unless that is `true`.

@@ -79,6 +79,7 @@ impl OidcConfig {
             client_secret: self.client_secret.clone(),
             label: self.label.clone(),
             scopes: self.scopes.clone(),
+            offline_access: false,
         })
     }
 

@@ -11,6 +11,7 @@ import jwt from "jsonwebtoken";
 import { agentStatus, enter, Worker } from "../harness/agents.mjs";
 import { APPLICATION_KEYS, BACKEND_GRANTS, BLOG, SHOP } from "../harness/applications.mjs";
 import { chatToken } from "../harness/chat.mjs";
+import { shell } from "../harness/guide.mjs";
 import { EAGER, film, LibraryClient, libraryToken } from "../harness/library.mjs";
 import { KEY, SECRET, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -118,6 +119,21 @@ scenario("the URL of an asset ends with a suspension, and with the key that aske
   assert.deepEqual(await statuses(), [200, 200]);
   await operator.ask("DELETE", `/v1/keys/${key.name}`);
   assert.deepEqual(await statuses(), [403, 200]);
+});
+
+extended("the commands pass over a revoked key of the files, or warn of it", shared, async ({ later }) => {
+  const env = { STOA_KEYS: `${KEY}: ${SECRET}\nspare: ${SECRET}-spare` };
+  const node = await StoaNode.start({ config: "[chat]", env });
+  later({ close: () => node.stop() });
+  const stoa = async (line) => (await shell(`sudo stoa ${line}`, node)).trim();
+  const signerOf = async (line) => jwt.decode((await stoa(line)).split("#token=").at(-1)).iss;
+
+  const revoked = await signerOf("token --identity ada --room hall");
+  await stoa(`key revoke ${revoked}`);
+  for (const line of ["token --identity ada --room hall", "invite hall", "invite hall --hosts"]) {
+    assert.equal(await signerOf(line), revoked === KEY ? "spare" : KEY, line);
+  }
+  assert.match(await stoa(`token --identity ada --room hall --key ${revoked} 2>&1`), /The node refuses the API key/);
 });
 
 scenario("an upload is in the application's library, which SubAppId chooses", shared, async ({ later }) => {

@@ -94,11 +94,11 @@ impl Client {
         }
     }
 
-    /// Whether another node knows the API key, if it answers. The token has no grants, because the
-    /// operator has not chosen this address.
-    pub(crate) async fn is_key_known_at(&self, url: &str) -> Option<bool> {
+    /// Whether a node knows an API key, or else the usual one, if it answers. The token has no
+    /// grants, because the operator has not chosen this address.
+    pub async fn is_key_known_at(&self, url: &str, key: Option<&str>) -> Option<bool> {
         let exp = Some(self.clock.now().as_secs() + TOKEN_LIVES_S);
-        let signed = self.keys.sign(None, &Token { exp, ..Token::default() }).ok()?;
+        let signed = self.keys.sign(key, &Token { exp, ..Token::default() }).ok()?;
         let url = format!("{}/v1/nodes", whole_url(url).trim_end_matches('/'));
         let request = connections().ok()?.get(url).bearer_auth(signed).timeout(PROBE_WITHIN);
         Some(request.send().await.ok()?.status() != StatusCode::UNAUTHORIZED)

@@ -106,7 +106,7 @@ async fn add_until_caught_up(target: &Client, newcomer: Vec<u8>) -> anyhow::Resu
 /// A warning if a node has other API keys: it works, and refuses the back ends of the others.
 pub(crate) async fn compare_keys(target: &Client, node: u16, http: &str) -> Option<String> {
     // Its address for clients may be none for this machine.
-    if http.is_empty() || target.is_key_known_at(http).await? {
+    if http.is_empty() || target.is_key_known_at(http, None).await? {
         return None;
     }
     Some(format!(

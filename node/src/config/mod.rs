@@ -289,7 +289,8 @@ impl Config {
                 ));
             }
         }
-        if !self.chat.oidc.issuer.is_empty() && self.chat.oidc.session_h.is_none() {
+        let oidc = &self.chat.oidc;
+        if !oidc.issuer.is_empty() && !oidc.offline_access && oidc.session_h.is_none() {
             warnings.push(
                 "chat.oidc.session_h is unset, so a person whom the provider disables stays logged in for up to 30 days. Set the hours that you accept.".to_owned(),
             );

@@ -168,6 +168,12 @@ impl Config {
         }
     }
 
+    /// [`Self::lasting_chat_secret`], and those that have sealed values before it.
+    pub(crate) fn lasting_chat_secrets(&self) -> Secrets {
+        let earlier = self.keyring.sealing_secrets().all().cloned().collect();
+        Secrets { current: self.lasting_chat_secret(), earlier }
+    }
+
     pub(crate) fn chat_secrets(&self) -> Secrets {
         match self.chat.secret.as_str() {
             "" => self.keyring.chat_secrets(),

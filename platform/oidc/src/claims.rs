@@ -10,7 +10,8 @@ const SUBJECT_BYTES_MAX: usize = 255;
 /// ID never sends the standard's, and has its own.
 const VERIFIED_FLAGS: [&str; 2] = ["email_verified", "xms_edov"];
 /// Google documents that its tokens may name it without the scheme.
-const GOOGLE_ISSUERS: (&str, &str) = ("https://accounts.google.com", "accounts.google.com");
+pub(crate) const GOOGLE_ISSUERS: (&str, &str) =
+    ("https://accounts.google.com", "accounts.google.com");
 
 /// What a provider says about a person.
 pub type Claims = Map<String, Value>;

@@ -16,6 +16,6 @@ mod ticket;
 
 pub use self::{
     claims::{Claims, Expected, Identity, verify_id_token},
-    provider::{Provider, Redeemed, Registration, secure_url, withheld_groups},
+    provider::{Provider, Redeemed, Refreshed, Registration, secure_url, withheld_groups},
     ticket::{Purpose, Ticket},
 };

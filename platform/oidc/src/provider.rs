@@ -22,6 +22,14 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(6);
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 /// Requests to the provider at once. Anybody can cause them.
 const REQUESTS_MAX: usize = 32;
+/// The scope for a refresh token that outlasts the browser's session at the provider (OpenID
+/// Connect Core 1.0 section 11).
+const OFFLINE_ACCESS: &str = "offline_access";
+/// The longest refresh token that is kept. Those of Microsoft Entra ID have about 2 kB.
+const REFRESH_TOKEN_BYTES_MAX: usize = 16 << 10;
+/// A refresh token that ends sooner is tied to the browser's session, so its refusal would say
+/// nothing about the person.
+const OFFLINE_LIFETIME_S_MIN: u64 = 86_400;
 
 const PROVIDER_FAILING: Condition = Condition::new(
     "identityProviderFailing",
@@ -43,6 +51,8 @@ pub struct Registration {
     pub label: String,
     /// What is asked for besides `openid`.
     pub scopes: Vec<String>,
+    /// Whether to ask for a refresh token, if the provider offers one.
+    pub offline_access: bool,
 }
 
 /// What a provider has said of somebody who signed in.
@@ -51,6 +61,19 @@ pub struct Redeemed {
     pub claims: Claims,
     /// Why the claims of that endpoint are missing. It matters only if they could have given more.
     pub user_info_failure: Option<Error>,
+    /// A secret for [`Provider::refresh`], if the provider has granted offline access.
+    pub refresh_token: Option<String>,
+}
+
+/// What a provider says to a refresh token.
+pub enum Refreshed {
+    /// The grant still holds.
+    Granted {
+        /// The one to present next time.
+        refresh_token: String,
+    },
+    /// The person is disabled or deleted, or the grant has ended in another way.
+    Refused,
 }
 
 /// A configured provider.
@@ -69,12 +92,30 @@ struct Metadata {
     jwks_uri: String,
     userinfo_endpoint: Option<String>,
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
+    scopes_supported: Option<Vec<String>>,
+    /// Only Microsoft Entra ID has it, in all its clouds.
+    cloud_instance_name: Option<String>,
+}
+
+/// How a provider is asked for a refresh token.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OfflineRequest {
+    /// By the scope and `prompt=consent`, as section 11 says.
+    Standard,
+    /// By the scope alone. With that prompt, Entra ID sends people to an admin at each sign-in.
+    Entra,
+    /// By `access_type=offline`. Google refuses the scope, and without the prompt gives a token
+    /// only at a person's first sign-in.
+    Google,
 }
 
 #[derive(Deserialize)]
 struct Tokens {
     id_token: String,
     access_token: Option<String>,
+    refresh_token: Option<String>,
+    /// Keycloak's, in seconds; 0 means no end.
+    refresh_expires_in: Option<Value>,
 }
 
 #[derive(Deserialize)]
@@ -110,9 +151,21 @@ impl Provider {
     /// # Errors
     /// The provider's metadata cannot be fetched, or is unusable.
     pub async fn authorization_url(&self, ticket: &Ticket) -> Result<Url, Error> {
-        let mut url = endpoint(&self.discover().await?.authorization_endpoint)?;
+        let metadata = self.discover().await?;
+        let mut url = endpoint(&metadata.authorization_endpoint)?;
         let mut scopes = vec!["openid"];
         scopes.extend(self.config.scopes.iter().map(String::as_str).filter(|it| *it != "openid"));
+
+        if let Some(request) = self.offline_request(&metadata) {
+            if request == OfflineRequest::Google {
+                url.query_pairs_mut().append_pair("access_type", "offline");
+            } else if !scopes.contains(&OFFLINE_ACCESS) {
+                scopes.push(OFFLINE_ACCESS);
+            }
+            if request != OfflineRequest::Entra {
+                url.query_pairs_mut().append_pair("prompt", "consent");
+            }
+        }
 
         url.query_pairs_mut()
             .append_pair("response_type", "code")
@@ -133,7 +186,13 @@ impl Provider {
     /// The provider refuses the code, or gives no usable answer.
     pub async fn redeem(&self, ticket: &Ticket, code: &str, now_s: u64) -> Result<Redeemed, Error> {
         let metadata = self.discover().await?;
-        let request = self.token_request(&metadata, ticket, code)?;
+        let grant = [
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("redirect_uri", &ticket.redirect_url),
+            ("code_verifier", &ticket.code_verifier),
+        ];
+        let request = self.token_request(&metadata, &grant)?;
         let tokens: Tokens = self.fetch("token endpoint", request).await?;
         let request = self.client.get(endpoint(&metadata.jwks_uri)?);
         let key_set: KeySet = self.fetch("key set", request).await?;
@@ -144,15 +203,59 @@ impl Provider {
         let mut claims = claims.map_err(|fault| failure(format_args!("ID token {fault}")))?;
         PROVIDER_FAILING.clear("");
 
+        let lifetime_s = tokens.refresh_expires_in.as_ref().and_then(Value::as_u64);
+        let is_offline = self.offline_request(&metadata).is_some()
+            && !lifetime_s.is_some_and(|seconds| (1..OFFLINE_LIFETIME_S_MIN).contains(&seconds));
+        let refresh_token = tokens.refresh_token.filter(|token| is_offline && can_be_kept(token));
+
+        let mut user_info_failure = None;
         // Many providers tell the address and the groups only there.
         if let (Some(url), Some(token)) = (&metadata.userinfo_endpoint, &tokens.access_token) {
             let request = self.client.get(endpoint(url)?).bearer_auth(token);
             match self.fetch::<Claims>("UserInfo endpoint", request).await {
                 Ok(user_info) => claims::add_user_info(&mut claims, user_info),
-                Err(error) => return Ok(Redeemed { claims, user_info_failure: Some(error) }),
+                Err(error) => user_info_failure = Some(error),
             }
         }
-        Ok(Redeemed { claims, user_info_failure: None })
+        Ok(Redeemed { claims, user_info_failure, refresh_token })
+    }
+
+    /// Asks whether a person's grant still holds (RFC 6749 section 6). The answer need not have an
+    /// ID token (OpenID Connect Core 1.0 section 12.2), so no claims are read.
+    ///
+    /// # Errors
+    /// The provider is down, or objects to something other than the grant.
+    pub async fn refresh(&self, token: String) -> Result<Refreshed, Error> {
+        let grant = [("grant_type", "refresh_token"), ("refresh_token", token.as_str())];
+        let request = self.token_request(&self.discover().await?, &grant)?;
+        let answer: Value = match self.fetch("token endpoint", request).await {
+            Err(error) if error.code() == ErrorCode::SignInRefused => {
+                return Ok(Refreshed::Refused);
+            }
+            answer => answer?,
+        };
+        if answer.get("access_token").is_none() {
+            return Err(failure("token endpoint sent no access token"));
+        }
+        PROVIDER_FAILING.clear("");
+
+        let rotated = answer.get("refresh_token").and_then(Value::as_str);
+        let refresh_token = rotated.filter(|next| can_be_kept(next)).map_or(token, str::to_owned);
+        Ok(Refreshed::Granted { refresh_token })
+    }
+
+    /// `None` if no refresh token is wanted, or the provider offers none that lasts.
+    fn offline_request(&self, metadata: &Metadata) -> Option<OfflineRequest> {
+        let mut scopes = metadata.scopes_supported.iter().flatten().chain(&self.config.scopes);
+        if !self.config.offline_access {
+            None
+        } else if self.config.issuer == claims::GOOGLE_ISSUERS.0 {
+            Some(OfflineRequest::Google)
+        } else if metadata.cloud_instance_name.is_some() {
+            Some(OfflineRequest::Entra)
+        } else {
+            scopes.any(|scope| scope == OFFLINE_ACCESS).then_some(OfflineRequest::Standard)
+        }
     }
 
     async fn discover(&self) -> Result<Metadata, Error> {
@@ -171,16 +274,12 @@ impl Provider {
     fn token_request(
         &self,
         metadata: &Metadata,
-        ticket: &Ticket,
-        code: &str,
+        grant: &[(&str, &str)],
     ) -> Result<RequestBuilder, Error> {
         let Registration { client_id, client_secret, .. } = &self.config;
         let mut request = self.client.post(endpoint(&metadata.token_endpoint)?);
         let mut form = form_urlencoded::Serializer::new(String::new());
-        form.append_pair("grant_type", "authorization_code")
-            .append_pair("code", code)
-            .append_pair("redirect_uri", &ticket.redirect_url)
-            .append_pair("code_verifier", &ticket.code_verifier);
+        form.extend_pairs(grant);
 
         let methods = metadata.token_endpoint_auth_methods_supported.as_ref();
         let takes_basic =
@@ -256,6 +355,10 @@ pub fn secure_url(text: &str) -> Option<Url> {
     is_secure.then_some(url)
 }
 
+fn can_be_kept(refresh_token: &str) -> bool {
+    (1..=REFRESH_TOKEN_BYTES_MAX).contains(&refresh_token.len())
+}
+
 fn endpoint(url: &str) -> Result<Url, Error> {
     secure_url(url).ok_or_else(|| failure("metadata names an endpoint that is not HTTPS"))
 }
@@ -271,10 +374,14 @@ pub(crate) fn form_encoded(text: &str) -> String {
 fn refusal(part: &str, status: u16, body: &[u8]) -> Error {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     match answer.get("error").and_then(Value::as_str) {
-        Some("invalid_grant") => {
+        Some("invalid_grant") if status < 500 => {
             let message = "the provider's code is wrong, used or too old";
             NodeError::new(ErrorCode::SignInRefused, message).into()
         }
+        // Keycloak's word for a person without the role for offline tokens.
+        Some("not_allowed") => failure(format_args!(
+            "{part} answered {status} \"not_allowed\": give people the role offline_access there"
+        )),
         Some(code) => failure(format_args!("{part} answered {status} {:?}", quoted(code))),
         None => failure(format_args!("{part} answered {status}")),
     }

@@ -89,6 +89,7 @@ scenario("a person logs in at the identity provider, and is back where they bega
   await press(page, "Continue with School");
   await reads(page, "Ada King", ".who");
   assert.equal(page.url(), address);
+  assert.equal(provider.offline.at(-1), "8");
 
   await press(page, "Me");
   await reads(page, "You sign in with School.");

@@ -54,6 +54,8 @@ export class IdentityProvider {
   people = new Map();
   /** Makes the UserInfo endpoint fail. Only it tells addresses and groups. */
   isUserInfoDown = false;
+  /** The subjects that it has given refresh tokens for. */
+  offline = [];
 
   /** Listens, so that nodes can be told the issuer. It answers after `register`. */
   static async start() {
@@ -91,16 +93,24 @@ export class IdentityProvider {
   register(nodes, path = "/console") {
     const key = generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" });
     const provider = new Provider(this.issuer, {
-      clients: [{ ...CLIENT, redirect_uris: nodes.map((node) => node.http + path) }],
+      clients: [
+        {
+          ...CLIENT,
+          grant_types: ["authorization_code", "refresh_token"],
+          redirect_uris: nodes.map((node) => node.http + path),
+        },
+      ],
       jwks: { keys: [key] },
       cookies: { keys: ["signs the provider's cookies"] },
       pkce: { required: () => true },
       claims: { email: ["email", "email_verified"], groups: ["groups"], profile: ["name", "preferred_username"] },
-      ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
+      ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, RefreshToken: 600, Session: 600 },
       // Its own login form loads a font from the internet.
       features: { devInteractions: { enabled: false } },
       findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...this.people.get(sub) }) }),
     });
+
+    provider.on("refresh_token.saved", ({ accountId }) => this.offline.push(accountId));
 
     const answer = provider.callback();
     this.server.on("request", (request, response) => {
@@ -137,20 +147,21 @@ export class IdentityProvider {
 }
 
 async function interact(provider, request, response) {
-  if (request.method === "GET") {
+  const { params, session } = await provider.interactionDetails(request, response);
+  // Whoever is logged in comes here only to consent to offline access, and does so at once.
+  if (request.method === "GET" && !session) {
     response.setHeader("content-type", "text/html");
     response.end('<form method="post"><input name="subject" autofocus></form>');
     return;
   }
 
-  const accountId = new URLSearchParams(await text(request)).get("subject");
+  const accountId = session?.accountId ?? new URLSearchParams(await text(request)).get("subject");
   if (!accountId)
     return provider.interactionFinished(request, response, {
       error: "access_denied",
       error_description: "No name was given.",
     });
 
-  const { params } = await provider.interactionDetails(request, response);
   const grant = new provider.Grant({ accountId, clientId: params.client_id });
   grant.addOIDCScope(params.scope);
   await provider.interactionFinished(request, response, {

@@ -40,6 +40,8 @@ pub struct AccountOidcConfig {
     /// The hours after which a person must log in at the provider again, from 1 to 87600. If
     /// unset, 720.
     pub session_h: Option<u32>,
+    /// Whether Stoa gets a refresh token, to ask the provider about each person every hour.
+    pub offline_access: bool,
 }
 
 impl Default for AccountOidcConfig {
@@ -56,6 +58,7 @@ impl Default for AccountOidcConfig {
             users: Vec::new(),
             everybody: false,
             session_h: None,
+            offline_access: true,
         }
     }
 }
@@ -107,6 +110,7 @@ impl AccountOidcConfig {
             client_secret: self.client_secret.clone(),
             label: self.label.clone(),
             scopes: self.scopes.clone(),
+            offline_access: self.offline_access,
         })
     }
 

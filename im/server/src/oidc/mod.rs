@@ -1,26 +1,29 @@
 //! Logins of accounts at the organisation's OpenID provider.
 //!
 //! `platform-oidc` has the protocol, and `state_chat_services::oidc_bindings` the rows. The result
-//! is an ordinary login, but it ends after `session_h`, so that the provider is asked again.
+//! is an ordinary login, but it ends after `session_h`, or when the provider refuses the person.
 //!
 //! Codemap: `config` the section, and whom it admits; `names` those of a new account; `rest` the
-//! endpoints.
+//! endpoints; `rechecks` the later questions to the provider.
 
 mod config;
 mod names;
+mod rechecks;
 mod rest;
 
 use std::sync::Arc;
 
 use axum::extract::FromRef;
-use platform_auth::Reloadable;
+use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::{ApiState, endpoint::Endpoints};
 use platform_oidc::Provider;
 use proto::{im::UserId, store::View};
 use serde_json::{Value, json};
 use state_chat_services::oidc_bindings::{self, OidcBinding};
+use tokio::sync::watch;
 
 pub use self::config::{AccountOidcConfig, AccountOidcError};
+use self::rechecks::Rechecker;
 use crate::Chat;
 
 /// The service on one node. Cheap to clone.
@@ -30,16 +33,46 @@ pub struct OidcLogins {
     provider: Option<Arc<Provider>>,
     /// A reload changes only whom it admits.
     config: Reloadable<AccountOidcConfig>,
+    /// `None` without a provider, or without `offline_access`.
+    rechecker: Option<Rechecker>,
+    stop: watch::Sender<()>,
 }
 
 impl OidcLogins {
-    /// The provider is not contacted.
+    /// Starts the rechecks. `secrets` seal the provider's refresh tokens, and so must last.
     ///
     /// # Errors
     /// The system's certificates cannot be read.
-    pub fn new(config: &AccountOidcConfig, chat: &Chat) -> Result<Self, reqwest::Error> {
+    pub fn start(
+        config: &AccountOidcConfig,
+        chat: &Chat,
+        secrets: Secrets,
+    ) -> Result<Self, reqwest::Error> {
         let provider = config.registration().map(Provider::new).transpose()?.map(Arc::new);
-        Ok(Self { chat: chat.clone(), provider, config: Reloadable::new(config.clone()) })
+        let rechecker = provider.clone().filter(|_| config.offline_access).map(|provider| {
+            let client = format!("{} {}", config.issuer, config.client_id);
+            Rechecker { chat: chat.clone(), provider, client, secrets: Reloadable::new(secrets) }
+        });
+        let (stop, stopped) = watch::channel(());
+        if let Some(rechecker) = &rechecker {
+            spawn::task(rechecker.clone().run(stopped));
+        }
+
+        let config = Reloadable::new(config.clone());
+        Ok(Self { chat: chat.clone(), provider, config, rechecker, stop })
+    }
+
+    /// Replaces the secrets that seal refresh tokens.
+    pub fn set_secrets(&self, secrets: Secrets) {
+        if let Some(rechecker) = &self.rechecker {
+            rechecker.secrets.set(secrets);
+        }
+    }
+
+    /// Waits for the rechecks that are under way.
+    pub async fn stop(&self) {
+        self.stop.send_replace(());
+        self.stop.closed().await;
     }
 
     /// Takes who is admitted from a new configuration, if that is for the same provider.

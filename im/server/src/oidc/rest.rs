@@ -110,7 +110,7 @@ async fn finish(
     let device = NewDevice::read(&asked)?;
     let ticket =
         Ticket::presented(Purpose::Account, &asked.ticket, &asked.redirect_url, &asked.state)?;
-    let Redeemed { claims, user_info_failure } =
+    let Redeemed { claims, user_info_failure, refresh_token } =
         provider(&logins)?.redeem(&ticket, &asked.code, chat.now_s()).await?;
 
     let config = logins.config.get();
@@ -139,13 +139,14 @@ async fn finish(
         return Err(error);
     }
 
+    let attempt = || log_in(&logins, &person, &identity, &device, refresh_token.as_deref());
     for _ in 1..ATTEMPTS_MAX {
-        match log_in(chat, &person, &identity, &device).await {
+        match attempt().await {
             Err(error) if error.code() == ErrorCode::AccountExists => {}
             outcome => return outcome.map(ProtoJson),
         }
     }
-    log_in(chat, &person, &identity, &device).await.map(ProtoJson)
+    attempt().await.map(ProtoJson)
 }
 
 /// The device that logs in.
@@ -170,11 +171,13 @@ impl NewDevice {
 
 /// Logs in to the person's account, or to a new one.
 async fn log_in(
-    chat: &Chat,
+    logins: &OidcLogins,
     person: &OidcSubject,
     identity: &Identity<'_>,
     device: &NewDevice,
+    providers_token: Option<&str>,
 ) -> Result<pb::OidcLoggedIn, Error> {
+    let chat = &logins.chat;
     let (user, sign_up) = if let Some(user) = account_of(chat, person).await? {
         (user, None)
     } else {
@@ -193,6 +196,9 @@ async fn log_in(
         sign_up,
     };
     let epoch = chat.shared.submit::<OidcBindings>(&command).await?;
+    if let Some(rechecker) = &logins.rechecker {
+        rechecker.begin(&user, providers_token).await?;
+    }
 
     let tokens = chat.token_pair(user, login, epoch, refresh_token)?;
     Ok(pb::OidcLoggedIn { tokens: Some(tokens), created })

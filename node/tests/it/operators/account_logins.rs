@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::provider::Provider;
-use crate::harness::{Client, Node, simulate, skip, until};
+use super::provider::{Provider, parameter};
+use crate::harness::{Client, Node, pass, simulate, skip, until};
 
 const PATH: &str = "/v1/sessions/oidc";
 const FINISH: &str = "/v1/sessions/oidc/finish";
@@ -121,6 +121,103 @@ fn a_login_ends_after_its_hours_however_often_it_is_refreshed() {
         skip(Duration::from_hours(2)).await;
         assert_eq!(refresh(&second).refused().await, (401, SESSION_ENDED));
         refresh(&of_bob).ok().await;
+    });
+}
+
+async fn offline_provider() -> Provider {
+    let provider = Provider::start().await;
+    provider.grants.lock().extras.insert("scopes_supported", json!(["offline_access"]));
+    provider
+}
+
+/// Lets a recheck fall due, and the leader look for it.
+async fn next_hour() {
+    skip(Duration::from_hours(1)).await;
+    pass(Duration::from_secs(70)).await;
+}
+
+#[test]
+fn a_login_outlasts_an_outage_of_the_provider_and_a_restart_and_ends_with_its_refusal() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
+        assert!(!login.to_string().contains("providers-secret"));
+        let mut tokens = login["tokens"].clone();
+        let mut refresh = async || {
+            let body = json!({ "refreshToken": tokens["refreshToken"] });
+            let answer = node.anonymous().post("/v1/sessions/refresh", body).await;
+            tokens = answer.json;
+            answer.status
+        };
+
+        for (is_down, issued) in [(false, 2), (true, 2), (false, 3)] {
+            provider.grants.lock().is_down = is_down;
+            next_hour().await;
+            assert_eq!(provider.grants.lock().issued, issued);
+            assert_eq!(refresh().await, 200);
+        }
+        node.restart().await;
+        provider.grants.lock().valid.clear();
+        next_hour().await;
+        assert_eq!(refresh().await, 401);
+    });
+}
+
+#[test]
+fn a_cluster_presents_each_token_once_and_none_after_a_logout() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        let [one, two, _] = world.cluster(admitting(&provider, json!({ "everybody": true }))).await;
+        let ada = log_in(&provider, &one, json!({ "sub": "7" })).await;
+        let bob = log_in(&provider, &two, json!({ "sub": "8" })).await;
+        user_of(&two, &bob).delete("/v1/sessions/current").ok().await;
+
+        next_hour().await;
+        assert_eq!(provider.grants.lock().valid, ["providers-secret-2", "providers-secret-3"]);
+        let refresh = json!({ "refreshToken": ada["tokens"]["refreshToken"] });
+        two.anonymous().post("/v1/sessions/refresh", refresh).ok().await;
+    });
+}
+
+#[test]
+fn a_token_that_ends_with_the_browsers_session_is_a_finding_and_logs_nobody_out() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        provider.grants.lock().extras.insert("refresh_expires_in", json!(1_800));
+        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        let is_found =
+            async || node.operator().get("/v1/health").await.text().contains("oidcLoginsUnchecked");
+        let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
+        provider.grants.lock().valid.clear();
+        next_hour().await;
+        assert!(is_found().await);
+        let refresh = json!({ "refreshToken": login["tokens"]["refreshToken"] });
+        node.anonymous().post("/v1/sessions/refresh", refresh).ok().await;
+
+        provider.grants.lock().extras.insert("refresh_expires_in", json!(0));
+        log_in(&provider, &node, json!({ "sub": "7" })).await;
+        pass(Duration::from_secs(70)).await;
+        assert!(!is_found().await);
+    });
+}
+
+#[test]
+fn offline_access_is_asked_for_only_where_it_is_offered_and_without_a_prompt_at_entra() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        for (name, value, expected) in [
+            ("scopes_supported", json!(["openid"]), (false, None)),
+            ("scopes_supported", json!(["offline_access"]), (true, Some("consent"))),
+            ("cloud_instance_name", json!("microsoftonline.com"), (true, None)),
+        ] {
+            provider.grants.lock().extras.insert(name, value);
+            let start = json!({ "redirectUrl": "https://stoa.example.org/" });
+            let started = node.anonymous().post(&format!("{PATH}/start"), start).ok().await;
+            let url = started["url"].as_str().unwrap().replace('?', "&");
+            assert_eq!((url.contains("offline_access"), parameter(&url, "prompt")), expected);
+        }
     });
 }
 

@@ -1,7 +1,11 @@
 //! Roles that an identity provider gives, and a configuration takes away.
 
+use std::{collections::BTreeMap, sync::Arc};
+
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
+use axum::{Json, http::StatusCode, response::IntoResponse as _};
 use jsonwebtoken::{Algorithm, EncodingKey, Header, jwk::Jwk};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::installer;
@@ -13,6 +17,39 @@ const CONSOLE: &str = "https://stoa.example.org/console";
 pub(super) struct Provider {
     server: StandIn,
     key: EncodingKey,
+    pub(super) grants: Arc<Mutex<Grants>>,
+}
+
+/// The provider's refresh tokens, each of which works once.
+#[derive(Default)]
+pub(super) struct Grants {
+    /// What the metadata and a login's tokens have besides.
+    pub(super) extras: BTreeMap<&'static str, Value>,
+    /// The tokens that it still accepts.
+    pub(super) valid: Vec<String>,
+    pub(super) is_down: bool,
+    pub(super) issued: usize,
+}
+
+impl Grants {
+    fn issue(&mut self) -> String {
+        self.issued += 1;
+        let token = format!("providers-secret-{}", self.issued);
+        self.valid.push(token.clone());
+        token
+    }
+
+    fn refresh(&mut self, token: &str) -> Answer {
+        if self.is_down {
+            return Answer::status(503);
+        }
+        let Some(place) = self.valid.iter().position(|valid| valid == token) else {
+            let refusal = Json(json!({ "error": "invalid_grant" }));
+            return Answer::with((StatusCode::BAD_REQUEST, refusal).into_response());
+        };
+        self.valid.remove(place);
+        Answer::json(json!({ "access_token": "unused", "refresh_token": self.issue() }))
+    }
 }
 
 impl Provider {
@@ -21,19 +58,34 @@ impl Provider {
         let key = EncodingKey::from_ec_der(pair.to_pkcs8v1().unwrap().as_ref());
         let public = Jwk::from_encoding_key(&key, Algorithm::ES256).unwrap();
 
-        // One object serves as metadata, key set and tokens.
+        let grants = Arc::new(Mutex::new(Grants::default()));
+        let shared = Arc::clone(&grants);
         let server = StandIn::start(move |call| {
+            let mut grants = shared.lock();
+            let form = String::from_utf8_lossy(&call.body);
+            if let Some(token) = parameter(&form, "refresh_token") {
+                return grants.refresh(token);
+            }
+
+            // One object serves as metadata, key set and tokens.
             let issuer = format!("http://{}", call.headers["host"].to_str().unwrap());
-            Answer::json(json!({
+            let mut answer = json!({
                 "issuer": issuer,
                 "authorization_endpoint": format!("{issuer}/auth"),
                 "token_endpoint": format!("{issuer}/token"),
                 "jwks_uri": format!("{issuer}/jwks"),
                 "keys": [public],
-                "id_token": parameter(&String::from_utf8_lossy(&call.body), "code"),
-            }))
+                "id_token": parameter(&form, "code"),
+            });
+            if call.path == "/token" {
+                answer["refresh_token"] = grants.issue().into();
+            }
+            for (name, value) in &grants.extras {
+                answer[name] = value.clone();
+            }
+            Answer::json(answer)
         });
-        Self { server: server.await, key }
+        Self { server: server.await, key, grants }
     }
 
     pub(super) fn config(&self, groups: &Value, users: &Value) -> Value {
@@ -77,7 +129,7 @@ impl Provider {
     }
 }
 
-fn parameter<'a>(form: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn parameter<'a>(form: &'a str, name: &str) -> Option<&'a str> {
     form.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
 }
 

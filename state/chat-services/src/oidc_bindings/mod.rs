@@ -3,6 +3,7 @@
 //! A binding is made only together with its account, so nobody comes by an existing account through
 //! a name or an address at the provider. It ends with the account.
 
+pub mod rechecks;
 #[cfg(test)]
 mod tests;
 
@@ -28,6 +29,8 @@ use state_machine::{
     chat::{Chat, ChatChange},
     key,
 };
+
+use self::rechecks::RecheckStep;
 
 /// By user.
 const BINDINGS: Table<OidcBinding> = Table::of::<OidcBindings>(0);
@@ -69,6 +72,8 @@ pub enum OidcCommand {
         /// What a new account is made with.
         sign_up: Option<(ClientKey, Box<Profile>)>,
     },
+    /// Changes when and how the provider is asked again about an account's person.
+    Recheck { user: UserId, step: RecheckStep },
 }
 
 /// The domain of bindings.
@@ -78,17 +83,25 @@ impl Domain for OidcBindings {
     const TAG: u8 = 62;
     const TRACE_NAME: &'static str = "state::oidc_bindings::OidcBindings";
     type Command = OidcCommand;
-    /// The epoch of the account's tokens.
+    /// After a login, the epoch of the account's tokens; otherwise 0.
     type Output = u32;
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &OidcCommand) -> Level {
-        Rule::ChatOidc.level()
+    fn level(command: &OidcCommand) -> Level {
+        match command {
+            OidcCommand::LogIn { .. } => Rule::ChatOidc.level(),
+            OidcCommand::Recheck { .. } => Rule::OidcRechecks.level(),
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: OidcCommand) -> Result<u32, NodeError> {
-        let OidcCommand::LogIn { person, user, login, sign_up } = command;
+        let (person, user, login, sign_up) = match command {
+            OidcCommand::LogIn { person, user, login, sign_up } => (person, user, login, sign_up),
+            OidcCommand::Recheck { user, step } => {
+                return rechecks::apply(tx, &user, step).map(|()| 0);
+            }
+        };
         // Chat checks this only after the account would have been made.
         if login.name.len() > NAME_BYTES_MAX {
             return Err(ErrorCode::FieldLength.into());
@@ -119,6 +132,7 @@ impl Domain for OidcBindings {
             {
                 BINDINGS.remove(tx, user.as_str().as_bytes());
                 OWNERS.remove(tx, &binding.person.key());
+                rechecks::set(tx, user, None);
             }
         }
     }
@@ -126,8 +140,7 @@ impl Domain for OidcBindings {
 
 impl Growth for OidcCommand {
     fn adds_data(&self) -> bool {
-        let Self::LogIn { sign_up, .. } = self;
-        sign_up.is_some()
+        matches!(self, Self::LogIn { sign_up: Some(_), .. })
     }
 }
 
