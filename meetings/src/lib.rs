@@ -4,9 +4,9 @@
 //! Codemap: `rooms` an account's routes; `owners` the mark; `entry` the tokens of short links and
 //! of owners; `schedule` and `calendar` when meetings take place; `recordings` their routes;
 //! `streams` an account's routes, and `stream_recordings`; `owned_recordings` all of an account,
-//! with their links; `viewing` what links to streams and recordings give, and `access` what holds
-//! of that; `upkeep` the leader's task; `roster` the import of a school's list; `short_link` the
-//! limits on guessing a code.
+//! with their links; `transfer` a change of owner; `viewing` what links to streams and recordings
+//! give, and `access` what holds of that; `upkeep` the leader's task; `roster` the import of a
+//! school's list; `short_link` the limits on guessing a code.
 
 mod access;
 mod calendar;
@@ -20,6 +20,7 @@ mod schedule;
 mod short_link;
 mod stream_recordings;
 mod streams;
+mod transfer;
 mod upkeep;
 mod viewing;
 
@@ -118,6 +119,7 @@ impl Meetings {
             recordings::endpoints(),
             streams::endpoints(),
             owned_recordings::endpoints(),
+            transfer::endpoints(),
             viewing::endpoints(),
         ];
         let own = others.into_iter().fold(rooms::endpoints(), Endpoints::merge);

@@ -45,7 +45,7 @@ const SCHEDULE: &str = "/v1/owned-rooms/{room}/schedule";
 
 /// See [`Meetings::find`].
 pub(crate) const OWNER: Right<ChatCaller> = ChatCaller::USER.and_in_handler("to own the room");
-const OWNER_OR_BACKEND: Right<ChatCaller> =
+pub(crate) const OWNER_OR_BACKEND: Right<ChatCaller> =
     ChatCaller::TOKEN.and_in_handler("for a user to own the room");
 
 const LIST: Endpoint<ChatCaller> = Endpoint::get(

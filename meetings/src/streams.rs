@@ -42,7 +42,7 @@ const ALL: &str = "/v1/owned-streams";
 const ONE: &str = "/v1/owned-streams/{stream}";
 
 const OWNER: Right<ChatCaller> = ChatCaller::USER.and_in_handler("to own the stream");
-const OWNER_OR_BACKEND: Right<ChatCaller> =
+pub(crate) const OWNER_OR_BACKEND: Right<ChatCaller> =
     ChatCaller::TOKEN.and_in_handler("for a user to own the stream");
 
 const LIST: Endpoint<ChatCaller> = Endpoint::get(
@@ -306,7 +306,7 @@ async fn replace_link(
 }
 
 /// Changes a stream in the name of the caller's user. It holds at this node on return.
-async fn change(
+pub(crate) async fn change(
     meetings: &Meetings,
     caller: &ChatCaller,
     stream: &StreamName,
@@ -350,7 +350,7 @@ async fn publish_title(meetings: &Meetings, stream: &StreamName) -> Result<(), E
 }
 
 /// A random key, as it is stored.
-fn new_key(meetings: &Meetings) -> Result<StreamKey, Error> {
+pub(crate) fn new_key(meetings: &Meetings) -> Result<StreamKey, Error> {
     let key = StreamKey(format!("{:032x}", rand::random::<u128>()));
     stream_keys::seal_key(&meetings.context.keys, "", &key).ok_or(Error::Internal)
 }

@@ -87,7 +87,11 @@ fn recorded_author(
 ) -> Option<Author> {
     if audit_log::is_sign_in(action) {
         let owner = network_of(client_address::address(&parts.extensions)).to_string();
-        return Some(Author { actor: audit_log::anonymous_actor(String::new()), owner });
+        return Some(Author {
+            actor: audit_log::anonymous_actor(String::new()),
+            owner,
+            user: None,
+        });
     }
     let is_change = audit_log::is_change(action);
     if !is_change && !audit_log::is_private_read(action) {
@@ -97,6 +101,7 @@ fn recorded_author(
         return Some(Author {
             actor: audit_log::operator_actor(operator),
             owner: operator.name.clone(),
+            user: None,
         });
     }
     if audit_log::is_traffic(action) {
@@ -105,7 +110,8 @@ fn recorded_author(
 
     // Back ends read for their users all day.
     let credentials = shared.api.authenticator.credentials(&parts.headers, parts.uri.query());
-    let author = audit_log::token_author(&credentials.verify().ok()?)?;
+    let of_token = credentials.verify().ok().and_then(|caller| audit_log::token_author(&caller));
+    let author = of_token.or_else(|| audit_log::user_author(action))?;
     (is_change || author.actor.kind == ActorKind::AdminToken).then_some(author)
 }
 

@@ -6,6 +6,7 @@ export interface components {
     schemas: {
         Account: {
             createdAt?: string;
+            listed?: boolean;
             rules?: components["schemas"]["ContactRules"];
             state?: components["schemas"]["AccountState"];
             user: string;
@@ -2129,8 +2130,10 @@ export interface components {
             gifts?: components["schemas"]["LiveGifts"];
             likes?: string;
             messages?: components["schemas"]["LiveMessage"][];
+            pinned?: components["schemas"]["LiveMessage"];
             room?: string;
             slowModeS?: number;
+            unpinned?: boolean;
             went?: number;
         };
         LiveCaption: {
@@ -2269,6 +2272,12 @@ export interface components {
             startedAt: string;
             state: components["schemas"]["TaskState"];
             task: string;
+        };
+        LivePin: {
+            at?: string;
+            content?: components["schemas"]["Content"];
+            guest?: boolean;
+            who?: string;
         };
         LivePull: {
             fault?: string;
@@ -3065,6 +3074,9 @@ export interface components {
         };
         OwnerToken: {
             token: string;
+        };
+        OwnerTransfer: {
+            to: string;
         };
         PageActionRequest: {
             Action?: "Start" | "Pause" | "Resume" | "Refresh" | "Stop" | "Describe";
@@ -5027,6 +5039,7 @@ export interface components {
         VisitorChange: {
             admitted?: boolean;
             coHost?: boolean;
+            grantMicrophone?: boolean;
             muted?: boolean;
         };
         Voice: {

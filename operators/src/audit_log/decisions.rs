@@ -12,6 +12,7 @@ const DECISIONS: &[&str] = &[
     "user",
     "identity",
     "accept",
+    "accountsOnly",
     "admitted",
     "alone",
     "audioOnly",
@@ -23,6 +24,7 @@ const DECISIONS: &[&str] = &[
     "deleteMessage",
     "disabled",
     "discardKeys",
+    "download",
     "enabled",
     "guest",
     "learner",
@@ -93,8 +95,8 @@ const SETTINGS: &[&str] = &[
     "subAppId",
     "adopt",
 ];
-/// On other routes, `to` is a phone number.
-const TRANSFER: &str = "PUT /v1/groups/{group}/owner";
+/// How the route of a transfer ends. On other routes, `to` is a phone number.
+const TRANSFER: &str = "/owner";
 /// Parts of the routes whose bodies are files or credentials.
 const UNREAD_ROUTES: [&str; 8] = [
     "/uploads",
@@ -132,7 +134,7 @@ pub(super) fn of_body(action: &str, body: &Map<String, Value>) -> Vec<(String, S
     }
 
     let mut decisions = Vec::new();
-    for name in (action == TRANSFER).then_some(&"to").into_iter().chain(DECISIONS) {
+    for name in action.ends_with(TRANSFER).then_some(&"to").into_iter().chain(DECISIONS) {
         let values = field(name).into_iter().filter_map(shown);
         decisions.extend(values.map(|value| ((*name).to_owned(), value)));
     }

@@ -9,7 +9,7 @@ mod recorder;
 mod rest;
 
 use platform_auth::KeyGrant;
-use platform_http::Caller;
+use platform_http::{Caller, rest::AuditedUser};
 use state_operators::{
     audit_log::{ActorKind, AuditActor},
     operators::Operator,
@@ -88,6 +88,14 @@ const TRAFFIC: &[&str] = &[
     "RoomService/UpdateSubscriptions",
 ];
 
+/// How an owner gives others what was recorded. Nothing else of an ordinary user is recorded.
+const OWNERS_ACTIONS: [&str; 4] = [
+    "DELETE /v1/owned-recordings/{id}/link",
+    "PUT /v1/owned-recordings/{id}/link",
+    "PUT /v1/owned-rooms/{room}/owner",
+    "PUT /v1/owned-streams/{stream}/owner",
+];
+
 /// Routes that were renamed after a release had recorded them, and the name that their entries
 /// keep. Programs and alerts find entries by their action.
 const RECORDED_ROUTES: [(&str, &str); 3] = [
@@ -105,6 +113,8 @@ pub(crate) struct Author {
     pub(crate) actor: AuditActor,
     /// Whom the entry counts against when the audit log is full.
     pub(crate) owner: String,
+    /// An ordinary user, whom the handler has yet to name. Without a name, nothing is recorded.
+    pub(crate) user: Option<AuditedUser>,
 }
 
 /// Whether an action does more than look.
@@ -172,5 +182,14 @@ pub(crate) fn token_author(caller: &Caller) -> Option<Author> {
         Some(room) => format!("{} in {}", caller.key, room.main_room()),
         None => format!("{} as {name}", caller.key),
     };
-    Some(Author { actor: AuditActor { kind, name, key: caller.key.clone() }, owner })
+    Some(Author { actor: AuditActor { kind, name, key: caller.key.clone() }, owner, user: None })
+}
+
+/// The ordinary user behind an action that is recorded even so. An owner counts as a host.
+pub(crate) fn user_author(action: &str) -> Option<Author> {
+    OWNERS_ACTIONS.contains(&action).then(|| Author {
+        actor: AuditActor { kind: ActorKind::Host, name: String::new(), key: String::new() },
+        owner: String::new(),
+        user: Some(AuditedUser::default()),
+    })
 }

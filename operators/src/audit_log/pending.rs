@@ -11,7 +11,7 @@ use axum::{
 use parking_lot::Mutex;
 use platform_http::{
     client_address,
-    rest::{BodyCopy, Decision, pairs},
+    rest::{AuditedUser, BodyCopy, Decision, pairs},
 };
 use state_operators::audit_log::{ActorKind, AuditActor, AuditEntry};
 
@@ -66,6 +66,7 @@ pub(crate) struct PendingEntry {
     recorder: Arc<AuditRecorder>,
     note: AuditNote,
     owner: String,
+    user: Option<AuditedUser>,
     body: Option<BodyCopy>,
 }
 
@@ -75,7 +76,7 @@ impl PendingEntry {
         parts: &mut Parts,
         body: &mut Body,
         action: &str,
-        Author { actor, owner }: Author,
+        Author { actor, owner, user }: Author,
     ) -> Self {
         let entry = AuditEntry {
             position: recorder.next_position(),
@@ -88,6 +89,9 @@ impl PendingEntry {
         };
         let note = AuditNote(Arc::new(Mutex::new(Draft { entry, targets: Vec::new() })));
         parts.extensions.insert(note.clone());
+        if let Some(user) = &user {
+            parts.extensions.insert(user.clone());
+        }
 
         // The one parameter of the server API's route is the action.
         if parts.uri.path().starts_with("/v1/")
@@ -103,7 +107,8 @@ impl PendingEntry {
         }
 
         let body = decisions::are_in_body(action).then(|| BodyCopy::attach(&parts.headers, body));
-        Self { recorder: Arc::clone(recorder), note, owner: shortened(&owner).to_owned(), body }
+        let owner = shortened(&owner).to_owned();
+        Self { recorder: Arc::clone(recorder), note, owner, user, body }
     }
 
     pub(crate) fn finish(self, response: &Response) {
@@ -121,6 +126,11 @@ impl PendingEntry {
 impl Drop for PendingEntry {
     fn drop(&mut self) {
         let mut draft = self.note.0.lock();
+        if let Some(AuditedUser(user)) = &self.user {
+            let Some(user) = user.get() else { return };
+            draft.entry.actor.name.clone_from(user);
+            self.owner.clone_from(user);
+        }
         if let Some(body) = self.body.take().and_then(BodyCopy::into_object) {
             for (name, value) in decisions::of_body(&draft.entry.action, &body) {
                 draft.add_decision(&name, &value);

@@ -7,7 +7,7 @@ import { plays, visitor } from "../../e2e/live/kit/visitor.mjs";
 import { DESKTOP, fill, inspect } from "../../e2e/operators/page-kit.mjs";
 import { assertAccessible } from "../../harness/accessibility.mjs";
 import { addSlides, boardIsAt, chooseFromMore, openBoard, showsColor, worksheetPdf } from "../../harness/board.mjs";
-import { ok } from "../../harness/chat.mjs";
+import { backendToken, ok } from "../../harness/chat.mjs";
 import { chooseTab } from "../../harness/console.mjs";
 import { sendForm } from "../../harness/console-forms.mjs";
 import { shell } from "../../harness/guide.mjs";
@@ -67,6 +67,23 @@ async function playsRecording({ page }) {
   await player.$eval(">>> video", (video) => Object.assign(video, { muted: true }).play());
   await until("the recording to play", () => player.$eval(">>> video", (video) => video.currentTime > 0));
   await assertAccessible(page);
+}
+
+/** The lesson ended while Rita visited a breakout room. */
+async function endsWithWorksheet({ page }) {
+  const player = await (await page.$("iframe")).contentFrame();
+  const color = await player.$eval(">>> video", async (video) => {
+    video.pause();
+    video.currentTime = video.duration - 0.5;
+    await new Promise((done) => video.addEventListener("seeked", done));
+    const canvas = new OffscreenCanvas(1600, 900).getContext("2d");
+    canvas.drawImage(video, 0, 0, 1600, 900);
+    return [...canvas.getImageData(800, 450, 1, 1).data];
+  });
+  assert.ok(
+    YELLOW.every((value, index) => Math.abs(value - color[index]) < 25),
+    `the recording ends in ${color}`,
+  );
 }
 
 async function openSchool(later) {
@@ -147,6 +164,19 @@ async function shareRecording(rita, slip, later) {
   await signIn(cem, slip);
   await cem.reads("Maths 7a");
   await playsRecording(cem);
+  await endsWithWorksheet(cem);
+
+  const { groups } = await ok(shared.node, "GET", "/groups", { token: backendToken() });
+  const message = { token: backendToken(), body: { content: { text: { text: link } } } };
+  const { seq } = await ok(shared.node, "POST", `/conversations/g:${groups[0].id}/messages?as=rita.roth`, message);
+  await cem.page.goto(`${shared.node.http}/#messages`);
+  await cem.openChat("7a");
+  await cem.reads("Maths 7a\nRecording", `[data-seq="${seq}"] .link-card`);
+  await cem.press("All conversations");
+  await cem.press("Me", ".tabs");
+  await cem.reads("Your organisation manages this account.");
+  assert.equal(await cem.page.$(".account-section .danger"), null);
+  await cem.page.goto(link);
 
   await rita.press("Revoke the link");
   await rita.reads("The link stops working at once");
@@ -216,6 +246,11 @@ async function letTeacherGo(operator, rita, pupil) {
   const recording = await handedOut(rita, "Link");
 
   await chooseTab(page, "#accounts");
+  const namesake = { user: "cem2", profile: { name: "Cem Çelik" } };
+  await ok(shared.node, "POST", "/accounts", { token: backendToken(), body: namesake });
+  await fill(page, "input[type=search]", "Çelik");
+  await operator.reads("Cem Çelik · 7a", "tr[data-key='cem.celik']");
+
   const found = () => page.$$eval("tbody tr", (rows) => rows.map(({ dataset }) => dataset.key).join());
   for (const [words, user] of Object.entries({ Müller: "anna.muller", berg: "ben.berg", "Roth Rita": "rita.roth" })) {
     await fill(page, "input[type=search]", words);
@@ -224,36 +259,43 @@ async function letTeacherGo(operator, rita, pupil) {
 
   await operator.press("Disable");
   await operator.reads("Rooms: Maths 7a", "dialog[open]");
-  await operator.reads("reset the password instead", "dialog[open]");
+  await operator.reads("first transfer them", "dialog[open]");
   await inspect(page, "disabling");
-  await operator.press("Cancel", "dialog[open]");
-  await operator.pressSurely("Reset password");
-  await rita.page.reload();
-  await rita.page.waitForSelector("input[type=password]");
-  await pupil.page.goto(recording);
-  await playsRecording(pupil);
+  await operator.press("Disable", "dialog[open]");
+  await operator.reads("disabled", "tr[data-key='rita.roth']");
 
-  await chooseTab(page, "#library");
-  await operator.press("Maths 7a", "tbody");
-  await operator.press("New task");
-  await (await page.waitForSelector("[name=job]")).select("copy");
-  await operator.press("Start", "dialog[open]");
+  const slips = await importList(operator, "Name,Class,Role\nTom Tal,7a,teacher\nUte Uhl,7a,teacher\n", 2);
+  await operator.press("Meetings", "tr[data-key='rita.roth']");
+  await operator.press("Transfer", ".detail");
+  await operator.type("New owner", "anna.muller");
+  await operator.reads("must be allowed to start meetings", "dialog[open]");
+  await page.locator("[name=to]").fill("Tom Tal");
+  await page.waitForSelector("datalist option[value='tom.tal']");
+  await inspect(page, "transfer");
+  await fill(page, "[name=to]", "tom.tal");
   await page.waitForSelector("dialog[open]", { hidden: true });
-  await operator.press("All assets");
-  const assets = () => page.$$eval("tbody tr", (rows) => rows.map(({ dataset }) => dataset.key));
-  const [copy] = await until("the copy", async () => (await assets()).length === 2 && assets());
 
-  await chooseTab(page, "#accounts");
   await operator.press("Data", "tr[data-key='rita.roth']");
   await operator.press("Erase person");
-  await operator.reads("Recordings: 1", "dialog[open]");
-  await inspect(page, "erasure");
   await operator.press("Erase person", "dialog[open]");
   await operator.reads("deleted", "tr[data-key='rita.roth']");
-  await chooseTab(page, "#library");
-  await until("only the copy to be left", async () => (await assets()).join() === copy);
-  await operator.reads("Maths 7a", "tbody");
-  await operator.reads("ready", "tbody");
+  await pupil.page.goto(recording);
+  await playsRecording(pupil);
+  return slips["Tom Tal"];
+}
+
+/** Rita's successor gives her room to a colleague. */
+async function passRoomOn(tom) {
+  await tom.press("Meetings", ".rail");
+  await tom.reads("Maths 7a");
+  await tom.press("Settings", ".home-room");
+  await tom.tap("dialog[open] summary");
+  await tom.type("New owner", "Ute Uhl");
+  await tom.reads("No account has this user name.");
+  await tom.page.waitForSelector("datalist option[value='ute.uhl']");
+  await assertAccessible(tom.page);
+  await fill(tom.page, "[name=to]", "ute.uhl");
+  await tom.page.waitForSelector(".home-room", { hidden: true });
 }
 
 extended("a teacher sets up a school, holds two weeks' lessons and streams a concert", shared, async ({ later }) => {
@@ -307,6 +349,10 @@ extended("a teacher sets up a school, holds two weeks' lessons and streams a con
   await anna.reads("The host ended the meeting.");
 
   await streamConcert(rita, later);
-  await letTeacherGo(operator, rita, cem);
-  for (const person of [operator, rita, anna, ben, cem]) person.assertSound();
+  slips["Tom Tal"] = await letTeacherGo(operator, rita, cem);
+  const tom = await arrive("Tom Tal", DESKTOP);
+  await passRoomOn(tom);
+  await join(anna, link);
+  await anna.reads("Maths 7a");
+  for (const person of [operator, rita, anna, ben, cem, tom]) person.assertSound();
 });

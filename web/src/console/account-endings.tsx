@@ -35,12 +35,12 @@ export function AccountEnding({ api, user, ending, action, work }: Props): JSX.E
       needs={ending === "erase" ? "admin" : "moderator"}
     >
       <p>{t(`${ending}Warning`, { user })}</p>
-      <Property api={api} user={user} ending={ending} />
+      <Property api={api} user={user} />
     </FormDialog>
   );
 }
 
-function Property({ api, user, ending }: Pick<Props, "api" | "user" | "ending">): JSX.Element {
+function Property({ api, user }: Pick<Props, "api" | "user">): JSX.Element {
   const [problem, setProblem] = useState<unknown>();
   const [lines] = usePolled(() => describeProperty(api, user), [user], setProblem, Infinity);
 
@@ -50,7 +50,7 @@ function Property({ api, user, ending }: Pick<Props, "api" | "user" | "ending">)
       {lines?.map((line) => (
         <strong key={line}>{line}</strong>
       ))}
-      {Boolean(lines?.length) && <p>{t(`${ending}Alternative`)}</p>}
+      {Boolean(lines?.length) && <p>{t("transferFirst")}</p>}
     </div>
   );
 }

@@ -10,7 +10,9 @@ import { countColumn, Detail } from "./kit/parts";
 import { type ShowProblem, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { useTitles } from "./kit/titles";
+import { hasRole } from "./operators/rights";
 import { RoomAccessLink } from "./room/view";
+import { readOwned, TransferButton } from "./transfer";
 
 type OwnedRoom = Schemas["OwnedRoom"];
 
@@ -43,6 +45,7 @@ export function OwnedRooms({ api, showProblem }: Props): JSX.Element {
       cell: ({ room, title }) => (
         <>
           <RoomAccessLink room={room} />
+          <TransferButton api={api} owned={[{ kind: "room", name: room, title }]} about={title} changed={list.reload} />
           <Action
             text={t("remove")}
             question={t("reallyRemove")}
@@ -65,9 +68,11 @@ export function OwnedRooms({ api, showProblem }: Props): JSX.Element {
   );
 }
 
-/** Whether an account may own rooms, and the button that gives or takes its mark. */
+/** Whether an account may own rooms, with the buttons that change its mark and transfer what it owns. */
 export function RoomOwner({ api, showProblem, user }: Props & { user: string }): JSX.Element {
   const [owner, reload] = usePolled(() => api.get<Schemas["RoomOwner"]>(ownerPath(user)), [user], showProblem);
+  const read = async () => (hasRole("admin") ? readOwned(api, user) : []);
+  const [owned = [], reloadOwned] = usePolled(read, [user], showProblem, Infinity);
   const button = owner && (
     <Action
       text={t(owner.marked ? "unmark" : "mark")}
@@ -77,9 +82,15 @@ export function RoomOwner({ api, showProblem, user }: Props & { user: string }):
       needs="admin"
     />
   );
+  const buttons = (
+    <>
+      {owned.length > 0 && <TransferButton api={api} owned={owned} about={user} changed={reloadOwned} />}
+      {button}
+    </>
+  );
 
   return (
-    <Detail title={user} buttons={button} isChosen>
+    <Detail title={user} buttons={buttons} isChosen>
       <p class="about">{owner && t(owner.mayOwn ? "mayOwn" : "mayNotOwn")}</p>
       {owner && owner.owners !== "marked" && <p class="about">{t("markIgnored", { value: owner.owners })}</p>}
     </Detail>

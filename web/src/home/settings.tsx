@@ -7,6 +7,7 @@ import { t } from "../words/home";
 import type { Account, OwnedRoom } from "./account";
 import { ConfirmButton } from "./confirm";
 import { checkTitle } from "./title";
+import { TransferForm } from "./transfer";
 import { useWork } from "./work";
 
 const MINUTES_DEFAULT = 60;
@@ -42,38 +43,43 @@ export function RoomSettings({ account, room, reload, close }: Props): JSX.Eleme
   };
 
   return (
-    <form class="home-settings" onSubmit={save}>
-      <label class="field">
-        <span class="label">{t("title")}</span>
-        <input name="title" dir="auto" required defaultValue={room.title} onInput={checkTitle} />
-      </label>
-      <label class="check">
-        <input
-          type="checkbox"
-          name="scheduled"
-          checked={isScheduled}
-          onChange={({ currentTarget }) => setScheduled(currentTarget.checked)}
-        />
-        {t("scheduled")}
-      </label>
-      {isScheduled && <ScheduleFields schedule={room.schedule} />}
-      <ProblemBox problem={problem} />
-      <button type="submit" class="primary" aria-busy={isBusy}>
-        {t("save")}
-      </button>
-      <div class="home-actions home-lasting">
-        <ConfirmButton
-          text={t("replaceLink")}
-          warning={t("replaceLinkWarning")}
-          confirmed={() => finish(() => change("POST", "/link"))}
-        />
-        <ConfirmButton
-          text={t("deleteRoom")}
-          warning={t("deleteRoomWarning")}
-          confirmed={() => finish(() => change("DELETE", ""))}
-        />
-      </div>
-    </form>
+    <>
+      <form class="home-settings" onSubmit={save}>
+        <label class="field">
+          <span class="label">{t("title")}</span>
+          <input name="title" dir="auto" required defaultValue={room.title} onInput={checkTitle} />
+        </label>
+        <label class="check">
+          <input
+            type="checkbox"
+            name="scheduled"
+            checked={isScheduled}
+            onChange={({ currentTarget }) => setScheduled(currentTarget.checked)}
+          />
+          {t("scheduled")}
+        </label>
+        {isScheduled && <ScheduleFields schedule={room.schedule} />}
+        <ProblemBox problem={problem} />
+        <button type="submit" class="primary" aria-busy={isBusy}>
+          {t("save")}
+        </button>
+        <div class="home-actions home-lasting">
+          <ConfirmButton
+            text={t("replaceLink")}
+            warning={t("replaceLinkWarning")}
+            confirmed={() => finish(() => change("POST", "/link"))}
+          />
+          <ConfirmButton
+            text={t("deleteRoom")}
+            warning={t("deleteRoomWarning")}
+            confirmed={() => finish(() => change("DELETE", ""))}
+          />
+        </div>
+      </form>
+      {!room.suspended && (
+        <TransferForm account={account} kind="room" name={room.room} transferred={() => reload().then(close)} />
+      )}
+    </>
   );
 }
 

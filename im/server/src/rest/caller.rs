@@ -14,7 +14,7 @@ use platform_http::{
     Error, Provenance, Reach,
     endpoint::Right,
     idempotency::Name,
-    rest::{idempotency_key, pairs},
+    rest::{AuditedUser, idempotency_key, pairs},
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -212,6 +212,9 @@ pub(super) async fn authenticate(chat: &Chat, parts: &Parts) -> Result<ChatCalle
             let name = format!("user {}", user.user);
             chat.attempts.second(now, name, limits.user_per_second)?;
             chat.check_access(&user).await?;
+            if let Some(AuditedUser(audited)) = parts.extensions.get::<AuditedUser>() {
+                audited.get_or_init(|| user.user.to_string());
+            }
             let name = Some(user.user.clone());
             ChatCaller {
                 reach: chat.reach_of(&user.user),

@@ -105,6 +105,12 @@ fn a_new_group_a_call_and_an_owned_room_inherit_the_prefix() {
             assert!(string(name).starts_with("shop--"), "{name}");
         }
 
+        // Not even the cluster's back end takes a room out of its application.
+        node.enroll(["eve"]).await;
+        let path = format!("/v1/owned-rooms/{}/owner", string(&owned["room"]));
+        assert_eq!(ada.put(&path, json!({ "to": "eve" })).refused().await, NAME_NOT_OWNED);
+        assert_eq!(node.backend().put(&path, json!({ "to": "eve" })).refused().await, (404, 3001));
+
         let path = format!("/v1/owned-rooms/{}/token", string(&owned["room"]));
         for access in [call, ada.post(&path, Value::Null).ok().await] {
             SignalSocket::join(&node, string(&access["token"])).await;

@@ -239,6 +239,30 @@ fn an_admin_who_asks_for_the_links_or_urls_of_recordings_is_in_the_audit_log() {
 }
 
 #[test]
+fn an_owners_transfers_and_links_to_recordings_are_in_the_audit_log_and_nothing_else_of_theirs() {
+    simulate(async |world| {
+        let node = world.node(json!({ "meetings": { "owners": "all" } })).await;
+        node.enroll(["ada", "bob"]).await;
+        let login = node.backend().post("/v1/sessions", json!({ "user": "ada", "device": "desk" }));
+        let ada = node.anonymous().with_token(login.ok().await["accessToken"].as_str().unwrap());
+        let room = ada.post("/v1/owned-rooms", Value::Null).ok().await;
+        let room = room["room"].as_str().unwrap();
+
+        let owner = format!("/v1/owned-rooms/{room}/owner");
+        assert_eq!(node.anonymous().put(&owner, json!({ "to": "bob" })).await.status, 401);
+        ada.put(&owner, json!({ "to": "bob" })).ok().await;
+        ada.put("/v1/owned-recordings/EG_1/link", json!({ "download": true })).await;
+
+        let expected = [
+            format!("ada | host | PUT /v1/owned-rooms/{{room}}/owner | room={room} to=bob | done"),
+            "ada | host | PUT /v1/owned-recordings/{id}/link | id=EG_1 download=true | failed"
+                .into(),
+        ];
+        assert_eq!(lines(&read_audit_log(&node, "text=owned").await), expected);
+    });
+}
+
+#[test]
 fn the_hosts_of_a_meeting_share_one_limit_whatever_they_call_themselves() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

@@ -56,6 +56,7 @@ fn a_stream_is_made_once_and_only_its_owner_changes_it_or_sees_its_key_and_link(
             bob.patch(&path(&stream, ""), json!({ "record": true })),
             bob.post(&path(&stream, "/key"), Value::Null),
             bob.post(&path(&stream, "/link"), Value::Null),
+            bob.put(&path(&stream, "/owner"), json!({ "to": "bob" })),
             bob.delete(&path(&stream, "")),
         ] {
             assert_eq!(request.refused().await, (404, 1013));
@@ -100,10 +101,12 @@ fn a_broadcast_ends_with_its_key_its_stream_and_its_owners_right_but_not_with_it
         let node = world.node(owners("marked")).await;
         let [bob] = node.enroll(["bob"]).await;
         assert_eq!(bob.post(STREAMS, json!({ "title": "Mine" })).refused().await, (403, 3007));
+        node.backend().put("/v1/room-owners/bob", Value::Null).ok().await;
 
         let endings = [
             ("POST", "/v1/owned-streams/STREAM/key?as=USER", Value::Null),
             ("DELETE", "/v1/owned-streams/STREAM", Value::Null),
+            ("PUT", "/v1/owned-streams/STREAM/owner", json!({ "to": "bob" })),
             ("DELETE", "/v1/room-owners/USER", Value::Null),
             ("PATCH", "/v1/accounts/USER/state", json!({ "disabled": true })),
             ("DELETE", "/v1/accounts/USER", Value::Null),

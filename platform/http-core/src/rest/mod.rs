@@ -14,7 +14,7 @@ mod response;
 
 pub use self::{
     body_copy::BodyCopy,
-    decision::Decision,
+    decision::{AuditedUser, Decision},
     endpoint::{Endpoints, Schemas, UploadPath},
     query::{pairs, query_of},
     request::{PathParameters, idempotency_key, object},

@@ -5,6 +5,7 @@ use alloc::{format, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
+    im::UserId,
     store::View,
 };
 use serde::{Deserialize, Serialize};
@@ -81,6 +82,21 @@ pub(super) fn check_slides_fit(
 
     let of_cluster = kept_bytes(rows, &[]).slides;
     check("slides of all owned rooms", of_cluster + added_bytes, CLUSTER_SLIDE_BYTES_MAX)
+}
+
+/// Checks that an account may have the board of a room beside its own.
+pub(crate) fn check_fits_account(
+    rows: &dyn View,
+    room: &RoomName,
+    account: &UserId,
+) -> Result<(), NodeError> {
+    let mut rooms = owned_room_table::names_of_owner(rows, account);
+    rooms.push(room.clone());
+
+    let elements = rooms.iter().map(|room| element_bytes(rows, room)).sum();
+    check("elements of one account", elements, ACCOUNT_ELEMENT_BYTES_MAX)?;
+    let slides = rooms.iter().map(|room| slide_bytes(rows, room)).sum();
+    check("slides of one account", slides, ACCOUNT_SLIDE_BYTES_MAX)
 }
 
 /// `None` if nobody owns the room.

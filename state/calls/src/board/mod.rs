@@ -32,6 +32,7 @@ use proto::{
 };
 use state_machine::{Domain, Growth, Transaction, blobs};
 
+pub(crate) use self::lasting::check_fits_account;
 use self::rows::{BOARDS, LEDGERS};
 pub use self::{
     checks::{

@@ -86,6 +86,11 @@ impl Domain for OwnedRooms {
     fn level(command: &OwnedRoomCommand) -> Level {
         match command {
             OwnedRoomCommand::WithSpareCode(..) => Rule::Endings.level(),
+            OwnedRoomCommand::Change { action: OwnedRoomAction::Transfer(_), .. }
+            | OwnedRoomCommand::Stream(OwnedStreamCommand::Change {
+                action: OwnedStreamAction::Transfer { .. },
+                ..
+            }) => Rule::OwnerTransfer.level(),
             OwnedRoomCommand::Stream(_) => Rule::OwnedStreams.level(),
             OwnedRoomCommand::ShareRecording(_) | OwnedRoomCommand::RevokeRecordingLink { .. } => {
                 Rule::RecordingLinks.level()
@@ -204,10 +209,7 @@ fn create(tx: &mut Transaction<'_>, new: NewRoom) -> Result<RoomName, NodeError>
     }
     check_title(&title)?;
     check_code_is_free(tx, code)?;
-    if own.len() >= ROOMS_OF_ACCOUNT_MAX {
-        let message = format!("the account owns {ROOMS_OF_ACCOUNT_MAX} rooms already");
-        return Err(NodeError::new(ErrorCode::TooMany, message));
-    }
+    check_account_has_space(tx, &owner)?;
     if tx.state().owned_rooms.count() >= OWNED_ROOMS_MAX {
         let message = format!("the cluster has {OWNED_ROOMS_MAX} owned rooms already");
         return Err(NodeError::new(ErrorCode::TooMany, message));
@@ -263,13 +265,39 @@ fn change(
             rows::erase(tx, &ownership.owner, &room);
             rows::insert(tx, &ownership.owner, &OwnedRoom { code, revision, ..room });
         }
+        OwnedRoomAction::Transfer(to) if to != ownership.owner => {
+            owners::check_transfer(tx, user, &ownership.owner, &to)?;
+            transfer(tx, ownership, room, to)?;
+        }
         OwnedRoomAction::Rename(_)
         | OwnedRoomAction::Schedule(_)
-        | OwnedRoomAction::ReplaceLink(_) => {}
+        | OwnedRoomAction::ReplaceLink(_)
+        | OwnedRoomAction::Transfer(_) => {}
         OwnedRoomAction::Host(login) => owners::note_host(tx, &ownership.owner, room, login)?,
         OwnedRoomAction::DiscardRecording(egress) => recordings::discard(tx, name, &egress)?,
         OwnedRoomAction::Delete => delete(tx, &ownership.owner, &room),
     }
+    Ok(())
+}
+
+/// The meeting ends, because the former owner may be in it as another host, by a link of their own.
+fn transfer(
+    tx: &mut Transaction<'_>,
+    ownership: Ownership,
+    room: OwnedRoom,
+    to: UserId,
+) -> Result<(), NodeError> {
+    let name = room.room.clone();
+    check_account_has_space(tx, &to)?;
+    board::check_fits_account(tx, &name, &to)?;
+
+    rows::change_owner(tx, &name, &ownership.owner, &to);
+    rows::save(tx, &OwnedRoom { request: None, logins: Vec::new(), ..room });
+    recording_links::transfer_all_of(tx, name.as_str(), &to);
+
+    let ended_at = Some(standing_table::next_ending(tx));
+    owned_room_table::save(tx, Ownership { owner: to, is_suspended: false, ended_at, ..ownership });
+    owners::end_meeting(tx, &name);
     Ok(())
 }
 
@@ -349,6 +377,14 @@ fn change_admission(
     action: AdmissionAction,
 ) -> Result<(), NodeError> {
     Admissions::apply(tx, AdmissionCommand { room: room.clone(), action })
+}
+
+fn check_account_has_space(tx: &Transaction<'_>, owner: &UserId) -> Result<(), NodeError> {
+    if owned_room_table::names_of_owner(tx, owner).len() < ROOMS_OF_ACCOUNT_MAX {
+        return Ok(());
+    }
+    let message = format!("the account owns {ROOMS_OF_ACCOUNT_MAX} rooms already");
+    Err(NodeError::new(ErrorCode::TooMany, message))
 }
 
 fn check_title(title: &str) -> Result<(), NodeError> {

@@ -172,6 +172,8 @@ pub enum OwnedRoomAction {
     DiscardRecording(EgressId),
     /// Ends its meeting, and deletes it with its board and its recordings.
     Delete,
+    /// Gives it to this account. Its meeting ends, with all that Stoa has signed for it.
+    Transfer(UserId),
 }
 
 /// The result of a command.

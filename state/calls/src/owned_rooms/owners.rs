@@ -55,6 +55,37 @@ pub(super) fn check_may_own(tx: &Transaction<'_>, user: &UserId) -> Result<(), N
     Err(NodeError::new(ErrorCode::ChatNotPermitted, message))
 }
 
+/// Checks that a room or a stream may go from its owner to another account. `user` is the account
+/// that asks, unless a back end does.
+pub(super) fn check_transfer(
+    tx: &Transaction<'_>,
+    user: Option<&UserId>,
+    owner: &UserId,
+    to: &UserId,
+) -> Result<(), NodeError> {
+    if user.is_some() {
+        // Otherwise an owner could undo the suspension of their links.
+        check_may_own(tx, owner)?;
+        if ChatRows(tx).has_blocked(to, owner) {
+            return Err(ErrorCode::Blocked.into());
+        }
+    }
+
+    // Its name has the prefix of its application for good.
+    let is_of_same_application =
+        tx.state().applications.have_same_owner(owner.as_str(), to.as_str());
+    let account = ChatRows(tx).account(to).filter(|_| is_of_same_application);
+    if account.is_none_or(|account| account.state == AccountState::Deleted) {
+        let message = "to: the owner's application has no account with this user name";
+        return Err(NodeError::new(ErrorCode::AccountNotFound, message));
+    }
+    if !may_own(tx, tx.state().owned_rooms.policy(), to) {
+        let message = "to: this account is disabled or may not own rooms; an operator decides that";
+        return Err(NodeError::new(ErrorCode::ChatNotPermitted, message));
+    }
+    Ok(())
+}
+
 pub(super) fn mark(
     tx: &mut Transaction<'_>,
     user: &UserId,

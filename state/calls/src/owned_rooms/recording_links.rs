@@ -146,6 +146,14 @@ pub(super) fn remove_all_of(tx: &mut Transaction<'_>, source: &str) {
     }
 }
 
+/// The links of a room or stream keep their codes, and hold while its new owner may own rooms.
+pub(super) fn transfer_all_of(tx: &mut Transaction<'_>, source: &str, to: &UserId) {
+    for recording in LINKS_BY_SOURCE.list(tx, &key(&[source]), LINKS_OF_SOURCE_MAX) {
+        let Some(link) = recording_link(tx, &recording) else { continue };
+        LINKS.put(tx, recording.as_bytes(), &RecordingLink { owner: to.clone(), ..link });
+    }
+}
+
 /// Only the library knows which assets a stream has, so the route checks that.
 fn is_of_owner(tx: &Transaction<'_>, link: &RecordingLink) -> bool {
     match &link.source {

@@ -69,6 +69,11 @@ pub(super) fn save(tx: &mut Transaction<'_>, room: &OwnedRoom) {
     ROOMS.put(tx, room.room.as_str().as_bytes(), room);
 }
 
+pub(super) fn change_owner(tx: &mut Transaction<'_>, room: &RoomName, from: &UserId, to: &UserId) {
+    BY_OWNER.remove(tx, &key(&[from.as_str(), room.as_str()]));
+    BY_OWNER.put(tx, &key(&[to.as_str(), room.as_str()]), room);
+}
+
 pub(super) fn erase(tx: &mut Transaction<'_>, owner: &UserId, room: &OwnedRoom) {
     ROOMS.remove(tx, room.room.as_str().as_bytes());
     BY_OWNER.remove(tx, &key(&[owner.as_str(), room.room.as_str()]));

@@ -135,6 +135,8 @@ pub enum OwnedStreamAction {
     ReplaceLink(SecretLink),
     /// Deletes it with its recordings.
     Delete,
+    /// Gives it to another account, with a key that nobody has seen. A running broadcast ends.
+    Transfer { to: UserId, key: StreamKey },
 }
 
 /// The owned stream with this name.
@@ -197,7 +199,7 @@ pub(super) fn apply(
         OwnedStreamCommand::Change { stream: name, user, action } => {
             let is_own = |own: &OwnedStream| user.as_ref().is_none_or(|user| *user == own.owner);
             let present = stream(tx, name.as_str()).filter(is_own).ok_or_else(no_such_stream)?;
-            change(tx, present, action)
+            change(tx, present, user.as_ref(), action)
         }
         OwnedStreamCommand::RemainsDeleted(deleted) => {
             note_remains_deleted(tx, deleted);
@@ -255,10 +257,7 @@ fn create(tx: &mut Transaction<'_>, new: NewStream) -> Result<(), NodeError> {
     if stream_of_code(tx, link.code).is_some() {
         return Err(code_is_taken());
     }
-    if own.len() >= STREAMS_OF_ACCOUNT_MAX {
-        let message = format!("the account owns {STREAMS_OF_ACCOUNT_MAX} streams already");
-        return Err(NodeError::new(ErrorCode::TooMany, message));
-    }
+    check_account_has_space(tx, &owner)?;
     if stream_count(tx) >= OWNED_STREAMS_MAX {
         let message = format!("the cluster has {OWNED_STREAMS_MAX} owned streams already");
         return Err(NodeError::new(ErrorCode::TooMany, message));
@@ -285,6 +284,7 @@ fn create(tx: &mut Transaction<'_>, new: NewStream) -> Result<(), NodeError> {
 fn change(
     tx: &mut Transaction<'_>,
     mut own: OwnedStream,
+    user: Option<&UserId>,
     action: OwnedStreamAction,
 ) -> Result<(), NodeError> {
     match action {
@@ -307,9 +307,30 @@ fn change(
             delete(tx, own);
             return Ok(());
         }
+        OwnedStreamAction::Transfer { to, .. } if to == own.owner => return Ok(()),
+        OwnedStreamAction::Transfer { to, key: stream_key } => {
+            owners::check_transfer(tx, user, &own.owner, &to)?;
+            check_account_has_space(tx, &to)?;
+
+            let name = own.stream.as_str();
+            STREAMS_BY_OWNER.remove(tx, &key(&[own.owner.as_str(), name]));
+            STREAMS_BY_OWNER.put(tx, &key(&[to.as_str(), name]), &own.stream);
+            recording_links::transfer_all_of(tx, name, &to);
+            // Whoever transfers it does not get the key, so that does not end with them.
+            endings::forget(tx, &Thing::StreamKey(own.stream.clone()));
+            own = OwnedStream { owner: to, key: Some(stream_key), request: None, ..own };
+        }
     }
     save(tx, &own);
     Ok(())
+}
+
+fn check_account_has_space(tx: &Transaction<'_>, owner: &UserId) -> Result<(), NodeError> {
+    if streams_of_owner(tx, owner).len() < STREAMS_OF_ACCOUNT_MAX {
+        return Ok(());
+    }
+    let message = format!("the account owns {STREAMS_OF_ACCOUNT_MAX} streams already");
+    Err(NodeError::new(ErrorCode::TooMany, message))
 }
 
 fn set_link(tx: &mut Transaction<'_>, own: &mut OwnedStream, link: Option<SecretLink>) {

@@ -15,8 +15,10 @@ use proto::{
     },
     id::NodeId,
     im::{
-        self, AccountState, Actor, ChatAction, Credential, account::ContactRules,
-        command::AccountAction, id::ClientKey,
+        self, AccountState, Actor, ChatAction, Credential,
+        account::ContactRules,
+        command::{AccountAction, RelationAction},
+        id::ClientKey,
     },
     room::command::RoomAction,
     store::space,
@@ -271,6 +273,59 @@ fn the_boards_of_one_account_have_a_limit_together() {
     let other = new_room(&mut replica, "bob", 9).unwrap();
     replica.open(other.as_str());
     assert_eq!(on_board(&mut replica, &other, text(0)), Ok(()));
+    let third = slide(&mut replica, "slide-9", ACCOUNT_SLIDE_BYTES_MAX / 3);
+    on_board(&mut replica, &other, third).unwrap();
+    let transfer = OwnedRoomAction::Transfer(user("ada"));
+    assert_eq!(act(&mut replica, &other, transfer), Err(ErrorCode::TooMany));
+}
+
+#[test]
+fn a_room_goes_only_to_an_account_that_may_have_it_and_outlasts_its_former_owner() {
+    let mut replica = school();
+    for name in ["bob", "full", "ill"] {
+        enroll(&mut replica, name);
+    }
+    for number in 0..ROOMS_OF_ACCOUNT_MAX {
+        new_room(&mut replica, "full", 100 + number).unwrap();
+    }
+    let disable = || AccountAction::SetState { state: AccountState::Disabled };
+    change_account(&mut replica, "ill", disable());
+    let room = new_room(&mut replica, "ada", 1).unwrap();
+    replica.open(room.as_str());
+    on_board(&mut replica, &room, text(1)).unwrap();
+    record(&mut replica, &room, "lesson", true);
+
+    let transfer = |replica: &mut Replica, by: Option<&str>, to: &str| {
+        let action = OwnedRoomAction::Transfer(user(to));
+        let command = OwnedRoomCommand::Change { room: room.clone(), user: by.map(user), action };
+        apply(replica, &command).map(drop)
+    };
+    for (by, to, refusal) in [
+        (Some("bob"), "bob", ErrorCode::RoomNotFound),
+        (None, "nobody", ErrorCode::AccountNotFound),
+        (None, "ill", ErrorCode::ChatNotPermitted),
+        (None, "full", ErrorCode::TooMany),
+    ] {
+        assert_eq!(transfer(&mut replica, by, to), Err(refusal), "{to}");
+    }
+    transfer(&mut replica, Some("ada"), "ada").unwrap();
+    assert!(replica.machine.state().rooms.room(&room).is_some(), "nothing has ended the meeting");
+
+    let action = ChatAction::Relation { peer: user("ada"), action: RelationAction::Block };
+    let actor = Actor::Backend { user: Some(user("bob")) };
+    replica.apply::<Chat>(&im::ChatCommand { actor, action }).unwrap();
+    assert_eq!(transfer(&mut replica, Some("ada"), "bob"), Err(ErrorCode::Blocked));
+    change_account(&mut replica, "ada", disable());
+    assert_eq!(transfer(&mut replica, Some("ada"), "bob"), Err(ErrorCode::ChatNotPermitted));
+
+    transfer(&mut replica, None, "bob").unwrap();
+    change_account(&mut replica, "ada", AccountAction::Delete);
+    assert!(!replica.machine.state().owned_rooms.get(room.as_str()).unwrap().is_suspended);
+    assert_eq!(recorded(&replica, &room), ["lesson"]);
+    assert_eq!(board::elements(&replica.rows, &room).len(), 1);
+
+    change_account(&mut replica, "bob", AccountAction::Delete);
+    assert_eq!(get(&replica.rows, &room), None);
 }
 
 #[test]

@@ -28,10 +28,7 @@ export const words: Translation<typeof en> = {
   itsRooms: "Räume: {titles}",
   itsStreams: "Streams: {titles}",
   itsRecordings: "Aufnahmen: {number}",
-  disableAlternative:
-    "Damit die Links weiter gelten, setzen Sie stattdessen das Passwort zurück. Das sperrt aus, wer sich nur per Passwort anmeldet.",
-  eraseAlternative:
-    "Um eine Aufnahme zu behalten, öffnen Sie sie vorher in der Mediathek und starten Sie die Aufgabe „Kopie erstellen“.",
+  transferFirst: "Um sie samt Links zu behalten, übertragen Sie sie vorher: Drücken Sie „Meetings“ neben dem Konto.",
   otherRoomsOfTitle:
     "Diese Links gelten nicht für die Räume, die Konten unter diesem Titel besitzen. Wählen Sie dafür einen davon:",
 };

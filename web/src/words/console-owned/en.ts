@@ -24,9 +24,7 @@ export const en = {
   itsRooms: "Rooms: {titles}",
   itsStreams: "Streams: {titles}",
   itsRecordings: "Recordings: {number}",
-  disableAlternative:
-    "To keep the links working, reset the password instead. That locks out somebody who signs in only by password.",
-  eraseAlternative: "To keep a recording, first open it in the Library, and start the task “Make a copy”.",
+  transferFirst: "To keep them and their links, first transfer them: press “Meetings” beside the account.",
   otherRoomsOfTitle:
     "These links are not for the rooms that accounts own under this title. For one of those, choose it:",
 } as const;

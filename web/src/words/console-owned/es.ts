@@ -27,9 +27,7 @@ export const words: Translation<typeof en> = {
   itsRooms: "Salas: {titles}",
   itsStreams: "Emisiones: {titles}",
   itsRecordings: "Grabaciones: {number}",
-  disableAlternative:
-    "Para que los enlaces sigan funcionando, restablece la contraseña en su lugar. Así queda fuera quien solo entra con contraseña.",
-  eraseAlternative: "Para conservar una grabación, ábrela antes en la Biblioteca e inicia la tarea «Hacer una copia».",
+  transferFirst: "Para conservarlas con sus enlaces, transfiérelas antes: pulsa «Reuniones» junto a la cuenta.",
   otherRoomsOfTitle:
     "Estos enlaces no son para las salas que tienen las cuentas con este título. Para una de ellas, elígela:",
 };

@@ -25,7 +25,6 @@ export const words: Translation<typeof en> = {
   itsRooms: "房间：{titles}",
   itsStreams: "直播：{titles}",
   itsRecordings: "录像：{number}",
-  disableAlternative: "如需保留这些链接，请改为重置密码。仅凭密码登录的人将无法再登录。",
-  eraseAlternative: "如需保留某段录像，请先在媒体库中打开它，并启动“创建副本”任务。",
+  transferFirst: "如需保留它们及其链接，请先转让：点击该账号旁的“会议”。",
   otherRoomsOfTitle: "这里的链接不适用于账号拥有的同名房间。如需其中某个房间的链接，请选择：",
 };

@@ -104,6 +104,19 @@ pub(in crate::rights) async fn record(
     id
 }
 
+/// Transfers the rooms and streams at `paths` to a new account, and returns its user.
+pub(super) async fn transfer(node: &Node, paths: &[String], owner: &str, by_owner: bool) -> String {
+    let successor = format!("{owner}-2");
+    node.enroll([successor.as_str()]).await;
+    node.backend().put(&format!("/v1/room-owners/{successor}"), Value::Null).ok().await;
+
+    let query = if by_owner { format!("?as={owner}") } else { String::new() };
+    for path in paths {
+        node.backend().put(&format!("{path}/owner{query}"), json!({ "to": successor })).ok().await;
+    }
+    successor
+}
+
 impl<'a> Handouts<'a> {
     async fn create(node: &'a Node, seed: u64) -> Self {
         let owner = format!("teacher-{seed}");
@@ -143,7 +156,7 @@ impl<'a> Handouts<'a> {
         if !self.is_usable() && self.rng.random_bool(0.6) {
             return self.switch_right(!self.is_marked).await;
         }
-        match self.rng.random_range(0..24) {
+        match self.rng.random_range(0..26) {
             0..3 => self.replace_key().await,
             3..6 => self.replace_link().await,
             6..10 => self.open_stream_link().await,
@@ -151,7 +164,8 @@ impl<'a> Handouts<'a> {
             16..18 => self.revoke_recording_link().await,
             18..20 => self.outwait_link().await,
             20..22 => self.disable_admin().await,
-            step => self.switch_right(step == 22).await,
+            22..24 => self.transfer().await,
+            step => self.switch_right(step == 24).await,
         }
     }
 
@@ -253,6 +267,32 @@ impl<'a> Handouts<'a> {
             self.node.backend().patch(&path, json!({ "disabled": self.is_disabled })).ok().await;
         }
         Some(format!("marked: {}, disabled: {}", self.is_marked, self.is_disabled))
+    }
+
+    /// Only the key ends. All links stay, whatever then becomes of the former owner.
+    async fn transfer(&mut self) -> Option<String> {
+        let by_owner = self.is_usable() && self.rng.random_bool(0.5);
+        let stream = format!("/v1/owned-streams/{}", self.stream);
+        let paths = [stream.clone(), format!("/v1/owned-rooms/{}", self.room)];
+        let successor = transfer(self.node, &paths, &self.owner, by_owner).await;
+        let former = std::mem::replace(&mut self.owner, successor);
+        self.is_marked = true;
+        self.is_disabled = false;
+
+        let backend = self.node.backend();
+        let recording = format!("/v1/owned-recordings/{}", self.recording);
+        for request in [
+            backend.get(&format!("{stream}?as={former}")),
+            backend.get(&format!("{recording}/play?as={former}")),
+            backend.delete(&format!("{recording}/link?as={former}")),
+        ] {
+            assert_eq!(request.refused().await, (404, 1013));
+        }
+        backend.delete(&format!("/v1/accounts/{former}?erase=true")).ok().await;
+
+        let stream = backend.get(&format!("{stream}?as={}", self.owner)).ok().await;
+        self.keys.replace(&stream["streamKey"], false);
+        Some(format!("the stream and the room are transferred, by their owner: {by_owner}"))
     }
 
     async fn delete(&mut self) -> Option<String> {

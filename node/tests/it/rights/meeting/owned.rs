@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{
     callers::{Pin, Pins},
+    handouts::transfer,
     model::{Credential, Kind, MAIN_ROOM, Model},
 };
 use crate::{
@@ -30,12 +31,13 @@ const ADMINS_LOGIN: &str = "login of the admins";
 struct OwnedMeeting<'a> {
     node: &'a Node,
     owner: String,
+    former_owners: Vec<String>,
     room: String,
     /// The present code is the last.
     codes: Vec<String>,
     model: Model,
     pins: Pins,
-    /// What was signed before the room's last suspension, its deletion, or the end of all logins.
+    /// What was signed before a suspension, a transfer, the deletion, or the end of all logins.
     void: Vec<Credential>,
     /// By device: the owner's login, and its name in the model.
     logins: BTreeMap<&'static str, (Client, String)>,
@@ -80,6 +82,7 @@ impl<'a> OwnedMeeting<'a> {
         Self {
             node,
             owner,
+            former_owners: Vec::new(),
             room,
             codes: vec![string(&created["code"])],
             model: Model::default(),
@@ -100,7 +103,7 @@ impl<'a> OwnedMeeting<'a> {
         if !self.is_usable() && self.rng.random_bool(0.6) {
             return self.switch_right(!self.is_marked).await;
         }
-        match self.rng.random_range(0..55) {
+        match self.rng.random_range(0..58) {
             0..7 => self.fetch_token().await,
             7..12 => self.open_short_link().await,
             12..17 => self.make_link().await,
@@ -113,6 +116,7 @@ impl<'a> OwnedMeeting<'a> {
             step @ 42..44 => self.switch_right(step == 42).await,
             44..47 => self.fetch_token_as_admin().await,
             47..50 => self.disable_admin().await,
+            50..53 => self.transfer().await,
             _ => self.make_pin().await,
         }
     }
@@ -318,6 +322,26 @@ impl<'a> OwnedMeeting<'a> {
         Some(format!("marked: {}, disabled: {}", self.is_marked, self.is_disabled))
     }
 
+    /// The short link and its PINs stay, also when the former owner is then erased.
+    async fn transfer(&mut self) -> Option<String> {
+        let by_owner = self.is_usable() && self.rng.random_bool(0.5);
+        let path = format!("/v1/owned-rooms/{}", self.room);
+        let successor = transfer(self.node, &[path], &self.owner, by_owner).await;
+
+        let former = mem::replace(&mut self.owner, successor);
+        self.is_marked = true;
+        self.is_disabled = false;
+        self.logins.clear();
+        self.end_everything().await;
+
+        let is_erased = self.rng.random_bool(0.3);
+        if is_erased {
+            self.node.backend().delete(&format!("/v1/accounts/{former}?erase=true")).ok().await;
+        }
+        self.former_owners.push(former);
+        Some(format!("the room is transferred, by its owner: {by_owner}, erased: {is_erased}"))
+    }
+
     async fn delete(&mut self) -> Option<String> {
         let path = match self.rng.random_range(0..3) {
             0 => format!("/v1/owned-rooms/{}", self.room),
@@ -351,6 +375,14 @@ impl<'a> OwnedMeeting<'a> {
             let status = guest.post("/v1/short-links/open", json!({ "code": code })).await.status;
             let holds = self.is_usable() && place + 1 == self.codes.len();
             probes.push(Probe::new(format!("code {place}"), is_accepted(status), holds));
+        }
+
+        for former in &self.former_owners {
+            for (method, route) in [("POST", "token"), ("GET", "recordings")] {
+                let path = format!("/v1/owned-rooms/{}/{route}?as={former}", self.room);
+                let status = self.node.backend().request(method, &path, Value::Null).await.status;
+                probes.push(Probe::new(path, is_accepted(status), false));
+            }
         }
 
         let judged = self.model.credentials.iter().map(|one| (one, self.model.holds(one)));
