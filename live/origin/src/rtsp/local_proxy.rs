@@ -17,10 +17,11 @@ use std::{
 use retina::client::Credentials;
 use tokio::{
     io::{
-        AsyncBufRead, AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite,
-        AsyncWriteExt as _, BufReader, copy, split,
+        AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _,
+        BufReader, WriteHalf, copy, sink, split,
     },
     net::TcpListener,
+    sync::Mutex,
 };
 use tokio_util::task::AbortOnDropHandle;
 use url::{Position, Url};
@@ -91,6 +92,19 @@ impl LocalProxy {
     }
 }
 
+/// The way to the server, for the library's requests and for their repeats.
+struct Requests {
+    to: WriteHalf<Box<dyn TcpOrTls>>,
+    rewriter: RequestRewriter,
+}
+
+impl Requests {
+    async fn send(&mut self, request: &str) -> io::Result<()> {
+        self.to.write_all(request.as_bytes()).await?;
+        self.to.flush().await
+    }
+}
+
 async fn carry(
     listener: TcpListener,
     far: Box<dyn TcpOrTls>,
@@ -103,13 +117,14 @@ async fn carry(
     near.set_nodelay(true)?;
     let (from_near, mut to_near) = near.split();
     let (from_far, to_far) = split(far);
-    let mut from_far = BufReader::new(from_far);
+    let mut from_far = BufReader::with_capacity(READ_BYTES, from_far);
+    let requests = Mutex::new(Requests { to: to_far, rewriter });
     let answers = async {
-        forward_until_description(&mut from_far, &mut to_near, &server).await?;
-        answer(from_far, to_near, &since).await
+        forward_until_description(&mut from_far, &mut to_near, &requests, &server).await?;
+        answer(from_far, to_near, &requests, &since).await
     };
     tokio::select! {
-        asked = forward_requests(BufReader::new(from_near), to_far, rewriter) => asked,
+        asked = forward_requests(BufReader::new(from_near), &requests) => asked,
         answered = answers => answered,
     }
 }
@@ -117,15 +132,14 @@ async fn carry(
 /// Passes on the library's requests, none of which has a body.
 async fn forward_requests(
     mut from: impl AsyncBufRead + Unpin,
-    mut to: impl AsyncWrite + Unpin,
-    mut rewriter: RequestRewriter,
+    requests: &Mutex<Requests>,
 ) -> io::Result<()> {
     loop {
         let head = read_head(&mut from).await?;
-        let request = str::from_utf8(&head).ok().and_then(|head| rewriter.rewrite(head));
+        let mut requests = requests.lock().await;
+        let request = str::from_utf8(&head).ok().and_then(|head| requests.rewriter.rewrite(head));
         let Some(request) = request else { return Ok(()) };
-        to.write_all(request.as_bytes()).await?;
-        to.flush().await?;
+        requests.send(&request).await?;
     }
 }
 
@@ -134,33 +148,53 @@ async fn forward_requests(
 async fn forward_until_description(
     from: &mut (impl AsyncBufRead + Unpin),
     to: &mut (impl AsyncWrite + Unpin),
+    requests: &Mutex<Requests>,
     server: &Url,
 ) -> io::Result<()> {
     while from.fill_buf().await?.starts_with(b"R") {
-        let head = read_head(from).await?;
+        let Some((head, length)) = read_response(from, requests).await? else { continue };
         let text = String::from_utf8_lossy(&head);
-        let status = text.split(' ').nth(1).unwrap_or_default();
-        let length = rewrite::header(&text, "Content-Length").and_then(|it| it.parse::<u64>().ok());
-        if status == "401" {
+        if rewrite::status(&text) == "401" {
             to.write_all(&head).await?;
-            copy(&mut (&mut *from).take(length.unwrap_or(0).min(BODY_BYTES_MAX)), to).await?;
+            copy(&mut (&mut *from).take(length.min(BODY_BYTES_MAX)), to).await?;
             continue;
         }
 
         let mut body = Vec::new();
-        let length = length.filter(|length| *length <= BODY_BYTES_MAX).unwrap_or(0);
+        let length = if length <= BODY_BYTES_MAX { length } else { 0 };
         (&mut *from).take(length).read_to_end(&mut body).await?;
 
         let mut rewritten = rewrite::with_content_base(&text, server);
         if let Some(description) = audio::with_mpeg_alias(&String::from_utf8_lossy(&body)) {
             let head = rewritten.as_deref().unwrap_or(&text);
-            rewritten = Some(rewrite::with_content_length(head, description.len()));
+            let length = description.len().to_string();
+            rewritten = Some(rewrite::with_header(head, "Content-Length", &length));
             body = description.into_bytes();
         }
         to.write_all(rewritten.as_ref().map_or(head.as_slice(), String::as_bytes)).await?;
         return to.write_all(&body).await;
     }
     Ok(())
+}
+
+/// The head of a response as the library is to get it, and the length of its body. `None`: it has
+/// renewed the nonce, and the request has been repeated.
+async fn read_response(
+    from: &mut (impl AsyncBufRead + Unpin),
+    requests: &Mutex<Requests>,
+) -> io::Result<Option<(Vec<u8>, u64)>> {
+    let head = read_head(from).await?;
+    let text = String::from_utf8_lossy(&head).into_owned();
+    let length = rewrite::header(&text, "Content-Length").and_then(|it| it.parse::<u64>().ok());
+    let length = length.unwrap_or(0);
+
+    let mut requests = requests.lock().await;
+    if let Some(request) = requests.rewriter.repeat_after(&text) {
+        copy(&mut from.take(length.min(BODY_BYTES_MAX)), &mut sink()).await?;
+        requests.send(&request).await?;
+        return Ok(None);
+    }
+    Ok(Some((requests.rewriter.renumbered(&text).map_or(head, String::into_bytes), length)))
 }
 
 /// The lines up to an empty one; fewer at the end of the connection or at the limit.
@@ -175,20 +209,65 @@ async fn read_head(from: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Vec<u8>
     Ok(head)
 }
 
-/// Passes on what the server sends.
+/// Passes on what the server sends: responses, and between them media (RFC 2326, 10.12).
 async fn answer(
-    mut from: impl AsyncRead + Unpin,
+    mut from: impl AsyncBufRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
+    requests: &Mutex<Requests>,
     since: &AtomicUsize,
 ) -> io::Result<()> {
-    let mut buffer = vec![0; READ_BYTES];
+    // The bytes that are still to come of a packet or of a body.
+    let mut left = 0;
     loop {
-        let count = from.read(&mut buffer).await?;
-        let came = buffer.get(..count).filter(|came| !came.is_empty());
-        let Some(came) = came else { return Ok(()) };
+        let came = from.fill_buf().await?;
+        let count = match (left, came) {
+            (_, []) => return Ok(()),
+            (0, [b'R', ..]) => {
+                let Some((head, length)) = read_response(&mut from, requests).await? else {
+                    continue;
+                };
+                left = usize::try_from(length).unwrap_or(usize::MAX);
+                to.write_all(&head).await?;
+                head.len()
+            }
+            (0, [b'$', rest @ ..]) if rest.len() < 3 => {
+                let prefix = from.read_u32().await?.to_be_bytes();
+                left = packet_bytes(&prefix).unwrap_or(0).saturating_sub(prefix.len());
+                to.write_all(&prefix).await?;
+                prefix.len()
+            }
+            _ => {
+                let end = end_of_packets(came, left);
+                let passed = came.get(..end).unwrap_or(came);
+                to.write_all(passed).await?;
+
+                let count = passed.len();
+                left = end - count;
+                from.consume(count);
+                count
+            }
+        };
         if since.fetch_add(count, Ordering::Relaxed) + count > FRAME_BYTES_MAX {
             return Ok(());
         }
-        to.write_all(came).await?;
+    }
+}
+
+/// Where the packets end that follow each other from `start` on. That may be beyond `bytes`.
+fn end_of_packets(bytes: &[u8], start: usize) -> usize {
+    let mut end = start;
+    while let Some(length) = bytes.get(end..).and_then(packet_bytes) {
+        end += length;
+    }
+    // What is neither a packet nor a response is left to the library, with all that follows.
+    if end == 0 { usize::MAX } else { end }
+}
+
+/// The length of the packet, or of the stray line end, with which `bytes` begin.
+fn packet_bytes(bytes: &[u8]) -> Option<usize> {
+    match *bytes {
+        [b'$', _channel, high, low, ..] => Some(4 + usize::from(u16::from_be_bytes([high, low]))),
+        [b'\r' | b'\n', ..] => Some(1),
+        _ => None,
     }
 }

@@ -232,6 +232,58 @@ fn picture(number: u8, is_key: bool, ticks: u32) -> Vec<u8> {
 }
 
 #[tokio::test]
+async fn a_request_is_signed_again_when_the_camera_renews_its_nonce() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let at = listener.local_addr().unwrap();
+    let camera = async {
+        let mut socket = BufReader::new(listener.accept().await.unwrap().0);
+        let challenge = |nonce: &str| {
+            let digest = format!("WWW-Authenticate: Digest realm=\"r\", qop=\"auth\", {nonce}\r\n");
+            format!("WWW-Authenticate: Basic realm=\"r\"\r\n{digest}")
+        };
+        let sdp = "v=0\r\no=- 1 1 IN IP4 0.0.0.0\r\ns=-\r\nt=0 0\r\nm=video 0 RTP/AVP 96\r\n\
+            a=rtpmap:96 H264/90000\r\na=control:video\r\na=fmtp:96 packetization-mode=1;\
+            sprop-parameter-sets=Z0LACtkEJsBEAAADAAQAAAMAyDxImSA=,aMuDyyA=\r\n";
+        // With this timeout, the first keepalive comes soon.
+        let session = "Session: 1;timeout=2\r\nTransport: RTP/AVP/TCP;unicast;interleaved=0-1\r\n";
+        let (refused, first) =
+            ("401 Unauthorized", "WWW-Authenticate: Digest realm=\"r\", nonce=\"a\"\r\n");
+
+        exchange(&mut socket, refused, first, "").await;
+        exchange(&mut socket, refused, &challenge("nonce=\"b\", stale=true"), "").await;
+        let describe =
+            exchange(&mut socket, "200 OK", "Content-Type: application/sdp\r\n", sdp).await;
+        exchange(&mut socket, refused, &challenge("nonce=\"c\""), "Log in.").await;
+        let setup = exchange(&mut socket, "200 OK", session, "").await;
+        exchange(&mut socket, "200 OK", "Session: 1\r\n", "").await;
+        socket.write_all(&picture(b'R', true, 0)).await.unwrap();
+        exchange(&mut socket, refused, &challenge("nonce=\"d\""), "").await;
+        let keepalive = exchange(&mut socket, "200 OK", "", "").await;
+        socket.write_all(&picture(b'S', true, 3_600)).await.unwrap();
+        (socket, [describe, setup, keepalive])
+    };
+    let play = async {
+        let mut player = open("rtsp://me:secret@camera.test/lobby", at).await.unwrap();
+        let mut numbers = Vec::new();
+        while numbers.len() < 2 {
+            if let Unit::Frame(frame) = player.next().await.unwrap().unwrap().into_unit().unwrap() {
+                numbers.push(*frame.data.last().unwrap());
+            }
+        }
+        numbers
+    };
+
+    let ((_socket, repeats), numbers) = tokio::join!(camera, play);
+
+    assert_eq!(numbers, b"RS");
+    for (request, (nonce, sequence)) in repeats.iter().zip([("b", 3), ("c", 5), ("d", 8)]) {
+        assert!(request.contains(&format!("nonce=\"{nonce}\"")), "{request}");
+        assert!(request.contains("nc=00000001"), "{request}");
+        assert!(request.contains(&format!("CSeq: {sequence}\r\n")), "{request}");
+    }
+}
+
+#[tokio::test]
 async fn video_goes_on_after_a_step_of_its_clock_and_from_the_key_frame_after_a_loss() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let at = listener.local_addr().unwrap();
