@@ -69,7 +69,8 @@ impl Segmenter {
         let _ = write!(out, "BANDWIDTH={peak},AVERAGE-BANDWIDTH={}", average.max(least_bps));
         let _ = write!(out, ",CODECS=\"{}\"", init.head.codecs);
         if let Some(video) = init.tracks.video.as_ref().filter(|video| video.width > 0) {
-            let _ = write!(out, ",RESOLUTION={}x{}", video.width, video.height);
+            let (width, height) = init.orientation.upright_size((video.width, video.height));
+            let _ = write!(out, ",RESOLUTION={width}x{height}");
         }
         let _ = writeln!(out, "\n{folder}index.m3u8{}", QuerySuffix(carried));
         Some(out)

@@ -7,6 +7,7 @@ use bytes::{Bytes, BytesMut};
 use crate::{
     media::Time,
     mp4::{InitSegment, Tracks},
+    orientation::Orientation,
 };
 
 /// An init segment and the tracks it describes.
@@ -15,6 +16,8 @@ pub(super) struct InitSection {
     pub(super) name: String,
     pub(super) tracks: Tracks,
     pub(super) head: InitSegment,
+    /// What its matrix says.
+    pub(super) orientation: Orientation,
 }
 
 /// A segment, whole or growing.

@@ -323,7 +323,8 @@ impl Segmenter {
                 self.muxer.fault = None;
                 self.muxer.init_count += 1;
                 let name = format!("{}-{}.mp4", self.session, self.muxer.init_count);
-                Some(Arc::new(InitSection { name, tracks, head }))
+                let orientation = self.muxer.orientation;
+                Some(Arc::new(InitSection { name, tracks, head, orientation }))
             }
             Err(fault) => {
                 self.muxer.fault = Some(fault);

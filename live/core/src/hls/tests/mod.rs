@@ -12,8 +12,9 @@ use proto::media::MediaKind;
 use self::rules::Watcher;
 use super::{Availability, BlockingReload, File, LiveEdge, Query, QueryError, Segmenter, Settings};
 use crate::{
-    media::{Frame, Time, Unit},
+    media::{Frame, Time, Unit, VideoCodec},
     mp4::tests::{audio_config, audio_part, stream, video_config, video_frame},
+    orientation::Orientation,
 };
 
 const WALL_MS: u64 = 1_797_487_057_000;
@@ -50,6 +51,24 @@ fn a_viewer_gets_segments_of_two_seconds_in_parts_of_a_third() {
         ),
         "{main}"
     );
+}
+
+#[test]
+fn the_resolution_of_a_rotated_source_is_that_of_its_upright_picture() {
+    let turned = Orientation::from_degrees(90).unwrap();
+    let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
+    for mut unit in stream(7, 30, 60) {
+        if let Unit::Frame(frame) = &mut unit
+            && frame.kind == MediaKind::Video
+        {
+            let picture = vec![0, 0, 0, 2, frame.data[0], 0x88];
+            frame.data = turned.declare(VideoCodec::H264, picture.into());
+        }
+        segmenter.push(unit, WALL_MS);
+    }
+
+    let main = segmenter.main_playlist("show", "").unwrap();
+    assert!(main.contains("RESOLUTION=720x1280\n"), "{main}");
 }
 
 #[test]
