@@ -1,9 +1,6 @@
 //! What searches compare, for all assets, following the library's journal.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Range,
-};
+use std::{collections::BTreeMap, ops::Range};
 
 use proto::{error::NodeError, store::View, time::LogTime};
 use state_library::{
@@ -13,13 +10,12 @@ use state_library::{
 
 use super::{
     AssetList, Search, count_refusals,
+    journal::{Change, JournalReader},
     query::{Cursor, SortField},
     term::{AssetKind, Term, Test},
 };
 use crate::{details::comparable, record};
 
-/// Assets that one read loads, so that it does not keep a view of the rows for long.
-const LOAD_MAX: usize = 4_096;
 /// What the vocabularies of all assets may take. Further assets are read at each search.
 const VOCABULARY_BYTES_MAX: usize = 128 << 20;
 
@@ -27,14 +23,10 @@ const VOCABULARY_BYTES_MAX: usize = 128 << 20;
 type SortKey<'a> = (u64, &'a str, &'a str);
 
 /// The entries of all libraries.
+#[derive(Default)]
 pub(crate) struct Index {
     entries: BTreeMap<Box<str>, Entry>,
-    /// `STREAM\nID` of each asset of a stream that does not note its recorded files.
-    without_span: BTreeSet<String>,
-    /// The journal's changes up to this one are in the entries.
-    revision: u64,
-    /// The id after which loading goes on; `None`: it has ended.
-    loading: Option<String>,
+    journal: JournalReader,
     /// Of all entries.
     vocabulary_bytes: usize,
 }
@@ -71,38 +63,20 @@ struct Entry {
     vocabulary: Option<Box<str>>,
 }
 
-impl Default for Index {
-    fn default() -> Self {
-        Self {
-            entries: BTreeMap::new(),
-            without_span: BTreeSet::new(),
-            revision: 0,
-            loading: Some(String::new()),
-            vocabulary_bytes: 0,
-        }
-    }
-}
-
 impl Index {
     /// Takes in some of what it lacks. Returns whether it is up to date.
     pub(crate) fn follow(&mut self, view: &dyn View) -> bool {
-        let changed = rows::journal(view, self.revision).filter(|_| self.revision > 0);
-        if changed.is_none() {
-            *self = Self::default();
-        }
-        self.revision = rows::revision(view);
-        for id in changed.into_iter().flatten().collect::<BTreeSet<_>>() {
-            match rows::asset(view, &id) {
-                Some(row) => self.insert(&row),
-                None => self.remove(&id),
+        for change in self.journal.read(view) {
+            match change {
+                Change::Reset => {
+                    self.entries.clear();
+                    self.vocabulary_bytes = 0;
+                }
+                Change::Put(row) => self.insert(&row),
+                Change::Removed(id) => self.remove(&id),
             }
         }
-        if let Some(after) = self.loading.take() {
-            let page = rows::assets(view, &after, LOAD_MAX);
-            page.iter().for_each(|row| self.insert(row));
-            self.loading = page.get(LOAD_MAX - 1).map(|last| last.id.clone());
-        }
-        self.loading.is_none()
+        self.journal.is_current()
     }
 
     /// Searches the view that it last followed.
@@ -134,14 +108,6 @@ impl Index {
         let mut keys = self.matches(view, library, search, now)?;
         let has_more = keep_page(&mut keys, search);
         Ok(Candidates { cursors: keys.iter().map(|key| cursor(search, key)).collect(), has_more })
-    }
-
-    /// The ids and creation times of a stream's assets that do not note their recorded files.
-    pub(super) fn without_span(&self, stream: &str) -> Vec<(&str, u64)> {
-        let prefix = format!("{stream}\n");
-        let keys = self.without_span.range(prefix.clone()..);
-        let ids = keys.map_while(|key| key.strip_prefix(prefix.as_str()));
-        ids.filter_map(|id| Some((id, self.entries.get(id)?.created_ms))).collect()
     }
 
     /// Keeps the words of an asset's subtitles, unless they were read of another version.
@@ -190,15 +156,11 @@ impl Index {
         self.remove(&row.id);
         if !row.publication.is_spent() {
             self.entries.insert(row.id.as_str().into(), Entry::of(row));
-            if !row.spec.stream.is_empty() && row.publication.recorded.is_none() {
-                self.without_span.insert(format!("{}\n{}", row.spec.stream, row.id));
-            }
         }
     }
 
     fn remove(&mut self, id: &str) {
         let Some(entry) = self.entries.remove(id) else { return };
-        self.without_span.remove(&format!("{}\n{id}", entry.stream));
         self.vocabulary_bytes -= entry.vocabulary.map_or(0, |words| words.len());
     }
 }

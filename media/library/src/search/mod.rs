@@ -5,9 +5,10 @@
 //!
 //! Codemap: `query` what is asked for; `term` its conditions; `index` the entries and their scan;
 //! `spoken` the search in subtitles, and `transcript` in one track of them; `recordings` what
-//! time shift leaves out.
+//! time shift leaves out; `journal` how that and the index follow the rows.
 
 mod index;
+mod journal;
 mod query;
 pub(crate) mod recordings;
 mod spoken;

@@ -7,11 +7,15 @@ use proto::{
 };
 use state_library::library::{
     AssetAction, Change, Details, Library, LibraryCommand, NewAsset, PublicationChange,
+    RecordedSpan,
 };
 use state_machine::Machine;
 use state_registry::DOMAINS;
 
-use super::{AssetList, Index, Search, Term, recordings};
+use super::{
+    AssetList, Index, Search, Term,
+    recordings::{self, UnnotedAssets},
+};
 
 /// 2027-01-31T00:00:00Z.
 const DAY_START: u64 = 1_801_353_600_000;
@@ -152,12 +156,14 @@ fn a_protected_recording_that_notes_no_files_withholds_all_that_it_can_be_made_o
     let new = NewAsset { source: "live".into(), stream: "class".into(), ..NewAsset::default() };
     let ready = AssetAction::Ready { info: "{}".into(), duration_ms: 2 * HOUR };
     node.change(DAY_START + HOUR, "old", vec![AssetAction::Create(Box::new(new)), ready]);
-    let is_withheld = |node: &mut Node, stream: &str, start: &str| {
-        while !node.index.follow(&node.rows) {}
-        let starts = start.to_owned()..=start.to_owned();
-        !recordings::protected(&node.rows, &node.index, stream, &starts).is_empty()
+    let mut unnoted = UnnotedAssets::default();
+    let mut is_withheld = |node: &Node, stream: &str, start: &str| {
+        while !unnoted.follow(&node.rows) {}
+        let wanted = RecordedSpan { first: start.to_owned(), last: start.to_owned() };
+        let ids = unnoted.within(stream, &wanted);
+        !recordings::protected(&node.rows, stream, &wanted, &ids).is_empty()
     };
-    assert!(!is_withheld(&mut node, "class", "20270131-000000"));
+    assert!(!is_withheld(&node, "class", "20270131-000000"));
 
     let withdraw = AssetAction::Publication(PublicationChange::Withdraw);
     node.change(DAY_START + 3 * HOUR, "old", vec![withdraw]);
@@ -168,6 +174,6 @@ fn a_protected_recording_that_notes_no_files_withholds_all_that_it_can_be_made_o
         ("class", "20270129-000000", false),
         ("clas", "20270131-000000", false),
     ] {
-        assert_eq!(is_withheld(&mut node, stream, start), expected, "{stream} {start}");
+        assert_eq!(is_withheld(&node, stream, start), expected, "{stream} {start}");
     }
 }

@@ -63,6 +63,8 @@ impl RecordedAssets {
             let found = async move { assets.protected_recordings(stream, starts).await };
             found.map_err(io::Error::other).boxed()
         }));
+        let reading = library.clone().follow_recordings();
+        running.spawn(spawn::boxed(stopping.clone().run_until_cancelled_owned(reading)));
         let pieces = Arc::new(Pieces {
             config: config.clone(),
             context: context.clone(),
