@@ -48,6 +48,7 @@ export const STATE = {
   scheduled: [{ conversation: "", cmid: "", text: "" }],
   presence: new MapOf(""),
   live: new MapOf([{ sender: "", text: "" }]),
+  livePinned: new MapOf(""),
 };
 const ADAPTER_STATE = { ...STATE, timelines: [{ conversation: "", thread: 0, messages: [MESSAGE] }] };
 const SHOWN_CHARACTERS_MAX = 600;

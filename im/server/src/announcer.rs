@@ -63,16 +63,35 @@ pub(crate) async fn announce(
     priority: pb::Priority,
     content: pb::Content,
 ) -> Result<pb::LiveSent, Error> {
-    let said = pb::LiveMessage {
-        at: chat.shared.clock.now().0,
-        priority: priority.into(),
-        content: Some(content),
-        ..pb::LiveMessage::default()
-    };
-    let (back, sent) = tokio::sync::oneshot::channel();
-    chat.live(|live| live.announce(Instant::now(), room, said, back));
-    Ok(match tokio::time::timeout(ANSWER_AFTER_MAX * 2, sent).await {
-        Ok(Ok(sent)) => sent,
-        Ok(Err(_)) | Err(_) => Err(LiveChatError::Unknown),
-    }?)
+    chat.announce_message(room, chat.system_message(priority, content)).await
+}
+
+impl Chat {
+    /// A message of the back end, dated now.
+    pub(crate) fn system_message(
+        &self,
+        priority: pb::Priority,
+        content: pb::Content,
+    ) -> pb::LiveMessage {
+        pb::LiveMessage {
+            at: self.shared.clock.now().0,
+            priority: priority.into(),
+            content: Some(content),
+            ..pb::LiveMessage::default()
+        }
+    }
+
+    /// Sends a [`Self::system_message`].
+    pub(crate) async fn announce_message(
+        &self,
+        room: &LiveChatId,
+        message: pb::LiveMessage,
+    ) -> Result<pb::LiveSent, Error> {
+        let (back, sent) = tokio::sync::oneshot::channel();
+        self.live(|live| live.announce(Instant::now(), room, message, back));
+        Ok(match tokio::time::timeout(ANSWER_AFTER_MAX * 2, sent).await {
+            Ok(Ok(sent)) => sent,
+            Ok(Err(_)) | Err(_) => Err(LiveChatError::Unknown),
+        }?)
+    }
 }

@@ -173,7 +173,7 @@ impl Chat {
         let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
         let mut applications = self.shared.log.subscribe::<Applications>();
         let mut gifts = Box::pin(self.push_gifts());
-        let mut slow_modes = Box::pin(self.follow_slow_modes());
+        let mut moderation = Box::pin(self.follow_live_moderation());
         loop {
             let hub_at = self.hub.lock().poll_timeout();
             let live_at = self.live.lock().poll_timeout();
@@ -195,7 +195,7 @@ impl Chat {
                 update = stream_bans.next() => self.follow_stream_bans(update),
                 _owners_changed = applications.next() => self.follow_applications(),
                 never = &mut gifts => match never {},
-                never = &mut slow_modes => match never {},
+                never = &mut moderation => match never {},
             }
             let now = Instant::now();
             self.hub(|hub| hub.handle_timeout(now));

@@ -1,11 +1,15 @@
-//! Who is a host in a live chat, and which chats are in slow mode.
+//! Who is a host in a live chat, which chats are in slow mode, and what they have pinned.
 
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
-use im_core::live_chat::HostProof;
+use im_core::{
+    live_chat::{HostProof, LiveChats},
+    wire::pb,
+};
 use platform_log::Update;
+use prost::Message as _;
 use proto::{id::RoomName, im::LiveChatId};
-use state_streams::chat_moderation::{self, ChatModeration, SlowMode};
+use state_streams::chat_moderation::{self, ChatModeration, ChatModerationEvent, Pin};
 use tokio::time::sleep;
 
 use crate::chat::Chat;
@@ -23,31 +27,50 @@ impl Chat {
         })
     }
 
-    /// Keeps the slow modes of this node's live chats as the log has them.
-    pub(crate) async fn follow_slow_modes(&self) -> Infallible {
+    /// Keeps the slow modes and pins of this node's live chats as the log has them.
+    pub(crate) async fn follow_live_moderation(&self) -> Infallible {
         let mut updates = self.shared.log.subscribe::<ChatModeration>();
-        self.load_slow_modes().await;
+        self.load_live_moderation().await;
         loop {
             match updates.next().await {
                 Update::Events { events, .. } => {
-                    for SlowMode { room, seconds } in events {
-                        self.live(|live| live.set_slow_mode(&room, seconds));
+                    for event in events {
+                        self.live(|live| follow(live, event));
                     }
                 }
-                Update::Gap => self.load_slow_modes().await,
+                Update::Gap => self.load_live_moderation().await,
                 Update::Done(never, _) => match never {},
             }
         }
     }
 
-    async fn load_slow_modes(&self) {
+    async fn load_live_moderation(&self) {
         loop {
-            if let Ok(modes) = self.shared.log.read(chat_moderation::slow_modes).await {
-                let all: BTreeMap<LiveChatId, u32> =
+            let log = &self.shared.log;
+            let read =
+                log.read(|rows| (chat_moderation::slow_modes(rows), chat_moderation::pins(rows)));
+            if let Ok((modes, pins)) = read.await {
+                let modes: BTreeMap<LiveChatId, u32> =
                     modes.into_iter().map(|mode| (mode.room, mode.seconds)).collect();
-                return self.live(|live| live.set_slow_modes(&all));
+                let pins = pins.iter().filter_map(|pin| Some((pin.room.clone(), message_of(pin)?)));
+                return self.live(|live| {
+                    live.set_slow_modes(&modes);
+                    live.set_pins(pins.collect());
+                });
             }
             sleep(READ_AGAIN_AFTER).await;
         }
     }
+}
+
+fn follow(live: &mut LiveChats, event: ChatModerationEvent) {
+    match event {
+        ChatModerationEvent::SlowMode(mode) => live.set_slow_mode(&mode.room, mode.seconds),
+        ChatModerationEvent::Pinned(pin) => live.set_pin(&pin.room, message_of(&pin)),
+        ChatModerationEvent::Unpinned(room) => live.set_pin(&room, None),
+    }
+}
+
+fn message_of(pin: &Pin) -> Option<pb::LiveMessage> {
+    pb::LiveMessage::decode(pin.message.as_slice()).ok()
 }

@@ -59,7 +59,11 @@ impl LiveChats {
 
         if batch.epoch > *epoch {
             *epoch = batch.epoch;
-            *view = LiveChat { state: view.state.clone(), ..LiveChat::default() };
+            view.messages.clear();
+            view.likes = 0;
+        }
+        if batch.pinned.is_some() || batch.unpinned {
+            view.pinned = batch.pinned.map(Into::into);
         }
 
         // An urgent batch overtakes others.
@@ -168,6 +172,7 @@ impl ChatCore {
                     let newest = state.messages.iter().map(|message| message.offset).max();
                     let is_same_epoch = known.epoch == state.epoch;
                     known.view.messages.retain(|own| is_same_epoch && Some(own.offset) > newest);
+                    known.view.pinned = None;
                     known.epoch = known.epoch.min(state.epoch);
                 }
                 self.live_chats.on_batch(state, &mut self.out);

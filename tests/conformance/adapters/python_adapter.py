@@ -134,6 +134,10 @@ class App:
                 room: [{"sender": message.sender, "text": text_of(message.content)} for message in it.value.messages]
                 for room, it in self.live_chats.items()
             },
+            "livePinned": {
+                room: text_of(it.value.pinned.content) if it.value.pinned else ""
+                for room, it in self.live_chats.items()
+            },
         }
 
 

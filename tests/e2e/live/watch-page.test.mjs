@@ -248,7 +248,18 @@ scenario(
     await enter(host, "dialog [type=submit]");
     await host.page.waitForSelector(".screen-poster:not([hidden])");
 
+    await enter(host, ".talk-log .talk-line:nth-child(2) button");
+    await enter(host, ".talk-actions ::-p-text(Pin)");
+    await host.page.waitForSelector(".talk-pinned ::-p-text(Good evening!)");
     await viewer.page.reload();
+    await viewer.page.waitForSelector(".talk-pinned ::-p-text(Good evening!)");
+    await enter(host, "[aria-label=Unpin]");
+    await viewer.page.waitForSelector(".talk-pinned", { hidden: true });
+    await ok(shared.node, "PUT", `/rooms/${roomOf(stream)}/live/pin`, {
+      token: await backendToken(),
+      body: { content: { custom: { kind: "product", summary: "The tide table: https://shop.example/1" } } },
+    });
+    await viewer.page.waitForSelector(".talk-pinned a[href='https://shop.example/1']");
     await until("the poster", () => viewer.page.$eval(".screen-poster", ({ naturalWidth }) => naturalWidth === 1920));
     const shop = new URL(await until("the button for gifts", async () => (await linksIn(".watch-row"))[0]));
     const gift = { id: "1", sender: shop.searchParams.get("sender"), guest: true, name: "Bob", kind: "rose", price: 5 };
@@ -295,7 +306,7 @@ scenario(
     await tab.waitForSelector("::-p-text(اكتب مجددًا بعد)");
     await looksRight({ page: tab }, "marks-arabic");
 
-    await enter(host, ".talk-line:nth-child(2) button");
+    await enter(host, ".talk-log .talk-line:nth-child(2) button");
     await enter(host, ".talk-actions ::-p-text(Ban)");
     await host.reads("Bob is banned.");
     await host.page.reload();

@@ -83,6 +83,7 @@ pub(super) fn push_missed(edge: &Edge, room: &LiveChatId, session: u128, since: 
     };
 
     let mut missed = edge.state(room.as_str());
+    missed.unpinned = missed.pinned.is_none();
     if since.epoch == newest.epoch {
         missed.messages.retain(|message| message.offset > since.offset);
     }

@@ -78,6 +78,7 @@ pub(super) struct Edge {
     synced: bool,
     restrictions: Vec<Restriction>,
     slow_mode_s: u32,
+    pinned: Option<Arc<pb::LiveMessage>>,
     audience: BTreeMap<u128, Member>,
     waits: SyncWaiters,
     pending: BTreeMap<u64, Waiting>,
@@ -92,7 +93,12 @@ pub(super) struct Edge {
 }
 
 impl Edge {
-    pub(super) fn new(now: Instant, incarnation: u64, slow_mode_s: u32) -> Self {
+    pub(super) fn new(
+        now: Instant,
+        incarnation: u64,
+        slow_mode_s: u32,
+        pinned: Option<Arc<pb::LiveMessage>>,
+    ) -> Self {
         Self {
             holder: None,
             seek: Some((now, None)),
@@ -101,6 +107,7 @@ impl Edge {
             synced: false,
             restrictions: Vec::new(),
             slow_mode_s,
+            pinned,
             audience: BTreeMap::new(),
             waits: SyncWaiters::default(),
             pending: BTreeMap::new(),
@@ -246,6 +253,7 @@ impl Edge {
             likes: self.shown.likes,
             audience: self.shown.audience.max(self.audience.len() as u64),
             slow_mode_s: self.slow_mode_s,
+            pinned: self.pinned.as_deref().cloned(),
             ..pb::LiveBatch::default()
         }
     }
@@ -258,6 +266,7 @@ impl Edge {
         };
         if self.speaker(session).is_some_and(|member| member.absent_since.is_some()) {
             state.messages.clear();
+            state.pinned = None;
         }
         Body::LiveJoined(pb::LiveJoined { state: Some(state) })
     }
@@ -456,13 +465,12 @@ impl Edge {
         let batch = pb::LiveBatch {
             room: room.to_owned(),
             epoch,
-            messages: Vec::new(),
             likes: broadcast.likes,
             audience: broadcast.audience,
             came: broadcast.came,
             went: broadcast.went,
-            gifts: None,
             slow_mode_s: self.slow_mode_s,
+            ..pb::LiveBatch::default()
         };
         if !broadcast.whole || (is_new && was_shown) || (!is_new && (corrects || !fresh.is_empty()))
         {
@@ -506,19 +514,30 @@ impl Edge {
 
     pub(super) fn push_gifts(&self, room: &str, gifts: pb::LiveGifts) {
         let class = if gifts.envelopes.is_empty() { Priority::Normal } else { Priority::High };
-        self.push_without_messages(room, Some(gifts), class);
+        let news = pb::LiveBatch { gifts: Some(gifts), ..pb::LiveBatch::default() };
+        self.push_without_messages(room, news, class);
     }
 
     /// Tells the members if the slow mode has changed.
     pub(super) fn set_slow_mode(&mut self, room: &str, seconds: u32) {
         if std::mem::replace(&mut self.slow_mode_s, seconds) != seconds {
             // At the priority of most messages, so that none of their batches undoes it.
-            self.push_without_messages(room, None, Priority::Normal);
+            self.push_without_messages(room, pb::LiveBatch::default(), Priority::Normal);
         }
     }
 
-    /// Sends a batch that repeats the counts. It needs no sequencer.
-    fn push_without_messages(&self, room: &str, gifts: Option<pb::LiveGifts>, class: Priority) {
+    /// Tells the members if another message is pinned, or none.
+    pub(super) fn set_pin(&mut self, room: &str, message: Option<Arc<pb::LiveMessage>>) {
+        if self.pinned != message {
+            let pinned = message.as_deref().cloned();
+            let news = pb::LiveBatch { unpinned: pinned.is_none(), pinned, ..Default::default() };
+            self.push_without_messages(room, news, Priority::High);
+            self.pinned = message;
+        }
+    }
+
+    /// Sends news in a batch that repeats the counts. It needs no sequencer.
+    fn push_without_messages(&self, room: &str, news: pb::LiveBatch, class: Priority) {
         let PushedCounts { epoch, likes, audience } = self.shown;
         // Nobody's join has been answered yet.
         if epoch == 0 {
@@ -530,9 +549,8 @@ impl Edge {
             epoch,
             likes,
             audience,
-            gifts,
             slow_mode_s: self.slow_mode_s,
-            ..pb::LiveBatch::default()
+            ..news
         };
         self.fan_out(&batch, class);
     }
@@ -541,7 +559,8 @@ impl Edge {
     fn fan_out(&self, batch: &pb::LiveBatch, class: Priority) {
         let envelopes = batch.gifts.iter().flat_map(|gifts| &gifts.envelopes);
         let times = envelopes.map(|envelope| envelope.created_at);
-        let times = times.chain(batch.messages.iter().map(|message| message.at));
+        let times =
+            times.chain(batch.messages.iter().chain(&batch.pinned).map(|message| message.at));
         let oldest_at = times.min().unwrap_or(u64::MAX);
         let mut whole = Encoded::new(Body::Live(batch.clone()));
         let mut views = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Live chat: ephemeral messages for an audience, never persisted.
+//! Live chat: ephemeral messages for an audience. Only a pinned one is persisted.
 //!
 //! Pure: time is an argument, frames leave through resume buffers, and peer messages and lease
 //! requests are collected until the shell drains them.
@@ -35,6 +35,7 @@ mod events;
 pub mod gifts;
 mod lease;
 mod node_batches;
+mod pins;
 mod rate_limits;
 mod reactions;
 mod renewal;
@@ -245,6 +246,8 @@ pub struct LiveChats {
     sequencers: BTreeMap<LiveChatId, Sequencer>,
     /// The seconds of every chat in the cluster that is in slow mode.
     slow_modes: BTreeMap<LiveChatId, u32>,
+    /// The pinned message of every chat in the cluster that has one.
+    pins: BTreeMap<LiveChatId, Arc<pb::LiveMessage>>,
     /// Rooms of each session.
     joined: HashMap<u128, Vec<LiveChatId>>,
     /// Nodes with a link.
@@ -298,6 +301,7 @@ impl LiveChats {
             edges: BTreeMap::new(),
             sequencers: BTreeMap::new(),
             slow_modes: BTreeMap::new(),
+            pins: BTreeMap::new(),
             joined: HashMap::new(),
             up: BTreeSet::new(),
             has_quorum: true,
@@ -357,7 +361,8 @@ impl LiveChats {
     fn edge(&mut self, now: Instant, room: &LiveChatId) -> &mut Edge {
         let life = self.number();
         let slow_mode_s = self.slow_modes.get(room).copied().unwrap_or(0);
-        self.edges.entry(room.clone()).or_insert_with(|| Edge::new(now, life, slow_mode_s))
+        let new = || Edge::new(now, life, slow_mode_s, self.pins.get(room).cloned());
+        self.edges.entry(room.clone()).or_insert_with(new)
     }
 
     /// A client asks to leave. A join that still waits is refused, or the client would repeat it on

@@ -32,6 +32,7 @@ impl ViewerPass {
     /// A batch as its viewer gets it.
     pub(super) fn view_of(&self, mut batch: pb::LiveBatch) -> pb::LiveBatch {
         batch.messages.retain(|message| self.shows(message.at));
+        batch.unpinned |= batch.pinned.take_if(|message| !self.shows(message.at)).is_some();
         if let Some(gifts) = &mut batch.gifts {
             self.hide_earlier_envelopes(gifts);
         }

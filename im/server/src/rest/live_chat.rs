@@ -15,8 +15,9 @@ use platform_http::{
     rest::{Decision, admit},
 };
 use platform_protojson::{ProtoJson, pb};
+use prost::Message as _;
 use proto::{
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     id::Identity,
     im::{
         Answer, ChatAction, ChatCommand, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
@@ -26,7 +27,7 @@ use proto::{
     time::LogTime,
 };
 use state_streams::chat_moderation::{
-    self, ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, SlowMode,
+    self, ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, Pin, Sender, SlowMode,
 };
 use tokio::time::Instant;
 
@@ -64,6 +65,19 @@ const SET_SLOW_MODE: Endpoint<Moderator> = Endpoint::put(
 )
 .names_in_path()
 .errors(&[ErrorCode::NotFound]);
+const PIN: Endpoint<Moderator> = Endpoint::put(
+    "/v1/rooms/{room}/live/pin",
+    Moderator::OF_ROOM,
+    "Pins a message of a live chat in place of an earlier one. All who join later get it.",
+)
+.names_in_path()
+.errors(&[ErrorCode::NotFound, ErrorCode::LiveUnavailable]);
+const UNPIN: Endpoint<Moderator> = Endpoint::delete(
+    "/v1/rooms/{room}/live/pin",
+    Moderator::OF_ROOM,
+    "Unpins the pinned message of a live chat.",
+)
+.names_in_path();
 const DELETE_MESSAGES: Endpoint<Moderator> = Endpoint::post(
     "/v1/rooms/{room}/live/deletions",
     Moderator::OF_ROOM,
@@ -74,7 +88,7 @@ const DELETE_MESSAGES: Endpoint<Moderator> = Endpoint::post(
 const SHOW: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/rooms/{room}/live",
     ChatCaller::BACKEND,
-    "Returns a live chat's newest messages, audience count and likes.",
+    "Returns a live chat's newest messages, pinned message, audience count and likes.",
 )
 .names_in_path()
 .errors(&[ErrorCode::NotFound, ErrorCode::LiveUnavailable]);
@@ -85,7 +99,7 @@ const END: Endpoint<ChatCaller> = Endpoint::delete(
 )
 .names_in_path();
 
-/// Who mutes, bans and deletes in a live chat.
+/// Who mutes, bans, pins and deletes in a live chat.
 enum Moderator {
     /// The token is that of a host of some room.
     Host(Box<Caller>),
@@ -129,6 +143,8 @@ pub(super) fn endpoints() -> Endpoints<Chat> {
         .serve(RESTRICT, restrict)
         .serve(LIST_RESTRICTIONS, list_restrictions)
         .serve(SET_SLOW_MODE, set_slow_mode)
+        .serve(PIN, pin)
+        .serve(UNPIN, unpin)
         .serve(DELETE_MESSAGES, delete_messages)
         .serve(SHOW, show)
         .serve(END, end)
@@ -234,6 +250,65 @@ async fn set_slow_mode(
     Ok(decided(Decision(vec![("seconds", seconds.to_string())])))
 }
 
+async fn pin(
+    State(chat): State<Chat>,
+    Path(name): Path<String>,
+    request: ApiRequest<Moderator, ProtoJson<pb::LivePin>>,
+) -> Result<Decided, Error> {
+    let asked = request.required_body()?;
+    let room = room_of(&name)?;
+    chat.shared.log.require_rule(Rule::LivePins)?;
+
+    let message = match (asked.content, asked.at) {
+        (Some(content), 0) if asked.who.is_empty() => {
+            // A host's words must pass the review, and must not look like the back end's.
+            if matches!(request.caller, Moderator::Host(_)) {
+                let cause = "content: needs imAdmin; a host sends the message, and pins it by `at`";
+                return Err(NodeError::new(ErrorCode::GrantMissing, cause).into());
+            }
+            let content = requests::live_content(Some(content))?;
+            let message = chat.system_message(pb::Priority::High, content);
+            chat.announce_message(&room, message.clone()).await?;
+            pb::LiveMessage { system: true, ..message }
+        }
+        (None, at @ 1..) => find_message(&chat, &room, &asked.who, asked.guest, at).await?,
+        _ => return Err(Error::field("content", "give either this, or a message's who and at")),
+    };
+
+    let decision = Decision(vec![("who", asked.who.clone())]);
+    let sender = (!message.system).then_some(Sender { who: asked.who, guest: asked.guest });
+    let at = message.at;
+    // Offsets change with the epoch.
+    let message = pb::LiveMessage { offset: 0, ..message }.encode_to_vec();
+    let pin = ChatModerationCommand::Pin(Pin { room, sender, at, message });
+    chat.shared.submit::<ChatModeration>(&pin).await?;
+    Ok(decided(decision))
+}
+
+async fn find_message(
+    chat: &Chat,
+    room: &LiveChatId,
+    who: &str,
+    guest: bool,
+    at: u64,
+) -> Result<pb::LiveMessage, Error> {
+    let is_meant = |message: &pb::LiveMessage| {
+        message.sender == who && message.guest == guest && message.at == at
+    };
+    let found = read_existing(chat, room).await?.messages.into_iter().rfind(is_meant);
+    let cause = "none of the chat's newest messages has this who, guest and at; send it again";
+    Ok(found.ok_or_else(|| NodeError::new(ErrorCode::NotFound, cause))?)
+}
+
+async fn unpin(
+    State(chat): State<Chat>,
+    Path(name): Path<String>,
+    _: ApiRequest<Moderator>,
+) -> Result<ProtoJson<pb::Done>, Error> {
+    chat.shared.submit::<ChatModeration>(&ChatModerationCommand::Unpin(room_of(&name)?)).await?;
+    Ok(ProtoJson(pb::Done {}))
+}
+
 async fn delete_messages(
     State(chat): State<Chat>,
     Path(name): Path<String>,
@@ -246,8 +321,14 @@ async fn delete_messages(
     }
 
     let decision = Decision(vec![("who", who.clone())]);
-    let content = Deletion { who, guest, at }.to_content();
-    announce(&chat, &room_of(&name)?, pb::Priority::High, content).await?;
+    let room = room_of(&name)?;
+    let content = Deletion { who: who.clone(), guest, at }.to_content();
+    announce(&chat, &room, pb::Priority::High, content).await?;
+
+    if chat.shared.log.level().has(Rule::LivePins) {
+        let unpin = ChatModerationCommand::UnpinDeleted { room, sender: Sender { who, guest }, at };
+        chat.shared.submit::<ChatModeration>(&unpin).await?;
+    }
     Ok(decided(decision))
 }
 
@@ -256,13 +337,16 @@ async fn show(
     Path(name): Path<String>,
     _: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::LiveBatch>, Error> {
-    let room = room_of(&name)?;
+    Ok(ProtoJson(read_existing(&chat, &room_of(&name)?).await?))
+}
+
+async fn read_existing(chat: &Chat, room: &LiveChatId) -> Result<pb::LiveBatch, Error> {
     // Reading must not create a room, so the lease is queried first.
     let answer =
         chat.query(Query { viewer: None, kind: QueryKind::LiveChat(room.clone()) }).await?;
     let Answer::LiveChat(lease) = *answer else { return Err(Error::Internal) };
     lease.ok_or(Error::NotFound)?;
-    Ok(ProtoJson(read_state(&chat, &room).await?))
+    read_state(chat, room).await
 }
 
 async fn read_state(chat: &Chat, room: &LiveChatId) -> Result<pb::LiveBatch, Error> {

@@ -1,5 +1,5 @@
-//! What tells a host from a viewer in a live chat, and how hosts keep order: slow mode, and mutes
-//! and bans that are listed and last.
+//! What tells a host from a viewer in a live chat, and how hosts keep order: slow mode, pins, and
+//! mutes and bans that are listed and last.
 
 use serde_json::{Value, json};
 
@@ -11,6 +11,8 @@ use crate::harness::{
 
 const ROOM: &str = "stoa.stream.show";
 const MUTES_AND_BANS: &str = "/v1/rooms/stoa.stream.show/live/mutes-and-bans";
+const DELETIONS: &str = "/v1/rooms/stoa.stream.show/live/deletions";
+const PIN: &str = "/v1/rooms/stoa.stream.show/live/pin";
 const SLOW_MODE: &str = "/v1/rooms/stoa.stream.show/live/slow-mode";
 
 fn config() -> Value {
@@ -149,6 +151,54 @@ fn slow_mode_holds_for_a_viewer_on_all_nodes_and_after_a_failover_but_not_for_ho
         token.at(&second).put(SLOW_MODE, json!({ "seconds": 0 })).ok().await;
         pass(SECOND).await;
         tab.say("three").await;
+    });
+}
+
+/// The pinned message that a viewer gets who joins now.
+async fn pinned_for_newcomer(node: &Node) -> Value {
+    pass(SECOND).await;
+    let late = ChatSeat::with_pass(node, &get_pass(&node.anonymous(), "").await).await;
+    late.joined["state"]["pinned"].clone()
+}
+
+#[test]
+fn a_pin_outlasts_the_only_node_with_an_audience_and_goes_with_its_message_or_sender() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(config()).await;
+        let host = open_chat(&first).await.at(&second);
+        let early = seat_with_token(&first, "Ada", &host).await;
+        let card = json!({ "content": { "custom": { "kind": "product", "summary": "Hat" } } });
+        assert_eq!(host.put(PIN, card.clone()).await.status, 403);
+        first.backend().put(PIN, card).ok().await;
+        early.socket.push("live", |batch| batch["pinned"]["system"] == true).await;
+
+        first.stop().await;
+        pass(10 * SECOND).await;
+        assert_eq!(pinned_for_newcomer(&third).await["content"]["custom"]["summary"], "Hat");
+
+        let eve = ChatSeat::with_pass(&third, &get_pass(&third.anonymous(), "Eve").await).await;
+        let mut said = Vec::new();
+        for words in ["one", "two"] {
+            eve.say(words).await;
+            pass(SECOND).await;
+            let newest = eve.messages().pop().unwrap();
+            said.push(json!({ "who": newest["sender"], "guest": true, "at": newest["at"] }));
+        }
+        assert_eq!(eve.client.put(PIN, said[0].clone()).await.status / 100, 4);
+        host.put(PIN, said[0].clone()).ok().await;
+        host.post(DELETIONS, said[0].clone()).ok().await;
+        eve.socket.push("live", |batch| batch["unpinned"] == true).await;
+        pass(SECOND).await;
+        assert_eq!(host.put(PIN, said[0].clone()).await.status, 404);
+
+        host.put(PIN, said[1].clone()).ok().await;
+        host.post(DELETIONS, said[0].clone()).ok().await;
+        let mut restriction = json!({ "who": said[1]["who"], "guest": true, "forMs": 60_000 });
+        host.put(MUTES_AND_BANS, restriction.clone()).ok().await;
+        assert_eq!(pinned_for_newcomer(&second).await["content"], text("two"));
+        restriction["out"] = json!(true);
+        host.put(MUTES_AND_BANS, restriction).ok().await;
+        assert_eq!(pinned_for_newcomer(&second).await, Value::Null);
     });
 }
 

@@ -28,6 +28,8 @@ impl App {
             (presence.user, format!("{:?}", presence.status).to_lowercase().into())
         });
         let live = self.live_chats.iter().map(|(room, view)| (room.clone(), live(&view.current())));
+        let pinned =
+            self.live_chats.iter().map(|(room, view)| (room.clone(), pin(&view.current())));
 
         json!({
             "connection": connection(status.connection),
@@ -41,6 +43,7 @@ impl App {
             "scheduled": scheduled.collect::<Value>(),
             "presence": presence.collect::<Map<_, _>>(),
             "live": live.collect::<Map<_, _>>(),
+            "livePinned": pinned.collect::<Map<_, _>>(),
         })
     }
 }
@@ -120,6 +123,10 @@ fn threads(list: &ThreadList) -> Value {
         })
     });
     rows.collect()
+}
+
+fn pin(chat: &LiveChat) -> Value {
+    json!(chat.pinned.as_ref().map(|message| message.content.plain_text()))
 }
 
 fn live(chat: &LiveChat) -> Value {

@@ -14,6 +14,8 @@ pub struct LiveChat {
     pub likes: u64,
     /// How many sessions are in it.
     pub audience: u64,
+    /// The message that a host or the back end has pinned. Its `offset` is 0.
+    pub pinned: Option<LiveMessage>,
 }
 
 /// Whether the user is in a live chat.

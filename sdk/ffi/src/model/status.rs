@@ -72,6 +72,8 @@ pub struct LiveChat {
     pub messages: Vec<LiveMessage>,
     pub likes: u64,
     pub audience: u64,
+    #[uniffi(default)]
+    pub pinned: Option<LiveMessage>,
 }
 
 /// Whether the user is in a live chat.

@@ -1,15 +1,17 @@
 //! What the hosts of a live chat decide beside its mutes and bans, which are in its lease: its slow
-//! mode, and the names under which muted and banned guests are listed.
+//! mode, its pinned message, and the names under which muted and banned guests are listed.
 
+mod pins;
 #[cfg(test)]
 mod tests;
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{collections::BTreeSet, format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
         Answer, ChatAction, ChatEvent, LiveChatAction, LiveChatId, Query, QueryKind, Restriction,
+        id::UserId,
     },
     level::{Level, Rule},
     store::View,
@@ -20,6 +22,7 @@ use state_machine::{
     Domain, Growth, Table, Transaction, application_sweep::Sweep, chat::ChatChange, check_size,
 };
 
+pub use self::pins::{Pin, Sender, pins};
 use crate::stream_details;
 
 /// The longest pause of slow mode, in seconds.
@@ -55,9 +58,26 @@ pub enum ChatModerationCommand {
     SetSlowMode(SlowMode),
     /// Keeps a guest's name for as long as that guest is muted or banned.
     NameGuest { room: LiveChatId, guest: GuestName },
+    /// Pins a message in place of an earlier one. The pin ends as a slow mode does.
+    Pin(Pin),
+    /// Unpins a chat's message.
+    Unpin(LiveChatId),
+    /// Unpins a sender's deleted message: that of the time `at`, or any for 0.
+    UnpinDeleted { room: LiveChatId, sender: Sender, at: u64 },
 }
 
-/// The domain of slow modes and of the names of restricted guests.
+/// A change that the members of a live chat see.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChatModerationEvent {
+    /// A slow mode has begun, changed or ended.
+    SlowMode(SlowMode),
+    /// A message is pinned.
+    Pinned(Pin),
+    /// A chat has no pinned message any more.
+    Unpinned(LiveChatId),
+}
+
+/// The domain of slow modes, of pinned messages and of the names of restricted guests.
 pub struct ChatModeration;
 
 impl Domain for ChatModeration {
@@ -66,21 +86,29 @@ impl Domain for ChatModeration {
     type Command = ChatModerationCommand;
     type Output = ();
     type Reject = NodeError;
-    /// A slow mode that has changed.
-    type Event = SlowMode;
+    type Event = ChatModerationEvent;
 
     fn level(command: &ChatModerationCommand) -> Level {
         match command {
             ChatModerationCommand::SetSlowMode(_) => Rule::SlowMode.level(),
             ChatModerationCommand::NameGuest { .. } => Rule::BannedGuestNames.level(),
+            ChatModerationCommand::Pin(_)
+            | ChatModerationCommand::Unpin(_)
+            | ChatModerationCommand::UnpinDeleted { .. } => Rule::LivePins.level(),
         }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: ChatModerationCommand) -> Result<(), NodeError> {
         match command {
-            ChatModerationCommand::SetSlowMode(mode) => set_slow_mode(tx, mode),
-            ChatModerationCommand::NameGuest { room, guest } => name_guest(tx, &room, guest),
+            ChatModerationCommand::SetSlowMode(mode) => set_slow_mode(tx, mode)?,
+            ChatModerationCommand::NameGuest { room, guest } => name_guest(tx, &room, guest)?,
+            ChatModerationCommand::Pin(pin) => pins::pin(tx, pin)?,
+            ChatModerationCommand::Unpin(room) => pins::unpin(tx, &room),
+            ChatModerationCommand::UnpinDeleted { room, sender, at } => {
+                pins::unpin_of(tx, &room, &sender, at);
+            }
         }
+        Ok(())
     }
 
     fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
@@ -89,6 +117,12 @@ impl Domain for ChatModeration {
             // A stream's chat may have no lease when it is turned off, and then makes no event.
             if *action == (LiveChatAction::End { epoch: None }) {
                 end_slow_mode(tx, room.as_str());
+                pins::unpin(tx, room);
+            }
+            if let LiveChatAction::Restrict(Restriction { who, guest, out: true, until }) = action
+                && *until > tx.at
+            {
+                pins::unpin_of(tx, room, &Sender { who: who.clone(), guest: *guest }, 0);
             }
         }
 
@@ -97,8 +131,13 @@ impl Domain for ChatModeration {
             prune_names(tx, room);
             if stream_details::stream_of(room.as_str()).is_none() {
                 end_slow_mode(tx, room.as_str());
+                pins::unpin(tx, room);
             }
         }
+    }
+
+    fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
+        pins::erase(tx, people, from)
     }
 
     fn sweep(tx: &mut Transaction<'_>, sweep: &mut Sweep<'_>) {
@@ -108,13 +147,19 @@ impl Domain for ChatModeration {
             |mode| mode.room.as_str(),
             |tx, _, mode| end_slow_mode(tx, mode.room.as_str()),
         );
+        sweep.remove_owned(
+            tx,
+            &pins::PINS,
+            |pin| pin.room.as_str(),
+            |tx, _, pin| pins::unpin(tx, &pin.room),
+        );
     }
 }
 
 impl Growth for ChatModerationCommand {
     fn adds_data(&self) -> bool {
-        // Hosts must keep order while the disks are full, and both tables are bounded.
-        false
+        // Hosts must keep order while the disks are full, and the other tables are small.
+        matches!(self, Self::Pin(_))
     }
 }
 
@@ -162,16 +207,20 @@ fn set_slow_mode(tx: &mut Transaction<'_>, mode: SlowMode) -> Result<(), NodeErr
         return Ok(());
     }
 
-    let exists = match stream_details::stream_of(mode.room.as_str()) {
+    require_chat(tx, &mode.room)?;
+    SLOW_MODES.put(tx, mode.room.as_str().as_bytes(), &mode);
+    tx.emit::<ChatModeration>(vec![ChatModerationEvent::SlowMode(mode)]);
+    Ok(())
+}
+
+fn require_chat(tx: &Transaction<'_>, room: &LiveChatId) -> Result<(), NodeError> {
+    let exists = match stream_details::stream_of(room.as_str()) {
         Some(stream) => stream_details::details(tx, stream.as_str()).is_some_and(|it| it.has_chat),
-        None => state_chat::has_live_chat(tx, &mode.room),
+        None => state_chat::has_live_chat(tx, room),
     };
     if !exists {
         return Err(NodeError::new(ErrorCode::NotFound, "there is no such live chat"));
     }
-
-    SLOW_MODES.put(tx, mode.room.as_str().as_bytes(), &mode);
-    tx.emit::<ChatModeration>(vec![mode]);
     Ok(())
 }
 
@@ -179,7 +228,7 @@ fn set_slow_mode(tx: &mut Transaction<'_>, mode: SlowMode) -> Result<(), NodeErr
 fn end_slow_mode(tx: &mut Transaction<'_>, room: &str) {
     let Some(mode) = SLOW_MODES.get(tx, room.as_bytes()) else { return };
     SLOW_MODES.remove(tx, room.as_bytes());
-    tx.emit::<ChatModeration>(vec![SlowMode { seconds: 0, ..mode }]);
+    tx.emit::<ChatModeration>(vec![ChatModerationEvent::SlowMode(SlowMode { seconds: 0, ..mode })]);
 }
 
 fn name_guest(

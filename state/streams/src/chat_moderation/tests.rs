@@ -1,6 +1,6 @@
-//! Tests of slow modes and of the names of restricted guests.
+//! Tests of slow modes, of pins and of the names of restricted guests.
 
-use alloc::string::String;
+use alloc::{string::String, vec::Vec};
 
 use proto::{
     error::ErrorCode,
@@ -12,8 +12,8 @@ use state_machine::{chat::Chat, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{
-    ChatModeration, ChatModerationCommand, GuestName, NAMES, SLOW_MODE_S_MAX, SlowMode,
-    named_restrictions, slow_mode_s,
+    ChatModeration, ChatModerationCommand, GuestName, NAMES, Pin, SLOW_MODE_S_MAX, SlowMode,
+    named_restrictions, pins, slow_mode_s,
 };
 use crate::stream_details::{StreamDetails, StreamDetailsCommand, StreamDetailsDomain};
 
@@ -37,11 +37,17 @@ fn slow_down(replica: &mut Replica, room: &str, seconds: u32) -> Result<(), Erro
     replica.apply::<ChatModeration>(&command).map_err(|error| error.code)
 }
 
+fn pin(replica: &mut Replica, room: &str) -> Result<(), ErrorCode> {
+    let pin = Pin { room: id(room), sender: None, at: 1, message: Vec::new() };
+    replica.apply::<ChatModeration>(&ChatModerationCommand::Pin(pin)).map_err(|error| error.code)
+}
+
 #[test]
-fn slow_mode_needs_a_chat_and_only_that_of_a_stream_outlasts_its_lease() {
+fn slow_mode_and_a_pin_need_a_chat_and_only_those_of_a_stream_outlast_its_lease() {
     let mut replica = Replica::new(DOMAINS);
     for room in ["hall", OF_STREAM] {
         assert_eq!(slow_down(&mut replica, room, 30), Err(ErrorCode::NotFound));
+        assert_eq!(pin(&mut replica, room), Err(ErrorCode::NotFound));
         open(&mut replica, room);
     }
     let details = StreamDetails {
@@ -56,6 +62,7 @@ fn slow_mode_needs_a_chat_and_only_that_of_a_stream_outlasts_its_lease() {
         let too_slow = slow_down(&mut replica, room, SLOW_MODE_S_MAX + 1);
         assert_eq!(too_slow, Err(ErrorCode::MalformedRequest));
         slow_down(&mut replica, room, 30).unwrap();
+        pin(&mut replica, room).unwrap();
     }
     let seconds =
         |replica: &Replica| ["hall", OF_STREAM].map(|room| slow_mode_s(&replica.rows, &id(room)));
@@ -64,9 +71,14 @@ fn slow_mode_needs_a_chat_and_only_that_of_a_stream_outlasts_its_lease() {
     replica.at = LogTime(24 * 3_600_000);
     replica.tick(&[1]);
     assert_eq!(seconds(&replica), [0, 30]);
+    assert_eq!(
+        Vec::from_iter(pins(&replica.rows).into_iter().map(|pin| pin.room)),
+        [id(OF_STREAM)]
+    );
 
     act(&mut replica, OF_STREAM, LiveChatAction::End { epoch: None });
     assert_eq!(seconds(&replica), [0, 0]);
+    assert_eq!(pins(&replica.rows), []);
 }
 
 #[test]

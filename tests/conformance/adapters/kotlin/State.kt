@@ -22,6 +22,7 @@ fun state(app: App): Json {
         "live" to app.liveChats.mapValues { (_, live) ->
             live.value.messages.map { mapOf("sender" to it.sender, "text" to textOf(it.content)) }
         },
+        "livePinned" to app.liveChats.mapValues { (_, live) -> live.value.pinned?.let { textOf(it.content) } ?: "" },
     )
 }
 

@@ -163,6 +163,9 @@ export class Commands {
         this.#presenceOf.map((user) => [user, client.roster.status(user).replace("STATUS_", "").toLowerCase()]),
       ),
       live: Object.fromEntries([...client.live.rooms].map(([room, { messages }]) => [room, messages.map(liveRow)])),
+      livePinned: Object.fromEntries(
+        [...client.live.rooms].map(([room, { pinned }]) => [room, pinned ? liveRow(pinned).text : ""]),
+      ),
     };
   }
 

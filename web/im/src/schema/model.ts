@@ -716,6 +716,11 @@ export interface Account {
   state?: AccountState;
   createdAt?: Long;
   rules?: ContactRules;
+  /**
+   * A roster lists it, so its user can neither rename nor delete it. Only
+   * `GET /v1/accounts/{user}` tells.
+   */
+  listed?: boolean;
 }
 export interface Device {
   id?: string;
@@ -774,6 +779,13 @@ export interface LiveBatch {
   gifts?: LiveGifts;
   /** In slow mode: the seconds that a user must wait between two messages. */
   slowModeS?: number;
+  /**
+   * The pinned message, without an offset. It comes on joining and when it changes, and outlasts
+   * the epoch.
+   */
+  pinned?: LiveMessage;
+  /** No message is pinned any more. */
+  unpinned?: boolean;
 }
 /** The client is in the live chat. */
 export interface LiveJoined {

@@ -15,6 +15,8 @@ export interface LiveChat {
   messages: LiveMessage[];
   likes: number;
   audience: number;
+  /** What a host or the back end has pinned. */
+  pinned?: LiveMessage;
 }
 
 /** The live chats that the user has joined. The event `live` names the room that has changed. */
@@ -41,7 +43,7 @@ export class LiveChats {
       const newest = Math.max(0, ...(state?.messages ?? []).map(({ offset }) => long(offset)));
       chat.messages = chat.messages.filter(({ offset }) => long(offset) > newest);
       if (long(state?.epoch) < Number(chat.epoch)) chat.epoch = "";
-      this.saw({ ...state, room });
+      this.saw({ ...state, room, unpinned: true });
       this.gifts.joined(room).catch(ignore);
     } catch (error) {
       // It was left before the server had let the user in.
@@ -82,7 +84,7 @@ export class LiveChats {
     for (const [room, { token }] of this.rooms) this.enter(room, token, true).catch(ignore);
   }
 
-  saw({ room = "", epoch = "", messages = [], likes, audience, gifts }: LiveBatch): void {
+  saw({ room = "", epoch = "", messages = [], likes, audience, gifts, pinned, unpinned }: LiveBatch): void {
     const chat = this.rooms.get(room);
     // An urgent batch overtakes others.
     if (chat === undefined || Number(epoch) < Number(chat.epoch)) return;
@@ -96,6 +98,7 @@ export class LiveChats {
     chat.epoch = String(epoch);
     chat.likes = Math.max(isSameEpoch ? chat.likes : 0, long(likes));
     chat.audience = long(audience);
+    if (pinned || unpinned) chat.pinned = pinned;
     if (gifts !== undefined) this.gifts.saw(room, gifts);
     this.context.events.emit("live", room);
   }

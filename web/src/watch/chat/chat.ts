@@ -17,7 +17,7 @@ import { t } from "../../words/watch-chat";
 import type { Place } from "../place";
 import type { Invitation } from "../view";
 import { type GiftBoard, NO_GIFTS, withGifts, withoutDeleted } from "./gift_board";
-import { type Line, withBatch } from "./lines";
+import { type Line, pinnedLine, withBatch } from "./lines";
 import { type Presence, ChatSession } from "./session";
 import { secondsToWait } from "./slow_mode";
 
@@ -40,6 +40,7 @@ export interface ChatEvents {
 
 export class Chat {
   lines: readonly Line[] = [];
+  pinned: Line | undefined;
   counts: Counts = NO_COUNTS;
   gifts: GiftBoard = NO_GIFTS;
   /** The seconds between two messages of a viewer; 0: slow mode is off. */
@@ -137,6 +138,14 @@ export class Chat {
     await this.moderate("POST", "deletions", { who: identity, guest, at: sentAt });
   }
 
+  async pin({ identity, guest, sentAt }: Line): Promise<void> {
+    await this.moderate("PUT", "pin", { who: identity, guest, at: sentAt });
+  }
+
+  async unpin(): Promise<void> {
+    await this.moderate("DELETE", "pin");
+  }
+
   async mute(line: Line): Promise<void> {
     await this.restrict(line, { forMs: MUTED_MS });
   }
@@ -207,13 +216,15 @@ export class Chat {
   }
 
   private applyBatch(batch: LiveBatch): void {
-    const { messages = [], slowModeS = 0, gifts } = batch;
+    const { messages = [], slowModeS = 0, gifts, pinned, unpinned } = batch;
     const own = this.session.identity;
     const likes = this.counts.likes;
     this.counts = count(this.counts, batch);
+    const isPinNew = pinned !== undefined || unpinned === true;
+    if (isPinNew) this.pinned = pinnedLine(pinned, own);
     // A large audience comes and goes ten times a second, which the page does not show.
     const hasNews = messages.length > 0 || gifts !== undefined || slowModeS !== this.slowModeS;
-    if (!hasNews && likes === this.counts.likes) return;
+    if (!hasNews && !isPinNew && likes === this.counts.likes) return;
 
     this.slowModeS = slowModeS;
     this.gifts = withoutDeleted(withGifts(this.gifts, gifts), messages);

@@ -37,6 +37,12 @@ export function resembles(name: string, others: readonly string[]): boolean {
   return mixesAlphabets || others.map(letters).some((other) => other !== "" && own.includes(other));
 }
 
+/** A pinned message as a line. A custom one, such as a product's card, shows its summary. */
+export function pinnedLine(pinned: LiveMessage | undefined, own: string): Line | undefined {
+  const text = pinned?.content?.text?.text ?? pinned?.content?.custom?.summary;
+  return withBatch([], [{ ...pinned, content: { text: { text } } }], own)[0];
+}
+
 /** The lines after a batch. A message that comes again, as after a reconnect, is shown once. `own` is the reader. */
 export function withBatch(before: readonly Line[], batch: readonly LiveMessage[], own: string): Line[] {
   let lines = [...before];

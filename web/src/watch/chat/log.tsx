@@ -84,6 +84,26 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
 
   return (
     <>
+      {chat.pinned && (
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, also by keyboard
+        <section class="talk-pinned" aria-label={t("pinned")} tabIndex={0}>
+          <Icon name="pin" />
+          <div class="talk-line">
+            <Words line={chat.pinned} trustedNames={trustedNames} />
+            {chat.isHost && (
+              <button
+                type="button"
+                class="plain"
+                aria-label={t("unpin")}
+                title={t("unpin")}
+                onClick={() => act(chat.unpin(), { text: "" })}
+              >
+                <Icon name="close" />
+              </button>
+            )}
+          </div>
+        </section>
+      )}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, also by keyboard */}
       <div class="talk-log" ref={log} role="log" aria-label={t("messages")} tabIndex={0} onScroll={onScroll}>
         {shown.current.length === 0 && <p class="talk-empty">{t("noMessages")}</p>}
@@ -165,6 +185,9 @@ function Actions({
     <div class="talk-actions" ref={actions}>
       <button type="button" class="quiet" onClick={() => act(chat.deleteLine(line), { text: t("deleted") })}>
         {t("delete")}
+      </button>
+      <button type="button" class="quiet" onClick={() => act(chat.pin(line), { text: "" })}>
+        {t("pin")}
       </button>
       {!line.local && !line.host && (
         <>

@@ -157,7 +157,8 @@ export class ChatSession {
         liveJoin: { room: this.room, token: this.hostToken ?? "" },
       });
       if (link !== this.link) return;
-      this.events.batch(state ?? {});
+      // The state replaces a pin that was removed meanwhile.
+      this.events.batch({ ...state, unpinned: true });
       this.events.presence("joined");
     } catch (error) {
       return this.joinLater(link, isNamed(error, "Banned"));

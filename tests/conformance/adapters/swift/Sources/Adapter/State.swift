@@ -23,6 +23,7 @@ func state(of app: App) -> Json {
         "live": app.liveChats.mapValues { live in
             live.value.messages.map { ["sender": $0.sender, "text": text(of: $0.content)] }
         },
+        "livePinned": app.liveChats.mapValues { live in live.value.pinned.map { text(of: $0.content) } ?? "" },
     ]
 }
 
