@@ -52,9 +52,8 @@ impl Error {
 impl From<StreamError> for Error {
     fn from(refused: StreamError) -> Self {
         let code = match refused {
-            StreamError::Denied(_) | StreamError::Banned | StreamError::ViewerBanned => {
-                ErrorCode::StreamDenied
-            }
+            StreamError::Denied(denied) => denied.code_or(ErrorCode::StreamDenied),
+            StreamError::Banned | StreamError::ViewerBanned => ErrorCode::StreamDenied,
             StreamError::Busy => ErrorCode::StreamBusy,
             StreamError::NotFound => ErrorCode::StreamNotFound,
             StreamError::Ended => ErrorCode::StreamEnded,

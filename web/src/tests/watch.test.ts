@@ -55,6 +55,7 @@ test("a door's answer tells not yet, over, and not for you apart", () => {
   for (const status of [429, 500, 503]) assert.equal(readAnswer(status, "").kind, "away");
   const refused = readAnswer(403, JSON.stringify({ detail: "the signed URL has expired", code: 4013 }));
   assert.deepEqual(refused, { kind: "refused", problem: { title: "This link does not let you watch.", advice: "It may be incomplete, expired or blocked. Ask for a new link.", code: "4013" } });
+  for (const code of [1073, 1074]) assert.match(JSON.stringify(readAnswer(403, JSON.stringify({ code }))), /Your link is not the cause/);
 });
 
 test("figures are short, and say when there are none", () => {

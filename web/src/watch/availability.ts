@@ -45,6 +45,8 @@ export function readAnswer(status: number, body: string): Answer {
   if (status !== 401 && status !== 403) return { kind: "away" };
   // The server's reason is in English, and is meant for the signer of URLs.
   const { code } = refusal(status, body);
-  const problem = { title: t("refused"), advice: t("refusedAdvice") };
+  // The stream's application has reached a limit, or is suspended.
+  const cause = code === "1073" || code === "1074" ? "withheld" : "refused";
+  const problem = { title: t(cause), advice: t(`${cause}Advice`) };
   return { kind: "refused", problem: code === undefined ? problem : { ...problem, code } };
 }

@@ -11,6 +11,7 @@ use std::{net::IpAddr, sync::Arc};
 use md5::{Digest as _, Md5};
 use proto::{
     egress::model::is_off_air,
+    error::ErrorCode,
     link_keys::{LinkKeys, LinkMaker, LinkRefusal},
 };
 
@@ -170,6 +171,18 @@ pub enum AccessDenied {
     /// The stream's application is refused as a whole.
     #[error(transparent)]
     Owner(LinkRefusal),
+}
+
+impl AccessDenied {
+    /// Its code, which is `of_link` unless a new link would be refused too.
+    #[must_use]
+    pub const fn code_or(self, of_link: ErrorCode) -> ErrorCode {
+        let Self::Owner(refusal) = self else { return of_link };
+        match refusal {
+            LinkRefusal::Suspended => ErrorCode::ApplicationSuspended,
+            LinkRefusal::ViewerBytes => ErrorCode::ApplicationLimitReached,
+        }
+    }
 }
 
 /// What a signed URL depends on, by which a connection is ended later.

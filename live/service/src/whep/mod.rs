@@ -255,9 +255,8 @@ async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Sh
 /// A refusal of the registry, for the gateway.
 pub(crate) fn refusal_of(refused: StreamError) -> NodeError {
     let (code, retry) = match refused {
-        StreamError::Denied(_) | StreamError::Banned | StreamError::ViewerBanned => {
-            (ErrorCode::StreamDenied, Retry::Never)
-        }
+        StreamError::Denied(denied) => (denied.code_or(ErrorCode::StreamDenied), Retry::Never),
+        StreamError::Banned | StreamError::ViewerBanned => (ErrorCode::StreamDenied, Retry::Never),
         StreamError::Busy => (ErrorCode::StreamBusy, Retry::Never),
         StreamError::NotFound => (ErrorCode::StreamNotFound, Retry::Never),
         StreamError::Ended => (ErrorCode::StreamEnded, Retry::Never),

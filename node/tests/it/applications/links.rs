@@ -267,5 +267,14 @@ fn no_viewer_is_admitted_once_the_bytes_of_the_month_are_used() {
         }
         let labels = [("application", "shop"), ("limit", "viewer_bytes_a_month")];
         assert_eq!(node.metric("stoa_application_limit_refusals_total", &labels).await, 1);
+
+        // Pages tell by the code that a new link would not help.
+        let (_, query) = links.answer["watchUrl"].as_str().unwrap().split_once('?').unwrap();
+        let playlist = format!("/live/shop--show.m3u8?{query}");
+        let limit = json!({ "limits": { "viewer_bytes_a_month": 0 } });
+        for (change, code) in [(limit, 1073), (json!({ "suspended": true }), 1074)] {
+            node.operator().patch("/v1/applications/shop", change).ok().await;
+            assert_eq!(node.anonymous().get(&playlist).refused().await, (403, code));
+        }
     });
 }

@@ -30,7 +30,7 @@ export const words: Translation<typeof en> = {
   originalAudio: "الصوت الأصلي",
   automatic: "{name} (تلقائي)",
   chapter: "الفصل",
-  forbidden: "انتهت صلاحية هذا الرابط أو أنه غير صالح في هذه الصفحة.",
+  forbidden: "هذا الفيديو غير متاح هنا، أو انتهت صلاحية رابطه.",
   notFound: "لم يعد هذا الفيديو موجودًا.",
   notReady: "هذا الفيديو غير جاهز بعد.",
   offline: "لا يوجد بث مباشر حاليًا.",

@@ -30,7 +30,7 @@ export const words: Translation<typeof en> = {
   originalAudio: "Originalton",
   automatic: "{name} (automatisch)",
   chapter: "Kapitel",
-  forbidden: "Dieser Link ist abgelaufen oder gilt auf dieser Seite nicht.",
+  forbidden: "Das Video ist hier nicht verfügbar, oder der Link ist abgelaufen.",
   notFound: "Dieses Video gibt es nicht mehr.",
   notReady: "Dieses Video ist noch nicht bereit.",
   offline: "Gerade nicht live.",

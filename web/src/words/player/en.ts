@@ -27,7 +27,7 @@ export const en = {
   originalAudio: "Original",
   automatic: "{name} (automatic)",
   chapter: "Chapter",
-  forbidden: "This link has expired, or is not valid on this page.",
+  forbidden: "This video is not available here, or its link has expired.",
   notFound: "This video does not exist any more.",
   notReady: "This video is not ready yet.",
   offline: "Not live at the moment.",

@@ -30,7 +30,7 @@ export const words: Translation<typeof en> = {
   originalAudio: "Original",
   automatic: "{name} (automático)",
   chapter: "Capítulo",
-  forbidden: "Este enlace ha caducado o no es válido en esta página.",
+  forbidden: "El vídeo no está disponible aquí o su enlace ha caducado.",
   notFound: "Este vídeo ya no existe.",
   notReady: "Este vídeo aún no está listo.",
   offline: "No está en directo ahora.",

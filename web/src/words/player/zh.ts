@@ -30,7 +30,7 @@ export const words: Translation<typeof en> = {
   originalAudio: "原声",
   automatic: "{name}（自动生成）",
   chapter: "章节",
-  forbidden: "此链接已过期，或在本页面无效。",
+  forbidden: "此视频在这里无法播放，或链接已过期。",
   notFound: "该视频已不存在。",
   notReady: "该视频尚未就绪。",
   offline: "当前未在直播。",

@@ -14,6 +14,8 @@ export const words: Translation<typeof en> = {
   ended: "انتهى البث.",
   lasted: "استمر {duration}.",
   mayGoOn: "إذا استؤنف فستشاهده هنا.",
+  withheld: "هذا البث غير متاح حاليًا.",
+  withheldAdvice: "السبب ليس رابطك. حاول لاحقًا.",
   refused: "هذا الرابط لا يتيح لك المشاهدة.",
   refusedAdvice: "قد يكون ناقصًا أو منتهي الصلاحية أو محظورًا. اطلب رابطًا جديدًا.",
   audioOnly: "صوت فقط",

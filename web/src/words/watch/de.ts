@@ -14,6 +14,8 @@ export const words: Translation<typeof en> = {
   ended: "Der Stream ist zu Ende.",
   lasted: "Dauer: {duration}",
   mayGoOn: "Wenn er weitergeht, sehen Sie ihn hier.",
+  withheld: "Dieser Stream ist zurzeit nicht verfügbar.",
+  withheldAdvice: "Es liegt nicht an Ihrem Link. Versuchen Sie es später erneut.",
   refused: "Mit diesem Link können Sie nicht zusehen.",
   refusedAdvice: "Er ist vielleicht unvollständig, abgelaufen oder gesperrt. Bitten Sie um einen neuen Link.",
   audioOnly: "Nur Ton",

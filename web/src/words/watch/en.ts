@@ -11,6 +11,8 @@ export const en = {
   ended: "The stream has ended.",
   lasted: "It lasted {duration}.",
   mayGoOn: "If it goes on, you see it here.",
+  withheld: "This stream is not available at the moment.",
+  withheldAdvice: "Your link is not the cause. Try again later.",
   refused: "This link does not let you watch.",
   refusedAdvice: "It may be incomplete, expired or blocked. Ask for a new link.",
   audioOnly: "Audio only",

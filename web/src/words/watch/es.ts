@@ -14,6 +14,8 @@ export const words: Translation<typeof en> = {
   ended: "La transmisión ha terminado.",
   lasted: "Duró {duration}.",
   mayGoOn: "Si continúa, la verás aquí.",
+  withheld: "Esta transmisión no está disponible ahora.",
+  withheldAdvice: "No se debe a tu enlace. Inténtalo más tarde.",
   refused: "Este enlace no te permite ver la transmisión.",
   refusedAdvice: "Puede estar incompleto, caducado o bloqueado. Pide un enlace nuevo.",
   audioOnly: "Solo audio",

@@ -14,6 +14,8 @@ export const words: Translation<typeof en> = {
   ended: "直播已结束。",
   lasted: "直播时长 {duration}。",
   mayGoOn: "如果继续直播，将在此播放。",
+  withheld: "此直播暂时无法观看。",
+  withheldAdvice: "这与链接无关。请稍后再试。",
   refused: "无法通过此链接观看。",
   refusedAdvice: "链接可能不完整、已过期或已被屏蔽。请索取新的链接。",
   audioOnly: "仅音频",
