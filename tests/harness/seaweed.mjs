@@ -17,6 +17,7 @@ export const BUCKET = "films";
 const PARTS = ["s3", "master", "volume", "filer"];
 const IDENTITIES = [
   { name: "node", credentials: [{ accessKey: "key", secretKey: "secret" }], actions: ["Admin", "Read", "Write", "List"] },
+  { name: "writer", credentials: [{ accessKey: "writer", secretKey: "secret" }], actions: ["Write"] },
   // For the tests' own requests. A wrong signature is refused all the same.
   { name: "anonymous", actions: ["Admin", "Read", "Write", "List"] },
 ];

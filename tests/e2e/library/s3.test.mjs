@@ -24,6 +24,7 @@ const shared = stage({
       `[library.storage.store]\n${store.config({ endpoint: OWN_HOST, folder: "library" })}`,
       source("by-host", { endpoint: `http://${DOMAIN}`, addressing: "host" }),
       source("by-path"),
+      source("write-only", { access_key: "writer" }),
       source("wrong-secret", { secret_key: "wrong" }),
     ];
     return { env: { ...EAGER, ...store.env }, config: config.join("") };
@@ -69,6 +70,16 @@ extended("a file of several parts arrives whole, and a wrong secret is the bucke
   await store.put("plain/a b.mp4", await readFile(clip));
   assert.equal((await probe(api, "by-path", "plain/a b.mp4")).state, "done");
   assert.equal((await probe(api, "wrong-secret", "plain/a b.mp4")).steps[0].fault.kind, "SourceRefused");
+});
+
+scenario("an export with keys that may only write is refused before it replaces a file", shared, async () => {
+  await store.put("blind/clip.mp4", await readFile(clip));
+  await store.put("blind/tone.wav", "foreign");
+  const input = { object: { location: "by-path", path: "blind/clip.mp4" } };
+  const steps = [{ kind: "transcode", parameters: { container: "wav" }, names: { main: "tone" } }];
+  const task = await new IngestClient(shared.node).task({ input, steps, output: { export: { location: "write-only", path: "blind/" } } });
+  assert.match(task.steps[0].fault.message, /keys must write and read/);
+  assert.equal(`${await store.get("blind/tone.wav")}`, "foreign");
 });
 
 extended("files that were stored by path at the bucket's own host are served and deleted by host", shared, async ({ later }) => {

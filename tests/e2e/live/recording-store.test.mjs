@@ -196,6 +196,20 @@ scenario("another node uploads the file of a node that died before the bucket an
   assert.deepEqual([await store.names(), (await download(other, name)).length], [[`calls/${name}`], bytes]);
 });
 
+extended("a recording spares a file that its keys cannot see", shared, async ({ room: stream, later }) => {
+  const store = later(await Store.plan());
+  await store.start();
+  await fetch(`${store.url}/lives/calls/${stream}.mp4`, { method: "PUT", body: "foreign" });
+  const config = shared.config + store.config.replace(store.url, await store.denyReadsOf("lives"));
+  const node = await StoaNode.start({ config, env: OPEN_STREAMS });
+  later({ close: () => node.stop() });
+
+  await recordBriefly(node, stream, later, { names: "{streamId}" });
+  const { location, bytes } = await hears("recording_stored", stream);
+  assert.equal(await (await store.get(`s3://lives/calls/${stream}.mp4`)).text(), "foreign");
+  assert.equal((await (await store.get(location)).arrayBuffer()).byteLength, bytes);
+});
+
 extended("files that are copied into the folder enter the store with their times, expire everywhere, and say when they are lost", shared, async ({ later }) => {
   const cluster = await startCluster(later, { env: (id) => (id === 1 ? { STOA_LIVE__SCREENSHOTS_DAYS: "7" } : {}) });
   const [first, second, third] = cluster.all;

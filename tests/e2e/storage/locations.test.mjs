@@ -52,7 +52,7 @@ scenario("a copy of a node that takes the location spares the original's last ba
   const cluster = later(await machines(2));
   const [original, copy] = cluster.all;
   const folder = join(cluster.dir, "backup");
-  const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2"];
+  const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2", "--keep-weekly", "4"];
   await form([original]);
   const [, last] = /rows\/(\S+)\.backup/.exec(await succeeds(backup(original)));
   await original.end("SIGTERM");
