@@ -60,6 +60,8 @@ pub enum ToMixer {
     Channel { track: TrackKey, channel: Channel },
     /// The participants that are live streams have these roles.
     Roles(Roles),
+    /// This track is the whiteboard.
+    Board { track: TrackKey },
 }
 
 /// The roles of the live streams in a mix or a call.

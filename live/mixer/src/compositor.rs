@@ -12,12 +12,13 @@ use ffmpeg_next::{
     util::format::Pixel,
 };
 use live_core::mix::{Area, Crop, Mask, Scene, Surface, Tile, VideoFrame, even};
-use proto::egress::{Canvas, Colour};
+use proto::egress::{Canvas, Colour, Fit};
 
 use crate::{
     appearance::{Colours, display_size},
     decode::view,
     image::Images,
+    interlude::Still,
     overlays::{Overlays, WHITE},
     text::Fonts,
 };
@@ -128,17 +129,13 @@ impl Compositor {
     pub(crate) fn paint<'a>(
         &mut self,
         scene: &Scene,
+        still: Option<Still<'_>>,
         frames: impl Fn(&Tile) -> NumberedFrame<'a>,
         sheet: &mut OutputFrame,
     ) {
         let is_fresh = sheet.round != self.round;
         if is_fresh {
-            let (width, height) = self.size;
-            sheet.copy(
-                &self.surround.background.view(),
-                (0, 0),
-                &Area { x: 0, y: 0, width, height },
-            );
+            self.paint_background(still, sheet);
             sheet.round = self.round;
             sheet.covered.clear();
             sheet.shown.clear();
@@ -167,6 +164,25 @@ impl Compositor {
         }
         sheet.shown = all_shown;
         self.surround.cover(sheet);
+    }
+
+    fn paint_background(&self, still: Option<Still<'_>>, sheet: &mut OutputFrame) {
+        let (width, height) = self.size;
+        let area = Area { x: 0, y: 0, width, height };
+        let background = &self.surround.background;
+        sheet.copy(&background.view(), (0, 0), &area);
+
+        match still {
+            Some(Still::Board(frame)) => {
+                let (identity, name) = ("".into(), String::new());
+                let tile =
+                    Tile { identity, name, track: None, area, z: 0, fit: Some(Fit::Contain) };
+                let mut state = TileState { name: Mask::default(), scaler: None };
+                state.paint(&tile, (0, frame), background, sheet);
+            }
+            Some(Still::PauseSign) => paint_pause_sign(&area, sheet),
+            None => {}
+        }
     }
 
     fn name(&self, tile: &Tile, is_wanted: bool) -> Mask {
@@ -228,6 +244,16 @@ fn paint_name(fonts: &Fonts, tile: &Tile, sheet: &mut OutputFrame) {
     let text = fonts.line(&tile.name, height, tile.area.width);
     let at = tile.area.centred(text.width, text.height());
     sheet.draw_mask(&text, (at.x, at.y), WHITE);
+}
+
+/// Two bars in the middle, which need no translation.
+fn paint_pause_sign(area: &Area, sheet: &mut OutputFrame) {
+    sheet.fill(area, PLACEHOLDER);
+    let width = even(area.width.min(area.height) / 20);
+    let sign = area.centred(3 * width, 4 * width);
+    for x in [sign.x, sign.x + 2 * width] {
+        sheet.fill(&Area { x, width, ..sign }, WHITE);
+    }
 }
 
 /// Brings frames of one size and format to another size, in the canvas's format and colours.
@@ -332,7 +358,7 @@ mod tests {
                 _ => Some((1, &light)),
             };
             let sheet = &mut sheets[turn % 2];
-            painter.paint(&scene, |tile| shown(tile.track), sheet);
+            painter.paint(&scene, None, |tile| shown(tile.track), sheet);
             seen.push(VideoFrame::of(&view(&sheet.frame).unwrap(), &whole));
         }
         assert_eq!((pixel(&seen[0], 20, 20), pixel(&seen[0], 400, 300)), (180, 60));

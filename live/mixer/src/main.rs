@@ -26,6 +26,7 @@ mod decode;
 mod encode;
 mod g711;
 mod image;
+mod interlude;
 mod mp3_transcoder;
 mod opus_decoder;
 mod opus_to_aac;

@@ -86,6 +86,8 @@ pub struct Scene {
     pub sids: BTreeMap<TrackKey, TrackSid>,
     /// The members that are agents.
     pub agents: BTreeSet<Identity>,
+    /// The track that shows the whiteboard.
+    pub board: Option<TrackKey>,
 }
 
 /// The attached workers.
@@ -297,6 +299,9 @@ impl Control {
             if owner.kind.original() == ParticipantKind::Agent {
                 scene.agents.insert(identity.clone());
             }
+            if is_board(publication) {
+                scene.board = Some(track);
+            }
             let info = TrackInfo {
                 track,
                 identity,
@@ -322,11 +327,14 @@ const fn first_view(kind: MediaKind) -> Quality {
 /// The whiteboard is laid out like a shared screen. It is published without a source, because SDKs
 /// would take it for their user's own screen.
 fn source_in_mix(publication: &Publication) -> Source {
-    let is_board = publication.name == BOARD_TRACK && publication.kind == MediaKind::Video;
     match publication.source {
-        Source::Unknown if is_board => Source::ScreenShare,
+        Source::Unknown if is_board(publication) => Source::ScreenShare,
         source => source,
     }
+}
+
+fn is_board(publication: &Publication) -> bool {
+    publication.name == BOARD_TRACK && publication.kind == MediaKind::Video
 }
 
 /// Excludes hidden participants and end-to-end encrypted tracks.

@@ -83,6 +83,7 @@ impl PassthroughEgress {
             | ToMixer::Opus { .. }
             | ToMixer::Channel { .. }
             | ToMixer::Roles(_)
+            | ToMixer::Board { .. }
             | ToMixer::Stop => {}
         }
     }

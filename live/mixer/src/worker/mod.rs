@@ -33,7 +33,7 @@ use self::{
     audio_mixer::AudioMixer, layer_requests::LayerRequests, video_input::VideoInput,
     video_output::VideoOutput,
 };
-use crate::{clock, image::Images, pipe::NodeSender, text::Fonts};
+use crate::{clock, image::Images, interlude::Interlude, pipe::NodeSender, text::Fonts};
 
 /// Messages that are taken before the clock is looked at again.
 const AT_ONCE_MAX: usize = 512;
@@ -73,7 +73,9 @@ struct Worker {
     participants: MixParticipants,
     /// Whose user data the output carries.
     host: Option<Identity>,
+    board: Option<TrackKey>,
     scene: Scene,
+    interlude: Interlude,
     /// Participants or the specification changed since the scene was arranged.
     is_stale: bool,
     clocks: BTreeMap<Identity, SenderClocks>,
@@ -110,7 +112,9 @@ impl Worker {
             out,
             participants: MixParticipants::default(),
             host: None,
+            board: None,
             scene: Scene::default(),
+            interlude: Interlude::default(),
             is_stale: true,
             clocks: BTreeMap::new(),
             cameras: BTreeMap::new(),
@@ -155,18 +159,20 @@ impl Worker {
             }
             ToMixer::Left { identity } => {
                 self.clocks.remove(&identity);
-                self.participants.leave(&identity).into_iter().for_each(|track| self.end(track));
+                for track in self.participants.leave(&identity) {
+                    self.end(now, track);
+                }
             }
             ToMixer::Track(info) => {
                 if info.muted {
-                    self.end(info.track);
+                    self.end(now, info.track);
                 }
                 self.participants.publish(info);
                 self.is_stale = true;
             }
             ToMixer::TrackEnded { track } => {
                 self.participants.unpublish(track);
-                self.end(track);
+                self.end(now, track);
             }
             ToMixer::Opus { wanted } => self.listener.want_opus(wanted),
             ToMixer::Channel { track, channel } => {
@@ -179,14 +185,18 @@ impl Worker {
                 self.host = roles.host;
                 self.is_stale = true;
             }
+            ToMixer::Board { track } => self.board = Some(track),
             ToMixer::Stop => return ControlFlow::Break(()),
         }
         ControlFlow::Continue(())
     }
 
     /// Nothing more comes of a track.
-    fn end(&mut self, track: TrackKey) {
-        self.cameras.remove(&track);
+    fn end(&mut self, now: Instant, track: TrackKey) {
+        let last_frame = self.cameras.remove(&track).and_then(VideoInput::into_last_frame);
+        if let Some(frame) = last_frame.filter(|_| self.board == Some(track)) {
+            self.interlude.keep_board(now, frame);
+        }
         self.listener.end(track);
         self.is_stale = true;
     }
@@ -219,7 +229,7 @@ impl Worker {
             self.views.send_changes(now, &self.cameras, &self.out);
         }
         if std::mem::take(&mut self.is_stale) {
-            self.arrange()?;
+            self.arrange(now)?;
             self.views.send_changes(now, &self.cameras, &self.out);
         }
         self.show(now)?;
@@ -236,13 +246,14 @@ impl Worker {
     }
 
     /// Recomputes the layout and the layers that it needs.
-    fn arrange(&mut self) -> anyhow::Result<()> {
+    fn arrange(&mut self, now: Instant) -> anyhow::Result<()> {
         // Whether there is video never changes.
         let (Some(screen), Some(video)) = (&mut self.screen, self.spec.video) else {
             return Ok(());
         };
         screen.change(video)?;
         self.scene.arrange(&self.spec.layout, screen.size(), &self.participants);
+        self.interlude.arrange(now, &self.scene, &self.spec);
         screen.arrange(&self.scene, &self.spec.canvas, &self.images);
         screen.set_screenshots(self.spec.screenshots);
         let wanted = self.scene.wanted_layers(&self.participants);
@@ -272,6 +283,7 @@ impl Worker {
         let outcome = screen.run(
             now,
             &self.scene,
+            self.interlude.still(),
             |tile| tile.track.and_then(|track| cameras.get(&track)?.latest_frame()),
             |tile| {
                 let person = participants.iter().find(|person| person.identity == tile.identity);

@@ -63,6 +63,11 @@ impl VideoInput {
         self.frame.as_ref().map(|frame| (self.number, frame))
     }
 
+    /// The newest frame of a track that has ended.
+    pub(crate) fn into_last_frame(self) -> Option<RawFrame> {
+        self.frame
+    }
+
     /// The user data of the frames that have become due since the last call.
     pub(crate) fn take_user_data(&mut self) -> UserData {
         std::mem::take(&mut self.user_data)

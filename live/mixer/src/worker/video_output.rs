@@ -15,6 +15,7 @@ use crate::{
     compositor::{Compositor, NumberedFrame},
     encode::{Job, VideoEncoder, still},
     image::Images,
+    interlude::Still,
     pipe::NodeSender,
     sei,
     text::Fonts,
@@ -130,6 +131,7 @@ impl VideoOutput {
         &mut self,
         now: Instant,
         scene: &Scene,
+        stand_in: Option<Still<'_>>,
         shown: impl Fn(&Tile) -> NumberedFrame<'a>,
         volume: impl Fn(&Tile) -> u32,
     ) -> anyhow::Result<Outcome> {
@@ -139,7 +141,7 @@ impl VideoOutput {
             self.clock.give_back(&tick);
             return Ok(Outcome { encoded: 0, late: late + 1 });
         };
-        self.painter.paint(scene, shown, &mut sheet);
+        self.painter.paint(scene, stand_in, shown, &mut sheet);
         if let Some((thumbnails, at)) = &mut self.thumbnails
             && *at <= now
         {

@@ -14,6 +14,7 @@ use harness::{
 use live_core::worker_protocol::ToMixer;
 use proto::{
     egress::{Canvas, EgressSpec, Encoder, Layout, VideoSpec},
+    id::TrackKey,
     media::{MediaKind, Source},
     unit::Bitrate,
 };
@@ -103,6 +104,33 @@ fn everybody_is_seen_in_their_box_and_heard_until_they_mute_or_leave() {
     );
     room.mixer.hang_up();
     assert!(room.mixer.wait().success(), "it ends with its input");
+}
+
+#[test]
+fn an_emptied_room_shows_its_whiteboard_or_a_pause_sign_and_never_a_camera() {
+    let mut room = Room::open(small(Layout::Grid));
+    let visit = |room: &mut Room, person: Person| {
+        let (identity, colour) = (person.identity.clone(), person.colour);
+        room.enter(person);
+        room.until("the visitor is seen", |seen| is_near(seen.pixel(20, 20), colour));
+        room.participants.clear();
+        room.mixer.tell([ToMixer::Left { identity }]);
+        room.until("the visitor has no box", |seen| {
+            seen.layout.as_ref().is_some_and(|layout| layout["regions"][0].is_null())
+        });
+    };
+
+    visit(&mut room, Person::new("ann", 1, RED, 440.0));
+    room.until("a pause sign", |seen| {
+        is_near(seen.pixel(20, 20), NOBODY) && is_near(seen.pixel(300, 180), [235, 128, 128])
+    });
+
+    room.mixer.tell([ToMixer::Board { track: TrackKey(20) }]);
+    visit(&mut room, Person::new("bob", 2, BLUE, 440.0));
+    for _ in 0..10 {
+        room.frame();
+        assert!(is_near(room.viewer.pixel(300, 180), BLUE), "the whiteboard stays");
+    }
 }
 
 #[test]

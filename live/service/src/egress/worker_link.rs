@@ -151,6 +151,9 @@ impl WorkerLink {
                 self.send(&ToMixer::Channel { track: *key, channel });
             }
         }
+        if let Some(track) = scene.board.filter(|_| scene.board != before.board) {
+            self.send(&ToMixer::Board { track });
+        }
         self.scene = scene;
     }
 

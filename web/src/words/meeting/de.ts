@@ -110,5 +110,6 @@ export const words: Translation<typeof en> = {
   partnerGone: "Die andere Person hat den Anruf verlassen.",
   sounds: "Töne für Warteraum, Meldungen und Chat",
   mutedForCall: "Ihr Mikrofon wurde hier ausgeschaltet, weil Sie in einem anderen Anruf sind.",
-  recordingStays: "Eine Aufzeichnung bleibt in ihrem Raum und ist schwarz, solange dort niemand ist.",
+  recordingStays:
+    "Eine Aufzeichnung bleibt in ihrem Raum und zeigt das Whiteboard oder ein Pausenzeichen, solange dort niemand ist.",
 };

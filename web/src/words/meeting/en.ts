@@ -107,5 +107,5 @@ export const en = {
   partnerGone: "The other person has left the call.",
   sounds: "Sounds for the waiting room, hands and chat",
   mutedForCall: "Your microphone was turned off here, because you are in another call.",
-  recordingStays: "A recording stays in its room, and is black while nobody is there.",
+  recordingStays: "A recording stays in its room, and shows the whiteboard or a pause sign while nobody is there.",
 } as const;

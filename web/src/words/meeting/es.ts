@@ -110,5 +110,6 @@ export const words: Translation<typeof en> = {
   partnerGone: "La otra persona ha salido de la llamada.",
   sounds: "Sonidos de sala de espera, manos y chat",
   mutedForCall: "Su micrófono se apagó aquí porque está en otra llamada.",
-  recordingStays: "Una grabación se queda en su sala, y sale en negro mientras no haya nadie allí.",
+  recordingStays:
+    "Una grabación se queda en su sala, y muestra la pizarra o un signo de pausa mientras no haya nadie allí.",
 };

@@ -108,5 +108,5 @@ export const words: Translation<typeof en> = {
   partnerGone: "对方已离开通话。",
   sounds: "等候室、举手和聊天提示音",
   mutedForCall: "您正在进行另一个通话，此处的麦克风已关闭。",
-  recordingStays: "录制只在原房间进行，房间无人时画面为黑屏。",
+  recordingStays: "录制只在原房间进行，房间无人时显示白板或暂停标志。",
 };
