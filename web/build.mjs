@@ -158,7 +158,8 @@ async function buildPages(out, pages, minify) {
     const parts = importsOf(outputFiles, `${out}/${urls.script}`);
     const text = await readFile(join(here, "src", template), "utf8");
     for (const [file, root] of Object.entries(roots)) {
-      await writeFile(join(outdir, file), preload(fill(text, { ...urls, root }, template), urls.script, parts.map((path) => relative(out, path))));
+      const manifest = file === "index.html" ? appFiles.manifest : appFiles.linkManifest;
+      await writeFile(join(outdir, file), preload(fill(text, { ...urls, root, manifest }, template), urls.script, parts.map((path) => relative(out, path))));
     }
   }
   return outputFiles;
@@ -171,11 +172,11 @@ async function addAppFiles(outdir) {
 
   const template = await readFile(join(here, "src/page.webmanifest"), "utf8");
   const app = JSON.parse(fill(template, { icon: basename(icon), touchIcon: basename(touchIcon) }, "page.webmanifest"));
-  // Without `start_url`, an app opens the address at which it was installed: the stream, with its signature.
-  const watchApp = { ...app, description: "Watch a live stream.", start_url: undefined };
+  // Without `start_url`, an app opens the address at which it was installed: a short link, or a signed stream.
+  const linkApp = { ...app, description: undefined, start_url: undefined };
   const manifest = await addAsset(outdir, "page.webmanifest", JSON.stringify(app));
-  const watchManifest = await addAsset(outdir, "watch.webmanifest", JSON.stringify(watchApp));
-  return { icon, touchIcon, manifest, watchManifest };
+  const linkManifest = await addAsset(outdir, "link.webmanifest", JSON.stringify(linkApp));
+  return { icon, touchIcon, manifest, linkManifest };
 }
 
 async function addOldBrowserScript(outdir) {

@@ -3,12 +3,16 @@
 use operators::TitleKind;
 use proto::{
     id::{Identity, RoomName},
+    im::ConversationId,
     store::View,
 };
 use state_calls::call_history::{self, CallFilter};
 use state_chat::ChatRows;
 use state_machine::owned_room_table;
 use state_streams::stream_details;
+
+/// The groups that are named for one account.
+const GROUPS_MAX: usize = 5;
 
 /// The title of a thing, or the name of a person, unless that is empty or the id itself.
 pub(crate) fn title_of(rows: &dyn View, kind: TitleKind, id: &str) -> Option<String> {
@@ -20,6 +24,7 @@ pub(crate) fn title_of(rows: &dyn View, kind: TitleKind, id: &str) -> Option<Str
             state_library::library::asset(rows, id).map(|asset| asset.spec.details.name)
         }
         TitleKind::Person => of_person(rows, &id.into()),
+        TitleKind::GroupsOf => groups_of(rows, id),
     };
     title.filter(|title| !title.is_empty() && title != id)
 }
@@ -39,6 +44,20 @@ fn of_stream(rows: &dyn View, stream: &str) -> Option<String> {
 fn of_group(rows: &dyn View, id: &str) -> Option<String> {
     let group = id.strip_prefix("g:").unwrap_or(id).parse().ok()?;
     ChatRows(rows).group(&group).map(|group| group.info.name)
+}
+
+fn groups_of(rows: &dyn View, user: &str) -> Option<String> {
+    let user = user.parse().ok()?;
+    let chat = ChatRows(rows);
+    let name_of = |conversation: &ConversationId| {
+        let ConversationId::Group(id) = conversation else { return None };
+        chat.member(conversation, &user)?;
+        let group = chat.group(id).filter(|group| group.dismissed_at.is_none())?;
+        Some(group.info.name).filter(|name| !name.is_empty())
+    };
+    let conversations = chat.conversations(&user);
+    let names: Vec<String> = conversations.iter().filter_map(name_of).take(GROUPS_MAX).collect();
+    Some(names.join(", "))
 }
 
 fn of_person(rows: &dyn View, identity: &Identity) -> Option<String> {

@@ -24,9 +24,10 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
     ApiCaller::NODE_ADMIN,
     "Gives the titles of rooms, streams, groups and assets, and the names of people. Each \
      parameter is an id, and may be repeated, up to 200 in all. `person` takes a user or a \
-     participant's identity. Ids without a title are left out.",
+     participant's identity, and `groupsOf` a user, of whose groups it names five. Ids without a \
+     title are left out.",
 )
-.query(&["room", "stream", "group", "asset", "person"]);
+.query(&["room", "stream", "group", "asset", "person", "groupsOf"]);
 
 /// A kind of thing that has a title or a name beside its id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +42,8 @@ pub enum TitleKind {
     Asset,
     /// An account, or a participant of a call.
     Person,
+    /// The groups of an account, which tell namesakes apart.
+    GroupsOf,
 }
 
 impl TitleKind {
@@ -53,6 +56,7 @@ impl TitleKind {
             "asset" | "id" => Self::Asset,
             "person" | "identity" | "peerIdentity" | "who" | "user" | "users" | "members"
             | "drawers" | "as" | "to" => Self::Person,
+            "groupsOf" => Self::GroupsOf,
             _ => return None,
         })
     }

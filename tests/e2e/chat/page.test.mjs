@@ -442,6 +442,13 @@ scenario(
 
     // A device that comes later rings too.
     const laptop = await visit(pupil, later);
+    // As Safari does before the first press.
+    await laptop.page.evaluateOnNewDocument(() => {
+      AudioContext.prototype.resume = () => new Promise(() => {});
+    });
+    await laptop.page.reload();
+    await laptop.reads("rings only after you have pressed", ".ringing");
+    assert.doesNotMatch(await phone.page.$eval(".ringing", (card) => card.textContent), /rings only after/);
     await laptop.press("Decline", ".ringing");
     await until("the phone to be silent", async () => (await phone.page.$(".ringing")) === null);
     await until("the caller's tab to close", () => waiting.page.isClosed());

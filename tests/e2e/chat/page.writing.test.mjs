@@ -176,6 +176,17 @@ scenario(
     await desk.tap(`[data-seq="${seq}"] .said-more`);
     await desk.reads("Delete…", ".messages-menu");
     assert.equal((await desk.page.$$(".messages-menu [role=menu] > *")).length, 8);
+
+    // Once its time is over, it can neither be edited nor deleted for everyone.
+    const setLimits = (body) => ok(node, "PATCH", "/settings", { token: backendToken(), body });
+    const usual = await ok(node, "GET", "/settings", { token: backendToken() });
+    later({ close: () => setLimits(usual) });
+    await setLimits({ recallWithinMs: 0, editWithinMs: 0, deleteWithinMs: 0 });
+    const late = await say(ada, privately(ada, bob), "Too late");
+    await desk.page.goto(`${node.http}/?again#messages/${privately(ada, bob)}`);
+    await desk.tap(`[data-seq="${late.seq}"] .said-more`);
+    await desk.reads("Delete for me", ".messages-menu");
+    assert.doesNotMatch(await desk.page.$eval(".messages-menu", (menu) => menu.textContent), /Edit|everyone|Delete…/);
   },
 );
 

@@ -8,7 +8,7 @@ import { backendToken, enroll, ok, signUp } from "../../harness/chat.mjs";
 import { extended, extendedStage } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 import { ENTER, WebKitBrowser } from "../../harness/webkit.mjs";
-import { rtmp, SIGNED_PLAY, signature } from "../live/kit/details.mjs";
+import { putDetails, rtmp, SIGNED_PLAY, signature } from "../live/kit/details.mjs";
 import { push } from "../live/kit/stream.mjs";
 
 /** What Safari leaves of an iPhone SE. */
@@ -120,11 +120,22 @@ async function writeToHost(safari) {
   assert.deepEqual(await safari.pageErrors(), []);
 }
 
-async function watchConcert(safari, { page }, later) {
-  const address = `${shared.node.http}/watch/concert?${signature("concert")}`;
-  await page.goto(address);
+async function assertOpensFromHomeScreen(page) {
   const { manifest, errors } = await (await page.createCDPSession()).send("Page.getAppManifest");
-  assert.deepEqual([manifest.startUrl, manifest.display, errors], [address, "kStandalone", []], "on the home screen");
+  assert.deepEqual([manifest.startUrl, manifest.display, errors], [page.url(), "kStandalone", []]);
+}
+
+async function watchConcert(safari, guest, later) {
+  const { page } = guest;
+  // An iPhone has no Web Push in a tab.
+  await page.setUserAgent("Mozilla/5.0 (iPhone; CPU iPhone OS 17_0 like Mac OS X)");
+  await page.evaluateOnNewDocument(() => delete window.PushManager && delete window.Notification);
+  const address = `${shared.node.http}/watch/concert?${signature("concert")}`;
+  await putDetails(shared.node, "concert", { title: "Concert" });
+  await page.goto(address);
+  await guest.reads("Add to Home Screen");
+  assert.equal(page.url(), address);
+  await assertOpensFromHomeScreen(page);
   const icon = await fetch(await page.$eval("link[rel=apple-touch-icon]", ({ href }) => href));
   assert.equal(icon.headers.get("content-type"), "image/png");
   await page.goto("about:blank");
@@ -154,6 +165,7 @@ extended("a guest with an iPhone joins two weeks' meetings, writes, and watches"
     const bottom = await guest.page.$eval(".join-form .primary", (button) => button.getBoundingClientRect().bottom);
     assert.ok(bottom <= size.height, `Join ends at ${bottom} of ${size.height}`);
   }
+  await assertOpensFromHomeScreen(guest.page);
   const calendar = await guest.page.$eval("a[download='Choir.ics']", ({ href }) => decodeURIComponent(href));
   assert.match(calendar, /^RRULE:FREQ=WEEKLY/m);
   assert.ok(calendar.replaceAll("\r\n ", "").includes(url));

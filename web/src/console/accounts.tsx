@@ -19,7 +19,7 @@ import { searchAdvice, searching, useSearch } from "./kit/search";
 import { stateColumn, word } from "./kit/states";
 import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
-import { useTitles } from "./kit/titles";
+import { type Titles, useTitles } from "./kit/titles";
 import { RoomOwner } from "./owned-rooms";
 import { PersonalData } from "./personal-data";
 
@@ -39,7 +39,12 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
   const [open, setOpen] = useState<{ user: string; part: AccountPart }>();
   const [issued, setIssued] = useState<IssuedPassword[]>([]);
   const [importer, setImporter] = useState<typeof import("./roster/import")>();
-  const nameOf = useTitles(api, "person", list.rows?.map(({ user }) => user) ?? []);
+  const users = list.rows?.map(({ user }) => user) ?? [];
+  const nameOf = useTitles(api, "person", users);
+  const namesakes = namesakesAmong(users, nameOf);
+  const groupsOf = useTitles(api, "groupsOf", namesakes);
+  const labelOf = (user: string): string =>
+    namesakes.includes(user) && groupsOf(user) !== user ? `${nameOf(user)} · ${groupsOf(user)}` : nameOf(user);
 
   const shared = {
     api,
@@ -66,7 +71,7 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
     </>
   );
   const columns: Column<Account>[] = [
-    { title: t("name"), value: ({ user }) => nameOf(user) },
+    { title: t("name"), value: ({ user }) => labelOf(user) },
     { title: t("user"), value: ({ user }) => user },
     stateColumn(t("state"), stateOf),
     timeColumn(t("since"), ({ createdAt }) => createdAt),
@@ -121,6 +126,13 @@ export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
       )}
     </section>
   );
+}
+
+/** The users who share their name with another of them. */
+function namesakesAmong(users: string[], nameOf: Titles): string[] {
+  const counts = new Map<string, number>();
+  for (const name of users.map(nameOf)) counts.set(name, (counts.get(name) ?? 0) + 1);
+  return users.filter((user) => counts.get(nameOf(user)) !== 1);
 }
 
 interface DisableProps {

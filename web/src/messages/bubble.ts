@@ -144,7 +144,7 @@ function spanNode(client: Client, span: Span): Node {
 /** A link to a meeting, stream or recording of this server is a card. */
 function link(client: Client, address: string): HTMLElement {
   const attrs = { href: namedInvite(address, ownBase(), client.name(client.user)), target: "_blank", rel: "noopener noreferrer nofollow" };
-  return later?.linkCard(attrs.href) ?? h("a", { text: address, attrs });
+  return later?.linkCard(client, attrs.href) ?? h("a", { text: address, attrs });
 }
 
 function foot(at: number, edited: boolean, tick: "sending" | "failed" | "sent" | "delivered" | "read" | undefined): HTMLElement {

@@ -241,7 +241,7 @@ export class Timeline {
     if (message === undefined || !this.element.isConnected) return;
 
     const caption = findCaptions(messages).get(seq);
-    openMessageMenu({
+    await openMessageMenu({
       client,
       conversation,
       message,

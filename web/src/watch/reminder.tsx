@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Api } from "../core/api";
 import { ownBase } from "../core/base";
 import { recall, remember } from "../core/remember";
+import { needsHomeScreen } from "../messages/notify/subscription";
 import type { Schemas } from "../schemas";
 import { t } from "../words/watch-dialogs";
 import { type Place, signed } from "./place";
@@ -28,6 +29,7 @@ export function TellMe({ place, token }: { place: Place; token: string }): JSX.E
   }, []);
 
   if (key === undefined) return null;
+  if (!("PushManager" in window)) return needsHomeScreen() ? <p>{t("needsHomeScreen")}</p> : null;
 
   const toggle = async (): Promise<void> => {
     if (isBusy) return;

@@ -68,7 +68,7 @@ export function WatchView({ place, link, hostToken, note: firstNote, invited }: 
   const [dialog, setDialog] = useState<"share" | "edit">();
   const share = usePart(() => import("./dialogs/share"), dialog === "share");
   const edit = usePart(() => import("./dialogs/edit"), dialog === "edit");
-  const reminder = usePart(() => import("./reminder"), Boolean(details?.reminderToken) && "PushManager" in window);
+  const reminder = usePart(() => import("./reminder"), Boolean(details?.reminderToken));
   const close = (): void => setDialog(undefined);
 
   const screen = (

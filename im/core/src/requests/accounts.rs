@@ -285,6 +285,7 @@ pub fn write_account(user: &str, account: &Account) -> pb::Account {
         state: state.into(),
         created_at: account.created_at.0,
         rules: Some(write_rules(account.rules)),
+        listed: false,
     }
 }
 

@@ -310,7 +310,9 @@ async fn show(
 ) -> Result<ProtoJson<pb::Account>, Error> {
     let user = requests::user(&request.caller.reach, "user", &user)?;
     request.caller.check_may_manage(&user)?;
-    account_response(&chat, user).await
+    let ProtoJson(account) = account_response(&chat, user.clone()).await?;
+    let listed = chat.shared.log.read(move |rows| state_chat::listed_name(rows, &user).is_some());
+    Ok(ProtoJson(pb::Account { listed: listed.await?, ..account }))
 }
 
 async fn set_state(

@@ -150,6 +150,7 @@ fn only_a_back_end_renames_or_deletes_a_listed_account() {
         let node = world.node(unlimited()).await;
         import(&node, &school(), SEED).ok().await;
         let ben = node.user("ben");
+        assert_eq!(ben.get("/v1/accounts/ben").ok().await["listed"], true);
 
         for request in [
             ben.patch("/v1/profile", json!({ "name": "Rita Roth" })),

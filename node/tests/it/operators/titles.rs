@@ -42,6 +42,9 @@ fn the_console_and_the_audit_log_have_the_present_titles_of_rooms_groups_and_peo
             { "kind": "person", "id": guest, "title": "Bob" },
         ]);
         assert_eq!(viewer.get(&path).ok().await["titles"], expected);
+        let groups = viewer.get("/v1/titles?groupsOf=ada&groupsOf=nobody").ok().await;
+        let of_ada = json!([{ "kind": "groupsOf", "id": "ada", "title": "Class 7b" }]);
+        assert_eq!(groups["titles"], of_ada);
         assert_eq!(ada.get(&path).await.status, 403);
         let too_many = format!("/v1/titles?{}", "room=hall&".repeat(201));
         assert_eq!(installer(&node).get(&too_many).await.status, 400);

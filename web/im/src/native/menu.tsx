@@ -2,9 +2,9 @@
 
 import type { Message, ReportReason } from "@stoa/im";
 import { useChat } from "@stoa/im/react";
-import { type ReactElement, useState } from "react";
+import { type ReactElement, useEffect, useState } from "react";
 import { Modal, Pressable, StyleSheet, View } from "react-native";
-import { common, contacts, deleteOwn, failureText, later, REACTIONS, REASONS, t } from "./page.js";
+import { common, contacts, deleteOwn, failureText, later, REACTIONS, REASONS, senderRights, t } from "./page.js";
 import { Button, Failure, Label } from "./parts.js";
 import type { RowActions } from "./rows.js";
 import { useTheme } from "./theme.js";
@@ -61,6 +61,10 @@ function Choices(props: MenuProps & { onStep: (step: Step) => void }): ReactElem
   const { seq, sender, ownReactions } = message;
   const isOwn = sender === client.user;
   const seqs = caption === undefined ? [seq] : [seq, caption.seq];
+  const [mayDelete, setMayDelete] = useState(false);
+  useEffect(() => void senderRights(client, message).then((rights) => setMayDelete(rights.mayDelete)), [id, seq]);
+  const { group } = client.conversation(id);
+  const isAdmin = group !== undefined && (client.group(group)?.member?.role ?? "ROLE_MEMBER") !== "ROLE_MEMBER";
 
   const closing = (choose: () => void) => (): void => {
     onClose();
@@ -83,7 +87,7 @@ function Choices(props: MenuProps & { onStep: (step: Step) => void }): ReactElem
       closing(() => actions.openThread?.(seq)),
     ],
     [later("deleteForMe"), true, closing(hide)],
-    [later("deleteForEveryone"), isOwn, recall],
+    [later("deleteForEveryone"), mayDelete || (isOwn && isAdmin), recall],
     [later("report"), !isOwn, () => onStep({ kind: "report", message })],
     [later("reportCaption"), !isOwn && !!caption, () => onStep({ kind: "report", message: caption ?? message })],
     [contacts("block"), !isOwn && sender !== "" && !isBlocked, block],

@@ -15,7 +15,7 @@ export {
 } from "../../../src/messages/format";
 export { layOut, progress, quote } from "../../../src/messages/layout";
 export { parseMarkup, plainText, type Span } from "../../../src/messages/markup";
-export { deleteOwn, REACTIONS, REASONS } from "../../../src/messages/offers";
+export { deleteOwn, REACTIONS, REASONS, senderRights } from "../../../src/messages/offers";
 export { CHARS_MAX } from "../../../src/messages/write/limits";
 export { t as common } from "../../../src/words/common";
 export { t as contacts } from "../../../src/words/contacts";

@@ -7,7 +7,7 @@ import type { Schemas } from "../../schemas";
 import { t } from "../../words/console";
 import { usePolled } from "./tab";
 
-export type Kind = "room" | "stream" | "group" | "asset" | "person";
+export type Kind = "room" | "stream" | "group" | "asset" | "person" | "groupsOf";
 
 /** Gives the title of an id, or the id if it has none. */
 export type Titles = (id: string) => string;

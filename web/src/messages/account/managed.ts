@@ -1,15 +1,18 @@
 // An account from a roster can neither rename nor delete itself.
 
-/** The code of `ChatNotPermitted`, which has no other cause in these two requests. */
-const NOT_PERMITTED = 3007;
+import type { Client } from "@stoa/im";
+import { useEffect, useState } from "preact/hooks";
+import type { Schemas } from "../../schemas";
 
-/** Waits for one of them. Any other failure still rejects. */
-export async function isRefusedAsManaged(request: Promise<unknown>): Promise<boolean> {
-  try {
-    await request;
-    return false;
-  } catch (error) {
-    if (error instanceof Error && "code" in error && Number(error.code) === NOT_PERMITTED) return true;
-    throw error;
-  }
+/** Whether the user's account is such a one. Undefined until the server has answered. */
+export function useIsManaged(client: Client): boolean | undefined {
+  const [isManaged, setManaged] = useState<boolean>();
+  useEffect(() => {
+    // Without an answer everything is offered, and the server decides.
+    client.rest.ask<Schemas["Account"]>("GET", `/accounts/${encodeURIComponent(client.user)}`).then(
+      ({ listed = false }) => setManaged(listed),
+      () => setManaged(false),
+    );
+  }, [client]);
+  return isManaged;
 }

@@ -14,7 +14,7 @@ import type { Notifier } from "../notify/notifier";
 import { NotificationsView } from "../notify/view";
 import { choosePresence, keptPresence, STATUSES } from "../presence";
 import { ExportData } from "./data_export";
-import { isRefusedAsManaged } from "./managed";
+import { useIsManaged } from "./managed";
 import { PhoneNumberView } from "./number";
 import { Credentials, DeleteAccount, Devices } from "./security";
 
@@ -113,12 +113,12 @@ function OwnProfile({ client }: { client: Client }): JSX.Element {
   const { note, submit } = useWork();
   const [presence, setPresence] = useState(() => keptPresence(client.user));
   const present = client.profiles.name(client.user);
+  const isManaged = useIsManaged(client);
 
-  const save = submit(async ({ name = "", text = "" }, form) => {
-    const isManaged = name.trim() !== present && (await isRefusedAsManaged(client.rename(name.trim())));
-    if (isManaged) (form.elements.namedItem("name") as HTMLInputElement).value = present ?? "";
+  const save = submit(async ({ name = "", text = "" }) => {
+    if (!isManaged && name.trim() !== present) await client.rename(name.trim());
     await choosePresence(client, { status: presence.status, text: text.trim() });
-    return t(isManaged ? "managed" : "saved");
+    return t("saved");
   });
 
   return (
@@ -132,6 +132,7 @@ function OwnProfile({ client }: { client: Client }): JSX.Element {
           autocomplete="nickname"
           placeholder={client.user}
           defaultValue={present}
+          readOnly={isManaged === true}
         />
       </Field>
       <Field label={t("status")}>

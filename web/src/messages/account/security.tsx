@@ -10,7 +10,7 @@ import type { Schemas } from "../../schemas";
 import { t } from "../../words/account";
 import { Button, Field, Foreign, Note, openSheet, Submit, useWork } from "../kit";
 import { PASSWORD_BYTES_MAX } from "../limits";
-import { isRefusedAsManaged } from "./managed";
+import { useIsManaged } from "./managed";
 
 const PLATFORMS: Record<string, string> = {
   PLATFORM_IOS: "iOS",
@@ -140,11 +140,13 @@ export function Devices({ client }: { client: Client }): JSX.Element {
 }
 
 export function DeleteAccount({ client }: { client: Client }): JSX.Element {
+  const isManaged = useIsManaged(client);
   const ask = (): void => openSheet(t("deleteAccount"), (close) => <Deletion client={client} close={close} />);
   return (
     <section class="account-section find">
       <h2>{t("account")}</h2>
-      <Button text={t("deleteAccount")} look="quiet danger" press={ask} />
+      {isManaged && <p class="note">{t("managed")}</p>}
+      {isManaged === false && <Button text={t("deleteAccount")} look="quiet danger" press={ask} />}
     </section>
   );
 }
@@ -154,11 +156,9 @@ function Deletion({ client, close }: { client: Client; close: () => void }): JSX
   const { note, submit } = useWork();
   const remove = submit(async ({ user = "", erase }) => {
     if (user.trim() !== client.user) return t("notYourUserName");
-    const deletion =
-      erase === undefined
-        ? client.rest.ask("DELETE", accountPath(client))
-        : new PersonalData(client.rest, client.url, client.user).eraseAccount();
-    return (await isRefusedAsManaged(deletion)) ? t("managed") : close();
+    if (erase === undefined) await client.rest.ask("DELETE", accountPath(client));
+    else await new PersonalData(client.rest, client.url, client.user).eraseAccount();
+    return close();
   });
 
   return (

@@ -8,7 +8,7 @@ import { t } from "../../words/contacts";
 import { failureText } from "../failure";
 import { Avatar, Note, useClient } from "../kit";
 import { effectOnOtherCalls } from "./other_calls";
-import { ring } from "./ringtone";
+import { followSilence, ring } from "./ringtone";
 import type { openCall } from "./tab";
 
 /** The call is over, or another device was first. */
@@ -42,6 +42,8 @@ function Ringing(props: Props): JSX.Element | null {
 function RingingCall({ client, open, enterCall, call }: Props & { call: Call }): JSX.Element {
   const [failure, setFailure] = useState("");
   useEffect(ring, []);
+  const [isSilent, setSilent] = useState(false);
+  useEffect(() => followSilence(setSilent), []);
   const [effect, setEffect] = useState("");
   useEffect(() => void effectOnOtherCalls().then(setEffect));
 
@@ -76,6 +78,7 @@ function RingingCall({ client, open, enterCall, call }: Props & { call: Call }):
       <p id="answer-effect" class="note ringing-effect" hidden={effect === ""}>
         {effect}
       </p>
+      {isSilent && <p class="note ringing-effect">{t("ringsAfterPress")}</p>}
       <Note text={failure} />
     </section>
   );

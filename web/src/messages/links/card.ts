@@ -1,5 +1,6 @@
 // The card that stands in a message for a link to a meeting, stream or recording of this server.
 
+import type { Client } from "@stoa/im";
 import { ownBase, PREFIX } from "../../core/base";
 import { h, setText, show } from "../../core/dom";
 import { icon } from "../../core/icons";
@@ -17,10 +18,11 @@ const ANSWER_MS = 10_000;
 /** A knock that gives up at once tries an invite link, and no host sees it. */
 const IDLE_KNOCK = { device: "0".repeat(32), cancel: true };
 
-const previews = new Previews(send, Date.now);
+/** Each login has its own, because some titles are for accounts only. */
+const previewsOf = new WeakMap<Client, Previews>();
 
 /** Undefined for any other link. A card that says its link is dead still opens it: the reader's clock may be wrong. */
-export function linkCard(address: string): HTMLElement | undefined {
+export function linkCard(client: Client, address: string): HTMLElement | undefined {
   const url = new URL(address);
   const link = ownLink(url, ownBase());
   if (link === undefined) return undefined;
@@ -50,6 +52,8 @@ export function linkCard(address: string): HTMLElement | undefined {
     return card;
   }
 
+  const previews = previewsOf.get(client) ?? new Previews((one) => send(client, one), Date.now);
+  previewsOf.set(client, previews);
   render(previews.known(lookup));
   new IntersectionObserver((changes) => {
     if (changes.at(-1)?.isIntersecting) void previews.load(lookup).then(render);
@@ -66,9 +70,16 @@ function invitePreview({ hash }: URL, room: string): Preview {
   };
 }
 
-function send({ path, code, token }: Lookup): Promise<Response> {
+async function send(client: Client, { path, code, token }: Lookup): Promise<Response> {
   const body = JSON.stringify(token === undefined ? { code, preview: true } : IDLE_KNOCK);
   const headers = { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) };
   const post = (code ?? token) === undefined ? {} : { method: "POST", headers, body };
-  return fetch(PREFIX + path, { ...post, signal: AbortSignal.timeout(ANSWER_MS) });
+  const response = await fetch(PREFIX + path, { ...post, signal: AbortSignal.timeout(ANSWER_MS) });
+  const isForAccounts = response.status === 403 && path === "/v1/recording-links/open";
+  if (!isForAccounts) return response;
+
+  return client.rest.ask("POST", "/recording-links/open/verified", { code, preview: true }).then(
+    (opened) => new Response(JSON.stringify(opened)),
+    () => response,
+  );
 }

@@ -54,7 +54,7 @@ export class Previews {
 
     const { code, token } = lookup;
     attempt.isMiss = (status === 404 && code !== undefined) || (status === 401 && token !== undefined);
-    // With a code, 403 means that a recording is for accounts only.
+    // With a code, 403 means that a recording is withheld, or for other accounts.
     const isDead = attempt.isMiss || ((code ?? token) === undefined && (status === 401 || status === 403));
     const { title }: Preview = response.ok ? await response.json() : {};
     // A stream's refusal may pass, as when a ban is lifted or its back end opens the doors.

@@ -9,7 +9,7 @@ import { t as messages } from "../../words/messages";
 import { t } from "../../words/messages-later";
 import { membersEdit, muteIn } from "../contacts/rights";
 import { listText } from "../format";
-import { deleteOwn, REACTIONS } from "../offers";
+import { deleteOwn, REACTIONS, type SenderRights, senderRights } from "../offers";
 import { withNames } from "../write/mention";
 import { iconItem, menuItem, openMenu } from "./menu";
 
@@ -38,8 +38,9 @@ export interface MessageMenu {
   closed: () => void;
 }
 
-export function openMessageMenu(menu: MessageMenu): void {
+export async function openMessageMenu(menu: MessageMenu): Promise<void> {
   const { client, conversation, message, anchor } = menu;
+  const rights = await senderRights(client, message);
   const group = conversation.group === undefined ? undefined : client.group(conversation.group);
   const mayWrite = muteIn(group, client.serverNow()) === undefined;
   const isWhole = menu.only === undefined || !mayWrite;
@@ -53,7 +54,7 @@ export function openMessageMenu(menu: MessageMenu): void {
   openMenu({
     label: messages("messageActions"),
     anchor,
-    items: [...(mayWrite ? [reactionRow(menu)] : []), ...(isWhole ? actionItems(menu, group, mayWrite) : [])],
+    items: [...(mayWrite ? [reactionRow(menu)] : []), ...(isWhole ? actionItems(menu, group, mayWrite, rights) : [])],
     note: hasReaders ? readers : undefined,
     closed: () => {
       unlisten?.();
@@ -70,7 +71,12 @@ function reactionRow({ react, carry }: MessageMenu): HTMLElement {
   return h("div", { class: "menu-reactions", attrs: { role: "group" } }, ...usual, any);
 }
 
-function actionItems(menu: MessageMenu, group: Group | undefined, mayWrite: boolean): HTMLElement[] {
+function actionItems(
+  menu: MessageMenu,
+  group: Group | undefined,
+  mayWrite: boolean,
+  { mayEdit, mayDelete }: SenderRights,
+): HTMLElement[] {
   const { client, message, caption, carry } = menu;
   const { id } = menu.conversation;
   const isOwn = message.sender === client.user;
@@ -102,15 +108,16 @@ function actionItems(menu: MessageMenu, group: Group | undefined, mayWrite: bool
     [t("copyText"), "copy", Boolean(text), () => carry(copyText())],
     [t("forward"), "send", callSummary(message.content) === undefined, () => carry(menu.forward())],
     [t(message.pinned ? "unpin" : "pin"), "pin", mayPin, () => carry(pin())],
-    [t("edit"), "pen", mayWrite && isOwn && written.content?.text !== undefined, () => menu.edit(written)],
+    [t("edit"), "pen", mayWrite && mayEdit && written.content?.text !== undefined, () => menu.edit(written)],
   ]);
   const rare = itemsOf([
     [t("deleteForMe"), "trash", true, hide],
-    [t("deleteForEveryone"), "trash", isOwn || isAdmin, deleteForEveryone],
+    [t("deleteForEveryone"), "trash", mayDelete || isAdmin, deleteForEveryone],
     [t("report"), "warning", !isOwn, () => carry(report(message))],
     [t("reportCaption"), "warning", !isOwn && caption !== undefined, () => carry(report(written))],
   ]);
-  if (!isOwn && usual.length + rare.length <= ACTIONS_MAX) return [...usual, ...rare];
+  const hasDeleteChoices = isOwn && rare.length > 1;
+  if (!hasDeleteChoices && usual.length + rare.length <= ACTIONS_MAX) return [...usual, ...rare];
 
   const label = isOwn ? t("deleteChoices") : messages("more");
   const openRare = (): void => openMenu({ label, anchor: menu.anchor, items: rare, closed: menu.closed });

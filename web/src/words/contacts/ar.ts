@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   linkEnded: "تم إيقاف الرابط.",
   linkInvalid: "انتهت صلاحية هذا الرابط أو أُعيد تعيينه. اطلب رابطًا جديدًا.",
   incomingCall: "مكالمة واردة",
+  ringsAfterPress: "لا يرنّ هذا المتصفح إلا بعد أن تضغط على الصفحة مرة واحدة.",
   incomingVideoCall: "مكالمة فيديو واردة",
   answer: "رد",
   answeredElsewhere: "انتهت المكالمة، أو تم الرد عليها من جهاز آخر.",

@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   linkEnded: "Der Link ist abgeschaltet.",
   linkInvalid: "Dieser Link ist abgelaufen oder wurde erneuert. Bitten Sie um einen neuen.",
   incomingCall: "Eingehender Anruf",
+  ringsAfterPress: "Dieser Browser klingelt erst, wenn Sie die Seite einmal angetippt haben.",
   incomingVideoCall: "Eingehender Videoanruf",
   answer: "Annehmen",
   answeredElsewhere: "Der Anruf ist beendet oder wurde auf einem anderen Gerät angenommen.",

@@ -83,6 +83,7 @@ export const en = {
   linkEnded: "The link is turned off.",
   linkInvalid: "This link has expired or was reset. Ask for a new one.",
   incomingCall: "Incoming call",
+  ringsAfterPress: "This browser rings only after you have pressed the page once.",
   incomingVideoCall: "Incoming video call",
   answer: "Answer",
   answeredElsewhere: "The call is over, or was answered on another device.",

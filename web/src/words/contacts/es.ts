@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   linkEnded: "El enlace está desactivado.",
   linkInvalid: "Este enlace ha caducado o se ha restablecido. Pide uno nuevo.",
   incomingCall: "Llamada entrante",
+  ringsAfterPress: "Este navegador solo suena después de que pulses una vez en la página.",
   incomingVideoCall: "Videollamada entrante",
   answer: "Contestar",
   answeredElsewhere: "La llamada ha terminado o se ha contestado en otro dispositivo.",

@@ -86,6 +86,7 @@ export const words: Translation<typeof en> = {
   linkEnded: "链接已停用。",
   linkInvalid: "此链接已过期或已被重置，请索取新链接。",
   incomingCall: "来电",
+  ringsAfterPress: "点按一次页面后，此浏览器才会响铃。",
   incomingVideoCall: "视频来电",
   answer: "接听",
   answeredElsewhere: "通话已结束，或已在其他设备上接听。",

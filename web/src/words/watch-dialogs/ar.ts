@@ -41,6 +41,7 @@ export const words: Translation<typeof en> = {
   hasBegun: "بدأ البث.",
   notificationsBlocked: "اسمح بالإشعارات لهذا الموقع في متصفحك.",
   reminderFailed: "لم يتغير التذكير. حاول مجددًا.",
+  needsHomeScreen: "لتلقي إشعار، اضغط «مشاركة» في Safari ثم «إضافة إلى الشاشة الرئيسية»، وافتح الصفحة من هناك.",
 
   poster: "الملصق",
   posterNote: "يُعرض قبل البث وبعده. تُصغَّر الصورة الكبيرة إلى {pixels} بكسل.",

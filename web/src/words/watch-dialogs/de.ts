@@ -41,6 +41,8 @@ export const words: Translation<typeof en> = {
   hasBegun: "Der Stream hat begonnen.",
   notificationsBlocked: "Erlauben Sie dieser Website im Browser Benachrichtigungen.",
   reminderFailed: "Die Erinnerung wurde nicht geändert. Versuchen Sie es erneut.",
+  needsHomeScreen:
+    "Für eine Benachrichtigung tippen Sie in Safari auf „Teilen“ und „Zum Home-Bildschirm“ und öffnen die Seite von dort.",
 
   poster: "Poster",
   posterNote: "Wird vor und nach dem Stream gezeigt. Ein großes Bild wird auf {pixels} Pixel verkleinert.",

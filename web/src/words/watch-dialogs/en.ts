@@ -38,6 +38,7 @@ export const en = {
   hasBegun: "The stream has started.",
   notificationsBlocked: "Allow notifications for this site in your browser.",
   reminderFailed: "The reminder was not changed. Try again.",
+  needsHomeScreen: "To be notified, tap Safari’s Share, then “Add to Home Screen”, and open this page from there.",
 
   poster: "Poster",
   posterNote: "Shown before and after the stream. A large picture is scaled down to {pixels} pixels.",

@@ -41,6 +41,8 @@ export const words: Translation<typeof en> = {
   hasBegun: "La transmisión ha empezado.",
   notificationsBlocked: "Permite las notificaciones de este sitio en tu navegador.",
   reminderFailed: "No se cambió el aviso. Inténtalo de nuevo.",
+  needsHomeScreen:
+    "Para recibir un aviso, toca Compartir en Safari y «Añadir a pantalla de inicio», y abre la página desde allí.",
 
   poster: "Cartel",
   posterNote: "Se muestra antes y después de la emisión. Una imagen grande se reduce a {pixels} píxeles.",

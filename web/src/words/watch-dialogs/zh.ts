@@ -41,6 +41,7 @@ export const words: Translation<typeof en> = {
   hasBegun: "直播已开始。",
   notificationsBlocked: "请在浏览器中允许此网站发送通知。",
   reminderFailed: "未能更改提醒，请重试。",
+  needsHomeScreen: "要接收通知，请轻点 Safari 的“共享”，选择“添加到主屏幕”，再从主屏幕打开本页。",
 
   poster: "封面",
   posterNote: "在直播前后显示。大图会缩小到 {pixels} 像素。",
