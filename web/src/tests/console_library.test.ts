@@ -94,8 +94,13 @@ test("a job brings the steps that it needs, and no others", () => {
   assert.deepEqual(chain("dub", "en", SUBTITLED), ["dub"]);
   assert.deepEqual(chain("dub", "de", SUBTITLED), ["translate", "dub0"]);
   assert.deepEqual(chain("dub", "de", SILENT), ["subtitles", "translate0", "dub1"]);
-  assert.deepEqual(chain("watermark", "", SILENT), ["transcode"]);
-  assert.deepEqual(chain("watermark", "", streamed), ["transcode", "adaptive0"]);
+  assert.deepEqual(chain("hideFaces", "", SILENT), ["transcode"]);
+  assert.deepEqual(chain("hideFaces", "", streamed), ["transcode", "adaptive0"]);
+  assert.deepEqual(chain("watermark", "", streamed), ["adaptive"]);
+  assert.deepEqual(chain("watermark", "", { ...SILENT, files: [{ role: "sprite" } as AssetFile] }), [
+    "adaptive",
+    "sprites",
+  ]);
   assert.deepEqual([fits("translate", SILENT), fits("translate", SUBTITLED)], [false, true]);
 });
 

@@ -180,7 +180,8 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Option<String>
     } else if new.iter().any(is_hidden_image) {
         "viewers do not get the new images, which lack the asset's marks; take them from the asset"
     } else if hidden.is_empty() && new.iter().any(is_marked_transcode) {
-        "viewers still get the video without this transcode's watermarks or erasures; set play"
+        "viewers still get the video without this transcode's watermarks or erasures; \
+         give watermarks to adaptive, and for erasures set play"
     } else {
         return None;
     };

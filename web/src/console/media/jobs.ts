@@ -68,14 +68,16 @@ export function requestOf(job: Job, value: (name: string) => string, material: M
     case "watermark": {
       const text = { text: value("text"), corner: value("corner"), x: "3%", y: "3%" };
       const watermark = value("template") === "" ? text : { template: Number(value("template")) };
-      return { steps: newVersion({ watermarks: [watermark] }, material) };
+      // Only renditions have watermarks as a setting, which cuts and replacements keep, and the next one replaces.
+      const adaptive = { kind: "adaptive", parameters: { picture: { watermarks: [watermark] } } };
+      return { steps: has(material, "sprite") ? [adaptive, { kind: "sprites" }] : [adaptive] };
     }
     case "copy":
       return { steps: [{ kind: "edit", parameters: { clips: [{}], atKeyFrames: true } }] };
     case "hideFaces":
-      return { steps: newVersion({ erase: [{ faces: true }] }, material) };
+      return { steps: erasing({ faces: true }, material) };
     case "hidePlates":
-      return { steps: newVersion({ erase: [{ plates: true }] }, material) };
+      return { steps: erasing({ plates: true }, material) };
     default:
       return { steps: [plainStep(job, value)] };
   }
@@ -101,10 +103,14 @@ function itemsOf(list: string): string[] {
 }
 
 /** A transcode that viewers get in place of the original, with the renditions and thumbnails that they would lose. */
-function newVersion(picture: object, { files }: Material): NewStep[] {
-  const has = (role: string) => files.some((file) => file.role === role && file.timeline !== "own");
-  const lost = [...(has("rendition") ? ["adaptive"] : []), ...(has("sprite") ? ["sprites"] : [])];
-  return [{ kind: "transcode", parameters: { play: true, picture } }, ...lost.map((kind) => ({ kind, inputStep: 0 }))];
+function erasing(part: object, material: Material): NewStep[] {
+  const transcode = { kind: "transcode", parameters: { play: true, picture: { erase: [part] } } };
+  const lost = [...(has(material, "rendition") ? ["adaptive"] : []), ...(has(material, "sprite") ? ["sprites"] : [])];
+  return [transcode, ...lost.map((kind) => ({ kind, inputStep: 0 }))];
+}
+
+function has({ files }: Material, role: string): boolean {
+  return files.some((file) => file.role === role && file.timeline !== "own");
 }
 
 /** Each step reads the result of the one before it. */

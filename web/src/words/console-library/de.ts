@@ -148,7 +148,8 @@ export const words: Translation<typeof en> = {
   adaptiveJob: "Mehrere Qualitäten erstellen",
   adaptiveJobNote: "Der Player wählt dann die Qualität, die zur Verbindung passt.",
   watermarkJob: "Wasserzeichen hinzufügen",
-  watermarkJobNote: "Zuschauer bekommen dann nur das markierte Video. Das Original bleibt erhalten.",
+  watermarkJobNote:
+    "Zuschauer streamen dann nur das markierte Video. Das ersetzt ein früheres Wasserzeichen oder Logo. Das Original bleibt erhalten.",
   hideFacesJob: "Gesichter verdecken",
   hideFacesJobNote:
     "Zuschauer bekommen dann nur das Ergebnis. Sehen Sie es an, denn ein Gesicht kann übersehen werden.",
@@ -193,5 +194,5 @@ export const words: Translation<typeof en> = {
   bottomRight: "unten rechts",
   copyJob: "Kopie erstellen",
   copyJobNote:
-    "Erstellt ein neues Medium, das bleibt, wenn dieses oder sein Besitzer gelöscht wird. Es läuft zur selben Zeit ab.",
+    "Erstellt ein neues Medium, das bleibt, wenn dieses oder sein Besitzer gelöscht wird. Es läuft zur selben Zeit ab. Ihm fehlen Beschreibung, Tags, hochgeladenes Titelbild, Qualitätsstufen und Vorschaubilder.",
 };

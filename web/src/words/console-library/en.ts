@@ -150,7 +150,8 @@ export const en = {
   adaptiveJob: "Make several qualities",
   adaptiveJobNote: "The player then chooses the quality that suits each viewer’s connection.",
   watermarkJob: "Add a watermark",
-  watermarkJobNote: "Viewers then get only the marked video. The original is kept.",
+  watermarkJobNote:
+    "Viewers then only stream the marked video. This replaces an earlier watermark or logo. The original is kept.",
   hideFacesJob: "Hide faces",
   hideFacesJobNote: "Viewers then get only the result. Watch it, because a face can be missed.",
   hidePlatesJob: "Hide number plates",
@@ -192,5 +193,6 @@ export const en = {
   bottomLeft: "bottom left",
   bottomRight: "bottom right",
   copyJob: "Make a copy",
-  copyJobNote: "Makes a new asset, which stays when this one or its owner is deleted. It expires when this one would.",
+  copyJobNote:
+    "Makes a new asset, which stays when this one or its owner is deleted. It expires when this one would. It lacks the description, tags, uploaded cover, qualities and thumbnails.",
 } as const;

@@ -149,7 +149,8 @@ export const words: Translation<typeof en> = {
   adaptiveJob: "Crear varias calidades",
   adaptiveJobNote: "El reproductor elegirá la calidad adecuada a cada conexión.",
   watermarkJob: "Añadir una marca de agua",
-  watermarkJobNote: "Los espectadores solo recibirán el vídeo marcado. El original se conserva.",
+  watermarkJobNote:
+    "Los espectadores solo verán el vídeo marcado, sin descarga. Sustituye a la marca o el logotipo anterior. El original se conserva.",
   hideFacesJob: "Ocultar caras",
   hideFacesJobNote:
     "Los espectadores solo recibirán el resultado. Revísalo, porque puede pasarse por alto alguna cara.",
@@ -193,5 +194,6 @@ export const words: Translation<typeof en> = {
   bottomLeft: "abajo a la izquierda",
   bottomRight: "abajo a la derecha",
   copyJob: "Hacer una copia",
-  copyJobNote: "Crea un recurso nuevo, que permanece si se elimina este o su propietario. Caduca en la misma fecha.",
+  copyJobNote:
+    "Crea un recurso nuevo, que permanece si se elimina este o su propietario. Caduca en la misma fecha. No incluye descripción, etiquetas, portada subida, calidades ni miniaturas.",
 };

@@ -146,7 +146,7 @@ export const words: Translation<typeof en> = {
   adaptiveJob: "生成多种清晰度",
   adaptiveJobNote: "播放器将根据观众的网络选择清晰度。",
   watermarkJob: "添加水印",
-  watermarkJobNote: "之后观众只能看到带水印的视频，原始视频会保留。",
+  watermarkJobNote: "之后观众只能在线观看带水印的视频。之前的水印或台标会被替换，原始视频会保留。",
   hideFacesJob: "遮挡人脸",
   hideFacesJobNote: "之后观众只能看到处理结果。请检查，可能有遗漏的人脸。",
   hidePlatesJob: "遮挡车牌",
@@ -188,5 +188,6 @@ export const words: Translation<typeof en> = {
   bottomLeft: "左下",
   bottomRight: "右下",
   copyJob: "创建副本",
-  copyJobNote: "创建一个新媒资，删除本媒资或其所有者后它仍会保留。到期时间与本媒资相同。",
+  copyJobNote:
+    "创建一个新媒资，删除本媒资或其所有者后它仍会保留。到期时间与本媒资相同。不含描述、标签、上传的封面、多清晰度和缩略图。",
 };
