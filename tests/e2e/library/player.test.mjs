@@ -35,7 +35,7 @@ function harbour() {
 /** A site of somebody else with this page. `window.heard` has the events of its player or frame. */
 async function visit(later, html, host = "127.0.0.1") {
   const listen = `window.heard = [];
-    for (const name of ["ready", "play", "pause", "ended", "error"]) addEventListener(name, ({ detail }) => detail && heard.push({ event: name, ...detail }), true);
+    for (const name of ["ready", "play", "pause", "ended", "error", "timeupdate"]) addEventListener(name, ({ detail }) => detail && heard.push({ event: name, ...detail }), true);
     addEventListener("message", ({ data }) => heard.push(data));`;
   const server = createServer((_, response) => response.writeHead(200, { "content-type": "text/html" }).end(`<!doctype html><script>${listen}</script>${html}`));
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -77,10 +77,21 @@ scenario("a viewer chooses quality, speed and subtitles, seeks by thumbnails and
   await page.reload();
   await until("playback to be where it was", () => page.player((player) => Math.round(player.currentTime) === 8));
   await page.player((player) => Object.assign(player, { quality: 54 }).setAttribute("token", "txSecret=0&txTime=0"));
-  assert.equal((await page.hears("error")).reason, "forbidden");
+  const { reason, currentTime } = await page.hears("error");
+  assert.deepEqual([reason, Math.round(currentTime)], ["forbidden", 8]);
   await page.player((player, token) => player.setAttribute("token", token), token);
   await until("a new token to go on there", () => page.player((player) => player.video.readyState > 0 && Math.round(player.currentTime) === 8));
   await until("the chosen quality to come back", () => page.player(({ quality }) => quality === 54));
+  assert.deepEqual(await page.evaluate(() => heard.filter(({ event, currentTime }) => event === "timeupdate" && currentTime === 0)), []);
+
+  const next = await library().upload(await source(), { name: "Next" });
+  const goOn = (player, id, token) => {
+    player.video.playbackRate = 1.5;
+    player.setAttribute("asset", id);
+    player.setAttribute("token", token);
+  };
+  await page.player(goOn, next.id, (await library().play(next.id)).token);
+  assert.equal((await page.hears("ready", ({ name }) => name === "Next")).playbackRate, 1.5);
 });
 
 scenario("a new token signs later requests without a reload, and a viewer's name stays in full screen", shared, async ({ later }) => {
@@ -100,6 +111,7 @@ scenario("a new token signs later requests without a reload, and a viewer's name
   await page.click("stoa-player >>> [aria-label='Full screen']");
   const isShown = (name) => name.assignedSlot.closest(":fullscreen") !== null && name.checkVisibility();
   await until("the name in full screen", () => page.$eval("b", isShown));
+  assert.match(await page.$eval("b", (name) => getComputedStyle(name).textShadow), /^rgb\(0, 0, 0\)/);
   assert.equal(await page.player(({ video }) => video.disablePictureInPicture), true);
 });
 

@@ -20,7 +20,7 @@ const SERVER = new URL(".", import.meta.url);
 const RETRY_MS = 3_000;
 /** The position is stored whenever it has moved this far. */
 const KEEP_EVERY_SECONDS = 2;
-const FORWARDED = ["play", "pause", "ended", "timeupdate", "seeked", "volumechange", "ratechange"];
+const FORWARDED = ["play", "pause", "ended", "seeked", "volumechange", "ratechange"];
 
 export class StoaPlayer extends HTMLElement {
   static readonly observedAttributes = ["asset", "stream", "token", "muted", "loop"];
@@ -49,7 +49,7 @@ export class StoaPlayer extends HTMLElement {
     if (volume >= 0 && volume <= 1) video.volume = volume;
     for (const name of FORWARDED) video.addEventListener(name, () => this.#tell(name));
     video.addEventListener("volumechange", () => remember("player.volume", String(video.volume)));
-    video.addEventListener("timeupdate", () => this.#keepPosition());
+    video.addEventListener("timeupdate", () => this.#progress());
     video.addEventListener("resize", () => video.videoHeight > 0 && this.#tell("qualitychange", { height: video.videoHeight }));
   }
 
@@ -194,7 +194,8 @@ export class StoaPlayer extends HTMLElement {
     if (id === null) return;
     await withWords(Promise.resolve());
     signal.throwIfAborted();
-    const last = (this.#last = this.#last?.id === id ? this.#last : { id, isPlaying: this.hasAttribute("autoplay") });
+    const speed = asset === null ? undefined : this.#last?.speed;
+    const last = (this.#last = this.#last?.id === id ? this.#last : { id, isPlaying: this.hasAttribute("autoplay"), speed });
     const source = asset === null ? liveSource(SERVER, id, token) : await assetSource(SERVER, id, token, signal);
     signal.throwIfAborted();
     this.#present(source, signal);
@@ -249,16 +250,20 @@ export class StoaPlayer extends HTMLElement {
     if (this.#last === undefined || this.#last.error === reason) return;
     this.#last.isPlaying ||= hasEnded;
     this.#last.error = reason;
-    this.#tell("error", { reason, message });
+    this.#tell("error", { reason, message, currentTime: this.#last.at ?? 0 });
   }
 
   #resumes(): boolean {
     return this.hasAttribute("asset") && !["off", "false", "0"].includes(this.getAttribute("resume") ?? "");
   }
 
-  #keepPosition(): void {
+  #progress(): void {
     const { currentTime, duration, readyState } = this.video;
-    if (!this.#last || !this.#resumes() || readyState === 0 || Math.abs(currentTime - this.#keptAt) < KEEP_EVERY_SECONDS) return;
+    // A video that is emptied reports the time 0, which is not the viewer's position.
+    if (readyState === 0) return;
+
+    this.#tell("timeupdate");
+    if (!this.#last || !this.#resumes() || Math.abs(currentTime - this.#keptAt) < KEEP_EVERY_SECONDS) return;
     keepPosition(this.#last.id, (this.#keptAt = currentTime), duration);
   }
 

@@ -1,0 +1,1 @@
+function i(t){let r=Number.isFinite(t)?Math.max(0,Math.floor(t)):0,n=u=>String(u).padStart(2,"0"),[o,e]=[Math.floor(r/3600),Math.floor(r/60)%60];return`${o>0?`${o}:${n(e)}`:e}:${n(r%60)}`}function c(t){return/^((?:\d+:){0,2}\d+(?:\.\d+)?)s?$/.exec(t.trim())?.[1]?.split(":").reduce((n,o)=>n*60+Number(o),0)}export{i as a,c as b};
