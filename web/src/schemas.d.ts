@@ -5039,7 +5039,6 @@ export interface components {
         VisitorChange: {
             admitted?: boolean;
             coHost?: boolean;
-            grantMicrophone?: boolean;
             muted?: boolean;
         };
         Voice: {

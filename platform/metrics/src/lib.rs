@@ -118,7 +118,6 @@ metrics! {
         Counter stoa_rooms_split_total() "Rooms split over nodes that cannot relay media."
         Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed at level 0."
         Counter stoa_revocations_refused_total() "Token revocations beyond the limit of a room or the cluster."
-        Counter stoa_recent_leavers_dropped_total() "Departures that a removal no longer finds: 16384 are newer."
         Counter stoa_participant_forwards_refused_total() "Calls of ForwardParticipant beyond the limit of a participant."
         Counter stoa_room_links_refused_total() "Links beyond 16 of a room."
         Counter stoa_history_sessions_evicted_total() "Sessions that a limit removed from the history of calls before their time."

@@ -240,7 +240,6 @@ rules! {
     6 Chat BanRemoves "Banning a member removes the member from the group.";
     6 Chat RosterImport "A list of accounts and their groups is imported whole or not at all.";
     6 Chat OidcRechecks "The identity provider is asked again every hour, and its refusal ends a person's logins.";
-    6 Calls UnmuteRestores "`muted: false` gives a microphone only to a participant who had one.";
     6 Chat BlockStopsTransfer "A user cannot transfer a group to somebody with whom there is a block.";
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
 }

@@ -354,7 +354,6 @@ impl Control {
                 self.drop_if_migrated(&participant);
             }
             EventKind::ParticipantLeft(participant, reason) => {
-                self.recent_leavers.note(self.now(), &room, &participant, reason);
                 self.on_participant_left(&room, participant, reason);
             }
             EventKind::TrackPublished(_, publication) => {

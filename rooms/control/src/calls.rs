@@ -28,8 +28,6 @@ pub(super) enum PendingAnswer {
     Done,
     /// That it is done, if these tokens are revoked by then.
     Revoked(RoomName, Identity, RevokedTokens),
-    /// That the participant has left, if these tokens are revoked by then.
-    Left(RoomName, Identity, RevokedTokens),
     /// The room.
     Room(RoomName),
     /// The participant.
@@ -115,12 +113,6 @@ impl Control {
         let state = self.log.state();
         let found = state.rooms.participant(&room, &identity);
         let tokens = match (revoke_before_s, found) {
-            (None, None)
-                if let Some(joined_at) =
-                    self.recent_leavers.joined_at(self.now(), &room, &identity) =>
-            {
-                until_removal(joined_at, self.now())
-            }
             (Some(issued_before_s), _) => {
                 RevokedTokens { issued_before_s, undated_until_s: u64::MAX }
             }
@@ -135,11 +127,7 @@ impl Control {
         let allowed = self.rooms().may_revoke(self.now(), self.log.level(), &room, &identity);
         let action = RoomAction::Revoke { identity: identity.clone(), tokens };
         let revoke = RoomCommand { room: room.clone(), action };
-        let then = if found.is_none() && revoke_before_s.is_none() {
-            PendingAnswer::Left(room, identity, tokens)
-        } else {
-            PendingAnswer::Revoked(room, identity, tokens)
-        };
+        let then = PendingAnswer::Revoked(room, identity, tokens);
         match (found, allowed) {
             // A move between the two would leave somebody connected whose tokens are revoked.
             (Some(_), Ok(())) if self.log.level().has(Rule::MeetingWideRemoval) => {
@@ -246,12 +234,6 @@ impl Control {
             PendingAnswer::Done => Ok(AdminAnswer::Done),
             PendingAnswer::Revoked(room, identity, tokens) => {
                 self.check_revoked(&room, &identity, tokens).map(|()| AdminAnswer::Done)
-            }
-            // LiveKit answers `not_found` for whoever is absent, and back ends expect that.
-            PendingAnswer::Left(room, identity, tokens) => {
-                self.check_revoked(&room, &identity, tokens)?;
-                let message = "the participant has left already; its tokens are revoked";
-                Err(NodeError::new(ErrorCode::ParticipantNotFound, message))
             }
             PendingAnswer::Room(room) => self
                 .updates

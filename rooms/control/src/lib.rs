@@ -6,7 +6,7 @@
 //!
 //! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;
-//! `forward_participant` one speaker in several rooms; `recent_leavers` whom a removal still finds;
+//! `forward_participant` one speaker in several rooms;
 //! `notifications` fan-out to sessions; `roster_feed` and `pacing` that of large rooms;
 //! `other_nodes` failure detection and data messages; `move_participant`; `playout_delay`; `tick`
 //! deadlines; `track_timeout` stalled publishers; `taps` the egress workers' view of rooms;
@@ -36,7 +36,6 @@ mod other_nodes;
 mod pacing;
 mod playout_delay;
 mod reachability;
-mod recent_leavers;
 mod relay;
 mod requests;
 mod roster_feed;
@@ -230,7 +229,6 @@ struct Control {
     other_nodes: OtherNodes,
     relay: Relay,
     departures: migration::Departures,
-    recent_leavers: recent_leavers::RecentLeavers,
     drain: drain::Drain,
     history: history::Recorder,
     reachability: reachability::Reachability,
@@ -300,7 +298,6 @@ impl Control {
             other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
             relay: Relay::new(addresses),
             departures: migration::Departures::default(),
-            recent_leavers: recent_leavers::RecentLeavers::default(),
             drain: drain::Drain::default(),
             reachability: reachability::Reachability::new(parts.media_addresses),
             taps: Taps::default(),

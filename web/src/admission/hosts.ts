@@ -22,7 +22,7 @@ export function askRoom<T>(
 export async function decide(
   call: CallContext,
   identity: string,
-  change: { admitted: boolean } | { muted: boolean; grantMicrophone?: boolean },
+  change: { admitted: boolean } | { muted: boolean },
 ): Promise<void> {
   await askRoom(call, "PATCH", `visitors/${encodeURIComponent(identity)}`, change);
 }

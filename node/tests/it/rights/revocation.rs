@@ -44,33 +44,6 @@ async fn invite(node: &Node, room: &str, host_token: &str, number: usize) -> Val
 }
 
 #[test]
-fn a_removal_revokes_the_token_of_somebody_who_has_just_left_and_of_no_stranger() {
-    simulate(async |world| {
-        let [first, second, _] = world.cluster(json!({})).await;
-        let token_of = |identity: &str| {
-            let video = json!({ "room": "hall", "roomJoin": true });
-            sign(json!({ "sub": identity, "nbf": now_ms() / 1_000, "video": video }))
-        };
-        let (of_mallory, of_bob) = (token_of("mallory"), token_of("bob"));
-        pass(Duration::from_secs(70)).await;
-        SignalSocket::join(&first, &of_mallory).await.leave("CLIENT_INITIATED").await;
-        pass(Duration::from_secs(2)).await;
-
-        for identity in ["mallory", "bob"] {
-            let who = json!({ "room": "hall", "identity": identity });
-            let answer =
-                second.room_admin("hall").twirp("RoomService/RemoveParticipant", who).await;
-            assert_eq!(answer.json["code"], "not_found");
-        }
-        let refusal =
-            second.anonymous().with_token(&of_mallory).get("/v1/rooms/hall/ingress").await;
-        assert_eq!(refusal.json["name"], "TokenExpired");
-        SignalSocket::join(&second, &of_bob).await;
-        SignalSocket::join(&second, &token_of("mallory")).await;
-    });
-}
-
-#[test]
 fn a_host_who_rejoined_with_a_refreshed_token_loses_that_and_the_undated_original() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

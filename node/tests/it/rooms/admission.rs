@@ -3,9 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{HALL, LinkBearer, manage, present, refusal, string};
-use crate::harness::{
-    Node, SECOND, SignalSocket, claims_of, join_token, pass, sign, simulate, until,
-};
+use crate::harness::{Node, SECOND, SignalSocket, claims_of, join_token, pass, simulate, until};
 
 async fn decide(node: &Node, identity: &Value, decision: Value) {
     manage(node, "PATCH", &format!("visitors/{}", string(identity)), decision).await;
@@ -112,24 +110,6 @@ fn a_mute_outlasts_a_new_token_from_the_same_link() {
 
         decide(&node, identity, json!({ "muted": false })).await;
         assert!(may_speak(&node, identity).await);
-    });
-}
-
-#[test]
-fn the_end_of_a_mute_gives_a_listener_no_microphone_unless_the_host_grants_one() {
-    simulate(async |world| {
-        let node = world.node(json!({})).await;
-        let video = json!({ "room": HALL, "roomJoin": true, "canPublishSources": ["camera"] });
-        let _visit =
-            SignalSocket::join(&node, &sign(json!({ "sub": "bob", "video": video }))).await;
-        let bob = json!("bob");
-
-        for muted in [false, true, true, false] {
-            decide(&node, &bob, json!({ "muted": muted })).await;
-            assert!(!may_speak(&node, &bob).await);
-        }
-        decide(&node, &bob, json!({ "muted": false, "grantMicrophone": true })).await;
-        assert!(may_speak(&node, &bob).await);
     });
 }
 

@@ -122,12 +122,9 @@ async fn decide(
     request: ApiRequest<ApiCaller, ProtoJson<pb::VisitorChange>>,
 ) -> Result<ProtoJson<pb::Done>, Error> {
     require_host(&api, &request.caller, &room).await?;
-    let pb::VisitorChange { admitted, muted, co_host, grant_microphone } = request.body()?;
+    let pb::VisitorChange { admitted, muted, co_host } = request.body()?;
     if admitted.is_none() && muted.is_none() && co_host.is_none() {
         return Err(Error::Malformed("admitted or muted is expected, or coHost"));
-    }
-    if grant_microphone && muted != Some(false) {
-        return Err(Error::field("grantMicrophone", "it needs muted: false beside it"));
     }
 
     if admitted == Some(false) || muted == Some(true) {
@@ -149,18 +146,12 @@ async fn decide(
         return Ok(ProtoJson(pb::Done {}));
     }
 
-    if grant_microphone && api.log.level().has(Rule::UnmuteRestores) {
-        api.change_admission(&room, AdmissionAction::NoteMicrophone(identity.clone())).await?;
-    }
     // The decision is stored first, so that the person cannot rejoin between the two steps.
     api.change_admission(
         &room,
         AdmissionAction::Decide { identity: identity.clone(), admitted, muted },
     )
     .await?;
-    let stays_silent = muted == Some(false)
-        && !api.check_admission(&room, &identity, false).await?.regains_microphone;
-    let muted = muted.filter(|_| !stays_silent);
 
     let state = api.log.state();
     let meeting = state.meeting(&room);

@@ -8,7 +8,6 @@ use proto::{
     grant::{Grant, ParticipantKind},
     id::{Identity, RoomName},
     level::Rule,
-    media::Source,
     room::model::NAME_BYTES_MAX,
 };
 use state_calls::admissions::{
@@ -36,8 +35,6 @@ pub(crate) struct AdmissionDecision {
     pub(crate) is_admitted: bool,
     /// They may send no sound.
     pub(crate) is_muted: bool,
-    /// The end of a mute gives them the microphone.
-    pub(crate) regains_microphone: bool,
     /// The name that they had when they lost the right to change it.
     pub(crate) fixed_name: Option<String>,
 }
@@ -62,13 +59,6 @@ impl RoomsApi {
             grant.name = name;
         }
         if decision.is_muted {
-            if decision.verdict == AdmissionVerdict::Enter
-                && !decision.regains_microphone
-                && grant.permission.allows_source(Source::Microphone)
-            {
-                let note = AdmissionAction::NoteMicrophone(identity.clone());
-                self.change_admission(room, note).await?;
-            }
             grant.permission = admissions::without_sound(&grant.permission);
         }
 
@@ -107,14 +97,12 @@ impl RoomsApi {
                 verdict: AdmissionVerdict::Enter,
                 is_admitted: false,
                 is_muted: false,
-                regains_microphone: false,
                 fixed_name: None,
             });
         };
 
         let identity = identity.clone();
         let now = self.log.log_time();
-        let level = self.log.level();
         let decision = self.log.read(move |rows| {
             let visitor = admissions::visitor(rows, &admission, &identity);
             let changed =
@@ -124,9 +112,6 @@ impl RoomsApi {
                 verdict: admissions::verdict(&state, rows, now, &admission, &identity, is_host),
                 is_admitted: visitor.status == VisitorStatus::Admitted,
                 is_muted: visitor.muted,
-                regains_microphone: admissions::regains_microphone(
-                    rows, level, &admission, &identity,
-                ),
                 fixed_name: (!may_rename).then_some(visitor.name),
             }
         });

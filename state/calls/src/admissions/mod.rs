@@ -53,8 +53,8 @@ pub use self::{
     hosting::{BREAKOUT_TIMER_MAX, Hosting, HostingAction, HostingCommand, RulesChange},
     telephone_arrivals::{ArrivingTelephone, TelephoneDecisions},
     visitors::{
-        KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, is_guest_of_link, regains_microphone, verdict,
-        visitor, visitors, waiting, waiting_visitor,
+        KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, is_guest_of_link, verdict, visitor, visitors,
+        waiting, waiting_visitor,
     },
 };
 
@@ -119,8 +119,6 @@ pub enum AdmissionAction {
     /// Ends the meeting and the chat of a room that has closed, as deleting it would have while it
     /// was open. Without either, the room is not found.
     EndMeeting,
-    /// Notes that somebody has a microphone, which the end of a mute then gives them.
-    NoteMicrophone(Identity),
 }
 
 /// The admission domain.
@@ -135,10 +133,10 @@ impl Domain for Admissions {
     type Event = ();
 
     fn level(command: &AdmissionCommand) -> Level {
-        match command.action {
-            AdmissionAction::EndMeeting => Rule::DeleteClosedRoom.level(),
-            AdmissionAction::NoteMicrophone(_) => Rule::UnmuteRestores.level(),
-            _ => Rule::Admissions.level(),
+        if command.action == AdmissionAction::EndMeeting {
+            Rule::DeleteClosedRoom.level()
+        } else {
+            Rule::Admissions.level()
         }
     }
 
@@ -173,9 +171,6 @@ impl Domain for Admissions {
                 let decisions =
                     [admitted.map(IdentityDecision::Admitted), muted.map(IdentityDecision::Muted)];
                 decided = Some((admission.room.clone(), identity, decisions));
-            }
-            AdmissionAction::NoteMicrophone(identity) => {
-                visitors::note_microphone(tx, &mut admission, &identity)?;
             }
             AdmissionAction::OpenBreakouts(rooms) => breakouts::open(tx, &mut admission, rooms)?,
             AdmissionAction::Assign { identity, destination } => {

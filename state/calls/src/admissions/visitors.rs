@@ -5,10 +5,7 @@ use core::time::Duration;
 
 use proto::{
     error::{ErrorCode, NodeError},
-    grant::ParticipantKind,
     id::{Identity, RoomName},
-    level::{Level, Rule},
-    media::Source,
     room::{LeaveReason, Participant},
     store::View,
     time::LogTime,
@@ -41,9 +38,6 @@ pub const KNOCK_LASTS: Duration = Duration::from_secs(90);
 const VISITORS: Table<Visitor> = Table::of::<Admissions>(1);
 /// By main room and identity. Rows that have run out stay until the next knock.
 const WAITING: Table<WaitingVisitor> = Table::of::<Admissions>(2);
-/// By main room and identity, for visitors who are or were muted: whether they have had a
-/// microphone in this meeting.
-const MICROPHONES: Table<bool> = Table::of::<Admissions>(5);
 
 /// The verdict on somebody. `is_host` passes lock and waiting room, but not a refusal.
 #[must_use]
@@ -211,7 +205,6 @@ pub(super) fn decide(
         }
         Some(false) => VisitorStatus::Denied,
     };
-    let had_microphone = had_microphone(tx, admission, &visitor);
     visitor.muted = muted.unwrap_or(visitor.muted);
     if let Some(name) = present.or(waiting) {
         visitor.name = name;
@@ -220,11 +213,6 @@ pub(super) fn decide(
         check_room_for_standing(tx, admission, identity)?;
     }
     remember(tx, admission, &visitor)?;
-    if muted.is_some() && tx.level.has(Rule::UnmuteRestores) {
-        MICROPHONES.put(tx, &key, &had_microphone);
-    }
-    let regains_sound =
-        muted == Some(false) && regains_microphone(tx, tx.level, admission, identity);
 
     if admitted == Some(false) {
         standing_table::end(tx, &admission.room, identity);
@@ -232,7 +220,7 @@ pub(super) fn decide(
     }
     standing_table::change(tx, &admission.room, identity, StandingTier::Removal, |standing| {
         standing.is_kept_out = admitted.map_or(standing.is_kept_out, |admitted| !admitted);
-        if regains_sound {
+        if muted == Some(false) {
             standing.permission = standing.permission.as_ref().map(with_sound);
         }
     });
@@ -244,43 +232,6 @@ pub(super) fn decide(
         outbox::on_announcement(tx, &admission.room, event, "visitor", &json);
     }
     Ok(())
-}
-
-/// Whether the end of a mute gives somebody the microphone. A listener has lost none.
-#[must_use]
-pub fn regains_microphone(
-    rows: &dyn View,
-    level: Level,
-    admission: &RoomAdmission,
-    identity: &Identity,
-) -> bool {
-    !level.has(Rule::UnmuteRestores)
-        || MICROPHONES.get(rows, &row_key(&admission.room, identity)) == Some(true)
-}
-
-pub(super) fn note_microphone(
-    tx: &mut Transaction<'_>,
-    admission: &mut RoomAdmission,
-    identity: &Identity,
-) -> Result<(), NodeError> {
-    check_length("identity", identity.as_str(), 1)?;
-    // The row ends with that of its visitor.
-    let visitor = visitor(tx, admission, identity);
-    remember(tx, admission, &visitor)?;
-    MICROPHONES.put(tx, &row_key(&admission.room, identity), &true);
-    Ok(())
-}
-
-fn had_microphone(tx: &Transaction<'_>, admission: &RoomAdmission, visitor: &Visitor) -> bool {
-    // A telephone may have been muted under another identity of its number.
-    let has_one = |who: &Participant| {
-        who.kind == ParticipantKind::Sip || who.permission.allows_source(Source::Microphone)
-    };
-    let noted = MICROPHONES.get(tx, &row_key(&admission.room, &visitor.identity));
-    let meeting = tx.state().meeting(&admission.room);
-    // A mute without a row is older than the rule, and most likely took a microphone.
-    noted.unwrap_or(visitor.muted)
-        || meeting.sessions(&visitor.identity).any(|(_, who)| has_one(who))
 }
 
 /// Refuses a decision that would not reach somebody's tokens.
@@ -357,11 +308,7 @@ pub(super) fn remember(
 /// Forgets every decision.
 pub(super) fn clear(tx: &mut Transaction<'_>, admission: &mut RoomAdmission) {
     for visitor in visitors(tx, admission) {
-        let key = row_key(&admission.room, &visitor.identity);
-        VISITORS.remove(tx, &key);
-        if tx.level.has(Rule::UnmuteRestores) {
-            MICROPHONES.remove(tx, &key);
-        }
+        VISITORS.remove(tx, &row_key(&admission.room, &visitor.identity));
     }
     admission.visitors = 0;
 }

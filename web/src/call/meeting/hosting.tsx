@@ -3,7 +3,7 @@
 import { Track } from "livekit-client";
 import type { JSX } from "preact";
 import { problemText, Refusal } from "../../core/api";
-import { decide, removeAndBlock, setMutedByHost } from "../../admission/hosts";
+import { removeAndBlock, setMutedByHost } from "../../admission/hosts";
 import { t } from "../../words/meeting";
 import type { CallContext, Feature, MenuItem } from "../features";
 import { HAND } from "../hands";
@@ -45,11 +45,7 @@ function personItems(call: CallContext, person: Person): MenuItem[] {
     !local && microphoneOn && { label: t("mute"), icon: "micOff", run: () => mute(call, identity) },
     isBelow && maySpeak && { label: t("keepMuted"), icon: "soundOff", run: () => setMutedByHost(call, identity, true) },
     // A host whom another host has muted can undo that.
-    !maySpeak && {
-      label: t("allowUnmute"),
-      icon: "mic",
-      run: () => decide(call, identity, { muted: false, grantMicrophone: true }),
-    },
+    !maySpeak && { label: t("allowUnmute"), icon: "mic", run: () => setMutedByHost(call, identity, false) },
     !local && hand !== undefined && { label: t("lowerTheirHand"), icon: "hand", run: () => lowerHand(call, identity) },
     isBelow && { label: t("removeFromCall"), icon: "out", danger: true, run: remove },
   ];
