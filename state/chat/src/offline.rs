@@ -21,7 +21,7 @@ use crate::{
     key::{self, Key, table},
     mute, query, request_key,
     scan::Scan,
-    thread_cursor, tx,
+    session, thread_cursor, tx,
 };
 
 /// Chat's rows. Its methods panic when a row is damaged.
@@ -45,6 +45,12 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn login(self, user: &UserId, device: &DeviceId) -> Option<Device> {
         tx::read(self.0, &key::device(user, device))
+    }
+
+    /// The logins of all devices of an account, including those that have run out.
+    #[must_use]
+    pub fn logins(self, user: &UserId) -> Vec<(DeviceId, Device)> {
+        session::devices(self.0, user)
     }
 
     /// What `owner` holds about a friend.

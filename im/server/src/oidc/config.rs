@@ -58,7 +58,7 @@ impl Default for AccountOidcConfig {
             users: Vec::new(),
             everybody: false,
             session_h: None,
-            offline_access: true,
+            offline_access: false,
         }
     }
 }

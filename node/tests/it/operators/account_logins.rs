@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::provider::{Provider, parameter};
-use crate::harness::{Client, Node, pass, simulate, skip, until};
+use crate::harness::{Client, Node, SignalSocket, pass, sign, simulate, skip, until};
 
 const PATH: &str = "/v1/sessions/oidc";
 const FINISH: &str = "/v1/sessions/oidc/finish";
@@ -130,6 +130,10 @@ async fn offline_provider() -> Provider {
     provider
 }
 
+fn rechecking(provider: &Provider) -> Value {
+    admitting(provider, json!({ "everybody": true, "offline_access": true }))
+}
+
 /// Lets a recheck fall due, and the leader look for it.
 async fn next_hour() {
     skip(Duration::from_hours(1)).await;
@@ -140,7 +144,7 @@ async fn next_hour() {
 fn a_login_outlasts_an_outage_of_the_provider_and_a_restart_and_ends_with_its_refusal() {
     simulate(async |world| {
         let provider = offline_provider().await;
-        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        let node = world.node(rechecking(&provider)).await;
         let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
         assert!(!login.to_string().contains("providers-secret"));
         let mut tokens = login["tokens"].clone();
@@ -165,10 +169,45 @@ fn a_login_outlasts_an_outage_of_the_provider_and_a_restart_and_ends_with_its_re
 }
 
 #[test]
+fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        let mut config = rechecking(&provider);
+        config["meetings"] = json!({ "owners": "all" });
+        let node = world.node(config).await;
+        let anybody = node.anonymous();
+        let refresh = |tokens: &Value| {
+            anybody.post("/v1/sessions/refresh", json!({ "refreshToken": tokens["refreshToken"] }))
+        };
+        let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
+        skip(Duration::from_mins(58)).await;
+        let tokens = refresh(&login["tokens"]).ok().await;
+
+        let owner = user_of(&node, &json!({ "tokens": tokens }));
+        let room = owner.post("/v1/owned-rooms", Value::Null).ok().await;
+        let room = room["room"].as_str().unwrap();
+        let entry = owner.post(&format!("/v1/owned-rooms/{room}/token"), Value::Null).ok().await;
+        let _owner = SignalSocket::join(&node, entry["token"].as_str().unwrap()).await;
+        let of_guest = json!({ "sub": "guest", "video": { "room": room, "roomJoin": true } });
+        let guest = SignalSocket::join(&node, &sign(of_guest)).await;
+
+        provider.grants.lock().valid.clear();
+        pass(Duration::from_secs(200)).await;
+        assert_eq!(refresh(&tokens).refused().await, (401, SESSION_ENDED));
+        let list = json!({ "room": room });
+        let list = node.room_admin(room).twirp("RoomService/ListParticipants", list).ok().await;
+        assert_eq!(list["participants"].as_array().map(Vec::len), Some(2));
+
+        owner.delete("/v1/sessions").ok().await;
+        guest.told("leave", |_| true).await;
+    });
+}
+
+#[test]
 fn a_cluster_presents_each_token_once_and_none_after_a_logout() {
     simulate(async |world| {
         let provider = offline_provider().await;
-        let [one, two, _] = world.cluster(admitting(&provider, json!({ "everybody": true }))).await;
+        let [one, two, _] = world.cluster(rechecking(&provider)).await;
         let ada = log_in(&provider, &one, json!({ "sub": "7" })).await;
         let bob = log_in(&provider, &two, json!({ "sub": "8" })).await;
         user_of(&two, &bob).delete("/v1/sessions/current").ok().await;
@@ -185,7 +224,7 @@ fn a_token_that_ends_with_the_browsers_session_is_a_finding_and_logs_nobody_out(
     simulate(async |world| {
         let provider = offline_provider().await;
         provider.grants.lock().extras.insert("refresh_expires_in", json!(1_800));
-        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        let node = world.node(rechecking(&provider)).await;
         let is_found =
             async || node.operator().get("/v1/health").await.text().contains("oidcLoginsUnchecked");
         let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
@@ -203,21 +242,28 @@ fn a_token_that_ends_with_the_browsers_session_is_a_finding_and_logs_nobody_out(
 }
 
 #[test]
-fn offline_access_is_asked_for_only_where_it_is_offered_and_without_a_prompt_at_entra() {
+fn offline_access_is_asked_for_only_if_set_and_offered_and_without_a_prompt_at_entra() {
     simulate(async |world| {
         let provider = Provider::start().await;
-        let node = world.node(admitting(&provider, json!({ "everybody": true }))).await;
+        let node = world.node(rechecking(&provider)).await;
+        let asked_by = async |node: &Node| {
+            let start = json!({ "redirectUrl": "https://stoa.example.org/" });
+            let started = node.anonymous().post(&format!("{PATH}/start"), start).ok().await;
+            started["url"].as_str().unwrap().replace('?', "&")
+        };
         for (name, value, expected) in [
             ("scopes_supported", json!(["openid"]), (false, None)),
             ("scopes_supported", json!(["offline_access"]), (true, Some("consent"))),
             ("cloud_instance_name", json!("microsoftonline.com"), (true, None)),
         ] {
             provider.grants.lock().extras.insert(name, value);
-            let start = json!({ "redirectUrl": "https://stoa.example.org/" });
-            let started = node.anonymous().post(&format!("{PATH}/start"), start).ok().await;
-            let url = started["url"].as_str().unwrap().replace('?', "&");
+            let url = asked_by(&node).await;
             assert_eq!((url.contains("offline_access"), parameter(&url, "prompt")), expected);
         }
+
+        node.write_config(admitting(&provider, json!({ "everybody": true })));
+        node.restart().await;
+        assert!(!asked_by(&node).await.contains("offline_access"));
     });
 }
 

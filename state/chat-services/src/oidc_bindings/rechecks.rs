@@ -1,7 +1,7 @@
 //! When the provider is asked again about a person, and with which refresh token.
 //!
-//! An account has one token, that of its latest login. The provider's refusal is about the person,
-//! so it ends all logins of the account.
+//! An account has one token, that of its latest login. The provider's refusal may be about the
+//! person, so all logins of the account run out.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -13,6 +13,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::ChatRows;
 use state_machine::{Table, Transaction};
 
 use super::{OidcBindings, change, of_user};
@@ -49,7 +50,7 @@ pub enum RecheckStep {
     Claim,
     /// The logins go on, and the next question is asked with this token.
     Renew { since: LogTime, sealed_token: Option<Vec<u8>> },
-    /// The provider has refused the token: all logins end.
+    /// The provider has refused the token: all logins run out.
     Refuse { since: LogTime },
     /// The logins have ended in another way.
     Forget { since: LogTime },
@@ -91,7 +92,7 @@ pub(super) fn apply(
             Some(Recheck { sealed_token, since, due_at })
         }
         (RecheckStep::Refuse { since }, Some(stored)) if stored.since == since => {
-            change(tx, user, AccountAction::RevokeAll)?;
+            expire_logins(tx, user)?;
             None
         }
         (RecheckStep::Forget { since }, Some(stored)) if stored.since == since => None,
@@ -99,6 +100,24 @@ pub(super) fn apply(
         _ => return Err(ErrorCode::SessionEnded.into()),
     };
     set(tx, user, next.as_ref());
+    Ok(())
+}
+
+/// Lets the logins run out now, as after `session_h`. Revoking them would end the account's
+/// meetings, and providers also refuse tokens of people in good standing: old or spent ones.
+fn expire_logins(tx: &mut Transaction<'_>, user: &UserId) -> Result<(), NodeError> {
+    for (device, login) in ChatRows(tx).logins(user) {
+        if login.expires_at > tx.at {
+            let action = AccountAction::Refresh {
+                device,
+                session: login.session,
+                presented: login.refresh,
+                next: login.refresh,
+                expires_at: tx.at,
+            };
+            change(tx, user, action)?;
+        }
+    }
     Ok(())
 }
 
