@@ -3,7 +3,7 @@
 //! Keys that may only write see no file. They learn of one by a conditional write to each path: of
 //! the first image, or of an empty file that the real one replaces.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{collections::HashSet, io, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use platform_log::LogClient;
@@ -26,8 +26,9 @@ const APPLIED_WITHIN: Duration = Duration::from_secs(10);
 pub(crate) struct PathCheck {
     log: LogClient,
     egress: Egress,
-    /// Images and segments take turns, or one would report what the other has just written.
-    turn: Arc<Mutex<()>>,
+    /// The paths that a look has written, which its repetition must not take for occupied. Images
+    /// and segments take turns by the lock.
+    written: Arc<Mutex<HashSet<(String, String)>>>,
 }
 
 /// What a look has settled.
@@ -40,7 +41,7 @@ pub(crate) struct CheckedPaths {
 
 impl PathCheck {
     pub(crate) fn new(log: &LogClient, egress: &Egress) -> Self {
-        Self { log: log.clone(), egress: egress.clone(), turn: Arc::default() }
+        Self { log: log.clone(), egress: egress.clone(), written: Arc::default() }
     }
 
     /// Reports the occupied paths in the bucket of this `name`. `image` is the key and the bytes of
@@ -51,16 +52,20 @@ impl PathCheck {
         bucket: &Bucket,
         image: Option<(&str, &Bytes)>,
     ) -> io::Result<CheckedPaths> {
-        let Self { log, egress, turn } = self;
+        let Self { log, egress, written } = self;
         let mut has_stored_image = false;
         if !log.level().has(Rule::PathClaims) {
             let exports = Exports::clone(&egress.spec.exports);
             return Ok(CheckedPaths { exports, has_stored_image });
         }
-        let _turn = turn.lock().await;
+        let mut written = written.lock().await;
 
         let mut occupied = Vec::new();
         for key in first_keys_of_series(egress, name) {
+            let path = (name.to_owned(), key.clone());
+            if written.contains(&path) {
+                continue;
+            }
             let is_free = match bucket.presence(&key).await? {
                 Presence::Hidden if self.needs_write(name, &key).await? => {
                     let jpeg = image.filter(|(own, _)| *own == key).map(|(_, jpeg)| jpeg.clone());
@@ -69,6 +74,9 @@ impl PathCheck {
                     let put = bucket.put_bytes(&key, jpeg.unwrap_or_default(), mime);
                     let is_written = Bucket::if_absent(put).await?;
                     has_stored_image |= is_image && is_written;
+                    if is_written {
+                        written.insert(path);
+                    }
                     is_written
                 }
                 Presence::Hidden | Presence::Absent => true,

@@ -406,6 +406,25 @@ scenario("an egress spares another program's files, though its keys may only wri
 );
 extended("an egress spares another program's files", shared, (context) => sparesForeignFiles("archive", context));
 
+extended("an egress keeps its paths if the look at them is repeated", shared, async ({ room, later }) => {
+  const { node } = shared;
+  later(await speaker(node, room, "ada", LOW));
+  let writes = 0;
+  store.failsWrite = (url) => url.includes(room) && ++writes === 2;
+
+  const names = { filenamePrefix: "{room_name}/part", playlistName: "index.m3u8" };
+  const segments = new SegmentedFileOutput({ ...names, segmentDuration: 2, output: s3("drop-box") });
+  const client = egresses(node);
+  const { egressId } = await client.startRoomCompositeEgress(room, { segments }, { encodingOptions: SMALL });
+  await until("the look to be repeated", () => writes > 2);
+  await recorded(node, egressId, 3);
+  await client.stopEgress(egressId);
+
+  const [{ playlistName, playlistLocation }] = (await completed(node, egressId)).segmentResults;
+  assert.equal(playlistName, `${room}/index.m3u8`);
+  assert.match((await listing(playlistLocation, 1)).segments[0], /^part_\d+\./);
+});
+
 scenario(
   "the token of a WHIP client starts an egress, and those that cannot start are counted",
   shared,

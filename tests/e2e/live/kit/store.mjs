@@ -12,6 +12,9 @@ import { until } from "../../../harness/wait.mjs";
 const BUCKET = "lives";
 
 export class Store {
+  /** Says of a conditional write at the endpoint of `denyReadsOf` whether it fails. */
+  failsWrite = () => false;
+
   /** A store that nobody can reach yet. */
   static async plan() {
     return Object.assign(new Store(), { port: await freeBase() });
@@ -55,6 +58,7 @@ export class Store {
     this.proxy = createServer((asked, answer) => {
       const { method, url, headers } = asked;
       if (url.startsWith(`/${bucket}/`) && !["PUT", "POST"].includes(method)) return answer.writeHead(403).end();
+      if (headers["if-none-match"] && this.failsWrite(url)) return answer.writeHead(400).end("<Code>RequestTimeout</Code>");
       const passed = request(this.url + url, { method, headers }, (got) => got.pipe(answer.writeHead(got.statusCode, got.headers)));
       asked.pipe(passed.on("error", () => answer.destroy()));
     });
