@@ -46,11 +46,9 @@ pub(super) async fn prune(
         kept.extend(take_last_with_uploaded(&mut old).await);
         warn_of_missing_uploaded(&kept).await;
     }
-    if !old.is_empty() {
-        let faults = new.verify_as_stored(&to_verify(location, &files, &old).await).await?;
-        show_faults(&faults)?;
-        ensure!(faults.is_empty(), NOT_WHOLE);
-    }
+    let faults = new.verify_as_stored(&to_verify(location, &files, &old).await).await?;
+    show_faults(&faults)?;
+    ensure!(faults.is_empty(), NOT_WHOLE);
 
     // The rows go first, so that no backup is left that lacks its objects.
     lock.confirm().await?;
@@ -101,14 +99,19 @@ async fn split_kept(
     // Kept for ever, a damaged backup would keep every file that was ever deleted.
     let is_only_user = !own.was_restored() && !ownerships.contains(&Some(false));
 
-    for (stored, is_own) in earlier.into_iter().zip(ownerships).rev() {
-        let may_delete = retention.prunes_other_clusters || is_own.unwrap_or(is_only_user);
-        if !may_delete {
+    let may_delete =
+        |is_own: Option<bool>| retention.prunes_other_clusters || is_own.unwrap_or(is_only_user);
+    let is_good = |stored: &Stored| stored.backup.was_good() && stored.backup.damaged.is_empty();
+    let oldest = (earlier.iter().zip(&ownerships))
+        .position(|(stored, is_own)| may_delete(*is_own) && is_good(stored));
+
+    for (index, (stored, is_own)) in earlier.into_iter().zip(ownerships).enumerate().rev() {
+        let is_oldest = Some(index) == oldest;
+        if !may_delete(is_own) {
             foreign += 1;
             kept.push(stored);
-        } else if quota.wants(&stored.backup.name) {
-            let is_good = stored.backup.was_good() && stored.backup.damaged.is_empty();
-            if is_good && is_readable(&stored).await {
+        } else if quota.wants(&stored.backup.name) || (is_oldest && quota.wants_oldest()) {
+            if is_good(&stored) && is_readable(&stored).await {
                 quota.count(&stored.backup.name);
             }
             kept.push(stored);

@@ -5,7 +5,8 @@
 pub struct Retention {
     /// So many that are confirmed and whole, and all that are newer than the oldest of those.
     pub last: usize,
-    /// The newest such backup of each of so many days that have one, in UTC.
+    /// The newest such backup of each of so many days that have one, in UTC. While there are fewer
+    /// days, also the oldest.
     pub daily: usize,
     /// Likewise of weeks, which begin on Monday.
     pub weekly: usize,
@@ -45,6 +46,11 @@ impl Quota {
     pub(super) fn wants(&self, name: &str) -> bool {
         let mut calendar = self.calendar.iter().zip(periods_of(name).into_iter().flatten());
         self.last > 0 || calendar.any(|(quota, period)| quota.wants(period))
+    }
+
+    /// Whether the oldest good backup stays, although its period has a newer one.
+    pub(super) fn wants_oldest(&self) -> bool {
+        self.calendar.iter().any(|quota| quota.left > 0)
     }
 
     /// Notes that a good backup stays.
@@ -95,9 +101,10 @@ mod tests {
     fn pruned(backups: &[Backup], retention: Retention) -> Vec<Backup> {
         let mut quota = Quota::new(retention);
         let mut kept = Vec::new();
-        for &(at, is_good) in backups.iter().rev() {
+        let oldest = backups.iter().position(|backup| backup.1);
+        for (index, &(at, is_good)) in backups.iter().enumerate().rev() {
             let name = rfc3339(at).replace(':', "");
-            if quota.wants(&name) {
+            if quota.wants(&name) || (Some(index) == oldest && quota.wants_oldest()) {
                 kept.insert(0, (at, is_good));
                 if is_good {
                     quota.count(&name);
@@ -112,7 +119,7 @@ mod tests {
         let good = || backups.iter().filter(|backup| backup.1).map(|backup| backup.0);
         let newest_of = |period: fn(LogTime) -> u32, count| {
             let newest: BTreeMap<u32, LogTime> = good().map(|at| (period(at), at)).collect();
-            newest.into_values().rev().take(count)
+            newest.into_values().rev().chain(good().next()).take(count)
         };
         // 1970 began on a Thursday.
         let weekly = newest_of(|at| (day_of(at) + 3) / 7, retention.weekly);
@@ -121,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn pruning_after_every_backup_leaves_the_newest_good_one_of_each_period() {
+    fn pruning_after_every_backup_leaves_the_newest_good_one_of_each_period_and_the_oldest() {
         for seed in 0..100_u64 {
             let mut state = seed;
             let mut below = |end: u64| {
