@@ -3,6 +3,7 @@
 
 use std::{collections::BTreeSet, slice};
 
+use im_server::Announcer;
 use media_library::Change;
 use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
@@ -122,6 +123,9 @@ impl Meetings {
             let remove = StreamDetailsCommand::Remove(details.stream);
             self.context.api.submit::<StreamDetailsDomain>(&remove).await?;
         }
+        // Its pin and slow mode would outlast the chat's lease.
+        let room = stream_details::room_of(&deleted.stream);
+        Announcer::new(Some(self.chat.clone())).end(&room).await?;
 
         let done = OwnedStreamCommand::RemainsDeleted(deleted.clone());
         self.submit(&OwnedRoomCommand::Stream(done)).await.map(drop)

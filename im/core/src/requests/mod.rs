@@ -107,6 +107,6 @@ pub fn live_content(
         return Err(NodeError::new(ErrorCode::ContentInvalid, cause).into());
     }
 
-    // Nothing stores it, so its links stay links.
+    // Its links stay links, so one to a file expires even while the message is pinned.
     Ok(content.unwrap_or_default())
 }

@@ -5,7 +5,7 @@ use axum::{
     http::request::Parts,
 };
 use im_core::{
-    live_chat::{Deletion, LiveChatError},
+    live_chat::{Deletion, LiveChatError, MESSAGE_BYTES_MAX},
     requests,
 };
 use platform_http::{
@@ -259,7 +259,7 @@ async fn pin(
     let room = room_of(&name)?;
     chat.shared.log.require_rule(Rule::LivePins)?;
 
-    let message = match (asked.content, asked.at) {
+    match (asked.content, asked.at) {
         (Some(content), 0) if asked.who.is_empty() => {
             // A host's words must pass the review, and must not look like the back end's.
             if matches!(request.caller, Moderator::Host(_)) {
@@ -268,21 +268,47 @@ async fn pin(
             }
             let content = requests::live_content(Some(content))?;
             let message = chat.system_message(pb::Priority::High, content);
-            chat.announce_message(&room, message.clone()).await?;
-            pb::LiveMessage { system: true, ..message }
+            pin_and_send(&chat, &room, pb::LiveMessage { system: true, ..message }).await?;
         }
-        (None, at @ 1..) => find_message(&chat, &room, &asked.who, asked.guest, at).await?,
+        (None, at @ 1..) => {
+            let message = find_message(&chat, &room, &asked.who, asked.guest, at).await?;
+            store_pin(&chat, &room, &message).await?;
+        }
         _ => return Err(Error::field("content", "give either this, or a message's who and at")),
-    };
+    }
+    Ok(decided(Decision(vec![("who", asked.who)])))
+}
 
-    let decision = Decision(vec![("who", asked.who.clone())]);
-    let sender = (!message.system).then_some(Sender { who: asked.who, guest: asked.guest });
-    let at = message.at;
-    // Offsets change with the epoch.
-    let message = pb::LiveMessage { offset: 0, ..message }.encode_to_vec();
-    let pin = ChatModerationCommand::Pin(Pin { room, sender, at, message });
-    chat.shared.submit::<ChatModeration>(&pin).await?;
-    Ok(decided(decision))
+/// Pins first, so that viewers do not get the message again with each refused attempt.
+async fn pin_and_send(
+    chat: &Chat,
+    room: &LiveChatId,
+    message: pb::LiveMessage,
+) -> Result<(), Error> {
+    if message.encoded_len() > MESSAGE_BYTES_MAX {
+        return Err(LiveChatError::TooLarge.into());
+    }
+    match store_pin(chat, room, &message).await {
+        Ok(()) => chat.announce_message(room, message).await.map(drop),
+        // The message opens a chat that has no viewers yet.
+        Err(error) if error.code() == ErrorCode::NotFound => {
+            chat.announce_message(room, message.clone()).await?;
+            store_pin(chat, room, &message).await
+        }
+        Err(error) => Err(error),
+    }
+}
+
+async fn store_pin(chat: &Chat, room: &LiveChatId, message: &pb::LiveMessage) -> Result<(), Error> {
+    let sender = Sender { who: message.sender.clone(), guest: message.guest };
+    let pin = Pin {
+        room: room.clone(),
+        sender: (!message.system).then_some(sender),
+        at: message.at,
+        // Offsets change with the epoch.
+        message: pb::LiveMessage { offset: 0, ..message.clone() }.encode_to_vec(),
+    };
+    chat.shared.submit::<ChatModeration>(&ChatModerationCommand::Pin(pin)).await.map(drop)
 }
 
 async fn find_message(

@@ -96,6 +96,44 @@ fn a_stream_is_made_once_and_only_its_owner_changes_it_or_sees_its_key_and_link(
 }
 
 #[test]
+fn the_pin_and_slow_mode_of_a_streams_chat_go_with_the_stream() {
+    simulate(async |world| {
+        let node = world.node(owners("all")).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let stream = create(&ada, "Concert").await;
+        let name = string(&stream["stream"]);
+        let room = format!("stoa.stream.{name}");
+        let live = |rest: &str| format!("/v1/rooms/{room}/live{rest}");
+        let (host, backend) = (node.room_admin(&room), node.backend());
+        let open_chat =
+            || host.put(&format!("/v1/streams/{name}/details"), json!({ "chat": true }));
+
+        open_chat().ok().await;
+        backend.put(&live("/slow-mode"), json!({ "seconds": 30 })).ok().await;
+        let pin = |words: &str| {
+            backend.put(&live("/pin"), json!({ "content": { "text": { "text": words } } }))
+        };
+        pin("Hat").ok().await;
+        assert!(pin(&"x".repeat(4_090)).await.status >= 400);
+        pass(SECOND).await;
+        assert_eq!(backend.get(&live("")).ok().await["pinned"]["content"]["text"]["text"], "Hat");
+
+        ada.delete(&path(&stream, "")).ok().await;
+        let has_ended = async || {
+            (backend.get(&live("/mutes-and-bans")).ok().await["slowModeS"] != 30).then_some(())
+        };
+        until("slow mode to end", has_ended).await;
+        open_chat().ok().await;
+        backend
+            .post(&live("/messages"), json!({ "content": { "text": { "text": "Hi" } } }))
+            .ok()
+            .await;
+        pass(SECOND).await;
+        assert_eq!(backend.get(&live("")).ok().await["pinned"], Value::Null);
+    });
+}
+
+#[test]
 fn a_broadcast_ends_with_its_key_its_stream_and_its_owners_right_but_not_with_its_link() {
     simulate(async |world| {
         let node = world.node(owners("marked")).await;
