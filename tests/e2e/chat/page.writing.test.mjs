@@ -187,6 +187,11 @@ scenario(
     await desk.tap(`[data-seq="${late.seq}"] .said-more`);
     await desk.reads("Delete for me", ".messages-menu");
     assert.doesNotMatch(await desk.page.$eval(".messages-menu", (menu) => menu.textContent), /Edit|everyone|Delete…/);
+    await desk.page.keyboard.press("Escape");
+    await desk.page.focus(".compose textarea");
+    await desk.page.keyboard.press("ArrowUp");
+    await desk.page.keyboard.type("New");
+    assert.equal(await desk.page.$eval(".compose textarea", (field) => field.value), "New");
   },
 );
 

@@ -22,6 +22,7 @@ export { openMessageMenu } from "./menus/message_menu";
 export { PushApi } from "./notify/api";
 export { Notifier } from "./notify/notifier";
 export { notificationOffer } from "./notify/offer";
+export { senderRights } from "./offers";
 export { keepPageOffline } from "./offline";
 export { PinsView } from "./pins";
 export { RepliesBar } from "./replies";

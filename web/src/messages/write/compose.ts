@@ -370,6 +370,9 @@ export class Compose {
     const own = later?.lastOwnText(this.client, this.conversation, this.root);
     if (own === undefined) return;
     event.preventDefault();
-    this.change(own);
+    void later?.senderRights(this.client, own).then(({ mayEdit }) => {
+      // The user may have begun to type while the server told its limits.
+      if (mayEdit && this.input.value === "") this.change(own);
+    });
   }
 }
