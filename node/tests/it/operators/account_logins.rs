@@ -188,6 +188,8 @@ fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
         let room = room["room"].as_str().unwrap();
         let entry = owner.post(&format!("/v1/owned-rooms/{room}/token"), Value::Null).ok().await;
         let _owner = SignalSocket::join(&node, entry["token"].as_str().unwrap()).await;
+        let (host, visitor) = (node.room_admin(room), format!("/v1/rooms/{room}/visitors/guest"));
+        host.patch(&visitor, json!({ "admitted": true })).ok().await;
         let of_guest = json!({ "sub": "guest", "video": { "room": room, "roomJoin": true } });
         let guest = SignalSocket::join(&node, &sign(of_guest)).await;
 
@@ -195,7 +197,7 @@ fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
         pass(Duration::from_secs(200)).await;
         assert_eq!(refresh(&tokens).refused().await, (401, SESSION_ENDED));
         let list = json!({ "room": room });
-        let list = node.room_admin(room).twirp("RoomService/ListParticipants", list).ok().await;
+        let list = host.twirp("RoomService/ListParticipants", list).ok().await;
         assert_eq!(list["participants"].as_array().map(Vec::len), Some(2));
 
         owner.delete("/v1/sessions").ok().await;
