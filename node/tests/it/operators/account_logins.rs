@@ -180,7 +180,10 @@ fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
             anybody.post("/v1/sessions/refresh", json!({ "refreshToken": tokens["refreshToken"] }))
         };
         let login = log_in(&provider, &node, json!({ "sub": "7" })).await;
-        skip(Duration::from_mins(58)).await;
+        provider.grants.lock().valid.clear();
+        skip(Duration::from_hours(1)).await;
+        // Participants without media last a minute, in which the leader's next look must fall.
+        pass(Duration::from_secs(20)).await;
         let tokens = refresh(&login["tokens"]).ok().await;
 
         let owner = user_of(&node, &json!({ "tokens": tokens }));
@@ -193,8 +196,7 @@ fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
         let of_guest = json!({ "sub": "guest", "video": { "room": room, "roomJoin": true } });
         let guest = SignalSocket::join(&node, &sign(of_guest)).await;
 
-        provider.grants.lock().valid.clear();
-        pass(Duration::from_secs(200)).await;
+        pass(Duration::from_secs(50)).await;
         assert_eq!(refresh(&tokens).refused().await, (401, SESSION_ENDED));
         let list = json!({ "room": room });
         let list = host.twirp("RoomService/ListParticipants", list).ok().await;
