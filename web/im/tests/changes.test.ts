@@ -386,6 +386,26 @@ test("tabs show each other's changes, take them back, and send each once and in 
   );
 });
 
+test("a tab shows another tab's message once, also if the push overtakes the news of the store", async () => {
+  const server = serverWith("one");
+  const stores = new TabStores();
+  const [writing, reading] = [stores.forTab(), stores.forTab()];
+  let tellLate = (): void => {};
+  reading.watchOthers = (listener) => {
+    tellLate = () => listener("outboxChanged");
+    return () => {};
+  };
+  const [writer, reader] = [await entered(server, writing), await entered(server, reading)];
+
+  await writer.queue(CHAT, text("two"));
+  // The writer's store is slow, so the sent message is still in the outbox.
+  writing.commit = () => new Promise(() => {});
+  await server.run();
+  tellLate();
+  await server.run();
+  assert.deepEqual([shown(reader), reader.conversation(CHAT).unsent()], [["one", "two"], []]);
+});
+
 test("of two tabs, one uploads a queued file", async () => {
   const server = serverWith("hello");
   const methods: string[] = [];

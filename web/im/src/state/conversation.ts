@@ -241,7 +241,12 @@ export class Conversation {
 
   /** The unacknowledged messages that follow `timeline(root)`. */
   unsent(root?: number): Outgoing[] {
-    return this.outgoing.filter(({ options }) => threadOf(options) === root);
+    const waiting = this.outgoing.filter(({ options }) => threadOf(options) === root);
+    if (waiting.length === 0) return waiting;
+
+    // The push of another tab's message can come before this tab reads that message from the shared outbox.
+    const arrived = new Set(this.logs.flatMap((log) => log.of(root).filter(({ sender }) => sender === this.me)).map(({ cmid }) => cmid));
+    return waiting.filter(({ cmid, failure }) => failure !== undefined || !arrived.has(cmid));
   }
 
   /** How many members, apart from the user and its sender, have read and received a message. */
