@@ -417,6 +417,12 @@ scenario("a rule's egress records its call, and needs a key that may record", sh
   const egress = await until("the egress", async () => (await egresses.listEgress({ roomName: room }))[0]);
   assert.equal(egress.request.value.trackId, tracks[0].sid);
   await roomsOf(node).deleteRoom(room);
+
+  // This path is too long only once its variables are filled in.
+  const [other, roomConfig] = [`${room}-long`, configOf({ filepath: "{room_name}".repeat(200) })];
+  await later(await Carrier.listen()).call(node, ADA, await numberOfRoom(node, other, { rule: { roomConfig } }));
+  await until("the finding", async () => (await findingsNamed(node, "egressNotStarted")).join().includes(other));
+  await roomsOf(node).deleteRoom(other);
 });
 
 extended("settings bring back early media and beeps, and replace a prompt", {}, async ({ room, later }) => {

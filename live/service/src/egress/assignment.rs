@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use conditions::Condition;
 use platform_log::{LogClient, Update, jobs::LeaseKeeper};
 use proto::{
     egress::{Egress, EgressEvent, EgressState, EndReason},
@@ -10,6 +11,12 @@ use proto::{
 use state_machine::{State, egress::Egresses, path_claims::PathClaims};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
+
+const NOT_STARTED: Condition = Condition::new(
+    "egressNotStarted",
+    "Raise egress.active_per_key: an API key runs at most that many egresses, and a meeting half. Otherwise check the egress's options.",
+    "/docs/reference/calls.html#automatic-egress",
+);
 
 /// The egresses that this node is to run, and those that ended while it did.
 pub(super) type AssignedEgresses = BTreeMap<EgressId, Egress>;
@@ -39,7 +46,10 @@ pub(super) fn follow(
                     events.iter().for_each(log_event);
                     // Every node has the events, and the one whose command caused them counts.
                     if is_local {
-                        refusals.increment(events.iter().filter(is_refusal).count() as u64);
+                        for refused in events.iter().filter(is_refusal) {
+                            refusals.increment(1);
+                            report_refusal(&refused.egress);
+                        }
                     }
                 },
                 claim = claims.next() => if let Update::Events { events, is_local: true } = claim {
@@ -75,6 +85,14 @@ fn refresh(assigned: &mut AssignedEgresses, state: &State, keeper: &LeaseKeeper<
 
 fn is_refusal(event: &&EgressEvent) -> bool {
     event.egress.state == EgressState::Ended(EndReason::NotStarted)
+}
+
+/// No request fails for it, and no list keeps it.
+fn report_refusal(Egress { id, room, .. }: &Egress) {
+    let cause = "a limit is reached, or an option is out of range";
+    // Finding: egressNotStarted.
+    tracing::warn!(egress = %id, %room, cause, "an automatic egress is not started");
+    NOT_STARTED.occurred("", format_args!("An automatic egress of {room} did not start: {cause}"));
 }
 
 fn log_event(EgressEvent { kind: what, egress }: &EgressEvent) {
