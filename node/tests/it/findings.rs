@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use crate::{
     applications::keys::Key,
     harness::{API_KEY, Answer, MINUTE, Node, SECOND, StandIn, pass, simulate, until},
+    operators::{add_operator, sign_in},
 };
 
 /// Whether FFmpeg is installed must not matter.
@@ -84,12 +85,20 @@ fn a_rule_that_has_lost_its_key_is_a_finding_before_any_call_and_until_it_is_rep
         pass(10 * SECOND).await;
         assert_eq!(finding(&node, "ruleNotRecording").await, None);
 
+        // An admin who saves it in the console does not take its recording along.
+        let replacement = json!({ "sipDispatchRuleId": id, "replace": rule });
+        add_operator(&node, "dana", "admin").await;
+        let dana = sign_in(&node, "dana").await;
+        dana.twirp("SIP/UpdateSIPDispatchRule", replacement.clone()).ok().await;
+        node.operator().delete("/v1/operators/dana").ok().await;
+        pass(10 * SECOND).await;
+        assert_eq!(finding(&node, "ruleNotRecording").await, None);
+
         node.operator().delete(&key.path()).ok().await;
         pass(10 * SECOND).await;
         let text = finding(&node, "ruleNotRecording").await.unwrap()["text"].to_string();
         assert!(text.contains(id.as_str().unwrap()) && text.contains("key former"), "{text}");
 
-        let replacement = json!({ "sipDispatchRuleId": id, "replace": rule });
         let heir = node.anonymous().with_claims(claims);
         heir.twirp("SIP/UpdateSIPDispatchRule", replacement).ok().await;
         pass(10 * SECOND).await;

@@ -135,7 +135,10 @@ impl Phone {
     }
 
     /// The egress of a rule that has one, or why no call can start it.
-    fn egress_of(&self, rule: &SipEntry) -> Option<Result<(EgressMaker, pb::RoomEgress), String>> {
+    pub(crate) fn egress_of(
+        &self,
+        rule: &SipEntry,
+    ) -> Option<Result<(EgressMaker, pb::RoomEgress), String>> {
         let appendix = Some(Appendix::of(rule)).filter(|it| !it.sealed_egress.is_empty())?;
         let opened = self.open_egress(&appendix).and_then(|egress| {
             Some((Provenance::from_bytes(&egress.provenance)?, egress.api_key, egress.wanted?))

@@ -76,7 +76,8 @@ impl Rpc<'_> {
             Some(Action::Update(_)) | None => None,
         };
         let maker = self.egress_maker(config.as_ref()).await?;
-        self.write(phone.update_rule(request, maker).await)
+        let is_operator = self.caller.token.lineage().is_some_and(|it| it.operator.is_some());
+        self.write(phone.update_rule(request, maker, is_operator).await)
     }
 
     /// Checks the egress of a rule as `CreateRoom` would, so that no call is the first to find its

@@ -153,16 +153,26 @@ impl PhoneService {
 
     /// `UpdateSIPDispatchRule`. The caller has checked its egress.
     ///
+    /// An API key that replaces a rule takes over its egress, as a successor must. An operator
+    /// does not take over one that works and stays as it is, or it would end when they leave.
+    ///
     /// # Errors
     /// As [`Self::get`] and [`Self::create`].
     pub async fn update_rule(
         &self,
         request: pb::UpdateSipDispatchRuleRequest,
         maker: EgressMaker,
+        is_operator: bool,
     ) -> Result<pb::SipDispatchRuleInfo, Error> {
         let id = &request.sip_dispatch_rule_id;
         let update = match request.action.ok_or_else(no_action)? {
             Action::Replace(rule) => {
+                let before = self.entry(id, pb::SipDispatchRuleInfo::is_kind).await?;
+                let wanted = rule.room_config.as_ref().and_then(|config| config.egress.as_ref());
+                let maker = match self.0.egress_of(&before) {
+                    Some(Ok((first, egress))) if is_operator && wanted == Some(&egress) => first,
+                    _ => maker,
+                };
                 let appendix = self.0.seal_egress(&rule, maker)?;
                 return self.replace(id, rule, appendix).await;
             }
