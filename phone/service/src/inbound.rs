@@ -251,9 +251,8 @@ impl PhoneCall {
                 }
             }
 
-            // Over all calls, this node allows a number 6 wrong PINs in ten minutes, and a trunk
-            // 100. Beyond that, even the right PIN ends the call.
-            if !self.phone.may_try_pin(&self.record.trunk, &self.record.from) {
+            // Beyond the limits over all calls, even the right PIN ends the call.
+            if !self.phone.attempts.may_try_pin(&self.record.trunk, &self.record.from) {
                 break;
             }
             let rule = self.rule_of_pin(screened, &pin).await;
@@ -265,7 +264,7 @@ impl PhoneCall {
                 self.announce(Cue::Accepted);
                 return Ok(rule);
             }
-            self.phone.count_wrong_pin(&self.record.trunk, &self.record.from);
+            self.phone.attempts.count_wrong_pin(&self.record.trunk, &self.record.from);
             cue = Cue::AskAgain;
         }
         self.announce_whole(Cue::Refused).await;

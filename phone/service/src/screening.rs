@@ -18,7 +18,6 @@ use state_telephony::trunks::{
 
 use crate::{
     inbound,
-    party::known_number,
     refusals::{Parties, Refusal},
     service::Phone,
 };
@@ -133,7 +132,7 @@ impl Phone {
             return Err(Refusal::new(404, "no_rule", explain_rules(&entries, id, &call)));
         }
         let needs_pin = is_for_meetings || rules.first().is_some_and(|(pin, _)| pin.is_some());
-        if needs_pin && !self.may_try_pin(id, &parties.from) {
+        if needs_pin && !self.attempts.may_try_pin(id, &parties.from) {
             let cause = format!("too many wrong PINs were entered at {id}");
             return Err(Refusal::new(403, "pin", cause));
         }
@@ -249,19 +248,6 @@ impl Phone {
         let mac = self.secret.mac("sip nonce", &[bound.as_bytes()]);
         format!("{made_s}.{}", hex::encode(mac.get(..16).unwrap_or_default()))
     }
-
-    pub(crate) fn may_try_pin(&self, trunk: &str, caller: &str) -> bool {
-        !self.attempts.wrong_pins_of_trunk.is_exhausted(trunk)
-            && caller_key(trunk, caller)
-                .is_none_or(|key| !self.attempts.wrong_pins_of_caller.is_exhausted(&key))
-    }
-
-    pub(crate) fn count_wrong_pin(&self, trunk: &str, caller: &str) {
-        self.attempts.wrong_pins_of_trunk.count(trunk.to_owned());
-        if let Some(key) = caller_key(trunk, caller) {
-            self.attempts.wrong_pins_of_caller.count(key);
-        }
-    }
 }
 
 /// `is_misplaced`: the INVITE has the answer to a challenge that was not made for it.
@@ -280,11 +266,6 @@ fn cause_if_unanswered(trunk: &str, is_misplaced: bool) -> String {
 fn fitting_rules(entries: &[SipEntry], trunk: &str, call: &IncomingCall) -> FittingRules {
     let rules = matching_rules(entries, trunk, call).into_iter();
     rules.map(|(entry, rule)| (rule.pin, entry.clone())).collect()
-}
-
-/// Callers without a number are strangers to each other, so only the trunk's limit holds for them.
-fn caller_key(trunk: &str, caller: &str) -> Option<String> {
-    known_number(caller).map(|number| format!("{trunk} {}", number.as_str()))
 }
 
 fn parties_of(invite: &Message, flow: &Flow) -> Parties {
