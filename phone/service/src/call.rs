@@ -22,6 +22,7 @@ use phone_core::{
 use platform_http::{Error, rate_limit::TokenBucket};
 use proto::id::{Identity, RoomName};
 use sfu_shard::api::TapBurst;
+use state_calls::agents::{Outcome, Status};
 use state_telephony::{
     sip_calls::{CallOutcome, Direction, SipCall, SipCallCommand, SipCalls},
     trunks::PinDigest,
@@ -54,6 +55,9 @@ const BURSTS_MAX: usize = 256;
 const KEYS_PER_SECOND: u32 = 20;
 /// How often a ringing call says so again (RFC 3261 section 13.3.1.1).
 const RING_EVERY: Duration = Duration::from_mins(1);
+/// How long a telephone stays alone after its agent has failed for good. The back end has this long
+/// to send somebody else.
+const ABANDONED_FOR_MAX: Duration = Duration::from_secs(15);
 /// The resolution of a call's deadlines.
 pub(crate) const CHECK_EVERY: Duration = Duration::from_millis(250);
 pub(crate) const STATUS: &str = "sip.callStatus";
@@ -112,6 +116,8 @@ pub(crate) struct PhoneCall {
     /// We have sent the answer to an incoming call.
     pub(crate) is_answering: bool,
     answered_at: Option<Instant>,
+    /// See [`Self::is_abandoned`].
+    abandoned_at: Option<Instant>,
     /// The keys to send when an outgoing call is answered.
     pub(crate) extension: Vec<Keystroke>,
     /// The request that waits for the answer to an outgoing call.
@@ -199,6 +205,7 @@ impl PhoneCall {
             rang_at: now,
             is_answering: false,
             answered_at: None,
+            abandoned_at: None,
             extension: Vec::new(),
             awaiting_answer: None,
             hidden_numbers: Vec::new(),
@@ -338,11 +345,39 @@ impl PhoneCall {
                 Direction::Outbound => Ending::unanswered(),
             });
         }
+        self.abandoned_at =
+            self.is_abandoned().then(|| self.abandoned_at.unwrap_or_else(Instant::now));
+        if self.abandoned_at.is_some_and(|at| at.elapsed() >= ABANDONED_FOR_MAX) {
+            return Err(Ending::abandoned());
+        }
         if self.rang_at.elapsed() >= RING_EVERY {
             self.rang_at = Instant::now();
             self.line.command(LineCommand::Ring).await;
         }
         Ok(())
+    }
+
+    /// Whether an agent has failed during this call, none will follow, and nothing else is there to
+    /// hear. An agent that left in good order may have parked the call, and in a meeting it is
+    /// usual to wait alone.
+    fn is_abandoned(&self) -> bool {
+        let Some(placement) = &self.record.placement else { return false };
+        let room = &placement.room;
+        let state = self.phone.log.state();
+        let statuses = || state.agents.jobs_of(room).map(|job| &job.status);
+        let has_failed = |status: &Status| match status {
+            Status::Ended { outcome: Outcome::Failed(_), at, .. } => *at >= self.record.began_at,
+            _ => false,
+        };
+
+        statuses().any(has_failed)
+            && statuses().all(|status| matches!(status, Status::Ended { .. }))
+            && self.answered_at.is_some()
+            && self.member.is_some()
+            && self.meeting_pin.is_none()
+            && state.admissions.of(room).is_none()
+            && state.rooms.keepers(room) == 1
+            && !self.has_audio_to_hear()
     }
 
     /// The attributes for the headers of the far end, without those that show a hidden number.

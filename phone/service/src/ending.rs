@@ -106,6 +106,10 @@ impl Ending {
         Self::of_symptom(408, LeaveReason::MediaFailed, Symptom::MediaTimeout)
     }
 
+    pub(crate) fn abandoned() -> Self {
+        Self::new(503, LeaveReason::Removed, "its agent failed, and nobody else came")
+    }
+
     pub(crate) fn too_long() -> Self {
         Self::new(487, LeaveReason::ClientInitiated, "the call reached its longest duration")
     }

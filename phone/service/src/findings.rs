@@ -90,6 +90,17 @@ impl Phone {
         }
     }
 
+    /// Ends the finding of a limit when a reload changes the limits.
+    pub(crate) async fn follow_limits(&self) {
+        let mut reloaded = self.node.reloaded.subscribe();
+        let mut limits = self.limits();
+        while reloaded.changed().await.is_ok() {
+            if std::mem::replace(&mut limits, self.limits()) != limits {
+                LIMIT_REACHED.clear("");
+            }
+        }
+    }
+
     /// Submits a command that the cluster's limits on calls may refuse.
     pub(crate) async fn submit_within_limits(&self, command: &SipCallCommand) -> Result<(), Error> {
         self.node.api.submit::<SipCalls>(command).await.map(drop).inspect_err(|error| {

@@ -162,6 +162,8 @@ impl PhoneService {
         phone.spawn(challenges::watch(Arc::clone(&phone)));
         let sweeper = Arc::clone(&phone);
         phone.spawn(async move { sweeper.traces.keep_sweeping().await });
+        let follower = Arc::clone(&phone);
+        phone.spawn(async move { follower.follow_limits().await });
         phone.spawn(registrations::assign(Arc::clone(&phone)));
         Ok(Self(phone, Reach::Everything))
     }

@@ -5,10 +5,11 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import { DisconnectReason } from "@livekit/protocol";
+import { DisconnectReason, JobStatus } from "@livekit/protocol";
+import { AgentDispatchClient } from "livekit-server-sdk";
 
-import { enter } from "../../harness/agents.mjs";
-import { ROOT, SDK_ENV } from "../../harness/node.mjs";
+import { enter, Worker } from "../../harness/agents.mjs";
+import { KEY, ROOT, SDK_ENV, SECRET } from "../../harness/node.mjs";
 import {
   callerIn,
   callList,
@@ -73,6 +74,33 @@ scenario("a softphone is dialled, and hears another that is", shared, async ({ r
   assert.equal((await endOfCallTo(node, phones[1].number)).cause, "the participant was removed");
 });
 
+extended(
+  "a callee is hung up when the agent has failed, unless another is on its way",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const worker = later(await Worker.register(node, { agentName: "seller" }));
+    const dispatch = (name) => new AgentDispatchClient(node.http, KEY, SECRET).createDispatch(name, "seller");
+    const loseAgent = async (name) => {
+      await dispatch(name);
+      const { job } = await worker.assignment(name);
+      const dialled = await dial(name, later);
+      dialled.call.answer();
+      await callerIn(node, name, "callee");
+      worker.say("updateJob", { jobId: job.id, status: JobStatus.JS_FAILED });
+      return dialled;
+    };
+
+    const rescued = `${room}-rescued`;
+    await loseAgent(rescued);
+    await dispatch(rescued);
+    const { call, number } = await loseAgent(room);
+    await call.gets("BYE");
+    assert.equal((await endOfCallTo(node, number)).cause, "its agent failed, and nobody else came");
+    await callerIn(node, rescued, "callee");
+  },
+);
+
 scenario("a call is dialled once, within the limits, and sends its extension", shared, async ({ room, later }) => {
   const { node } = shared;
   const { carrier, call, trunk, number, again } = await dial(room, later, { dtmf: "1w2#", headers: { "X-Case": "7" } });
@@ -97,6 +125,7 @@ scenario("a call is dialled once, within the limits, and sends its extension", s
     "sip.outbound_calls_max",
     "sip.outbound_per_hour",
   ]);
+  await until("the old limit's finding to end", async () => !(await findingsNamed(node, "callLimitReached")).length);
   await assert.rejects(other(newNumber()), /sip\.outbound_per_hour/);
   // The telephone stays on until a restart, and so do its prefixes.
   const section = `${SIP_SECTION}outbound_prefixes = ["+1 555"]\n`;
