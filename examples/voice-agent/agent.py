@@ -1,5 +1,9 @@
 """A voice agent that joins every room, greets whoever is there and answers what they say or type."""
 
+import asyncio
+import os
+import traceback
+
 from livekit.agents import Agent, AgentServer, AgentSession, JobContext, cli
 from stand_ins import Espeak, Parrot, Stopwatch
 
@@ -9,6 +13,13 @@ CALLS_MAX = 10
 def load(worker: AgentServer) -> float:
     """The share of this worker's places that is taken. By default the load is that of the CPU."""
     return len(worker.active_jobs) / CALLS_MAX
+
+
+def exit_on_error(task: asyncio.Task) -> None:
+    """Has the node restart a job whose code throws. Before 1.9, the framework reports it as done."""
+    if not task.cancelled() and task.exception():
+        traceback.print_exception(task.exception())
+        os._exit(1)
 
 
 server = AgentServer(
@@ -23,6 +34,7 @@ server = AgentServer(
 
 @server.rtc_session()
 async def talk(job: JobContext) -> None:
+    asyncio.current_task().add_done_callback(exit_on_error)
     session = AgentSession(
         stt=Stopwatch(),
         llm=Parrot(),

@@ -11,7 +11,7 @@ import { onlyJob } from "../../harness/agents.mjs";
 import { runModule, serveInShell } from "../../harness/example.mjs";
 import { assertQuotedFrom, codeBlocks, forNode, shell } from "../../harness/guide.mjs";
 import { KEY, ROOT, SDK_ENV, SECRET } from "../../harness/node.mjs";
-import { scenario, stage } from "../../harness/scenario.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken } from "../../harness/token.mjs";
 import { call, registered } from "../../harness/voice-agents.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -103,6 +103,17 @@ scenario(
     await until("the agent's process to end with the room", () => second.printed.includes("process exiting"));
   },
 );
+
+extended("an agent whose code throws is started again", shared, async ({ room, later }) => {
+  const { node } = shared;
+  later({ close: () => new RoomServiceClient(node.http, KEY, SECRET).deleteRoom(room) });
+  const mark = JSON.stringify(join(node.data, room));
+  const throwOnce = `if not os.path.exists(${mark}): os.mkdir(${mark}); raise RuntimeError("once")\n    `;
+  await startWorker(later, (source) => source.replace("session.say(", `${throwOnce}$&`));
+
+  await call(node, await joinToken(room, "ada"), later).reads(/Hello, ada/);
+  await onlyJob(node, room, { state: "running", restarts: 1 });
+});
 
 scenario("the manual's dispatch shows in its listing", shared, async () => {
   const { node } = shared;
