@@ -54,6 +54,16 @@ scenario("what an encoder pushes plays by FLV and by HLS, and a page that was to
   early.assertSound();
 });
 
+extended("a page that has played HLS to its end says so, and plays the next show", shared, async ({ room, later }) => {
+  const encoder = later(push(rtmp(room), { size: "320x180", fps: 10 }));
+  const viewer = await visit(`/watch/${room}?way=hls`, later);
+  await plays(viewer, 320);
+  await encoder.close("SIGTERM");
+  await viewer.reads("The stream has ended.");
+  later(push(rtmp(room), { size: "320x180", fps: 10 }));
+  await plays(viewer, 320);
+});
+
 extended("mpegts.js plays on when the encoder returns, also with another size and with B-frames", shared, async ({ room, later }) => {
   const { node } = shared;
   let encoder = later(new Encoder(node, room, "red"));

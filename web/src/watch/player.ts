@@ -183,6 +183,7 @@ export class Player {
       let movedAt = performance.now();
       const finish = () => {
         clearInterval(timer);
+        this.video.removeEventListener("ended", finish);
         resolve(shown);
       };
       const look = () => {
@@ -202,6 +203,8 @@ export class Player {
         if (now - movedAt > (shown ? STANDS_STILL_MS : BEGINS_WITHIN_MS[way])) finish();
       };
       const timer = setInterval(look, LOOK_EVERY_MS);
+      // An element that has played all there is counts as paused, as if the viewer had paused it.
+      this.video.addEventListener("ended", finish);
       void over.then(finish);
     });
   }

@@ -68,13 +68,11 @@ export function playPast(video: HTMLVideoElement, url: string, behind: number, b
 const playNatively: Start = async (video, url, broke) => {
   video.src = url;
   video.addEventListener("error", broke);
-  video.addEventListener("ended", broke);
   return {
     delay: async () => ahead(video),
     catchUp: () => jumpToEnd(video),
     close: () => {
       video.removeEventListener("error", broke);
-      video.removeEventListener("ended", broke);
       video.removeAttribute("src");
       video.load();
     },
