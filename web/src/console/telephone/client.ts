@@ -32,7 +32,7 @@ export interface DispatchRule {
   /** Without any, the rule is for all trunks. */
   trunkIds?: string[];
   rule?: Destination;
-  roomConfig?: { agents?: { agentName?: string }[] };
+  roomConfig?: { agents?: { agentName?: string }[]; egress?: object };
 }
 
 export type RuleKind = "dispatchRuleDirect" | "dispatchRuleIndividual" | "dispatchRuleCallee";

@@ -3,13 +3,14 @@
 import type { JSX } from "preact";
 import { useContext, useState } from "preact/hooks";
 import { PREFIX } from "../../core/base";
+import { clock } from "../../core/clock";
 import { EmptyState } from "../../core/preact";
 import type { Schemas } from "../../schemas";
 import { t as common } from "../../words/console";
 import { t } from "../../words/console-phone";
 import { HealthContext } from "../health/line";
 import { Action, Mark } from "../kit/controls";
-import { timeColumn } from "../kit/format";
+import { shownColumn, timeColumn } from "../kit/format";
 import { countColumn, listed, proseColumn } from "../kit/parts";
 import { type TabProps, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
@@ -87,6 +88,9 @@ function Calls({ api, list, named, traceColumn }: CallsProps): JSX.Element {
   const isCluster = (useContext(HealthContext)?.nodes.length ?? 0) > 1;
   const columns = callColumns(titleOf, named, isCluster);
   const answered = timeColumn<Call>(t("answered"), ({ answeredAt }) => answeredAt ?? undefined);
+  const talked = ({ answeredAt, end }: Call): number | undefined =>
+    answeredAt && end ? (end.at - answeredAt) / 1_000 : undefined;
+  const duration = shownColumn(t("duration"), talked, clock);
   const cause = proseColumn<Call>(t("cause"), ({ end }) => end?.cause);
 
   return (
@@ -95,7 +99,7 @@ function Calls({ api, list, named, traceColumn }: CallsProps): JSX.Element {
       <List label={t("current")} rows={calls} columns={[...columns, answered, traceColumn]} />
       {unreachedNodes.length > 0 && <p class="callout warning">{t("unreached", { nodes: listed(unreachedNodes) })}</p>}
       <List label={t("refused")} rows={refused} columns={[...refusalColumns(named), traceColumn]} />
-      <List label={t("ended")} rows={ended} columns={[...columns, cause, traceColumn]} />
+      <List label={t("ended")} rows={ended} columns={[...columns, duration, cause, traceColumn]} />
     </>
   );
 }

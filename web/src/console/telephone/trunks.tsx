@@ -160,7 +160,8 @@ function Rules({ api, showProblem, trunks, rules, reload }: RulesProps): JSX.Ele
     );
   };
   const columns: Column<DispatchRule>[] = [
-    { title: t("name"), value: ({ name, sipDispatchRuleId }) => name || sipDispatchRuleId },
+    { title: t("name"), value: ({ name = "" }) => name },
+    { title: "ID", value: ({ sipDispatchRuleId }) => sipDispatchRuleId },
     { title: t("trunk"), value: trunksOf },
     numberColumn(t("numbers"), numbersText),
     { title: t("destination"), value: destinationText },
@@ -172,6 +173,7 @@ function Rules({ api, showProblem, trunks, rules, reload }: RulesProps): JSX.Ele
       title: t("agent"),
       value: ({ roomConfig }) => listed(roomConfig?.agents?.flatMap(({ agentName }) => agentName || []) ?? []),
     },
+    { title: t("recording"), value: ({ roomConfig }) => (roomConfig?.egress ? "✓" : "") },
     { cell: actions },
   ];
   const form = (

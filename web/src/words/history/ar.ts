@@ -27,7 +27,7 @@ export const words: Translation<typeof en> = {
   node: "العقدة {node}",
   state: "الحالة",
   open: "جارية",
-  noProblems: "لا مشكلات",
+  noProblems: "لا مشكلات في الاتصال",
   troubled: {
     one: "مشكلات في جلسة واحدة",
     two: "مشكلات في جلستين",

@@ -22,7 +22,7 @@ export const words: Translation<typeof en> = {
   node: "Knoten {node}",
   state: "Zustand",
   open: "Läuft",
-  noProblems: "Keine Probleme",
+  noProblems: "Keine Verbindungsprobleme",
   troubled: { one: "Probleme in {count} Sitzung", other: "Probleme in {count} Sitzungen" },
   noCalls: "Noch keine Anrufe.",
   noCallsAdvice: "Ein Anruf erscheint hier, sobald jemand einem Raum beitritt.",

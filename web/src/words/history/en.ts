@@ -19,7 +19,7 @@ export const en = {
   node: "Node {node}",
   state: "State",
   open: "In progress",
-  noProblems: "No problems",
+  noProblems: "No connection problems",
   troubled: { one: "Problems in {count} session", other: "Problems in {count} sessions" },
   noCalls: "No calls yet.",
   noCallsAdvice: "A call appears here when somebody joins a room.",

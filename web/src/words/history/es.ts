@@ -22,7 +22,7 @@ export const words: Translation<typeof en> = {
   node: "Nodo {node}",
   state: "Estado",
   open: "En curso",
-  noProblems: "Sin problemas",
+  noProblems: "Sin problemas de conexión",
   troubled: { one: "Problemas en {count} sesión", other: "Problemas en {count} sesiones" },
   noCalls: "Aún no hay llamadas.",
   noCallsAdvice: "Aparecen aquí cuando alguien entra en una sala.",

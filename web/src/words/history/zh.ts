@@ -22,7 +22,7 @@ export const words: Translation<typeof en> = {
   node: "节点 {node}",
   state: "状态",
   open: "进行中",
-  noProblems: "无问题",
+  noProblems: "无连接问题",
   troubled: { other: "{count} 个会话有问题" },
   noCalls: "还没有通话。",
   noCallsAdvice: "有人加入房间后，通话会显示在这里。",
