@@ -55,6 +55,28 @@ impl Demuxer {
         Box::new(Self { indexer, file_bytes, cursors: Vec::new(), lead: Time(0), from })
     }
 
+    /// For tracks that an [`Indexer`] has found within its own, wider limits. It appends their
+    /// configurations.
+    ///
+    /// # Errors
+    /// The file is damaged, a frame is too large, or a codec is not that of a stream.
+    pub fn of_tracks(
+        tracks: Vec<Track>,
+        file_bytes: u64,
+        units: &mut Vec<Unit>,
+    ) -> Result<Self, UnplayableFile> {
+        let mut demuxer =
+            Self { indexer: None, file_bytes, cursors: Vec::new(), lead: Time(0), from: Time(0) };
+        demuxer.begin(tracks, units)?;
+        Ok(demuxer)
+    }
+
+    /// How much later its frames are presented than the file says.
+    #[must_use]
+    pub const fn lead(&self) -> Time {
+        self.lead
+    }
+
     /// Chooses the tracks, and appends their configurations.
     fn begin(&mut self, tracks: Vec<Track>, units: &mut Vec<Unit>) -> Result<(), UnplayableFile> {
         for track in tracks {

@@ -1,13 +1,13 @@
 // Recordings of streams and rooms become assets by themselves, whatever happens to their node.
 
 import { strict as assert } from "node:assert";
-import { readdir, stat } from "node:fs/promises";
+import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { Cluster } from "../../harness/cluster.mjs";
-import { EAGER, ffmpeg, ffprobe, film, LibraryClient, scratch } from "../../harness/library.mjs";
+import { EAGER, ffmpeg, ffprobe, film, LibraryClient, run, scratch } from "../../harness/library.mjs";
 import { KEY, OPEN_STREAMS, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
@@ -68,10 +68,27 @@ async function fileIds(library, id) {
   return Object.fromEntries([...new Set(files.map(({ role }) => role).sort())].map((role) => [role, files.filter((file) => file.role === role).map((file) => file.id)]));
 }
 
-/** A live of three seconds with a cue on its key frames, which its encoder ends. */
-async function broadcast(node, stream, size = "160x90") {
-  const cue = ["-bsf:v", `h264_metadata=sei_user_data=${"1".repeat(32)}+cue-${size}`];
-  await ffmpeg("-re", "-i", await film("three.mp4", { seconds: 3, size }), "-c", "copy", ...cue, "-f", "flv", `rtmp://127.0.0.1:${node.base + 11}/live/${stream}`);
+/** A live of three seconds, which its encoder ends. Each 25th frame has a cue in an SEI of this `type`. */
+async function broadcast(node, stream, size = "160x90", { rate = 25, type = 5, more = [] } = {}) {
+  const cue = `cue-${type}-${rate}`;
+  const filter = ["-bsf:v", `h264_metadata=sei_user_data=${"1".repeat(32)}+${cue}`];
+  const path = await film("three.flv", { seconds: 3, video: `testsrc2=s=${size}:r=${rate}`, more: [...more, ...filter] });
+  // FFmpeg writes only type 5. The type and the length stand before the UUID.
+  const bytes = await readFile(path);
+  for (let at = bytes.indexOf(cue); at >= 0; at = bytes.indexOf(cue, at + 1)) bytes[at - 18] = type;
+  await writeFile(path, bytes);
+  await ffmpeg("-re", "-i", path, "-c", "copy", "-f", "flv", `rtmp://127.0.0.1:${node.base + 11}/live/${stream}`);
+}
+
+/** The cues of an MP4, each with the second at which its frame is displayed. */
+async function cuesIn(url) {
+  const bytes = Buffer.from(await (await fetch(url)).arrayBuffer());
+  const entries = ["-select_streams", "v", "-show_entries", "packet=pts_time,pos,size", "-of", "json"];
+  const { packets } = JSON.parse((await run("ffprobe", ["-v", "error", ...entries, url])).stdout);
+  return packets.flatMap(({ pts_time, pos, size }) => {
+    const frame = bytes.toString("latin1", Number(pos), Number(pos) + Number(size));
+    return (frame.match(/cue-\d+-\d+/g) ?? []).map((text) => [text, Number(pts_time)]);
+  });
 }
 
 /** The asset of a stream, once it plays for longer than `seconds`. */
@@ -160,11 +177,36 @@ extended("an encoder that comes back extends the asset that plays already, which
   assert.deepEqual(Object.keys(files), ["cover", "main"]);
   assert.equal(asset.info.video[0].width, 192);
   const library = new LibraryClient(node);
-  const replay = await (await fetch(library.url((await library.play(asset.id)).mp4))).text();
-  assert.deepEqual([...new Set(replay.match(/cue-\d+x\d+/g))], ["cue-160x90", "cue-192x108"]);
   assert.deepEqual([asset.id, files.main], [early.asset.id, early.files.main]);
   const { events } = await library.ask("GET", "/v1/events");
   assert.deepEqual(events.filter((event) => event.asset?.stream === stream).map(({ event }) => event), ["asset_created", "asset_ready"]);
+});
+
+extended("across changes of the coding, a clip and the replay have each cue once, at its frame", shared, async ({ room: stream, later }) => {
+  const { node } = shared;
+  const library = new LibraryClient(node);
+  const { start, stop } = await recorder(node);
+  await start(stream);
+  await broadcast(node, stream, "160x90", { rate: 10, type: 5 });
+  await broadcast(node, stream, "192x108", { rate: 25, type: 242, more: ["-ar", "48000", "-bf", "2"] });
+  await broadcast(node, stream, "160x90", { rate: 50, type: 5 });
+  const { id: replay } = (await playing(node, stream, 8.5)).asset;
+  later(await publish(node, stream));
+  const clip = await until("a clip", async () => (await library.send("POST", `/v1/streams/${stream}/clips`, { last: "1h" })).body.id);
+  await stop(stream);
+
+  const sent = [
+    ...[0, 2.5].map((second) => ["cue-5-10", second]),
+    ...[3, 4, 5].map((second) => ["cue-242-25", second]),
+    ...[6, 6.5, 7, 7.5, 8, 8.5].map((second) => ["cue-5-50", second]),
+  ];
+  for (const id of [clip, replay]) {
+    assert.equal((await library.prepared(id)).state, "ready");
+    const cues = await cuesIn(library.url((await library.play(id)).mp4));
+    assert.deepEqual(cues.map(([text]) => text), sent.map(([text]) => text));
+    // Each piece's audio is a little longer than its video.
+    for (const [index, [, second]] of cues.entries()) assertNear(second, sent[index][1], 0.3);
+  }
 });
 
 extended("a live that an orchestration encrypts does not play before that", shared, async ({ room: stream }) => {

@@ -1,4 +1,4 @@
-//! A span of a stream's recordings as a file of its own, without encoding.
+//! A span of a stream's recordings as files of its own, without encoding.
 
 use std::{
     fs::File,
@@ -14,7 +14,6 @@ use live_core::{
         AUDIO_TRACK, VIDEO_TRACK,
         read::{FileHeader, FileSection, Moof},
     },
-    record::ConcatError,
 };
 
 use super::{DiskReserve, Recordings, files::walk, join::copy};
@@ -28,27 +27,31 @@ pub struct Excerpt {
     pub span_ms: Range<u64>,
 }
 
+/// A file of a clip, in which the coding does not change.
+#[derive(Debug)]
+pub struct ClipPiece {
+    pub path: PathBuf,
+    /// What it has of each recorded file, in order.
+    pub excerpts: Vec<Excerpt>,
+}
+
 impl Recordings {
-    /// Writes what was recorded of a stream in a span of Unix milliseconds to `path`, from the key
-    /// frame before it to the end of its last fragment. It reads the files that time shift plays,
-    /// growing ones too. `reserve` is that of the disk of `path`. It returns what it took of
-    /// each file, in order: nothing if they hold nothing of that time.
+    /// Writes what was recorded of a stream in a span of Unix milliseconds into `folder`, from the
+    /// key frame before it to the end of its last fragment. It reads the files that time shift
+    /// plays, growing ones too. `reserve` is that of the disk of `folder`. Each change of the
+    /// coding begins another piece; there is none if the files hold nothing of that time.
     ///
     /// # Errors
-    /// `InvalidInput`: the coding changes within the span; otherwise the disk or the store failed,
-    /// or a file was finished meanwhile.
+    /// The disk or the store failed, or a file was finished meanwhile.
     pub async fn clip(
         &self,
         stream: &str,
         span: Range<u64>,
-        path: PathBuf,
+        folder: PathBuf,
         reserve: DiskReserve,
-    ) -> io::Result<Vec<Excerpt>> {
+    ) -> io::Result<Vec<ClipPiece>> {
         let parts = self.parts_between(stream, span.start, span.end).await?;
-        let out = self.blocking(move |_| File::create(path)).await?;
-        let excerpts = Vec::new();
-        let mut clip =
-            Clip { out, reserve, span, head: None, sequence: 0, ends: Time(0), excerpts };
+        let mut clip = Clip { folder, reserve, span, finished: Vec::new(), open: None };
         for location in parts.values() {
             let file = self.shared.open(location).await?;
             clip = self.blocking(move |_| clip.add(&file)).await?;
@@ -58,15 +61,22 @@ impl Recordings {
 }
 
 struct Clip {
-    out: File,
+    folder: PathBuf,
     reserve: DiskReserve,
     span: Range<u64>,
-    /// That of the first file with something in the span.
-    head: Option<FileHeader>,
+    finished: Vec<ClipPiece>,
+    open: Option<OpenPiece>,
+}
+
+/// The piece that is being written.
+struct OpenPiece {
+    piece: ClipPiece,
+    out: File,
+    /// That of its first recorded file.
+    head: FileHeader,
     sequence: u32,
     /// Where the leading track of what is written ends.
     ends: Time,
-    excerpts: Vec<Excerpt>,
 }
 
 struct Fragment {
@@ -82,32 +92,53 @@ impl Clip {
         let Some((head, fragments)) = select(file, &self.span)? else { return Ok(self) };
         let bytes: u64 = fragments.iter().map(|fragment| fragment.len).sum();
         let _room = self.reserve.take(head.len + bytes)?;
-        match &self.head {
-            None => copy(file, 0, head.len, &mut self.out)?,
-            Some(first) if first.coding == head.coding => {}
-            Some(_) => {
-                return Err(io::Error::new(io::ErrorKind::InvalidInput, ConcatError::Differs));
-            }
+        if let Some(other) = self.open.take_if(|open| open.head.coding != head.coding) {
+            self.finished.push(other.end()?);
         }
+
+        let open = match &mut self.open {
+            Some(open) => open,
+            none => {
+                let path = self.folder.join(format!("{}.mp4", self.finished.len()));
+                none.insert(OpenPiece::begin(path, file, head.clone())?)
+            }
+        };
+        open.add(file, &head, fragments)?;
+        Ok(self)
+    }
+
+    fn end(mut self) -> io::Result<Vec<ClipPiece>> {
+        self.finished.extend(self.open.map(OpenPiece::end).transpose()?);
+        Ok(self.finished)
+    }
+}
+
+impl OpenPiece {
+    fn begin(path: PathBuf, file: &File, head: FileHeader) -> io::Result<Self> {
+        let mut out = File::create(&path)?;
+        copy(file, 0, head.len, &mut out)?;
+        let piece = ClipPiece { path, excerpts: Vec::new() };
+        Ok(Self { piece, out, head, sequence: 0, ends: Time(0) })
+    }
+
+    fn add(&mut self, file: &File, head: &FileHeader, fragments: Vec<Fragment>) -> io::Result<()> {
         let (from, to) = (fragments.first().map_or(Time(0), |first| first.times.start), self.ends);
         for Fragment { moof, at, len, times } in fragments {
             self.sequence += 1;
-            let moof = rebased(moof, self.sequence, from, to, &head);
+            let moof = rebased(moof, self.sequence, from, to, head);
             self.out.write_all(&moof)?;
             copy(file, at + moof.len() as u64, len - moof.len() as u64, &mut self.out)?;
             self.ends = Time(to.0 + times.end.since(from));
         }
         let span_ms = from.as_ms()..from.as_ms() + Time(self.ends.since(to)).as_ms();
-        self.excerpts.push(Excerpt { began_s: head.made_s, span_ms });
-        self.head.get_or_insert(head);
-        Ok(self)
+        self.piece.excerpts.push(Excerpt { began_s: head.made_s, span_ms });
+        Ok(())
     }
 
-    fn end(self) -> io::Result<Vec<Excerpt>> {
-        let Some(head) = self.head else { return Ok(Vec::new()) };
+    fn end(self) -> io::Result<ClipPiece> {
         let duration_ms = u32::try_from(self.ends.as_ms()).unwrap_or(u32::MAX);
-        self.out.write_all_at(&duration_ms.to_be_bytes(), head.lasts_at)?;
-        Ok(self.excerpts)
+        self.out.write_all_at(&duration_ms.to_be_bytes(), self.head.lasts_at)?;
+        Ok(self.piece)
     }
 }
 

@@ -62,7 +62,7 @@ pub use self::{
     catalog::{
         Catalog, DiskReserve, Guard, OpenFile, Pieces, Progress, QueuedFile, RemoteFile, StoredFile,
     },
-    clip::Excerpt,
+    clip::{ClipPiece, Excerpt},
     events::Event,
     expire::FileRetention,
     handover::Handover,

@@ -6,7 +6,7 @@ use axum::{
     Json,
     extract::{FromRef, State},
 };
-use live_origin::record::{DiskReserve, Excerpt};
+use live_origin::record::{ClipPiece, DiskReserve, Excerpt};
 use live_service::LiveService;
 use media_api::{
     ApiRequest, Created, Demand, Endpoint, Endpoints, Error, Exemption, LibraryCaller, LibraryJson,
@@ -29,7 +29,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{self, JobId, JobKind, JobPolicy, JobStatus, Jobs};
 
-use crate::{Audience, audience, recorded_assets::rules, recording::withholding};
+use crate::{
+    Audience, audience,
+    recorded_assets::{pieces::PIECES_MAX, rules},
+    recording::withholding,
+};
 
 /// The longest clip.
 const SPAN_MAX: Duration = Duration::from_hours(6);
@@ -238,39 +242,65 @@ impl Clips {
         audience::file::add(&self.library, asset, AUDIENCE_FILE, &timeline).await.map(Some)
     }
 
-    async fn make(&self, asset: &str, spec: ClipSpec, path: PathBuf) -> Result<(), Fault> {
+    /// The changes that add the pieces of a clip that begins at `start_ms`. Preparing joins them.
+    async fn store(
+        &self,
+        asset: &str,
+        stream: &str,
+        start_ms: u64,
+        pieces: &[ClipPiece],
+    ) -> Result<Vec<Change>, Fault> {
+        let (mut changes, mut at_ms) = (Vec::new(), 0);
+        for (index, ClipPiece { path, excerpts }) in pieces.iter().enumerate() {
+            let file = AssetFile {
+                id: id::derived("FI", &[asset.as_bytes(), &index.to_be_bytes()]),
+                name: rules::piece_name(stream, Timestamp(start_ms + at_ms)),
+                media_type: "video/mp4".into(),
+                at: (pieces.len() > 1).then_some(Seconds(at_ms as f64 / 1_000.0)),
+                ..AssetFile::default()
+            };
+            let blob = self.library.blobs().store(path).await?;
+            changes.push(Change::AddFile { asset: asset.into(), file, blob });
+            at_ms += excerpts.iter().map(|it| it.span_ms.end - it.span_ms.start).sum::<u64>();
+        }
+        Ok(changes)
+    }
+
+    async fn make(&self, asset: &str, spec: ClipSpec, folder: PathBuf) -> Result<(), Fault> {
         let ClipSpec { stream, span_ms, scope, .. } = spec;
         let refusal = |cause: &str| Fault::new(FaultKind::InvalidParameter, cause);
         self.library.blobs().require_room(0)?;
-        tokio::fs::create_dir_all(&*self.folder).await?;
-        let name = rules::piece_name(&stream, Timestamp(span_ms.start));
+        tokio::fs::create_dir_all(&folder).await?;
         let blobs = self.library.blobs().clone();
         let reserve = DiskReserve::new(move |bytes| blobs.reserve(bytes));
-        let recordings = self.live.recordings();
-        let excerpts = match recordings.clip(&stream, span_ms, path.clone(), reserve).await {
-            Ok(excerpts) if !excerpts.is_empty() => excerpts,
-            Ok(_) => return Err(refusal("no file with the default name has this span")),
-            Err(error) if error.kind() == io::ErrorKind::InvalidInput => {
-                return Err(refusal("the stream's codec or size changes within this span"));
-            }
-            Err(error) => return Err(error.into()),
-        };
+        let start_ms = span_ms.start;
+        let pieces = self.live.recordings().clip(&stream, span_ms, folder, reserve).await?;
+        if pieces.is_empty() {
+            return Err(refusal("no file with the default name has this span"));
+        }
+        if pieces.len() > PIECES_MAX {
+            let cause = format!("the coding changes {PIECES_MAX} times; choose a shorter span");
+            return Err(refusal(&cause));
+        }
+        let excerpts: Vec<_> = pieces.iter().flat_map(|piece| piece.excerpts.clone()).collect();
         let reactions = self.reactions(asset, &stream, &excerpts).await?;
 
-        let blob = self.library.blobs().store(&path).await?;
+        let files = self.store(asset, &stream, start_ms, &pieces).await?;
         // Storing takes a while, and a block in that time finds no asset yet.
         let block = withholding::of_stream(&self.context, &stream, asset).await?;
-        let (id, media_type) = (id::derived("FI", &[asset.as_bytes()]), "video/mp4".into());
-        let file = AssetFile { id, name, media_type, ..AssetFile::default() };
         let new = serde_json::from_str(&spec.asset).unwrap_or_default();
         let is_of_call = audience::call_of(&self.context, &stream).is_some();
         let source = if is_of_call { AssetSource::Call } else { AssetSource::Live };
         let permit = Permit::exempt(Exemption::UnderWay);
-        let mut changes = vec![
-            Change::CreateRecording { id: asset.into(), scope, asset: new, source, stream, permit },
-            Change::AddFile { asset: asset.into(), file, blob },
-        ];
-        changes.extend(reactions.into_iter().chain(block));
+        let mut changes = vec![Change::CreateRecording {
+            id: asset.into(),
+            scope,
+            asset: new,
+            source,
+            stream,
+            permit,
+        }];
+        changes.extend(files.into_iter().chain(reactions).chain(block));
         if self.context.log.level().has(Rule::Publications) {
             let change = PublicationChange::Record(String::new());
             changes.push(Change::Publication { asset: asset.into(), change });
@@ -292,10 +322,10 @@ impl Worker for Clips {
 
     async fn run(&self, attempt: Attempt<ClipJob>) -> AttemptEnd<ClipJob> {
         let Attempt { name, spec, epoch, cancel, .. } = attempt;
-        let path = self.folder.join(format!("{name}-{epoch}.mp4"));
-        let made = cancel.run_until_cancelled(self.make(&name, spec, path.clone())).await;
+        let folder = self.folder.join(format!("{name}-{epoch}"));
+        let made = cancel.run_until_cancelled(self.make(&name, spec, folder.clone())).await;
         // What stays is removed at the next start.
-        let _ = tokio::fs::remove_file(path).await;
+        let _ = tokio::fs::remove_dir_all(folder).await;
         match made {
             None => AttemptEnd::Release,
             Some(Err(fault)) if fault.kind.is_transient() => AttemptEnd::Retry(fault.message),

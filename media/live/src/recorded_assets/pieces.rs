@@ -30,7 +30,7 @@ use crate::{
 /// Open recordings that one look covers.
 pub(crate) const OPEN_MAX: usize = 4_096;
 /// Most pieces of one asset.
-const PIECES_MAX: usize = 200;
+pub(super) const PIECES_MAX: usize = 200;
 
 pub(crate) struct Pieces {
     pub(crate) config: Config,

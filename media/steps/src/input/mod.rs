@@ -19,7 +19,7 @@ mod traits;
 pub(crate) use self::{
     boxes::Layout,
     extents::SLACK_S,
-    packaging::Packaging,
+    packaging::{Packaging, index},
     picture::ParameterSets,
     probe::examine,
     report::name_missing_feature,

@@ -68,7 +68,8 @@ impl PackagedTracks {
     }
 }
 
-fn index(file: &File) -> io::Result<Result<Vec<Track>, PackageError>> {
+/// The tracks of an MP4, or why the packager refuses it.
+pub(crate) fn index(file: &File) -> io::Result<Result<Vec<Track>, PackageError>> {
     let mut indexer = Indexer::new(file.metadata()?.len());
     while let Some(range) = indexer.wanted() {
         let mut bytes =

@@ -125,8 +125,6 @@ impl Target {
         let mut target = Self::like_first(&best_first, Container::Mp4)?;
         if let Track::Encode(plan) = &mut target.video {
             (plan.codec, plan.quality) = (VideoCodec::H264, None);
-            // An upload's user data may say where it was made.
-            plan.keeps_user_data = parts.len() > 1;
         }
         let stream = parts.iter().find_map(|part| part.source.audio());
         if let Some(stream) = stream {

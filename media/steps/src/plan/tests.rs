@@ -121,17 +121,17 @@ fn preparing_copies_what_browsers_play_unless_the_pieces_differ() {
 }
 
 #[test]
-fn a_recording_gets_the_largest_size_of_its_main_orientation_and_keeps_its_cues() {
+fn a_recording_gets_the_largest_size_of_its_main_orientation() {
     let pieces = [source(180, 320, 30.0), source(1280, 720, 35.0), source(540, 960, 10.0)];
     let plan = |pieces: &[Source]| {
         let parts: Vec<_> = pieces.iter().map(Part::whole).collect();
         let target = Target::encoded_for_browsers(&parts).unwrap();
         let Track::Encode(plan) = target.video else { panic!("{target:?}") };
-        (plan.framing.size, plan.keeps_user_data)
+        plan.framing.size
     };
-    assert_eq!(plan(&pieces), (Size(540, 960), true));
-    assert_eq!(plan(&pieces[..2]), (Size(1280, 720), true));
-    assert_eq!(plan(&pieces[..1]), (Size(180, 320), false));
+    assert_eq!(plan(&pieces), Size(540, 960));
+    assert_eq!(plan(&pieces[..2]), Size(1280, 720));
+    assert_eq!(plan(&pieces[..1]), Size(180, 320));
 }
 
 #[test]

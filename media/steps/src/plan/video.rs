@@ -91,8 +91,6 @@ pub(crate) struct VideoPlan {
     pub(crate) speed: EncoderSpeed,
     /// Of H.264.
     pub(crate) profile: &'static str,
-    /// Of H.264: whether each frame keeps its SEI of type 5, in which streams carry cues.
-    pub(crate) keeps_user_data: bool,
 }
 
 impl VideoPlan {
@@ -123,7 +121,6 @@ impl VideoPlan {
             key_frame_interval: encoding.key_frame_interval.map_or(KEY_FRAME_INTERVAL_S, |it| it.0),
             speed: encoding.speed,
             profile: "high",
-            keeps_user_data: false,
         }
     }
 
@@ -145,9 +142,6 @@ impl VideoPlan {
             self.colour.tags()
         )));
         command.output(self.encoder());
-        if self.keeps_user_data {
-            command.output("-udu_sei 1");
-        }
         command.output(tag(self.codec, container));
         if self.is_constant {
             command.output(format_args!("-r {}", self.rate));

@@ -14,6 +14,7 @@ mod segments;
 mod slate;
 mod sound;
 mod text_tracks;
+mod user_data;
 mod video;
 
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 use media_model::{Fault, FaultKind, asset::FileRole, step::Container};
 use media_package::PackageError;
 
-use super::{assemble::Assembly, audio_tracks, text_tracks};
+use super::{assemble::Assembly, audio_tracks, text_tracks, user_data};
 use crate::{
     input::{Layout, Packaging, SLACK_S, Source, Titles, probe},
     plan::{
@@ -36,11 +36,11 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
         && is_playable(source)
         && further_audio.iter().all(FurtherAudio::is_aac)
         && !Layout::of_file(&work.workspace.path(&source.name)).await?.is_cut;
-    let mut files = Vec::new();
+    let (mut files, mut warnings) = (Vec::new(), Vec::new());
     if source_is_playable || source.info.is_image() {
         files.extend(choose_cover(source, work).await?);
     } else {
-        let main = convert(work, &further_audio).await?;
+        let main = convert(work, &further_audio, &mut warnings).await?;
         files
             .extend(choose_cover(if main.video().is_some() { &main } else { source }, work).await?);
         let container = if main.video().is_some() { Container::Mp4 } else { Container::M4a };
@@ -53,7 +53,7 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
     let subtitles = text_tracks::extract(&titles, work).await?;
     let (chapters, of_chapters) = text_tracks::chapters(&titles, work).await?;
     let audio_count = usize::from(source.audio().is_some()) + further_audio.len();
-    let mut warnings = left_out(source, audio_count, subtitles.len());
+    warnings.extend(left_out(source, audio_count, subtitles.len()));
     warnings.extend(of_chapters);
     warnings.extend(audio_tracks::undecoded(work).await?);
     files.extend(subtitles.into_iter().chain(chapters));
@@ -82,7 +82,11 @@ fn left_out(source: &Source, audio_count: usize, subtitle_count: usize) -> Vec<S
     video.into_iter().chain(audio).chain(text).collect()
 }
 
-async fn convert(work: &StepWork<'_>, further_audio: &[FurtherAudio]) -> Result<Source, Fault> {
+async fn convert(
+    work: &StepWork<'_>,
+    further_audio: &[FurtherAudio],
+    warnings: &mut Vec<String>,
+) -> Result<Source, Fault> {
     let mut pieces = Vec::new();
     for (index, piece) in work.pieces.iter().enumerate() {
         let is_stub = tokio::fs::metadata(piece).await?.len() <= STUB_BYTES_MAX;
@@ -94,7 +98,7 @@ async fn convert(work: &StepWork<'_>, further_audio: &[FurtherAudio]) -> Result<
         }
     }
     let parts: Vec<_> = [work.source].into_iter().chain(&pieces).map(Part::whole).collect();
-    let target = Target::playable(&parts)?;
+    let mut target = Target::playable(&parts)?;
     let mut main = write_main(target, &parts, further_audio, work).await?;
 
     // A copy keeps some faults of its original, but no encoding makes a video shorter.
@@ -102,13 +106,22 @@ async fn convert(work: &StepWork<'_>, further_audio: &[FurtherAudio]) -> Result<
         && target.copies()
         && !matches!(error, PackageError::TooLarge(_))
     {
-        main =
-            write_main(Target::encoded_for_browsers(&parts)?, &parts, further_audio, work).await?;
+        target = Target::encoded_for_browsers(&parts)?;
+        main = write_main(target, &parts, further_audio, work).await?;
     }
-    match main.traits.packaging {
-        Packaging::Refused(error) => Err(error.into()),
-        Packaging::Exact | Packaging::Mistimed => Ok(main),
+    if let Packaging::Refused(error) = main.traits.packaging {
+        return Err(error.into());
     }
+
+    // Only a recording has several parts. An upload's user data may say where it was made.
+    if let (Track::Encode(plan), [_, _, ..]) = (target.video, &*parts) {
+        match user_data::carry(&parts, &main, plan.rate, work).await {
+            Ok(cued) => return Ok(cued.unwrap_or(main)),
+            // The recording matters more than its cues do.
+            Err(fault) => warnings.push(format!("the recording's SEI is lost: {}", fault.message)),
+        }
+    }
+    Ok(main)
 }
 
 async fn write_main(
