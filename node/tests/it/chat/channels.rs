@@ -74,6 +74,14 @@ fn an_imported_community_is_discovered_and_searched_and_bans_a_member() {
         let rest = ada.get(&format!("/v1/groups/news/members?query=a&after={next}")).ok().await;
         assert_eq!(rest, json!({}));
 
+        // Only those who may remove a disabled member find them.
+        ada.post("/v1/groups/town/members", json!({ "users": ["eve"] })).ok().await;
+        let search = "/v1/groups/town/members?query=eve";
+        assert_eq!(column(&bob.get(search).ok().await["members"], "user"), json!(["eve"]));
+        node.backend().patch("/v1/accounts/eve/state", json!({ "disabled": true })).ok().await;
+        assert_eq!(bob.get(search).ok().await, json!({}));
+        assert_eq!(column(&ada.get(search).ok().await["members"], "user"), json!(["eve"]));
+
         let messages = "/v1/conversations/g:news/messages";
         bob.post(messages, json!({ "content": text("spam") })).ok().await;
         let hits = ada.get("/v1/search?words=spam&community=town").ok().await;

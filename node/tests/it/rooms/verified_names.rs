@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{HALL, LinkBearer, manage, present, string};
 use crate::{
     applications::SHOP,
-    harness::{Client, Node, Request, SignalSocket, claims_of, host_token, simulate},
+    harness::{Client, Node, Request, SignalSocket, claims_of, host_token, simulate, until},
 };
 
 const NAME: &str = "Ada King";
@@ -173,6 +173,68 @@ fn a_verified_knock_needs_both_a_link_and_an_account_that_hold() {
         assert!(knock(&node.anonymous().with_token(&guest.link), &guest.link).await.status >= 401);
         node.backend().patch("/v1/accounts/ada/state", json!({ "disabled": true })).ok().await;
         assert!(matches!(knock(&ada, &guest.link).await.status, 401 | 403));
+    });
+}
+
+#[test]
+fn a_disabled_account_loses_its_seat_and_its_token_until_a_host_admits_it_again() {
+    for has_left in [false, true] {
+        simulate(async move |world| {
+            let node = world.node(json!({})).await;
+            let _teacher = SignalSocket::join(&node, &host_token(HALL, "teacher")).await;
+            let [bob] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+            let ada = knock(&log_in(&node, "phone").await, &bob.link).ok().await;
+            let socket = SignalSocket::join(&node, string(&ada["token"])).await;
+            if has_left {
+                socket.leave("CLIENT_INITIATED").await;
+            }
+            let set_disabled = async |is_disabled: bool| {
+                let state = json!({ "disabled": is_disabled });
+                node.backend().patch("/v1/accounts/ada/state", state).ok().await;
+            };
+
+            set_disabled(true).await;
+            assert_eq!(present(&node, HALL, "identity").await, ["teacher"]);
+            socket.closed().await;
+            let admission = manage(&node, "GET", "admission", Value::Null).await;
+            assert_eq!(admission["denied"][0]["identity"], ada["identity"]);
+
+            set_disabled(false).await;
+            decide(&node, &ada, true).await;
+            assert_eq!(SignalSocket::refused(&node, string(&ada["token"])).await.status, 401);
+            let again = knock(&log_in(&node, "laptop").await, &bob.link).ok().await;
+            SignalSocket::join(&node, string(&again["token"])).await;
+        });
+    }
+}
+
+#[test]
+fn an_erasure_takes_the_verified_sessions_of_its_account_and_no_others() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [guest] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+        let [host] = LinkBearer::invite(&node, "host", ["Eve"]).await;
+        let ada = log_in(&node, "phone").await;
+        let [ben] = node.enroll(["ben"]).await;
+        let mut sockets = Vec::new();
+        for (account, link) in [(&ada, &guest.link), (&ada, &host.link), (&ben, &guest.link)] {
+            let answer = knock(account, link).ok().await;
+            sockets.push(SignalSocket::join(&node, string(&answer["token"])).await);
+        }
+        sockets[0].leave("CLIENT_INITIATED").await;
+        sockets[2].leave("CLIENT_INITIATED").await;
+
+        node.backend().delete("/v1/accounts/ada?erase=true").ok().await;
+        until("the erasure", async || {
+            let erasure = node.backend().get("/v1/erasures/ada").ok().await;
+            (erasure["state"] != "erasing").then_some(())
+        })
+        .await;
+        let calls = node.operator().get("/v1/history/calls").ok().await;
+        let path = format!("/v1/history/calls/{}/sessions", string(&calls["calls"][0]["id"]));
+        let history = node.operator().get(&path).ok().await;
+        let sessions = history["sessions"].as_array().unwrap();
+        assert_eq!(sessions.iter().map(|one| &one["name"]).collect::<Vec<_>>(), ["ben"]);
     });
 }
 

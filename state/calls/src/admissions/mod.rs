@@ -8,6 +8,7 @@
 //! the node of all its participants dies. After that only the waiting room and the rules stay, for
 //! the next meeting.
 
+mod accounts;
 mod breakouts;
 mod hosting;
 mod names;
@@ -32,7 +33,7 @@ use serde_json::json;
 use state_machine::{
     Domain, Growth, Tick, Transaction, admission_table,
     application_sweep::{ROWS_EACH, Sweep},
-    chat,
+    chat::{self, ChatChange},
     hosting::{MeetingRules, forget_given_names, save_phase, save_rules},
     outbox, owned_room_table,
     rooms::{RoomDomainEvent, Rooms},
@@ -47,7 +48,7 @@ pub use state_machine::{
 };
 use state_telephony::sip_calls::{self, IdentityDecision};
 
-pub(crate) use self::visitors::withdraw_guests;
+pub(crate) use self::{accounts::is_verified_as, visitors::withdraw_guests};
 pub use self::{
     breakouts::BREAKOUTS_MAX,
     hosting::{BREAKOUT_TIMER_MAX, Hosting, HostingAction, HostingCommand, RulesChange},
@@ -222,6 +223,12 @@ impl Domain for Admissions {
             if tx.level.has(Rule::Standings) {
                 room_events::update_standings(tx, event);
             }
+        }
+    }
+
+    fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
+        if tx.level.has(Rule::VerifiedNames) {
+            accounts::follow_chat(tx, change.events);
         }
     }
 

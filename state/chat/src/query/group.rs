@@ -32,7 +32,9 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
         }
         QueryKind::FindMembers { group, words, page } => {
             inside(reader, group, Role::Member)?;
-            members::find(reader, group, words, page).map(Answer::FoundMembers)
+            // Members search for somebody to write to, administrators also for somebody to remove.
+            let finds_disabled = inside(reader, group, Role::Admin).is_ok();
+            members::find(reader, group, words, page, finds_disabled).map(Answer::FoundMembers)
         }
         QueryKind::Member(id, user) => {
             let conversation = inside(reader, id, Role::Member)?;

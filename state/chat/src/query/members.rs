@@ -7,7 +7,7 @@ use core::cmp::Reverse;
 use proto::{
     application::{claimant, without_prefix},
     im::{
-        ConversationId, GroupId, Member, Reject, UserId,
+        AccountState, ConversationId, GroupId, Member, Reject, UserId,
         limit::{NAME_BYTES_MAX, PAGE_MAX},
         query::{Matches, MemberCursor, PageOf},
         reject::Part,
@@ -43,6 +43,7 @@ pub(super) fn find(
     group: &GroupId,
     query: &str,
     page: &PageOf<MemberCursor>,
+    finds_disabled: bool,
 ) -> Result<Matches<(UserId, Member), MemberCursor>, Reject> {
     check::within(Part::Request, query.len(), NAME_BYTES_MAX)?;
     // The index has ids without their application.
@@ -62,7 +63,9 @@ pub(super) fn find(
             if rows.len() == limit {
                 return Ok(Matches { rows, next: reached });
             }
-            if let Some(member) = matching(reader, &conversation, &source, &typed, &candidate) {
+            if let Some(member) = matching(reader, &conversation, &source, &typed, &candidate)
+                && (finds_disabled || !is_disabled(reader, &candidate.user))
+            {
                 rows.push((candidate.user.clone(), member));
             }
             reached = Some(candidate);
@@ -72,6 +75,10 @@ pub(super) fn find(
         }
     }
     Ok(Matches { rows, next: reached })
+}
+
+fn is_disabled(reader: &Reader<'_>, user: &UserId) -> bool {
+    reader.read(&key::account(user)).is_some_and(|account| account.state == AccountState::Disabled)
 }
 
 /// The member, if the candidate is one and has all typed words.
