@@ -18,9 +18,10 @@ export const DISK_BYTES = 16 * 2 ** 30;
 /** Erased machines whose logs are kept as evidence. */
 const ERASED_KEPT_MAX = 8;
 const LOG_LINES_EACH = 2_000;
-/** Findings that tell of the cluster's size or of earlier faults, and not of the state of its members and copies. */
+/** Findings that tell of the cluster's setup or of earlier faults, and not of the state of its members and copies. */
 const HARMLESS = new Set([
   "noSpareVoter",
+  "peersMissing",
   "leaderFlapping",
   "writesSlow",
   "diskSlow",

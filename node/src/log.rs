@@ -29,6 +29,8 @@ use crate::{config::Config, host::SimulatedCluster};
 
 /// A refused client that may try again waits this long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// How often a node without peers looks whether its cluster has grown.
+const MEMBERS_LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// A log that runs.
 pub(crate) struct StartedLog {
@@ -70,8 +72,22 @@ pub(crate) async fn start(
         }
         dispatcher.close();
     });
+    if local.settings.lacks_peers() && cluster.quic().is_some() {
+        spawn::task(report_missing_peers(cluster.clone()));
+    }
     let join = JoinService::start(local, is_new, cluster.clone(), log.clone()).await?;
     Ok(StartedLog { cluster, log, join, dispatcher })
+}
+
+/// Raises [`PEERS_MISSING`] whenever the cluster has another member.
+async fn report_missing_peers(cluster: ClusterHandle) {
+    let node = cluster.node();
+    let text = "Without cluster.peers, it would found a second cluster if it lost its data";
+    loop {
+        let has_others = cluster.members().iter().any(|member| *member != node);
+        PEERS_MISSING.set("", has_others.then_some(text));
+        tokio::time::sleep(MEMBERS_LOOK_EVERY).await;
+    }
 }
 
 /// This node before it has an id. `addresses` are those of its media.
@@ -95,6 +111,12 @@ pub(crate) fn directory(data: &Path) -> PathBuf {
 pub(crate) fn member(config: &Config) -> Member {
     config.cluster.member(config.links(), config.http())
 }
+
+const PEERS_MISSING: Condition = Condition::new(
+    "peersMissing",
+    "List the other nodes in its cluster.peers, and restart it.",
+    "/docs/operating/cluster.html#add-a-node-with-a-join-token",
+);
 
 /// A restore that was meant in earnest may have become a trial by its configuration.
 const TRIAL: Condition = Condition::new(

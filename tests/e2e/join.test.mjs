@@ -53,6 +53,8 @@ scenario("a running single node grows to three by tokens, though a joiner dies h
   for (const node of cluster.all) assert.ok(!node.log.join().includes(used.trim().split(".")[3]));
 
   // The first node has no peers, so without its data it founds a cluster.
+  const withoutPeers = async () => (await cluster.status(third)).match(/Nodes? [^:]+(?=: Without cluster\.peers)/g);
+  assert.deepEqual(await until("a warning of that", withoutPeers), ["Node 1"]);
   await loseDisk(first);
   await first.spawn(false);
   await unready(first, /started without data while another cluster called it/);

@@ -188,6 +188,13 @@ impl Settings {
         self.names_others() && self.secret.0.is_empty() && !is_set(&self.secret_file)
     }
 
+    /// Whether a member would found a new cluster after losing its data, under a new CA. Its old
+    /// peers then have no way to prove that it is one of them.
+    #[must_use]
+    pub fn lacks_peers(&self) -> bool {
+        !self.names_others() && self.certificates().is_none()
+    }
+
     /// Where the node is.
     ///
     /// # Errors

@@ -17,8 +17,9 @@ use tokio::{sync::oneshot, time::sleep};
 use super::{Links, QuicTransport, dial::canonical, join};
 use crate::{clock, conflict::LinkConflict};
 
-/// The port is closed when nobody has called for this long. Members dial twice a second.
-const QUIET_AFTER: Duration = Duration::from_secs(6);
+/// The port is closed when nobody has called for this long. Members dial twice a second, but a
+/// stale ARP entry keeps them from a replaced machine for up to a minute.
+const QUIET_AFTER: Duration = Duration::from_mins(2);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Old peers call from the start. Who keeps the port open for longer gains nothing by it.
 const EARLY_LOOKS: u32 = 15;
