@@ -42,6 +42,14 @@ pub struct KeyFiles {
 }
 
 impl KeyFiles {
+    /// Whether a node with these files and no copy of the master key would be locked in `state`.
+    #[must_use]
+    pub fn are_locked_out_of(&self, state: &State) -> bool {
+        let secrets: Vec<String> = self.keys.lasting_secrets().into_values().collect();
+        state.api_keys.vault().is_some()
+            && MasterKey::unwrapped(&state.api_keys, &secrets).is_none()
+    }
+
     /// The keys that a node accepts. Without a `master` key, it accepts none that is stored.
     pub(crate) fn keys_in_force(&self, state: &State, master: Option<&MasterKey>) -> Keys {
         let mut stored: Vec<&StoredKey> = state.api_keys.all().collect();

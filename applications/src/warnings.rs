@@ -71,14 +71,14 @@ pub(crate) fn of_keys(files: &KeyFiles, state: &State, master: Option<&MasterKey
         });
         let warning = match (state.api_keys.get(&key), former) {
             (Some(stored), _) if stored.secrets.is_none() => {
-                "is revoked, and its name works no more. Remove it from the files.".to_owned()
+                "is revoked, and its name works no more. Remove it from the files, but keep its secret for restoring earlier backups.".to_owned()
             }
             (Some(stored), _) if files.rival_owner(stored).is_some() => {
                 "is refused: a section lists it, and the cluster stores it for another owner. Revoke it, and make a new key.".to_owned()
             }
             (Some(stored), _) => match files::open(stored, master) {
                 Some(opened) if Some(&opened.current) != files.keys.secret(&key).as_ref() => {
-                    "has another secret in the cluster, so its line is ignored, and commands may sign with it in vain. Remove it from the files.".to_owned()
+                    "has another secret in the cluster, so its line is ignored, and commands may sign with it in vain. Remove it from the files, but keep its secret for restoring earlier backups.".to_owned()
                 }
                 Some(_) | None => continue,
             },

@@ -346,6 +346,7 @@ impl Restore {
             )?;
         }
 
+        let key_files = config.key_files();
         let restoration = Restoration {
             domains: state_registry::DOMAINS,
             data: config.data.clone(),
@@ -355,6 +356,7 @@ impl Restore {
             store: config.store_settings()?,
             recordings_bucket: config.recordings_bucket()?,
             identities: Identities::read(&self.identity)?,
+            is_locked_out: Box::new(move |state| key_files.are_locked_out_of(state)),
             is_forced: self.force,
             is_trial: self.trial || implies_trial,
         };

@@ -97,7 +97,7 @@ pub(crate) struct LocationReport {
     /// Whether the command deletes older backups, which shows that it is run again and again.
     #[serde(default)]
     pub(crate) has_retention: bool,
-    /// A later attempt has failed, and this backup is still the location's last good one.
+    /// An attempt has failed. The backup is the location's last good one, if it has any.
     #[serde(default)]
     pub(crate) failed: bool,
 }
@@ -141,7 +141,8 @@ impl Admin {
     /// `None`: the cluster knows no location.
     pub(crate) async fn stopped_locations(&self) -> Result<Option<Vec<String>>, NodeError> {
         let known = self.known_locations().await?;
-        if known.is_empty() {
+        let failed_jobs = self.log.read(backups::failed_jobs).await?;
+        if known.is_empty() && failed_jobs.is_empty() {
             return Ok(None);
         }
 
@@ -151,7 +152,8 @@ impl Admin {
             let failure = if known.failed { ", and a later one has failed" } else { "" };
             format!("The last good backup to {known} was stored {hours} hours ago{failure}.")
         };
-        Ok(Some(stopped.map(sentence).collect()))
+        let failures = failed_jobs.iter().map(|name| format!("The backup job for {name} fails."));
+        Ok(Some(stopped.map(sentence).chain(failures).collect()))
     }
 
     async fn known_locations(&self) -> Result<Vec<KnownLocation>, NodeError> {
@@ -212,7 +214,8 @@ async fn forget(
     admin.log.linearizable().await?;
 
     let known = admin.log.read(backups::locations).await?;
-    if !known.iter().any(|location| location.is_named(&name, host.as_deref())) {
+    let has_failed = admin.log.read(backups::failed_jobs).await?.contains(&name);
+    if !has_failed && !known.iter().any(|location| location.is_named(&name, host.as_deref())) {
         return Err(malformed(
             "name: the cluster knows no such location; `stoa backup --list` shows those that it does",
         ));

@@ -52,9 +52,9 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   const [args, env] = restoring(folder, restored);
   await fails(args, /1 file cannot be restored/, env);
   await fails(["serve", "--data", dataOf(restored)], /restore into this folder has not finished/, env);
-  // Without the check's note, pruning finds the damage.
+  // Without the check's note, pruning finds the damage, even with nothing to delete.
   for (const name of await readdir(join(folder, "rows"))) if (name.endsWith(".damaged")) await rm(join(folder, "rows", name));
-  await fails(["backup", "--url", old[0].http, "--to", folder, "--keep", "1"], /no older one was deleted/);
+  await fails(["backup", "--url", old[0].http, "--to", folder, "--keep", "14"], /no older one was deleted/);
   assert.match(await cluster.status(old[0]), new RegExp(`^last backup: .*${lastGood}$`, "m"));
   assert.match(await cluster.status(old[0]), /^warning: The last good backup .* a later one has failed/m);
   assert.match(await backUp(), /^1 file \(1 MB\) was new$/m);
@@ -67,7 +67,9 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   await old[0].spawn();
   await fails(["backup", "--url", old[0].http, "--to", folder, "--keep", "1"], /Did the node start without its data/);
 
-  await succeeds(args, env);
+  const rotated = { ...env, STOA_KEYS: `${KEY}: ${randomBytes(32).toString("hex")}` };
+  assert.match(await succeeds(["restore", folder, "--data", join(cluster.dir, "locked")], rotated), /^warning: .*master key/m);
+  assert.doesNotMatch(await succeeds(args, env), /master key/);
   await restored.spawn();
   await assertServed([restored], stored);
   await joinAt(restored, joiner);

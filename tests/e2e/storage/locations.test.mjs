@@ -46,13 +46,19 @@ scenario("a location that has turned up empty is refused until that is said to b
   await succeeds(backup("--forget", `${folder}a`));
   assert.doesNotMatch(await succeeds(backup("--list")), /stoaa/);
   await fails(backup("--forget", `${folder}a`), /knows no such location/);
+
+  // A job that has never worked. Nobody can make a folder in /proc.
+  await fails(backup("--to", "/proc/none", "--keep", "14"), /\/proc\/none/);
+  assert.match(await cluster.status(node), /^warning: The backup job for \/proc\/none fails/m);
+  await succeeds(backup("--forget", "/proc/none"));
+  assert.doesNotMatch(await cluster.status(node), /backup job/);
 });
 
 scenario("a copy of a node that takes the location spares the original's last backup", {}, async ({ later }) => {
   const cluster = later(await machines(2));
   const [original, copy] = cluster.all;
   const folder = join(cluster.dir, "backup");
-  const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2", "--keep-weekly", "4"];
+  const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2", "--keep-weekly", "1"];
   await form([original]);
   const [, last] = /rows\/(\S+)\.backup/.exec(await succeeds(backup(original)));
   await original.end("SIGTERM");

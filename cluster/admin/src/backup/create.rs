@@ -102,7 +102,8 @@ pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::
     let written = add_backup(target, to, options).await;
     // Of the jobs that run at once on several machines, all but one find the location locked.
     if written.as_ref().is_err_and(|error| !error.is::<Locked>()) {
-        let _is_overdue_in_the_end = places::report_failure(target, to).await;
+        let _is_overdue_in_the_end =
+            places::report_failure(target, to, options.retention.is_some()).await;
     }
     written
 }

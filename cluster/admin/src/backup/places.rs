@@ -151,24 +151,33 @@ pub async fn forget(target: &Client, given: &Path, host: Option<&str>) -> anyhow
     say(&format!("{name} is forgotten; no backup in it was deleted"))
 }
 
-/// Tells the cluster that a backup has failed, if it expects backups in that location.
-pub(super) async fn report_failure(target: &Client, given: &Path) -> anyhow::Result<()> {
+/// Tells the cluster that a backup has failed, if it expects backups in that location, or a
+/// retention shows that the command is a job's.
+pub(super) async fn report_failure(
+    target: &Client,
+    given: &Path,
+    has_retention: bool,
+) -> anyhow::Result<()> {
     let host = Location::parse(given).ok().and_then(|location| host_of(&location));
     let place = Place { name: name_as_given(given)?, host, former_host: None };
     let known = known(target).await?;
     // A job that has lost its variables does not know its store.
     let namesake = known.iter().find(|other| place.host.is_none() && other.name == place.name);
     let own = place.find(&known, &[]).or(namesake);
-    let Some(own) = own.filter(|own| own.overdue_at.is_some()) else { return Ok(()) };
+    // A mistaken URL may hold credentials, which must not get into the health.
+    let is_job = has_retention && !(is_url(given) && place.name.contains(['@', '?']));
+    if !is_job && own.is_none_or(|own| own.overdue_at.is_none()) {
+        return Ok(());
+    }
 
     let report = LocationReport {
         cluster: target.status().await?.cluster_id.unwrap_or_default(),
-        index: own.last_backup.index,
-        sum: own.sum.clone(),
+        index: own.map_or(0, |own| own.last_backup.index),
+        sum: own.map(|own| own.sum.clone()).unwrap_or_default(),
         name: place.name,
-        host: own.host.clone(),
+        host: own.map_or(place.host, |own| own.host.clone()),
         former_host: None,
-        has_retention: false,
+        has_retention,
         failed: true,
     };
     send(target, &report).await

@@ -16,7 +16,7 @@ use proto::id::NodeId;
 use state_chat_effects::callbacks;
 use state_chat_services::erasures::erase_again;
 use state_cluster::backups;
-use state_machine::{Registry, blobs::Place};
+use state_machine::{Registry, State, blobs::Place};
 use state_storage::objects::Collection;
 use storage_io::{Bucket, Ownership, disk};
 use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
@@ -36,6 +36,8 @@ use super::{
 };
 use crate::output::{Progress, quantity, say};
 
+const LOCKED_OUT: &str = "none of the configured API keys opens this backup's master key, so the node will refuse the stored API keys and all earlier links. Add a key that was in the files when the backup was made; its name does not matter";
+
 /// The node that a backup becomes.
 pub struct Restoration {
     /// Its domains, which erase again those who were erased after the backup.
@@ -54,6 +56,8 @@ pub struct Restoration {
     pub recordings_bucket: Option<Bucket>,
     /// The keys of an encrypted backup.
     pub identities: Identities,
+    /// Whether none of its API keys opens the master key of a state.
+    pub is_locked_out: Box<dyn FnOnce(&State) -> bool + Send + Sync>,
     /// Whether to go on although the backup is not whole.
     pub is_forced: bool,
     /// Whether its cluster is to reach nobody outside, and to leave the original's buckets alone.
@@ -93,9 +97,13 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
 
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
-    let (domains, is_trial) = (into.domains, into.is_trial);
+    let Restoration { domains, is_trial, is_locked_out, .. } = into;
     let rows_restored = spawn::blocking(move || {
         cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
+            if State::read(rows).is_ok_and(|state| is_locked_out(&state)) {
+                warn(LOCKED_OUT);
+            }
+
             // First, because an erasure causes events.
             let mut batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
             backups::amend_for_restore(rows, is_trial, &mut batch);

@@ -10,6 +10,8 @@ use super::{Backups, StoredBackup};
 
 /// By name and machine.
 const LOCATIONS: Table<BackupLocation> = Table::of::<Backups>(2);
+/// The names of locations whose job has failed before it was known, until a backup there is good.
+const FAILED_JOBS: Table<String> = Table::of::<Backups>(4);
 /// A script may use a new folder each night. Those are forgotten first.
 const LOCATIONS_MAX: usize = 64;
 /// The pauses between backups that tell a location's rhythm.
@@ -85,9 +87,17 @@ pub fn locations(rows: &dyn View) -> Vec<BackupLocation> {
     LOCATIONS.list(rows, &[], LOCATIONS_MAX)
 }
 
-/// The keys of all their rows.
+/// The names of the locations where a job has failed and never worked.
+#[must_use]
+pub fn failed_jobs(rows: &dyn View) -> Vec<String> {
+    FAILED_JOBS.list(rows, &[], LOCATIONS_MAX)
+}
+
+/// The keys of the rows of both.
 pub(super) fn row_keys(rows: &dyn View) -> impl Iterator<Item = Vec<u8>> {
-    locations(rows).into_iter().map(|known| [&LOCATIONS.prefix()[..], &known.key()].concat())
+    let known = locations(rows).into_iter().map(|known| (LOCATIONS.prefix(), known.key()));
+    let failed = failed_jobs(rows).into_iter().map(|name| (FAILED_JOBS.prefix(), key(&[&name])));
+    known.chain(failed).map(|(prefix, key)| [&prefix[..], &key].concat())
 }
 
 pub(super) fn record(tx: &mut Transaction<'_>, located: LocatedBackup) {
@@ -95,6 +105,7 @@ pub(super) fn record(tx: &mut Transaction<'_>, located: LocatedBackup) {
     let former_key = key_of(&name, former_host.as_deref().or(host.as_deref()));
     let former = LOCATIONS.get(tx, &former_key);
     LOCATIONS.remove(tx, &former_key);
+    FAILED_JOBS.remove(tx, &key(&[&name]));
 
     let is_recurring = has_retention || former.is_some();
     let pauses_ms = former.map_or_else(Vec::new, |mut former| {
@@ -114,16 +125,18 @@ pub(super) fn record(tx: &mut Transaction<'_>, located: LocatedBackup) {
     LOCATIONS.put(tx, &location.key(), &location);
 }
 
-/// Notes a failed attempt in a location that expects more backups.
+/// Notes a failed attempt of a job. Beyond the limit, the health has findings enough.
 pub(super) fn record_failure(tx: &mut Transaction<'_>, name: &str, host: Option<&str>) {
-    let key = key_of(name, host);
-    if let Some(known) = LOCATIONS.get(tx, &key).filter(|known| known.is_recurring) {
-        LOCATIONS.put(tx, &key, &BackupLocation { has_failed: true, ..known });
+    if let Some(known) = LOCATIONS.get(tx, &key_of(name, host)).filter(|known| known.is_recurring) {
+        LOCATIONS.put(tx, &known.key(), &BackupLocation { has_failed: true, ..known });
+    } else if failed_jobs(tx).len() < LOCATIONS_MAX {
+        FAILED_JOBS.put(tx, &key(&[name]), &name.into());
     }
 }
 
 /// Forgets the locations of a name, on all hosts or on one.
 pub(super) fn forget(tx: &mut Transaction<'_>, name: &str, host: Option<&str>) {
+    FAILED_JOBS.remove(tx, &key(&[name]));
     for known in locations(tx) {
         if known.is_named(name, host) {
             LOCATIONS.remove(tx, &known.key());
@@ -143,7 +156,7 @@ mod tests {
     use state_machine::testing::Replica;
     use state_registry::DOMAINS;
 
-    use super::{LOCATIONS_MAX, LocatedBackup, locations};
+    use super::{LOCATIONS_MAX, LocatedBackup, failed_jobs, locations};
     use crate::backups::{BackupCommand, Backups, StoredBackup};
 
     const HOUR_MS: u64 = 3_600_000;
@@ -196,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_marks_a_recurring_location_until_its_next_good_backup() {
+    fn a_failure_marks_any_location_until_its_next_good_backup() {
         let mut replica = after([backup("/a", 0), backup("/a", 1), backup("/once", 1)]);
         let failed = |replica: &Replica| -> Vec<_> {
             let failed = locations(&replica.rows).into_iter().filter(|known| known.has_failed);
@@ -208,9 +221,12 @@ mod tests {
             replica.apply::<Backups>(&failure).unwrap();
         }
         assert_eq!(failed(&replica), ["/a"]);
+        assert_eq!(failed_jobs(&replica.rows), ["/once", "/unknown"]);
 
-        replica.apply::<Backups>(&BackupCommand::RecordLocation(backup("/a", 2))).unwrap();
-        assert!(failed(&replica).is_empty());
+        for name in ["/a", "/once", "/unknown"] {
+            replica.apply::<Backups>(&BackupCommand::RecordLocation(backup(name, 2))).unwrap();
+        }
+        assert!(failed(&replica).is_empty() && failed_jobs(&replica.rows).is_empty());
     }
 
     #[test]

@@ -16,7 +16,7 @@ use state_machine::{
     Domain, Growth, Table, Transaction, backup_table, backup_table::LAST, table::encode,
 };
 
-pub use self::locations::{BackupLocation, LocatedBackup, locations};
+pub use self::locations::{BackupLocation, LocatedBackup, failed_jobs, locations};
 
 /// The newest backups, by index and sum.
 const RECORDED: Table<BackupMark> = Table::of::<Backups>(1);
@@ -65,7 +65,7 @@ pub enum BackupCommand {
         /// `None`: on every host.
         host: Option<String>,
     },
-    /// Remembers that a backup to a known location has failed.
+    /// Remembers that a backup of a job has failed.
     RecordFailure {
         /// As [`BackupLocation::name`].
         name: String,
@@ -163,7 +163,7 @@ mod tests {
 
     use super::{
         BackupCommand, BackupMark, Backups, Batch, LocatedBackup, RECORDED_MAX, StoredBackup,
-        amend_for_restore, has_recorded, is_trial, locations,
+        amend_for_restore, failed_jobs, has_recorded, is_trial, locations,
     };
 
     #[test]
@@ -178,12 +178,15 @@ mod tests {
             has_retention: true,
         };
         replica.apply::<Backups>(&BackupCommand::RecordLocation(located)).unwrap();
+        let failure = BackupCommand::RecordFailure { name: "/far".into(), host: None };
+        replica.apply::<Backups>(&failure).unwrap();
 
         for trial in [true, false] {
             let mut batch = Batch::new();
             amend_for_restore(&replica.rows, trial, &mut batch);
             replica.rows.write(batch);
             assert_eq!((is_trial(&replica.rows), locations(&replica.rows).len()), (trial, 0));
+            assert!(failed_jobs(&replica.rows).is_empty());
         }
     }
 
