@@ -223,6 +223,7 @@ rules! {
     6 Calls SimulcastCodecs "A track can be sent in its first codec and in its backup codec at once.";
     6 Calls GivenNames "A host can rename a participant, who keeps that name until the meeting ends.";
     6 Calls ScreenedArrivals "Nobody is moved or forwarded into a meeting that keeps them out, and a moved telephone arrives restricted.";
+    6 Calls DeletionEndsRecording "Deleting an open room ends its egresses that have no audience.";
     6 Calls RecordingLinks "The owner of a recording can hand it out by a link.";
     6 Live OwnedStreams "Accounts can own streams.";
     6 Live LivePins "A live chat can have a pinned message.";

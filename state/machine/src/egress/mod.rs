@@ -96,9 +96,9 @@ impl Domain for Egresses {
     }
 
     fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
-        let at = tx.at;
+        let (at, level) = (tx.at, tx.level);
         let State { rooms, egresses, .. } = tx.state_mut();
-        let mut changes = egresses.end_orphans(at, rooms, events);
+        let mut changes = egresses.end_orphans(at, level, rooms, events);
         changes.extend(egresses.follow(at, events));
         commit(tx, changes);
         auto::follow(tx, events);

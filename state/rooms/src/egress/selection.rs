@@ -8,9 +8,9 @@ use proto::{
         Selection, VideoSpec, command::Start, reject::Fault, selection::is_recordable,
     },
     id::{EgressId, RoomName, TrackSid},
-    level::Level,
+    level::{Level, Rule},
     media::{Codec, MediaKind, Source},
-    room::{self, Participant, Publication, event::EventKind},
+    room::{self, LeaveReason, Participant, Publication, event::EventKind},
     time::LogTime,
     utc::Utc,
 };
@@ -24,6 +24,7 @@ impl Egresses {
     pub fn end_orphans(
         &mut self,
         at: LogTime,
+        level: Level,
         rooms: &Rooms,
         events: &[room::RoomEvent],
     ) -> Vec<EgressEvent> {
@@ -40,15 +41,26 @@ impl Egresses {
         };
         self.at = self.at.max(at);
 
+        let is_deletion = |event: &room::RoomEvent| {
+            matches!(event.kind, EventKind::RoomClosed(_, LeaveReason::RoomDeleted))
+        };
+        let is_deleted = level.has(Rule::DeletionEndsRecording) && events.iter().any(is_deletion);
+
         let running = self.of_room(room).filter(|egress| egress.runs());
-        let orphans: Vec<(EgressId, EndReason)> =
-            running.filter_map(|egress| Some((egress.id.clone(), loss(egress, rooms)?))).collect();
+        let orphans: Vec<(EgressId, EndReason)> = running
+            .filter_map(|egress| Some((egress.id.clone(), loss(egress, rooms, is_deleted)?)))
+            .collect();
         orphans.into_iter().flat_map(|(id, reason)| self.end(&id, reason)).collect()
     }
 }
 
 /// Why a running egress cannot go on, if it cannot.
-fn loss(egress: &Egress, rooms: &Rooms) -> Option<EndReason> {
+fn loss(egress: &Egress, rooms: &Rooms, is_deleted: bool) -> Option<EndReason> {
+    // A room that closes by itself may have lost its node. After a deletion comes another call.
+    if is_deleted && !egress.is_broadcast() {
+        return Some(EndReason::RoomClosed);
+    }
+
     let room = &egress.room;
     // While an egress waited for its room to open again, it would cover its show's encoder.
     let needs_room = egress.spec.ends_with_room() || egress.spec.joins_show;

@@ -14,6 +14,7 @@ use proto::{
         command::{EgressAction, Quota, Start, StreamNaming},
     },
     id::NodeId,
+    level::Level,
     media::Source,
     room::{Participant, command::RoomAction},
     time::LogTime,
@@ -67,7 +68,7 @@ impl TestState {
 
     fn room(&mut self, at: u64, action: RoomAction) -> Vec<EgressEvent> {
         let events = self.rooms.apply(LogTime(at), &make::command("hall", action)).unwrap();
-        let mut all = self.egresses.end_orphans(LogTime(at), &self.rooms, &events);
+        let mut all = self.egresses.end_orphans(LogTime(at), Level::MAX, &self.rooms, &events);
         all.extend(self.egresses.follow(LogTime(at), &events));
         all
     }

@@ -15,7 +15,7 @@ use proto::{
     },
     id::NodeId,
     level::{Level, Rule},
-    room::{RoomSettings, command::RoomAction},
+    room::{LeaveReason, RoomEvent, RoomSettings, command::RoomAction, event},
     time::LogTime,
 };
 
@@ -100,6 +100,31 @@ fn an_egress_outlives_its_room_by_a_minute() {
     assert!(house.egresses.due(LogTime(later)).eq([&"MX_1".into()]));
     house.ask(later, "MX_1", EgressAction::Expire).unwrap();
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
+}
+
+#[test]
+fn a_recording_ends_with_a_deleted_room_and_waits_for_one_that_has_timed_out() {
+    let (now, released) = (Level::MAX, Rule::DeleteClosedRoom.level());
+    for (level, stream, reason, ends) in [
+        (now, "stoa.rec.1", LeaveReason::RoomDeleted, true),
+        (now, "stoa.rec.1", LeaveReason::RoomClosed, false),
+        (now, "show", LeaveReason::RoomDeleted, false),
+        (released, "stoa.rec.1", LeaveReason::RoomDeleted, false),
+    ] {
+        let mut house = TestState::new();
+        house.start(0, "MX_1", start("hall", stream)).unwrap();
+        let close = make::command("hall", RoomAction::Close);
+        let mut events = house.rooms.apply(LogTime(1), &close).unwrap();
+        if let Some(RoomEvent { kind: event::EventKind::RoomClosed(_, why), .. }) =
+            events.last_mut()
+        {
+            *why = reason;
+        }
+
+        house.egresses.end_orphans(LogTime(1), level, &house.rooms, &events);
+        let has_ended = house.state("MX_1") == EgressState::Ended(EndReason::RoomClosed);
+        assert_eq!(has_ended, ends, "{stream} after {reason:?} at {level:?}");
+    }
 }
 
 #[test]
