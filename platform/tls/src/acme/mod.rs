@@ -81,7 +81,7 @@ impl Acme {
         is_reloaded: bool,
     ) -> Result<()> {
         if is_reloaded {
-            (self.renewal, self.missing_since) = (None, None);
+            self.renewal = None;
             self.end_backoff(&subject).await?;
         }
         if self.resolver.is_empty() {
@@ -94,8 +94,7 @@ impl Acme {
         if self.renewal.as_ref().is_none_or(|renewal| renewal.key != stored.key) {
             self.adopt(stored, &all).await?;
         }
-        let due = self.due(config, stored).await.max(schedule::earliest(stored, config.retry()));
-        if due <= self.log.now() {
+        if self.due(config, stored).await <= self.log.now() {
             self.queue(config, subject, Some(stored.key)).await?;
         }
         if self.renewal.is_none() {
@@ -132,14 +131,15 @@ impl Acme {
     async fn due(&mut self, config: &Config, stored: &Certificate) -> LogTime {
         let now = self.log.now();
         let Some(renewal) = &mut self.renewal else {
-            return *self.missing_since.get_or_insert(now) + config.retry();
+            let since = *self.missing_since.get_or_insert(now);
+            return schedule::without_key(stored, since, self.log.is_alone(), config.retry());
         };
         if renewal.ask_at <= now {
             let window = ca::renewal_window(config, stored).await;
             let window = window.inspect_err(|error| tracing::debug!(%error, "no renewal window"));
             renewal.update(stored, window.ok(), now);
         }
-        renewal.due_at
+        renewal.due_at.max(schedule::earliest(stored, config.retry()))
     }
 
     async fn queue(

@@ -48,9 +48,25 @@ impl Renewal {
     }
 }
 
-/// No order comes before this, whatever its reason, so that a fault cannot order in a tight loop.
+/// A certificate stays until then, so that a fault cannot order in a tight loop.
 pub(super) fn earliest(stored: &Certificate, retry: Duration) -> LogTime {
     Renewal::of(stored).due_at.min(stored.issued_at + retry * AGE_RETRIES_MIN)
+}
+
+/// When a certificate is replaced whose key has been missing `since` then.
+///
+/// A single node, as after a restore, has no peer to wait for. If the key of the replacement is
+/// missing too, that is a fault which would repeat.
+pub(super) fn without_key(
+    stored: &Certificate,
+    since: LogTime,
+    is_alone: bool,
+    retry: Duration,
+) -> LogTime {
+    if is_alone && stored.issued_at < since {
+        return since;
+    }
+    earliest(stored, retry).max(since + retry)
 }
 
 pub(super) fn policy(retry: Duration, now: LogTime) -> JobPolicy {
@@ -110,6 +126,17 @@ mod tests {
         assert_eq!(earliest(&stored("a"), retry), LogTime(3_600_000));
         let short = Certificate { expires_at: LogTime(30_000), ..stored("a") };
         assert_eq!(earliest(&short, retry), LogTime(20_000));
+    }
+
+    #[test]
+    fn a_single_node_replaces_a_certificate_without_a_key_at_once_but_only_once() {
+        let (retry, since) = (Duration::from_mins(2), LogTime(1_000));
+        assert_eq!(without_key(&stored("a"), since, true, retry), since);
+        assert_eq!(without_key(&stored("a"), since, false, retry), LogTime(3_600_000));
+        assert_eq!(without_key(&stored("a"), day(1), false, retry), day(1) + retry);
+
+        let replacement = Certificate { issued_at: LogTime(2_000), ..stored("a") };
+        assert_eq!(without_key(&replacement, since, true, retry), LogTime(3_602_000));
     }
 
     #[test]
