@@ -158,19 +158,20 @@ pub(crate) fn first_start(
     }
 
     let config = Config::read(None, flags.clone())?;
-    let has_key = !config.keys.is_empty();
     if crate::log::directory(&config.data).exists() || config.cluster.names_others() {
-        let remedy = "put its stoa.toml back, or set STOA_KEYS";
+        let remedy = "put its stoa.toml back, or set STOA_KEYS. Data of --dev needs --dev";
         ensure!(
-            has_key,
+            !config.keys.is_empty(),
             "no API key is configured, and the node's data or cluster needs the earlier one: {remedy}"
         );
         return Ok(None);
     }
 
+    // The commands beside the node read these too.
     let settings = [("rtc.shards", 1.into()), ("rtc.advertise_loopback", true.into())];
     let mut draft = Draft { settings: settings.into(), ..Draft::default() };
-    if !has_key {
+    // The key of development mode is gone at the first start without it.
+    if config.keys.len() == usize::from(config.dev) {
         // In a container, only the volume of the data may last.
         let here = std::env::current_dir()?;
         let is_beside_data =
@@ -184,6 +185,16 @@ pub(crate) fn first_start(
     }
     write_new(file, &draft.text(), OWNER_ONLY)?;
     Ok(Some(file.to_owned()))
+}
+
+/// Gives a single node what a container needs, whichever file it reads: its ports are published one
+/// by one, its calls have nowhere to move, and `docker stop` kills after ten seconds.
+pub(crate) fn add_container_defaults(file: Option<&Path>, flags: &mut Flags) {
+    // A wrong file is reported when it is loaded.
+    if Config::read(file, flags.clone()).is_ok_and(|config| !config.cluster.names_others()) {
+        let rtc = serde_json::json!({ "shards": 1, "advertise_loopback": true });
+        flags.defaults.extend([("drain_s".to_owned(), 0.into()), ("rtc".to_owned(), rtc)]);
+    }
 }
 
 impl Draft {

@@ -133,7 +133,7 @@ struct ServeArgs {
     #[command(flatten)]
     flags: Flags,
     /// Write ./stoa.toml if the node is new, and print the link that makes the first operator. It
-    /// suits a container: the file has an API key, and keeps all media on one UDP port.
+    /// suits a container: by default, a single node has one UDP port and stops at once.
     #[arg(long)]
     init: bool,
     /// Skip the unreadable commands of this log entry. Only if no node can read it, and then on
@@ -202,8 +202,12 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
     }
 }
 
-fn run_node(args: ServeArgs) -> anyhow::Result<()> {
-    let file = if args.init { init::first_start(args.config, &args.flags)? } else { args.config };
+fn run_node(mut args: ServeArgs) -> anyhow::Result<()> {
+    let mut file = args.config;
+    if args.init {
+        file = init::first_start(file, &args.flags)?;
+        init::add_container_defaults(file.as_deref(), &mut args.flags);
+    }
     let config = Config::for_node(file.as_deref(), args.flags).and_then(reload::checked);
     // Scripts rely on status 1; systemd needs another one to stop restarting.
     let is_service = std::env::var_os("NOTIFY_SOCKET").is_some();

@@ -529,6 +529,7 @@ fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
         tracing::warn!("{warning}");
     }
     if config.dev {
+        let http = crate::cli::reached_here(http);
         tracing::info!("development mode: API key devkey, secret secret; open http://{http}/");
     }
 }

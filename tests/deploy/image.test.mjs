@@ -126,6 +126,24 @@ test("the manual's backup of a container restores its key and data into an empty
   await hasRoom(rooms(secret), "kept");
 });
 
+test("the manual's backup under Compose restores with the key of .env", async () => {
+  const folder = scratch();
+  await chown(folder, 65532, 65532);
+  const [backUp, restore] = codeBlocks(MANUAL, "sh")
+    .find((block) => block.includes("compose run"))
+    .split("\n");
+  const sh = await composeFolder(`API_SECRET=${API_SECRET}\n`, { volumes: [`${folder}:/backup`] });
+  await sh("docker compose up -d");
+  await ready();
+  await rooms(API_SECRET).createRoom({ name: "kept" });
+  await sh(backUp);
+
+  await sh("docker compose down -v");
+  await sh(restore);
+  await sh("docker compose up -d");
+  await hasRoom(rooms(API_SECRET), "kept");
+});
+
 test("the health check passes for a ready node, and fails for one that waits for its cluster", async () => {
   const cluster = `-e STOA_CLUSTER__PEERS=127.0.0.1:7890,127.0.0.1:7990 -e STOA_CLUSTER__SECRET=${CLUSTER_SECRET} -e STOA_KEYS__BACKEND=${API_SECRET}`;
   await engine.sh(

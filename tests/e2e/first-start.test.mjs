@@ -92,6 +92,30 @@ scenario("a node without any setting makes its key, prints its link, and keeps b
   assert.match((await node.failsToStart()).printed, /no API key is configured/, "stored data got another key");
 });
 
+scenario("--init suits a container with its own file, and makes a key under --dev", {}, async ({ later }) => {
+  const [cwd, base] = [await newFolder(later), await freeBase()];
+  const serve = async (...args) => {
+    const env = { ...process.env, STOA_PORT_BASE: `${base}`, STOA_LOG__JSON: "true" };
+    const child = execFile(STOA, ["serve", "--init", ...args], { cwd, env });
+    later({ close: async () => child.kill("SIGKILL") });
+    let log = "";
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (log += text));
+    await until("the console's link", () => log.includes("Stoa runs"));
+    child.kill();
+    await once(child, "close");
+    return log;
+  };
+
+  await serve("--dev");
+  const [key] = /^backend = .+/m.exec(await readFile(join(cwd, "stoa.toml"), "utf8"));
+
+  await writeFile(join(cwd, "own.toml"), `[keys]\n${key}\n`);
+  const log = await serve("--config", "own.toml");
+  for (const sign of [`[0.0.0.0:${base + 2}]`, `http://localhost:${base}/console`, '"seconds":0']) {
+    assert.ok(log.includes(sign), `${sign} is not in ${log}`);
+  }
+});
+
 scenario("stoa init writes a valid file once, and refuses a wrong name before that", {}, async ({ later }) => {
   const cwd = await newFolder(later);
   const run = (...args) => stoa(args, { cwd, env: {} });

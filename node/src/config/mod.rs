@@ -78,6 +78,9 @@ pub(crate) struct Flags {
     /// The system chooses the ports that follow from `port_base`, for nodes that share a process.
     #[arg(skip)]
     pub(crate) free_ports: bool,
+    /// Settings that stand in for the defaults, so that the file and the variables override them.
+    #[arg(skip)]
+    pub(crate) defaults: Map<String, serde_json::Value>,
 }
 
 /// What a reload reads again.
@@ -195,6 +198,7 @@ impl Config {
             None => Map::new(),
         };
         let mut layers = Layers::new()?;
+        layers.add_file(flags.defaults.clone())?;
         layers.add_file(written.clone())?;
         layers.add_variables(&Variable::all())?;
 
