@@ -46,6 +46,16 @@ export function positionOf(board: Board, id: string): Position | undefined {
 }
 
 /**
+ * The pages through which the arrows lead from a page. They leave its document only for pages that were shown, since
+ * another document may begin or end with the solutions.
+ */
+export function pagesInReach(board: Board, from: string): Page[] {
+  return sectionsOf(board).flatMap(({ pages }) =>
+    pages.some(({ id }) => id === from) ? pages : pages.filter(({ id }) => !board.withheld?.includes(id)),
+  );
+}
+
+/**
  * Where a lasting board opens in a new meeting, since the last one may have ended on the solutions. Undefined if it
  * needs a new page.
  */

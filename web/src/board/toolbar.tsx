@@ -13,7 +13,7 @@ import { addPage } from "./edits";
 import { KINDS, newId, PAGES_MAX, type Page } from "./model";
 import { Options } from "./options";
 import type { Pen, Tool } from "./pen";
-import { positionOf } from "./sections";
+import { pagesInReach, positionOf } from "./sections";
 import type { Sheet } from "./sheet";
 import type { SlidePicker } from "./slides";
 import { ZOOM_STEP } from "./viewport";
@@ -215,7 +215,7 @@ function Zoom({ sheet }: { sheet: Sheet }): JSX.Element {
 /** A host turns the pages for everybody. A guest leafs through those that were shown. */
 function Pages({ client, page, picker }: BarProps & { picker: SlidePicker }): JSX.Element {
   const isHost = client.call.isHost();
-  const pages = client.readablePages;
+  const pages = isHost ? pagesInReach(client.board, page) : client.readablePages;
   const index = pages.findIndex(({ id }) => id === page);
   const turnButton = (icon: "previous" | "next", label: string, to: Page | undefined): JSX.Element | false =>
     (isHost || pages.length > 1) && (
@@ -241,7 +241,7 @@ function Pages({ client, page, picker }: BarProps & { picker: SlidePicker }): JS
       <PagePosition client={client} page={page} />
       {turnButton("next", t("nextPage"), pages[index + 1])}
       {isHost && <Button icon="pages" label={t("allPages")} run={showAll} />}
-      {isHost && <Button icon="add" label={t("addPage")} disabled={pages.length >= PAGES_MAX} run={add} />}
+      {isHost && <Button icon="add" label={t("addPage")} disabled={client.board.pages.length >= PAGES_MAX} run={add} />}
     </div>
   );
 }

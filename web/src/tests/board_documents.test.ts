@@ -6,7 +6,7 @@ import { Arrivals } from "../board/arrivals";
 import { boundsOf, extentOf, paperOf, shifted, shiftOnPage, WHOLE_PAGE } from "../board/geometry";
 import type { Board, BoardElement, PageView } from "../board/model";
 import { pdfOf } from "../board/pdf_writer";
-import { isFromMainRoom, openingPage, positionOf } from "../board/sections";
+import { isFromMainRoom, openingPage, pagesInReach, positionOf } from "../board/sections";
 import { SharedView } from "../board/shared_view";
 import { type Fit, Viewport } from "../board/viewport";
 import { type Area, stageLayout } from "../call/layout";
@@ -134,6 +134,18 @@ test("a page has its number in its document, also where the others are missing",
   const board: Board = { page: "b", pages: [{ id: "1" }, { id: "b" }, { id: "2" }], documents };
   assertNear(positionOf(board, "b") ?? {}, { page: 2, pages: 3, document: 1, documents: 1 });
   assertNear(positionOf(board, "2") ?? {}, { page: 2, pages: 2, document: 0 });
+});
+
+test("the arrows reach another document's pages only if those were shown", () => {
+  const documents = [
+    { id: "sheet", pages: ["tasks", "solutions"] },
+    { id: "test", pages: ["a", "b"] },
+  ];
+  const pages = ["tasks", "solutions", "a", "b"].map((id) => ({ id }));
+  const board: Board = { page: "a", pages, documents, withheld: ["solutions", "b"] };
+  const reachedFrom = (page: string) => pagesInReach(board, page).map(({ id }) => id);
+  assert.deepEqual(reachedFrom("a"), ["tasks", "a", "b"]);
+  assert.deepEqual(reachedFrom("tasks"), ["tasks", "solutions", "a"]);
 });
 
 test("a new meeting does not open at the solutions with which the last one ended", () => {
