@@ -343,7 +343,7 @@ scenario("what the nodes warn of stands first with what to do, in the reader's l
   operator.assertSound();
 });
 
-extended("an operator removes a member from a group and dismisses it", shared, async ({ later }) => {
+extended("an operator removes a member from a group, chooses its owner and dismisses it", shared, async ({ later }) => {
   const node = cluster.nodes.get(1);
   for (const user of ["owner", "member", "nuisance"]) await signUp(node, user);
   const token = backendToken();
@@ -356,6 +356,8 @@ extended("an operator removes a member from a group and dismisses it", shared, a
   await operator.reads("2 members", detail("Groups"));
   const { members } = await ok(node, "GET", "/groups/hikers/members", { token });
   assert.deepEqual(members.map(({ user }) => user).sort(), ["member", "owner"]);
+  await operator.pressSurely("Make owner", operator.row("member", "Members"));
+  await until("the new owner", async () => (await ok(node, "GET", "/groups/hikers", { token })).owner === "member");
   await operator.pressSurely("Dismiss the group", detail("Groups"));
   await until("the group to be gone", async () => {
     const { status, body } = await rest(node, "GET", "/groups/hikers", { token });

@@ -277,6 +277,7 @@ async function letTeacherGo(operator, rita, pupil) {
 
   await operator.press("Data", "tr[data-key='rita.roth']");
   await operator.press("Erase person");
+  await operator.reads("Groups: 7a.", "dialog[open]");
   await operator.press("Erase person", "dialog[open]");
   await operator.reads("deleted", "tr[data-key='rita.roth']");
   await pupil.page.goto(recording);

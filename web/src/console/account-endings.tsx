@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
 import { ProblemBox } from "../core/preact";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-owned";
 import { FormDialog } from "./kit/form-dialog";
 import { readPage, readPages, withQuery } from "./kit/pages";
@@ -14,6 +15,8 @@ import { shownProblem } from "./problem";
 
 /** An account's recordings are counted up to so many. */
 const RECORDINGS_COUNTED_MAX = 200;
+/** Its groups are looked for among so many of its conversations. */
+const CONVERSATIONS_READ_MAX = 1_000;
 
 interface Props {
   api: Api;
@@ -36,6 +39,7 @@ export function AccountEnding({ api, user, ending, action, work }: Props): JSX.E
     >
       <p>{t(`${ending}Warning`, { user })}</p>
       <Property api={api} user={user} />
+      {ending === "erase" && <OwnedGroups api={api} user={user} />}
     </FormDialog>
   );
 }
@@ -51,6 +55,24 @@ function Property({ api, user }: Pick<Props, "api" | "user">): JSX.Element {
         <strong key={line}>{line}</strong>
       ))}
       {Boolean(lines?.length) && <p>{t("transferFirst")}</p>}
+    </div>
+  );
+}
+
+/** Without another administrator, any member inherits a group, such as a pupil that of the class. */
+function OwnedGroups({ api, user }: Pick<Props, "api" | "user">): JSX.Element {
+  const [problem, setProblem] = useState<unknown>();
+  const read = (after: string) =>
+    readPage<Schemas["Conversation"]>(api, withQuery("/v1/conversations", { as: user, after }), "conversations");
+  const [page] = usePolled(() => readPages(CONVERSATIONS_READ_MAX, read), [user], setProblem, Infinity);
+  const owned = page?.rows.filter(({ role, community }) => role === "ROLE_OWNER" && !community) ?? [];
+
+  return (
+    <div role="status">
+      <ProblemBox problem={shownProblem(problem)} />
+      {owned.length > 0 && (
+        <strong>{t("itsGroups", { titles: listed(owned.map(({ title, id = "" }) => title || id)) })}</strong>
+      )}
     </div>
   );
 }

@@ -1,4 +1,4 @@
-// Group administration: list and remove members and their messages, dismiss.
+// Group administration: list and remove members and their messages, choose the owner, dismiss.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -49,10 +49,7 @@ export function GroupsTab({ api, showProblem }: TabProps): JSX.Element {
         ),
     },
   ];
-  const dismissed = () => {
-    setOpen(undefined);
-    return list.reload();
-  };
+  const close = () => setOpen(undefined);
 
   return (
     <section aria-label={t("groups")}>
@@ -65,7 +62,9 @@ export function GroupsTab({ api, showProblem }: TabProps): JSX.Element {
         filter={{ form, isSet: search.text !== "", advice: searchAdvice(list) }}
       />
       {list.buttons}
-      {open !== undefined && <Members key={open} api={api} showProblem={showProblem} id={open} dismissed={dismissed} />}
+      {open !== undefined && (
+        <Members key={open} api={api} showProblem={showProblem} id={open} changed={list.reload} close={close} />
+      )}
     </section>
   );
 }
@@ -74,12 +73,15 @@ function Members({
   api,
   showProblem,
   id,
-  dismissed,
+  changed,
+  close,
 }: {
   api: Api;
   showProblem: ShowProblem;
   id: string;
-  dismissed: () => Promise<void>;
+  /** Reads the list of groups again. */
+  changed: () => Promise<void>;
+  close: () => void;
 }): JSX.Element {
   const path = `/v1/groups/${encodeURIComponent(id)}`;
   const [group, reloadGroup] = usePolled(() => api.get<Group>(path), [id], showProblem, Infinity);
@@ -97,6 +99,10 @@ function Members({
       throw new Refusal(409, String(refused.code), refused.message ?? t("wasRefused"), t("loadMembersAgain"));
     await Promise.all([reloadGroup(), list.reload()]);
   };
+  const makeOwner = async (to: string): Promise<void> => {
+    await api.ask("PUT", `${path}/owner`, { to });
+    await Promise.all([list.reload(), changed()]);
+  };
   const [swept, setSwept] = useState<string>();
   const removeMessages = (user: string) =>
     api.ask("DELETE", `${path}/members/${encodeURIComponent(user)}/messages`).then(() => setSwept(user));
@@ -106,6 +112,19 @@ function Members({
     { title: t("user"), value: ({ user }) => user },
     { title: t("role"), value: ({ role = "member" }) => word(role.replace("ROLE_", "")) },
     timeColumn(t("since"), ({ joinedAt }) => joinedAt),
+    {
+      cell: ({ user, role }) =>
+        role !== "ROLE_OWNER" && (
+          <Action
+            text={t("makeOwner")}
+            question={t("reallyMakeOwner")}
+            about={user}
+            work={() => makeOwner(user)}
+            showProblem={showProblem}
+            needs="admin"
+          />
+        ),
+    },
     {
       cell: ({ user, role }) =>
         role !== "ROLE_OWNER" && (
@@ -137,7 +156,7 @@ function Members({
     <Action
       text={t("dismissGroup")}
       question={t("reallyDismiss")}
-      work={() => api.ask("DELETE", path).then(dismissed)}
+      work={() => api.ask("DELETE", path).then(close).then(changed)}
       showProblem={showProblem}
       needs="moderator"
     />

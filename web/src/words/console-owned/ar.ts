@@ -26,6 +26,7 @@ export const words: Translation<typeof en> = {
   itsRooms: "الغرف: {titles}",
   itsStreams: "البثوث: {titles}",
   itsRecordings: "التسجيلات: {number}",
+  itsGroups: "المجموعات: {titles}. لاختيار من يرثها، افتح «المجموعات» أولًا واضغط «الأعضاء» ثم «تعيين كمالك».",
   transferFirst: "للاحتفاظ بها وبروابطها، انقلها أولًا: اضغط «الاجتماعات» بجانب الحساب.",
   otherRoomsOfTitle: "هذه الروابط ليست للغرف التي تملكها الحسابات بهذا العنوان. إن أردت إحداها فاخترها:",
 };

@@ -28,6 +28,8 @@ export const words: Translation<typeof en> = {
   itsRooms: "Räume: {titles}",
   itsStreams: "Streams: {titles}",
   itsRecordings: "Aufnahmen: {number}",
+  itsGroups:
+    "Gruppen: {titles}. Um zu bestimmen, wer sie erhält, drücken Sie vorher unter „Gruppen“ „Mitglieder“ und „Zum Eigentümer machen“.",
   transferFirst: "Um sie samt Links zu behalten, übertragen Sie sie vorher: Drücken Sie „Meetings“ neben dem Konto.",
   otherRoomsOfTitle:
     "Diese Links gelten nicht für die Räume, die Konten unter diesem Titel besitzen. Wählen Sie dafür einen davon:",

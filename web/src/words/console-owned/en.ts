@@ -24,6 +24,7 @@ export const en = {
   itsRooms: "Rooms: {titles}",
   itsStreams: "Streams: {titles}",
   itsRecordings: "Recordings: {number}",
+  itsGroups: "Groups: {titles}. To choose the heir, first open “Groups”, and press “Members” and “Make owner”.",
   transferFirst: "To keep them and their links, first transfer them: press “Meetings” beside the account.",
   otherRoomsOfTitle:
     "These links are not for the rooms that accounts own under this title. For one of those, choose it:",

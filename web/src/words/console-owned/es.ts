@@ -27,6 +27,8 @@ export const words: Translation<typeof en> = {
   itsRooms: "Salas: {titles}",
   itsStreams: "Emisiones: {titles}",
   itsRecordings: "Grabaciones: {number}",
+  itsGroups:
+    "Grupos: {titles}. Para elegir quién los hereda, abre antes «Grupos» y pulsa «Miembros» y «Hacer propietario».",
   transferFirst: "Para conservarlas con sus enlaces, transfiérelas antes: pulsa «Reuniones» junto a la cuenta.",
   otherRoomsOfTitle:
     "Estos enlaces no son para las salas que tienen las cuentas con este título. Para una de ellas, elígela:",

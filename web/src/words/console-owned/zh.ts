@@ -25,6 +25,7 @@ export const words: Translation<typeof en> = {
   itsRooms: "房间：{titles}",
   itsStreams: "直播：{titles}",
   itsRecordings: "录像：{number}",
+  itsGroups: "群组：{titles}。如需指定继任者，请先在“群组”中点击“成员”和“转让群主”。",
   transferFirst: "如需保留它们及其链接，请先转让：点击该账号旁的“会议”。",
   otherRoomsOfTitle: "这里的链接不适用于账号拥有的同名房间。如需其中某个房间的链接，请选择：",
 };

@@ -136,6 +136,8 @@ export const words: Translation<typeof en> = {
   noGroups: "لا توجد مجموعات.",
   members: "الأعضاء",
   memberCount: { one: "عضو واحد", two: "عضوان", few: "{count} أعضاء", many: "{count} عضوًا", other: "{count} عضو" },
+  makeOwner: "تعيين كمالك",
+  reallyMakeOwner: "تأكيد نقل الملكية؟",
   dismissGroup: "حل المجموعة",
   reallyDismiss: "تأكيد الحل؟",
   wasRefused: "رُفض الطلب.",

@@ -137,6 +137,8 @@ export const words: Translation<typeof en> = {
   noGroups: "Keine Gruppen.",
   members: "Mitglieder",
   memberCount: { one: "1 Mitglied", other: "{count} Mitglieder" },
+  makeOwner: "Zum Eigentümer machen",
+  reallyMakeOwner: "Wirklich übergeben?",
   dismissGroup: "Gruppe auflösen",
   reallyDismiss: "Wirklich auflösen?",
   wasRefused: "Es wurde abgelehnt.",

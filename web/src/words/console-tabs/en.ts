@@ -133,6 +133,8 @@ export const en = {
   noGroups: "No groups.",
   members: "Members",
   memberCount: { one: "1 member", other: "{count} members" },
+  makeOwner: "Make owner",
+  reallyMakeOwner: "Really hand over?",
   dismissGroup: "Dismiss the group",
   reallyDismiss: "Really dismiss it?",
   wasRefused: "It was refused.",

@@ -136,6 +136,8 @@ export const words: Translation<typeof en> = {
   noGroups: "No hay grupos.",
   members: "Miembros",
   memberCount: { one: "1 miembro", other: "{count} miembros" },
+  makeOwner: "Hacer propietario",
+  reallyMakeOwner: "¿Seguro que quieres cederlo?",
   dismissGroup: "Disolver el grupo",
   reallyDismiss: "¿Disolverlo de verdad?",
   wasRefused: "Se ha rechazado.",

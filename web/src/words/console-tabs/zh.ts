@@ -136,6 +136,8 @@ export const words: Translation<typeof en> = {
   noGroups: "没有群组。",
   members: "成员",
   memberCount: { other: "{count} 位成员" },
+  makeOwner: "转让群主",
+  reallyMakeOwner: "确定转让？",
   dismissGroup: "解散群组",
   reallyDismiss: "确定解散？",
   wasRefused: "操作被拒绝。",
