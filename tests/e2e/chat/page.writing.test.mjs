@@ -240,7 +240,7 @@ extended("an unsaved edit outlives another chat and a reload, and changes mentio
   await desk.page.reload();
   await desk.openChat("Team");
   await hasWritten(desk, "*Lunch* with ");
-  await desk.page.keyboard.type("@Bob");
+  await desk.page.keyboard.type("@Böb");
   await until("the members to be offered", async () => {
     for (const key of ["Backspace", "b"]) await desk.key(key);
     return desk.page.$(".matches li");

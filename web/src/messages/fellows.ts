@@ -7,16 +7,18 @@ import { queryMembers } from "@stoa/im/api/queries";
 const GROUPS_MAX = 5;
 const PAGE = 10;
 
-/** Those whose names have the words, in the groups and communities that were active last. It never rejects. */
-export async function findFellows(client: Client, query: string): Promise<string[]> {
-  if (client.state.kind !== "online") return [];
+/**
+ * Those whose names have the words, in the groups and communities that were active last, each with the conversations
+ * of these. It never rejects.
+ */
+export async function findFellows(client: Client, query: string): Promise<Map<string, string[]>> {
+  const fellows = new Map<string, string[]>();
+  if (client.state.kind !== "online") return fellows;
 
   const groups = new Set(client.list().flatMap(({ community, group }) => community ?? group ?? []));
-  const asked = [...groups]
-    .slice(0, GROUPS_MAX)
-    .map((group) => queryMembers(client, `g:${group}`, { query, limit: PAGE }));
-  const pages = (await Promise.allSettled(asked)).flatMap((page) =>
-    page.status === "fulfilled" ? page.value.items : [],
-  );
-  return [...new Set(pages.map(({ user }) => user))];
+  const ids = [...groups].slice(0, GROUPS_MAX).map((group) => `g:${group}`);
+  const pages = await Promise.all(ids.map((id) => queryMembers(client, id, { query, limit: PAGE }).catch(() => {})));
+  for (const [index, id] of ids.entries())
+    for (const { user } of pages[index]?.items ?? []) fellows.set(user, [...(fellows.get(user) ?? []), id]);
+  return fellows;
 }

@@ -118,7 +118,7 @@ export class SearchView {
   private async firstPage(): Promise<void> {
     const { words, serial } = this;
     this.tell(t("searching"));
-    const people = (await findFellows(this.client, words)).slice(0, MENTIONED_MAX);
+    const people = [...(await findFellows(this.client, words)).keys()].slice(0, MENTIONED_MAX);
     if (serial !== this.serial) return;
 
     this.questions = [{ query: words }, ...people.map((mentioned) => ({ query: `@${mentioned}`, mentioned }))];

@@ -31,10 +31,10 @@ export function openNewChat(client: Client, open: (id: string) => void): void {
       close();
       next({ client, open });
     };
-    const row = (user: string): JSX.Element => (
+    const row = (user: string, groups: string): JSX.Element => (
       <button type="button" onClick={() => finish(client.privateWith(user).id)}>
         <Avatar client={client} user={user} />
-        <Person client={client} user={user} />
+        <Person client={client} user={user} line={groups} />
       </button>
     );
     return (
@@ -76,10 +76,10 @@ function NewGroup({ client, open }: Props): JSX.Element {
 
   const toggle = (user: string): void =>
     setMembers((before) => (before.includes(user) ? before.filter((other) => other !== user) : [...before, user]));
-  const row = (user: string): JSX.Element => (
+  const row = (user: string, groups: string): JSX.Element => (
     <label>
       <Avatar client={client} user={user} />
-      <Person client={client} user={user} />
+      <Person client={client} user={user} line={groups} />
       <input type="checkbox" checked={members.includes(user)} onChange={() => toggle(user)} />
     </label>
   );

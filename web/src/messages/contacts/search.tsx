@@ -9,6 +9,7 @@ import { locale } from "../../core/words";
 import { t } from "../../words/contacts";
 import { failureText } from "../failure";
 import { findFellows } from "../fellows";
+import { fullTitle } from "../format";
 import { Button, Note, useClient } from "../kit";
 
 /** The search begins when the user has not typed for so long. */
@@ -18,8 +19,8 @@ const OFFERED_MAX = 50;
 
 interface Props {
   client: Client;
-  /** Draws the control of one person. */
-  row: (user: string) => JSX.Element;
+  /** Draws the control of one person. `groups` names those shared with the user, which tell namesakes apart. */
+  row: (user: string, groups: string) => JSX.Element;
   /** Enter in the field chooses the first person found. */
   choose: (user: string) => void;
   /** Who is listed whatever is typed. */
@@ -31,6 +32,8 @@ interface Props {
 interface Found {
   words: string;
   users: string[];
+  /** The conversations of the groups in which each was found. */
+  fellows?: Map<string, string[]>;
   next: string;
   failure: string;
 }
@@ -46,6 +49,8 @@ export function PeopleSearch({ client, row, choose, chosen = [], isQuiet = false
   const users = [...new Set([...(words === "" ? offered : found.users), ...chosen])];
   const isEmpty = isCurrent && found.users.length === 0;
   const hint = words === "" && users.length === 0 && !isQuiet ? t("findHint") : "";
+  const groupsOf = (user: string): string =>
+    (found.fellows?.get(user) ?? []).map((id) => fullTitle(client, client.conversation(id))).join(", ");
 
   const onInput = (event: Event): void => {
     setWords((event.currentTarget as HTMLInputElement).value.trim());
@@ -76,7 +81,7 @@ export function PeopleSearch({ client, row, choose, chosen = [], isQuiet = false
         hidden={users.length === 0}
       >
         {users.map((user) => (
-          <li key={user}>{row(user)}</li>
+          <li key={user}>{row(user, groupsOf(user))}</li>
         ))}
       </ul>
       <Note text={(isCurrent && found.failure) || (isEmpty ? t("nobodyFound") : hint)} />
@@ -94,13 +99,14 @@ function useFound(client: Client, words: string, after: string): Found {
     const search = async (): Promise<Found> => {
       const [{ people, next }, fellows] = await Promise.all([
         new Directory(client.rest).find(words, after),
-        after === "" ? findFellows(client, words) : [],
+        after === "" ? findFellows(client, words) : found.fellows,
       ]);
       for (const profile of people) client.profiles.saw(profile);
-      const users = [...people.map(({ user }) => user), ...fellows.filter((user) => user !== client.user)];
+      const users = [...people.map(({ user }) => user), ...(fellows?.keys() ?? [])];
       return {
         words,
-        users: [...(after === "" ? [] : found.users), ...users],
+        users: [...(after === "" ? [] : found.users), ...users].filter((user) => user !== client.user),
+        fellows,
         next,
         failure: "",
       };

@@ -1,7 +1,7 @@
 // The members of a group whom an @ may mean.
 //
-// A small group's members come in one page, and are then searched here. Those of a large group are searched by the
-// server, as their names are typed.
+// A small group's members come in one page, those of a large group as their names are typed. The server searches in
+// both, because it alone knows that "Mue" may mean "Müller".
 
 import type { Client, Options } from "@stoa/im";
 import { queryMembers } from "@stoa/im/api/queries";
@@ -28,8 +28,8 @@ export class Members {
   private readonly picked = new Set<string>();
   /** By query. Each resolves with whether it has found all members that match. */
   private readonly searches = new Map<string, Promise<boolean>>();
-  /** The server's latest answer. It also matches nicknames, and letters without their accents. */
-  private answer = { query: "", users: new Set<string>() };
+  /** By query: whom the server has found. It also matches nicknames, and letters without their accents. */
+  private readonly answers = new Map<string, string[]>();
 
   private constructor(
     private readonly client: Client,
@@ -42,17 +42,17 @@ export class Members {
   matching(begun: string): string[] {
     const fits = (word: string): boolean => word.toLowerCase().startsWith(begun.toLowerCase());
     // A second word may be the sentence's, so it must continue the name exactly.
-    const found = this.answer.query === begun && !begun.includes(" ") ? this.answer.users : undefined;
+    const found = begun.includes(" ") ? undefined : this.answers.get(begun);
     return [...this.known].filter((user) => {
       const name = this.client.name(user);
-      return found?.has(user) || [user, name, ...name.split(" ")].some(fits);
+      return found?.includes(user) || [user, name, ...name.split(" ")].some(fits);
     });
   }
 
   /** Makes the members known that match. Without a connection, those that were known remain. */
   async search(query: string): Promise<void> {
-    const hasAll = await this.fetch("");
-    if (!hasAll) await this.fetch(query);
+    await this.fetch("");
+    await this.fetch(query);
   }
 
   /** What stands for a user after an @ in the field: the name, or the id if the name could mean another. */
@@ -68,7 +68,8 @@ export class Members {
   /** What was `typed`, with ids for names. `members` are the user and those it names. */
   async resolve(typed: string, earlier: string[]): Promise<{ text: string; members: string[] }> {
     const late = new Promise((done) => setTimeout(done, LOOKUP_MS));
-    const searchAll = (queries: string[]) => Promise.all(queries.map((query) => this.search(query)));
+    const learn = async (query: string) => (await this.fetch("")) || this.fetch(query);
+    const searchAll = (queries: string[]) => Promise.all(queries.map(learn));
     const words = wordsAfterAt(typed);
     if (words.length > 0) await Promise.race([searchAll(words).then(() => this.fetchNames()), late]);
 
@@ -99,6 +100,7 @@ export class Members {
     if (this.known.size + this.searches.size > KNOWN_MAX) {
       this.known.clear();
       this.searches.clear();
+      this.answers.clear();
     }
 
     const search = this.searches.get(query) ?? this.ask(query);
@@ -111,7 +113,10 @@ export class Members {
       const { items, next } = await queryMembers(this.client, `g:${this.group}`, { query, limit: PAGE });
       if (query === "" && next === undefined) this.known.clear();
       for (const { user } of items) this.known.add(user);
-      this.answer = { query, users: new Set(items.map(({ user }) => user)) };
+      this.answers.set(
+        query,
+        items.map(({ user }) => user),
+      );
       return next === undefined;
     } catch {
       // The next key asks again. A user who has left the group is refused, and can mention nobody anyway.
