@@ -62,17 +62,53 @@ async function meet(room, guest, later, during) {
   assert.deepEqual([...host.errors(), ...guest.errors()], []);
 }
 
-/** A telephone call pauses the sound, the phone is turned for a slide, and the link is tapped once more. */
+/** iOS mutes the microphone for a telephone call, and does not give it back. */
+async function loseMicrophone(guest, host) {
+  const muteBySystem = () => {
+    const track = window.stoa.room.localParticipant.getTrackPublication("microphone").track.mediaStreamTrack;
+    Object.defineProperty(track, "muted", { value: true });
+    track.dispatchEvent(new Event("mute"));
+  };
+  const isMuted = () => ![...window.stoa.room.remoteParticipants.values()][0].isMicrophoneEnabled;
+  const comeBack = () => guest.page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
+  const pressTwice = async () => {
+    await guest.page.keyboard.press("m");
+    await guest.page.waitForFunction(() => !window.stoa.room.localParticipant.isMicrophoneEnabled);
+    await guest.page.keyboard.press("m");
+  };
+
+  for (const recover of [comeBack, pressTwice]) {
+    await guest.page.evaluate(muteBySystem);
+    await guest.reads("Your device has muted the microphone.");
+    await until("the host to see the mute", () => host.page.evaluate(isMuted));
+    await recover();
+    await until(`the microphone after ${recover.name}`, async () => !(await host.page.evaluate(isMuted)));
+    await seesAndHears(host);
+  }
+}
+
+const fitOf = (page, selector) => page.$eval(selector, (video) => getComputedStyle(video).objectFit);
+
+/** A telephone call interrupts, the phone is turned for a slide, and the link is tapped once more. */
 async function beInterrupted(guest, host, url) {
   const first = guest.page;
-  await first.$eval("audio", (audio) => audio.pause());
-  await until("the sound to play again", () => first.$eval("audio", ({ paused }) => !paused));
+  assert.equal(await fitOf(first, ".tile[data-local=false] video"), "contain", "a laptop's picture is whole");
+  await first.$$eval("audio, video", (all) => all.map((one) => one.pause()));
+  await until("sound and pictures to play again", () =>
+    first.$$eval("audio, video", (all) => all.every(({ paused, srcObject }) => !paused || !srcObject)),
+  );
+  await loseMicrophone(guest, host);
 
   await first.evaluate(() => Object.defineProperty(document, "fullscreenEnabled", { value: false }));
   await first.setViewport({ ...NARROW, ...TURNED });
+  await host.press("Whiteboard");
+  await first.waitForSelector(".board-bar");
+  const heightOf = (selector) => first.$eval(selector, ({ clientHeight }) => clientHeight);
+  await until("the board's page to have the stage's height", async () => {
+    return (await heightOf(".board-desk")) === (await heightOf(".stage"));
+  });
   await guest.choose("Full screen");
-  const stageHeight = () => first.$eval(".stage", ({ clientHeight }) => clientHeight);
-  await until("the bars to give way", async () => (await stageHeight()) > 0.9 * TURNED.height);
+  await until("the bars to give way", async () => (await heightOf(".stage")) > 0.9 * TURNED.height);
   await first.tap(".show-bars");
   await first.waitForSelector(".bar", { visible: true });
 
@@ -165,6 +201,7 @@ extended("a guest with an iPhone joins two weeks' meetings, writes, and watches"
     const bottom = await guest.page.$eval(".join-form .primary", (button) => button.getBoundingClientRect().bottom);
     assert.ok(bottom <= size.height, `Join ends at ${bottom} of ${size.height}`);
   }
+  assert.equal(await fitOf(guest.page, ".preview video"), "contain", "the preview shows all that is sent");
   await assertOpensFromHomeScreen(guest.page);
   const calendar = await guest.page.$eval("a[download='Choir.ics']", ({ href }) => decodeURIComponent(href));
   assert.match(calendar, /^RRULE:FREQ=WEEKLY/m);

@@ -15,7 +15,7 @@ export class BoardView {
   private readonly sheet: Sheet;
   private readonly picker: SlidePicker;
   private readonly above = h("div");
-  private readonly below = h("div");
+  private readonly below = h("div", { class: "board-below" });
   private isShown = false;
   private screen: TrackPublication | undefined;
   private attached: Track | undefined;

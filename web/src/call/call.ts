@@ -243,7 +243,13 @@ function playSounds(room: Room): HTMLElement {
     const isPaused = [...holder.querySelectorAll("audio")].some((element) => element.paused && !element.ended);
     if (isPaused && !document.hidden) room.startAudio().catch(() => {});
   };
+  const resumePictures = (): void => {
+    for (const video of document.querySelectorAll<HTMLVideoElement>(".call video")) {
+      if (video.paused && video.srcObject !== null) video.play().catch(() => {});
+    }
+  };
   holder.addEventListener("pause", resume, { capture: true });
+  holder.addEventListener("play", resumePictures, { capture: true });
   document.addEventListener("visibilitychange", resume);
   room.once(RoomEvent.Disconnected, () => document.removeEventListener("visibilitychange", resume));
   return holder;

@@ -9,7 +9,7 @@ import { hue, initials, QUALITY_BARS, type Picture, type Tile, type TileSource }
 
 /** A video taller than its tile by more than this factor is shown whole, with bars: cutting would take the head. */
 const CROP_TALL_MAX = 1.8;
-/** The same for wider video: faces are in the middle, so more may be cropped. */
+/** The same for wider video in a group, whose tiles are small: faces are in the middle, so more may be cropped. */
 const CROP_WIDE_MAX = 3.6;
 
 /** What a user can ask of a tile. */
@@ -151,7 +151,8 @@ export class TileView {
     const { videoWidth, videoHeight } = this.video;
     if (videoWidth === 0 || size.height === 0) return;
     const ratio = videoWidth / videoHeight / (size.width / size.height);
-    this.element.classList.toggle("whole", ratio > CROP_WIDE_MAX || 1 / ratio > CROP_TALL_MAX);
+    const wideMax = this.element.closest(".duo") === null ? CROP_WIDE_MAX : CROP_TALL_MAX;
+    this.element.classList.toggle("whole", ratio > wideMax || 1 / ratio > CROP_TALL_MAX);
   }
 }
 

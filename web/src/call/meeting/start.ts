@@ -27,6 +27,7 @@ import { notices } from "./notices";
 import { oneMicrophone } from "./one_microphone";
 import { privateChat } from "./private_chat";
 import { MeetingRoles } from "./roles";
+import { systemMute } from "./system_mute";
 
 /** An empty message by which a host's page has the others ask the server whether the room is recorded. */
 const EGRESS_TOPIC = "stoa.egress";
@@ -131,6 +132,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   view.features = [
     notices(call),
     mutedHint(call),
+    systemMute(call),
     captions(call),
     privateChat(call, view),
     hostTools(call, () => hasBreakouts),

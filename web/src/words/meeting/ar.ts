@@ -28,6 +28,7 @@ export const words: Translation<typeof en> = {
     many: "رفع {count} شخصًا أيديهم",
     other: "رفع {count} شخص أيديهم",
   },
+  mutedBySystem: "كتم الجهاز الميكروفون. لا يسمعك أحد.",
   youAreMuted: "صوتك مكتوم.",
   youAreMutedKeys: "صوتك مكتوم. اضغط M أو اضغط مطولًا على المسافة للتحدث.",
   hostMutedYou: "كتم المضيف صوتك.",

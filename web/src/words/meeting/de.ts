@@ -10,6 +10,7 @@ export const words: Translation<typeof en> = {
   manyLeft: { one: "{count} Person ist gegangen", other: "{count} Personen sind gegangen" },
   raised: "{name} hat die Hand gehoben",
   manyRaised: { one: "{count} Person hat die Hand gehoben", other: "{count} Personen haben die Hand gehoben" },
+  mutedBySystem: "Das Gerät hat das Mikrofon stummgeschaltet. Es wird kein Ton gesendet.",
   youAreMuted: "Sie sind stummgeschaltet.",
   youAreMutedKeys: "Sie sind stummgeschaltet. Drücken Sie M oder halten Sie die Leertaste, um zu sprechen.",
   hostMutedYou: "Die Moderation hat Sie stummgeschaltet.",

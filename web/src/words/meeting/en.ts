@@ -7,6 +7,7 @@ export const en = {
   manyLeft: { one: "{count} person left", other: "{count} people left" },
   raised: "{name} raised a hand",
   manyRaised: { one: "{count} person raised a hand", other: "{count} people raised a hand" },
+  mutedBySystem: "Your device has muted the microphone. Nobody hears you.",
   youAreMuted: "You are muted.",
   youAreMutedKeys: "You are muted. Press M, or hold Space to speak.",
   hostMutedYou: "A host muted you.",

@@ -10,6 +10,7 @@ export const words: Translation<typeof en> = {
   manyLeft: { one: "Ha salido {count} persona", other: "Han salido {count} personas" },
   raised: "{name} ha levantado la mano",
   manyRaised: { one: "{count} persona ha levantado la mano", other: "{count} personas han levantado la mano" },
+  mutedBySystem: "El dispositivo ha silenciado el micrófono. No se envía sonido.",
   youAreMuted: "Tienes el micrófono silenciado.",
   youAreMutedKeys: "Tienes el micrófono silenciado. Pulsa M o mantén Espacio para hablar.",
   hostMutedYou: "Un anfitrión te ha silenciado.",

@@ -10,6 +10,7 @@ export const words: Translation<typeof en> = {
   manyLeft: { other: "{count} 人已离开" },
   raised: "{name}举手了",
   manyRaised: { other: "{count} 人举手了" },
+  mutedBySystem: "设备已将麦克风静音，其他人听不到声音。",
   youAreMuted: "你已静音。",
   youAreMutedKeys: "你已静音。按 M 键或按住空格键发言。",
   hostMutedYou: "主持人已将你静音。",
