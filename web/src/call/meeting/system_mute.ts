@@ -15,11 +15,11 @@ export function systemMute({ room, say }: CallContext): Feature {
 
   const reopen = async () => {
     const track = microphone();
-    // On a computer it is a switch, which a new track would not change.
-    if (document.hidden || !isTouch() || !isMutedBySystem(track)) return;
+    if (document.hidden || !isMutedBySystem(track)) return;
 
+    // On a computer it is a switch, which a new track would not change.
     // A restart that fails has ended the track. The button then shows that, and its next press tries again.
-    await track?.restartTrack().catch(() => track.mute());
+    if (isTouch()) await track?.restartTrack().catch(() => track.mute());
     warn();
   };
   const onUnmuted = (_: unknown, { isLocal }: Participant) => void (isLocal && reopen());
