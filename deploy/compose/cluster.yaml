@@ -9,7 +9,6 @@ x-node: &node
 x-cluster: &cluster
   # All nodes need the same key, so none makes its own.
   STOA_KEYS: "${STOA_KEYS:-backend: ${API_SECRET:?the output of openssl rand -hex 32}}"
-  STOA_DRAIN_S: ${STOA_DRAIN_S:-60}
   STOA_CLUSTER__PEERS: ${NODE_IP:?the address at which clients reach this machine}:7890,${NODE_IP}:7990,${NODE_IP}:8090
   STOA_CLUSTER__SECRET: ${CLUSTER_SECRET:?the output of openssl rand -hex 32}
 

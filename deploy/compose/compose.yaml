@@ -20,12 +20,10 @@ services:
       STOA_RTC__NODE_IPS: ${STOA_RTC__NODE_IPS:-${NODE_IP:-}}
       # No port has to be published, so each core can have its own.
       STOA_RTC__SHARDS: ${STOA_RTC__SHARDS:-0}
-      # A stopping node refuses new calls while it waits, and a single node's calls have nowhere to move.
-      STOA_DRAIN_S: ${STOA_DRAIN_S:-0}
       # Backups pass through temporary files, and only the volume can be written.
       TMPDIR: /data
     volumes: [data:/data]
-    # A cluster's STOA_DRAIN_S and 30 seconds.
+    # A cluster's drain_s and 30 seconds.
     stop_grace_period: 90s
     restart: unless-stopped
     read_only: true

@@ -191,7 +191,7 @@ pub(crate) fn first_start(
 /// by one, its calls have nowhere to move, and `docker stop` kills after ten seconds.
 pub(crate) fn add_container_defaults(file: Option<&Path>, flags: &mut Flags) {
     // A wrong file is reported when it is loaded.
-    if Config::read(file, flags.clone()).is_ok_and(|config| !config.cluster.names_others()) {
+    if Config::read(file, flags.clone()).is_ok_and(|config| config.cluster.lacks_peers()) {
         let rtc = serde_json::json!({ "shards": 1, "advertise_loopback": true });
         flags.defaults.extend([("drain_s".to_owned(), 0.into()), ("rtc".to_owned(), rtc)]);
     }
