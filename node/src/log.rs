@@ -86,7 +86,7 @@ async fn report_missing_peers(cluster: ClusterHandle) {
     loop {
         let has_others = cluster.members().iter().any(|member| *member != node);
         PEERS_MISSING.set("", has_others.then_some(text));
-        tokio::time::sleep(MEMBERS_LOOK_EVERY).await;
+        tokio::time::sleep_until(cluster.next_tick(MEMBERS_LOOK_EVERY)).await;
     }
 }
 
