@@ -89,13 +89,6 @@ impl Role {
         format!("{}-{:.20}", self.name(), pseudonym(room, device)).into()
     }
 
-    /// The [verified](Identity::is_verified) identity of a bearer who is signed in as `user`. It
-    /// is the same on each of their devices.
-    #[must_use]
-    pub fn account_identity(self, room: &RoomName, user: &str) -> Identity {
-        format!("{}-.{:.19}", self.name(), pseudonym(room, user)).into()
-    }
-
     /// The token of a bearer of `link`, whose earlier tokens are `revoked`.
     #[must_use]
     pub fn bearer_token(

@@ -29,7 +29,9 @@ use proto::{
         model::NAME_BYTES_MAX,
     },
 };
-use state_calls::admissions::{AdmissionAction, AdmissionVerdict, HostingAction, is_guest_of_link};
+use state_calls::admissions::{
+    AdmissionAction, AdmissionVerdict, HostingAction, is_guest_of_link, verified_identity,
+};
 use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
@@ -247,7 +249,7 @@ pub async fn knock_as_account(
     link.reach().require(room.as_str())?;
     check_link_lasts(api, &link)?;
 
-    let identity = role.account_identity(&room, user);
+    let identity = verified_identity(role.name(), &room, user);
     let name = name.get(..name.floor_char_boundary(NAME_BYTES_MAX)).map(str::to_owned);
     // A co-host's role is the account's, so no other user of the device could inherit it.
     let knock = Knock { identity, name, cancel, drop_role: false, address };

@@ -1,6 +1,6 @@
 //! Accounts that have come by a link. Their identities are pseudonyms, and no row says whose.
 
-use alloc::{collections::BTreeSet, vec::Vec};
+use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -16,14 +16,22 @@ use state_machine::{Domain as _, State, Transaction};
 
 use super::{AdmissionAction, AdmissionCommand, Admissions, breakouts::act};
 
-/// Whether a link into the meeting of `room` gives this identity to this account. It repeats
-/// `Role::account_identity` of `platform-auth`, which a pure crate cannot reach.
+/// The [verified](Identity::is_verified) identity that a link of the role `guest` or `host` gives
+/// to somebody who is signed in as `user`. It is the same on each of their devices.
+#[must_use]
+pub fn verified_identity(role: &str, room: &RoomName, user: &str) -> Identity {
+    format!("{role}-.{:.19}", pseudonym(room, user)).into()
+}
+
+/// Whether a link into the meeting of `room` gives this identity to this account.
 pub(crate) fn is_verified_as(identity: &Identity, room: &RoomName, user: &UserId) -> bool {
     let parts = identity.as_str().split_once('.').filter(|_| identity.is_verified());
-    parts.is_some_and(|(_, pseudonym)| {
-        let named = [room.main_room().as_bytes(), user.as_str().as_bytes()].join(&0xff);
-        URL_SAFE_NO_PAD.encode(digest(&SHA256, &named)).starts_with(pseudonym)
-    })
+    parts.is_some_and(|(_, shown)| pseudonym(room, user.as_str()).starts_with(shown))
+}
+
+fn pseudonym(room: &RoomName, user: &str) -> String {
+    let named = [room.main_room().as_bytes(), user.as_bytes()].join(&0xff);
+    URL_SAFE_NO_PAD.encode(digest(&SHA256, &named))
 }
 
 /// Removes a disabled or deleted account from its meetings, as their hosts would. The hosts so see
