@@ -41,6 +41,22 @@ pub(super) async fn carry(
     rate: Rate,
     work: &StepWork<'_>,
 ) -> Result<Option<Source>, Fault> {
+    let result = write_copy(parts, joined, rate, work).await;
+
+    // Each is as large as the video, and the step goes on even if the disk had no room for them.
+    let _ = tokio::fs::remove_file(work.workspace.path(VIDEO_FILE)).await;
+    if result.is_err() {
+        let _ = tokio::fs::remove_file(work.workspace.path(RESULT_FILE)).await;
+    }
+    result
+}
+
+async fn write_copy(
+    parts: &[Part<'_>],
+    joined: &Source,
+    rate: Rate,
+    work: &StepWork<'_>,
+) -> Result<Option<Source>, Fault> {
     let workspace = work.workspace;
     let mut pieces = Vec::new();
     let mut first_frame = 0;
@@ -53,12 +69,15 @@ pub(super) async fn carry(
     }
 
     let (from, to) = (workspace.path(&joined.name), workspace.path(VIDEO_FILE));
-    let cancel = workspace.cancel().clone();
+    let (cancel, sandbox) = (workspace.cancel().clone(), workspace.sandbox().clone());
     let writing = spawn::blocking(move || {
-        let is_cancelled = || cancel.is_cancelled();
-        let is_needed = has_cues(&pieces, &is_cancelled)?;
+        // As a worker, it must leave the disk's reserve to the log and the recordings.
+        let may_go_on = || {
+            if cancel.is_cancelled() { Err(Fault::cancelled()) } else { sandbox.require_room() }
+        };
+        let is_needed = has_cues(&pieces, &|| cancel.is_cancelled())?;
         if is_needed {
-            write_video(&from, Cues::new(pieces, rate), &to, &is_cancelled)?;
+            write_video(&from, Cues::new(pieces, rate), &to, &may_go_on)?;
         }
         Ok::<_, Fault>(is_needed)
     });
@@ -73,7 +92,6 @@ pub(super) async fn carry(
     command.output(format_args!("-map {video}:v -map {audio}:a? -c copy {NO_METADATA}"));
     command.output(format_args!("{muxer} {RESULT_FILE}"));
     workspace.run(&command.program(0.0, 1.0..1.0)).await?;
-    tokio::fs::remove_file(workspace.path(VIDEO_FILE)).await?;
 
     let result = examine(workspace, RESULT_FILE).await?;
     match result.traits.packaging {
@@ -108,7 +126,7 @@ fn write_video(
     joined: &Path,
     mut cues: Cues,
     path: &Path,
-    is_cancelled: &dyn Fn() -> bool,
+    may_go_on: &dyn Fn() -> Result<(), Fault>,
 ) -> Result<(), Fault> {
     let mut video = Video::open(joined)?;
     let mut file = BufWriter::new(File::create(path)?);
@@ -116,9 +134,7 @@ fn write_video(
     flv::put_tag(&mut tags, &Unit::Video(video.config.clone().into()), flv::Context::default());
 
     while let Some(mut frame) = video.next_frame()? {
-        if is_cancelled() {
-            return Err(Fault::cancelled());
-        }
+        may_go_on()?;
         let number = video.number(frame.pts.0, cues.rate);
         cues.take(number)?.add_to(VideoCodec::H264, &mut frame);
         flv::put_tag(&mut tags, &Unit::Frame(frame), flv::Context::default());
