@@ -357,20 +357,20 @@ impl PhoneCall {
         Ok(())
     }
 
-    /// Whether an agent has failed during this call, none will follow, and nothing else is there to
-    /// hear. An agent that left in good order may have parked the call, and in a meeting it is
-    /// usual to wait alone.
+    /// Whether the last agent has failed during this call, none will follow, and nothing else is
+    /// there to hear. An agent that left in good order may have parked the call, and in a meeting
+    /// it is usual to wait alone.
     fn is_abandoned(&self) -> bool {
         let Some(placement) = &self.record.placement else { return false };
         let room = &placement.room;
         let state = self.phone.log.state();
         let statuses = || state.agents.jobs_of(room).map(|job| &job.status);
-        let has_failed = |status: &Status| match status {
-            Status::Ended { outcome: Outcome::Failed(_), at, .. } => *at >= self.record.began_at,
-            _ => false,
-        };
+        let ends = statuses().filter_map(|status| match status {
+            Status::Ended { outcome, at, .. } => Some((*at, matches!(outcome, Outcome::Failed(_)))),
+            _ => None,
+        });
 
-        statuses().any(has_failed)
+        ends.max().is_some_and(|(at, has_failed)| has_failed && at >= self.record.began_at)
             && statuses().all(|status| matches!(status, Status::Ended { .. }))
             && self.answered_at.is_some()
             && self.member.is_some()
