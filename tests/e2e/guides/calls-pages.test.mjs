@@ -175,7 +175,7 @@ scenario("meetings.md: the commands make links and turn the waiting room on", sh
 
 extended("host-tools.md: the commands set rules, and read them", shared, async ({ later }) => {
   const { node, chromium } = shared;
-  const [setRules, ...tools] = blocks("host-tools", "sh", 5);
+  const [setRules, ...tools] = blocks("host-tools", "sh", 6);
   const bob = later(await chromium.join(node, "class", "bob"));
 
   const [, meeting] = documents(await shell(STRICT_CURL + setRules, node));
