@@ -31,9 +31,8 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
             Ok(Answer::Members(reader.users(&prefix, page)))
         }
         QueryKind::FindMembers { group, words, page } => {
-            inside(reader, group, Role::Member)?;
             // Members search for somebody to write to, administrators also for somebody to remove.
-            let finds_disabled = inside(reader, group, Role::Admin).is_ok();
+            let finds_disabled = viewer_role(reader, group)? >= Role::Admin;
             members::find(reader, group, words, page, finds_disabled).map(Answer::FoundMembers)
         }
         QueryKind::Member(id, user) => {
@@ -106,15 +105,18 @@ pub(super) fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reje
 
 /// The conversation of a group that the viewer stands in at least so high.
 fn inside(reader: &Reader<'_>, id: &GroupId, role: Role) -> Result<ConversationId, Reject> {
+    if viewer_role(reader, id)? < role {
+        return Err(Reject::NotPermitted);
+    }
+    Ok(ConversationId::Group(id.clone()))
+}
+
+/// The viewer's role in a group. The back end sees what the owner does.
+fn viewer_role(reader: &Reader<'_>, id: &GroupId) -> Result<Role, Reject> {
     let conversation = ConversationId::Group(id.clone());
     let not_found = || Reject::GroupNotFound { group: id.clone() };
     let _head: Head = reader.read(&key::head(&conversation)).ok_or_else(not_found)?;
-    if let Some(viewer) = reader.viewer {
-        let member: Option<Member> = reader.read(&key::member(&conversation, viewer));
-        let member = member.ok_or_else(|| Reject::NotMember { user: viewer.clone() })?;
-        if member.role < role {
-            return Err(Reject::NotPermitted);
-        }
-    }
-    Ok(conversation)
+    let Some(viewer) = reader.viewer else { return Ok(Role::Owner) };
+    let member: Option<Member> = reader.read(&key::member(&conversation, viewer));
+    member.map(|member| member.role).ok_or_else(|| Reject::NotMember { user: viewer.clone() })
 }
