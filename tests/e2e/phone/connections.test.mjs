@@ -151,7 +151,7 @@ scenario("an INVITE that lacks part of its body is refused and listed", shared, 
 
 scenario("TLS at the port for plain SIP is listed as a refusal", shared, async ({ room }) => {
   const { node } = shared;
-  await numberOfRoom(node, room);
+  await numberOfRoom(node, room, { trunk: { allowedAddresses: ["127.0.0.1"] } });
   // The node may learn of the new trunk a moment later.
   const { cause } = await until("the refusal", async () => {
     await once(connectTls(sipPort(node), "127.0.0.1"), "error");

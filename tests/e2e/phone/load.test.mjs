@@ -61,5 +61,6 @@ extended("a hundred calls of SIPp are answered, carry audio and end", shared, as
   assert.equal(await sipp.ended, 0, sipp.output);
   await until("all calls to end", async () => (await callList(node)).calls.length === 0);
   const { ended } = await callList(node);
-  assert.equal(ended.filter(({ end }) => end.cause === "the far end hung up" && end.packetsReceived > 0).length, CALLS);
+  const cause = "the far end hung up while the node waited for a PIN";
+  assert.equal(ended.filter(({ end }) => end.cause === cause && end.packetsReceived > 0).length, CALLS);
 });
