@@ -107,7 +107,7 @@ extended("a frame hears only its parent, and speaks only to the origin of its ad
     const frame = parent.document.querySelector("#chat").shadowRoot.querySelector("iframe");
     frame.contentWindow.postMessage({ command: "logOut" }, "*");
   });
-  await user.command("open", "no conversation");
+  await user.command("open", "no:conversation");
   assert.match((await user.reports("error", { reason: "command" })).message, /open takes a conversation/);
   assert.deepEqual(await user.events("loggedOut"), []);
 
