@@ -328,7 +328,8 @@ extended("the MPS client translates by presets and its own template, and gets a 
   const [{ DeLogoTask: dubbed }] = dubbing.AiAnalysisResultSet;
   assert.deepEqual([dubbed.Message, dubbing.SmartSubtitlesTaskResult, dubbing.MediaProcessResultSet], ["SUCCESS", [], []]);
   assert.equal(readCues(await exported(dubbed.Output.OriginSubtitlePath))[0].text, SAID[0]);
-  assert.equal(readCues(await exported(dubbed.Output.TranslateSubtitlePath)).at(-1).text, spoken.at(-1).input);
+  // The stand-in's "zh:" looks like a speaker's name, which a dub leaves out.
+  assert.equal(readCues(await exported(dubbed.Output.TranslateSubtitlePath)).at(-1).text, `zh: ${spoken.at(-1).input}`);
   writeFileSync(join(folder, "zh.mp4"), await (await inBucket(dubbed.Output.VoiceClonedVideo, { headers: { authorization: SIGNED } })).bytes());
   assert.deepEqual((await onsets(join(folder, "zh.mp4"))).map(Math.round), [5, 10, 15]);
 
