@@ -174,7 +174,8 @@ impl Compositor {
 
         match still {
             Some(Still::Board(frame)) => {
-                let (identity, name) = ("".into(), String::new());
+                let identity = "".into();
+                let name = String::new();
                 let tile =
                     Tile { identity, name, track: None, area, z: 0, fit: Some(Fit::Contain) };
                 let mut state = TileState { name: Mask::default(), scaler: None };

@@ -105,7 +105,8 @@ impl PathCheck {
 
         // After a look the file is the egress's own, and a store may ignore the condition.
         self.log.linearizable().await.map_err(io::Error::other)?;
-        let (path, id) = (PathHash::new(bucket, key), self.egress.id.clone());
+        let path = PathHash::new(bucket, key);
+        let id = self.egress.id.clone();
         let awaits = self.log.read(move |rows| path_claims::awaits_check(rows, path, id.as_str()));
         awaits.await.map_err(io::Error::other)
     }

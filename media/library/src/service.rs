@@ -214,7 +214,8 @@ impl Library {
         let wanted = rows::RecordedSpan { first, last };
         loop {
             let mut unnoted = Arc::clone(&self.unnoted).lock_owned().await;
-            let (stream, wanted) = (stream.clone(), wanted.clone());
+            let stream = stream.clone();
+            let wanted = wanted.clone();
             let look = move |view: &dyn View| {
                 let ids = unnoted.follow(view).then(|| unnoted.within(&stream, &wanted));
                 drop(unnoted);

@@ -140,7 +140,8 @@ mod tests {
             let retention = Retention { last, daily, weekly, monthly, ..Retention::default() };
 
             let mut now = LogTime(below(1_200_000) * HOUR_MS);
-            let (mut made, mut kept) = (Vec::new(), Vec::new());
+            let mut made = Vec::new();
+            let mut kept = Vec::new();
             for _ in 0..100 {
                 let pause_h_max = if below(10) == 0 { 1_000 } else { 40 };
                 now.0 += (1 + below(pause_h_max)) * HOUR_MS;

@@ -110,7 +110,8 @@ fn everybody_is_seen_in_their_box_and_heard_until_they_mute_or_leave() {
 fn an_emptied_room_shows_its_whiteboard_or_a_pause_sign_and_never_a_camera() {
     let mut room = Room::open(small(Layout::Grid));
     let visit = |room: &mut Room, person: Person| {
-        let (identity, colour) = (person.identity.clone(), person.colour);
+        let identity = person.identity.clone();
+        let colour = person.colour;
         room.enter(person);
         room.until("the visitor is seen", |seen| is_near(seen.pixel(20, 20), colour));
         room.participants.clear();

@@ -46,7 +46,8 @@ impl UnnotedAssets {
 
     fn insert(&mut self, row: &Asset) {
         self.remove(&row.id);
-        let (stream, publication) = (&row.spec.stream, &row.publication);
+        let stream = &row.spec.stream;
+        let publication = &row.publication;
         if !stream.is_empty() && publication.recorded.is_none() && !publication.is_spent() {
             self.streams.insert(row.id.clone(), stream.clone());
             self.created_ms.insert((stream.clone(), row.id.clone()), row.created_at.0);

@@ -250,7 +250,8 @@ impl Clips {
         start_ms: u64,
         pieces: &[ClipPiece],
     ) -> Result<Vec<Change>, Fault> {
-        let (mut changes, mut at_ms) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut at_ms = 0;
         for (index, ClipPiece { path, excerpts }) in pieces.iter().enumerate() {
             let file = AssetFile {
                 id: id::derived("FI", &[asset.as_bytes(), &index.to_be_bytes()]),

@@ -36,7 +36,8 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
         && is_playable(source)
         && further_audio.iter().all(FurtherAudio::is_aac)
         && !Layout::of_file(&work.workspace.path(&source.name)).await?.is_cut;
-    let (mut files, mut warnings) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut warnings = Vec::new();
     if source_is_playable || source.info.is_image() {
         files.extend(choose_cover(source, work).await?);
     } else {

@@ -68,8 +68,10 @@ async fn write_copy(
         first_frame += frames;
     }
 
-    let (from, to) = (workspace.path(&joined.name), workspace.path(VIDEO_FILE));
-    let (cancel, sandbox) = (workspace.cancel().clone(), workspace.sandbox().clone());
+    let from = workspace.path(&joined.name);
+    let to = workspace.path(VIDEO_FILE);
+    let cancel = workspace.cancel().clone();
+    let sandbox = workspace.sandbox().clone();
     let writing = spawn::blocking(move || {
         // As a worker, it must leave the disk's reserve to the log and the recordings.
         let may_go_on = || {

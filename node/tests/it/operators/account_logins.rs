@@ -191,7 +191,8 @@ fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
         let room = room["room"].as_str().unwrap();
         let entry = owner.post(&format!("/v1/owned-rooms/{room}/token"), Value::Null).ok().await;
         let _owner = SignalSocket::join(&node, entry["token"].as_str().unwrap()).await;
-        let (host, visitor) = (node.room_admin(room), format!("/v1/rooms/{room}/visitors/guest"));
+        let host = node.room_admin(room);
+        let visitor = format!("/v1/rooms/{room}/visitors/guest");
         host.patch(&visitor, json!({ "admitted": true })).ok().await;
         let of_guest = json!({ "sub": "guest", "video": { "room": room, "roomJoin": true } });
         let guest = SignalSocket::join(&node, &sign(of_guest)).await;

@@ -104,7 +104,8 @@ fn the_pin_and_slow_mode_of_a_streams_chat_go_with_the_stream() {
         let name = string(&stream["stream"]);
         let room = format!("stoa.stream.{name}");
         let live = |rest: &str| format!("/v1/rooms/{room}/live{rest}");
-        let (host, backend) = (node.room_admin(&room), node.backend());
+        let host = node.room_admin(&room);
+        let backend = node.backend();
         let open_chat =
             || host.put(&format!("/v1/streams/{name}/details"), json!({ "chat": true }));
 

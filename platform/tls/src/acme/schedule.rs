@@ -130,7 +130,8 @@ mod tests {
 
     #[test]
     fn a_single_node_replaces_a_certificate_without_a_key_at_once_but_only_once() {
-        let (retry, since) = (Duration::from_mins(2), LogTime(1_000));
+        let retry = Duration::from_mins(2);
+        let since = LogTime(1_000);
         assert_eq!(without_key(&stored("a"), since, true, retry), since);
         assert_eq!(without_key(&stored("a"), since, false, retry), LogTime(3_600_000));
         assert_eq!(without_key(&stored("a"), day(1), false, retry), day(1) + retry);

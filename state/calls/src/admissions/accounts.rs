@@ -48,8 +48,8 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
     }
 }
 
-/// The open meetings that an account is or was in, each with its identity there. Whoever has left
-/// still has a token.
+/// The open meetings that an account is or was in, each with its identity there. A participant who
+/// has left still has a token.
 fn visits_of(state: &State, user: &UserId) -> BTreeSet<(RoomName, Identity)> {
     let mut visits = BTreeSet::new();
     for room in state.rooms.names() {

@@ -316,7 +316,7 @@ fn change(
             STREAMS_BY_OWNER.remove(tx, &key(&[own.owner.as_str(), name]));
             STREAMS_BY_OWNER.put(tx, &key(&[to.as_str(), name]), &own.stream);
             recording_links::transfer_all_of(tx, name, &to);
-            // Whoever transfers it does not get the key, so that does not end with them.
+            // The caller does not get the key, so the key does not end with the caller's rights.
             endings::forget(tx, &Thing::StreamKey(own.stream.clone()));
             own = OwnedStream { owner: to, key: Some(stream_key), request: None, ..own };
         }

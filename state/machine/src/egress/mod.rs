@@ -96,7 +96,8 @@ impl Domain for Egresses {
     }
 
     fn follow(tx: &mut Transaction<'_>, events: &[room::RoomEvent]) {
-        let (at, level) = (tx.at, tx.level);
+        let at = tx.at;
+        let level = tx.level;
         let State { rooms, egresses, .. } = tx.state_mut();
         let mut changes = egresses.end_orphans(at, level, rooms, events);
         changes.extend(egresses.follow(at, events));

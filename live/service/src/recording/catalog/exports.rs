@@ -271,7 +271,8 @@ impl ExportWorker {
         made: MadeFile<'_>,
     ) -> io::Result<String> {
         let MadeFile { container, number, bytes, .. } = made;
-        let (log, store) = (&self.catalog.log, self.bucket(bucket)?);
+        let log = &self.catalog.log;
+        let store = self.bucket(bucket)?;
         let mut key = export.key(container, number);
         if !log.level().has(Rule::PathClaims) {
             return made.put(store, &key).await.map(|()| key);

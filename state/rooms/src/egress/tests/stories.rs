@@ -104,7 +104,8 @@ fn an_egress_outlives_its_room_by_a_minute() {
 
 #[test]
 fn a_recording_ends_with_a_deleted_room_and_waits_for_one_that_has_timed_out() {
-    let (now, released) = (Level::MAX, Rule::DeleteClosedRoom.level());
+    let now = Level::MAX;
+    let released = Rule::DeleteClosedRoom.level();
     for (level, stream, reason, ends) in [
         (now, "stoa.rec.1", LeaveReason::RoomDeleted, true),
         (now, "stoa.rec.1", LeaveReason::RoomClosed, false),
