@@ -2,7 +2,8 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use cluster_admin::{EraseFiles, NodeFiles, UpkeepSettings};
+use applications::Registrar;
+use cluster_admin::{NodeFiles, UpkeepSettings};
 use cluster_join::JoinService;
 use cluster_raft::{DataFault, ScrubReport};
 use futures_util::future::BoxFuture;
@@ -10,14 +11,15 @@ use im_search::Index;
 use media_engines::{Engine, Engines};
 use platform_tls::Tls;
 
-use crate::config::Config;
+use crate::{chat_services::ChatServices, config::Config, reload::SharedSettings};
 
 pub(crate) fn settings(
     config: &Config,
     join: &JoinService,
     tls: &Tls,
+    shared: &SharedSettings,
     index: Index,
-    erase_files: EraseFiles,
+    services: &ChatServices,
 ) -> UpkeepSettings {
     let search = SearchFiles { index, folder: crate::search_index::folder(config) };
     let days = config.storage.scrub_days;
@@ -28,10 +30,11 @@ pub(crate) fn settings(
         files: vec![
             Arc::new(MeshKeys(join.clone())),
             Arc::new(HttpsKeys(tls.clone())),
+            Arc::new(MasterKeyFile(shared.applications.clone())),
             Arc::new(search),
             Arc::new(EngineFiles(config.engines())),
         ],
-        erase_files,
+        erase_files: services.erase_files(),
         purge_within: Duration::from_hours(config.chat.purge_within_hours.into()),
     }
 }
@@ -66,6 +69,25 @@ impl NodeFiles for HttpsKeys {
                 remedy: "No node in reach has it. Delete it and restart the node, which orders a new certificate if it needs one.".to_owned(),
             });
             Ok(ScrubReport { bytes: found.bytes, faults: mended.chain(damaged).collect() })
+        })
+    }
+}
+
+struct MasterKeyFile(Registrar);
+
+impl NodeFiles for MasterKeyFile {
+    fn name(&self) -> &'static str {
+        "the master key"
+    }
+
+    fn scrub(&self) -> BoxFuture<'_, anyhow::Result<ScrubReport>> {
+        let registrar = self.0.clone();
+        Box::pin(async move {
+            let rewritten = spawn::blocking(move || registrar.scrub_master_key()).await??;
+            let mended = rewritten.map(|path| DataFault::Mended {
+                what: format!("{} was wrong or missing", path.display()),
+            });
+            Ok(ScrubReport { bytes: 0, faults: mended.into_iter().collect() })
         })
     }
 }

@@ -82,7 +82,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let indexer = SearchIndexer::start(&config, &log, &index)?;
     let chat = start_chat(&config, media.calls, &gateway, &cluster, &log, &index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
-    let upkeep = crate::upkeep::settings(&config, &join, &tls, index, services.erase_files());
+    let upkeep = crate::upkeep::settings(&config, &join, &tls, &shared, index, &services);
     let gateway = with_chat_and_slides(gateway, &chat, &services, &cluster, &store);
     let library =
         start_library(&config, &gateway, &cluster, &chat, &store, &live, &shards, &shared)?;

@@ -1,6 +1,6 @@
 //! What a node submits by itself: its sections, the vault, the keys in its files, and their uses.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, io, path::PathBuf, sync::Arc, time::Duration};
 
 use conditions::Condition;
 use platform_log::Freshness;
@@ -104,6 +104,28 @@ impl Registrar {
             () = following => {}
             () = correcting => {}
         }
+    }
+
+    /// Writes the node's copy of the master key again if it is wrong or missing, and then returns
+    /// its path.
+    ///
+    /// # Errors
+    /// The copy cannot be written.
+    pub fn scrub_master_key(&self) -> io::Result<Option<PathBuf>> {
+        // A key that is not saved yet is left to `save_master`, so that the two never both write.
+        let saved = {
+            let current = self.0.current.lock();
+            let master = current.open_master(&self.0.log.state());
+            master.filter(|master| Some(*master) == current.saved_master.as_ref()).cloned()
+        };
+        let data = &self.0.data;
+        let Some(master) = saved.filter(|saved| MasterKey::read(data).as_ref() != Some(saved))
+        else {
+            return Ok(None);
+        };
+
+        master.write(data)?;
+        Ok(Some(data.join(vault::FILE)))
     }
 
     /// The command that puts a new vault in place of one that no member can open.

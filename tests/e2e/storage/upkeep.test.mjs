@@ -61,9 +61,13 @@ scenario(
 
     const key = join(dataOf(third), "cluster/identity/node.key");
     await damage(key);
+    const masterKeyFile = join(dataOf(third), "master.key");
+    const masterKey = await readFile(masterKeyFile);
+    await damage(masterKeyFile);
     const scrubbed = await command("scrub", first);
     assert.equal(scrubbed.code, 0, scrubbed.printed);
-    assert.match(scrubbed.printed, new RegExp(`^node ${third.id}: \\d+ MB read, 1 mended, 0 not mended$`, "m"));
+    assert.match(scrubbed.printed, new RegExp(`^node ${third.id}: \\d+ MB read, 2 mended, 0 not mended$`, "m"));
+    assert.deepEqual(await readFile(masterKeyFile), masterKey);
     assert.match(
       await cluster.status(second),
       new RegExp(`^warning: Node ${third.id}: Damage was mended: ${key} `, "m"),
