@@ -145,8 +145,8 @@ extended("the shared port carries ICE-TCP, also where TURN denies every peer", s
   await wall.close();
   assert.ok((await node.counted("stoa_turn_connections_total", "protocol", "ice_tcp")) >= 3);
 
-  const [ofOtherNode] = await discover(shared.node, `/whip/${test.room}`, await joinToken(test.room, "ben"));
-  const client = test.later(new TurnClient(node.host, 3479, ofOtherNode));
+  const [server] = await discover(node, `/whip/${test.room}`, await joinToken(test.room, "ben"));
+  const client = test.later(new TurnClient(node.host, 3479, server));
   assert.equal(await client.allocate(), 0);
   assert.equal(await client.permit({ address: node.host, port: node.udp[0] }), 403);
 });
