@@ -239,6 +239,9 @@ extended("after a loss that is not repaired in time, no damaged frame is played"
   const watching = frames(`${node.http}/live/${room}.flv`, 150);
 
   await until("the viewer", async () => (await counter(node, "stoa_live_viewers")) > 0);
+  // If the first key frame were lost, the viewer would begin after the gap.
+  const hasCodecs = (line) => line.includes("codecs detected") && line.includes(`stream=${room} `);
+  await until("the first frames", () => node.log.some(hasCodecs));
   relay.loss = 0.6;
   await grows("the count of lost packets", () => counter(node, "stoa_srt_packets_lost_total"), 3);
   relay.loss = 0;
