@@ -108,10 +108,27 @@ fn export(staging: &Staging, name: &str) -> Result<String> {
 
     let layers = manifest.get("layers").and_then(Value::as_array).context("no image layers")?;
     let layers = layers.iter().map(|layer| blob(blobs, Some(layer))).collect::<Result<Vec<_>>>()?;
-    let config = blob(blobs, manifest.get("config"))?;
+    let mut config = blob(blobs, manifest.get("config"))?;
+    if name == COMPLETE {
+        let settings = without_build_container(read(&config)?);
+        fs::remove_file(staging.path(&folder).join(&config))?;
+        config = String::from("config.json");
+        staging.write(&format!("{folder}/{config}"), &settings.to_string())?;
+    }
+
     let docker = json!([{ "Config": config, "Layers": layers, "RepoTags": [tag] }]);
     staging.write(&format!("{folder}/manifest.json"), &docker.to_string())?;
     Ok(folder)
+}
+
+/// In Docker's format, an image's settings name the container that built it, which is random.
+fn without_build_container(mut settings: Value) -> Value {
+    for (parent, field) in [("", "container"), ("", "container_config"), ("/config", "Hostname")] {
+        if let Some(fields) = settings.pointer_mut(parent).and_then(Value::as_object_mut) {
+            fields.remove(field);
+        }
+    }
+    settings
 }
 
 /// The path of the blob that a descriptor names, if the paths of blobs begin with `blobs`.
