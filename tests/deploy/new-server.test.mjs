@@ -41,13 +41,9 @@ before(async () => {
 Environment=STOA_DRAIN_S=0 STOA_TLS__RETRY_S=1
 Environment=STOA_TLS__DIRECTORY=https://127.0.0.1:14000/dir STOA_TLS__DIRECTORY_CA=/opt/pebble.crt
 END`);
-  // The node's network leads nowhere, so what the package depends on is installed beforehand.
-  await server.sh(
-    'apt-get update -qq; apt-get satisfy -qq --no-install-recommends "$(dpkg-deb -f /mnt/stoa-full_*.deb Depends)"',
-    {
-      online: true,
-    },
-  );
+  // The node's network leads nowhere, so what the package depends on and recommends is installed beforehand.
+  const wanted = ["Depends", "Recommends"].map((field) => `"$(dpkg-deb -f /mnt/stoa-full_*.deb ${field})"`).join(" ");
+  await server.sh(`apt-get update -qq; apt-get satisfy -qq --no-install-recommends ${wanted}`, { online: true });
   const management = new HttpsClient(15_000, own.pem, { protocol: "http/1.1", host: network.host(1) });
   root = (await until("pebble's root certificate", () => management.ok("/roots/0"))).text;
 });
