@@ -1,12 +1,13 @@
 // Subtitles translated by the engine `translation`, with T5-small in place of Opus-MT.
 
 import { strict as assert } from "node:assert";
+import { join } from "node:path";
 import { test } from "node:test";
 
 import { readCues } from "../e2e/library/kit/subtitles.mjs";
-import { EAGER, film, LibraryClient } from "../harness/library.mjs";
+import { EAGER, film, LibraryClient, scratch } from "../harness/library.mjs";
 import { stage } from "../harness/scenario.mjs";
-import { installEngines } from "./kit.mjs";
+import { install, installOptions } from "./kit.mjs";
 
 const SLOW = { timeout: 1_800_000 };
 const SAID = ["Good morning. The ﬁnal exam", "is on Friday in the library.", "♪", "Please bring a book and a pen."];
@@ -14,7 +15,14 @@ const SRT = SAID.map((text, at) => `${at + 1}\n00:00:0${2 * at},000 --> 00:00:0$
   "\n",
 );
 
-const shared = stage({ node: async () => ({ env: EAGER, config: (await installEngines("translation")).config }) });
+/** The folder that other tests share has a language model, which would take the language without a model. */
+async function installInOwnFolder() {
+  const folder = join(scratch, "models");
+  await install("--folder", folder, ...(await installOptions(["translation"])), "translation");
+  return `[media.speech]\nfolder = "${folder}"\n`;
+}
+
+const shared = stage({ node: async () => ({ env: EAGER, config: await installInOwnFolder() }) });
 
 test("sentences are translated across their cues, and a language without a model costs no other", SLOW, async () => {
   const library = new LibraryClient(shared.node);
