@@ -23,7 +23,8 @@ before(async () => {
   const engines = join(root, "srv/engines");
   await mkdir(engines);
   await copyVisionModels(engines);
-  await output(await emulated(root, "stoa"), ["models", "download", "--from", engines, "--to", engines]);
+  const download = ["models", "download", "faces", "text", "--from", engines, "--to", engines];
+  await output(await emulated(root, "stoa"), download);
 
   machine = await Machine.boot(root);
   await machine.sh("systemctl start stoa || { journalctl -u stoa -o cat; false; }");
