@@ -34,11 +34,17 @@ const FOREIGN = ["/rtc", "/agent$", "/twirp/", "/whip/", "/whep/", "/im/v1/ws$",
 /** The paths of players and edges, and those released with plain refusals, or with a 401 for a wrong method. */
 const PLAIN = ["/live/", "/library/", "/v1/edge/", "/v1/recordings", "/v1/streams/[^/]+/recording$", "/v1/join-tokens/"];
 
-/** Statuses that protocols prescribe: 412 without Tus-Resumable, and oEmbed's 501 for a format other than JSON. */
+/**
+ * Statuses that protocols prescribe: 412 without Tus-Resumable, and oEmbed's 501 for a format other than JSON. Before
+ * the library looks at that header, it refuses the parameter `application` to a token without nodeAdmin.
+ */
 const PRESCRIBED = `
 [[operations]]
-include-path-regex = "^/v1/(assets/)?uploads"
+include-path-regex = "^/v1/(uploads|assets/uploads$)"
 checks.missing_required_header.expected-statuses = [412]
+[[operations]]
+include-path = "/v1/assets/uploads/{id}"
+checks.missing_required_header.expected-statuses = [403, 412]
 [[operations]]
 include-path = "/v1/oembed"
 checks.not_a_server_error.expected-statuses = ["2xx", "4xx", 501]

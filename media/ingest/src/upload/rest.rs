@@ -29,7 +29,7 @@ use crate::{
 pub(super) const ALL: &str = "/v1/assets/uploads";
 const ONE: &str = "/v1/assets/uploads/{id}";
 
-const TOKEN_OR_SIGNATURE: platform_http::endpoint::Right<Anonymous> = Anonymous::token_in_handler(
+const TOKEN_OR_SIGNATURE: platform_http::endpoint::Right<Anonymous> = Anonymous::proof_in_handler(
     "library: write or nodeAdmin, or the signature of the upload's URL",
 )
 .with_query(LibraryCaller::QUERY);
