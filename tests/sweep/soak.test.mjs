@@ -22,7 +22,7 @@ const KILL_MINUTES = [1, 3, 5];
 const BACKUP_MINUTE = 7;
 const MEASURING_MINUTE = 8;
 
-/** The first period fills these caches, so that any later growth is a leak. */
+/** Small caches hide less of a leak. Whatever its capacity, sled keeps about the first 20 MB of rows. */
 const SMALL_CACHES = { STOA_CLUSTER__CACHE_MIB: "1" };
 
 const stepNamed = (name) => STEPS.find((step) => step.name === name);

@@ -56,7 +56,7 @@ export function leaks(first, last) {
     .map(([name]) => `${name} grew from ${first[name]} to ${last[name]}`);
 }
 
-/** The same for the memory of a process that has run for so many minutes, and whose caches were full at `first`. */
+/** The same for the memory of a process that has run for so many minutes. The allocator's free space counts too. */
 export function memoryLeaks(first, last, minutes) {
   const hasLeaked = last.megabytes - first.megabytes >= GROWTH_MEGABYTES_AN_HOUR * Math.max(1, minutes / 60);
   return hasLeaked ? [`memory grew from ${first.megabytes} to ${last.megabytes} MB`] : [];
