@@ -83,11 +83,20 @@ impl NodeFiles for MasterKeyFile {
     fn scrub(&self) -> BoxFuture<'_, anyhow::Result<ScrubReport>> {
         let registrar = self.0.clone();
         Box::pin(async move {
-            let rewritten = spawn::blocking(move || registrar.scrub_master_key()).await??;
-            let mended = rewritten.map(|path| DataFault::Mended {
-                what: format!("{} was wrong or missing", path.display()),
+            let damage = spawn::blocking(move || registrar.scrub_master_key()).await?;
+            let fault = damage.map(|(path, rewritten)| {
+                let what = format!("{} was wrong or missing", path.display());
+                match rewritten {
+                    Ok(()) => DataFault::Mended { what },
+                    Err(error) => {
+                        let remedy = format!(
+                            "It cannot be written again: {error}. Correct that, and run `stoa cluster scrub` before the node restarts."
+                        );
+                        DataFault::Damaged { what, remedy }
+                    }
+                }
             });
-            Ok(ScrubReport { bytes: 0, faults: mended.into_iter().collect() })
+            Ok(ScrubReport { bytes: 0, faults: fault.into_iter().collect() })
         })
     }
 }

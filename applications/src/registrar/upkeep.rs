@@ -107,11 +107,9 @@ impl Registrar {
     }
 
     /// Writes the node's copy of the master key again if it is wrong or missing, and then returns
-    /// its path.
-    ///
-    /// # Errors
-    /// The copy cannot be written.
-    pub fn scrub_master_key(&self) -> io::Result<Option<PathBuf>> {
+    /// its path and the result of that write.
+    #[must_use]
+    pub fn scrub_master_key(&self) -> Option<(PathBuf, io::Result<()>)> {
         // A key that is not saved yet is left to `save_master`, so that the two never both write.
         let saved = {
             let current = self.0.current.lock();
@@ -119,13 +117,8 @@ impl Registrar {
             master.filter(|master| Some(*master) == current.saved_master.as_ref()).cloned()
         };
         let data = &self.0.data;
-        let Some(master) = saved.filter(|saved| MasterKey::read(data).as_ref() != Some(saved))
-        else {
-            return Ok(None);
-        };
-
-        master.write(data)?;
-        Ok(Some(data.join(vault::FILE)))
+        let master = saved.filter(|saved| MasterKey::read(data).as_ref() != Some(saved))?;
+        Some((data.join(vault::FILE), master.write(data)))
     }
 
     /// The command that puts a new vault in place of one that no member can open.

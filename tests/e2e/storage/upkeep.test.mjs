@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
-import { readFile, rename, symlink } from "node:fs/promises";
+import { mkdir, readFile, rename, rmdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { backendToken, ok, text } from "../../harness/chat.mjs";
@@ -59,11 +59,18 @@ scenario(
       assert.deepEqual(await wordsOnDisk(node, words), [kept]);
     }
 
-    const key = join(dataOf(third), "cluster/identity/node.key");
-    await damage(key);
     const masterKeyFile = join(dataOf(third), "master.key");
     const masterKey = await readFile(masterKeyFile);
-    await damage(masterKeyFile);
+    await writeFile(masterKeyFile, randomBytes(masterKey.length));
+    // A folder in the place of the draft keeps even root from writing the key again.
+    await mkdir(`${masterKeyFile}.new`);
+    const unmended = await command("scrub", first);
+    assert.equal(unmended.code, 1, unmended.printed);
+    assert.match(unmended.printed, new RegExp(`${masterKeyFile} was wrong or missing\\. It cannot be written again`));
+    await rmdir(`${masterKeyFile}.new`);
+
+    const key = join(dataOf(third), "cluster/identity/node.key");
+    await damage(key);
     const scrubbed = await command("scrub", first);
     assert.equal(scrubbed.code, 0, scrubbed.printed);
     assert.match(scrubbed.printed, new RegExp(`^node ${third.id}: \\d+ MB read, 2 mended, 0 not mended$`, "m"));
