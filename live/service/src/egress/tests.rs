@@ -215,11 +215,19 @@ async fn a_mixer_that_dies_is_started_again_and_its_viewers_stay() {
 
 #[tokio::test]
 async fn a_recorded_egress_is_in_one_file_though_its_mixer_died() {
-    let again = "cat sound\nif [ -e once ]; then exec cat > /dev/null; fi\ntouch once";
+    // A reader that has read nothing yet starts behind a break. So the first mixer dies only when
+    // the recorder has begun its file, and not in the instant of its first frame.
+    let again = "if [ -e die ]; then cat sound; exec cat > /dev/null; fi
+        cat sound
+        until [ -e die ] || [ ! -e sound ]; do sleep 0.01; done";
     let mut house = House::new(again).await;
     let spec = EgressSpec { recording: Some(Recording::default()), ..EgressSpec::default() };
     house.start(spec).await;
-    for health in [EgressState::Live, EgressState::Interrupted, EgressState::Live] {
+    house.becomes(EgressState::Live).await;
+    let opened = within("a file", house.recorded.recv()).await;
+    assert!(matches!(opened, Some(record::Event::FileOpened { .. })), "{opened:?}");
+    fs::write(house.folder.path().join("die"), "").unwrap();
+    for health in [EgressState::Interrupted, EgressState::Live] {
         house.becomes(health).await;
     }
     house.submit(EgressAction::Stop).await;
