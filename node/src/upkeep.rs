@@ -86,15 +86,7 @@ impl NodeFiles for MasterKeyFile {
             let damage = spawn::blocking(move || registrar.scrub_master_key()).await?;
             let fault = damage.map(|(path, rewritten)| {
                 let what = format!("{} was wrong or missing", path.display());
-                match rewritten {
-                    Ok(()) => DataFault::Mended { what },
-                    Err(error) => {
-                        let remedy = format!(
-                            "It cannot be written again: {error}. Correct that, and run `stoa cluster scrub` before the node restarts."
-                        );
-                        DataFault::Damaged { what, remedy }
-                    }
-                }
+                DataFault::after_rewrite(what, rewritten)
             });
             Ok(ScrubReport { bytes: 0, faults: fault.into_iter().collect() })
         })

@@ -128,12 +128,8 @@ impl IdentityFiles {
             report.bytes += bytes.len() as u64;
             match write_unless_equal(&path, bytes) {
                 Ok(false) => {}
-                Ok(true) => report.faults.push(DataFault::Mended { what }),
-                Err(error) => {
-                    let remedy = format!(
-                        "It cannot be written again: {error}. Correct that, and run `stoa cluster scrub` before the node restarts."
-                    );
-                    report.faults.push(DataFault::Damaged { what, remedy });
+                rewritten => {
+                    report.faults.push(DataFault::after_rewrite(what, rewritten.map(drop)));
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! What can be wrong with a node's data or disk, in words for its operator.
 
-use std::{fmt, path::PathBuf};
+use std::{fmt, io, path::PathBuf};
 
 use mesh::LinkConflict;
 use proto::id::NodeId;
@@ -72,6 +72,16 @@ pub enum DataFault {
 }
 
 impl DataFault {
+    /// The outcome of writing a damaged file again from the node's memory, which a restart loses.
+    #[must_use]
+    pub fn after_rewrite(what: String, rewritten: io::Result<()>) -> Self {
+        let Err(error) = rewritten else { return Self::Mended { what } };
+        let remedy = format!(
+            "It cannot be written again: {error}. Correct that, and run `stoa cluster scrub` before the node restarts."
+        );
+        Self::Damaged { what, remedy }
+    }
+
     /// A stable name, for metrics and pages.
     #[must_use]
     pub const fn kind(&self) -> &'static str {
