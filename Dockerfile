@@ -52,7 +52,7 @@ USER 0:0
 # ffmpeg brings the mixer's libraries, whose packages have other names in each release.
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends \
-        espeak-ng ffmpeg fonts-freefont-ttf fonts-wqy-microhei zxing-cpp-tools \
+        espeak-ng ffmpeg fonts-freefont-ttf fonts-symbola fonts-wqy-microhei zxing-cpp-tools \
     && find /var/lib/apt/lists /var/cache /var/log -type f -delete
 COPY --from=compiled /programs/stoa-mixer /usr/bin/stoa-mixer
 RUN if ldd /usr/bin/stoa-mixer 2>&1 | grep 'not found'; then \

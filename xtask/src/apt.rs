@@ -110,6 +110,7 @@ const PACKAGES: &[Package] = &[
     // Debian's larger fonts for these languages take 90 MB, its smaller one has no Korean.
     Package("fonts-wqy-microhei", For::Mixer, "names in Chinese, Japanese and Korean in mixes"),
     Package("fonts-freefont-ttf", For::Mixer, "those in Hebrew, Arabic, Thai and scripts of India"),
+    Package("fonts-symbola", For::Mixer, "emoji in mixes, as outlines"),
     Package("chromium", For::FirstTests, "the first of two browsers in every room test"),
     Package("chromium-headless-shell", For::FirstTests, "the same without windows, for most tests"),
     Package("firefox-esr", For::Test, "the second, driven over WebDriver BiDi"),

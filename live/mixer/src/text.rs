@@ -1,6 +1,7 @@
 //! Text rasterisation into alpha masks.
 //!
-//! Only Arabic is shaped: the scripts of India lack their ligatures, and emoji are left out.
+//! Only Arabic is shaped: the scripts of India lack their ligatures, and a joined emoji is drawn as
+//! its parts.
 
 use std::{
     cell::OnceCell,
@@ -17,12 +18,14 @@ use crate::right_to_left;
 const LETTERS: &[u8] = include_bytes!("../font/names.ttf");
 /// Where Debian puts fonts with the other scripts, the smallest first: what a name needs is then
 /// found by reading the least. Hebrew, Arabic and Georgian; those of India, Thailand and Ethiopia;
-/// Chinese, Japanese and Korean, in two sizes.
-const MORE: [&str; 4] = [
+/// Chinese, Japanese and Korean, in two sizes. Emoji come last, because their font also has a few
+/// Chinese and Japanese letters, in another style.
+const MORE: [&str; 5] = [
     "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf",
     "/usr/share/fonts/truetype/freefont/FreeSerif.ttf",
     "/usr/share/fonts/truetype/wqy/wqy-microhei.ttc",
     "/usr/share/fonts/opentype/noto/NotoSansCJK-Regular.ttc",
+    "/usr/share/fonts/truetype/ancient-scripts/Symbola_hint.ttf",
 ];
 /// Longest line that is drawn, in letters.
 const LETTERS_MAX: usize = 128;
@@ -62,7 +65,8 @@ impl Fonts {
             |font: &FontArc, letter| font.as_scaled(scale).h_advance(font.glyph_id(letter));
 
         // A text is cut at its end, on whichever side that is drawn.
-        let letters: Vec<char> = text.chars().take(LETTERS_MAX).collect();
+        let letters = text.chars().filter(|letter| !is_skin_tone(*letter));
+        let letters: Vec<char> = letters.take(LETTERS_MAX).collect();
         let mut letters = right_to_left::join(&letters, &|form| self.font(form).is_some());
         let mut used = 0.0;
         letters.retain(|&letter| {
@@ -108,6 +112,11 @@ impl LazyFont {
     }
 }
 
+/// Without shaping, a skin tone would be drawn as a box of its own after its emoji.
+const fn is_skin_tone(letter: char) -> bool {
+    matches!(letter, '\u{1f3fb}'..='\u{1f3ff}')
+}
+
 fn mask(glyphs: &[OutlinedGlyph], width: u32, height: u32) -> Mask {
     if glyphs.is_empty() {
         return Mask::default();
@@ -146,5 +155,15 @@ mod tests {
         assert!(short.coverage.contains(&255));
         assert!(fonts.line(&"W".repeat(10_000), 20, 100).width <= 100);
         assert_eq!(fonts.line("", 20, 100).coverage.len(), 0);
+    }
+
+    #[test]
+    fn an_emoji_is_drawn_without_a_box_for_its_variant() {
+        let fonts = Fonts::open();
+        let drawn = |text| fonts.line(text, 40, 500).coverage;
+        for (plain, variant) in [("👍", "👍🏽"), ("🛍", "🛍\u{fe0f}")] {
+            assert!(drawn(plain).iter().any(|cover| *cover > 127), "{plain}");
+            assert_eq!(drawn(variant), drawn(plain), "{variant}");
+        }
     }
 }
