@@ -10,7 +10,7 @@
 //! - At a **jump**, only the numbers have changed. A new clock closes the gap.
 //!
 //! Sources decide nothing. They pass their timestamps on, and *mark* a track where their protocol
-//! announces a discontinuity. The first rule that holds for a frame gives its [`Verdict`]:
+//! announces a discontinuity. The first rule that holds for a frame gives its `Verdict`:
 //!
 //! | the frame | verdict |
 //! |---|---|
