@@ -1,11 +1,12 @@
-// Tests of the console's editor of subtitles and chapters, and of the tasks that it starts.
+// Tests of the console's editor of subtitles and chapters, of the tasks that it starts, and of publishing.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { addCue, type Cue, findFault, readSheet, writeSheet } from "../console/media/cues";
 import { fits, type Job, type Material, requestOf } from "../console/media/jobs";
 import { isSameLanguage, languageName, typedLanguage } from "../console/media/language_tags";
-import type { AssetFile, Track } from "../console/media/model";
+import type { Asset, AssetFile, Track } from "../console/media/model";
+import { waitOf } from "../console/media/publication";
 
 const WEBVTT = `WEBVTT
 
@@ -110,4 +111,12 @@ test("an empty field leaves a template's parameter alone", () => {
   assert.deepEqual(stepsOf("snapshots", { at: "0:05, 50%" }, SILENT), [
     { kind: "snapshots", parameters: { at: ["0:05", "50%"] } },
   ]);
+});
+
+test("an admin is asked to publish only when the asset's tasks have ended", () => {
+  const waitWith = (tasks: string[]) =>
+    waitOf({ state: "ready", publication: { state: "pending", manual: true, tasks } } as Asset);
+
+  assert.equal(waitWith(["TK_watermark"]), "waitsForTasks");
+  assert.equal(waitWith([]), "waitsForRequest");
 });

@@ -25,6 +25,8 @@ export function waitOf(asset: Asset): Wait | undefined {
   if (publication === undefined || publication.state === "published") return undefined;
   if (publication.state === "stopped") return "stopped";
   if (state !== "ready") return "waitsForVideo";
+  // Tasks come before the request, because an admin who published now would skip a watermark that they draw.
+  if (publication.tasks.length > 0) return "waitsForTasks";
   if (publication.manual) return "waitsForRequest";
-  return isWithheld(asset) && publication.tasks.length === 0 ? "waitsForReview" : "waitsForTasks";
+  return isWithheld(asset) ? "waitsForReview" : "waitsForTasks";
 }
