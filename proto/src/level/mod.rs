@@ -35,10 +35,12 @@ impl Level {
     pub const STORE: Self = Self(4);
     /// The commands, rows and rules that are new in 0.4.0.
     pub const RELEASE_0_4: Self = Self(5);
-    /// The commands, rows and rules that are new in 0.5.0. The levels before it are released.
+    /// The commands, rows and rules that are new in 0.5.0.
     pub const RELEASE_0_5: Self = Self(6);
+    /// The commands, rows and rules that are new in 0.6.0. The levels before it are released.
+    pub const RELEASE_0_6: Self = Self(7);
     /// The highest level of this program.
-    pub const MAX: Self = Self::RELEASE_0_5;
+    pub const MAX: Self = Self::RELEASE_0_6;
 
     /// Whether the rule holds at this level.
     #[must_use]

@@ -243,4 +243,22 @@ rules! {
     6 Chat OidcRechecks "The identity provider is asked again every hour, and its refusal ends a person's logins.";
     6 Chat BlockStopsTransfer "A user cannot transfer a group to somebody with whom there is a block.";
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
+
+    7 Calls MixStaysOnNode "A mix leaves its node only when that node fails or drains.";
+
+    // withdrawals
+
+    // doors
+
+    // calls
+
+    // chat
+
+    // guards
+
+    // recordings
+
+    // backups
+
+    // cluster
 }
