@@ -113,12 +113,16 @@ extended("messages to everybody do not wait for a line that takes next to nothin
   for (const participant of [ben, cleo]) await counts(participant);
   await sendNumbered(ana, 1, 100);
   await until("ben to be reached", async () => (await ben.run(() => window.count.next)) === 1);
-  await cleo.run(() => (window.count.next = 0));
+  for (const participant of [ben, cleo]) await participant.run(() => (window.count.next = 0));
+  // What is sent after he has joined again comes behind a gap that he knows of.
+  await ben.run(() => void window.room.once("reconnecting", () => (window.unknownGaps = window.count.gaps)));
   for (const relay of relays) await relay.change("--delay 20 --rate 16");
   const sent = sendNumbered(ana, 2_000, 1_000);
   await until("cleo to have everything", async () => (await cleo.run(() => window.count.next)) === 2_000);
   assert.equal(await cleo.run(() => window.count.gaps), 0);
   await sent;
+  await ben.event("reconnecting");
+  assert.equal(await ben.run(() => window.unknownGaps), 0);
   assert.ok((await bensNode.counted("stoa_media_dropped_total", "reason", "data_slow")) > 0, "ben missed nothing");
 });
 

@@ -203,7 +203,8 @@ pub(crate) struct Rtc {
     /// `rtc.track_timeout_s`.
     pub(crate) participant_timeout_s: u64,
     /// Broadcasts of reliable data do not wait for a receiver that takes fewer bits a second than
-    /// this for 5 seconds, so it misses messages. With 0 they wait for every receiver.
+    /// this for 5 seconds. It is disconnected once it is 512 KiB behind, and joins again. With 0
+    /// they wait for every receiver.
     pub(crate) slow_data_bps: u32,
     /// Where other nodes send media to this one, with one address for each media thread. Empty
     /// means the media ports.

@@ -362,8 +362,8 @@ impl Control {
         }
         for (shard, peers) in shards {
             let (delivery, payload) = (data.delivery, data.payload.clone());
-            let may_miss = data.is_broadcast();
-            self.shard(shard, ShardCommand::Send { peers, delivery, payload, may_miss });
+            let is_broadcast = data.is_broadcast();
+            self.shard(shard, ShardCommand::Send { peers, delivery, payload, is_broadcast });
         }
     }
 }

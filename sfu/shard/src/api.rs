@@ -202,9 +202,9 @@ pub enum ShardCommand {
         delivery: Delivery,
         /// The message.
         payload: Bytes,
-        /// Clients slower than [`Timeouts::data_rate_min`] may miss it. Otherwise a reliable
-        /// message waits for as long as it takes.
-        may_miss: bool,
+        /// Whether it goes to a whole room. Its sender then does not wait for clients that are
+        /// slower than [`Timeouts::data_rate_min`].
+        is_broadcast: bool,
     },
     /// Says where the packets of a data track go from this shard, in place of what was said before.
     RouteDataTrack {

@@ -65,6 +65,10 @@ pub enum Error {
     /// The connection did not come up in time or its path was lost for too long.
     #[error("the connection timed out")]
     Timeout,
+    /// More reliable messages waited for the client than are kept. It joins again, and so knows
+    /// that it has missed some.
+    #[error("the client receives reliable messages too slowly")]
+    TooSlow,
     /// The client closed the connection.
     #[error("the client closed the connection")]
     Closed,
@@ -90,7 +94,7 @@ impl Error {
             Self::Candidate => ErrorCode::CandidateMalformed,
             Self::NoConnection => ErrorCode::NotFound,
             Self::Full { .. } => ErrorCode::NodeOverloaded,
-            Self::Timeout | Self::Closed => ErrorCode::MediaTimeout,
+            Self::Timeout | Self::TooSlow | Self::Closed => ErrorCode::MediaTimeout,
         }
     }
 }

@@ -81,7 +81,7 @@ pub enum DropReason {
     UnknownName,
     /// A subscriber's retransmission queue was full.
     RepairFull,
-    /// A data message that did not wait for a slow client.
+    /// A reliable message for a client whose queue overflowed, and which is disconnected for that.
     DataSlow,
     /// A relay packet that names no link to another node.
     RelayUnknownLink,

@@ -143,7 +143,7 @@ mod tests {
     fn message(number: usize) -> ShardCommand {
         let payload = Bytes::copy_from_slice(&number.to_be_bytes());
         let delivery = Delivery::Reliable;
-        ShardCommand::Send { peers: Vec::new(), delivery, payload, may_miss: false }
+        ShardCommand::Send { peers: Vec::new(), delivery, payload, is_broadcast: false }
     }
 
     #[test]
@@ -171,7 +171,7 @@ mod tests {
             peers: Vec::new(),
             delivery: Delivery::Lossy,
             payload: Bytes::new(),
-            may_miss: true,
+            is_broadcast: true,
         };
         assert!(sender.send(lossy).is_err());
         let media = ShardCommand::InjectPackets { track: TrackKey(0), packets: Vec::new() };

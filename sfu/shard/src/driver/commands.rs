@@ -13,8 +13,8 @@ use crate::{
     error::Error,
     metrics::DropReason,
     peer::{
-        Binding, Connection, PUBLICATIONS_MAX, Payload, Peer, QualityMeter, SUBSCRIPTIONS_MAX,
-        Subscription, SubscriptionState,
+        Binding, Connection, PUBLICATIONS_MAX, Payload, Peer, QualityMeter, Subscription,
+        SubscriptionState,
     },
 };
 
@@ -62,9 +62,9 @@ impl Shard {
             ShardCommand::View { peer, track, settings } => self.view(peer, track, settings),
             ShardCommand::NeverPauseVideo { peer } => self.never_pause_video(peer),
             ShardCommand::PlayoutDelay { peer, delay } => self.bound_playout_delay(peer, delay),
-            ShardCommand::Send { peers, delivery, payload, may_miss } => {
+            ShardCommand::Send { peers, delivery, payload, is_broadcast } => {
                 for peer in peers {
-                    self.send_data(peer, delivery, &payload, may_miss);
+                    self.send_data(peer, delivery, &payload, is_broadcast);
                 }
             }
             ShardCommand::RouteDataTrack { track, route } => self.data_routes.set(track, route),
@@ -258,7 +258,8 @@ impl Shard {
         if peer.subscription(track).is_some() {
             return;
         }
-        if peer.subscriptions.len() >= SUBSCRIPTIONS_MAX {
+        // The control loop keeps to this limit, and tells the client.
+        if peer.subscriptions.len() >= proto::media::SUBSCRIPTIONS_MAX {
             return self.counters.drop_one(DropReason::MapFull);
         }
         if home == self.defaults.shard && !self.media.tracks.contains_key(&track) {
@@ -360,11 +361,11 @@ impl Shard {
         }
     }
 
-    fn send_data(&mut self, to: PeerId, delivery: Delivery, payload: &Payload, may_miss: bool) {
+    fn send_data(&mut self, to: PeerId, delivery: Delivery, payload: &Payload, is_broadcast: bool) {
         let peer = self.peer_index(to).and_then(|index| self.peers.get(index));
         let Some(slot) = peer.map(Peer::downlink) else { return };
         self.with(slot, |connection, sink| match delivery {
-            Delivery::Reliable => connection.send(payload, may_miss, sink),
+            Delivery::Reliable => connection.send(payload, is_broadcast, sink),
             Delivery::Lossy => connection.send_lossy(payload, sink),
         });
     }

@@ -69,7 +69,9 @@ impl Shard {
                 let Some(path) = connection.path() else { continue };
                 described = true;
                 if path.is_lost(self.now.us, patience.peer_timeout) {
-                    lost.push(slot);
+                    lost.push((slot, Error::Timeout));
+                } else if connection.has_lost_messages() {
+                    lost.push((slot, Error::TooSlow));
                 }
             }
             if !described || self.now.us < peer.meter.due_at() {
@@ -83,8 +85,8 @@ impl Shard {
         }
         self.report_measurements();
         started.into_iter().for_each(|index| self.report_estimate(index));
-        for slot in lost {
-            self.fail(slot, Error::Timeout);
+        for (slot, error) in lost {
+            self.fail(slot, error);
         }
         self.report_publisher_activity();
         self.counters.note_core(&self.media.core.take_stats());

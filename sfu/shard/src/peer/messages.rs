@@ -48,10 +48,10 @@ impl Connection {
     pub(crate) fn send(
         &mut self,
         payload: &Payload,
-        may_miss: bool,
+        is_broadcast: bool,
         sink: &mut Sink<'_>,
     ) -> Result<(), Error> {
-        self.channels.queue(sink.now.us, (payload, may_miss), sink.counters);
+        self.channels.queue(sink.now.us, (payload, is_broadcast), sink.counters);
         self.channels.flush(&mut self.rtc, sink.now.us, sink.counters);
         self.flush(sink)
     }
@@ -96,6 +96,11 @@ impl Connection {
             acks.widen(self.channels.intake.take_drained_bytes());
         }
         acks.shut(is_full)
+    }
+
+    /// Whether the client has lost reliable messages, because it took them too slowly.
+    pub(crate) const fn has_lost_messages(&self) -> bool {
+        self.channels.has_lost_messages()
     }
 
     /// Checks whether the client is below the minimum data rate.

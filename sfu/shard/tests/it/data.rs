@@ -17,7 +17,7 @@ use str0m::media::{
 use crate::world::World;
 
 fn to(peer: PeerId, delivery: Delivery, payload: Bytes) -> ShardCommand {
-    ShardCommand::Send { peers: vec![peer], delivery, payload, may_miss: false }
+    ShardCommand::Send { peers: vec![peer], delivery, payload, is_broadcast: false }
 }
 
 #[test]
@@ -114,40 +114,55 @@ fn who_does_not_read_holds_the_sender_back_and_loses_nothing() {
     );
 }
 
+/// Broadcasts messages of 10 kB to one client, and returns the last one's payload.
+fn broadcast(world: &mut World, peer: PeerId, messages: usize) -> Bytes {
+    let mut last = Bytes::new();
+    for _ in 0..messages {
+        last = Bytes::from(vec![0; 10_000]);
+        let (delivery, payload) = (Delivery::Reliable, last.clone());
+        let peers = vec![peer];
+        world.send(0, ShardCommand::Send { peers, delivery, payload, is_broadcast: true });
+    }
+    last
+}
+
+fn is_too_slow(world: &World) -> bool {
+    world.has(|event| matches!(event, ShardEvent::Failed { error: sfu_shard::Error::TooSlow, .. }))
+}
+
 #[test]
-fn what_a_client_may_miss_does_not_wait_for_it_for_ever() {
+fn a_slow_client_gets_every_broadcast_late_or_is_disconnected() {
     let mut world = World::new(1, false);
     let client = world.join(0, PeerMode::Single, &[(Audio, RecvOnly, &[])]);
     let id = world.clients[client].id;
     world.send(0, to(id, Delivery::Reliable, Bytes::from_static(b"first")));
     world.until("the client is reached", |w| !w.clients[client].publisher.data.is_empty());
+
     world.clients[client].is_frozen = true;
-    for may_miss in [true, false] {
-        for _ in 0..20 {
-            let (delivery, payload) = (Delivery::Reliable, Bytes::from(vec![0; 10_000]));
-            world.send(0, ShardCommand::Send { peers: vec![id], delivery, payload, may_miss });
-        }
-    }
-    let missed = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
-    world.until("it misses something", |w| missed(w) > 0);
-    let missed = usize::try_from(missed(&world)).unwrap();
-    assert!(missed < 20);
+    let last = broadcast(&mut world, id, 40);
+    world.until("the sender is let go", |_| last.is_unique());
     world.clients[client].is_frozen = false;
-    world.until("the rest arrives", |w| w.clients[client].publisher.data.len() == 41 - missed);
+    world.until("everything arrives", |w| w.clients[client].publisher.data.len() == 41);
+    assert!(!is_too_slow(&world));
+
+    world.clients[client].is_frozen = true;
+    broadcast(&mut world, id, 300);
+    world.until("it is disconnected", |w| is_too_slow(w));
 }
 
 #[test]
-fn a_client_that_never_connects_does_not_hoard_messages() {
+fn a_client_that_connects_after_its_queue_has_overflowed_is_disconnected() {
     let mut world = World::new(1, false);
     let client = world.join(0, PeerMode::Single, &[(Audio, RecvOnly, &[])]);
     let id = world.clients[client].id;
     world.clients[client].is_frozen = true;
-    for _ in 0..200 {
-        let (delivery, payload) = (Delivery::Reliable, Bytes::from(vec![0; 1000]));
-        world.send(0, ShardCommand::Send { peers: vec![id], delivery, payload, may_miss: true });
-    }
-    let missed = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
-    world.until("messages beyond the limit are dropped", |w| missed(w) == 135);
+    broadcast(&mut world, id, 60);
+    let dropped = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
+    world.until("the messages are dropped", |w| dropped(w) == 60);
+    assert!(!is_too_slow(&world), "a client without a data channel misses nothing");
+
+    world.clients[client].is_frozen = false;
+    world.until("it is disconnected", |w| is_too_slow(w));
 }
 
 #[test]

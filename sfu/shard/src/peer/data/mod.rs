@@ -112,7 +112,7 @@ impl Channels {
         }
     }
 
-    /// Queues a reliable message and whether the client may miss it, see [`Self::flush`].
+    /// Queues a reliable message and whether it is a broadcast, see [`Self::flush`].
     pub(super) fn queue(
         &mut self,
         now: Instant,
@@ -141,8 +141,13 @@ impl Channels {
         }
     }
 
-    /// Checks whether the client is slower than `waited_for`; if so, droppable messages no longer
-    /// wait for it.
+    /// Whether the client reads reliable messages, and has lost some.
+    pub(super) const fn has_lost_messages(&self) -> bool {
+        self.reliable.is_some() && self.outgoing.has_overflowed()
+    }
+
+    /// Checks whether the client is slower than `waited_for`; if so, broadcasts stop waiting for
+    /// it.
     pub(super) fn check_slow(
         &mut self,
         rtc: &mut Rtc,

@@ -1,4 +1,8 @@
 //! Send queue of reliable data messages to one client.
+//!
+//! A sender waits for its receivers, except that a broadcast does not wait for a slow one. The
+//! queue keeps copies for such a client. If the queue overflows, it takes no more messages and the
+//! client is disconnected, so a client that stays never has a gap in its messages.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -19,22 +23,8 @@ const BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Messages that wait for one client at most.
 const MESSAGES_MAX: usize = 65_536;
 
-/// Limits on messages kept for a client after their senders have stopped waiting.
-#[derive(Clone, Copy, Debug)]
-struct RetentionLimits {
-    /// Bytes of one message.
-    each_max: usize,
-    /// Bytes of all.
-    bytes_max: usize,
-}
-
-/// Of a client whose channel does not open: a greeting must not be lost because it takes a while to
-/// connect.
-const UNOPENED: RetentionLimits = RetentionLimits { each_max: usize::MAX, bytes_max: 64 * 1024 };
-
-/// Of a slow client: lines of chat, and the ends of streams, without which their readers would wait
-/// for ever.
-const SLOW: RetentionLimits = RetentionLimits { each_max: 1024, bytes_max: 16 * 1024 };
+/// Bytes of broadcasts that are kept for a client whose senders have stopped waiting for it.
+const KEPT_BYTES_MAX: usize = 512 * 1024;
 
 /// How long a client is watched before it counts as slow. Senders wait meanwhile: a client that
 /// changes networks loses nothing.
@@ -45,6 +35,10 @@ const JUDGED_AFTER: Duration = Duration::from_secs(5);
 pub(super) struct SendQueue {
     queue: VecDeque<QueuedMessage>,
     queued_bytes: usize,
+    /// The part of `queued_bytes` that is [`Claim::Kept`].
+    kept_bytes: usize,
+    /// Whether messages were dropped because the queue was full.
+    has_overflowed: bool,
     /// What str0m held when it was asked last.
     buffered: usize,
     may_buffer: AdaptiveWindow,
@@ -57,6 +51,18 @@ pub(super) struct SendQueue {
 struct QueuedMessage {
     payload: Payload,
     claim: Claim,
+}
+
+impl QueuedMessage {
+    /// Replaces a broadcast with a copy, for which its sender does not wait. Returns the bytes that
+    /// were copied.
+    fn release_sender(&mut self) -> usize {
+        if self.claim != Claim::Weak {
+            return 0;
+        }
+        *self = Self { payload: Payload::copy_from_slice(&self.payload), claim: Claim::Kept };
+        self.payload.len()
+    }
 }
 
 /// Whether the sender waits until the client has a message.
@@ -75,6 +81,8 @@ impl Default for SendQueue {
         Self {
             queue: VecDeque::new(),
             queued_bytes: 0,
+            kept_bytes: 0,
+            has_overflowed: false,
             buffered: 0,
             may_buffer: AdaptiveWindow::of(BUFFERED_MAX),
             watched: None,
@@ -84,21 +92,39 @@ impl Default for SendQueue {
 }
 
 impl SendQueue {
-    /// Queues a message; a slow client may miss it if `may_miss`.
+    /// Queues a message. The sender of a broadcast does not wait for a slow client.
     pub(super) fn push(
         &mut self,
         now: Instant,
-        (payload, may_miss): (&Payload, bool),
+        (payload, is_broadcast): (&Payload, bool),
         counters: &ShardMetrics,
     ) {
-        let bytes = self.queued_bytes + payload.len();
-        if bytes > BYTES_MAX || self.queue.len() >= MESSAGES_MAX {
-            return counters.drop_one(DropReason::Data);
+        let claim = if is_broadcast { Claim::Weak } else { Claim::Firm };
+        let mut message = QueuedMessage { payload: payload.clone(), claim };
+        if self.is_slow {
+            self.kept_bytes += message.release_sender();
         }
-        self.queued_bytes = bytes;
-        let claim = if may_miss { Claim::Weak } else { Claim::Firm };
-        self.queue.push_back(QueuedMessage { payload: payload.clone(), claim });
+        self.queued_bytes += payload.len();
+        self.queue.push_back(message);
         self.watched.get_or_insert((now, 0));
+        self.check_limits(counters);
+    }
+
+    /// Whether the client has lost messages, and must therefore be disconnected.
+    pub(super) const fn has_overflowed(&self) -> bool {
+        self.has_overflowed
+    }
+
+    fn check_limits(&mut self, counters: &ShardMetrics) {
+        self.has_overflowed |= self.kept_bytes > KEPT_BYTES_MAX
+            || self.queued_bytes > BYTES_MAX
+            || self.queue.len() > MESSAGES_MAX;
+        if self.has_overflowed {
+            counters.drop_many(DropReason::DataSlow, self.queue.len() as u64);
+            self.queue = VecDeque::new();
+            self.queued_bytes = 0;
+            self.kept_bytes = 0;
+        }
     }
 
     /// Hands to str0m what it may hold.
@@ -123,6 +149,9 @@ impl SendQueue {
                 // It never fits, or the client takes none of this size.
                 Ok(false) | Err(_) => counters.drop_one(DropReason::Data),
             }
+            if next.claim == Claim::Kept {
+                self.kept_bytes -= len;
+            }
             self.queue.pop_front();
             self.queued_bytes -= len;
         }
@@ -130,9 +159,7 @@ impl SendQueue {
         if self.buffered > 0 {
             self.may_buffer.begin(now);
         }
-        if self.is_slow {
-            self.release(SLOW, counters);
-        } else if self.queue.is_empty() {
+        if !self.is_slow && self.queue.is_empty() {
             self.watched = None;
         }
     }
@@ -176,33 +203,20 @@ impl SendQueue {
         self.is_slow = Bitrate::from_bytes(taken, watched) < waited_for;
         self.watched = Some((now, 0));
         if self.is_slow {
-            self.release(SLOW, counters);
+            self.release_senders(counters);
         }
     }
 
     /// The channel is not open: senders wait no longer for it than for a slow client.
     pub(super) fn check_unopened(&mut self, now: Instant, counters: &ShardMetrics) {
         if self.watched.is_some_and(|(since, _)| now.since(since) >= JUDGED_AFTER) {
-            self.release(UNOPENED, counters);
+            self.release_senders(counters);
         }
     }
 
-    /// Releases backpressure for the droppable messages, and drops most of them.
-    fn release(&mut self, keep: RetentionLimits, counters: &ShardMetrics) {
-        let (before, mut kept) = (self.queue.len(), 0);
-        self.queue.retain_mut(|waiting| {
-            let len = waiting.payload.len();
-            if waiting.claim == Claim::Weak && len <= keep.each_max && kept + len <= keep.bytes_max
-            {
-                let payload = Payload::copy_from_slice(&waiting.payload);
-                *waiting = QueuedMessage { payload, claim: Claim::Kept };
-            }
-            if waiting.claim == Claim::Kept {
-                kept += len;
-            }
-            waiting.claim != Claim::Weak
-        });
-        self.queued_bytes = self.queue.iter().map(|waiting| waiting.payload.len()).sum();
-        counters.drop_many(DropReason::DataSlow, (before - self.queue.len()) as u64);
+    /// Lets the senders of all queued broadcasts go on.
+    fn release_senders(&mut self, counters: &ShardMetrics) {
+        self.kept_bytes += self.queue.iter_mut().map(QueuedMessage::release_sender).sum::<usize>();
+        self.check_limits(counters);
     }
 }
