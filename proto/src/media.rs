@@ -10,6 +10,13 @@ use crate::{
     level::{Level, Rule},
 };
 
+/// Tracks that one client receives at most.
+pub const SUBSCRIPTIONS_MAX: usize = 512;
+
+/// The largest session description that a client may send, in bytes. It must hold a section for
+/// each of [`SUBSCRIPTIONS_MAX`] tracks, and Chromium writes about 5 kB for a video.
+pub const SDP_BYTES_MAX: usize = SUBSCRIPTIONS_MAX * 8 * 1024;
+
 /// RTP synchronisation source (RFC 3550 section 5.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ssrc(pub u32);

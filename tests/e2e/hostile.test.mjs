@@ -106,7 +106,7 @@ scenario("frames that are no messages end at most their own session", shared, as
     }
     const eve = later(await Signal.open(shared.node, await token()));
     await eve.told("join");
-    eve.raw(Buffer.alloc(8 << 20, 0x20));
+    eve.raw(Buffer.alloc((8 << 20) + 1, 0x20));
     await until("a frame beyond the limit to end the session", () => eve.closed !== undefined);
   });
 });

@@ -44,6 +44,7 @@ mod session;
 mod session_commands;
 mod shards;
 mod simulcast_codec;
+mod subscription_limit;
 mod taps;
 mod tick;
 mod track_timeout;

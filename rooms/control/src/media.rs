@@ -135,6 +135,7 @@ impl Control {
         for session in self.sessions.values_mut().filter(|session| is_shown(&session.room)) {
             session.downlink.views.remove(sid);
             session.downlink.backups.remove(sid);
+            session.downlink.waiting.remove(sid);
             if session.downlink.tracks.remove(sid) {
                 shards.insert(session.shard);
                 self.notifications.subscriptions -= 1;
@@ -161,10 +162,16 @@ impl Control {
         let wanted = rooms.is_subscribed(&session.room, &session.identity, track)
             && rooms.track(&session.room, track).is_some_and(|(owner, _)| !owner.permission.hidden);
         if wanted == session.downlink.tracks.contains(track) {
+            if let Some(session) = self.sessions.get_mut(subscriber) {
+                session.downlink.waiting.remove(track);
+            }
             return;
         }
         let (peer, shard, room) = (session.peer, session.shard, session.room.clone());
         let subscribed = self.index.subscribed_key(&session.downlink, track);
+        if wanted && self.wait_if_full(subscriber, track) {
+            return;
+        }
         let Some(key) = subscribed.or_else(|| self.track_key(&room, track)) else {
             return;
         };

@@ -243,6 +243,7 @@ impl Control {
             }
         }
         session.downlink.backups.clear();
+        session.downlink.waiting = crate::subscription_limit::WaitingTracks::default();
         session.downlink.views.clear();
         session.uplink.bound.clear();
         session.uplink.heard.clear();

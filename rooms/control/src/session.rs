@@ -123,7 +123,9 @@ pub(crate) struct AnnouncedBackup {
 pub(crate) struct Downlink {
     /// Subscriptions that the shard knows.
     pub(crate) tracks: BTreeSet<TrackSid>,
-    /// Those of them that get their track's backup stream.
+    /// Tracks that it should receive beyond the limit of subscriptions.
+    pub(crate) waiting: crate::subscription_limit::WaitingTracks,
+    /// The subscriptions that get their track's backup stream.
     pub(crate) backups: BTreeSet<TrackSid>,
     /// New subscriptions, whose publishers' connection quality it has not been sent.
     pub(crate) qualities_due: BTreeSet<TrackSid>,

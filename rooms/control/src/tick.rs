@@ -18,6 +18,7 @@ impl Control {
         self.end_simulated_speakers(now);
         self.send_due_batches();
         self.send_due_qualities();
+        self.serve_waiting_tracks();
         self.route_deferred_data_tracks();
         self.prune_watchers();
         self.tick_history();

@@ -34,11 +34,13 @@ pub enum Error {
     #[error("the session description cannot be applied")]
     Negotiation(#[source] str0m::RtcError),
     /// A description is larger than a shard reads.
-    #[error("the session description has {bytes} bytes, at most {max} are read")]
+    #[error("the session description has {count} {what}, at most {max} are read")]
     TooLarge {
-        /// Its size.
-        bytes: usize,
-        /// The largest.
+        /// What it has too many of.
+        what: &'static str,
+        /// How many it has.
+        count: usize,
+        /// How many it may have.
         max: usize,
     },
     /// An answer came while no offer was outstanding.

@@ -8,7 +8,7 @@ window.events = [];
 const told = (name, detail = {}) => window.events.push({ name, at: performance.now(), ...detail });
 const text = new TextDecoder();
 
-window.connect = async (url, token, { single = true, adaptive = false, dynacast = false, e2ee, ...rest } = {}) => {
+window.connect = async (url, token, { single = true, adaptive = false, dynacast = false, plays = true, e2ee, ...rest } = {}) => {
   const options = { singlePeerConnection: single, adaptiveStream: adaptive, dynacast, ...rest.room };
   if (e2ee) {
     const keyProvider = new sdk.ExternalE2EEKeyProvider();
@@ -17,7 +17,7 @@ window.connect = async (url, token, { single = true, adaptive = false, dynacast 
   }
   const room = new sdk.Room(options);
   window.room = room;
-  listen(room);
+  listen(room, plays);
   if (e2ee) await room.setE2EEEnabled(true);
   window.joinBeganAt = performance.now();
   await room.connect(url, token, { autoSubscribe: true, maxRetries: 1, ...rest.connect });
@@ -33,13 +33,10 @@ window.publish = (source, options = {}) => {
   return local.setCameraEnabled(true, { resolution: sdk.VideoPresets[preset].resolution }, publish).then(() => {});
 };
 
-function listen(room) {
+function listen(room, plays) {
   const E = sdk.RoomEvent;
   room.on(E.TrackSubscribed, (track, publication, participant) => {
-    const element = track.attach();
-    document.body.append(element);
-    if (track.kind === "video") watch(track, element, participant.identity);
-    else listenTo(track);
+    if (plays) play(track, participant.identity);
     told("trackSubscribed", { identity: participant.identity, source: publication.source, sid: publication.trackSid });
   });
   room.on(E.TrackUnsubscribed, (track, publication, participant) => {
@@ -85,6 +82,13 @@ const heard = new WeakMap();
 /** Two thirds of a second at 48 kHz: the fake microphone beeps twice a second. */
 const EAR_SAMPLES = 32_768;
 let audio;
+
+function play(track, identity) {
+  const element = track.attach();
+  document.body.append(element);
+  if (track.kind === "video") watch(track, element, identity);
+  else listenTo(track);
+}
 
 function watch(track, video, identity) {
   const onFrame = () => {

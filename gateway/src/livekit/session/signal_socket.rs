@@ -35,6 +35,9 @@ const GARBAGE_MAX: u32 = 10;
 const BURST_S: u32 = 5;
 /// A request that enters the log counts as another frame for each this many of its bytes.
 const LOGGED_BYTES_PER_FRAME: usize = 4 * 1024;
+/// Any other request counts as another frame for each this many of its bytes. A media thread parses
+/// session descriptions, and forwards nothing meanwhile.
+const BYTES_PER_FRAME: usize = 32 * 1024;
 /// This many large frames fit into the send queue. A join brings several at once, such as the
 /// roster, a token and updates, each of which may hold the largest metadata.
 const LARGE_FRAMES_MAX: usize = 32;
@@ -150,10 +153,8 @@ impl SignalSocket {
     fn on_frame(&mut self, frame: &[u8]) -> Incoming {
         match decode_frame(frame) {
             Ok(Some(request)) => {
-                if is_logged(&request) {
-                    let frames = frame.len() / LOGGED_BYTES_PER_FRAME;
-                    self.bucket.charge(u32::try_from(frames).unwrap_or(u32::MAX));
-                }
+                let frames = charged_frames(&request, frame.len());
+                self.bucket.charge(u32::try_from(frames).unwrap_or(u32::MAX));
                 Incoming::Request(Box::new(request))
             }
             Ok(None) => Incoming::Ignored,
@@ -170,6 +171,19 @@ impl SignalSocket {
 /// sensible limit, so large frames weigh less than their bytes, and none more than half the limit.
 fn weight(bytes: usize, limit: usize) -> usize {
     bytes.min(limit / LARGE_FRAMES_MAX).max(bytes / LARGE_BYTES_FACTOR).min(limit / 2)
+}
+
+/// How many further frames a request of `bytes` counts as against the socket's rate.
+fn charged_frames(request: &Request, bytes: usize) -> usize {
+    // Of a resuming client's state, the descriptions are the bulk, and they are not logged.
+    let described = match request {
+        Request::SyncState(state) => {
+            state.offer.iter().chain(&state.answer).map(|description| description.sdp.len()).sum()
+        }
+        _ => 0,
+    };
+    let logged = if is_logged(request) { bytes.saturating_sub(described) } else { 0 };
+    logged / LOGGED_BYTES_PER_FRAME + (bytes - logged) / BYTES_PER_FRAME
 }
 
 /// Whether the contents of a request enter the replicated log.

@@ -49,7 +49,7 @@ pub struct Limits {
     pub rest_backend_per_second: u32,
     /// Largest HTTP body in bytes.
     pub body_bytes_max: usize,
-    /// Largest signal frame in bytes.
+    /// Largest signal frame in bytes. A client that resumes sends an offer and an answer in one.
     pub frame_bytes_max: usize,
     /// Largest `join_request` after inflating, in bytes.
     pub join_bytes_max: usize,
@@ -87,7 +87,7 @@ impl Default for Limits {
             rest_user_per_second: 20,
             rest_backend_per_second: 2_000,
             body_bytes_max: 10 * 1024 * 1024,
-            frame_bytes_max: 2 * 1024 * 1024,
+            frame_bytes_max: 2 * proto::media::SDP_BYTES_MAX,
             join_bytes_max: 1024 * 1024,
             send_queue_messages_max: 256,
             send_queue_bytes_max: 1024 * 1024,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use proto::{media::SUBSCRIPTIONS_MAX, room::command::ParticipantAction};
 use rooms_signal::livekit::data;
 
 use super::*;
@@ -60,4 +61,50 @@ async fn a_message_to_one_participant_queues_the_entry_of_its_sender_ahead_of_th
     let events = std::iter::from_fn(|| guests[7].events.try_recv().ok());
     let mut updates = events.filter_map(|event| roster_of(&event));
     assert!(updates.any(|update| update.contains(&identity)));
+}
+
+#[tokio::test]
+async fn tracks_beyond_the_limit_are_reported_and_arrive_when_others_end() {
+    const BEYOND: usize = 40;
+    const TRACKS_EACH: usize = 46;
+    let house = house();
+    let mut publishers = Vec::new();
+    for number in 0..(SUBSCRIPTIONS_MAX + BEYOND) / TRACKS_EACH {
+        let permission = Permission { can_subscribe: false, ..Permission::default() };
+        let mut guest = house.try_join(&format!("guest{number}"), permission).await.unwrap();
+        let identity = guest.joined.participant.identity.clone();
+        tokio::spawn(async move { while guest.events.recv().await.is_some() {} });
+        for _ in 0..TRACKS_EACH {
+            let sid = format!("TR_{:03}", publishers.len()).as_str().into();
+            let publication = Box::new(Publication::new(sid, MediaKind::Audio, Source::Unknown));
+            let identity = identity.clone();
+            publishers.push(identity.clone());
+            let action = ParticipantAction::Publish { publication };
+            let action = RoomAction::Participant { identity, sid: None, action };
+            let command = RoomCommand { room: room(), action };
+            assert!(house.log.submit::<Rooms>(&command).await.is_ok());
+        }
+    }
+
+    let mut ada = house.join("ada").await;
+    let mut refused = BTreeSet::new();
+    while refused.len() < BEYOND {
+        let track = ada.hears(|event| match event {
+            SessionEvent::SubscriptionRefused { track, refusal } => {
+                assert_eq!(refusal.code, ErrorCode::TooManyTracks);
+                Some(track.clone())
+            }
+            _ => None,
+        });
+        assert!(refused.insert(track.await), "a track is reported once");
+    }
+    assert_eq!(house.gauges.borrow().subscriptions, SUBSCRIPTIONS_MAX);
+
+    // The first publisher takes more tracks away than are waiting.
+    let action = ParticipantAction::Leave { reason: LeaveReason::ClientInitiated };
+    let action = RoomAction::Participant { identity: publishers[0].clone(), sid: None, action };
+    drop(house.log.submit::<Rooms>(&RoomCommand { room: room(), action }));
+    let mut gauges = house.gauges.clone();
+    let all = gauges.wait_for(|now| now.subscriptions == publishers.len() - TRACKS_EACH);
+    tokio::time::timeout(WITHIN, all).await.unwrap().unwrap();
 }

@@ -65,6 +65,7 @@ struct House {
     brings: mpsc::Sender<IngressRequest>,
     /// Lets tests inject media thread events.
     media: mpsc::Sender<(ShardId, ShardEvent)>,
+    gauges: watch::Receiver<NodeGauges>,
     shards: Vec<sfu_shard::ShardHandle>,
     threads: Option<sfu_shard::Threads>,
 }
@@ -124,7 +125,7 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
     });
     let (requests_out, requests) = mpsc::channel(64);
     let (stop, stopped) = watch::channel(false);
-    let (gauges, _) = watch::channel(NodeGauges::default());
+    let (gauges, measured) = watch::channel(NodeGauges::default());
     let (peers, seen) = watch::channel(Peers::new());
     let (out, relayed) = mpsc::channel(64);
     let (frames, incoming) = mpsc::channel(64);
@@ -160,6 +161,7 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
         asks,
         brings,
         media,
+        gauges: measured,
         shards,
         threads,
     }

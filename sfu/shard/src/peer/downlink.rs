@@ -24,9 +24,9 @@ use str0m::Rtc;
 use super::{burst::BurstPacket, extension, stream_continuity::StreamContinuity, uplink::codec_of};
 use crate::{api::TrackNames, metrics::DropReason, sdp};
 
-/// Sections a shard's own offers may have at most; a client that watches more gets the rest when
-/// others end.
-const SECTIONS_MAX: usize = 512;
+/// Sections of one kind that a shard's own offers have at most. Sections never change their kind,
+/// so each kind needs enough for all of a client's tracks.
+const SECTIONS_OF_KIND_MAX: usize = proto::media::SUBSCRIPTIONS_MAX;
 
 /// Used sections of one kind that may stay empty for a client that avoids them. Beyond that they
 /// are used again, because a description that is too large would end the session.
@@ -129,14 +129,19 @@ impl Downlink {
 
         let is_free = |s: &Section| s.kind == kind && s.occupant.is_none() && !s.closed;
         let avoided = || self.sections.iter().filter(|s| s.is_used && is_free(s)).count();
-        let needs_unused =
-            self.avoids_used && occupant.is_encrypted && avoided() <= AVOIDED_SECTIONS_MAX;
+        let fresh_kinds = self.fresh.iter().map(|(kind, _)| *kind);
+        let kinds = self.sections.iter().map(|section| section.kind).chain(fresh_kinds);
+        let is_full = grow && kinds.filter(|other| *other == kind).count() >= SECTIONS_OF_KIND_MAX;
+        let needs_unused = self.avoids_used
+            && occupant.is_encrypted
+            && !is_full
+            && avoided() <= AVOIDED_SECTIONS_MAX;
         let fits = |s: &&mut Section| is_free(s) && !(needs_unused && s.is_used);
         if let Some(section) = self.sections.iter_mut().find(fits) {
             section.occupant = Some(occupant);
             return true;
         }
-        let room = grow && self.sections.len() + self.fresh.len() < SECTIONS_MAX;
+        let room = grow && !is_full;
         if room {
             self.fresh.push((kind, occupant));
         }
@@ -479,6 +484,18 @@ mod tests {
         downlink.mark_signalled();
         assert!(downlink.assign(MediaKind::Audio, occupant, false));
         assert!(downlink.is_stale());
+    }
+
+    #[test]
+    fn a_video_gets_a_section_although_the_most_audio_sections_exist() {
+        let msid = TrackNames { stream: "PA_1|camera".into(), track: "TR_1".into() };
+        let occupant =
+            SectionTrack { track: TrackKey(1), msid, stereo: false, is_encrypted: false };
+        let mut downlink = Downlink::default();
+        for mid in (0..proto::media::SUBSCRIPTIONS_MAX).map(|number| number.to_string()) {
+            downlink.add(mid.as_str().into(), Mid::new(&mid).unwrap(), MediaKind::Audio, None);
+        }
+        assert!(downlink.assign(MediaKind::Video, occupant, true));
     }
 
     #[test]

@@ -42,9 +42,6 @@ use crate::{
     measurement::Sampler,
 };
 
-/// Tracks one peer may receive at most.
-pub(crate) const SUBSCRIPTIONS_MAX: usize = 512;
-
 /// Tracks one peer may publish at most.
 pub(crate) const PUBLICATIONS_MAX: usize = 64;
 

@@ -2,7 +2,7 @@
 
 use proto::{
     id::TrackKey,
-    media::{Codec, MediaKind, Mid},
+    media::{Codec, MediaKind, Mid, SDP_BYTES_MAX, SUBSCRIPTIONS_MAX},
     time::Instant,
 };
 use str0m::{
@@ -25,6 +25,14 @@ use crate::{
 /// The payload type of FEC in the shard's offers; none of [`super::config`] has it.
 const FEC_PAYLOAD_TYPE: u8 = 118;
 
+/// Sections of a client's description. Half of them can be for the audio and video that it
+/// receives, and the rest is for the tracks that it has sent since it joined.
+const SECTIONS_MAX: usize = 4 * SUBSCRIPTIONS_MAX;
+/// Bytes of one section. A browser's largest has about a tenth of this.
+const SECTION_BYTES_MAX: usize = 64 * 1024;
+/// Different candidates in a client's description.
+const CANDIDATES_MAX: usize = 1024;
+
 /// A description of the shard and what its sections carry.
 pub(crate) struct LocalDescription {
     pub(crate) sdp: String,
@@ -45,9 +53,18 @@ pub(super) enum Negotiation {
     },
 }
 
+/// Bytes alone do not bound the time for which a description holds up the media thread. That grows
+/// with the square of its sections, of its candidates, and of the lines in one section.
 fn check_size(sdp: &str) -> Result<(), Error> {
-    let (bytes, max) = (sdp.len(), sdp::SDP_BYTES_MAX);
-    if bytes > max { Err(Error::TooLarge { bytes, max }) } else { Ok(()) }
+    let check = |what, count, max| {
+        if count > max { Err(Error::TooLarge { what, count, max }) } else { Ok(()) }
+    };
+    check("bytes", sdp.len(), SDP_BYTES_MAX)?;
+
+    let size = sdp::size(sdp);
+    check("sections", size.sections, SECTIONS_MAX)?;
+    check("bytes in one section", size.largest_section_bytes, SECTION_BYTES_MAX)?;
+    check("candidates", size.candidates, CANDIDATES_MAX)
 }
 
 impl Connection {

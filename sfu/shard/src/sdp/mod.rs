@@ -12,9 +12,6 @@ use std::{
 pub use proto::media::Direction;
 use proto::media::{Codec, MediaKind, Mid, Ssrc};
 
-/// The longest description that is read.
-pub const SDP_BYTES_MAX: usize = 256 * 1024;
-
 fn direction_of(line: &str) -> Option<Direction> {
     Direction::from_attribute(line.strip_prefix("a=")?)
 }
@@ -82,6 +79,29 @@ fn sections(sdp: &str) -> impl Iterator<Item = &str> {
         rest = next;
         Some(section)
     })
+}
+
+/// How large the parts of a description are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Size {
+    /// The number of media sections.
+    pub sections: usize,
+    /// The session part counts as a section here.
+    pub largest_section_bytes: usize,
+    /// The number of different candidates. Some clients repeat theirs in each section.
+    pub candidates: usize,
+}
+
+/// Measures a description without parsing it.
+#[must_use]
+pub fn size(sdp: &str) -> Size {
+    let candidates: BTreeSet<&str> =
+        sdp.lines().filter(|line| line.starts_with("a=candidate:")).collect();
+    Size {
+        sections: sections(sdp).count(),
+        largest_section_bytes: sections(sdp).map(str::len).fold(split(sdp).0.len(), usize::max),
+        candidates: candidates.len(),
+    }
 }
 
 /// A source that a description names (RFC 5576 section 4).

@@ -3,6 +3,7 @@
 use std::net::UdpSocket;
 
 use sfu_shard::{
+    Error,
     api::{PeerMode, ShardCommand, ShardEvent},
     metrics::DropReason,
 };
@@ -81,4 +82,35 @@ fn descriptions_that_cannot_be_used_are_refused() {
     world.until("all are refused", |w| {
         w.events.iter().filter(|(_, e)| matches!(e, ShardEvent::Refused { .. })).count() == 5
     });
+}
+
+#[test]
+fn a_description_with_too_many_parts_is_refused_before_it_is_parsed() {
+    let mut world = World::new(1, false);
+    let client = world.join(0, PeerMode::Single, &[(Video, RecvOnly, &[])]);
+    let peer = world.clients[client].id;
+    world.until("the good offer is answered", |w| w.clients[client].answers == 1);
+
+    let section = "m=audio 9 x 1\r\n";
+    let with_candidate = |port| format!("{section}a=candidate:1 1 udp 1 127.0.0.1 {port}\r\n");
+    let offers = [
+        (section.repeat(2_048), None),
+        (section.repeat(2_049), Some("sections")),
+        (format!("{section}{}", "a=x\r\n".repeat(14_000)), Some("bytes in one section")),
+        (with_candidate(1).repeat(1_025), None),
+        ((1..=1_025).map(with_candidate).collect(), Some("candidates")),
+    ];
+    for (request, (sdp, expected)) in (100..).zip(offers) {
+        world.send(0, ShardCommand::Offer { peer, request, sdp, codecs: Vec::new() });
+        let excess = |w: &World| {
+            w.events.iter().find_map(|(_, event)| match event {
+                ShardEvent::Refused { request: of, error, .. } if *of == Some(request) => {
+                    Some(if let Error::TooLarge { what, .. } = error { Some(*what) } else { None })
+                }
+                _ => None,
+            })
+        };
+        world.until("it is refused", |w| excess(w).is_some());
+        assert_eq!(excess(&world), Some(expected), "{request}");
+    }
 }

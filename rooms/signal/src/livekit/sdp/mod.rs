@@ -9,8 +9,6 @@ use serde_json::json;
 #[cfg(test)]
 mod tests;
 
-/// Largest description that is accepted, in bytes. An offer of 200 sections is below it.
-pub const SDP_BYTES_MAX: usize = 512 * 1024;
 /// Most media sections of a description that are looked at.
 pub const SECTIONS_MAX: usize = 512;
 /// Largest candidate message in bytes.

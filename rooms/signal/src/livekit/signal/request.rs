@@ -13,7 +13,7 @@ use pb::{
 use proto::{
     error::ErrorCode,
     id::{Identity, ParticipantSid, TrackSid},
-    media::{Quality, ViewSettings},
+    media::{Quality, SDP_BYTES_MAX, ViewSettings},
     room::{
         LeaveReason,
         model::{Audience, TrackAccess},
@@ -22,12 +22,7 @@ use proto::{
 
 use super::{Moment, ResumeFault, Signal, SignalOutput, UPDATES_MAX};
 use crate::{
-    livekit::{
-        convert,
-        negotiate::AnnounceOutcome,
-        reserved,
-        sdp::{self, SDP_BYTES_MAX},
-    },
+    livekit::{convert, negotiate::AnnounceOutcome, reserved, sdp},
     node_api::{Pc, PublishIntent, SessionMessage, Simulation},
 };
 
@@ -81,9 +76,7 @@ impl Signal {
 
     fn on_offer(&mut self, offer: pb::SessionDescription) {
         if offer.sdp.len() > SDP_BYTES_MAX {
-            self.send_to_node(SessionMessage::Leave { reason: LeaveReason::MediaFailed });
-            self.leave(pb::DisconnectReason::MediaFailure, Action::Disconnect);
-            return;
+            return self.refuse_large_description(offer.sdp.len());
         }
         let (sending, next) = self.uplink.offered(sdp::sending(&offer.sdp));
         let codecs = self.uplink.preferred_codecs();
@@ -93,9 +86,20 @@ impl Signal {
     }
 
     fn on_answer(&mut self, answer: pb::SessionDescription) {
-        if answer.sdp.len() <= SDP_BYTES_MAX {
-            self.send_to_node(SessionMessage::Answer { sdp: answer.sdp });
+        if answer.sdp.len() > SDP_BYTES_MAX {
+            return self.refuse_large_description(answer.sdp.len());
         }
+        self.send_to_node(SessionMessage::Answer { sdp: answer.sdp });
+    }
+
+    /// Ends the session, and tells the client why. A reconnect would bring the same description.
+    fn refuse_large_description(&mut self, bytes: usize) {
+        let message =
+            format!("the session description has {bytes} bytes, and may have {SDP_BYTES_MAX}");
+        tracing::warn!(participant = %self.me.sid, refusal = message, "negotiation refused");
+        self.respond(0, Reason::LimitExceeded, &message, None);
+        self.send_to_node(SessionMessage::Leave { reason: LeaveReason::MediaFailed });
+        self.leave(pb::DisconnectReason::MediaFailure, Action::Disconnect);
     }
 
     fn on_trickle(&mut self, trickle: &pb::TrickleRequest) {

@@ -88,6 +88,23 @@ fn a_refused_offer_makes_the_client_start_again_instead_of_waiting() {
 }
 
 #[test]
+fn a_description_beyond_the_limit_ends_the_session_and_the_client_is_told_why() {
+    use proto::media::SDP_BYTES_MAX;
+    let of = |bytes| pb::SessionDescription { sdp: "v".repeat(bytes), ..Default::default() };
+    for request in [Request::Offer, Request::Answer] {
+        let mut bench = Bench::up(|_| ());
+        bench.request(request(of(SDP_BYTES_MAX)));
+        assert!(bench.sent.is_empty(), "{:?}", bench.sent);
+
+        bench.request(request(of(SDP_BYTES_MAX + 1)));
+        let Response::RequestResponse(told) = &bench.sent[0] else { panic!("{:?}", bench.sent) };
+        assert_eq!(told.reason(), Reason::LimitExceeded);
+        assert_eq!(told.message, "the session description has 4194305 bytes, and may have 4194304");
+        assert_eq!(bench.leave().1, pb::leave_request::Action::Disconnect);
+    }
+}
+
+#[test]
 fn a_lost_client_is_kept_and_then_signed_off() {
     let mut bench = Bench::up(|_| ());
     bench.disconnect();
