@@ -1,7 +1,8 @@
 //! The look into a bucket that precedes an egress's first image or segment there.
 //!
 //! Keys that may only write see no file. They learn of one by a conditional write to each path: of
-//! the first image, or of an empty file that the real one replaces.
+//! the first image, or of an empty file that the real one replaces. In a store without conditional
+//! writes, every such path counts as occupied.
 
 use std::{collections::HashSet, io, sync::Arc, time::Duration};
 
@@ -15,7 +16,7 @@ use state_machine::{
     egress::{Egresses, first_keys_of_series},
     path_claims::{self, PathHash},
 };
-use storage_io::{Bucket, Presence};
+use storage_io::{Bucket, Creation, Presence};
 use tokio::{sync::Mutex, time::timeout};
 
 /// It outlasts an election, and a node without a majority can still stop.
@@ -72,7 +73,7 @@ impl PathCheck {
                     let is_image = jpeg.is_some();
                     let mime = if is_image { "image/jpeg" } else { "application/octet-stream" };
                     let put = bucket.put_bytes(&key, jpeg.unwrap_or_default(), mime);
-                    let is_written = Bucket::if_absent(put).await?;
+                    let is_written = bucket.if_absent(put).await? == Creation::Created;
                     has_stored_image |= is_image && is_written;
                     if is_written {
                         written.insert(path);

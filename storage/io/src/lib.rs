@@ -17,7 +17,7 @@ pub mod tus;
 
 pub use self::{
     bucket::{
-        Addressing, Bucket, ForeignBucket, KeptVersions, Listed, ListingPage, OwnCluster,
+        Addressing, Bucket, Creation, ForeignBucket, KeptVersions, Listed, ListingPage, OwnCluster,
         Ownership, Presence, S3,
     },
     download::RangeRequest,

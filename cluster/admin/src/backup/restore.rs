@@ -18,7 +18,7 @@ use state_chat_services::erasures::erase_again;
 use state_cluster::backups;
 use state_machine::{Registry, State, blobs::Place};
 use state_storage::objects::Collection;
-use storage_io::{Bucket, Ownership, disk};
+use storage_io::{Bucket, Creation, Ownership, Presence, disk};
 use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 
 use super::{
@@ -246,10 +246,13 @@ async fn restore_objects(
                 to_disk(reader, &file, volume, &to, part).await
             }
             (Place::Bucket, Some(bucket)) if spared.contains(&bucket.location("")) => continue,
-            (Place::Bucket, Some(bucket)) => match bucket.len(&key).await {
-                Ok(bytes) if bytes == part.bytes => continue,
-                _ => to_bucket(reader, &file, bucket, &key).await,
-            },
+            (Place::Bucket, Some(bucket)) => {
+                // An object never changes, so a file of another size is damaged.
+                match bucket.presence(&key).await.with_context(|| format!("restoring {name}"))? {
+                    Presence::Present(bytes) if bytes == part.bytes => continue,
+                    presence => to_bucket(reader, &file, bucket, &key, presence).await,
+                }
+            }
             (Place::Bucket, None) => {
                 faults.push(lacks_bucket(&key, &format!("the store of {}", collection.name())));
                 continue;
@@ -294,22 +297,35 @@ async fn to_disk(
     Ok(verdict)
 }
 
-/// Uploads a file of the backup as `name`, if it is sound.
+/// Uploads a file of the backup as `name`, if it is sound. `presence` is what the bucket shows
+/// there. A file that it hides is never replaced, since it may be newer.
 pub(super) async fn to_bucket(
     reader: &Reader,
     file: &SharedFile,
     bucket: &Bucket,
     name: &str,
+    presence: Presence,
 ) -> Verified<()> {
     let (reading, content) = match reader.read_to_file(&file.key).await? {
         Ok(read) => read,
         Err(flaw) => return Ok(Err(flaw)),
     };
-    let verdict = reader.judge(file, reading).await?;
-    if verdict.is_ok() {
-        bucket.put(name, tokio::fs::File::open(content.path()).await?).await?;
+    if let Err(flaw) = reader.judge(file, reading).await? {
+        return Ok(Err(flaw));
     }
-    Ok(verdict)
+
+    let put = bucket.put(name, tokio::fs::File::open(content.path()).await?);
+    if presence == Presence::Hidden {
+        let creation = bucket.if_absent(put).await?;
+        ensure!(
+            creation != Creation::Unverifiable,
+            "the keys cannot see whether {} exists, so the restore could replace a newer file: let them read and list in the bucket, and restore again",
+            bucket.location(name)
+        );
+    } else {
+        put.await?;
+    }
+    Ok(Ok(()))
 }
 
 pub(super) fn cannot_restore(shown: &str, flaw: &Flaw) -> String {

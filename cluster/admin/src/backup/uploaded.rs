@@ -15,7 +15,7 @@
 //!   with omissions is still stored, but its command fails with "not whole", and prunes nothing.
 //! - Trouble with the node or the recordings' bucket is an omission. Only an error of the location
 //!   aborts the backup.
-//! - A restore never replaces a recording that it finds in the bucket.
+//! - A restore never replaces a recording in the bucket, and stops if it cannot tell.
 //!
 //! # Example
 //! ```text
@@ -32,7 +32,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
-use storage_io::Bucket;
+use storage_io::{Bucket, Presence};
 
 use super::{
     encoding::{Encoded, Encoding, checksum_text},
@@ -164,10 +164,10 @@ impl UploadedRecordings {
             };
             let (bucket, name) = bucket.locate(&recording.name);
 
-            // A recording that is there may be a longer version, or a later one of that name. A
-            // refusal to tell counts as absence: so S3 answers credentials that may not list.
-            let found = bucket.len_if_visible(name).await;
-            if let Some(bytes) = found.with_context(|| format!("restoring {}", recording.name))? {
+            // A recording that is there may be a longer version, or a later one of that name.
+            let presence = bucket.presence(name).await;
+            let presence = presence.with_context(|| format!("restoring {}", recording.name))?;
+            if let Presence::Present(bytes) = presence {
                 if bytes < recording.bytes {
                     warn(&format!(
                         "{} is shorter than in the backup, and was left as it is. If it is damaged, delete it and restore again into an empty data folder",
@@ -178,7 +178,7 @@ impl UploadedRecordings {
             }
 
             let file = shared_file(recording, &reader.encoding);
-            if let Err(flaw) = to_bucket(reader, &file, &bucket, name).await? {
+            if let Err(flaw) = to_bucket(reader, &file, &bucket, name, presence).await? {
                 let shown = format!("{} ({})", reader.location.show(&file.key), recording.name);
                 faults.push(cannot_restore(&shown, &flaw));
             }

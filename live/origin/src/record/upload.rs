@@ -10,7 +10,7 @@ use std::{
 };
 
 use live_core::{record::is_name, utc::Utc};
-use storage_io::Bucket;
+use storage_io::{Bucket, Creation, disk};
 use tokio::time::timeout;
 
 use super::{Event, RecordedFile, RecordingsInner, claims::Claim};
@@ -48,10 +48,9 @@ pub(super) async fn run(shared: Weak<RecordingsInner>, store: Bucket) {
 
 /// Copies a recording; says what it is called there.
 async fn upload(shared: &RecordingsInner, store: &Bucket, claim: Claim) -> io::Result<String> {
-    let claim = own_name(shared, store, claim).await?;
+    let claim = put_under_own_name(shared, store, claim).await?;
     let name = claim.name.clone();
     let path = shared.config.folder.join(&name);
-    store.put(&name, tokio::fs::File::open(&path).await?).await?;
     if !tokio::fs::try_exists(&path).await? {
         // It was deleted meanwhile, and the deletion was acknowledged.
         shared.unstored().remove(&name);
@@ -69,24 +68,35 @@ async fn upload(shared: &RecordingsInner, store: &Bucket, claim: Claim) -> io::R
     Ok(name)
 }
 
-/// What a recording is called in the store. Where another one has its name, which has left this
-/// disk or is of another node, it gets one of its own: nothing there is ever replaced.
-async fn own_name(shared: &RecordingsInner, store: &Bucket, claim: Claim) -> io::Result<Claim> {
+/// Stores a recording, and returns what it is called then. Where another one may have its name,
+/// which has left this disk or is of another node, it gets one of its own: nothing there is ever
+/// replaced.
+async fn put_under_own_name(
+    shared: &RecordingsInner,
+    store: &Bucket,
+    claim: Claim,
+) -> io::Result<Claim> {
     let name = claim.name.clone();
     let path = shared.config.folder.join(&name);
-    let bytes = tokio::fs::metadata(&path).await?.len();
-    // An object of the same size is this file, whose marker was not written. Write-only credentials
-    // see no objects.
-    let is_taken = store.len_if_visible(&name).await?.is_some_and(|there| there != bytes);
-    if !is_taken {
-        return Ok(claim);
-    }
-    let (stem, ending) = name.rsplit_once('.').unwrap_or((name.as_str(), "mp4"));
-    let other = format!("{stem}_{}.{ending}", Utc::from_unix_ms(unix_ms()).compact());
+    let sha256 = disk::sha256(&path).await?;
+
+    let other = match store.put_new(&name, tokio::fs::File::open(&path).await?, &sha256).await? {
+        Creation::Created => return Ok(claim),
+        Creation::Occupied => {
+            let (stem, ending) = name.rsplit_once('.').unwrap_or((name.as_str(), "mp4"));
+            format!("{stem}_{}.{ending}", Utc::from_unix_ms(unix_ms()).compact())
+        }
+        Creation::Unverifiable => Bucket::content_name(&name, &sha256),
+    };
     let other = shared.rename_finished(&path, &other, |_| {})?;
     let reported = shared.unstored().remove(&name);
     if let Some(file) = reported {
         shared.remember(&RecordedFile { name: other.name.clone(), ..file });
+    }
+
+    let file = tokio::fs::File::open(shared.config.folder.join(&other.name)).await?;
+    if store.put_new(&other.name, file, &sha256).await? != Creation::Created {
+        return Err(io::Error::new(io::ErrorKind::AlreadyExists, "its new name is taken too"));
     }
     Ok(other)
 }

@@ -30,7 +30,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     addressing::Addressing,
-    condition::Presence,
+    condition::{Creation, Presence},
     leftovers::KeptVersions,
     listing::ListingPage,
     stamp::{ForeignBucket, OwnCluster, Ownership},
@@ -336,18 +336,6 @@ impl Bucket {
     /// It is not there, or the store does not answer.
     pub async fn len(&self, name: &str) -> io::Result<u64> {
         Ok(self.find(name, |key| async move { self.objects.head(&key).await }).await?.size)
-    }
-
-    /// As [`Self::len`], to ask before a write. `None`: the file is absent, or the store refuses to
-    /// tell, as S3 does for an absent file unless the credentials may list.
-    ///
-    /// # Errors
-    /// The store does not answer, so the file may be there.
-    pub async fn len_if_visible(&self, name: &str) -> io::Result<Option<u64>> {
-        match self.len(name).await {
-            Err(error) if Self::is_refusal(&error) => Ok(None),
-            found => found.map(Some),
-        }
     }
 
     /// A part of a file, from a byte to the one before another, piece by piece.

@@ -13,7 +13,7 @@ use md5::{Digest as _, Md5};
 use object_store::{ObjectMeta, memory::InMemory};
 use parking_lot::Mutex;
 
-use super::{Addressing, Bucket, OwnCluster, PART_BYTES, Presence, S3, part_bytes};
+use super::{Addressing, Bucket, Creation, OwnCluster, PART_BYTES, Presence, S3, part_bytes};
 
 #[derive(Default)]
 struct Store {
@@ -141,42 +141,76 @@ async fn every_write_and_every_part_has_the_signed_checksum_that_all_stores_know
     assert_eq!(store.lock().keys(), ["parts/small", "parts/large", "parts/large"]);
 }
 
+/// A bucket that keys may only write to, in which every key is occupied, and the paths that were
+/// written. `status` and `code` are its answer to a condition; with 200 it ignores that.
+async fn write_only(status: u16, code: &'static str) -> (Bucket, Arc<Mutex<Vec<String>>>) {
+    let written = Arc::new(Mutex::new(Vec::new()));
+    let noted = Arc::clone(&written);
+    let store = move |method: Method, uri: Uri, headers: HeaderMap, _: Bytes| {
+        let is_last = uri.query().is_none_or(|query| query.starts_with("uploadId"));
+        let (status, body) = if !matches!(method.as_str(), "PUT" | "POST") {
+            (403, String::new())
+        } else if headers.contains_key("if-none-match") && status != 200 {
+            (if is_last { status } else { 405 }, format!("<Code>{code}</Code>"))
+        } else {
+            if is_last && !uri.path().ends_with(".stoa-cluster") {
+                noted.lock().push(uri.path().to_owned());
+            }
+            (200, "<Result><UploadId>1</UploadId><ETag>1</ETag></Result>".into())
+        };
+        std::future::ready((StatusCode::from_u16(status).unwrap(), [("etag", "1")], body))
+    };
+    let router = axum::Router::new().fallback(store).layer(DefaultBodyLimit::disable());
+    (bucket_at(router, "").await, written)
+}
+
+fn file_of(bytes: u64) -> tokio::fs::File {
+    let file = tempfile::tempfile().unwrap();
+    file.set_len(bytes).unwrap();
+    file.into()
+}
+
 #[tokio::test]
-async fn keys_that_only_write_spare_a_file_wherever_the_store_has_conditional_writes() {
-    // The answer to a condition, what the write then returns, and whether it replaces the file.
+async fn keys_that_only_write_replace_no_file_whatever_the_store_makes_of_a_condition() {
     for (status, code, expected) in [
-        (412, "PreconditionFailed", Some(false)),
-        (501, "NotImplemented", Some(true)),
-        (400, "NotImplemented", Some(true)),
-        (403, "AccessDenied", Some(true)),
+        (412, "PreconditionFailed", Some(Creation::Occupied)),
+        (200, "", Some(Creation::Unverifiable)),
+        (501, "NotImplemented", Some(Creation::Unverifiable)),
+        (400, "NotImplemented", Some(Creation::Unverifiable)),
+        (403, "AccessDenied", Some(Creation::Unverifiable)),
         (400, "RequestTimeout", None),
     ] {
-        let replaced = Arc::new(Mutex::new(false));
-        let noted = Arc::clone(&replaced);
-        let store = move |method: Method, uri: Uri, headers: HeaderMap, _: Bytes| {
-            let is_last = uri.query().is_none_or(|query| query.starts_with("uploadId"));
-            let (status, body) = if !matches!(method.as_str(), "PUT" | "POST") {
-                (403, String::new())
-            } else if headers.contains_key("if-none-match") {
-                (if is_last { status } else { 405 }, format!("<Code>{code}</Code>"))
-            } else {
-                *noted.lock() |= is_last;
-                (200, "<Result><UploadId>1</UploadId><ETag>1</ETag></Result>".into())
-            };
-            std::future::ready((StatusCode::from_u16(status).unwrap(), [("etag", "1")], body))
-        };
-        let router = axum::Router::new().fallback(store).layer(DefaultBodyLimit::disable());
-        let bucket = bucket_at(router, "").await;
-        assert_eq!(bucket.presence("talk").await.unwrap(), Presence::Hidden);
-
+        let (bucket, written) = write_only(status, code).await;
         for bytes in [1, PART_BYTES as u64 + 1] {
-            let file = tempfile::tempfile().unwrap();
-            file.set_len(bytes).unwrap();
-            let written = Bucket::if_absent(bucket.put("talk", file.into())).await.ok();
-            let has_replaced = std::mem::take(&mut *replaced.lock());
-            assert_eq!((written, has_replaced), (expected, expected == Some(true)), "{code}");
+            let creation = bucket.put_new("talk.mp4", file_of(bytes), &[7; 32]).await.ok();
+            assert_eq!(creation, expected, "{status} {code}");
         }
+        assert!(written.lock().is_empty(), "{status} {code}");
     }
+}
+
+#[tokio::test]
+async fn without_conditional_writes_a_file_is_stored_under_the_name_of_its_content() {
+    let (bucket, written) = write_only(501, "NotImplemented").await;
+    let name = Bucket::content_name("talk.mp4", &[7; 32]);
+
+    let put = async |sha256| bucket.put_new(&name, file_of(1), &sha256).await.unwrap();
+    assert_eq!(put([8; 32]).await, Creation::Unverifiable);
+    assert_eq!(put([7; 32]).await, Creation::Created);
+    assert_eq!(*written.lock(), ["/safe/talk_0707070707070707.mp4"]);
+}
+
+#[tokio::test]
+async fn another_file_of_the_same_size_is_not_taken_for_an_earlier_attempt() {
+    let s3 = S3 { bucket: "b".into(), ..S3::default() };
+    let bucket = Bucket { objects: Arc::new(InMemory::new()), ..Bucket::open(&s3).unwrap() };
+    put(&bucket, &["talk.mp4"]).await;
+    let stored = crate::disk::digest(bucket.read("talk.mp4", 0, 5)).await.unwrap();
+
+    for (sha256, expected) in [([7; 32], Creation::Occupied), (stored, Creation::Created)] {
+        assert_eq!(bucket.put_new("talk.mp4", file_of(5), &sha256).await.unwrap(), expected);
+    }
+    assert_eq!(bucket.read_range("talk.mp4", 0..5).await.unwrap(), "bytes");
 }
 
 #[tokio::test]
@@ -291,10 +325,10 @@ async fn limited_rights_neither_hide_a_nested_file_nor_fail_a_deletion() {
 
     assert_eq!(bucket.len("old").await.unwrap(), 5);
     assert_eq!(bucket.len("lost").await.unwrap_err().kind(), io::ErrorKind::NotFound);
-    for (name, bytes) in [("new", Some(5)), ("lost", None), ("forbidden", None)] {
-        assert_eq!(bucket.len_if_visible(name).await.unwrap(), bytes, "{name}");
-    }
-    assert!(bucket.len_if_visible("failing").await.is_err());
+    assert_eq!(bucket.presence("new").await.unwrap(), Presence::Present(5));
+    assert_eq!(bucket.presence("lost").await.unwrap(), Presence::Absent);
+    assert_eq!(bucket.presence("forbidden").await.unwrap(), Presence::Hidden);
+    assert!(bucket.presence("failing").await.is_err());
     bucket.delete("new").await.unwrap();
     assert!(bucket.delete("forbidden").await.is_err());
 }

@@ -79,6 +79,8 @@ pub(super) struct Session {
     pub(super) signer: OnceLock<Signer>,
     /// Whether the store has answered a deletion by hiding the file.
     pub(super) has_versions: AtomicBool,
+    /// Whether the store respects `If-None-Match: *`, once that has been tried.
+    pub(super) has_conditional_writes: OnceLock<bool>,
 }
 
 impl Connector {
@@ -126,21 +128,7 @@ impl HttpService for Transport {
         let conditional =
             self.session.signer.get().and_then(|_| condition::with_condition(&request));
         let Some(conditional) = conditional else { return self.send(request).await };
-        if let Some(response) = condition::on_answer(self.send(conditional).await?).await? {
-            return Ok(response);
-        }
-
-        let key = request.uri().path().to_owned();
-        let response = self.send(request).await?;
-        if response.status().is_success() {
-            // No finding: it concerns one object.
-            tracing::warn!(
-                bucket = self.bucket,
-                key,
-                "the store has no conditional writes and the keys cannot see its files, so one may have been replaced; let the keys read and list"
-            );
-        }
-        Ok(response)
+        condition::on_answer(self.send(conditional).await?).await
     }
 }
 

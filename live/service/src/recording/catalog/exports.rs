@@ -34,7 +34,7 @@ use state_machine::{
     path_claims::{self, PathClaims, PathCommand, PathHash, PathWriter},
 };
 use state_streams::recordings::{RecordingCommand, Recordings};
-use storage_io::Bucket;
+use storage_io::{Bucket, Creation};
 use storage_store::Redundancy;
 use tokio::sync::Semaphore;
 
@@ -262,7 +262,8 @@ impl ExportWorker {
     }
 
     /// Returns the file's key. It gets the egress's id if another writer holds the wanted key, or
-    /// if a foreign file is there that the caller has not asked to replace. A replacement is noted.
+    /// if a foreign file may be there that the caller has not asked to replace. A known replacement
+    /// is noted.
     async fn upload_file(
         &self,
         egress: &Egress,
@@ -289,25 +290,29 @@ impl ExportWorker {
         let is_held = key == export.key(export.container, 1)
             || log.submit_until_applied::<PathClaims>(&command).await.map_err(io::Error::other)?;
 
+        // `None`: nothing can tell.
         let has_foreign_file = match store.describe(&key).await {
             // The file of an earlier attempt is newer than the egress, and has the same size.
-            Ok(file) => file.modified_ms < egress.created_at.0 || file.bytes != bytes,
+            Ok(file) => Some(file.modified_ms < egress.created_at.0 || file.bytes != bytes),
             // The keys may only write. To them, the file of an earlier attempt is foreign too.
             Err(error) if is_held && Bucket::is_denial(&error) => {
-                if Bucket::if_absent(made.put(store, &key)).await? {
-                    return Ok(key);
+                let creation = store.if_absent(made.put(store, &key)).await?;
+                match creation {
+                    Creation::Created => return Ok(key),
+                    Creation::Occupied => Some(true),
+                    Creation::Unverifiable => None,
                 }
-                true
             }
-            Err(error) if Bucket::is_refusal(&error) => false,
+            Err(error) if Bucket::is_refusal(&error) => Some(false),
             Err(error) => return Err(error),
         };
         let may_replace = log.read(move |rows| path_claims::is_replaceable(rows, hash));
-        let is_occupied = has_foreign_file && !may_replace.await.map_err(io::Error::other)?;
+        let is_occupied =
+            has_foreign_file != Some(false) && !may_replace.await.map_err(io::Error::other)?;
         if !is_held || is_occupied {
             let path = format!("{}-{}", export.path, egress.id);
             key = FileExport { path, ..export.clone() }.key(container, number);
-        } else if has_foreign_file {
+        } else if has_foreign_file == Some(true) {
             // The note comes first, because the next attempt would not see the older file.
             let file = Box::new(egress::File::replaced(&key));
             let action = EgressAction::File { was: file.name.clone(), file };

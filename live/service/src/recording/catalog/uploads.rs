@@ -2,10 +2,8 @@
 //!
 //! The node that added a file uploads it. When that node is out of reach, another one claims it.
 
-use std::{io, pin::pin, time::Duration};
+use std::{io, time::Duration};
 
-use aws_lc_rs::digest::{Context, SHA256};
-use futures_util::TryStreamExt as _;
 use live_core::utc::Utc;
 use live_origin::record::Recordings;
 use platform_log::Update;
@@ -16,7 +14,7 @@ use state_storage::objects;
 use state_streams::recordings::{
     self, CatalogEntry, FileKind, Outcome, RecordingCommand, RecordingEvent, Upload,
 };
-use storage_io::{Bucket, Presence};
+use storage_io::{Bucket, Creation};
 use tokio::{sync::Notify, time::timeout};
 
 use super::ClusterCatalog;
@@ -122,41 +120,23 @@ impl Uploader<'_> {
             }
         }
 
-        let RecordedFile { name, bytes, .. } = &entry.file;
-        let presence =
-            if overwrites { Presence::Absent } else { self.bucket.presence(name).await? };
-        if let Presence::Present(there) = presence
-            && (there != *bytes || self.has_other_bytes(&entry.file, &row.sha256).await?)
-        {
-            return self.rename(&entry).await;
-        }
-
-        let put = self.bucket.put(name, self.catalog.open_blob(&entry.blob).await?);
-        if presence != Presence::Hidden {
-            put.await?;
-        } else if !Bucket::if_absent(put).await? {
-            return self.rename(&entry).await;
-        }
-        self.on_uploaded(entry).await
-    }
-
-    /// A file of the same size may be this one, whose upload the log has not heard of.
-    async fn has_other_bytes(&self, file: &RecordedFile, sha256: &[u8; 32]) -> io::Result<bool> {
-        let mut digest = Context::new(&SHA256);
-        let mut pieces = pin!(self.bucket.read(&file.name, 0, file.bytes));
-        while let Some(piece) = pieces.try_next().await? {
-            digest.update(&piece);
-        }
-        Ok(digest.finish().as_ref() != sha256)
-    }
-
-    /// Gives a file a name of its own, because nothing in the bucket is ever replaced. The next
-    /// round uploads it.
-    async fn rename(&self, entry: &CatalogEntry) -> io::Result<()> {
         let name = &entry.file.name;
-        let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
-        let now = Utc::from_unix_ms(self.catalog.log.now().0).compact();
-        let to = format!("{stem}_{now}.{ending}");
+        let file = self.catalog.open_blob(&entry.blob).await?;
+        let creation = if overwrites {
+            self.bucket.put(name, file).await.map(|()| Creation::Created)?
+        } else {
+            self.bucket.put_new(name, file, &row.sha256).await?
+        };
+
+        // Nothing in the bucket is ever replaced. The next round uploads it under its new name.
+        let to = match creation {
+            Creation::Created => return self.on_uploaded(entry).await,
+            Creation::Occupied => {
+                let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
+                format!("{stem}_{}.{ending}", Utc::from_unix_ms(log.now().0).compact())
+            }
+            Creation::Unverifiable => Bucket::content_name(name, &row.sha256),
+        };
         self.catalog.submit(&RecordingCommand::Rename { file: entry.version(), to }).await.map(drop)
     }
 
