@@ -222,7 +222,8 @@ pub(crate) enum Cluster {
     /// Let this cluster delete in the buckets and folders that are marked as those of another
     /// cluster.
     ///
-    /// Run it after a restore, once the cluster that was backed up is gone for good.
+    /// Run it after a restore, once the cluster that was backed up is gone for good, and after you
+    /// have moved a single node's data to another disk or machine.
     TakeOver(Target),
     /// Set the cluster's time back to the clock, after a wrong clock has taken it ahead.
     ///

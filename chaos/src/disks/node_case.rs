@@ -20,11 +20,13 @@ const RESTARTS_MAX: usize = 2;
 const COMMIT_NOTED_AFTER: Duration = Duration::from_millis(1_500);
 
 /// Files that have no checksum, since no answer to a user and no recovery depends on them.
-const UNCHECKED_KINDS: [&str; 2] = [
+const UNCHECKED_KINDS: [&str; 3] = [
     // Only a node that has not joined yet reads it.
     "cluster/identity/attempt",
     // The console's charts of the last day.
     "figures.jsonl",
+    // It only tells a copied data folder from the original.
+    "machine",
 ];
 
 /// The node with the damage, and what surrounds it.

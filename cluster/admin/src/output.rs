@@ -131,6 +131,11 @@ fn show_storage(storage: &storage_store::Status) -> anyhow::Result<()> {
 }
 
 fn show_last_backup(status: &Status) -> anyhow::Result<()> {
+    if status.may_be_clone {
+        say(
+            "clone: this node may be a copy of another; if it is the only one, run `stoa cluster take-over`",
+        )?;
+    }
     if status.trial {
         say("trial: this cluster was restored with --trial, and reaches nobody outside")?;
     }

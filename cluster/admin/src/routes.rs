@@ -205,6 +205,7 @@ async fn cluster_status(admin: &Admin) -> Status {
         storage: Some(storage.unwrap_or_default()),
         last_backup: admin.last_backup(),
         trial: platform_outbound::trial::is_on(),
+        may_be_clone: admin.store.may_be_clone(),
         nodes: status.nodes.into_iter().map(node).collect(),
         level: Some(LevelStatus { current, highest, waits_for }),
     }

@@ -17,8 +17,8 @@ pub mod tus;
 
 pub use self::{
     bucket::{
-        Addressing, Bucket, Creation, ForeignBucket, KeptVersions, Listed, ListingPage, OwnCluster,
-        Ownership, Presence, S3,
+        Addressing, Bucket, Creation, ForeignBucket, KeptVersions, LEASE_READ_EVERY, LeaseState,
+        Listed, ListingPage, NodeRole, OwnCluster, Ownership, Presence, S3,
     },
     download::RangeRequest,
     hashed::Hashed,

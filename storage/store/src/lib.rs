@@ -8,15 +8,15 @@
 //! Invariants: a row is committed before any byte of its object is written, so bytes without a row
 //! are not in use; a copy is synced before a row lists it; only a member of the cluster counts as a
 //! holder; a spare copy goes only after the holders have verified theirs; bytes are verified as
-//! they are read; nothing is deleted under another cluster's stamp.
+//! they are read; nothing is deleted under another cluster's stamp, or by a possible clone.
 //!
 //! Codemap: `volume` a collection on this node, with its `folder`, its `space` and a `disk_watch`;
 //! `write` and `read` move bytes, `blobs` adds the rows of the library and of recordings;
 //! `local_copy` verifies ranges, and `verify` whole copies; `placement` decides, without I/O, where
 //! copies belong, by the nodes' `regions`; `upkeep` repairs, scrubs and deletes, where the `stamps`
-//! allow it; `census` counts, `status` shows the counts; `departure` hands a node's copies over;
-//! `readiness` what a node waits for after its start; `own_volumes` a folder that is not mounted or
-//! hangs; `peers` requests between nodes, and `transfers` their progress.
+//! and the `machine` allow it; `census` counts, `status` shows the counts; `departure` hands a
+//! node's copies over; `readiness` what a node waits for after its start; `own_volumes` a folder
+//! that is not mounted or hangs; `peers` requests between nodes, and `transfers` their progress.
 
 mod blobs;
 mod census;
@@ -26,6 +26,7 @@ mod disk_watch;
 mod failures;
 mod folder;
 mod local_copy;
+mod machine;
 mod object_lock;
 mod own_volumes;
 mod peers;
@@ -69,8 +70,9 @@ pub use self::{
     write::{Placement, Redundancy},
 };
 use self::{
-    census::CensusCache, config::ScrubSettings, departure::Departures, presence::Presence,
-    readiness::Awaited, regions::Regions, stamps::StampedBucket, upkeep::ScrubProgress,
+    census::CensusCache, config::ScrubSettings, departure::Departures, machine::Machine,
+    presence::Presence, readiness::Awaited, regions::Regions, stamps::StampedBucket,
+    upkeep::ScrubProgress,
 };
 
 /// Rows that are read at once.
@@ -107,12 +109,17 @@ struct LocalNode {
     presence: Presence,
     departures: Departures,
     regions: Regions,
+    machine: Arc<Machine>,
 }
 
 impl LocalNode {
     fn own_cluster(&self) -> OwnCluster {
         let log = self.log.clone();
-        OwnCluster::new(move || log.cluster().map(|identity| identity.id))
+        let cluster = OwnCluster::new(move || log.cluster().map(|identity| identity.id));
+
+        let log = self.log.clone();
+        let machine = Arc::clone(&self.machine);
+        cluster.with_role(move || machine.role(log.members().len()))
     }
 }
 
@@ -130,6 +137,7 @@ impl Store {
             presence: Presence::new(),
             departures: Departures::default(),
             regions: Regions::default(),
+            machine: Arc::new(Machine::inspect(&settings.data)),
         });
         node.regions.set(node.id, settings.region.as_ref());
 

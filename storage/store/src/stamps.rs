@@ -2,7 +2,7 @@
 //!
 //! Both carry the id of the first cluster that used them. Another one reads and writes there, but
 //! deletes nothing until the operator has it take them over: its rows say nothing of what the first
-//! still needs.
+//! still needs. The same holds for a single node that may be a clone of the first.
 
 use std::{collections::BTreeSet, io, time::Duration};
 
@@ -21,7 +21,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::dates::rfc3339;
 use state_storage::objects::{self, ObjectId, PartName, Record};
-use storage_io::{Bucket, Ownership};
+use storage_io::{Bucket, LEASE_READ_EVERY, LeaseState, NodeRole, Ownership};
 use tokio::{
     fs,
     time::{Instant, sleep, timeout},
@@ -59,6 +59,7 @@ pub(crate) struct StampedBucket {
     bucket: Bucket,
     trusted_until: Mutex<Option<Instant>>,
     warning: Mutex<Option<String>>,
+    lease: Mutex<LeaseState>,
 }
 
 impl StampedBucket {
@@ -66,13 +67,17 @@ impl StampedBucket {
     pub(crate) fn all(buckets: impl Iterator<Item = Bucket>) -> Vec<Self> {
         let mut locations = BTreeSet::new();
         let distinct = buckets.filter(|bucket| locations.insert(bucket.location("")));
-        let unread =
-            |bucket| Self { bucket, trusted_until: Mutex::default(), warning: Mutex::default() };
+        let unread = |bucket| Self {
+            bucket,
+            trusted_until: Mutex::default(),
+            warning: Mutex::default(),
+            lease: Mutex::default(),
+        };
         distinct.map(unread).collect()
     }
 
     /// A bucket that does not answer keeps the warning that it had.
-    async fn warning(&self, has_id: bool) -> Option<String> {
+    async fn warning(&self, has_id: bool, is_copy: bool) -> Option<String> {
         // A trial deletes nothing, so the stamp's owner does not matter.
         if !self.bucket.is_writable() {
             return None;
@@ -84,7 +89,48 @@ impl StampedBucket {
             *self.trusted_until.lock() = Some(now + TRUSTED_FOR);
             let _keeps_warning = timeout(STAMP_WITHIN, self.read_stamp(has_id)).await;
         }
-        self.warning.lock().clone()
+        let warning = self.warning.lock().clone();
+        warning.or_else(|| self.clone_warning(is_copy))
+    }
+
+    fn clone_warning(&self, is_copy: bool) -> Option<String> {
+        let cause = if is_copy {
+            "its data was copied or moved from elsewhere"
+        } else if self.has_lost_lease() {
+            "another copy of it holds the lease there"
+        } else if *self.lease.lock() == LeaseState::Unwritable {
+            return Some(format!(
+                "The lease of {} cannot be written, so nothing is deleted there. Let the keys write `.lease.stoa-cluster`, or delete that key if the bucket is full.",
+                self.bucket.location("")
+            ));
+        } else {
+            return None;
+        };
+        Some(format!(
+            "This node may be a clone, and deletes nothing in {}, because {cause}. If no other copy of it runs, run `stoa cluster take-over`.",
+            self.bucket.location("")
+        ))
+    }
+
+    fn has_lost_lease(&self) -> bool {
+        *self.lease.lock() == LeaseState::Lost
+    }
+
+    async fn keep_lease(&self) {
+        while self.bucket.is_writable() {
+            let before = *self.lease.lock();
+            match self.bucket.keep_lease(before).await {
+                Ok(next) => {
+                    let mut state = self.lease.lock();
+                    // A take-over in the meantime is newer.
+                    if *state == before {
+                        *state = next;
+                    }
+                }
+                Err(error) => tracing::debug!(%error, "the lease of a bucket was not read"),
+            }
+            sleep(LEASE_READ_EVERY).await;
+        }
     }
 
     async fn read_stamp(&self, has_id: bool) -> io::Result<()> {
@@ -117,6 +163,13 @@ pub(crate) async fn run(store: Store) {
     })
     .await;
 
+    // Its peers would expose a clone, so a member that was moved is the node itself.
+    if store.0.node.role() == NodeRole::Member
+        && let Err(error) = store.0.node.machine.adopt()
+    {
+        tracing::debug!(%error, "the machine was not noted");
+    }
+
     let folders = store.volumes().map(|volume| {
         retry("a folder of files was not stamped", move || async move {
             // A sweep that ran before the cluster had its id could not stamp a new folder.
@@ -128,7 +181,7 @@ pub(crate) async fn run(store: Store) {
         let bucket = &stamped.bucket;
         async move {
             retry("a bucket was not stamped with the cluster's id", || bucket.stamp()).await;
-            keep_aborting_uploads(bucket, log).await;
+            tokio::join!(stamped.keep_lease(), keep_aborting_uploads(bucket, log));
         }
     });
     tokio::join!(join_all(folders), join_all(buckets));
@@ -159,7 +212,7 @@ async fn retry<F: Future<Output = io::Result<()>>>(failure: &str, attempt: impl 
 
 impl Store {
     /// Stamps the buckets, and the folders of the `answering` nodes, with this cluster's id. The
-    /// cluster that had them deletes nothing there afterwards.
+    /// cluster or the copy of this node that had them deletes nothing there afterwards.
     ///
     /// # Errors
     /// The cluster has no id or no leader, or a bucket refuses.
@@ -174,13 +227,19 @@ impl Store {
             return Err(NodeError::new(ErrorCode::ClusterUnchanged, message));
         }
 
+        self.0.node.machine.adopt().map_err(|error| {
+            let message = format!("the data folder cannot be written: {error}");
+            NodeError::new(ErrorCode::StorageUnavailable, message)
+        })?;
+
         let mut buckets = Vec::new();
-        for StampedBucket { bucket, .. } in &self.0.buckets {
+        for StampedBucket { bucket, lease, .. } in &self.0.buckets {
             let location = bucket.location("");
             bucket.take_over().await.map_err(|error| {
                 let message = format!("{location} was not taken over: {error}");
                 NodeError::new(ErrorCode::StorageUnavailable, message)
             })?;
+            *lease.lock() = LeaseState::Held;
             buckets.push(location);
         }
 
@@ -192,16 +251,30 @@ impl Store {
         Ok(TakenOver { buckets, nodes, failed_nodes })
     }
 
-    /// A sentence for each bucket whose stamp is another cluster's, or cannot be read or written.
+    /// Whether this is a single node whose data was copied, or of which another copy runs.
+    #[must_use]
+    pub fn may_be_clone(&self) -> bool {
+        self.0.node.role() == NodeRole::Copied
+            || self.0.buckets.iter().any(StampedBucket::has_lost_lease)
+    }
+
+    /// A sentence for each bucket whose stamp is another cluster's, or cannot be read or written,
+    /// and for each in which this node deletes nothing because it may be a clone.
     pub(crate) async fn foreign_buckets(&self) -> Vec<String> {
         let Ok(own) = self.0.node.settled_cluster() else { return Vec::new() };
         let has_id = own.is_some();
-        let warnings = join_all(self.0.buckets.iter().map(|bucket| bucket.warning(has_id))).await;
-        warnings.into_iter().flatten().collect()
+        let is_copy = self.0.node.role() == NodeRole::Copied;
+
+        let warnings = self.0.buckets.iter().map(|bucket| bucket.warning(has_id, is_copy));
+        join_all(warnings).await.into_iter().flatten().collect()
     }
 }
 
 impl LocalNode {
+    fn role(&self) -> NodeRole {
+        self.machine.role(self.log.members().len())
+    }
+
     /// `None`: the cluster has no id. The error says that it has one, which this node does not know
     /// just now, so that no stamp can be judged.
     fn settled_cluster(&self) -> io::Result<Option<ClusterIdentity>> {

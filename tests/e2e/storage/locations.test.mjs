@@ -3,7 +3,7 @@
 import { strict as assert } from "node:assert";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { cp, rename } from "node:fs/promises";
+import { cp, rename, rm } from "node:fs/promises";
 import { createServer } from "node:https";
 import { join } from "node:path";
 
@@ -54,22 +54,36 @@ scenario("a location that has turned up empty is refused until that is said to b
   assert.doesNotMatch(await cluster.status(node), /backup job/);
 });
 
-scenario("a copy of a node that takes the location spares the original's last backup", {}, async ({ later }) => {
-  const cluster = later(await machines(2));
-  const [original, copy] = cluster.all;
-  const folder = join(cluster.dir, "backup");
-  const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2", "--keep-weekly", "1"];
-  await form([original]);
-  const [, last] = /rows\/(\S+)\.backup/.exec(await succeeds(backup(original)));
-  await original.end("SIGTERM");
-  await cp(dataOf(original), dataOf(copy), { recursive: true });
-  await Promise.all([original.spawn(), copy.spawn()]);
+scenario(
+  "a copy of a node is kept out of the location, and spares the original's last backup after a take-over",
+  {},
+  async ({ later }) => {
+    const cluster = later(await machines(2));
+    const [original, copy] = cluster.all;
+    const folder = join(cluster.dir, "backup");
+    const backup = (node) => ["backup", "--url", node.http, "--to", folder, "--keep", "2", "--keep-weekly", "1"];
+    await form([original]);
+    await succeeds(backup(original));
+    await original.end("SIGTERM");
+    await cp(dataOf(original), dataOf(copy), { recursive: true });
+    await Promise.all([original.spawn(), copy.spawn()]);
 
-  await succeeds(backup(copy));
-  await fails(backup(original), /use a new (location|folder)/);
-  assert.match(await succeeds(backup(copy)), new RegExp(`^warning: the backup ${last} is spared`, "m"));
-  assert.match(await succeeds(["backup", "--check", join(folder, "rows", `${last}.backup`)]), /is whole/);
-});
+    await fails(backup(copy), /may be a clone.*take-over/);
+    assert.match(await cluster.status(copy), /^clone: /m);
+    assert.doesNotMatch(await cluster.status(original), /clone/);
+    const [, last] = /rows\/(\S+)\.backup/.exec(await succeeds(backup(original)));
+
+    await Promise.all([original.end("SIGTERM"), copy.end("SIGTERM")]);
+    await rm(dataOf(copy), { recursive: true });
+    await cp(dataOf(original), dataOf(copy), { recursive: true });
+    await Promise.all([original.spawn(), copy.spawn()]);
+    await succeeds(["cluster", "take-over", "--url", copy.http]);
+    await succeeds(backup(copy));
+    await fails(backup(original), /use a new (location|folder)/);
+    assert.match(await succeeds(backup(copy)), new RegExp(`^warning: the backup ${last} is spared`, "m"));
+    assert.match(await succeeds(["backup", "--check", join(folder, "rows", `${last}.backup`)]), /is whole/);
+  },
+);
 
 scenario("a store with a private authority is trusted by AWS_CA_BUNDLE or SSL_CERT_FILE", {}, async ({ later }) => {
   const { authority, own } = await certifyServer(scratch());

@@ -1,7 +1,7 @@
 // A cluster deletes only in the buckets and folders that have its stamp.
 
 import { strict as assert } from "node:assert";
-import { rm, writeFile } from "node:fs/promises";
+import { cp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { backendToken, ok } from "../../harness/chat.mjs";
@@ -64,6 +64,29 @@ scenario(
     await until("the original to say so", async () => (await storage(original)).includes("take-over"));
   },
 );
+
+scenario("a clone of a single node deletes nothing in the bucket until it takes over", {}, async ({ later }) => {
+  const store = later(await Seaweed.start());
+  const s3 = { ENDPOINT: store.url, BUCKET, ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
+  const env = Object.entries({ ...s3, FOLDER: "chat" }).map(([key, value]) => [`STOA_FILES__STORE__${key}`, value]);
+  const cluster = later(await machines(2, Object.fromEntries(env)));
+  const [original, clone] = cluster.all;
+  await form([original]);
+  const stored = await storeFile(original);
+  await original.end("SIGTERM");
+  await cp(dataOf(original), dataOf(clone), { recursive: true });
+
+  await clone.spawn();
+  await deleteFile(clone, stored);
+  await until("the clone to say so", async () => (await storage(clone)).includes("may be a clone"));
+  await original.spawn();
+  await assertServed([original], [stored]);
+  assert.doesNotMatch(await storage(original), /clone/);
+
+  await succeeds(["cluster", "take-over", "--url", clone.http]);
+  await until("the clone's deletion", async () => (await store.keys("chat/")).length === 0);
+  await until("the original to say so", async () => (await storage(original)).includes("holds the lease"));
+});
 
 extended(
   "a founder that has lost its log leaves the files of an earlier release, which have no stamp",

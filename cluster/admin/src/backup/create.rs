@@ -118,6 +118,7 @@ async fn add_backup(target: &Client, to: &Path, options: &Options) -> anyhow::Re
     );
     let status = target.status().await?;
     places::refuse_trial(&location, &status).await?;
+    places::refuse_clone(&location, &status).await?;
     let place = Place::of(&location, &status)?;
     if let Some(place) = place.as_ref().filter(|_| !options.is_new_location) {
         place.refuse_if_emptied(target, &location).await?;

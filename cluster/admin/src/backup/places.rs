@@ -204,6 +204,17 @@ pub(super) async fn refuse_trial(location: &Location, status: &Status) -> anyhow
     Ok(())
 }
 
+/// Keeps a possible clone out of a location that has backups. Its own would be the newest there,
+/// and the original's would be refused from then on.
+pub(super) async fn refuse_clone(location: &Location, status: &Status) -> anyhow::Result<()> {
+    ensure!(
+        !status.may_be_clone || location.list(ROWS).await?.is_empty(),
+        "the node may be a clone, and {} may have the backups of its original. If no other copy of the node runs, run `stoa cluster take-over`; otherwise use a new location",
+        location.show("")
+    );
+    Ok(())
+}
+
 pub(super) async fn known(target: &Client) -> anyhow::Result<Vec<KnownLocation>> {
     let answer = target.ask(Method::GET, PATH, None, Some(ANSWER_WITHIN)).await?;
     Ok(serde_json::from_slice::<KnownLocations>(&answer.bytes().await?)?.locations)

@@ -54,7 +54,7 @@ async fn upload(shared: &RecordingsInner, store: &Bucket, claim: Claim) -> io::R
     if !tokio::fs::try_exists(&path).await? {
         // It was deleted meanwhile, and the deletion was acknowledged.
         shared.unstored().remove(&name);
-        store.delete(&name).await?;
+        store.delete_after_challenge(&name).await?;
         return Err(io::ErrorKind::NotFound.into());
     }
     shared.store_listing.on_changed();

@@ -2,13 +2,15 @@
 //!
 //! Codemap: `connection` from settings to clients; `addressing` where requests name the bucket;
 //! `transport` their time limits; `signer` their checksums; `failure` their errors; `listing` keys
-//! that are no paths; `stamp` which cluster may delete; `leftovers` hidden versions and unfinished
-//! uploads; `condition` writes that replace nothing; `xml` the store's answers.
+//! that are no paths; `stamp` which cluster may delete, and `lease` which copy of a single node;
+//! `leftovers` hidden versions and unfinished uploads; `condition` writes that replace nothing;
+//! `xml` the store's answers.
 
 mod addressing;
 mod condition;
 mod connection;
 mod failure;
+mod lease;
 mod leftovers;
 mod listing;
 mod signer;
@@ -31,6 +33,7 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     addressing::Addressing,
     condition::{Creation, Presence},
+    lease::{LEASE_READ_EVERY, LeaseState, NodeRole},
     leftovers::KeptVersions,
     listing::ListingPage,
     stamp::{ForeignBucket, OwnCluster, Ownership},

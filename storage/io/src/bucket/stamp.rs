@@ -8,7 +8,7 @@ use std::{fmt, io, sync::Arc};
 use object_store::{ObjectStoreExt as _, PutMode};
 use proto::cluster::ClusterId;
 
-use super::Bucket;
+use super::{Bucket, NodeRole};
 
 /// The stamp's name in the folder. It holds the cluster's id.
 const STAMP: &str = ".stoa-cluster";
@@ -19,12 +19,21 @@ const WRONG_KEYS: [&str; 2] = ["InvalidAccessKeyId", "SignatureDoesNotMatch"];
 
 /// Tells the id of the cluster that uses a bucket, which it may not have yet. Cheap to clone.
 #[derive(Clone)]
-pub struct OwnCluster(Arc<dyn Fn() -> Option<ClusterId> + Send + Sync>);
+pub struct OwnCluster {
+    id: Arc<dyn Fn() -> Option<ClusterId> + Send + Sync>,
+    role: Arc<dyn Fn() -> NodeRole + Send + Sync>,
+}
 
 impl OwnCluster {
     /// `id` is asked before every deletion.
     pub fn new(id: impl Fn() -> Option<ClusterId> + Send + Sync + 'static) -> Self {
-        Self(Arc::new(id))
+        Self { id: Arc::new(id), role: Arc::new(|| NodeRole::Member) }
+    }
+
+    /// The same for a node that may be its cluster's only one. `role` is asked likewise.
+    #[must_use]
+    pub fn with_role(self, role: impl Fn() -> NodeRole + Send + Sync + 'static) -> Self {
+        Self { role: Arc::new(role), ..self }
     }
 }
 
@@ -116,20 +125,22 @@ impl Bucket {
         }
     }
 
-    /// Replaces the stamp, so that this cluster deletes in the folder and no other does.
+    /// Replaces the stamp and the lease, so that this cluster deletes in the folder and no other
+    /// does.
     ///
     /// # Errors
     /// The cluster has no id, or the store does not answer or refuses.
     pub async fn take_over(&self) -> io::Result<()> {
         let id = self.own_id().ok_or_else(|| io::Error::other("the cluster has no id yet"))?;
-        self.write_stamp(id, PutMode::Overwrite).await.map_err(|error| self.explain(error))
+        self.write_stamp(id, PutMode::Overwrite).await.map_err(|error| self.explain(error))?;
+        self.seize_lease().await
     }
 
     /// Checks that this cluster may delete in the folder. The stamp is read each time, because
     /// another cluster may have taken it over.
     ///
     /// # Errors
-    /// `ResourceBusy` with a [`ForeignBucket`], or the stamp cannot be read.
+    /// `ResourceBusy` for a [`ForeignBucket`] or a possible clone, or the stamp cannot be read.
     pub async fn check_deletable(&self) -> io::Result<()> {
         if self.cluster.is_none() {
             return Ok(());
@@ -144,7 +155,9 @@ impl Bucket {
                 io::ErrorKind::PermissionDenied,
                 format!("nothing is deleted until the keys may read {}", self.location(STAMP)),
             )),
-            Ownership::Own | Ownership::Unstamped | Ownership::Unreadable => Ok(()),
+            Ownership::Own | Ownership::Unstamped | Ownership::Unreadable => {
+                self.check_lease().await
+            }
         }
     }
 
@@ -159,7 +172,11 @@ impl Bucket {
     }
 
     fn own_id(&self) -> Option<ClusterId> {
-        self.cluster.as_ref().and_then(|OwnCluster(id)| id())
+        self.cluster.as_ref().and_then(|cluster| (cluster.id)())
+    }
+
+    pub(super) fn role(&self) -> NodeRole {
+        self.cluster.as_ref().map_or(NodeRole::Member, |cluster| (cluster.role)())
     }
 
     async fn write_stamp(&self, id: ClusterId, mode: PutMode) -> object_store::Result<()> {

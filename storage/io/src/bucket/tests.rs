@@ -12,8 +12,12 @@ use bytes::Bytes;
 use md5::{Digest as _, Md5};
 use object_store::{ObjectMeta, memory::InMemory};
 use parking_lot::Mutex;
+use proto::cluster::ClusterId;
 
-use super::{Addressing, Bucket, Creation, OwnCluster, PART_BYTES, Presence, S3, part_bytes};
+use super::{
+    Addressing, Bucket, Creation, LeaseState, NodeRole, OwnCluster, PART_BYTES, Presence, S3,
+    part_bytes,
+};
 
 #[derive(Default)]
 struct Store {
@@ -162,6 +166,26 @@ async fn write_only(status: u16, code: &'static str) -> (Bucket, Arc<Mutex<Vec<S
     };
     let router = axum::Router::new().fallback(store).layer(DefaultBodyLimit::disable());
     (bucket_at(router, "").await, written)
+}
+
+#[tokio::test]
+async fn a_rebooted_node_says_that_a_full_bucket_does_not_take_its_challenge() {
+    let id = ClusterId([1; 16]);
+    let full = move |method: Method, uri: Uri| {
+        let (status, body) = match method {
+            Method::GET if uri.path().contains(".lease") => (StatusCode::OK, "earlier".into()),
+            Method::GET => (StatusCode::OK, id.to_string()),
+            _ => (StatusCode::FORBIDDEN, "<Code>QuotaExceeded</Code>".into()),
+        };
+        let headers = [("etag", "1"), ("last-modified", "Fri, 01 Jan 2027 00:00:00 GMT")];
+        std::future::ready((status, headers, body))
+    };
+    let own = OwnCluster::new(move || Some(id)).with_role(|| NodeRole::Single("rebooted".into()));
+    let bucket = bucket_at(axum::Router::new().fallback(full), "").await.used_by(own);
+
+    for state in [LeaseState::Unknown, LeaseState::Unwritable] {
+        assert_eq!(bucket.keep_lease(state).await.unwrap(), LeaseState::Unwritable);
+    }
 }
 
 fn file_of(bytes: u64) -> tokio::fs::File {

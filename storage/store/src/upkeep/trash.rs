@@ -7,7 +7,6 @@ use proto::error::NodeError;
 use state_chat_effects::files;
 use state_machine::blobs;
 use state_storage::objects::{self, Collection, ObjectId};
-use storage_io::Ownership;
 use tokio::time::{Instant, sleep};
 
 use super::TICK;
@@ -66,9 +65,9 @@ async fn purge(volume: &Volume) -> Result<Duration, NodeError> {
         return Ok(TICK);
     }
 
-    // The status tells of another cluster's stamp. The trash is kept for a take-over.
+    // The status tells of another's stamp or lease. The trash is kept for a take-over.
     if let Some(bucket) = volume.bucket()
-        && matches!(bucket.ownership().await, Ok(Ownership::Foreign(_)))
+        && bucket.check_deletable().await.is_err_and(|it| it.kind() == io::ErrorKind::ResourceBusy)
     {
         return Ok(PURGE_AGAIN_AFTER);
     }

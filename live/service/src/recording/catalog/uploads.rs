@@ -150,7 +150,7 @@ impl Uploader<'_> {
         };
         match self.catalog.submit(&uploaded).await? {
             // The deletion was acknowledged while the upload was under way.
-            Outcome::Deleted => self.bucket.delete(name).await?,
+            Outcome::Deleted => self.bucket.delete_after_challenge(name).await?,
             Outcome::Done => {
                 tracing::info!(name, location, "recording uploaded to S3");
                 let file = RecordedFile { location, ..entry.file };
