@@ -62,6 +62,10 @@ pub(crate) struct Backup {
     /// Leave out the recordings in the bucket of `live.store`.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     skip_uploaded: bool,
+    /// Leave out the media in those folders of that bucket that no egress is known to have used,
+    /// because it is another program's. Without `live.store.folder`, such media fails the backup.
+    #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
+    skip_other_folders: bool,
     /// Go on if no leader confirms that the node has every write. The backup is then marked, and
     /// no older backup is deleted.
     #[arg(long, conflicts_with = "check")]
@@ -73,7 +77,7 @@ pub(crate) struct Backup {
     #[arg(long, value_name = "KEY", conflicts_with = "check")]
     encrypt_to: Vec<String>,
     /// Read a backup, and tell which cluster it is from and whether it is complete. This needs no
-    /// node.
+    /// node, but damage is reported to the node's health if the node answers.
     #[arg(long, value_name = "BACKUP")]
     check: Option<PathBuf>,
     /// Also decrypt the backup that is checked, with the secret keys of age in this file.
@@ -111,13 +115,14 @@ struct Keep {
 }
 
 /// The arguments that make or check a backup.
-const NOT_FOR_LOCATIONS: [&str; 11] = [
+const NOT_FOR_LOCATIONS: [&str; 12] = [
     "file",
     "to",
     "Keep",
     "prune_other_clusters",
     "new_location",
     "skip_uploaded",
+    "skip_other_folders",
     "without_leader",
     "compress",
     "encrypt_to",
@@ -289,7 +294,8 @@ impl Backup {
     /// The node does not answer or refuses, the disk fails, or the backup is not whole.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         if let Some(path) = &self.check {
-            return backup::check(path, &Identities::read(&self.identity)?).await;
+            let identities = Identities::read(&self.identity)?;
+            return backup::check(path, &identities, self.target.client()).await;
         }
         if let Some(Some(location)) = &self.list {
             return backup::list_backups(location).await;
@@ -308,6 +314,7 @@ impl Backup {
             without_leader: self.without_leader,
             retention: self.keep.retention(self.prune_other_clusters),
             skips_uploaded: self.skip_uploaded,
+            skips_other_folders: self.skip_other_folders,
             is_new_location: self.new_location,
         };
         match (&self.to, &self.file) {

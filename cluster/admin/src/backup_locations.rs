@@ -72,7 +72,7 @@ pub(crate) struct KnownLocation {
     pub(crate) overdue_at: Option<u64>,
     /// Whether that time has passed.
     pub(crate) overdue: bool,
-    /// Whether an attempt has failed since the last good backup.
+    /// Whether an attempt or a check has failed since the last good backup.
     pub(crate) failed: bool,
 }
 
@@ -149,10 +149,16 @@ impl Admin {
         let stopped = known.into_iter().filter(|known| known.overdue || known.failed);
         let sentence = |known: KnownLocation| {
             let hours = known.last_backup.age_seconds / 3_600;
-            let failure = if known.failed { ", and a later one has failed" } else { "" };
+            let failure = if known.failed {
+                ", and a later one has failed, or a check has found damage"
+            } else {
+                ""
+            };
             format!("The last good backup to {known} was stored {hours} hours ago{failure}.")
         };
-        let failures = failed_jobs.iter().map(|name| format!("The backup job for {name} fails."));
+        let failures = failed_jobs.iter().map(|name| {
+            format!("The backup job for {name} fails, or a check has found damage there.")
+        });
         Ok(Some(stopped.map(sentence).chain(failures).collect()))
     }
 
@@ -195,7 +201,11 @@ async fn record(
     admin.log.require_rule(Rule::BackupLocations)?;
     let command = if failed {
         // Finding: backupStopped.
-        tracing::warn!(location = name, host, "a backup has failed; its command says why");
+        tracing::warn!(
+            location = name,
+            host,
+            "a backup or its check has failed; its command says why"
+        );
         BackupCommand::RecordFailure { name, host }
     } else {
         let located = LocatedBackup { name, host, former_host, backup, sum, has_retention };

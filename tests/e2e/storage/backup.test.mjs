@@ -47,7 +47,9 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
 
   const [copy] = await copiesIn(folder, stored[2].file);
   await damage(copy);
-  await fails(["backup", "--check", folder], new RegExp(`${stored[2].file}: it has a wrong checksum`));
+  const check = ["backup", "--url", old[1].http, "--check", folder];
+  await fails(check, new RegExp(`${stored[2].file}: it has a wrong checksum`));
+  assert.match(await cluster.status(old[1]), /^warning: The last good backup .* a check has found damage/m);
   assert.match(await succeeds(["backup", "--list", folder]), /Z\s+damaged\s/);
   const [args, env] = restoring(folder, restored);
   await fails(args, /1 file cannot be restored/, env);
@@ -97,11 +99,11 @@ scenario("a removed node gives only a marked backup, and rows or lists that are 
     const older = await readFile(files[kind]);
     for (const damaged of [sound.subarray(0, -1), older].filter((bytes) => !bytes.equals(sound))) {
       await writeFile(file, damaged);
-      await fails(["backup", "--check", folder], new RegExp(`${file}: .*name an older one`));
+      await fails(["backup", "--url", first.http, "--check", folder], new RegExp(`${file}: .*name an older one`));
       await fails(restoring(folder, restored)[0], new RegExp(`${file}: .*name an older one`));
     }
     await rm(file);
-    await fails(["backup", "--check", folder], new RegExp(`${file}: it is missing`));
+    await fails(["backup", "--url", first.http, "--check", folder], new RegExp(`${file}: it is missing`));
     await writeFile(file, sound);
   }
 
@@ -230,7 +232,7 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   assert.match(await succeeds(["backup", "--url", node.http, "--to", folder, "--keep", "14"]), /^warning: .*the new one has none/m);
 });
 
-scenario("without live.store.folder, a backup takes the folders of egresses and no other", {}, async ({ room, later }) => {
+scenario("without live.store.folder, a backup takes the folders of egresses, and fails if there are others", {}, async ({ room, later }) => {
   const store = later(await Store.plan());
   await store.start();
   const node = await StoaNode.start({ config: store.config.replace('folder = "calls"', "") });
@@ -245,9 +247,9 @@ scenario("without live.store.folder, a backup takes the folders of egresses and 
     assert.ok((await fetch(`${store.url}/lives/${key}`, { method: "PUT", body: key })).ok);
   }
 
-  const printed = await succeeds(backup);
-  assert.match(printed, /, and 1 recording of the bucket$/m);
-  assert.match(printed, /^warning: this backup leaves out 1 media file/m);
+  await fails(backup, /^this backup leaves out 1 media file.*--skip-other-folders\n.*the backup is not whole/ms);
+  assert.doesNotMatch(await succeeds(["cluster", "status", "--url", node.http]), /^last backup: .*up to entry/m);
+  assert.match(await succeeds([...backup, "--skip-other-folders"]), /, and 1 recording of the bucket$/m);
   const token = (await succeeds(["token", "--identity", "me", "--grants", "nodes"])).trim();
   const foreign = await download(node, "/v1/storage/uploaded/scans%2Fpassport.jpeg", { authorization: `Bearer ${token}` });
   assert.equal(foreign.status, 404);

@@ -107,6 +107,12 @@ extended("a trial reads the original's bucket and changes nothing in it, and fil
   await fails(["cluster", "take-over", "--url", sharing.http], /trial restore, and changes nothing in a bucket/);
   assert.deepEqual(await store.keys("chat/"), before);
 
+  await store.put("used/.stoa-cluster", `${"7".repeat(32)}\n`);
+  Object.assign(apart.env, inFolder("used"));
+  const [args, env] = restoring(folder, apart, "--trial");
+  await fails(args, /Configure an empty folder.*2 files cannot be restored/s, env);
+  assert.deepEqual(await store.keys("used/"), []);
+
   Object.assign(apart.env, inFolder("trial"));
   await succeeds(...restoring(folder, apart, "--trial"));
   await apart.spawn();

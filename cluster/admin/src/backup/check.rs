@@ -6,25 +6,46 @@ use anyhow::{Context as _, ensure};
 
 use super::{
     catalog::OwnFile,
-    contents::{Source, Stored, introduce, read_rows_only},
+    contents::{Source, Stored, WrongKey, introduce, read_rows_only},
     encoding::Identities,
-    show_faults, warn,
+    places, show_faults, warn,
 };
-use crate::output::{quantity, say};
+use crate::{
+    client::Client,
+    output::{quantity, say},
+};
 
 /// Reads a backup whole, and compares every file with its checksum. Of a location, that is the
-/// newest one. An encrypted one is also decrypted, if there are `identities`.
+/// newest one. An encrypted one is also decrypted, if there are `identities`. A failure in a
+/// location is reported to the health of the `node`, which is not needed otherwise.
 ///
 /// # Errors
 /// It is damaged, or lacks bytes that its rows name.
-pub async fn check(given: &Path, identities: &Identities) -> anyhow::Result<()> {
-    match Source::find(given, identities).await? {
-        Source::RowsOnly(path) => check_rows_only(&path, identities).await,
-        Source::Stored(stored) if identities.can_try(&stored.backup.encoding) => {
-            check_contents(&stored).await
+pub async fn check(
+    given: &Path,
+    identities: &Identities,
+    node: anyhow::Result<Client>,
+) -> anyhow::Result<()> {
+    let stored = match Source::find(given, identities).await? {
+        Source::RowsOnly(path) => return check_rows_only(&path, identities).await,
+        Source::Stored(stored) => stored,
+    };
+    let checked = if identities.can_try(&stored.backup.encoding) {
+        check_contents(&stored).await
+    } else {
+        check_without_key(&stored).await
+    };
+
+    // A wrong key says nothing about the backup.
+    if checked.as_ref().is_err_and(|error| !error.is::<WrongKey>()) {
+        let position = stored.backup.sound_manifest().map(|manifest| &manifest.position);
+        let report =
+            async { places::report_damage(&node?, &stored.reader.location, position).await };
+        if let Err(error) = report.await {
+            warn(&format!("the cluster's health does not show this damage: {error:#}"));
         }
-        Source::Stored(stored) => check_without_key(&stored).await,
     }
+    checked
 }
 
 async fn check_rows_only(path: &Path, identities: &Identities) -> anyhow::Result<()> {

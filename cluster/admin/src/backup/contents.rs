@@ -27,6 +27,18 @@ use crate::output::{Progress, quantity, say};
 /// The remedy for rows and lists, which no later backup mends.
 const USE_ANOTHER: &str = "Make a new backup, or name an older one by its file of rows";
 
+/// The error for an encrypted backup that none of the given keys opens.
+#[derive(Debug)]
+pub(super) struct WrongKey(String);
+
+impl std::fmt::Display for WrongKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for WrongKey {}
+
 /// What the operator has named.
 pub(super) enum Source {
     /// A file of rows by itself.
@@ -132,7 +144,10 @@ impl Stored {
     pub(super) async fn open(&self) -> anyhow::Result<Contents> {
         let shown = self.show(OwnFile::Rows);
         require_identity(&shown, &self.backup.encoding, &self.reader.identities)?;
-        let unusable = |flaw| anyhow!(self.fault(OwnFile::Rows, &flaw));
+        let unusable = |flaw: Flaw| {
+            let fault = self.fault(OwnFile::Rows, &flaw);
+            if matches!(flaw, Flaw::WrongKey) { anyhow!(WrongKey(fault)) } else { anyhow!(fault) }
+        };
 
         let read = self.reader.read_to_file(&self.backup.key(OwnFile::Rows)).await?;
         let (reading, file) = read.map_err(unusable)?;

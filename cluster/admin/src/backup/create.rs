@@ -52,6 +52,8 @@ pub struct Options {
     pub retention: Option<Retention>,
     /// Whether the recordings in the bucket of `live.store` are left out.
     pub skips_uploaded: bool,
+    /// Whether a backup is whole without that bucket's media in folders that no egress has used.
+    pub skips_other_folders: bool,
     /// Whether a location that the cluster knows may be empty.
     pub is_new_location: bool,
 }
@@ -261,7 +263,7 @@ async fn gather(
     // Recordings move from the store to the bucket, so it is listed after the rows.
     let mut uploaded = UploadedRecordings::new();
     if !options.skips_uploaded {
-        uploaded.back_up(target, writer, copied).await?;
+        uploaded.back_up(target, writer, options.skips_other_folders, copied).await?;
     }
     if has_unsaved {
         let omission = "finished recordings may be missing: some were not in the store, as none are below feature level 4";

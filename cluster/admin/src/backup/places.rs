@@ -7,7 +7,7 @@
 
 use std::path::Path;
 
-use anyhow::{bail, ensure};
+use anyhow::{Context as _, bail, ensure};
 use proto::level::Rule;
 use reqwest::{Method, Url};
 
@@ -178,6 +178,43 @@ pub(super) async fn report_failure(
         host: own.map_or(place.host, |own| own.host.clone()),
         former_host: None,
         has_retention,
+        failed: true,
+    };
+    send(target, &report).await
+}
+
+/// Tells the cluster that a check has failed in one of its locations. The finding lasts until the
+/// next good backup there. `backup` is `None` if the damage hides whose it is.
+pub(super) async fn report_damage(
+    target: &Client,
+    location: &Location,
+    backup: Option<&Position>,
+) -> anyhow::Result<()> {
+    let cluster = target.status().await?.cluster_id;
+    ensure!(
+        backup.is_none_or(|backup| backup.cluster == cluster),
+        "the backup is another cluster's"
+    );
+
+    // The check may reach a folder by a link that the job does not use, or the other way round.
+    let known = known(target).await?;
+    let name = name_of(location)?;
+    let resolved = |name: &str| Path::new(name).canonicalize().ok();
+    let is_here = |other: &&KnownLocation| {
+        other.name == name || resolved(&name).is_some_and(|own| Some(own) == resolved(&other.name))
+    };
+    let host = host_of(location);
+    let own = known.iter().filter(is_here).max_by_key(|other| other.host == host);
+    let own = own.with_context(|| format!("the cluster knows no location {name}"))?;
+
+    let report = LocationReport {
+        cluster: cluster.unwrap_or_default(),
+        index: own.last_backup.index,
+        sum: own.sum.clone(),
+        name: own.name.clone(),
+        host: own.host.clone(),
+        former_host: None,
+        has_retention: false,
         failed: true,
     };
     send(target, &report).await

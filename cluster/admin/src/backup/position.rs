@@ -64,6 +64,13 @@ impl Position {
         self.cluster == other.cluster || (other.cluster.is_none() && !self.was_restored())
     }
 
+    /// Whether `cluster` is this one, or one that it was restored from. `None` is a cluster without
+    /// an id.
+    pub(super) fn is_of(&self, cluster: Option<&str>) -> bool {
+        self.cluster.as_deref() == cluster
+            || cluster.is_some_and(|id| self.restored_from.contains_key(id))
+    }
+
     /// What the cluster records of a backup at this position.
     pub(super) fn mark(&self) -> Option<BackupMark> {
         Some(BackupMark { index: self.index, sum: u64::from_str_radix(&self.sum, 16).ok()? })

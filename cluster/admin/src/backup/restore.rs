@@ -172,11 +172,11 @@ async fn restore_files(
     node: NodeId,
 ) -> anyhow::Result<()> {
     let (inventory, uploaded) = (&contents.rows.inventory, &contents.uploaded);
-    let spared = spared_buckets(contents, into).await?;
-    let mut faults = match &into.recordings_bucket {
+    let (spared, mut faults) = spared_buckets(contents, into).await?;
+    faults.extend(match &into.recordings_bucket {
         Some(bucket) if spared.contains(&bucket.location("")) => uploaded.omissions.clone(),
         bucket => uploaded.restore(reader, bucket.as_ref()).await?,
-    };
+    });
     faults.extend(restore_objects(reader, inventory, &into.store, node, &spared).await?);
 
     show_faults(&faults)?;
@@ -195,31 +195,77 @@ async fn restore_files(
 }
 
 /// The folders in buckets that a trial leaves alone, because a cluster uses them. It would bring
-/// back there what was deleted or erased since the backup.
+/// back there what was deleted or erased since the backup. Also returns a line for each file that
+/// the trial would miss in a folder that is not its original's.
 async fn spared_buckets(
     contents: &Contents,
     into: &Restoration,
-) -> anyhow::Result<BTreeSet<String>> {
+) -> anyhow::Result<(BTreeSet<String>, Vec<String>)> {
     let mut spared = BTreeSet::new();
+    let mut faults = Vec::new();
     if !into.is_trial {
-        return Ok(spared);
+        return Ok((spared, faults));
     }
 
+    let position = &contents.rows.position;
     let of_store = Collection::ALL.map(|collection| &into.store.volume(collection).bucket);
     for bucket in of_store.into_iter().chain([&into.recordings_bucket]).flatten() {
         let location = bucket.location("");
         let reading = || format!("reading {location}");
+        let ownership = bucket.ownership().await.with_context(reading)?;
         // A cluster without an id has left no stamp.
-        let is_unused = bucket.ownership().await.with_context(reading)? == Ownership::Unstamped
-            && (contents.rows.position.cluster.is_some()
+        let is_unused = ownership == Ownership::Unstamped
+            && (position.cluster.is_some()
                 || bucket.list("", "", 1).await.with_context(reading)?.is_empty());
-        if !is_unused && spared.insert(location.clone()) {
-            warn(&format!(
-                "{location} may be in use, so the trial reads the files that are there, and restores none. To test those too, configure an empty folder"
+        if is_unused || !spared.insert(location.clone()) {
+            continue;
+        }
+
+        warn(&format!(
+            "{location} may be in use, so the trial reads the files that are there, and restores none. To test those too, configure an empty folder"
+        ));
+        let owner = match ownership {
+            Ownership::Foreign(foreign) => foreign.owner.map(|id| id.to_string()),
+            Ownership::Own | Ownership::Unstamped | Ownership::Unreadable => None,
+        };
+        // What the original's own folder lacks was deleted on purpose.
+        if !position.is_of(owner.as_deref()) {
+            faults.extend(missing_in(&location, contents, into).await.with_context(reading)?);
+        }
+    }
+    Ok((spared, faults))
+}
+
+/// Returns a line for each file of the backup that belongs into the bucket's folder at `location`,
+/// and is not there.
+async fn missing_in(
+    location: &str,
+    contents: &Contents,
+    into: &Restoration,
+) -> io::Result<Vec<String>> {
+    let is_meant = |bucket: &&Bucket| bucket.location("") == location;
+    let mut wanted: Vec<(Bucket, String)> = Vec::new();
+    for (object, _, name) in contents.rows.inventory.parts() {
+        let bucket = into.store.volume(object.id.collection()).bucket.as_ref().filter(is_meant);
+        if matches!(object.place, Place::Bucket) && !object.is_lost {
+            wanted.extend(bucket.map(|bucket| (bucket.clone(), name.to_string())));
+        }
+    }
+    if let Some(bucket) = into.recordings_bucket.as_ref().filter(is_meant) {
+        let located = contents.uploaded.recordings.iter().map(|file| bucket.locate(&file.name));
+        wanted.extend(located.map(|(folder, name)| (folder, name.to_owned())));
+    }
+
+    let mut missing = Vec::new();
+    for (bucket, name) in wanted {
+        if !matches!(bucket.presence(&name).await?, Presence::Present(_)) {
+            missing.push(format!(
+                "{}: it is missing, and a trial writes nothing into another cluster's folder. Configure an empty folder",
+                bucket.location(&name)
             ));
         }
     }
-    Ok(spared)
+    Ok(missing)
 }
 
 /// Returns a line for each part that the backup lacks.

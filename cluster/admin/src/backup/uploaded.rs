@@ -80,11 +80,13 @@ impl UploadedRecordings {
     }
 
     /// Fills this list from the bucket, and copies the versions that the location lacks. `copied`
-    /// counts those downloads. Fails only if the location cannot be written.
+    /// counts those downloads. With `skips_other_folders`, the media in folders that no egress is
+    /// known to have used is another program's. Fails only if the location cannot be written.
     pub(super) async fn back_up(
         &mut self,
         node: &Client,
         writer: &Writer<'_>,
+        skips_other_folders: bool,
         copied: &mut Copied,
     ) -> anyhow::Result<()> {
         let progress = Progress::default();
@@ -121,10 +123,10 @@ impl UploadedRecordings {
         drop(progress);
 
         // Unless the store has a folder of its own, the node skips media files in folders that no
-        // egress has used. That is no omission, because they may be another program's.
-        if skipped > 0 {
-            warn(&format!(
-                "this backup leaves out {} in folders of the bucket that no egress has used since feature level 6. If the whole bucket is this cluster's, set live.store.folder to \"/\"",
+        // egress is known to have used. Only the operator can tell whose they are.
+        if skipped > 0 && !skips_other_folders {
+            self.omissions.push(format!(
+                "this backup leaves out {} in folders of the bucket that no egress has used since feature level 6. If the whole bucket is this cluster's, set live.store.folder to \"/\". If they are another program's, add --skip-other-folders",
                 quantity(skipped, "media file")
             ));
         }
