@@ -271,12 +271,6 @@ impl Rooms {
         counts.into_iter().rev().max_by_key(|(_, tracks)| *tracks).map(|(node, _)| node)
     }
 
-    /// Whether a node carries any of a room's tracks.
-    #[must_use]
-    pub fn hosts_tracks(&self, room: &RoomName, node: NodeId) -> bool {
-        self.tracks(room).any(|(owner, _)| owner.node == node)
-    }
-
     /// One command per room that removes the participants a node currently hosts.
     pub fn node_loss_commands(&self, node: NodeId) -> impl Iterator<Item = RoomCommand> {
         self.rooms.iter().filter_map(move |(name, room)| {

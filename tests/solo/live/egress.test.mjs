@@ -15,6 +15,7 @@ import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
+import { Platform } from "../../e2e/live/kit/platform.mjs";
 import { colours, faults, probe as probeWhole } from "../../e2e/live/kit/stream.mjs";
 
 const run = promisify(execFile);
@@ -240,13 +241,29 @@ scenario("the public server SDK starts, changes, lists and stops an egress, and 
   assert.deepEqual([listed.roomId, listed.result.value.info], [sid, listed.streamResults]);
 });
 
-scenario("every node serves an egress, and when the one that makes it is killed the others go on at the same addresses", shared, async ({ room, later }) => {
-  const cluster = later(await Cluster.start());
+scenario("a show keeps one connection to its platform while speakers come and go, and outlives its node at the same addresses", shared, async ({ room, later }) => {
+  const cluster = later(await Cluster.start(3, () => ({ sections: "[egress]\nprivate_networks = true" })));
   const [first, ...others] = cluster.all;
-  later(await shared.chromium.join(first, room, "ana", { publish: ["microphone"] }));
-  const { id, stream, playback } = await goLive(room, { audioOnly: true, recording: {} }, first);
+  const platform = later((await Platform.at("key")).listen());
+  const speak = async (node, name) => later(await shared.chromium.join(node, room, name, { publish: ["microphone"] }));
+  const hangUp = ({ page }) => page.evaluate(() => window.room.disconnect());
+  const ana = await speak(first, "ana");
+  const spec = { video: { width: 160, height: 90, fps: 10 }, recording: {}, targets: [platform.url] };
+  const { id, stream, playback } = await goLive(room, spec, first);
   const show = async (node) => (await bypass(room, "GET", undefined, { node })).body;
-  assert.equal((await show(first)).node, 1, "it runs where people publish");
+  assert.equal((await show(first)).node, 1, "it starts where people publish");
+
+  // The mixer's node has no speaker for most of 12 s.
+  const isPushedFor = (seconds) => until(`${seconds} s at the platform`, () => platform.broadcasts.flat().length >= 10 * seconds);
+  await isPushedFor(1);
+  const bob = await speak(others[0], "bob");
+  await hangUp(ana);
+  await isPushedFor(6);
+  await speak(others[1], "ana");
+  await hangUp(bob);
+  await isPushedFor(12);
+  assert.deepEqual([platform.broadcasts.length, platform.ended, (await show(first)).node], [1, 0, 1]);
+
   /** What a viewer sees whom a balancer sends to this node with the address from the beginning. */
   const watch = (node, seconds) => probe(playback.flv.replace(first.http, node.http), seconds);
   const allServe = (nodes) => Promise.all(nodes.map(async (node) => assertInOrder((await watch(node)).packets, "audio")));

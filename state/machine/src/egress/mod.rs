@@ -120,7 +120,7 @@ impl Domain for Egresses {
             egress: egress.clone(),
             action: EgressAction::Expire,
         };
-        let assignments = egresses.assignments(rooms, tick.leader, tick.reachable, tick.now);
+        let assignments = egresses.assignments(rooms, tick.leader, tick.reachable);
         let mut commands: Vec<_> =
             egresses.due(tick.now).take(EXPIRIES_MAX).map(expire).chain(assignments).collect();
 

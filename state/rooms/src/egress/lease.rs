@@ -1,52 +1,68 @@
 //! Egress lease: assignment of each egress to a node.
 
-use alloc::{collections::BTreeSet, vec::Vec};
-use core::time::Duration;
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
 
 use proto::{
     egress::{Egress, EgressCommand, EgressEvent, command::EgressAction},
     id::{EgressId, NodeId},
     lease::Lease,
-    time::LogTime,
 };
 
 use super::{Egresses, interrupted, set_state};
 use crate::Rooms;
 
-/// An egress stays on its node at least this long, even if all publishers are on other nodes: each
-/// move interrupts it.
-const REASSIGN_AFTER: Duration = Duration::from_secs(10);
-
 impl Egresses {
-    /// The assignments that differ from the current leases: an egress goes to the node that carries
-    /// most of the room's tracks, or to the leader while there are none. `reachable` are the nodes
-    /// that live, the leader among them.
+    /// The claims for the egresses that no live node holds. `reachable` are the nodes that live,
+    /// the leader among them.
+    ///
+    /// An egress goes to the node that carries most of its room's tracks, or to the least busy one
+    /// while there are none. It stays there until that node fails or releases it: a move would
+    /// break its pushes and cut its recording, and any node can receive the tracks of the others.
     #[must_use]
     pub fn assignments(
         &self,
         rooms: &Rooms,
         leader: NodeId,
         reachable: &BTreeSet<NodeId>,
-        now: LogTime,
     ) -> Vec<EgressCommand> {
-        let wanted = |egress: &Egress| {
-            let home = rooms.home(&egress.room, reachable);
-            let node = match egress.holder {
-                Some(holder) if reachable.contains(&holder.node) => {
-                    // The holder hosts no tracks, and another node does.
-                    let is_settled = now.since(holder.since) >= REASSIGN_AFTER;
-                    let is_idle = is_settled && !rooms.hosts_tracks(&egress.room, holder.node);
-                    home.filter(|home| is_idle && *home != holder.node)?
-                }
-                Some(_) | None => home.unwrap_or(leader),
-            };
+        let is_held =
+            |egress: &Egress| egress.holder.is_some_and(|it| reachable.contains(&it.node));
+        let unheld = self.egresses.values().filter(|egress| egress.runs() && !is_held(egress));
+
+        let mut loads = None;
+        let mut claims = Vec::new();
+        for egress in unheld {
+            let loads = loads.get_or_insert_with(|| self.loads(rooms, leader, reachable));
+            let least_busy = loads.iter().min_by_key(|(node, load)| (**load, **node != leader));
+            let least_busy = least_busy.map_or(leader, |(node, _)| *node);
+            let node = rooms.home(&egress.room, reachable).unwrap_or(least_busy);
+            loads.entry(node).and_modify(|load| *load += 1);
+
             let instead_of = egress.holder.map(|holder| holder.epoch);
-            Some(EgressCommand {
-                egress: egress.id.clone(),
-                action: EgressAction::Claim { node, instead_of },
-            })
-        };
-        self.egresses.values().filter(|egress| egress.runs()).filter_map(wanted).collect()
+            let action = EgressAction::Claim { node, instead_of };
+            claims.push(EgressCommand { egress: egress.id.clone(), action });
+        }
+        claims
+    }
+
+    /// How many egresses the leader and each node with participants hold. Another node may be
+    /// draining, or still catching up.
+    fn loads(
+        &self,
+        rooms: &Rooms,
+        leader: NodeId,
+        reachable: &BTreeSet<NodeId>,
+    ) -> BTreeMap<NodeId, usize> {
+        let serving = rooms.hosting_nodes().into_iter().filter(|node| reachable.contains(node));
+        let mut loads: BTreeMap<NodeId, usize> =
+            serving.chain([leader]).map(|node| (node, 0)).collect();
+        for holder in self.egresses.values().filter_map(|egress| egress.holder) {
+            loads.entry(holder.node).and_modify(|load| *load += 1);
+        }
+        loads
     }
 
     pub(super) fn claim(

@@ -5,8 +5,8 @@ use core::time::Duration;
 
 use proto::{
     egress::{
-        EgressSpec, EgressState, EndReason, File, PendingOutput, PushState, Recording, Reject,
-        Target, Thumbnails, VideoSpec,
+        EgressCommand, EgressSpec, EgressState, EndReason, File, PendingOutput, PushState,
+        Recording, Reject, Target, Thumbnails, VideoSpec,
         command::{EgressAction, EgressHealth, Quota, Start, StreamNaming},
         event::EventKind,
         model::{NAME_RESERVED_FOR, ROOM_GRACE, SILENT_MAX},
@@ -43,6 +43,12 @@ impl TestState {
 
     fn epoch(&self, egress: &str) -> u64 {
         self.egresses.egress(&egress.into()).unwrap().holder.unwrap().epoch
+    }
+
+    /// What the leader, node 3, assigns while it reaches these nodes.
+    fn assign(&self, reachable: &[u16]) -> Vec<EgressCommand> {
+        let reachable: BTreeSet<NodeId> = reachable.iter().copied().map(NodeId).collect();
+        self.egresses.assignments(&self.rooms, NodeId(3), &reachable)
     }
 }
 
@@ -158,25 +164,33 @@ fn of_two_nodes_that_claim_an_egress_the_first_gets_it() {
 }
 
 #[test]
-fn an_egress_goes_where_the_tracks_are_and_from_a_dead_node_to_another() {
+fn an_egress_starts_where_the_tracks_are_and_leaves_only_a_node_that_fails_or_drains() {
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
-    let nodes = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
-    let all = nodes(&[1, 2, 3]);
-    let assign = |house: &TestState, nodes: &BTreeSet<NodeId>, now| {
-        house.egresses.assignments(&house.rooms, NodeId(3), nodes, LogTime(now))
-    };
-    assert_eq!(assign(&house, &all, 1), [of("MX_1", claim(1, None))]);
+    assert_eq!(house.assign(&[1, 2, 3]), [of("MX_1", claim(1, None))]);
     house.ask(1, "MX_1", claim(1, None)).unwrap();
-    assert_eq!(assign(&house, &all, 60 * SECOND), []);
-    let epoch = Some(house.epoch("MX_1"));
-    let left = nodes(&[2, 3]);
-    assert_eq!(assign(&house, &left, 2), [of("MX_1", claim(3, epoch))], "nobody publishes there");
+    let epoch = house.epoch("MX_1");
+    assert_eq!(house.assign(&[2, 3]), [of("MX_1", claim(3, Some(epoch)))], "no tracks are there");
+
     house.publish("bob", 2);
-    assert_eq!(assign(&house, &left, 2), [of("MX_1", claim(2, epoch))]);
-    house.room(2, make::of("ada", make::leave()));
-    assert_eq!(assign(&house, &all, 3), [], "it has only just come");
-    assert_eq!(assign(&house, &all, 20 * SECOND), [of("MX_1", claim(2, epoch))]);
+    house.room(60 * SECOND, make::of("ada", make::leave()));
+    assert_eq!(house.assign(&[1, 2, 3]), [], "its node is healthy");
+    assert_eq!(house.assign(&[2, 3]), [of("MX_1", claim(2, Some(epoch)))]);
+
+    house.ask(61 * SECOND, "MX_1", EgressAction::Release { epoch }).unwrap();
+    assert_eq!(house.assign(&[1, 2, 3]), [of("MX_1", claim(2, None))]);
+}
+
+#[test]
+fn the_egresses_of_empty_rooms_are_spread_over_the_leader_and_the_nodes_with_participants() {
+    let mut house = TestState::new();
+    for room in ["a", "b", "c"] {
+        let open = make::command(room, make::create(RoomSettings::default()));
+        house.rooms.apply(LogTime(0), &open).unwrap();
+        house.start(0, room, start(room, room)).unwrap();
+    }
+    let spread = [of("a", claim(3, None)), of("b", claim(1, None)), of("c", claim(3, None))];
+    assert_eq!(house.assign(&[1, 2, 3]), spread);
 }
 
 #[test]
