@@ -12,7 +12,8 @@ use crate::{
     time::LogTime,
 };
 
-/// An egress outlives its room by this long, so that it continues if the room reopens.
+/// How much longer an empty room stays open for an egress whose speakers may come back. Without
+/// `Rule::EgressEndsWithMeeting`, the egress outlives its closed room by this long instead.
 pub const ROOM_GRACE: Duration = Duration::from_mins(1);
 /// An ended egress is kept for this long, and its stream's name is reserved: a push that broke may
 /// go on under the same URLs.
@@ -53,7 +54,8 @@ pub struct Egress {
     pub created_at: LogTime,
     /// The lease of the node that runs it.
     pub holder: Option<Lease>,
-    /// When its room closed, if it is closed.
+    /// When its room closed, while it waits for that to reopen. With
+    /// `Rule::EgressEndsWithMeeting`, no egress waits.
     pub room_closed_at: Option<LogTime>,
     /// How each of the spec's targets is, in their order.
     pub pushes: Vec<Push>,
@@ -127,6 +129,13 @@ impl Egress {
     #[must_use]
     pub fn is_broadcast(&self) -> bool {
         !self.spec.ends_with_room() && !is_off_air(self.stream.as_str())
+    }
+
+    /// Whether it goes on for a while when everybody has left. One that has joined a show does not,
+    /// because it would cover the show's encoder meanwhile.
+    #[must_use]
+    pub fn waits_for_speakers(&self) -> bool {
+        !self.spec.ends_with_room() && !self.spec.joins_show
     }
 
     /// Whether it has an audience now. Viewers' passes and invitations last as long as this holds.

@@ -87,7 +87,8 @@ impl EgressSpec {
         if is_plain { Level::BASE } else { Rule::EgressExports.level() }
     }
 
-    /// Whether it belongs to one opening of its room, and does not wait for the next.
+    /// Whether it takes a part of its room or exports files, and so never waits for speakers who
+    /// have left.
     #[must_use]
     pub fn ends_with_room(&self) -> bool {
         self.selection.is_some() || !self.exports.is_empty()

@@ -244,13 +244,12 @@ rules! {
     6 Chat BlockStopsTransfer "A user cannot transfer a group to somebody with whom there is a block.";
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
 
-    7 Calls MixStaysOnNode "A mix leaves its node only when that node fails or drains.";
-
     // withdrawals
 
     // doors
 
     // calls
+    7 Calls EgressEndsWithMeeting "Every egress ends when its room closes. An empty room stays open a minute longer for a broadcast, or after a node's failure.";
 
     // chat
 

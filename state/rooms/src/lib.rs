@@ -490,7 +490,9 @@ impl Rooms {
         Ok(())
     }
 
-    fn expires_at(&self, name: &RoomName) -> Option<LogTime> {
+    /// When an empty room's timeout ends. `None`: it is closed, or a participant keeps it open.
+    #[must_use]
+    pub fn expires_at(&self, name: &RoomName) -> Option<LogTime> {
         self.rooms.get(name).and_then(OpenRoom::expires_at)
     }
 

@@ -100,6 +100,16 @@ impl NewEgress<'_> {
         if last.spec.joins_show {
             return false;
         }
+        // A back end that chose the name hands out its URLs itself.
+        let state = api.log.state();
+        let is_chosen = !is_minted(&state.applications, &last.stream);
+        // The viewers of one meeting must not get the next call in a room of that name.
+        let opened_at = state.rooms.room(self.room).map(|room| room.created_at);
+        let is_of_this_meeting = opened_at.is_some_and(|at| at <= last.created_at);
+        if !is_chosen && !is_of_this_meeting {
+            return false;
+        }
+
         let may_mean_recording = self.only_records() && last.spec.recording.is_none();
         if self.caller.participant_room().is_none() {
             return !may_mean_recording;
@@ -111,25 +121,10 @@ impl NewEgress<'_> {
             return true;
         }
 
-        let has_broken = match last.state {
-            EgressState::Ended(EndReason::Stopped) => false,
-            // Few hosts stop a recording before they leave, and the next one is of another call.
-            EgressState::Ended(EndReason::RoomClosed) => !self.only_records(),
-            _ => true,
-        };
-        // A back end that chose the name hands out its URLs itself.
-        let keeps_audience = !is_minted(&api.log.state().applications, &last.stream)
-            || (has_broken && !self.opens_earlier_recording(api, last));
+        let has_broken =
+            !matches!(last.state, EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed));
+        let keeps_audience = is_chosen || has_broken;
         keeps_audience && !may_mean_recording
-    }
-
-    /// Whether URLs for the name of `last` would play what an earlier meeting has recorded.
-    fn opens_earlier_recording(&self, api: &LiveApi, last: &Egress) -> bool {
-        api.egresses(Some(self.room)).iter().any(|egress| {
-            egress.stream == last.stream
-                && egress.spec.recording.is_some()
-                && !api.is_visible(self.caller, egress)
-        })
     }
 
     /// A name that cannot be guessed. Two hosts who start at once get the same one, so that the

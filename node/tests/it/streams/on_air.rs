@@ -104,7 +104,7 @@ fn a_request_to_record_is_on_air_by_default_only_with_a_token_of_the_back_end() 
 }
 
 #[test]
-fn a_name_is_used_again_for_a_back_end_and_after_a_break_but_not_after_a_hosts_end() {
+fn a_name_is_used_again_for_a_back_end_but_not_after_a_hosts_end_or_in_the_next_meeting() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let host = Host::join(&node).await;
@@ -134,11 +134,32 @@ fn a_name_is_used_again_for_a_back_end_and_after_a_break_but_not_after_a_hosts_e
         let creator = node.anonymous().with_claims(json!({ "video": { "roomCreate": true } }));
         creator.twirp("RoomService/DeleteRoom", delete).ok().await;
         host.visit.closed().await;
-        pass(2 * MINUTE).await;
+        pass(SECOND).await;
+        let _next_call = Host::join(&node).await;
         assert_eq!(back_end(&node).get(EGRESS).ok().await["reason"], "room_closed");
+        assert_ne!(start(&back_end(&node), json!({})).ok().await["stream"], last["stream"]);
+    });
+}
+
+#[test]
+fn a_show_and_its_chat_wait_for_an_absent_host_and_then_end_with_their_room() {
+    simulate(async |world| {
+        let config = json!({ "live": { "play": { "keys": [PLAY_KEY] } } });
+        let node = world.node(config).await;
         let host = Host::join(&node).await;
-        let resumed = start(&host.client, json!({ "onAir": true })).ok().await;
-        assert_eq!(resumed["stream"], last["stream"]);
+        let broadcast = start(&host.client, json!({})).ok().await;
+        let viewers_pass = ask_for_pass(&node, &broadcast).ok().await;
+        let viewer = ChatSeat::with_pass(&node, &viewers_pass).await;
+
+        host.visit.leave("CLIENT_INITIATED").await;
+        pass(MINUTE).await;
+        let host = Host::join(&node).await;
+        viewer.say("welcome back").await;
+        assert_eq!(host.client.get(EGRESS).ok().await["reason"], Value::Null);
+
+        host.visit.leave("CLIENT_INITIATED").await;
+        pass(MINUTE + 25 * SECOND).await;
+        assert_eq!(back_end(&node).get(EGRESS).ok().await["reason"], "room_closed");
     });
 }
 

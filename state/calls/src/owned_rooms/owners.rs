@@ -184,7 +184,7 @@ pub(super) fn end_meeting(tx: &mut Transaction<'_>, room: &RoomName) {
     } else {
         let _had_no_meeting = change_admission(tx, room, AdmissionAction::EndMeeting);
     }
-    // A recording would wait for the room to open again.
+    // At older levels, a recording would wait for the room to open again.
     egress::stop_all(tx, room);
     ingress::end_with_makers(tx, room);
     standing_table::announce_change(tx, room, None);

@@ -4,10 +4,11 @@
 //!
 //! Codemap: `auto` the egresses that rooms start by themselves; `jobs` those that egresses queue;
 //! `applications` their limits and names; `paths` their claims in buckets; `predicted_paths` what
-//! older feature levels have instead.
+//! older feature levels have instead; `empty_rooms` the rooms that stay open for them.
 
 mod applications;
 mod auto;
+mod empty_rooms;
 mod jobs;
 mod paths;
 mod predicted_paths;
@@ -25,6 +26,7 @@ use proto::{
     room,
 };
 
+pub(crate) use self::empty_rooms::keeps_open;
 pub use self::{
     auto::is_automated,
     jobs::{ExportJob, WebhookJob},
@@ -103,6 +105,7 @@ impl Domain for Egresses {
         changes.extend(egresses.follow(at, events));
         commit(tx, changes);
         auto::follow(tx, events);
+        empty_rooms::follow(tx, events);
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
@@ -124,7 +127,7 @@ impl Domain for Egresses {
         let mut commands: Vec<_> =
             egresses.due(tick.now).take(EXPIRIES_MAX).map(expire).chain(assignments).collect();
 
-        // An egress would wait for its closed room to come back.
+        // At older levels, an egress would wait for its closed room to come back.
         if applications.has_shut_out() {
             let must_stop =
                 |egress: &&Egress| egress.runs() && applications.is_shut_out(egress.room.as_str());

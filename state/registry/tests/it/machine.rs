@@ -91,11 +91,14 @@ fn an_egress_is_assigned_follows_its_room_and_is_restored_with_the_ingresses() {
         .apply::<Ingresses>(&ingress::IngressCommand { ingress: "IN_1".into(), action })
         .unwrap();
     assert_eq!((replica.tick(&[1, 2]), replica.tick(&[1, 2]), replica.tick(&[2])), (1, 0, 1));
+    let holder = replica.machine.state().egresses.egress(&"MX_1".into()).unwrap().holder;
+    assert_eq!(holder.unwrap().node, NodeId(2));
     replica.at = LogTime(7);
     replica.room("hall", RoomAction::Close).unwrap();
     let restored = Machine::restore(DOMAINS, &replica.rows).unwrap();
     assert_eq!(restored.state().egresses, replica.machine.state().egresses);
     assert_eq!(restored.state().ingresses.ingresses().count(), 1);
     let egress = restored.state().egresses.egress(&"MX_1".into()).unwrap();
-    assert_eq!((egress.holder.unwrap().node, egress.room_closed_at), (NodeId(2), Some(LogTime(7))));
+    let ended = egress::EgressState::Ended(egress::EndReason::RoomClosed);
+    assert_eq!((egress.state, egress.since), (ended, LogTime(7)));
 }

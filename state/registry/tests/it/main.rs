@@ -2,6 +2,7 @@
 #![cfg(test)]
 
 mod egress_paths;
+mod empty_rooms;
 mod endings;
 mod levels;
 mod machine;

@@ -126,7 +126,8 @@ impl Egresses {
         self.at = to;
     }
 
-    /// Takes note of what happened to rooms: their egresses wait for them for a while.
+    /// Notes which rooms have closed or reopened, for the egresses that wait for them without
+    /// [`Rule::EgressEndsWithMeeting`].
     pub fn follow(&mut self, at: LogTime, events: &[room::RoomEvent]) -> Vec<EgressEvent> {
         self.at = self.at.max(at);
         let mut all = Vec::new();

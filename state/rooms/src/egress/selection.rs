@@ -48,22 +48,19 @@ impl Egresses {
 
         let running = self.of_room(room).filter(|egress| egress.runs());
         let orphans: Vec<(EgressId, EndReason)> = running
-            .filter_map(|egress| Some((egress.id.clone(), loss(egress, rooms, is_deleted)?)))
+            .filter_map(|egress| Some((egress.id.clone(), loss(egress, rooms, level, is_deleted)?)))
             .collect();
         orphans.into_iter().flat_map(|(id, reason)| self.end(&id, reason)).collect()
     }
 }
 
 /// Why a running egress cannot go on, if it cannot.
-fn loss(egress: &Egress, rooms: &Rooms, is_deleted: bool) -> Option<EndReason> {
-    // A room that closes by itself may have lost its node. After a deletion comes another call.
-    if is_deleted && !egress.is_broadcast() {
-        return Some(EndReason::RoomClosed);
-    }
-
+fn loss(egress: &Egress, rooms: &Rooms, level: Level, is_deleted: bool) -> Option<EndReason> {
     let room = &egress.room;
-    // While an egress waited for its room to open again, it would cover its show's encoder.
-    let needs_room = egress.spec.ends_with_room() || egress.spec.joins_show;
+    // The next room of that name is another meeting. At older levels some egresses wait for it.
+    let needs_room = level.has(Rule::EgressEndsWithMeeting)
+        || (is_deleted && !egress.is_broadcast())
+        || !egress.waits_for_speakers();
     if needs_room && rooms.room(room).is_none() {
         return Some(EndReason::RoomClosed);
     }

@@ -67,8 +67,12 @@ impl TestState {
     }
 
     fn room(&mut self, at: u64, action: RoomAction) -> Vec<EgressEvent> {
+        self.room_at_level(at, Level::MAX, action)
+    }
+
+    fn room_at_level(&mut self, at: u64, level: Level, action: RoomAction) -> Vec<EgressEvent> {
         let events = self.rooms.apply(LogTime(at), &make::command("hall", action)).unwrap();
-        let mut all = self.egresses.end_orphans(LogTime(at), Level::MAX, &self.rooms, &events);
+        let mut all = self.egresses.end_orphans(LogTime(at), level, &self.rooms, &events);
         all.extend(self.egresses.follow(LogTime(at), &events));
         all
     }

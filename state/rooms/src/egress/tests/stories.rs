@@ -93,15 +93,16 @@ fn a_name_is_kept_for_an_hour_unless_a_broadcast_had_it() {
 }
 
 #[test]
-fn an_egress_outlives_its_room_by_a_minute() {
+fn at_older_levels_an_egress_outlives_its_room_by_a_minute() {
+    let level = Rule::DeletionEndsRecording.level();
     let mut house = TestState::new();
     house.start(0, "MX_1", start("hall", "s")).unwrap();
-    house.room(SECOND, RoomAction::Close);
+    house.room_at_level(SECOND, level, RoomAction::Close);
     let due = SECOND + ms(ROOM_GRACE);
     assert_eq!(house.ask(due - 1, "MX_1", EgressAction::Expire), Ok(vec![]));
-    house.room(due - 1, make::create(RoomSettings::default()));
+    house.room_at_level(due - 1, level, make::create(RoomSettings::default()));
     assert_eq!(house.ask(due, "MX_1", EgressAction::Expire), Ok(vec![]), "the room is back");
-    house.room(due, RoomAction::Close);
+    house.room_at_level(due, level, RoomAction::Close);
     let later = due + ms(ROOM_GRACE);
     assert!(house.egresses.due(LogTime(later)).eq([&"MX_1".into()]));
     house.ask(later, "MX_1", EgressAction::Expire).unwrap();
@@ -109,14 +110,19 @@ fn an_egress_outlives_its_room_by_a_minute() {
 }
 
 #[test]
-fn a_recording_ends_with_a_deleted_room_and_waits_for_one_that_has_timed_out() {
+fn every_egress_ends_with_its_room_and_old_logs_replay_by_their_own_rules() {
     let now = Level::MAX;
-    let released = Rule::DeleteClosedRoom.level();
+    let six = Rule::DeletionEndsRecording.level();
+    let five = Rule::DeleteClosedRoom.level();
     for (level, stream, reason, ends) in [
         (now, "stoa.rec.1", LeaveReason::RoomDeleted, true),
-        (now, "stoa.rec.1", LeaveReason::RoomClosed, false),
-        (now, "show", LeaveReason::RoomDeleted, false),
-        (released, "stoa.rec.1", LeaveReason::RoomDeleted, false),
+        (now, "stoa.rec.1", LeaveReason::RoomClosed, true),
+        (now, "show", LeaveReason::RoomDeleted, true),
+        (now, "show", LeaveReason::RoomClosed, true),
+        (six, "stoa.rec.1", LeaveReason::RoomDeleted, true),
+        (six, "stoa.rec.1", LeaveReason::RoomClosed, false),
+        (six, "show", LeaveReason::RoomDeleted, false),
+        (five, "stoa.rec.1", LeaveReason::RoomDeleted, false),
     ] {
         let mut house = TestState::new();
         house.start(0, "MX_1", start("hall", stream)).unwrap();
@@ -140,7 +146,7 @@ fn an_egress_that_has_joined_a_show_ends_with_its_room() {
     let mut joining = start("hall", "s");
     joining.spec.joins_show = true;
     house.start(0, "MX_1", joining).unwrap();
-    house.room(SECOND, RoomAction::Close);
+    house.room_at_level(SECOND, Rule::StreamInputs.level(), RoomAction::Close);
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
 }
 
