@@ -375,6 +375,7 @@ impl Control {
             }
             EventKind::TokensRevoked(identity) => {
                 tracing::info!(%room, %identity, "tokens revoked");
+                self.revoke_undated_of_past(&room, &identity);
             }
             EventKind::ParticipantActivated(_) | EventKind::RevocationEnded(..) => {}
         }
@@ -471,6 +472,9 @@ impl Control {
             self.calls.removed(room, &gone.identity);
             // A token without an issue time is revoked by its expiry, which only its node knows.
             self.revoke_undated(&sid);
+        }
+        if !gone.kind.is_forwarded() {
+            self.past_sessions.add(room, &gone.identity, gone.joined_at, 0);
         }
         self.drain.forget(&sid);
         // Kept for clients that are migrating, and so miss the notification.

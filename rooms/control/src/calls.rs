@@ -28,6 +28,8 @@ pub(super) enum PendingAnswer {
     Done,
     /// That it is done, if these tokens are revoked by then.
     Revoked(RoomName, Identity, RevokedTokens),
+    /// That the participant is not found, if these tokens are revoked by then.
+    RevokedAbsent(RoomName, Identity, RevokedTokens),
     /// The room.
     Room(RoomName),
     /// The participant.
@@ -100,7 +102,8 @@ impl Control {
     }
 
     /// Revokes tokens first, so that the removed participant cannot rejoin. If they cannot be
-    /// revoked, it is removed all the same, and the answer is an error.
+    /// revoked, it is removed all the same, and the answer is an error. Somebody who has left loses
+    /// their tokens too.
     fn remove(
         &self,
         room: RoomName,
@@ -121,7 +124,10 @@ impl Control {
                     .union(self.undated_tokens(&participant.sid).unwrap_or_default())
             }
             // A forwarded participant came without a token.
-            (None, _) => return self.submit(&leave, call_then(PendingAnswer::Done, reply)),
+            (None, Some(_)) => return self.submit(&leave, call_then(PendingAnswer::Done, reply)),
+            (None, None) => {
+                return self.revoke_absent(room, identity, RevokedTokens::default(), reply);
+            }
         };
 
         let allowed = self.rooms().may_revoke(self.now(), self.log.level(), &room, &identity);
@@ -145,9 +151,39 @@ impl Control {
         }
     }
 
+    /// Revokes the tokens of somebody who is not in the meeting: `known`, and those that a removal
+    /// during their last visit would have revoked.
+    fn revoke_absent(
+        &self,
+        room: RoomName,
+        identity: Identity,
+        known: RevokedTokens,
+        reply: Reply<AdminAnswer>,
+    ) {
+        // This loop may not have handled their departure yet.
+        let leaving = self.rooms().participant(&room, &identity).map(|who| who.joined_at);
+        let joined_at = leaving.or_else(|| self.past_sessions.last_join(&room, &identity));
+        let tokens = RevokedTokens {
+            undated_until_s: self.past_sessions.undated_until_s(&room, &identity),
+            ..until_removal(joined_at.unwrap_or_default(), self.now())
+        };
+        let tokens = tokens.union(known);
+
+        if let Err(reject) = self.rooms().may_revoke(self.now(), self.log.level(), &room, &identity)
+        {
+            let _ = reply.send(Err(revocation_refused(reject)));
+            return;
+        }
+        let action = RoomAction::Revoke { identity: identity.clone(), tokens };
+        let revoke = RoomCommand { room: room.clone(), action };
+        self.submit(
+            &revoke,
+            call_then(PendingAnswer::RevokedAbsent(room, identity, tokens), reply),
+        );
+    }
+
     /// Answers a call whose command was refused. A removal follows somebody whom another node has
-    /// meanwhile moved within the meeting. A date that the caller has named holds for the absent
-    /// too.
+    /// meanwhile moved within the meeting, and revokes the tokens of somebody who has just left.
     pub(super) fn refuse_call(
         &self,
         then: PendingAnswer,
@@ -172,6 +208,9 @@ impl Control {
             if other != room || (has_callers_date && is_absent) {
                 let revoke_before_s = has_callers_date.then_some(tokens.issued_before_s);
                 return self.remove(other, identity, revoke_before_s, reply);
+            }
+            if is_absent {
+                return self.revoke_absent(room, identity, tokens, reply);
             }
         }
         let _ = reply.send(Err(refusal));
@@ -213,10 +252,28 @@ impl Control {
     pub(super) fn revoke_undated(&self, sid: &ParticipantSid) {
         let Some(session) = self.sessions.get(sid) else { return };
         let Some(tokens) = self.undated_tokens(sid) else { return };
-        let revoked = self.rooms().revoked_tokens(&session.room, &session.identity);
+        self.extend_revocation(&session.room, &session.identity, tokens);
+    }
+
+    /// Extends a revocation to the undated tokens with which its subject has been at this node.
+    pub(super) fn revoke_undated_of_past(&self, room: &RoomName, identity: &Identity) {
+        let undated_until_s = self.past_sessions.undated_until_s(room, identity);
+        let tokens = RevokedTokens { issued_before_s: 0, undated_until_s };
+        self.extend_revocation(room, identity, tokens);
+    }
+
+    /// Remembers the undated token of a session that ends, for a removal that comes later.
+    pub(super) fn remember_undated(&mut self, sid: &ParticipantSid) {
+        let Some(session) = self.sessions.get(sid) else { return };
+        let Some(RevokedTokens { undated_until_s, .. }) = self.undated_tokens(sid) else { return };
+        self.past_sessions.add(&session.room, &session.identity, LogTime(0), undated_until_s);
+    }
+
+    fn extend_revocation(&self, room: &RoomName, identity: &Identity, tokens: RevokedTokens) {
+        let revoked = self.rooms().revoked_tokens(room, identity);
         if revoked.union(tokens) != revoked {
-            let action = RoomAction::Revoke { identity: session.identity.clone(), tokens };
-            self.submit(&RoomCommand { room: session.room.clone(), action }, Continuation::None);
+            let action = RoomAction::Revoke { identity: identity.clone(), tokens };
+            self.submit(&RoomCommand { room: room.clone(), action }, Continuation::None);
         }
     }
 
@@ -234,6 +291,13 @@ impl Control {
             PendingAnswer::Done => Ok(AdminAnswer::Done),
             PendingAnswer::Revoked(room, identity, tokens) => {
                 self.check_revoked(&room, &identity, tokens).map(|()| AdminAnswer::Done)
+            }
+            PendingAnswer::RevokedAbsent(room, identity, tokens) => {
+                self.check_revoked(&room, &identity, tokens)?;
+                Err(NodeError::from(match self.rooms().room(&room) {
+                    Some(_) => Reject::ParticipantNotFound { identity },
+                    None => Reject::RoomNotFound { room },
+                }))
             }
             PendingAnswer::Room(room) => self
                 .updates

@@ -14,7 +14,8 @@
 //! `backup_codec` tracks that change their codec, and `simulcast_codec` those that have two;
 //! `relay` media between nodes; `data_tracks` their routes; `migration` and `drain` sessions that
 //! change their node; `history` reports for the history of calls; `connection_quality` that of
-//! publishers, for new subscribers; `client_rules` what single SDKs and browsers need.
+//! publishers, for new subscribers; `client_rules` what single SDKs and browsers need;
+//! `past_sessions` what the removal of somebody who has left needs.
 
 mod applied;
 mod backup_codec;
@@ -34,6 +35,7 @@ mod move_participant;
 mod notifications;
 mod other_nodes;
 mod pacing;
+mod past_sessions;
 mod playout_delay;
 mod reachability;
 mod relay;
@@ -230,6 +232,7 @@ struct Control {
     other_nodes: OtherNodes,
     relay: Relay,
     departures: migration::Departures,
+    past_sessions: past_sessions::PastSessions,
     drain: drain::Drain,
     history: history::Recorder,
     reachability: reachability::Reachability,
@@ -299,6 +302,7 @@ impl Control {
             other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
             relay: Relay::new(addresses),
             departures: migration::Departures::default(),
+            past_sessions: past_sessions::PastSessions::default(),
             drain: drain::Drain::default(),
             reachability: reachability::Reachability::new(parts.media_addresses),
             taps: Taps::default(),
@@ -416,6 +420,7 @@ impl Control {
         if let Some(leave) = leave {
             self.notify(sid, SessionEvent::Leave(leave));
         }
+        self.remember_undated(sid);
         let Some(session) = self.sessions.remove(sid) else {
             return;
         };

@@ -368,6 +368,28 @@ async fn who_was_removed_comes_back_with_a_newer_token_alone() {
     }
 }
 
+#[tokio::test]
+async fn whoever_leaves_just_before_their_removal_loses_their_token_all_the_same() {
+    let now_s = NOW.as_secs();
+    let dates = |issued_at_s, expires_at_s| Some(TokenDates { issued_at_s, expires_at_s });
+    for (own, newer) in [
+        (dates(Some(now_s - 5), now_s + 600), dates(Some(now_s + 60), now_s + 600)),
+        (dates(None, now_s + 600), dates(None, now_s + 601)),
+    ] {
+        let house = house();
+        let mut bob = house.join("bob").await;
+        let ada = house.join_with("ada", Permission::default(), own).await.unwrap();
+        house.say(&ada, SessionMessage::Leave { reason: LeaveReason::ClientInitiated }).await;
+        bob.hears(first_departure).await;
+
+        let answer = house.call(remove("ada", None)).await.unwrap_err();
+        assert_eq!(answer.code, ErrorCode::ParticipantNotFound);
+        let refusal = house.join_with("ada", Permission::default(), own).await.unwrap_err();
+        assert_eq!(refusal.code, ErrorCode::TokenExpired);
+        house.join_with("ada", Permission::default(), newer).await.unwrap();
+    }
+}
+
 #[test]
 fn a_token_that_is_issued_after_the_removal_is_good_although_the_clock_of_its_issuer_is_slow() {
     let at = |seconds: u64| LogTime(seconds * 1_000);
