@@ -264,7 +264,7 @@ impl Control {
         };
 
         // The token may have been revoked while the join was on its way through the log.
-        if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
+        if let Err(refusal) = self.check_entry(&join) {
             let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
             let (identity, sid) = (join.identity, Some(sid));
             let action = RoomAction::Participant { identity, sid, action };

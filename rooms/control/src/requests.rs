@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use proto::{
     error::ErrorCode,
-    grant::Grant,
+    grant::{Grant, ParticipantKind},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     level::Rule,
     media::{MediaKind, Mid, ViewSettings},
     room::{
-        LeaveReason, Participant, RoomCommand,
+        LeaveReason, Participant, Reject, RoomCommand,
         command::{ParticipantAction, RoomAction, TokenDates},
         model::{Audience, TrackAccess},
     },
@@ -69,6 +69,16 @@ impl Control {
         Err(NodeError { message: message.to_owned(), ..NodeError::from(ErrorCode::TokenExpired) })
     }
 
+    /// Refuses a join whose token is revoked, and that of a banned ingress. An encoder brings no
+    /// token by which the gateway could have refused it.
+    pub(super) fn check_entry(&self, join: &Join) -> Result<(), NodeError> {
+        let is_ingress = join.grant.kind == ParticipantKind::Ingress;
+        if is_ingress && self.log.state().is_kept_out(&join.room, &join.identity) {
+            return Err(NodeError::from(Reject::KeptOut { identity: join.identity.clone() }));
+        }
+        self.check_token(&join.room, &join.identity, join.token.as_ref())
+    }
+
     /// Whether a participant could join now.
     fn check_join(
         &self,
@@ -88,7 +98,7 @@ impl Control {
         reply: Reply<JoinedSession>,
         feeds: InjectedTrackSender,
     ) {
-        if let Err(refusal) = self.check_token(&join.room, &join.identity, join.token.as_ref()) {
+        if let Err(refusal) = self.check_entry(&join) {
             let _ = reply.send(Err(refusal));
             return;
         }

@@ -1,6 +1,7 @@
 //! Tests of ingress in the control loop.
 
 use proto::{
+    error::{ErrorCode, NodeError},
     grant::{Grant, ParticipantKind, Permission},
     id::{ParticipantSid, RoomName},
     ingress::{self, Ingress, IngressAction, IngressParticipant, Input, State},
@@ -49,6 +50,10 @@ impl House {
     }
 
     async fn enter_room(&self, room: RoomName, identity: &str) -> Carrier {
+        self.try_enter(room, identity).await.unwrap()
+    }
+
+    async fn try_enter(&self, room: RoomName, identity: &str) -> Result<Carrier, NodeError> {
         let (events_out, events) = mpsc::channel(64);
         let (feeds_out, feeds) = mpsc::channel(4);
         let permission = Permission { can_subscribe: false, ..Permission::default() };
@@ -69,8 +74,8 @@ impl House {
         let (reply, answer) = oneshot::channel();
         let enter = IngressRequest::Join { join: Box::new(join), feeds: feeds_out, reply };
         self.brings.send(enter).await.unwrap();
-        let joined = timeout(WITHIN, answer).await.unwrap().unwrap().unwrap();
-        Carrier { joined, events, feeds }
+        let joined = timeout(WITHIN, answer).await.unwrap().unwrap()?;
+        Ok(Carrier { joined, events, feeds })
     }
 
     pub(super) async fn publish(&self, session: &ParticipantSid, kind: MediaKind, source: Source) {
@@ -146,4 +151,24 @@ async fn an_ingress_leaves_when_one_command_moves_it_back_and_deletes_it() {
         while !matches!(carrier.events.recv().await.expect("it is told"), SessionEvent::Leave(_)) {}
     };
     timeout(WITHIN, left).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_banned_ingress_stays_out_until_the_ban_is_lifted() {
+    let house = house();
+    let _ada = house.join("ada").await;
+    let decide = async |admitted| {
+        let action = AdmissionAction::Decide {
+            identity: "stage".into(),
+            admitted: Some(admitted),
+            muted: None,
+        };
+        house.log.submit::<Admissions>(&AdmissionCommand { room: room(), action }).await.unwrap();
+    };
+
+    decide(false).await;
+    let refusal = house.try_enter(room(), "stage").await.err().unwrap();
+    assert_eq!(refusal.code, ErrorCode::AdmissionDenied);
+    decide(true).await;
+    house.enter("stage").await;
 }
