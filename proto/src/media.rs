@@ -86,6 +86,16 @@ impl Source {
         }
     }
 
+    /// Whether a track of this kind can come from it.
+    #[must_use]
+    pub const fn fits(self, kind: MediaKind) -> bool {
+        match self {
+            Self::Unknown => true,
+            Self::Camera | Self::ScreenShare => matches!(kind, MediaKind::Video),
+            Self::Microphone | Self::ScreenShareAudio => matches!(kind, MediaKind::Audio),
+        }
+    }
+
     /// The source of a [name](Self::name), other than [`Self::Unknown`].
     #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {

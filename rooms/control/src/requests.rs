@@ -221,6 +221,11 @@ impl Control {
         );
         let refused = match allowed {
             Err(reject) => Some(NodeError::from(reject)),
+            // Permissions go by the source, so a wrong one would pass video as a microphone.
+            Ok(()) if !publication.source.fits(publication.kind) => {
+                let message = "the track's source does not fit its kind";
+                Some(NodeError::new(ErrorCode::MalformedRequest, message))
+            }
             Ok(()) if !is_within_rules => {
                 Some(NodeError::new(ErrorCode::NotPermitted, "only hosts may share a screen"))
             }

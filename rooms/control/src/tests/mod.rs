@@ -433,6 +433,30 @@ async fn a_revocation_beyond_the_limit_is_refused_and_a_participant_is_still_rem
 }
 
 #[tokio::test]
+async fn a_track_cannot_pass_under_a_source_of_the_other_kind() {
+    let house = house();
+    for (kind, source) in [
+        (MediaKind::Video, Source::Microphone),
+        (MediaKind::Video, Source::ScreenShareAudio),
+        (MediaKind::Audio, Source::Camera),
+        (MediaKind::Audio, Source::ScreenShare),
+    ] {
+        let permission = Permission { publish_sources: [source].into(), ..Permission::default() };
+        let mut guest = house.try_join(source.name(), permission).await.unwrap();
+        let publication = Publication::new("".into(), kind, source);
+        let intent = PublishIntent { publication, ..camera("track") };
+        house.say(&guest, SessionMessage::Publish(Box::new(intent))).await;
+
+        let outcome = guest.hears(|event| match event {
+            SessionEvent::PublishRefused { refusal, .. } => Some(Err(refusal.code)),
+            SessionEvent::Published { .. } => Some(Ok(())),
+            _ => None,
+        });
+        assert_eq!(outcome.await, Err(ErrorCode::MalformedRequest), "{kind:?} from {source:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_full_room_is_known_before_the_join() {
     let house = house();
     let settings = RoomSettings { participants_max: 1, ..RoomSettings::default() };
