@@ -1,21 +1,26 @@
-//! The rule that everybody is muted on entry, for clients that publish their microphone unmuted.
+//! The rule that everybody is muted on entry, for clients that open their microphone by themselves.
 //!
 //! An SDK ignores a mute that comes before it has finished publishing, and then corrects the
 //! server's state to its own. So the mute is held and repeated until the client confirms it.
+//!
+//! Some SDKs announce the microphone as muted before they have the device, and unmute it when its
+//! capture begins. That looks like a person who joins muted and then presses the button. So the
+//! first unmute of an entry is answered with a mute, and such a person has to press twice.
 
 use std::time::Duration;
 
 use proto::{
-    id::{ParticipantSid, TrackSid},
+    id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::{MediaKind, Source},
     room::{Publication, command::ParticipantAction},
     time::LogTime,
 };
 use rooms_signal::node_api::SessionEvent;
+use state_machine::State;
 
 use super::{Continuation, Control};
 
-/// A first microphone that comes later than this after the join is somebody who unmutes.
+/// A microphone that first opens later than this after the join is somebody who unmutes.
 const ENTRY_LASTS: Duration = Duration::from_secs(30);
 /// A client that has not confirmed the mute after this time gets it once more, and may unmute.
 const HELD_FOR: Duration = Duration::from_secs(2);
@@ -28,6 +33,8 @@ pub(crate) enum EntryMute {
     Due,
     /// This track was announced while the rule was off, and is not yet published.
     BeforeRule(TrackSid),
+    /// The client has announced this track as muted, and has not unmuted it yet.
+    Unopened(TrackSid),
     /// This track is muted, and not yet published.
     Announced(TrackSid),
     /// It is published, and the client has not confirmed.
@@ -48,24 +55,56 @@ impl Control {
         let Some(session) = self.sessions.get_mut(sid).filter(|own| own.token.is_some()) else {
             return;
         };
+        // The node itself announces an injected track, and does so only when it has audio.
+        let is_unopened = publication.muted && session.feeds.is_none();
+        let track = publication.sid.clone();
         if !state.rules_for(&session.room, &session.identity).muted_on_entry {
-            let is_further = matches!(session.uplink.entry_mute, EntryMute::BeforeRule(_));
+            let is_further = matches!(
+                session.uplink.entry_mute,
+                EntryMute::BeforeRule(_) | EntryMute::Unopened(_)
+            );
             if !is_further || publication.source == Source::Microphone {
-                session.uplink.entry_mute = EntryMute::BeforeRule(publication.sid.clone());
+                session.uplink.entry_mute = if is_unopened {
+                    EntryMute::Unopened(track)
+                } else {
+                    EntryMute::BeforeRule(track)
+                };
             }
             return;
         }
-        if session.uplink.entry_mute != EntryMute::Due {
+        // A client that was refused its device announces another track when it tries again.
+        if !matches!(session.uplink.entry_mute, EntryMute::Due | EntryMute::Unopened(_)) {
             return;
         }
 
-        let participant = state.rooms.participant(&session.room, &session.identity);
-        let is_entering = participant.is_none_or(|who| now < who.joined_at + ENTRY_LASTS);
-        session.uplink.entry_mute = if is_entering && !publication.muted {
+        let is_entering = is_entering(&state, &session.room, &session.identity, now);
+        session.uplink.entry_mute = if is_unopened {
+            EntryMute::Unopened(track)
+        } else if is_entering && !publication.muted {
             publication.muted = true;
-            EntryMute::Announced(publication.sid.clone())
+            EntryMute::Announced(track)
         } else {
             EntryMute::Over
+        };
+    }
+
+    /// Begins to hold the mute of a track that its client unmutes for the first time, if the rule
+    /// applies by now.
+    fn on_first_unmute(&mut self, sid: &ParticipantSid, track: &TrackSid) {
+        let now = self.now();
+        let state = self.log.state();
+        let Some(session) = self.sessions.get_mut(sid) else { return };
+        if !matches!(&session.uplink.entry_mute, EntryMute::Unopened(own) if own == track) {
+            return;
+        }
+
+        let applies = state.rules_for(&session.room, &session.identity).muted_on_entry
+            && is_entering(&state, &session.room, &session.identity, now);
+        let is_published = self.updates.state().rooms.track(&session.room, track).is_some();
+        session.uplink.entry_mute = match (applies, is_published) {
+            (false, _) => EntryMute::Over,
+            (true, false) => EntryMute::Announced(track.clone()),
+            (true, true) => EntryMute::Held { track: track.clone(), until: now + HELD_FOR },
         };
     }
 
@@ -103,6 +142,9 @@ impl Control {
         track: &TrackSid,
         muted: bool,
     ) -> bool {
+        if !muted {
+            self.on_first_unmute(sid, track);
+        }
         let Some(session) = self.sessions.get_mut(sid) else { return false };
         let (EntryMute::Announced(held) | EntryMute::Held { track: held, .. }) =
             &session.uplink.entry_mute
@@ -136,4 +178,9 @@ impl Control {
             self.notify(&sid, SessionEvent::Muted { track, muted: true });
         }
     }
+}
+
+/// Whether a participant has only just joined.
+fn is_entering(state: &State, room: &RoomName, identity: &Identity, now: LogTime) -> bool {
+    state.rooms.participant(room, identity).is_none_or(|who| now < who.joined_at + ENTRY_LASTS)
 }
