@@ -3,7 +3,7 @@
 
 use std::{net::IpAddr, sync::Arc};
 
-use livekit_protocol as pb;
+use livekit_protocol::{self as pb, sip_dispatch_rule::Rule};
 use phone_core::{
     address::Uri,
     digest::{self, Credentials, DigestHeader},
@@ -126,10 +126,18 @@ impl Phone {
             self.authenticate(invite, &trunk, &parties)?;
         }
 
-        let rules = fitting_rules(&entries, id, &call);
+        let rules = self.fitting_rules(&entries, entry, &call);
         let is_for_meetings = self.config.is_meeting_number(&call.called);
         if rules.is_empty() && !is_for_meetings {
-            return Err(Refusal::new(404, "no_rule", explain_rules(&entries, id, &call)));
+            let cause = match matching_rules(&entries, id, &call).first() {
+                Some((unsafe_rule, _)) => format!(
+                    "{} would let callers dial any room; give it a room_prefix, or list numbers in \
+                     it or in {id}",
+                    unsafe_rule.id
+                ),
+                None => explain_rules(&entries, id, &call),
+            };
+            return Err(Refusal::new(404, "no_rule", cause));
         }
         let needs_pin = is_for_meetings || rules.first().is_some_and(|(pin, _)| pin.is_some());
         if needs_pin && !self.attempts.may_try_pin(id, &parties.from) {
@@ -146,7 +154,25 @@ impl Phone {
         let call = incoming(&screened.parties);
         let trunk = entries.iter().find(|entry| entry.id == screened.trunk.sip_trunk_id)?;
         matches!(&trunk.scope, Scope::InboundTrunk(scope) if scope.mismatch(&call).is_none())
-            .then(|| fitting_rules(&entries, &trunk.id, &call))
+            .then(|| self.fitting_rules(&entries, trunk, &call))
+    }
+
+    /// The rules that may take a call, the best first. A rule that names the room after the called
+    /// number alone takes only listed numbers: the caller writes that number, and could write the
+    /// name of any room.
+    fn fitting_rules(
+        &self,
+        entries: &[SipEntry],
+        trunk: &SipEntry,
+        call: &IncomingCall,
+    ) -> FittingRules {
+        let mut rules = matching_rules(entries, &trunk.id, call);
+        rules.retain(|(entry, rule)| {
+            lists_numbers(trunk)
+                || !rule.called.is_empty()
+                || !is_callee_rule_without_prefix(&self.describe(entry).0)
+        });
+        rules.into_iter().map(|(entry, rule)| (rule.pin, entry.clone())).collect()
     }
 
     /// Whether some inbound trunk takes calls from this address.
@@ -172,7 +198,7 @@ impl Phone {
         let Some(trunk) = best_trunk(entries, &call) else {
             return application_of_number(entries, &call.called).map(|_| (true, false));
         };
-        let is_of_trunk = matches!(&trunk.scope, Scope::InboundTrunk(it) if !it.called.is_empty());
+        let is_of_trunk = lists_numbers(trunk);
         let rules = matching_rules(entries, &trunk.id, &call);
         let is_of_rule = rules.iter().any(|(_, rule)| !rule.called.is_empty());
         Some((is_of_trunk, is_of_rule || self.config.is_meeting_number(&call.called)))
@@ -263,9 +289,13 @@ fn cause_if_unanswered(trunk: &str, is_misplaced: bool) -> String {
     )
 }
 
-fn fitting_rules(entries: &[SipEntry], trunk: &str, call: &IncomingCall) -> FittingRules {
-    let rules = matching_rules(entries, trunk, call).into_iter();
-    rules.map(|(entry, rule)| (rule.pin, entry.clone())).collect()
+fn lists_numbers(trunk: &SipEntry) -> bool {
+    matches!(&trunk.scope, Scope::InboundTrunk(scope) if !scope.called.is_empty())
+}
+
+fn is_callee_rule_without_prefix(info: &pb::SipDispatchRuleInfo) -> bool {
+    let rule = info.rule.as_ref().and_then(|rule| rule.rule.as_ref());
+    matches!(rule, Some(Rule::DispatchRuleCallee(callee)) if callee.room_prefix.is_empty())
 }
 
 fn parties_of(invite: &Message, flow: &Flow) -> Parties {

@@ -191,6 +191,15 @@ scenario("calls of no trunk write nothing, and the list says what they lack", {}
   const wrongPassword = refused.find(({ reason }) => reason === "password");
   const { entries } = await traceOf(node, wrongPassword);
   assert.ok(entries.some(({ text }) => /username="desk".* response=\[hidden\]/.test(text)));
+
+  // Where nothing lists the called number, a callee rule without a prefix would lead into any room.
+  const { sipTrunkId } = await sipOf(node).createSipInboundTrunk("any number", [], { allowedAddresses: ["127.0.0.1"] });
+  await sipOf(node).createSipDispatchRule({ type: "callee", roomPrefix: "" }, { trunkIds: [sipTrunkId] });
+  await until("the rule to be named as the cause", async () => {
+    const status = await statusOf("boardroom");
+    const isOfRule = ({ cause }) => /^SDR_\w+ would let callers dial any room/.test(cause);
+    return status === 404 && (await callList(node)).refused.some(isOfRule);
+  });
 });
 
 scenario(
