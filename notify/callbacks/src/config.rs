@@ -44,9 +44,9 @@ struct BeforeSection {
     kinds: Vec<String>,
     /// How long the node waits for the answer, from 100 to 5000 milliseconds.
     timeout_ms: u32,
-    /// What happens without an answer: `open` lets the request pass, and `closed` refuses it with
-    /// `CallbackUnavailable` and a time to retry. Empty means `closed` if `kinds` has `publish`,
-    /// and `open` otherwise.
+    /// What happens if the back end is down, too slow or answers nonsense: `closed` refuses the
+    /// request with `CallbackUnavailable` and a time to retry. `open` lets it pass unreviewed, and
+    /// so suits only a callback that guards nothing.
     on_failure: String,
 }
 
@@ -57,8 +57,8 @@ impl Default for BeforeSection {
             application: String::new(),
             url: HttpUrl::default(),
             kinds: Vec::new(),
-            timeout_ms: 500,
-            on_failure: String::new(),
+            timeout_ms: 2_000,
+            on_failure: OnFailure::Closed.name().to_owned(),
         }
     }
 }
@@ -210,8 +210,7 @@ impl BeforeSection {
         }
         let policies = [OnFailure::Open, OnFailure::Closed];
         let on_failure = match self.on_failure.as_str() {
-            "" if kinds.contains(&ReviewKind::Publish) => OnFailure::Closed,
-            "" => OnFailure::Open,
+            "" => OnFailure::Closed,
             name => named("on_failure", name, &policies, OnFailure::name)?,
         };
         Ok(BeforeAddress {
@@ -344,14 +343,11 @@ mod tests {
     }
 
     #[test]
-    fn only_an_address_that_admits_publishers_fails_closed_by_default() {
-        let policy = |kinds: &[&str]| {
-            let config = read(json!({ "before": [{ "url": URL, "kinds": kinds }] }));
-            config.addresses().unwrap().before[0].on_failure
-        };
-
-        assert_eq!(policy(&["play", "publish"]), OnFailure::Closed);
-        assert_eq!(policy(&["play", "message"]), OnFailure::Open);
+    fn every_kind_fails_closed_by_default() {
+        for kind in ReviewKind::ALL {
+            let config = read(json!({ "before": [{ "url": URL, "kinds": [kind.name()] }] }));
+            assert_eq!(config.addresses().unwrap().before[0].on_failure, OnFailure::Closed);
+        }
     }
 
     #[test]

@@ -35,7 +35,7 @@ async function caption(form, id, text, isFinal) {
   await window.room.engine.sendDataPacket({ toBinary: () => bytes }, 0);
 }
 
-scenario("a browser shows a final caption rewritten or withdrawn, and captions come as usual while the back end is away", shared, async ({ room, later }) => {
+scenario("a browser shows a final caption rewritten or withdrawn, and withdrawn too while the back end fails", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const moderate = ({ text }) => (text === "spam" ? { allow: false } : { text: text.replace("darn", "****") });
   const backend = later(await Backend.start(moderate));
@@ -64,10 +64,9 @@ scenario("a browser shows a final caption rewritten or withdrawn, and captions c
     await shows(`${form}-clean`, ["fine day"]);
     assert.deepEqual(backend.calls.slice(asked).map(({ text }) => text).sort(), ["darn rain", "fine day", "spam"]);
 
-    backend.answer = (_, response) => response;
+    backend.answer = () => 503;
     await agent.run(caption, form, `${form}-away`, "darn snow", true);
-    await shows(`${form}-away`, ["darn snow"]);
-    await until("the unanswered question", () => backend.calls.length === asked + 4);
+    await shows(`${form}-away`, ["darn snow", ""]);
   }
   assert.deepEqual([backend.calls[0].room, backend.calls[0].user], [{ name: room }, "scribe"]);
 });
@@ -75,7 +74,7 @@ scenario("a browser shows a final caption rewritten or withdrawn, and captions c
 extended("the console shows backlogs and the causes of failures, sends a test and resumes an address", shared, async ({ later }) => {
   const { node, chromium } = shared;
   const backend = later(await Backend.start(({ events }) => (events ? 410 : 500)));
-  const [before, after] = [{ name: "moderation", kinds: ["message", "edit"], timeout_ms: 5000 }, { name: "archive" }];
+  const [before, after] = [{ name: "moderation", kinds: ["message", "edit"], timeout_ms: 5000, on_failure: "open" }, { name: "archive" }];
   await configure(node, BASE, { before: [{ ...before, url: backend.url }], after: [{ ...after, url: backend.url }] });
   await enroll(node, ["ada", "bob"]);
   await later(await Chatter.connect(node, "ada")).send("bob", "hello");

@@ -33,7 +33,8 @@ const liveSection = (edgeKeys = [EDGE_KEY], playKey = PLAY_KEY) =>
 
 /** Answers as the viewer's query says. */
 function decide({ query }) {
-  const { refuse, as: stream, user: viewer, lifetime } = Object.fromEntries(new URLSearchParams(query));
+  const { refuse, fail, as: stream, user: viewer, lifetime } = Object.fromEntries(new URLSearchParams(query));
+  if (fail) return Number(fail);
   return refuse ? { allow: false, message: refuse } : { allow: true, stream, viewer, lifetime };
 }
 
@@ -217,6 +218,8 @@ scenario(
       assert.equal(await errorAt(url(lower, room, { key: "another" })), "StreamDenied");
       assert.equal(await errorAt(url(lower, room, { expiry: "60000000" })), "StreamDenied");
       assert.equal(await errorAt(url(lower, room, { refuse: "unpaid" }), "127.0.0.2"), "CallbackRefused");
+      assert.equal(await errorAt(url(lower, room, { fail: "403" })), "CallbackRefused");
+      assert.equal(await errorAt(url(lower, room, { fail: "500" })), "CallbackUnavailable");
     }
     const refused = backend.calls.filter(({ stream, query }) => stream === room && query === "refuse=unpaid");
     assert.deepEqual(

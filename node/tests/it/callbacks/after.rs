@@ -248,7 +248,7 @@ fn any_node_shows_the_failures_of_all_and_reports_events_to_an_address_that_only
             |call: &Call| Answer::status(if call.json["event"] == "events" { 200 } else { 500 });
         let backend = StandIn::start(takes_only_events).await;
         let [first, second, third] = world.cluster(json!({})).await;
-        let before = json!([{ "url": backend.url(), "kinds": ["message"] }]);
+        let before = json!([{ "url": backend.url(), "kinds": ["message"], "on_failure": "open" }]);
         let after = json!([{ "url": backend.url() }]);
         second.reload(json!({ "callbacks": { "before": before, "after": after } })).await;
         subscription(&first, |_| true).await;

@@ -17,21 +17,23 @@ use crate::{
 };
 
 /// The default of `timeout_ms`.
-const TIMEOUT: Duration = Duration::from_millis(500);
-const TIMED_OUT: &str = "no complete answer within 500 ms";
+const TIMEOUT: Duration = Duration::from_millis(2_000);
+const TIMED_OUT: &str = "no complete answer within 2000 ms";
 
 fn raw(body: impl Into<Body>) -> Answer {
     Answer::with(Response::new(body.into()))
 }
 
-/// Checks both values of `on_failure` with an address whose calls fail after `delay`.
+/// Checks `on_failure = "open"` and the default with an address whose calls fail after `delay`.
 async fn fails_open_or_closed(world: &World, url: &str, delay: Duration, cause: &str) {
     let node = world.node(config(json!({}))).await;
     let [ada, _] = online(&node, ["ada", "bob"]).await;
 
     for policy in ["open", "closed"] {
-        let address =
-            json!({ "name": policy, "url": url, "kinds": ["message"], "on_failure": policy });
+        let mut address = json!({ "name": policy, "url": url, "kinds": ["message"] });
+        if policy == "open" {
+            address["on_failure"] = policy.into();
+        }
         node.reload(config(json!({ "before": [address] }))).await;
 
         let began = Instant::now();
@@ -126,7 +128,8 @@ fn an_answer_that_may_be_a_refusal_never_passes_an_address_that_fails_closed() {
         let error = ada.refused(send("bob", "spam")).await;
         assert_eq!(error["name"], "CallbackRefused");
         assert_eq!(error["message"], NO_ADVERTISING);
-        let undecided: [fn() -> Answer; 3] = [
+        let undecided: [fn() -> Answer; 4] = [
+            || raw(""),
             || Answer::json(json!({ "allow": Value::Null })),
             || Answer::status(202),
             || raw(r#"{"allow":false,"allow":true}"#),
@@ -168,5 +171,25 @@ fn the_breaker_closes_by_a_trial_after_five_seconds_which_asks_about_the_failed_
         assert_eq!(texts(&received(&bob, ADA_AND_BOB, 1).await), json!(["****"]));
         assert_eq!(backend.calls().len(), 6);
         assert_eq!(status(&node).await["before"][0]["breaker"], "closed");
+    });
+}
+
+#[test]
+fn a_client_error_refuses_its_request_under_either_policy_and_opens_no_breaker() {
+    simulate(async |world| {
+        let backend = StandIn::start(|call| {
+            Answer::status(if call.json.to_string().contains("spam") { 403 } else { 204 })
+        })
+        .await;
+        let node = world.node(config(json!({}))).await;
+        let [ada, _] = online(&node, ["ada", "bob"]).await;
+
+        for policy in ["open", "closed"] {
+            node.reload(config(asking(&backend, policy))).await;
+            for _ in 0..6 {
+                assert_eq!(ada.refused(send("bob", "spam")).await["name"], "CallbackRefused");
+            }
+            ada.send("bob", "hello").await;
+        }
     });
 }

@@ -31,7 +31,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 const FAILING: Condition = Condition::new(
     "beforeCallbackFailing",
-    "Mend the back end. Until then, on_failure decides about its requests.",
+    "Fix the back end. Until then its requests are refused, unless on_failure is open.",
     "/docs/chat/callbacks.html#if-it-does-not-work",
 );
 
@@ -174,11 +174,13 @@ impl Address {
             let response = client
                 .post(&self.config.name, &self.config.url, request, &mut Span::default())
                 .await?;
-            if !response.status().is_success() {
-                return Err(Failure::status(&response));
-            }
             let status = response.status();
-            self.resolve_ambiguity(status, parse(&read_body(response).await?)?)
+            let body = read_body(response).await;
+            if !status.is_success() {
+                // The status decides if the body is too large or breaks off.
+                return Answer::of_error_status(status, &body.unwrap_or_default());
+            }
+            self.resolve_ambiguity(status, parse(&body?)?)
         };
         let within = self.config.timeout;
         timeout(within, exchange).await.map_err(|_| Failure::timeout(within))?
@@ -193,8 +195,11 @@ impl Address {
         let why = match &changes.ambiguity {
             Some(Ambiguity::Refusal(refusal)) => return Ok(Answer::Refuse(refusal.clone())),
             Some(Ambiguity::Failure(why)) => *why,
-            None if status == StatusCode::ACCEPTED => "the status 202 leaves it undecided",
-            None => return Ok(answer),
+            _ if status == StatusCode::ACCEPTED => "the status 202 leaves it undecided",
+            Some(Ambiguity::Empty) if status != StatusCode::NO_CONTENT => {
+                "it has no body, and its status is not 204"
+            }
+            Some(Ambiguity::Empty) | None => return Ok(answer),
         };
         Err(Failure(format!("the answer is ambiguous: {why}")))
     }

@@ -6,6 +6,7 @@ use platform_protojson::{
     pb::{self, Json as _},
 };
 use proto::error::{ErrorCode, NodeError};
+use reqwest::StatusCode;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};
 
@@ -53,6 +54,9 @@ pub(super) enum Ambiguity {
     Refusal(NodeError),
     /// It is a failure, for this reason.
     Failure(&'static str),
+    /// It has no body. That approves only with the status 204: with 200, it is what a script sends
+    /// that has ended early.
+    Empty,
 }
 
 /// Reads only `allow`. Unlike a map, it fails if the key comes twice.
@@ -80,7 +84,7 @@ impl Changes {
 }
 
 impl Answer {
-    /// Reads the body of a 2xx answer. An empty one allows.
+    /// Reads the body of a 2xx answer.
     ///
     /// # Errors
     /// It is no JSON object, or does not say what to do.
@@ -93,15 +97,16 @@ impl Answer {
         body: &[u8],
         changes: impl FnOnce(Map<String, Value>) -> Result<Changes, String>,
     ) -> Result<Self, Failure> {
-        let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
+        let body = trimmed(body);
         if body.is_empty() {
-            return Ok(Self::Allow(Box::default()));
+            let changes = Changes { ambiguity: Some(Ambiguity::Empty), ..Changes::default() };
+            return Ok(Self::Allow(Box::new(changes)));
         }
         // The parser's error would quote the body.
         let fields: Map<String, Value> = serde_json::from_slice(body)
             .map_err(|_| Failure("the answer is not a JSON object".to_owned()))?;
         // A mistake in another field must not let a refused request pass.
-        if fields.get("allow").is_some_and(|allow| *allow == false || *allow == "false") {
+        if says_no(&fields) {
             return Ok(Self::Refuse(refusal(&fields)));
         }
         let invalid = |error| Failure(format!("the answer is invalid: {error}"));
@@ -109,6 +114,36 @@ impl Answer {
         let changes = changes(fields).map_err(invalid)?;
         Ok(Self::Allow(Box::new(Changes { ambiguity, ..changes })))
     }
+
+    /// Reads an answer whose status is not 2xx. A refusal is about one request, and so must not
+    /// count towards the breaker, which would refuse everybody.
+    ///
+    /// # Errors
+    /// The back end is broken or busy, and has not refused.
+    pub(super) fn of_error_status(status: StatusCode, body: &[u8]) -> Result<Self, Failure> {
+        let fields: Map<String, Value> = serde_json::from_slice(trimmed(body)).unwrap_or_default();
+        if says_no(&fields) {
+            return Ok(Self::Refuse(refusal(&fields)));
+        }
+
+        // Any other body may be a framework's error page, which is not for the client.
+        let cause = format!("the answer has the status {status}");
+        let is_busy = matches!(status, StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS);
+        if status.is_client_error() && !is_busy {
+            let code = ErrorCode::CallbackRefused;
+            return Ok(Self::Refuse(NodeError::new(code, format!("{}: {cause}", code.text()))));
+        }
+        Err(Failure(cause))
+    }
+}
+
+/// A body without its byte order mark and the white space around it.
+fn trimmed(body: &[u8]) -> &[u8] {
+    body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii()
+}
+
+fn says_no(fields: &Map<String, Value>) -> bool {
+    fields.get("allow").is_some_and(|allow| *allow == false || *allow == "false")
 }
 
 /// Why an answer that does not refuse may be a refusal all the same.
@@ -184,15 +219,44 @@ fn changes(mut fields: Map<String, Value>) -> Result<Changes, platform_http::err
 
 #[cfg(test)]
 mod tests {
-    use super::Answer;
+    use super::{Ambiguity, Answer, StatusCode};
 
     fn parse(body: &str) -> Result<Answer, String> {
         Answer::parse(body.as_bytes()).map_err(|failure| failure.0)
     }
 
     #[test]
-    fn nothing_allows_and_so_does_an_explicit_yes_beside_unknown_keys() {
-        for body in ["", " \n", "{}", "\u{feff}{\"allow\":true}", r#"{"allow":true,"id":"CB_1"}"#] {
+    fn an_answer_without_a_body_is_marked_as_empty() {
+        for body in ["", " \n"] {
+            let Ok(Answer::Allow(changes)) = parse(body) else { panic!("{body}") };
+            assert_eq!(changes.ambiguity, Some(Ambiguity::Empty), "{body}");
+        }
+    }
+
+    #[test]
+    fn a_client_error_refuses_unless_it_means_busy_and_only_a_refusals_words_are_passed_on() {
+        let read = |status: u16, body: &str| match Answer::of_error_status(
+            StatusCode::from_u16(status).unwrap(),
+            body.as_bytes(),
+        ) {
+            Ok(Answer::Refuse(refusal)) => Some(refusal.message),
+            Ok(Answer::Allow(_)) => panic!("{status} {body} allows"),
+            Err(_) => None,
+        };
+
+        for status in [403, 429, 500] {
+            assert_eq!(read(status, r#"{"allow":false,"message":"unpaid"}"#).unwrap(), "unpaid");
+        }
+        let message = read(404, r#"{"allow":true,"message":"no table tickets"}"#).unwrap();
+        assert!(message.ends_with("404 Not Found") && !message.contains("tickets"), "{message}");
+        for status in [302, 408, 429, 503] {
+            assert_eq!(read(status, r#"{"allow":true}"#), None, "{status}");
+        }
+    }
+
+    #[test]
+    fn an_object_without_objections_allows_and_so_does_a_yes_beside_unknown_keys() {
+        for body in ["{}", "\u{feff}{\"allow\":true}", r#"{"allow":true,"id":"CB_1"}"#] {
             assert_eq!(parse(body), Ok(Answer::Allow(Box::default())), "{body}");
         }
     }
