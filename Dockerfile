@@ -61,7 +61,6 @@ RUN if ldd /usr/bin/stoa-mixer 2>&1 | grep 'not found'; then \
 COPY --from=compiled /programs/stoa-mixer.copyright /usr/share/doc/stoa-mixer/copyright
 LABEL org.opencontainers.image.title=stoa-mixer \
       org.opencontainers.image.licenses="Apache-2.0 AND GPL-3.0-or-later"
-ENV MIXER_SANDBOX=required
 USER 65532:65532
 
 # The same, ready to run: it writes its first configuration, may open ports 80 and 443, and checks its health.

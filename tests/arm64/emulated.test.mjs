@@ -19,7 +19,8 @@ const shared = stage({
   chromium: true,
   node: async (shared) => {
     shared.root = await installedServer();
-    return { program: await emulated(shared.root, "stoa"), env: { ...OPEN_STREAMS, ...LARGE_PAGES } };
+    const env = { ...OPEN_STREAMS, ...LARGE_PAGES, MIXER_SANDBOX: "optional" };
+    return { program: await emulated(shared.root, "stoa"), env };
   },
 });
 

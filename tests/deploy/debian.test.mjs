@@ -134,7 +134,7 @@ test("a mixer runs in its own sandbox, without the node's capability and variabl
 test("a unit that denies the sandbox gets an error, not an unconfined mixer", async () => {
   await restartWith("SystemCallFilter=~seccomp\nSystemCallErrorNumber=EPERM");
   const egress = await startEgress("unconfined");
-  await until("the error", async () => /ERROR.*mixer: .*MIXER_SANDBOX requires it/.test(await journal()));
+  await until("the error", async () => /ERROR.*mixer: .*so no media is decoded/.test(await journal()));
   assert.notEqual((await (await egress("GET")).json()).state, "live");
 });
 

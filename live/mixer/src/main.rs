@@ -113,8 +113,8 @@ fn main() -> anyhow::Result<()> {
 /// Fails only if the sandbox is both unavailable and required.
 fn enter_sandbox() -> anyhow::Result<()> {
     if let Err(error) = sandbox::enter() {
-        if sandbox::is_required() {
-            tracing::error!("sandbox unavailable, and MIXER_SANDBOX requires it: {error:#}");
+        if sandbox::is_required(std::env::var("MIXER_SANDBOX").ok().as_deref()) {
+            tracing::error!("sandbox unavailable, so no media is decoded: {error:#}");
             return Err(error);
         }
         tracing::error!("sandbox unavailable, untrusted media is decoded unconfined: {error:#}");

@@ -68,10 +68,10 @@ pub(crate) fn enter() -> anyhow::Result<()> {
     apply_seccomp()
 }
 
-/// Whether the worker must not run unconfined. The unit and the image set `MIXER_SANDBOX=required`;
-/// a misspelt value means the same.
-pub(crate) fn is_required() -> bool {
-    std::env::var("MIXER_SANDBOX").is_ok_and(|value| !value.trim().eq_ignore_ascii_case("optional"))
+/// Whether the worker must not run unconfined. `setting` is the variable `MIXER_SANDBOX`, and only
+/// the value `optional` waives the sandbox, for emulators that lack seccomp.
+pub(crate) fn is_required(setting: Option<&str>) -> bool {
+    setting.is_none_or(|value| !value.trim().eq_ignore_ascii_case("optional"))
 }
 
 /// A hard limit that is lower already stays: raising it would fail.
@@ -110,7 +110,13 @@ fn apply_seccomp() -> anyhow::Result<()> {
 mod tests {
     use std::{fs::File, net::TcpListener, process::Command, thread};
 
-    use super::apply_seccomp;
+    use super::{apply_seccomp, is_required};
+
+    #[test]
+    fn the_sandbox_is_required_unless_it_is_waived_in_so_many_words() {
+        let settings = [None, Some(""), Some("required"), Some("optinal"), Some("Optional")];
+        assert_eq!(settings.map(is_required), [true, true, true, true, false]);
+    }
 
     #[test]
     fn whoever_is_shut_in_computes_and_finds_no_files_sockets_or_programs() {
