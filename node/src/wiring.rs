@@ -478,6 +478,7 @@ fn chat_config(
         calls_in_conversations: !config.chat.calls_disabled && config.room.auto_create,
         findable_by_default: config.chat.findable_by_default.or_else(|| config.dev.then_some(true)),
         oidc_session: config.chat.oidc.session(),
+        oidc_unchecked_session: config.chat.oidc.unchecked_session(),
         node: log.node(),
         calls,
         offline_after: config.timeouts.offline(),

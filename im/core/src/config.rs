@@ -20,6 +20,8 @@ pub struct Config {
     pub refresh_ttl: Duration,
     /// How long a login to an account of the identity provider lasts, however often it is used.
     pub oidc_session: Duration,
+    /// The same, if the provider cannot be asked about the person again.
+    pub oidc_unchecked_session: Duration,
     /// A room token also admits to the live chat of the same name, which ends with the room.
     pub live_in_calls: bool,
     /// Any account may join a room's live chat without the room token.
@@ -48,6 +50,7 @@ impl Config {
             access_ttl: Duration::from_mins(15),
             refresh_ttl: Duration::from_hours(24 * 30),
             oidc_session: Duration::from_hours(24 * 30),
+            oidc_unchecked_session: Duration::from_hours(12),
             live_in_calls: true,
             live_in_calls_open: false,
             calls_in_conversations: true,

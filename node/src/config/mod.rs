@@ -293,12 +293,6 @@ impl Config {
                 ));
             }
         }
-        let oidc = &self.chat.oidc;
-        if !oidc.issuer.is_empty() && !oidc.offline_access && oidc.session_h.is_none() {
-            warnings.push(
-                "chat.oidc.session_h is unset, so a person whom the provider disables stays logged in for up to 30 days. Set the hours that you accept, or chat.oidc.offline_access = true to ask the provider hourly.".to_owned(),
-            );
-        }
         warnings
     }
 

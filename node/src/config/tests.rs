@@ -483,8 +483,6 @@ fn a_default_that_lets_access_outlast_its_withdrawal_is_named_until_the_key_is_s
     for (cause, key, value) in [
         ("live.play.keys = ['a']", "live.play.sign_with_keys", "true"),
         ("library.play.keys = ['a']", "library.play.sign_with_keys", "false"),
-        ("chat.oidc.issuer = 'https://id.example.org'", "chat.oidc.session_h", "'30days'"),
-        ("chat.oidc.issuer = 'https://id.example.org'", "chat.oidc.offline_access", "true"),
     ] {
         assert!(warnings(cause).concat().contains(key), "{key}");
         assert!(warnings(&format!("{cause}\n{key} = {value}")).is_empty(), "{key}");

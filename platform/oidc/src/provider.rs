@@ -31,6 +31,19 @@ const REFRESH_TOKEN_BYTES_MAX: usize = 16 << 10;
 /// nothing about the person.
 const OFFLINE_LIFETIME_S_MIN: u64 = 86_400;
 
+/// The error with which a provider refuses a code (RFC 6749 section 5.2).
+const CODE_REFUSALS: &[&str] = &["invalid_grant"];
+/// The errors with which providers refuse a refresh token. Zitadel and Dex say `invalid_request`,
+/// and Microsoft Entra ID `interaction_required`. A needless refusal costs only a new login.
+const REFRESH_REFUSALS: &[&str] = &[
+    "invalid_grant",
+    "invalid_request",
+    "access_denied",
+    "consent_required",
+    "interaction_required",
+    "login_required",
+];
+
 const PROVIDER_FAILING: Condition = Condition::new(
     "identityProviderFailing",
     "Check the provider, its issuer and the client's secret.",
@@ -193,7 +206,7 @@ impl Provider {
             ("code_verifier", &ticket.code_verifier),
         ];
         let request = self.token_request(&metadata, &grant)?;
-        let tokens: Tokens = self.fetch("token endpoint", request).await?;
+        let tokens: Tokens = self.exchange("token endpoint", request, CODE_REFUSALS).await?;
         let request = self.client.get(endpoint(&metadata.jwks_uri)?);
         let key_set: KeySet = self.fetch("key set", request).await?;
 
@@ -228,7 +241,7 @@ impl Provider {
     pub async fn refresh(&self, token: String) -> Result<Refreshed, Error> {
         let grant = [("grant_type", "refresh_token"), ("refresh_token", token.as_str())];
         let request = self.token_request(&self.discover().await?, &grant)?;
-        let answer: Value = match self.fetch("token endpoint", request).await {
+        let answer: Value = match self.exchange("token endpoint", request, REFRESH_REFUSALS).await {
             Err(error) if error.code() == ErrorCode::SignInRefused => {
                 return Ok(Refreshed::Refused);
             }
@@ -304,6 +317,17 @@ impl Provider {
         part: &str,
         request: RequestBuilder,
     ) -> Result<T, Error> {
+        self.exchange(part, request, &[]).await
+    }
+
+    /// As [`Self::fetch`], for a request that presents a grant. The errors in `refusals` are about
+    /// that grant, and no failure of the provider.
+    async fn exchange<T: DeserializeOwned>(
+        &self,
+        part: &str,
+        request: RequestBuilder,
+        refusals: &[&str],
+    ) -> Result<T, Error> {
         let Ok(_permit) = self.requests.try_acquire() else {
             metrics::counter!("stoa_oidc_requests_refused_total").increment(1);
             return Err(Error::Overloaded);
@@ -324,7 +348,7 @@ impl Provider {
         };
 
         if !status.is_success() {
-            return Err(refusal(part, status.as_u16(), &body));
+            return Err(refusal(part, status.as_u16(), &body, refusals));
         }
         // The parser's message could quote a token.
         serde_json::from_slice(&body)
@@ -371,10 +395,10 @@ pub(crate) fn form_encoded(text: &str) -> String {
 }
 
 /// The error for an answer with an error code of RFC 6749 section 5.2, or without one.
-fn refusal(part: &str, status: u16, body: &[u8]) -> Error {
+fn refusal(part: &str, status: u16, body: &[u8], refusals: &[&str]) -> Error {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     match answer.get("error").and_then(Value::as_str) {
-        Some("invalid_grant") if status < 500 => {
+        Some(code) if status < 500 && refusals.contains(&code) => {
             let message = "the provider's code is wrong, used or too old";
             NodeError::new(ErrorCode::SignInRefused, message).into()
         }

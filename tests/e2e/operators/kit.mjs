@@ -86,7 +86,6 @@ export class IdentityProvider {
       client_secret = "${CLIENT.client_secret}"
       label = "School"
       scopes = ["email", "profile", "groups"]
-      offline_access = true
       groups = ["staff"]`;
   }
 

@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// Thirty days: a phone whose login has ended gets no pushes until its owner logs in again.
 const SESSION_H_DEFAULT: u32 = 720;
+/// Twelve hours, as for operators: nothing else ends the login of a person who has left.
+const UNCHECKED_SESSION_H_DEFAULT: u32 = 12;
 /// The longest `session_h`: ten years.
 const SESSION_H_MAX: u32 = 87_600;
 
@@ -38,7 +40,8 @@ pub struct AccountOidcConfig {
     /// Whether all whom the provider signs in may log in. At a public provider, that is anybody.
     pub everybody: bool,
     /// The hours after which a person must log in at the provider again, from 1 to 87600. If
-    /// unset, 720.
+    /// unset, 720 while Stoa has a refresh token with which to ask about the person, and otherwise
+    /// 12.
     pub session_h: Option<u32>,
     /// Whether Stoa gets a refresh token, to ask the provider about each person every hour.
     pub offline_access: bool,
@@ -58,7 +61,7 @@ impl Default for AccountOidcConfig {
             users: Vec::new(),
             everybody: false,
             session_h: None,
-            offline_access: false,
+            offline_access: true,
         }
     }
 }
@@ -95,10 +98,20 @@ impl AccountOidcConfig {
         }
     }
 
-    /// How long a login lasts.
+    /// How long a login lasts while the provider is asked about its person.
     #[must_use]
     pub fn session(&self) -> Duration {
+        if self.issuer.is_empty() || !self.offline_access {
+            // Nobody presents the refresh tokens that are still stored.
+            return self.unchecked_session();
+        }
         Duration::from_hours(self.session_h.unwrap_or(SESSION_H_DEFAULT).into())
+    }
+
+    /// How long a login lasts if there is no refresh token to ask with.
+    #[must_use]
+    pub fn unchecked_session(&self) -> Duration {
+        Duration::from_hours(self.session_h.unwrap_or(UNCHECKED_SESSION_H_DEFAULT).into())
     }
 
     /// The pages as a client of the provider; `None` if there is no provider.

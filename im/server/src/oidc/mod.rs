@@ -1,7 +1,8 @@
 //! Logins of accounts at the organisation's OpenID provider.
 //!
 //! `platform-oidc` has the protocol, and `state_chat_services::oidc_bindings` the rows. The result
-//! is an ordinary login, but it ends after `session_h`, or when the provider refuses the person.
+//! is an ordinary login, but it ends after `session_h`, or when the provider refuses the person
+//! or has long stopped confirming them.
 //!
 //! Codemap: `config` the section, and whom it admits; `names` those of a new account; `rest` the
 //! endpoints; `rechecks` the later questions to the provider.
@@ -11,7 +12,7 @@ mod names;
 mod rechecks;
 mod rest;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::extract::FromRef;
 use platform_auth::{Reloadable, secret::Secrets};
@@ -86,6 +87,14 @@ impl OidcLogins {
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
         rest::endpoints().with_state(self.clone())
+    }
+}
+
+impl Chat {
+    /// How long a login of a provider's account lasts. `is_rechecked` says whether there is a
+    /// refresh token with which to ask about its person.
+    pub(crate) fn oidc_lifetime(&self, is_rechecked: bool) -> Duration {
+        if is_rechecked { self.config.oidc_session } else { self.config.oidc_unchecked_session }
     }
 }
 

@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::Error;
 use platform_oidc::{Provider, Refreshed};
-use proto::{im::UserId, level::Rule};
+use proto::{im::UserId, level::Rule, time::LogTime};
 use state_chat::ChatRows;
 use state_chat_services::oidc_bindings::{
     OidcBindings, OidcCommand,
@@ -24,10 +24,14 @@ const LOOK_EVERY: Duration = Duration::from_mins(1);
 /// Rechecks at once. Most of the provider's requests stay free for logins.
 const AT_ONCE_MAX: usize = 8;
 
+/// For how long logins go on while the provider fails. Some fail for ever about a person who has
+/// left, as Dex does with the status 500.
+const UNCONFIRMED_FOR_MAX: Duration = Duration::from_hours(12);
+
 const LOGINS_UNCHECKED: Condition = Condition::new(
     "oidcLoginsUnchecked",
     "Let the provider grant offline_access, and have these people log in again. If it cannot, \
-     lower chat.oidc.session_h and set chat.oidc.offline_access to false.",
+     set chat.oidc.offline_access to false.",
     "/docs/chat/oidc.html#lock-out-a-person-who-has-left",
 );
 
@@ -64,7 +68,8 @@ impl Rechecker {
             if let Ok(count) = log.read(rechecks::tokenless).await {
                 let text = format!(
                     "Stoa has no refresh token of the identity provider for {count} of its \
-                     accounts, so disabling their people there does not end their logins"
+                     accounts, so their logins end only with chat.oidc.session_h, by default after \
+                     12 hours"
                 );
                 LOGINS_UNCHECKED.set("", (count > 0).then_some(text));
             }
@@ -85,30 +90,54 @@ impl Rechecker {
         self.submit(user, RecheckStep::Claim).await?;
         let log = &self.chat.shared.log;
         let id = user.clone();
-        let stored = log.read(move |rows| {
-            Some((rechecks::of_account(rows, &id)?, ChatRows(rows).account(&id)?.sessions))
-        });
+        let stored = log
+            .read(move |rows| Some((rechecks::of_account(rows, &id)?, ChatRows(rows).logins(&id))));
         let Some((Recheck { sealed_token, since, .. }, logins)) = stored.await? else {
             return Ok(());
         };
 
-        let step = if logins.is_empty() || since + self.chat.config.oidc_session <= log.log_time() {
-            RecheckStep::Forget { since }
-        } else if let Some(token) = sealed_token.and_then(|sealed| self.open(user, &sealed)) {
-            match self.provider.refresh(token).await? {
-                Refreshed::Granted { refresh_token } => {
-                    let sealed_token = Some(self.seal(user, &refresh_token)?);
-                    RecheckStep::Renew { since, sealed_token }
-                }
-                Refreshed::Refused => {
-                    tracing::info!(%user, "the identity provider has refused; the logins end");
-                    RecheckStep::Refuse { since }
-                }
-            }
-        } else {
-            RecheckStep::Renew { since, sealed_token: None }
+        let token = sealed_token.and_then(|sealed| self.open(user, &sealed));
+        let now = log.log_time();
+        let has_run_out = since + self.chat.oidc_lifetime(token.is_some()) <= now;
+        // Such a login was stored with a later end, until which its device would get pushes.
+        let has_overdue_login =
+            logins.iter().any(|(_, login)| login.since <= since && login.expires_at > now);
+        let step = match token {
+            _ if has_run_out && has_overdue_login => RecheckStep::Refuse { since },
+            _ if has_run_out || logins.is_empty() => RecheckStep::Forget { since },
+            Some(token) => self.ask(user, token, since).await?,
+            None => RecheckStep::Renew { since, sealed_token: None },
         };
         self.submit(user, step).await
+    }
+
+    /// Presents the token of the recheck that began at `since`, and returns the step that follows.
+    async fn ask(
+        &self,
+        user: &UserId,
+        token: String,
+        since: LogTime,
+    ) -> Result<RecheckStep, Error> {
+        match self.provider.refresh(token).await {
+            Ok(Refreshed::Granted { refresh_token }) => {
+                let sealed_token = Some(self.seal(user, &refresh_token)?);
+                Ok(RecheckStep::Renew { since, sealed_token })
+            }
+            Ok(Refreshed::Refused) => {
+                tracing::info!(%user, "the identity provider has refused; the logins end");
+                Ok(RecheckStep::Refuse { since })
+            }
+            Err(failure) => {
+                let log = &self.chat.shared.log;
+                let id = user.clone();
+                let confirmed_at = log.read(move |rows| rechecks::confirmed_at(rows, &id)).await?;
+                if confirmed_at.is_none_or(|at| log.log_time() < at + UNCONFIRMED_FOR_MAX) {
+                    return Err(failure);
+                }
+                tracing::info!(%user, "the identity provider has failed too long; the logins end");
+                Ok(RecheckStep::Refuse { since })
+            }
+        }
     }
 
     async fn submit(&self, user: &UserId, step: RecheckStep) -> Result<(), Error> {

@@ -188,7 +188,8 @@ async fn log_in(
     let created = sign_up.is_some();
     let (mut login, refresh_token) =
         chat.new_login(&user, device.id.clone(), device.platform, device.name.clone());
-    login.expires_at = login.expires_at.min(chat.shared.log.log_time() + chat.config.oidc_session);
+    let lifetime = chat.oidc_lifetime(providers_token.is_some());
+    login.expires_at = login.expires_at.min(chat.shared.log.log_time() + lifetime);
     let command = OidcCommand::LogIn {
         person: person.clone(),
         user: user.clone(),

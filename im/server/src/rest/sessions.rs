@@ -261,7 +261,7 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<ProtoJson<pb::TokenPa
         // It had been used before: the login is over.
         return Err(Reject::RefreshInvalid.into());
     };
-    // It was made under a longer `session_h`. The command has stored its end, which stops pushes.
+    // It was made to last longer. The command has stored its end, which stops pushes.
     if end.is_some_and(|end| end <= chat.shared.log.log_time()) {
         return Err(Reject::SessionEnded.into());
     }
@@ -281,13 +281,15 @@ async fn end_of_login(
     session: SessionId,
 ) -> Result<Option<LogTime>, Error> {
     let (user, device, now) = (user.clone(), device.clone(), chat.shared.log.log_time());
-    let since = chat.shared.log.read(move |rows| {
+    let found = chat.shared.log.read(move |rows| {
         oidc_bindings::of_user(rows, &user)?;
+        let recheck = oidc_bindings::rechecks::of_account(rows, &user);
+        let is_rechecked = recheck.is_some_and(|recheck| recheck.sealed_token.is_some());
         // A login that this node has not applied yet is new.
         let login = ChatRows(rows).login(&user, &device).filter(|login| login.session == session);
-        Some(login.map_or(now, |login| login.since))
+        Some((login.map_or(now, |login| login.since), is_rechecked))
     });
-    Ok(since.await?.map(|since| since + chat.config.oidc_session))
+    Ok(found.await?.map(|(since, is_rechecked)| since + chat.oidc_lifetime(is_rechecked)))
 }
 
 /// What a refresh token names; ids have no colons.

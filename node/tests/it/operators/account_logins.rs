@@ -131,7 +131,7 @@ async fn offline_provider() -> Provider {
 }
 
 fn rechecking(provider: &Provider) -> Value {
-    admitting(provider, json!({ "everybody": true, "offline_access": true }))
+    admitting(provider, json!({ "everybody": true }))
 }
 
 /// Lets a recheck fall due, and the leader look for it.
@@ -166,6 +166,67 @@ fn a_login_outlasts_an_outage_of_the_provider_and_a_restart_and_ends_with_its_re
         next_hour().await;
         assert_eq!(refresh().await, 401);
     });
+}
+
+/// Renews a login's tokens in place, and returns the status.
+async fn renew(node: &Node, tokens: &mut Value) -> u16 {
+    let body = json!({ "refreshToken": tokens["refreshToken"] });
+    let answer = node.anonymous().post("/v1/sessions/refresh", body).await;
+    *tokens = answer.json;
+    answer.status
+}
+
+#[test]
+fn a_login_about_which_the_provider_cannot_be_asked_ends_after_twelve_hours() {
+    for offline_access in [true, false] {
+        simulate(async move |world| {
+            let provider = Provider::start().await;
+            let oidc = json!({ "everybody": true, "offline_access": offline_access });
+            let node = world.node(admitting(&provider, oidc)).await;
+            let mut tokens = log_in(&provider, &node, json!({ "sub": "7" })).await["tokens"].take();
+
+            skip(Duration::from_hours(11)).await;
+            assert_eq!(renew(&node, &mut tokens).await, 200);
+            skip(Duration::from_hours(1)).await;
+            assert_eq!(renew(&node, &mut tokens).await, 401);
+        });
+    }
+}
+
+#[test]
+fn a_login_ends_twelve_hours_after_a_failing_provider_last_confirmed_it() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        let node = world.node(rechecking(&provider)).await;
+        let mut tokens = log_in(&provider, &node, json!({ "sub": "7" })).await["tokens"].take();
+        skip(Duration::from_hours(48)).await;
+        next_hour().await;
+
+        provider.grants.lock().is_down = true;
+        skip(Duration::from_hours(10)).await;
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 200);
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 401);
+    });
+}
+
+#[test]
+fn a_provider_refuses_a_person_in_several_words_but_not_by_refusing_the_client() {
+    for (error, status) in
+        [("invalid_request", 401), ("interaction_required", 401), ("invalid_client", 200)]
+    {
+        simulate(async move |world| {
+            let provider = offline_provider().await;
+            let node = world.node(rechecking(&provider)).await;
+            let mut tokens = log_in(&provider, &node, json!({ "sub": "7" })).await["tokens"].take();
+
+            provider.grants.lock().refusal = Some(error);
+            provider.grants.lock().valid.clear();
+            next_hour().await;
+            assert_eq!(renew(&node, &mut tokens).await, status, "{error}");
+        });
+    }
 }
 
 #[test]
@@ -247,7 +308,7 @@ fn a_token_that_ends_with_the_browsers_session_is_a_finding_and_logs_nobody_out(
 }
 
 #[test]
-fn offline_access_is_asked_for_only_if_set_and_offered_and_without_a_prompt_at_entra() {
+fn offline_access_is_asked_for_by_default_if_offered_and_without_a_prompt_at_entra() {
     simulate(async |world| {
         let provider = Provider::start().await;
         let node = world.node(rechecking(&provider)).await;
@@ -266,7 +327,10 @@ fn offline_access_is_asked_for_only_if_set_and_offered_and_without_a_prompt_at_e
             assert_eq!((url.contains("offline_access"), parameter(&url, "prompt")), expected);
         }
 
-        node.write_config(admitting(&provider, json!({ "everybody": true })));
+        node.write_config(admitting(
+            &provider,
+            json!({ "everybody": true, "offline_access": false }),
+        ));
         node.restart().await;
         assert!(!asked_by(&node).await.contains("offline_access"));
     });

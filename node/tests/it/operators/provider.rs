@@ -28,6 +28,8 @@ pub(super) struct Grants {
     /// The tokens that it still accepts.
     pub(super) valid: Vec<String>,
     pub(super) is_down: bool,
+    /// The `error` for a token that it does not accept, instead of `invalid_grant`.
+    pub(super) refusal: Option<&'static str>,
     pub(super) issued: usize,
 }
 
@@ -44,7 +46,7 @@ impl Grants {
             return Answer::status(503);
         }
         let Some(place) = self.valid.iter().position(|valid| valid == token) else {
-            let refusal = Json(json!({ "error": "invalid_grant" }));
+            let refusal = Json(json!({ "error": self.refusal.unwrap_or("invalid_grant") }));
             return Answer::with((StatusCode::BAD_REQUEST, refusal).into_response());
         };
         self.valid.remove(place);

@@ -9,6 +9,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{UserId, command::AccountAction},
+    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -29,6 +30,8 @@ const RECHECKS: Table<Recheck> = Table::of::<OidcBindings>(2);
 const DEADLINES: Table<(LogTime, UserId)> = Table::of::<OidcBindings>(3);
 /// One row: the number of rechecks that have no token.
 const TOKENLESS: Table<u32> = Table::of::<OidcBindings>(4);
+/// By user: when the provider last vouched for the person.
+const CONFIRMATIONS: Table<LogTime> = Table::of::<OidcBindings>(5);
 
 /// The next question to the provider about an account's person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,7 +53,7 @@ pub enum RecheckStep {
     Claim,
     /// The logins go on, and the next question is asked with this token.
     Renew { since: LogTime, sealed_token: Option<Vec<u8>> },
-    /// The provider has refused the token: all logins run out.
+    /// The provider has refused the token, or vouched too long ago: all logins run out.
     Refuse { since: LogTime },
     /// The logins have ended in another way.
     Forget { since: LogTime },
@@ -68,6 +71,13 @@ pub fn of_account(rows: &dyn View, user: &UserId) -> Option<Recheck> {
     RECHECKS.get(rows, user.as_str().as_bytes())
 }
 
+/// When the provider last vouched for an account's person. A recheck from before
+/// [`Rule::OidcConfirmations`] counts from its first question under that rule.
+#[must_use]
+pub fn confirmed_at(rows: &dyn View, user: &UserId) -> Option<LogTime> {
+    CONFIRMATIONS.get(rows, user.as_str().as_bytes())
+}
+
 /// The number of accounts about which the provider cannot be asked.
 #[must_use]
 pub fn tokenless(rows: &dyn View) -> u32 {
@@ -81,6 +91,10 @@ pub(super) fn apply(
 ) -> Result<(), NodeError> {
     let stored = of_account(tx, user);
     let due_at = tx.at + RECHECK_EVERY;
+    let is_confirmation = matches!(
+        step,
+        RecheckStep::Begin { .. } | RecheckStep::Renew { sealed_token: Some(_), .. }
+    );
     let next = match (step, stored) {
         (RecheckStep::Begin { sealed_token }, _) if of_user(tx, user).is_some() => {
             Some(Recheck { sealed_token, since: tx.at, due_at })
@@ -100,6 +114,14 @@ pub(super) fn apply(
         _ => return Err(ErrorCode::SessionEnded.into()),
     };
     set(tx, user, next.as_ref());
+
+    if next.is_some()
+        && tx.level.has(Rule::OidcConfirmations)
+        && (is_confirmation || confirmed_at(tx, user).is_none())
+    {
+        let now = tx.at;
+        CONFIRMATIONS.put(tx, user.as_str().as_bytes(), &now);
+    }
     Ok(())
 }
 
@@ -132,6 +154,9 @@ pub(super) fn set(tx: &mut Transaction<'_>, user: &UserId, next: Option<&Recheck
         if former.sealed_token.is_none() {
             TOKENLESS.add(tx, &[], -1);
         }
+    }
+    if next.is_none() && confirmed_at(tx, user).is_some() {
+        CONFIRMATIONS.remove(tx, key);
     }
     if let Some(next) = next {
         RECHECKS.put(tx, key, next);
