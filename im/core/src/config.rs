@@ -28,7 +28,7 @@ pub struct Config {
     pub live_in_calls_open: bool,
     /// Users may call each other in their conversations, and get room tokens for that.
     pub calls_in_conversations: bool,
-    /// Strangers find a user by name who has not chosen otherwise. `None`: it depends on sign-up.
+    /// Strangers find a user by name who has not chosen otherwise. `None`: only within rosters.
     pub findable_by_default: Option<bool>,
     /// The open rooms, maintained by the node.
     pub calls: OpenRooms,

@@ -262,8 +262,8 @@ pub(crate) struct Chat {
     /// Whether users are kept from calling each other in their conversations. Otherwise any
     /// account can get tokens for the rooms of its own calls.
     pub(crate) calls_disabled: bool,
-    /// Whether strangers find a user by name who has not chosen otherwise. If unset, accounts with
-    /// a password find each other while sign-up is closed.
+    /// Whether strangers find a user by name who has not chosen otherwise. If unset, only the
+    /// accounts of imported rosters find each other.
     pub(crate) findable_by_default: Option<bool>,
     /// Whether this node keeps no index of messages, and deletes the one that it has. Its searches
     /// then find the same messages, but take more time and more pages.

@@ -12,7 +12,7 @@ use proto::{
 use crate::{
     ChatRows, folded,
     key::{self, Key, Rest, table},
-    tx, without_marks,
+    listed_name, tx, without_marks,
 };
 
 /// The custom field of a profile that says whether strangers find it: `yes` or `no`.
@@ -43,9 +43,9 @@ pub struct PeopleSearch {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FindableByDefault {
     Nobody,
-    /// Accounts with a password find each other. The others belong to a back end or an identity
-    /// provider, which may have made them for people who do not know each other.
-    AccountsWithPassword,
+    /// The accounts of rosters find each other, since an operator has listed them as the people of
+    /// one school or company.
+    ListedAccounts,
     Everybody,
 }
 
@@ -81,16 +81,14 @@ impl PeopleSearch {
             found.people.extend(known.take(FOUND_MAX));
         }
 
-        let has_password = |user: &UserId| chat.password_hash(user).is_some();
+        let is_listed = |user: &UserId| listed_name(rows, user).is_some();
         let is_findable = |user: &UserId, profile: &Profile| match (
             profile.custom.get(FINDABLE_FIELD),
             self.findable_by_default,
         ) {
             (Some(choice), _) => choice.value == "yes",
             (None, FindableByDefault::Nobody) => false,
-            (None, FindableByDefault::AccountsWithPassword) => {
-                has_password(&self.viewer) && has_password(user)
-            }
+            (None, FindableByDefault::ListedAccounts) => is_listed(&self.viewer) && is_listed(user),
             (None, FindableByDefault::Everybody) => true,
         };
         let (strangers, next) = self.scan(rows, |user, profile| {

@@ -48,7 +48,11 @@ async fn search(
     let after = query.get("after").map(|after| open_cursor(&chat, after)).transpose()?;
     chat.attempts.minute(Instant::now(), format!("people {viewer}"), SEARCHES_PER_MINUTE_MAX)?;
 
-    let findable_by_default = findable_by_default(&chat, &viewer);
+    let findable_by_default = match chat.config.findable_by_default {
+        Some(true) => FindableByDefault::Everybody,
+        Some(false) => FindableByDefault::Nobody,
+        None => FindableByDefault::ListedAccounts,
+    };
     let links = request.caller.links(&chat);
     let reach = request.caller.reach;
     let search = PeopleSearch { viewer, prefix: reach.prefix(), words, after, findable_by_default };
@@ -64,16 +68,6 @@ async fn search(
     };
     let next = found.next.map_or_else(|| Ok(String::new()), |next| seal_cursor(&chat, &next))?;
     Ok(ProtoJson(pb::FoundPeople { people: found.people.into_iter().map(person).collect(), next }))
-}
-
-/// As configured, or else by whether strangers can sign up beside the viewer.
-fn findable_by_default(chat: &Chat, viewer: &UserId) -> FindableByDefault {
-    let is_open = chat.application_allows_sign_up(viewer.as_str()).unwrap_or(chat.config.sign_up);
-    match chat.config.findable_by_default {
-        Some(true) => FindableByDefault::Everybody,
-        None if !is_open => FindableByDefault::AccountsWithPassword,
-        Some(false) | None => FindableByDefault::Nobody,
-    }
 }
 
 /// A cursor is the id of any account, also of one that must not be found.

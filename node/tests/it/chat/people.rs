@@ -88,27 +88,29 @@ fn an_operator_lets_outsiders_be_found_unless_they_object() {
 }
 
 #[test]
-fn accounts_with_passwords_find_each_other_unless_strangers_sign_up_or_the_operator_objects() {
+fn only_the_accounts_of_rosters_find_each_other_unless_the_operator_objects() {
     for (chat, expected) in [
         (json!({}), json!(["pupil"])),
-        (json!({ "sign_up": true }), json!([])),
+        (json!({ "sign_up": true }), json!(["pupil"])),
         (json!({ "findable_by_default": false }), json!([])),
     ] {
         simulate(async move |world| {
             let node = world.node(json!({ "chat": chat })).await;
-            let profile = json!({ "name": "Zoë Müller" });
-            let shy =
-                json!({ "name": "Zoë Müller", "custom": { "stoa.findable": { "value": "no" } } });
-            let accounts = json!([
-                { "user": "teacher", "password": "correct horse" },
-                { "user": "pupil", "password": "correct horse", "profile": profile },
-                { "user": "shy", "password": "correct horse", "profile": shy },
-                { "user": "customer", "profile": profile },
-            ]);
-            node.backend().post("/v1/accounts/import", json!({ "accounts": accounts })).ok().await;
+            let listed = ["teacher", "pupil", "shy"].map(|user| {
+                json!({ "user": user, "name": if user == "teacher" { "Rita" } else { "Zoë Müller" } })
+            });
+            let roster = json!({ "accounts": listed, "passwordSeed": "a seed of the import" });
+            let imported = node.backend().post("/v1/rosters/import", roster).ok().await;
+            assert_eq!(imported["imported"], true, "{imported}");
+            let objection = json!({ "custom": { "stoa.findable": { "value": "no" } } });
+            node.user("shy").patch("/v1/profile", objection).ok().await;
+            let customers = ["customer", "patient"].map(|user| {
+                json!({ "user": user, "password": "correct horse", "profile": { "name": "Zoë Müller" } })
+            });
+            node.backend().post("/v1/accounts/import", json!({ "accounts": customers })).ok().await;
 
             assert_eq!(find(&node.user("teacher"), "mueller+ZOE").await, expected);
-            assert_eq!(find(&node.user("customer"), "zoe").await, json!([]));
+            assert_eq!(find(&node.user("customer"), "z").await, json!([]));
         });
     }
 }
