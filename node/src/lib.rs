@@ -104,7 +104,7 @@ enum CliCommand {
     Invite(invite::Args),
     /// Make an access token.
     Token(token::Args),
-    /// Print the link that makes the first operator, add one, or give one a new password.
+    /// Print the link that makes the first operator, add or enable one, or reset a password.
     #[command(subcommand)]
     Operator(operator::Operator),
     /// List, make, limit, rotate and revoke the API keys of a running cluster.

@@ -35,10 +35,17 @@ pub(crate) enum Operator {
         #[command(flatten)]
         target: Target,
     },
+    /// Let a disabled operator sign in again.
+    Enable {
+        /// The operator's name.
+        name: String,
+        #[command(flatten)]
+        target: Target,
+    },
 }
 
 impl Operator {
-    /// Does what was asked, and prints the password. It is no argument, which others could see.
+    /// Does what was asked, and prints any new password. As an argument, others could see it.
     ///
     /// # Errors
     /// The node does not answer or refuses.
@@ -54,13 +61,21 @@ impl Operator {
                 ask(target, Method::POST, "/v1/operators", &body).await?;
             }
             Self::ResetPassword { name, target } => {
-                let segment: String = name.bytes().map(|byte| format!("%{byte:02X}")).collect();
-                let path = format!("/v1/operators/{segment}");
-                ask(target, Method::PATCH, &path, &json!({ "password": password })).await?;
+                ask(target, Method::PATCH, &path_of(name), &json!({ "password": password }))
+                    .await?;
+            }
+            Self::Enable { name, target } => {
+                let body = json!({ "disabled": false });
+                return ask(target, Method::PATCH, &path_of(name), &body).await;
             }
         }
         say(&password)
     }
+}
+
+fn path_of(name: &str) -> String {
+    let segment: String = name.bytes().map(|byte| format!("%{byte:02X}")).collect();
+    format!("/v1/operators/{segment}")
 }
 
 async fn ask(target: &Target, method: Method, path: &str, body: &Value) -> anyhow::Result<()> {

@@ -3,20 +3,20 @@
 
 use std::collections::BTreeMap;
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::request::Parts};
 use platform_http::{
     Error, Maker, count_made,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Unread},
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::{error::ErrorCode, time::LogTime};
+use proto::{error::ErrorCode, level::Rule, time::LogTime};
 use schemars::JsonSchema;
 use serde::Serialize;
 use state_operators::operators::{
     self, Change, Credential, Operator, OperatorCommand, Operators, Role,
 };
 
-use crate::{AuditNote, Shared};
+use crate::{AuditNote, Shared, session::SignedIn};
 
 const ALL: &str = "/v1/operators";
 const ONE: &str = "/v1/operators/{name}";
@@ -35,10 +35,10 @@ const CHANGE: Endpoint<ApiCaller> = Endpoint::patch(
     ApiCaller::NODE_ADMIN,
     "Changes an operator's role or password, or disables it, which ends its sessions.",
 )
-.errors(&[ErrorCode::NotFound, ErrorCode::PasswordWeak]);
+.errors(&[ErrorCode::NotFound, ErrorCode::PasswordWeak, ErrorCode::PreconditionFailed]);
 const REMOVE: Endpoint<ApiCaller> =
     Endpoint::delete(ONE, ApiCaller::NODE_ADMIN, "Removes an operator, which ends its sessions.")
-        .errors(&[ErrorCode::NotFound]);
+        .errors(&[ErrorCode::NotFound, ErrorCode::PreconditionFailed]);
 
 /// What has ended with an operator, and what has not.
 #[derive(Serialize, JsonSchema)]
@@ -150,6 +150,7 @@ async fn change(
 
     let change = Change { role, is_disabled: wanted.disabled, password_hash };
     let command = OperatorCommand::Change(stored_name(&name), change);
+    let command = keeping_admin(&shared, &request.parts, command).await?;
     let operator = shared.api.submit::<Operators>(&command).await?;
     Ok(ProtoJson(to_wire(&operator, shared.api.log.log_time())))
 }
@@ -167,9 +168,11 @@ async fn remove(
     let read = log.read(move |rows| {
         (maker.map(|maker| count_made(rows, &maker)).unwrap_or_default(), operators::all(rows))
     });
-    // Nothing holds up a removal.
+    // A count that fails holds up no removal.
     let (ended, all) = read.await.unwrap_or_default();
-    let removed = shared.api.submit::<Operators>(&OperatorCommand::Remove(name.clone())).await?;
+    let command = OperatorCommand::Remove(name.clone());
+    let command = keeping_admin(&shared, &request.parts, command).await?;
+    let removed = shared.api.submit::<Operators>(&command).await?;
 
     let counts = Vec::from_iter(ended.iter().map(|(kind, count)| format!("{kind}:{count}")));
     AuditNote::add_targets(&request.parts.extensions, &[("ended", counts.join(",").as_str())]);
@@ -184,6 +187,32 @@ async fn remove(
         keys: keys.map(|key| key.name.clone()).collect(),
         later_admins: all.into_iter().filter(is_later_admin).map(|admin| admin.name).collect(),
     }))
+}
+
+/// The form of a command that leaves an admin, if an operator asks for it. The holder of an API key
+/// needs no admin to get in, and must be able to stop the last one after a leak.
+async fn keeping_admin(
+    shared: &Shared,
+    request: &Parts,
+    command: OperatorCommand,
+) -> Result<OperatorCommand, Error> {
+    if request.extensions.get::<SignedIn>().is_none() {
+        return Ok(command);
+    }
+    let (name, guarded) = match command.clone() {
+        OperatorCommand::Change(name, change) if change.ends_admin_rights() => {
+            (name.clone(), OperatorCommand::ChangeKeepingAdmin(name, change))
+        }
+        OperatorCommand::Remove(name) => (name.clone(), OperatorCommand::RemoveKeepingAdmin(name)),
+        _ => return Ok(command),
+    };
+
+    let log = &shared.api.log;
+    if log.level().has(Rule::LastAdminStays) {
+        return Ok(guarded);
+    }
+    log.read(move |rows| operators::check_is_not_last_admin(rows, &name)).await??;
+    Ok(command)
 }
 
 fn role_named(name: &str) -> Result<Role, Error> {

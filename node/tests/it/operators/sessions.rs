@@ -75,3 +75,47 @@ fn without_a_majority_a_session_still_shows_the_nodes() {
         first.cut_off(false);
     });
 }
+
+#[test]
+fn operators_cannot_disable_demote_or_remove_the_last_admin_but_a_key_can() {
+    for level_max in [6, 7] {
+        simulate(async move |world| {
+            let node = world.node(json!({ "level_max": level_max })).await;
+            for (name, role) in [("shift", "admin"), ("former", "admin"), ("day", "moderator")] {
+                add_operator(&node, name, role).await;
+            }
+            let last = sign_in(&node, "shift").await;
+            let disabling = json!({ "disabled": true });
+            last.patch("/v1/operators/former", disabling.clone()).ok().await;
+
+            for request in [
+                last.patch(SHIFT, disabling.clone()),
+                last.patch(SHIFT, json!({ "role": "moderator" })),
+                last.delete("/v1/operators/Shift"),
+            ] {
+                assert_eq!(request.refused().await, (412, 4005));
+            }
+            last.delete("/v1/operators/former").ok().await;
+            installer(&node).patch(SHIFT, disabling).ok().await;
+        });
+    }
+}
+
+#[test]
+fn of_two_admins_who_disable_themselves_at_once_one_stays() {
+    simulate(async |world| {
+        let [first, second, _] = world.cluster(json!({})).await;
+        add_operator(&first, "shift", "admin").await;
+        add_operator(&first, "day", "admin").await;
+        let shift = sign_in(&first, "shift").await;
+        let day = sign_in(&second, "day").await;
+
+        let disable = async |admin: &Client, path: &str| {
+            admin.patch(path, json!({ "disabled": true })).await.status
+        };
+        let mut statuses: [u16; 2] =
+            tokio::join!(disable(&shift, SHIFT), disable(&day, "/v1/operators/day")).into();
+        statuses.sort_unstable();
+        assert_eq!(statuses, [200, 412]);
+    });
+}

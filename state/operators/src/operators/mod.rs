@@ -43,6 +43,14 @@ pub struct Change {
     pub password_hash: Option<String>,
 }
 
+impl Change {
+    /// Whether an admin is none after it, or cannot sign in.
+    #[must_use]
+    pub fn ends_admin_rights(&self) -> bool {
+        self.is_disabled == Some(true) || self.role.is_some_and(|role| role < Role::Admin)
+    }
+}
+
 /// A sign-in whose credential a node has checked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignIn {
@@ -110,6 +118,10 @@ pub enum OperatorCommand {
         /// The hash of its password.
         password_hash: String,
     },
+    /// As [`Self::Change`], but it is rejected if no admin would be left.
+    ChangeKeepingAdmin(String, Change),
+    /// As [`Self::Remove`], but it is rejected if no admin would be left.
+    RemoveKeepingAdmin(String),
 }
 
 /// An operator was removed, disabled or demoted, which ends the invite links that it has made.
@@ -141,6 +153,9 @@ impl Domain for Operators {
                 Rule::ProviderClaims.level()
             }
             OperatorCommand::AddFirst { .. } => Rule::SetupLink.level(),
+            OperatorCommand::ChangeKeepingAdmin(..) | OperatorCommand::RemoveKeepingAdmin(_) => {
+                Rule::LastAdminStays.level()
+            }
         }
     }
 
@@ -189,6 +204,16 @@ impl Domain for Operators {
                 check_never_had_one(tx)?;
                 new_operator(tx, name, Role::Admin, Credential::Password(password_hash))?
             }
+            OperatorCommand::ChangeKeepingAdmin(name, change) => {
+                if change.ends_admin_rights() {
+                    check_is_not_last_admin(tx, &name)?;
+                }
+                changed(existing(tx, &name)?, change)?
+            }
+            OperatorCommand::RemoveKeepingAdmin(name) => {
+                check_is_not_last_admin(tx, &name)?;
+                return Self::apply(tx, OperatorCommand::Remove(name));
+            }
         };
 
         save(tx, &operator);
@@ -224,6 +249,20 @@ pub fn check_never_had_one(rows: &dyn View) -> Result<(), NodeError> {
     }
     let message = "the first operator has been made already: sign in, or run `stoa operator add`";
     Err(NodeError::new(ErrorCode::SignInRefused, message))
+}
+
+/// Checks that the operator of this name is not the only admin who can sign in.
+///
+/// # Errors
+/// It is.
+pub fn check_is_not_last_admin(rows: &dyn View, name: &str) -> Result<(), NodeError> {
+    let mut admins = all(rows);
+    admins.retain(|operator| operator.role == Role::Admin && !operator.is_disabled);
+    if !matches!(admins.as_slice(), [only] if only.name == name) {
+        return Ok(());
+    }
+    let message = format!("{name} is the last admin who can sign in; add another admin first");
+    Err(NodeError::new(ErrorCode::PreconditionFailed, message))
 }
 
 fn save(tx: &mut Transaction<'_>, operator: &Operator) {
