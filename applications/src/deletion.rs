@@ -30,6 +30,7 @@ use proto::{
         Actor, Answer, ChatAction, ChatCommand, Query, QueryKind, command::GroupAction,
         query::PageOf,
     },
+    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -138,6 +139,8 @@ impl Deleter {
         let mut found = "";
         for _ in 0..ROUNDS_MAX {
             let Some(kind) = self.round(log, application).await? else {
+                // Without the rule, the last command would remove the application's usage.
+                log.until_rule(Rule::UsageOutlastsDeletion).await;
                 let finish = ApplicationCommand::FinishDeletion(application.clone());
                 log.submit_until_applied::<Applications>(&finish).await?;
                 tracing::info!(%application, "the application is deleted, with all its data");

@@ -90,7 +90,11 @@ async fn changed_sizes(
     let changes = log.read(move |rows| {
         add_libraries(rows, &owners, &mut sizes);
         sizes.retain(|owner, bytes| {
-            usage_table::amounts(rows, owner.as_ref(), today).get(Meter::StoredBytes) != *bytes
+            let application = owner.as_ref().and_then(|name| owners.get(name.as_str()));
+            // The usage of a deleted application takes no more readings.
+            let is_deleted = application.is_some_and(|own| own.administration.state.is_final());
+            let reading = usage_table::amounts(rows, owner.as_ref(), today).get(Meter::StoredBytes);
+            !is_deleted && reading != *bytes
         });
         sizes
     });

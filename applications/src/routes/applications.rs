@@ -69,9 +69,9 @@ const ROTATE_SEED: Endpoint<ApiCaller> = Endpoint::post(
 const DELETE: Endpoint<ApiCaller> = Endpoint::delete(
     ONE,
     ApiCaller::NODE_ADMIN,
-    "Deletes an application that is suspended or removed, with its keys and its usage. One that has \
-     data needs `erase=true`. It is listed as `deleting` until all its data is gone, and its prefix \
-     is never free again.",
+    "Deletes an application that is suspended or removed, with its keys. One that has data needs \
+     `erase=true`. It is listed as `deleting` until all its data is gone. Its usage stays, and its \
+     prefix is never free again.",
 )
 .query(&["erase"])
 .errors(&[ErrorCode::NotFound, ErrorCode::PreconditionFailed]);

@@ -60,13 +60,23 @@ async fn usage(
     api.log.require_rule(Rule::Usage)?;
 
     let mut report = UsageReport { rows: Vec::new() };
-    for owner in owners(&api.log.state().applications, &request.caller, &query)? {
+    let state = api.log.state();
+    for owner in owners(&state.applications, &request.caller, &query)? {
+        let is_listed = owner.as_ref().is_none_or(|name| {
+            visible(&state.applications, &request.caller).any(|living| living.name == *name)
+        });
+        let is_always_shown = is_listed || query.application.is_some();
         let periods = query.periods.clone();
         let rows = api.log.read(move |rows| {
             let owner = owner.as_ref();
-            let row =
-                |period| UsageRow::new(owner, period, &usage_table::amounts(rows, owner, period));
-            periods.into_iter().map(row).collect::<Vec<UsageRow>>()
+            let read = |period| (period, usage_table::amounts(rows, owner, period));
+            let mut readings = Vec::from_iter(periods.into_iter().map(read));
+            // A deleted application is not in the reports of later times.
+            if !is_always_shown && readings.iter().all(|(_, amounts)| amounts.is_zero()) {
+                readings.clear();
+            }
+            let row = |(period, amounts)| UsageRow::new(owner, period, &amounts);
+            readings.into_iter().map(row).collect::<Vec<UsageRow>>()
         });
         report.rows.extend(rows.await?);
     }
@@ -81,13 +91,15 @@ async fn usage(
     Ok((headers, report.to_csv()).into_response())
 }
 
-/// Whose usage is asked for. `None` stands for all that no application owns.
+/// Whose usage is asked for, deleted applications included. `None` stands for all that no
+/// application owns.
 fn owners(
     all: &ApplicationTable,
     caller: &Caller,
     query: &UsageQuery,
 ) -> Result<Vec<Option<ApplicationName>>, Error> {
-    let mut names = visible(all, caller).map(|application| application.name.clone());
+    let names = all.all_with_deleted().map(|application| application.name.clone());
+    let mut names = names.filter(|name| caller.application.as_ref().is_none_or(|own| own == name));
     let Some(wanted) = &query.application else {
         let rest = caller.application.is_none().then_some(None);
         return Ok(rest.into_iter().chain(names.map(Some)).collect());

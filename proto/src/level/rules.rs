@@ -254,6 +254,7 @@ rules! {
     // chat
 
     // guards
+    7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";
     7 Access LastAdminStays "Operators cannot remove, disable or demote the last admin, even by requests at the same time.";
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
 

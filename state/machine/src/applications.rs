@@ -336,7 +336,11 @@ fn finish_deletion(tx: &mut Transaction<'_>, name: &ApplicationName) -> Result<(
     let mut deleted = Application::new(before.name, terms);
     deleted.administration.state = ApplicationState::Deleted;
     application_table::put(tx, deleted);
-    usage_table::remove_all(tx, name);
+    if tx.level.has(Rule::UsageOutlastsDeletion) {
+        usage_table::close(tx, name);
+    } else {
+        usage_table::remove_all(tx, name);
+    }
     Ok(())
 }
 

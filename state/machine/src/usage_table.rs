@@ -111,6 +111,12 @@ impl Amounts {
         self.0.get(&meter).copied().unwrap_or(0)
     }
 
+    /// Whether every meter reads zero.
+    #[must_use]
+    pub fn is_zero(&self) -> bool {
+        self.0.values().all(|reading| *reading == 0)
+    }
+
     /// Takes in a later amount: a level replaces the reading, a peak raises it, and others add up.
     pub fn record(&mut self, meter: Meter, amount: u64) {
         let reading = self.0.entry(meter).or_default();
@@ -173,6 +179,17 @@ pub(crate) fn add_to_minute(
     }
     OPEN_MINUTES.put(tx, row_key, &minutes);
     sum
+}
+
+/// Ends the usage of a deleted application, and keeps it for the last bill. The present day and
+/// month keep their stored bytes, and the following ones have none.
+pub(crate) fn close(tx: &mut Transaction<'_>, owner: &ApplicationName) {
+    let next_day = Period::Day(day_of(tx.at).saturating_add(1));
+    let next_month = Period::Month(month_of(tx.at).saturating_add(1));
+    for period in [next_day, next_month] {
+        record(tx, Some(owner), period, &Amounts::of(Meter::StoredBytes, 0));
+    }
+    OPEN_MINUTES.remove(tx, owner.as_str().as_bytes());
 }
 
 pub(crate) fn remove_all(tx: &mut Transaction<'_>, owner: &ApplicationName) {

@@ -6,13 +6,13 @@ use cluster_raft::store::{Options, Store};
 use proto::store::{Direction, ScanControl};
 use serde_json::{Value, json};
 
-use super::{Application, SHOP, two_applications};
+use super::{Application, SHOP, two_applications, write};
 use crate::{
-    chat::support::{rows, string},
+    chat::support::{rows, string, table},
     files,
     harness::{
-        API_KEY, Answer, ChatSocket, Client, Node, SECOND, SignalSocket, StandIn, join_claims,
-        now_ms, pass, sign, simulate, text, until,
+        API_KEY, Answer, ChatSocket, Client, DAY, MINUTE, Node, SECOND, SignalSocket, StandIn,
+        join_claims, now_ms, pass, sign, simulate, skip, text, until,
     },
 };
 
@@ -104,6 +104,38 @@ fn another_node_finishes_a_deletion_whose_node_is_lost() {
         assert_eq!(erasure(others[0], "shop--fan99").await, 200);
         assert_nothing_is_left(&stop_and_read(others[0]).await);
     });
+}
+
+#[test]
+fn a_deleted_application_keeps_its_usage_for_the_last_bill_and_is_not_in_later_ones() {
+    for level_max in [6, 7] {
+        simulate(async move |world| {
+            let mut config = two_applications();
+            config["files"] = json!({ "limits": { "reserve_bytes": 1_000_000 } });
+            config["level_max"] = level_max.into();
+            let node = world.node(config).await;
+            let [ada, _] = SHOP.enroll(&node, ["ada", "bob"]).await;
+            write(&ada, "shop--bob", "hello").ok().await;
+            files::upload(&ada, "notes", b"words").await;
+            pass(2 * MINUTE).await;
+            let bill = async || {
+                let report = node.operator().get("/v1/usage?by=month").ok().await;
+                let all = table(&report["rows"], &["application", "messages", "storedBytes"]);
+                rows(&all).iter().find(|row| row[0] == "shop").cloned()
+            };
+            let before = bill().await.unwrap();
+            assert!(before[1] == 1 && before[2] != 0, "{before}");
+
+            begin_deletion(&node).await;
+            pass(2 * MINUTE).await;
+            assert_eq!(bill().await, Some(before));
+            if level_max == 7 {
+                until_deleted(&node).await;
+                skip(32 * DAY).await;
+                assert_eq!(bill().await, None);
+            }
+        });
+    }
 }
 
 /// The customer of an application, or one outside all.

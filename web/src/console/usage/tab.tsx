@@ -43,7 +43,9 @@ export function UsageTab({ api, showProblem, path: chosen }: TabProps): JSX.Elem
   };
   const figures = (): JSX.Element => {
     if (report === undefined || applications === undefined) return <p class="about loading">{common("loading")}</p>;
-    if (hasApplications && chosen === "") return <TotalTable applications={applications} rows={report.rows} />;
+    // The report also has the applications that were deleted since.
+    const hasTable = hasApplications || report.rows.some((row) => row.application !== "");
+    if (hasTable && chosen === "") return <TotalTable applications={applications} rows={report.rows} />;
     return <UsageCharts rows={report.rows.filter((row) => row.application === application)} by={range.by} />;
   };
 

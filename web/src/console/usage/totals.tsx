@@ -20,8 +20,11 @@ interface Owner {
 
 export function TotalTable({ applications, rows }: { applications: Application[]; rows: UsageRow[] }): JSX.Element {
   const rowsOf = (name: string) => rows.filter((row) => row.application === name);
+  const listed = new Set(["", ...applications.map(({ name }) => name)]);
+  const deleted = [...new Set(rows.map((row) => row.application))].filter((name) => !listed.has(name));
   const owners: Owner[] = [
     ...applications.map((one) => ({ name: one.name, title: titleOf(one), rows: rowsOf(one.name) })),
+    ...deleted.map((name) => ({ name, title: name, rows: rowsOf(name) })),
     { name: OUTSIDE, title: t("noApplication"), rows: rowsOf("") },
   ];
 

@@ -62,7 +62,7 @@ export const words: Translation<typeof en> = {
   linksEnded: "Ihre Links sind beendet.",
   deleteApplication: "Anwendung löschen",
   aboutDelete:
-    "Das Löschen entfernt ihre Konten, Nachrichten, Dateien, Videos und Nutzungsdaten endgültig; laden Sie die Nutzung vorher herunter. Ihr Name kann nie wieder verwendet werden.",
+    "Das Löschen entfernt ihre Konten, Nachrichten, Dateien und Videos endgültig. Ihre Nutzungsdaten bleiben erhalten. Ihr Name kann nie wieder verwendet werden.",
   suspendFirst: "Sperren Sie sie zuerst, um sie zu löschen.",
   typeName: "Zur Bestätigung „{name}“ eingeben",
   apiKey: "API-Schlüssel",

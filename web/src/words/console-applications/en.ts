@@ -57,7 +57,7 @@ export const en = {
   linksEnded: "Its links have ended.",
   deleteApplication: "Delete application",
   aboutDelete:
-    "Deleting removes its accounts, messages, files, videos and usage for good, so download its usage before. Its name can never be used again.",
+    "Deleting removes its accounts, messages, files and videos for good. Its usage is kept. Its name can never be used again.",
   suspendFirst: "To delete it, suspend it first.",
   typeName: "Type “{name}” to confirm",
   apiKey: "API key",

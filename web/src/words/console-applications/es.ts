@@ -60,7 +60,7 @@ export const words: Translation<typeof en> = {
   linksEnded: "Sus enlaces se han anulado.",
   deleteApplication: "Borrar aplicación",
   aboutDelete:
-    "Borrarla elimina para siempre sus cuentas, mensajes, archivos, vídeos y datos de uso; descargue antes su uso. Su nombre no podrá volver a usarse.",
+    "Borrarla elimina para siempre sus cuentas, mensajes, archivos y vídeos. Sus datos de uso se conservan. Su nombre no podrá volver a usarse.",
   suspendFirst: "Para borrarla, suspéndala primero.",
   typeName: "Escriba «{name}» para confirmar",
   apiKey: "Clave de API",

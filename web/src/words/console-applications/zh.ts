@@ -55,7 +55,7 @@ export const words: Translation<typeof en> = {
     "发生泄露后，可作废其直播的推流密钥和观看链接，以及其密钥申请的视频链接。其 API 密钥仍然有效，可申请新链接。用配置中的密钥签名的链接仍然有效。",
   linksEnded: "其链接已作废。",
   deleteApplication: "删除应用",
-  aboutDelete: "删除会永久移除其账号、消息、文件、视频和用量记录，请先下载用量。其名称永远不能再次使用。",
+  aboutDelete: "删除会永久移除其账号、消息、文件和视频，用量记录会保留。其名称永远不能再次使用。",
   suspendFirst: "如需删除，请先暂停。",
   typeName: "输入“{name}”以确认",
   apiKey: "API 密钥",
