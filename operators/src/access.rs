@@ -31,7 +31,8 @@ const READ_LIBRARY: Grants = &[KeyGrant::LibraryRead];
 const REVIEW_ASSETS: Grants = &[KeyGrant::LibraryWrite];
 const STREAMS: Grants = &[KeyGrant::RoomRecord];
 
-/// Figures and lists, and an operator's own session.
+/// Figures and lists, and an operator's own session. Nothing here may answer with a signed URL,
+/// which anybody could be given.
 const VIEWER: &[(&str, Grants)] = &[
     ("DELETE /v1/console/session", CLUSTER),
     ("GET /metrics", CLUSTER),
@@ -43,7 +44,6 @@ const VIEWER: &[(&str, Grants)] = &[
     ("GET /v1/assets/{id}", READ_LIBRARY),
     ("GET /v1/assets/{id}/encryption", READ_LIBRARY),
     ("GET /v1/assets/{id}/files", READ_LIBRARY),
-    ("GET /v1/assets/{id}/play", READ_LIBRARY),
     ("GET /v1/assets/{id}/tracks", READ_LIBRARY),
     ("GET /v1/callbacks", CHAT),
     ("GET /v1/categories", READ_LIBRARY),
@@ -124,6 +124,7 @@ const MODERATOR: &[(&str, Grants)] = &[
     ("DELETE /v1/streams/{stream}/publisher", STREAMS),
     ("DELETE /v1/streams/{stream}/viewers", STREAMS),
     ("DELETE /v1/streams/{stream}/viewers/ban", STREAMS),
+    ("GET /v1/assets/{id}/play", READ_LIBRARY),
     ("GET /v1/assets/{id}/review/play", REVIEW_ASSETS),
     ("GET /v1/files", CHAT),
     ("GET /v1/files/{file}", CHAT),

@@ -201,10 +201,9 @@ async fn signed_urls(
         Some(Ok(_)) => return Err(Error::field("seconds", "must be at least 1")),
         Some(Err(error)) => return Err(Error::field("seconds", error)),
     };
-    // With `library.play.sign_with_keys`, a signature outlasts its operator.
-    if request.is_of_lower_role() && seconds > usual_lifetime_s(record) {
-        let message =
-            format!("seconds: more than {} need the role admin", usual_lifetime_s(record));
+    // A URL with a chosen lifetime is a link for others.
+    if request.is_of_lower_role() && query.contains_key("seconds") {
+        let message = "seconds: making a link needs the role admin";
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
     }
 

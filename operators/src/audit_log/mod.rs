@@ -104,6 +104,11 @@ const RECORDED_ROUTES: [(&str, &str); 3] = [
     ("/v1/streams/{stream}/details", "/v1/streams/{stream}/card"),
 ];
 
+/// The reads that sign an asset's URLs. With a chosen lifetime, they make a link for others.
+const SIGNING_READS: [&str; 2] = ["GET /v1/assets/{id}/play", "GET /v1/assets/{id}/review/play"];
+/// The action under which such a link is recorded: as a change, and so every time.
+const MAKE_ASSET_LINK: &str = "POST /v1/assets/{id}/link";
+
 /// The grants of those who only use the product.
 const USERS_GRANTS: [KeyGrant; 5] =
     [KeyGrant::RoomJoin, KeyGrant::RoomList, KeyGrant::Agent, KeyGrant::Im, KeyGrant::LibraryRead];
@@ -141,8 +146,11 @@ pub(crate) fn is_sign_in(action: &str) -> bool {
     )
 }
 
-/// The name under which an action is recorded.
-fn recorded_action(action: &str) -> String {
+/// The name under which an action is recorded. `has_lifetime` says whether it names `seconds`.
+fn recorded_action(action: &str, has_lifetime: bool) -> String {
+    if has_lifetime && SIGNING_READS.contains(&action) {
+        return MAKE_ASSET_LINK.to_owned();
+    }
     let released = RECORDED_ROUTES.iter().find_map(|(current, recorded)| {
         action.strip_suffix(current).map(|method| format!("{method}{recorded}"))
     });

@@ -21,8 +21,9 @@ use super::{AuditRecorder, Author, decisions};
 const TEXT_BYTES_MAX: usize = 256;
 /// The longest target of an entry. What does not fit is left out.
 const TARGET_BYTES_MAX: usize = 1_536;
-/// The parameters of a query that are ids. Others may be secrets.
-const QUERY_TARGETS: [&str; 6] = ["application", "as", "address", "viewer", "user", "conversation"];
+/// The parameters of a query that are ids or lifetimes. Others may be secrets.
+const QUERY_TARGETS: [&str; 7] =
+    ["application", "as", "address", "viewer", "user", "conversation", "seconds"];
 
 /// What a handler tells the audit log about its request. Only requests that are recorded have one
 /// in their extensions.
@@ -138,7 +139,8 @@ impl Drop for PendingEntry {
         }
 
         let mut entry = draft.entry.clone();
-        entry.action = super::recorded_action(&entry.action);
+        let has_lifetime = draft.targets.iter().any(|(name, _)| name == "seconds");
+        entry.action = super::recorded_action(&entry.action, has_lifetime);
         entry.actor.name = shortened(&entry.actor.name).to_owned();
 
         // Strangers must not fill the audit log faster than the limits let them try.

@@ -240,7 +240,7 @@ extended(
   },
 );
 
-extended("an asset is shared for as long as the role allows, and takes files by buttons", shared, async ({ later }) => {
+extended("only an admin shares an asset, which takes files by buttons", shared, async ({ later }) => {
   const library = new LibraryClient(shared.node);
   const { id } = await library.upload(await film("lesson.mp4", { seconds: 1, size: "160x120" }));
   await library.ask("PATCH", `/v1/assets/${id}`, { expiresAt: new Date(Date.now() + 48 * HOUR_MS).toISOString() });
@@ -282,13 +282,15 @@ extended("an asset is shared for as long as the role allows, and takes files by 
   await (await receiver.waitForSelector("stoa-player >>> .start")).click();
   await until("the asset to play", () => receiver.$eval("stoa-player", (player) => player.currentTime > 0));
 
-  const viewer = await consoleOf("viewer", `#library/${id}`, later);
-  await press(viewer, "Create link");
-  assert.equal(Math.round((expiryOf(await handedOut(viewer, "Link to the player page")) - Date.now()) / HOUR_MS), 2);
-  assert.doesNotMatch(
-    await mainText(viewer),
-    /Valid for|embed code|Set cover|Add subtitles|Edit|Unpublish|Set encryption/,
-  );
+  for (const role of ["moderator", "viewer"]) {
+    const page = await consoleOf(role, `#library/${id}`, later);
+    await page.waitForSelector("main .columns");
+    assert.equal((await page.$$("stoa-player")).length, role === "moderator" ? 1 : 0);
+    assert.doesNotMatch(
+      await mainText(page),
+      /Create link|Valid for|embed code|Set cover|Add subtitles|Edit|Unpublish|Set encryption/,
+    );
+  }
 });
 
 extended("lower roles are offered nothing to make, and a phone has the tabs in a drawer", shared, async ({ later }) => {

@@ -156,14 +156,15 @@ fn a_viewer_sees_only_the_host_of_a_callback() {
 }
 
 #[test]
-fn only_an_admin_gets_the_urls_of_a_stream_and_lasting_ones_of_an_asset() {
+fn only_an_admin_gets_the_urls_of_a_stream_and_audited_links_to_an_asset() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let _visit = SignalSocket::join(&node, &host_token("hall", "ada")).await;
         let egress = json!({ "identity": "ada", "transcode": false });
         installer(&node).post("/v1/rooms/hall/egress", egress).ok().await;
         let asset = installer(&node).post("/v1/assets", json!({ "name": "draft" })).ok().await;
-        let for_a_day = format!("/v1/assets/{}/play?seconds=86400", asset["id"].as_str().unwrap());
+        let play = format!("/v1/assets/{}/play", asset["id"].as_str().unwrap());
+        let link = format!("{play}?seconds=60");
 
         for role in ["viewer", "moderator", "admin"] {
             add_operator(&node, role, role).await;
@@ -172,7 +173,14 @@ fn only_an_admin_gets_the_urls_of_a_stream_and_lasting_ones_of_an_asset() {
 
             assert_eq!(stream["room"], "hall");
             assert_eq!(stream["playback"].is_object(), role == "admin", "{stream}");
-            assert_eq!(operator.get(&for_a_day).await.json["code"] == 1021, role != "admin");
+            assert_eq!(operator.get(&play).await.json["code"] == 1021, role == "viewer");
+            assert_eq!(operator.get(&link).await.json["code"] == 1021, role != "admin");
         }
+
+        // Each link is a change of its own, unlike a read that is repeated.
+        sign_in(&node, "admin").await.get(&link).await;
+        let entries = read_audit_log(&node, "actor=admin&text=seconds").await;
+        let actions = Vec::from_iter(entries.iter().map(|entry| &entry["action"]));
+        assert_eq!(actions, ["POST /v1/assets/{id}/link"; 2]);
     });
 }

@@ -46,7 +46,7 @@ export async function readAssetPage(api: Api, id: string, before: AssetPage | un
 
 /** Whether the server signs viewers' URLs for this operator. */
 export function mayPlay(asset: Asset): boolean {
-  return isPublished(asset) && !isWithheld(asset) && mayHear(asset);
+  return hasRole("moderator") && isPublished(asset) && !isWithheld(asset) && mayHear(asset);
 }
 
 /** Only admins hear calls, and a task may have had one. */

@@ -11,6 +11,7 @@ import { Detail, Drawer, facts } from "../kit/parts";
 import { word } from "../kit/states";
 import { type TabProps, usePolled } from "../kit/tab";
 import { type AssetProps, DetailsForm } from "./asset_forms";
+import { hasRole } from "../operators/rights";
 import { type AssetPage, mayPlay, readAssetPage } from "./asset_page";
 import { CueEditor } from "./cue_editor";
 import { type Draft, drafts } from "./drafts";
@@ -79,7 +80,7 @@ export function AssetView({ api, showProblem, id, start }: Props): JSX.Element {
       </div>
       <Tracks {...shared} edit={edit} />
       <Protection {...shared} />
-      {links && mayPlay(asset) && <ShareAsset {...shared} />}
+      {links && hasRole("admin") && mayPlay(asset) && <ShareAsset {...shared} />}
       {report && <ReportView report={report} duration={asset.info?.duration ?? 0} seek={player.seek} />}
       <ReviewView {...shared} files={files} urls={links?.urls} seek={player.seek} />
       <Drawer title={t("plays")}>

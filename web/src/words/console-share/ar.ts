@@ -74,7 +74,6 @@ export const words: Translation<typeof en> = {
   assetLinkNote:
     "كل من لديه هذا الرابط يمكنه تشغيل هذه المادة وفتح ملفاتها حتى {time} دون حساب. لإنهاء ذلك مبكرًا، احظر المادة أو احذفها.",
   assetExpiresSooner: "تنتهي صلاحية المادة قبل ذلك، في {time}.",
-  shortLinksOnly: "تدوم روابطك ساعتين أكثر من مدة المادة. يمكن للمسؤول إنشاء روابط أطول مدة.",
   uploading: "جارٍ رفع {name}…",
   uploaded: "تم رفع {name}.",
   notUploaded: "لم يُرفع {name}. السبب في أعلى الصفحة.",

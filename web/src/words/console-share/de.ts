@@ -79,7 +79,6 @@ export const words: Translation<typeof en> = {
   assetLinkNote:
     "Wer diesen Link hat, kann dieses Medium bis {time} ohne Konto abspielen und seine Dateien öffnen. Früher endet das nur, wenn es gesperrt oder gelöscht wird.",
   assetExpiresSooner: "Das Medium läuft schon vorher ab, am {time}.",
-  shortLinksOnly: "Ihre Links gelten zwei Stunden länger, als das Medium dauert. Ein Admin kann längere erstellen.",
   uploading: "{name} wird hochgeladen…",
   uploaded: "{name} wurde hochgeladen.",
   notUploaded: "{name} wurde nicht hochgeladen. Der Grund steht oben auf der Seite.",

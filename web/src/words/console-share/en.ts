@@ -75,7 +75,6 @@ export const en = {
   assetLinkNote:
     "Anybody who has this link can play this asset and open its files until {time}, without an account. To end that sooner, block or delete the asset.",
   assetExpiresSooner: "The asset is set to expire before that, on {time}.",
-  shortLinksOnly: "Your links last two hours longer than the asset plays. An admin can create longer ones.",
   uploading: "Uploading {name}…",
   uploaded: "{name} was uploaded.",
   notUploaded: "{name} was not uploaded. The cause is at the top of the page.",

@@ -78,7 +78,6 @@ export const words: Translation<typeof en> = {
   assetLinkNote:
     "Quien tenga este enlace puede reproducir este recurso y abrir sus archivos hasta el {time}, sin cuenta. Para impedirlo antes, bloquea o elimina el recurso.",
   assetExpiresSooner: "El recurso caduca antes, el {time}.",
-  shortLinksOnly: "Tus enlaces duran dos horas más que el recurso. Un administrador puede crear otros más duraderos.",
   uploading: "Subiendo {name}…",
   uploaded: "Se subió {name}.",
   notUploaded: "No se subió {name}. La causa está al principio de la página.",

@@ -70,7 +70,6 @@ export const words: Translation<typeof en> = {
   assetLinkOpenNote: "此服务器开放播放：持有此链接的人都可以播放此媒资，直到它被屏蔽或删除。",
   assetLinkNote: "在 {time} 之前，持有此链接的人无需账号即可播放此媒资并打开其文件。如需提前终止，请屏蔽或删除该媒资。",
   assetExpiresSooner: "该媒资将提前于 {time} 过期。",
-  shortLinksOnly: "你创建的链接有效期为媒资时长加两小时。管理员可以创建更长期的链接。",
   uploading: "正在上传 {name}…",
   uploaded: "{name} 已上传。",
   notUploaded: "{name} 未能上传，原因见页面顶部。",
