@@ -259,6 +259,7 @@ rules! {
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
 
     // recordings
+    7 Library DeletionEndsTimeShift "Time shift leaves out a recording whose asset was deleted or has expired.";
 
     // backups
 

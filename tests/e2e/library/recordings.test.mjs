@@ -289,6 +289,13 @@ scenario("time shift leaves out a recording while its asset is protected, and pl
   await library.ask("DELETE", path);
   assert.deepEqual([await listed(), (await past(file)).status], [next, 404], "its deletion lifts nothing");
   await stop(stream);
+
+  const unprotected = (await finished(shared.node, stream)).asset.id;
+  assert.equal((await past(next[0])).status, 200);
+  await library.ask("DELETE", `/v1/assets/${unprotected}`);
+  assert.deepEqual([await listed(), (await past(next[0])).status], [[], 404], "a deletion ends time shift");
+  const clip = await library.send("POST", `/v1/streams/${stream}/clips`, { last: "10min" });
+  assert.equal(clip.status, 404);
 });
 
 extended("a recording that goes on after it was watermarked is closed to viewers", shared, async ({ room: stream, later }) => {

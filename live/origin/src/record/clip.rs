@@ -16,7 +16,7 @@ use live_core::{
     },
 };
 
-use super::{DiskReserve, Recordings, files::walk, join::copy};
+use super::{DiskReserve, ReadPurpose, Recordings, files::walk, join::copy};
 
 /// A part of a recorded file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +50,9 @@ impl Recordings {
         folder: PathBuf,
         reserve: DiskReserve,
     ) -> io::Result<Vec<ClipPiece>> {
-        let parts = self.parts_between(stream, span.start, span.end).await?;
+        let mut parts = self.parts_between(stream, span.start, span.end).await?;
+        self.drop_withheld(stream, &mut parts, ReadPurpose::Clip).await?;
+
         let mut clip = Clip { folder, reserve, span, finished: Vec::new(), open: None };
         for location in parts.values() {
             let file = self.shared.open(location).await?;

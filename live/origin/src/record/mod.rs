@@ -71,6 +71,7 @@ pub use self::{
     join::FilePlace,
     label::Label,
     segments::Outline,
+    time_shift::ReadPurpose,
 };
 use self::{
     claims::{Claim, Claims},

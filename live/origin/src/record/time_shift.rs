@@ -2,7 +2,8 @@
 //!
 //! Only files with the default name template can be attributed to a stream. They may be in the
 //! folder, in the catalog, growing on another node, or in S3. A file whose asset in the media
-//! library is protected is left out, because viewers would get it as it was recorded.
+//! library is protected is left out, because viewers would get it as it was recorded, and so is one
+//! whose asset is gone.
 
 use std::{collections::BTreeMap, fmt, fs, io, ops::RangeInclusive, sync::Arc, time::Duration};
 
@@ -56,9 +57,21 @@ const FILE: Endpoint<Anonymous> = viewer_route(
 
 /// Files of a stream, by the starts that their names give.
 type Starts = RangeInclusive<String>;
-/// Finds those among the files of a stream that its viewers do not get.
-type FindWithheld =
-    Box<dyn Fn(String, Starts) -> BoxFuture<'static, io::Result<Vec<Starts>>> + Send + Sync>;
+/// Finds those among the files of a stream that are not to be read for a purpose.
+type FindWithheld = Box<
+    dyn Fn(String, Starts, ReadPurpose) -> BoxFuture<'static, io::Result<Vec<Starts>>>
+        + Send
+        + Sync,
+>;
+
+/// What the recorded files of a stream are read for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReadPurpose {
+    /// A viewer plays them.
+    TimeShift,
+    /// A back end makes an asset of them.
+    Clip,
+}
 
 pub(super) struct WithheldFiles(FindWithheld);
 
@@ -69,9 +82,9 @@ impl fmt::Debug for WithheldFiles {
 }
 
 impl Recordings {
-    /// Leaves out of time shift the files that `find` returns for a stream and a range of starts,
-    /// such as `20270131-120000`. Only the first call counts.
-    pub fn withhold_from_time_shift(&self, find: FindWithheld) {
+    /// Leaves out of time shift and clips the files that `find` returns for a stream and a range of
+    /// starts, such as `20270131-120000`. Only the first call counts.
+    pub fn withhold_files(&self, find: FindWithheld) {
         self.shared.withheld_files.get_or_init(|| WithheldFiles(find));
     }
 
@@ -99,11 +112,20 @@ impl Recordings {
         if is_blocked { Err(StreamError::Banned.into()) } else { Ok(()) }
     }
 
-    async fn withheld(&self, stream: &str, first: &str, last: &str) -> io::Result<Vec<Starts>> {
-        let Some(WithheldFiles(find)) = self.shared.withheld_files.get() else {
-            return Ok(Vec::new());
+    pub(super) async fn drop_withheld(
+        &self,
+        stream: &str,
+        parts: &mut Parts,
+        purpose: ReadPurpose,
+    ) -> io::Result<()> {
+        let Some(WithheldFiles(find)) = self.shared.withheld_files.get() else { return Ok(()) };
+        let Some((first, last)) = parts.keys().next().zip(parts.keys().next_back()) else {
+            return Ok(());
         };
-        find(stream.to_owned(), first.to_owned()..=last.to_owned()).await
+
+        let withheld = find(stream.to_owned(), first.clone()..=last.clone(), purpose).await?;
+        parts.retain(|start, _| !withheld.iter().any(|starts| starts.contains(start)));
+        Ok(())
     }
 }
 
@@ -194,10 +216,13 @@ impl Recordings {
     async fn named(&self, stream: &str, start: &str) -> io::Result<Location> {
         let start = start.strip_suffix(".mp4").filter(|start| is_time(start));
         let start = start.ok_or(io::ErrorKind::NotFound)?;
-        if !self.withheld(stream, start, start).await?.is_empty() {
-            return Err(io::ErrorKind::NotFound.into());
-        }
 
+        let mut parts = Parts::from([(start.to_owned(), self.locate(stream, start).await?)]);
+        self.drop_withheld(stream, &mut parts, ReadPurpose::TimeShift).await?;
+        Ok(parts.remove(start).ok_or(io::ErrorKind::NotFound)?)
+    }
+
+    async fn locate(&self, stream: &str, start: &str) -> io::Result<Location> {
         if let Some(here) = self.parts_here(stream).await?.remove(start) {
             return Ok(here);
         }
@@ -259,10 +284,7 @@ impl Recordings {
         span: &TimeRange,
     ) -> io::Result<Vec<PartSegments>> {
         let mut parts = self.parts_between(stream, span.from_ms, span.until_ms).await?;
-        if let Some((first, last)) = parts.keys().next().zip(parts.keys().next_back()) {
-            let withheld = self.withheld(stream, first, last).await?;
-            parts.retain(|start, _| !withheld.iter().any(|starts| starts.contains(start)));
-        }
+        self.drop_withheld(stream, &mut parts, ReadPurpose::TimeShift).await?;
 
         let parts = parts.into_iter().take(PLAYLIST_FILES_MAX);
         let looks = parts.map(|(start, location)| self.look_into(start, location));

@@ -3,6 +3,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt as _, TryFutureExt as _};
+use live_origin::record::ReadPurpose;
 use live_service::LiveService;
 use media_api::{Endpoints, MediaContext};
 use media_library::{Embedded, Library};
@@ -58,9 +59,14 @@ impl RecordedAssets {
         let (stopping, running) = (CancellationToken::new(), TaskTracker::new());
         let recordings = live.recordings();
         let assets = library.clone();
-        recordings.withhold_from_time_shift(Box::new(move |stream, starts| {
+        recordings.withhold_files(Box::new(move |stream, starts, purpose| {
             let assets = assets.clone();
-            let found = async move { assets.protected_recordings(stream, starts).await };
+            let found = async move {
+                match purpose {
+                    ReadPurpose::TimeShift => assets.protected_recordings(stream, starts).await,
+                    ReadPurpose::Clip => assets.deleted_recordings(stream, starts).await,
+                }
+            };
             found.map_err(io::Error::other).boxed()
         }));
         let reading = library.clone().follow_recordings();

@@ -2,7 +2,7 @@
 
 use alloc::{boxed::Box, format, string::String, vec::Vec};
 
-use proto::error::ErrorCode;
+use proto::{error::ErrorCode, level::Rule};
 use state_machine::testing::Replica;
 
 use super::{
@@ -232,7 +232,7 @@ fn with_lesson(first: AssetAction) -> Replica {
 }
 
 #[test]
-fn neither_deletion_nor_expiry_changes_what_time_shift_plays() {
+fn time_shift_leaves_out_a_recording_while_it_is_protected_and_once_it_is_gone() {
     const START: &str = "20270131-000000";
     let noted = AssetAction::Publication(PublicationChange::Record(START.into()));
     let named = add("a", "original", r#","name":"class_1801353600.mp4","at":0"#);
@@ -257,14 +257,27 @@ fn neither_deletion_nor_expiry_changes_what_time_shift_plays() {
                 .unwrap();
             replica.apply::<Library>(&LibraryCommand::Expire).unwrap();
             assert_eq!(asset(&replica.rows, "lesson"), None);
-            assert_eq!(is_withheld(replica, START), *expected, "{action:?}, and gone");
+            assert!(is_withheld(replica, START), "{action:?}, and gone");
             assert!(!is_withheld(replica, "20270131-000001"));
         }
     }
 }
 
 #[test]
-fn a_protected_clip_withholds_no_recorded_file() {
+fn a_deletion_at_level_6_is_replayed_without_withholding_an_unprotected_recording() {
+    const START: &str = "20270131-000000";
+    let noted = AssetAction::Publication(PublicationChange::Record(START.into()));
+    let replica = &mut with_lesson(noted);
+    let expiry = AssetAction::Set(Field::ExpiresAt(Some(replica.at)));
+    change(replica, "lesson", &[expiry]).unwrap();
+
+    replica.apply_at::<Library>(Rule::Publications.level(), &LibraryCommand::Expire).unwrap();
+    assert_eq!(asset(&replica.rows, "lesson"), None);
+    assert!(!is_withheld(replica, START));
+}
+
+#[test]
+fn a_protected_or_deleted_clip_withholds_no_recorded_file() {
     let before_level_6 = add("a", "original", r#","name":"class_1801353600.mp4""#);
     for first in
         [AssetAction::Publication(PublicationChange::Record(String::new())), before_level_6]
@@ -272,6 +285,9 @@ fn a_protected_clip_withholds_no_recorded_file() {
         let replica = &mut with_lesson(first);
         change(replica, "lesson", &[AssetAction::Publication(Withdraw)]).unwrap();
         let all = RecordedSpan { first: String::new(), last: "9".into() };
+        assert_eq!(withheld_files(&replica.rows, "class", &all, &["lesson"]), []);
+
+        change(replica, "lesson", &[AssetAction::Delete]).unwrap();
         assert_eq!(withheld_files(&replica.rows, "class", &all, &["lesson"]), []);
     }
 }

@@ -1,7 +1,7 @@
 //! Which recorded files of a stream its viewers do not get by time shift.
 //!
 //! An asset *withholds* the files that it was made of while its viewers get less than was recorded.
-//! **Only a change of the asset ends that.** However the asset goes, its last word stays in a row.
+//! **Once it is deleted or has expired, it withholds them for good**, by a row that outlasts it.
 
 use alloc::{string::String, vec::Vec};
 
@@ -66,17 +66,27 @@ pub fn withheld_files(
 ) -> Vec<RecordedSpan> {
     let mut assets = rows::recorded(view, stream, &wanted.first, &wanted.last);
     assets.extend(unnoted.iter().filter_map(|id| rows::asset(view, id)));
-    let from = key(&[stream, &wanted.first]);
-    let deleted = DELETED.page(view, &key(&[stream]), &from, rows::RECORDED_MAX);
 
     let of_assets = assets.iter().filter_map(|it| withheld_by(it, &rows::files(view, &it.id)));
-    let all = of_assets.chain(deleted.into_iter().map(|deleted| deleted.span));
-    all.filter(|span| span.overlaps(wanted)).collect()
+    let of_assets = of_assets.filter(|span| span.overlaps(wanted));
+    of_assets.chain(deleted_files(view, stream, wanted)).collect()
 }
 
-/// Keeps withheld what an asset that is being deleted withholds.
+/// The files of a stream that overlap `wanted`, and whose assets were deleted or have expired.
+#[must_use]
+pub fn deleted_files(view: &dyn View, stream: &str, wanted: &RecordedSpan) -> Vec<RecordedSpan> {
+    let from = key(&[stream, &wanted.first]);
+    let deleted = DELETED.page(view, &key(&[stream]), &from, rows::RECORDED_MAX);
+    deleted.into_iter().map(|deleted| deleted.span).filter(|span| span.overlaps(wanted)).collect()
+}
+
+/// Withholds the files of an asset that is being deleted.
 pub(super) fn follow_deletion(tx: &mut Transaction<'_>, asset: &Asset, files: &[File]) {
-    let span = withheld_by(asset, files).filter(|_| tx.level.has(Rule::Publications));
+    let span = if tx.level.has(Rule::DeletionEndsTimeShift) {
+        made_of(asset, &descriptions(files))
+    } else {
+        withheld_by(asset, files).filter(|_| tx.level.has(Rule::Publications))
+    };
     let Some(span) = span else { return };
     let number = DELETED_IN_ORDER.last(tx, &[], None).map_or(0, |newest| newest.number + 1);
     if let Some(oldest) = number.checked_sub(DELETED_MAX).map(u64::to_be_bytes)
@@ -101,13 +111,7 @@ fn forget(tx: &mut Transaction<'_>, number: &[u8], deleted: Deleted) {
 }
 
 fn withheld_by(asset: &Asset, files: &[File]) -> Option<RecordedSpan> {
-    let noted = &asset.publication.recorded;
-    let is_clip = noted.as_ref().is_some_and(|span| span.last.is_empty());
-    if is_clip || asset.spec.stream.is_empty() {
-        return None;
-    }
-    let read = |file: &File| serde_json::from_str(&file.spec.json).unwrap_or_default();
-    let files: Vec<Value> = files.iter().map(read).collect();
+    let files = descriptions(files);
     // A recording that goes on cannot have been reviewed yet, and its viewers have just seen it.
     let awaits_review =
         asset.stage == Stage::Uploading && asset.review.state() == Some(ReviewState::Held);
@@ -117,7 +121,21 @@ fn withheld_by(asset: &Asset, files: &[File]) -> Option<RecordedSpan> {
         || asset.publication.replacements > 0
         || asset.encryption.is_some()
         || files.iter().any(hides_original);
-    is_protected.then(|| noted.clone().or_else(|| inferred(asset, &files)))?
+    is_protected.then(|| made_of(asset, &files))?
+}
+
+/// The recorded files of an asset. `None`: it is a clip, or of no stream.
+fn made_of(asset: &Asset, files: &[Value]) -> Option<RecordedSpan> {
+    let noted = &asset.publication.recorded;
+    let is_clip = noted.as_ref().is_some_and(|span| span.last.is_empty());
+    if is_clip || asset.spec.stream.is_empty() {
+        return None;
+    }
+    noted.clone().or_else(|| inferred(asset, files))
+}
+
+fn descriptions(files: &[File]) -> Vec<Value> {
+    files.iter().map(|file| serde_json::from_str(&file.spec.json).unwrap_or_default()).collect()
 }
 
 /// Whether a file is a played transcode, or a streamed rendition with marks.
