@@ -56,7 +56,7 @@ async fn sign_links(
     request: LinkRequest,
 ) -> Result<ProtoJson<pb::StreamLinks>, Error> {
     let expires_at = expiry_s(&api, &request, SIGNED_S_MAX)?;
-    let Signatures { push, play } = signatures(&api, &request.caller, &stream, expires_at)?;
+    let Signatures { push, play } = signatures(&api, &request, &stream, expires_at)?;
 
     let headers = &request.parts.headers;
     Ok(ProtoJson(pb::StreamLinks {
@@ -78,7 +78,7 @@ async fn make_host_link(
         caller.require_room_admin(&room)?;
     }
     let expires_at = expiry_s(&api, &request, invite_link::VALID_S_MAX)?;
-    let Signatures { play, .. } = signatures(&api, &request.caller, &stream, expires_at)?;
+    let Signatures { play, .. } = signatures(&api, &request, &stream, expires_at)?;
 
     // Without standings nothing could revoke it, and a node that is behind would date it before the
     // last revocation.
@@ -112,7 +112,7 @@ fn expiry_s(api: &LiveApi, request: &LinkRequest, valid_s_max: u64) -> Result<u6
 
 fn signatures(
     api: &LiveApi,
-    caller: &Claims,
+    request: &LinkRequest,
     stream: &StreamName,
     until_s: u64,
 ) -> Result<Signatures, Error> {
@@ -123,7 +123,10 @@ fn signatures(
         return Err(Error::Malformed("this name is reserved for the recording of a call"));
     }
     let origin = api.config.origin.as_ref().ok_or(Error::NotFound)?;
-    Ok(origin.signatures(stream, until_s, &api.authenticator.link_maker(caller)))
+    let recorded_since = request.body()?.recorded_since;
+    let since_s = recorded_since.map_or_else(|| api.clock.now().as_secs(), u64::from);
+    let maker = api.authenticator.link_maker(&request.caller);
+    Ok(origin.signatures(stream, since_s, until_s, &maker))
 }
 
 fn watch_url(api: &LiveApi, headers: &HeaderMap, stream: &StreamName, query: &str) -> String {

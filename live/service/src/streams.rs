@@ -75,12 +75,20 @@ impl Playback for Streams {
 
 impl Origin for Streams {
     fn sign(&self, stream: &StreamName, now_s: u64, maker: &LinkMaker) -> String {
-        self.registry.sign(stream, now_s + WATCHED_FOR_S, Some(maker))
+        let query = self.registry.sign(stream, now_s + WATCHED_FOR_S, Some(maker));
+        self.registry.dated(stream, &query, now_s)
     }
 
-    fn signatures(&self, stream: &StreamName, until_s: u64, maker: &LinkMaker) -> Signatures {
+    fn signatures(
+        &self,
+        stream: &StreamName,
+        since_s: u64,
+        until_s: u64,
+        maker: &LinkMaker,
+    ) -> Signatures {
         let push = self.registry.sign_push(stream, until_s, Some(maker));
-        Signatures { push, play: self.registry.sign(stream, until_s, Some(maker)) }
+        let play = self.registry.sign(stream, until_s, Some(maker));
+        Signatures { push, play: self.registry.dated(stream, &play, since_s) }
     }
 
     fn admit_viewer<'a>(

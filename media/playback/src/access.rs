@@ -182,9 +182,10 @@ impl Gate {
             AccessDenied::Referer | AccessDenied::Address | AccessDenied::Owner(_) => {
                 NodeError::new(denied.code_or(ErrorCode::NotPermitted), denied)
             }
-            AccessDenied::Unsigned | AccessDenied::Forged | AccessDenied::Expired => {
-                NodeError::new(ErrorCode::LinkInvalid, denied)
-            }
+            AccessDenied::Unsigned
+            | AccessDenied::Forged
+            | AccessDenied::ForgedDate
+            | AccessDenied::Expired => NodeError::new(ErrorCode::LinkInvalid, denied),
         })?;
         Ok(self.pass(query))
     }

@@ -22,6 +22,9 @@ pub(crate) struct Args {
     /// Seconds until the addresses expire.
     #[arg(long, default_value_t = 86_400)]
     valid_for: u64,
+    /// The Unix time from which on viewers may rewind into recorded broadcasts [default: now].
+    #[arg(long)]
+    recorded_since: Option<u32>,
     /// The name or address at which the node's plain ports are reached [default: its domain, else
     /// 127.0.0.1].
     #[arg(long)]
@@ -97,7 +100,8 @@ async fn signatures(args: &Args, config: &Config) -> (String, String) {
     let until_s = log_time().as_secs() + args.valid_for;
     let access = super::access(config);
     let sign = |rules: &AccessRules| rules.sign(&args.stream, until_s, None).unwrap_or_default();
-    (sign(&access.push), sign(&access.play))
+    let since_s = args.recorded_since.map_or_else(|| log_time().as_secs(), u64::from);
+    (sign(&access.push), access.play.dated(&args.stream, &sign(&access.play), since_s))
 }
 
 /// `None`: no node runs here, it refuses, or its streams need no signature.
@@ -112,13 +116,17 @@ async fn ask_node(args: &Args, config: &Config) -> Option<(String, String)> {
     let client =
         platform_outbound::client_builder().no_proxy().timeout(ANSWER_WITHIN).build().ok()?;
 
+    let body = match args.recorded_since {
+        Some(since_s) => json!({ "validFor": args.valid_for, "recordedSince": since_s }),
+        None => json!({ "validFor": args.valid_for }),
+    };
+
     // The cluster may have revoked or rotated a key that is still in the files.
     let mut keys = config.key_settings().keys();
     let answer = loop {
         let request = client.post(&url).bearer_auth(keys.sign(None, &token).ok()?);
         let request = request.header("content-type", "application/json");
-        let body = json!({ "validFor": args.valid_for }).to_string();
-        let answer = request.body(body).send().await.ok()?;
+        let answer = request.body(body.to_string()).send().await.ok()?;
         if answer.status().is_success() {
             break answer;
         }

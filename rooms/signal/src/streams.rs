@@ -40,8 +40,15 @@ pub trait Origin: Playback {
     /// The signed playback query of a stream, without `?`; empty if playback is public.
     fn sign(&self, stream: &StreamName, now_s: u64, maker: &LinkMaker) -> String;
 
-    /// The queries that publish and play a stream until a Unix time in seconds.
-    fn signatures(&self, _stream: &StreamName, _until_s: u64, _maker: &LinkMaker) -> Signatures {
+    /// The queries that publish and play a stream until a Unix time in seconds. That for playing
+    /// also opens the recorded broadcasts that ran from `since_s` on.
+    fn signatures(
+        &self,
+        _stream: &StreamName,
+        _since_s: u64,
+        _until_s: u64,
+        _maker: &LinkMaker,
+    ) -> Signatures {
         Signatures::default()
     }
 

@@ -7,6 +7,7 @@ import { backendToken, enroll, ok, rest } from "../../harness/chat.mjs";
 import { EDGE_KEY, startEdge } from "../../harness/edge.mjs";
 import { EAGER, LibraryClient } from "../../harness/library.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
+import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { push } from "./kit/stream.mjs";
 
@@ -75,11 +76,14 @@ scenario("the URLs of a replay and of a shared recording end with their links", 
   const relinked = await ask("POST", `${path}/link`);
   assert.equal(await statusOf(playlistOf(replay.player)), 403);
 
-  // A deleted recording leaves nothing that viewers could rewind to.
+  // The link's signature rewinds only a running broadcast, and a deleted recording leaves no file.
   const timeShift = `/live/${stream.stream}/recorded/index.m3u8?${(await open("stream", relinked)).signature}`;
-  assert.equal(await statusOf(timeShift), 200);
-  await ask("DELETE", `/owned-recordings/${recording.id}`);
   assert.equal(await statusOf(timeShift), 404);
+  const backEnd = new LibraryClient(shared.node, await token({ roomRecord: true }, { identity: "recorder" }));
+  const files = async () => (await backEnd.ask("GET", `/v1/recordings?prefix=${stream.stream}_`)).recordings.length;
+  assert.equal(await files(), 1);
+  await ask("DELETE", `/owned-recordings/${recording.id}`);
+  assert.equal(await files(), 0);
   assert.deepEqual((await open("stream", relinked)).replays, []);
 });
 

@@ -9,7 +9,7 @@ import { behindText } from "../watch/past";
 import { attempts, parsePlace, recordedUrl, signed, streamUrl, watchLink, WAYS, waysToTry } from "../watch/place";
 import { withStereo } from "../watch/ways/whep";
 
-const SIGNATURE = "txSecret=0a1b&txTime=69E1A2B3";
+const SIGNATURE = "txSecret=0a1b&txTime=69E1A2B3&txSince=69E05133&txSinceSecret=2c3d";
 
 test("a page's signature goes to every address of its stream, and nothing else of its query does", () => {
   const place = parsePlace("/watch/evening-talk", `?way=hls&name=Ana&${SIGNATURE}`);

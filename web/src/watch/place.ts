@@ -19,7 +19,7 @@ export interface Place {
 }
 
 /** What signs an address. One of the field's guides writes the second, and addresses are made by it. */
-const SIGNED_BY = ["txSecret", "txSerect", "txTime", "ticket"];
+const SIGNED_BY = ["txSecret", "txSerect", "txTime", "txSince", "txSinceSecret", "ticket"];
 
 /** Reads the page's address, such as `/watch/show?txSecret=..&txTime=..&way=hls`. */
 export function parsePlace(path: string, search: string): Place {

@@ -7,6 +7,7 @@
 //! egress.
 
 mod avc3;
+mod broadcasts;
 mod concat;
 mod name;
 mod ogg;
@@ -21,6 +22,7 @@ use bytes::Bytes;
 
 pub use self::{
     avc3::Avc3Writer,
+    broadcasts::{Cutoff, Period, cutoff_by_files},
     concat::{ConcatError, Mp4Concat, Mp4Repair},
     name::{NameError, Naming, PARTIAL_SUFFIX, TEMPLATE, Template, finished, is_name, started},
     ogg::OggWriter,

@@ -12,7 +12,7 @@ pub const TEMPLATE: &str = "{streamId}_{startTime}_{endTime}";
 /// What the name of a file ends with while it is written.
 pub const PARTIAL_SUFFIX: &str = ".part";
 /// Stands for the end in the name of a file that has none yet.
-const END: &str = "{endTime}";
+pub(super) const END: &str = "{endTime}";
 /// Longest value that is put into a name, in bytes.
 const VALUE_BYTES_MAX: usize = 64;
 /// Longest name of a stream, in bytes. It is not cut, because it tells whose a file is.
@@ -207,6 +207,12 @@ pub fn started<'a>(stream: &str, name: &'a str) -> Option<&'a str> {
     // Of two that ended in the same second one is called `..-2`.
     let is_end = end == END || end.get(..15).is_some_and(is_time);
     (is_time(start) && is_end && !end.contains('_')).then_some(start)
+}
+
+/// When a file that has [`started`] ended, as its name says it; `None`: it still grows.
+pub(super) fn ended(name: &str) -> Option<&str> {
+    let (_, end) = name.rsplit_once('_').filter(|_| !name.ends_with(PARTIAL_SUFFIX))?;
+    end.get(..15)
 }
 
 fn push_plain(name: &mut String, value: &str, bytes_max: usize) {

@@ -5,6 +5,7 @@
 //! same check. [`proto::link_keys`] says which keys there are beside the shared ones.
 
 mod network;
+mod since;
 
 use std::{net::IpAddr, sync::Arc};
 
@@ -15,13 +16,18 @@ use proto::{
     link_keys::{LinkKeys, LinkMaker, LinkRefusal},
 };
 
-pub use self::network::{Network, NetworkError};
+pub use self::{
+    network::{Network, NetworkError},
+    since::SigningKey,
+};
 
 /// Longest query that is looked at, in bytes.
 pub const QUERY_BYTES_MAX: usize = 4096;
 /// Longest name of a stream, in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
 
+/// The parameters of a signature.
+const SIGNATURE_NAMES: [&str; 5] = ["txSecret", "txSerect", "txTime", "txSince", "txSinceSecret"];
 /// The application of the node's own URLs.
 const OWN_APP: &str = "live";
 /// Digits of a time, good until 2106. The hashed text does not mark where the name ends: with more
@@ -97,7 +103,7 @@ impl AccessRequest<'_> {
     pub fn parameters(&self) -> impl Iterator<Item = &str> {
         let is_own = |pair: &&str| {
             let name = pair.split_once('=').map_or(*pair, |(name, _)| name);
-            !matches!(name, "" | "txSecret" | "txSerect" | "txTime") && !name.starts_with("_HLS_")
+            !name.is_empty() && !SIGNATURE_NAMES.contains(&name) && !name.starts_with("_HLS_")
         };
         let query = self.query.get(..self.query.floor_char_boundary(QUERY_BYTES_MAX));
         query.unwrap_or_default().split('&').filter(is_own)
@@ -159,6 +165,9 @@ pub enum AccessDenied {
     /// The signature was not made with a key of this node for this stream and time.
     #[error("the URL's signature is wrong")]
     Forged,
+    /// The date from which on the URL opens recordings was not signed with it.
+    #[error("the URL's txSinceSecret is missing or wrong")]
+    ForgedDate,
     /// The time in the signature has passed.
     #[error("the signed URL has expired")]
     Expired,

@@ -23,7 +23,8 @@ fn play<'a>(stream: &'a str, query: &'a str) -> AccessRequest<'a> {
 
 #[test]
 fn a_back_end_sees_a_query_without_its_signature() {
-    let query = "txSecret=a&user=ada&&txSerect=b&_HLS_msn=3&txTime=c&flag";
+    let query =
+        "txSecret=a&user=ada&&txSerect=b&_HLS_msn=3&txTime=c&txSince=d&txSinceSecret=e&flag";
     assert_eq!(play("test", query).unsigned_query(), "user=ada&flag");
 }
 

@@ -4,6 +4,7 @@ use std::{fmt, fs::File, io, ops::Range, path::PathBuf, sync::Arc};
 
 use bytes::Bytes;
 use futures_util::{future::BoxFuture, stream::BoxStream};
+use live_core::record::Period;
 use proto::{id::NodeId, time::LogTime};
 use tokio::sync::watch;
 
@@ -47,6 +48,9 @@ pub trait Catalog: fmt::Debug + Send + Sync {
 
     /// Whether a stream's ban keeps its past from its viewers too, as that of a review does.
     fn is_blocked<'a>(&'a self, stream: &'a str) -> Answer<'a, bool>;
+
+    /// A stream's latest broadcast, while it runs and for some minutes after its end.
+    fn latest_broadcast<'a>(&'a self, stream: &'a str, now_s: u64) -> Answer<'a, Option<Period>>;
 
     /// Deletes a file.
     fn remove<'a>(&'a self, file: &'a StoredFile) -> Answer<'a, ()>;

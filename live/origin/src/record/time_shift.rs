@@ -3,7 +3,7 @@
 //! Only files with the default name template can be attributed to a stream. They may be in the
 //! folder, in the catalog, growing on another node, or in S3. A file whose asset in the media
 //! library is protected is left out, because viewers would get it as it was recorded, and so is one
-//! whose asset is gone.
+//! whose asset is gone. A viewer gets only the broadcasts that ran from the date of its URL on.
 
 use std::{collections::BTreeMap, fmt, fs, io, ops::RangeInclusive, sync::Arc, time::Duration};
 
@@ -16,7 +16,10 @@ use axum::{
 };
 use futures_util::{StreamExt as _, future::BoxFuture};
 use live_core::{
-    record::{PARTIAL_SUFFIX, PlaylistFile, VodSegmentIndex, playlist, started},
+    record::{
+        Cutoff, PARTIAL_SUFFIX, Period, PlaylistFile, VodSegmentIndex, cutoff_by_files, playlist,
+        started,
+    },
     url_signing::{AccessRequest, Protocol},
     utc::Utc,
 };
@@ -28,6 +31,7 @@ use super::{
 };
 use crate::{
     Error,
+    clock::unix_s,
     hls::CACHE_LATEST,
     http::viewer_route,
     registry::StreamError,
@@ -47,9 +51,10 @@ const CARRIED_BYTES_MAX: usize = 1_024;
 
 const INDEX: Endpoint<Anonymous> = viewer_route(
     "/live/{stream}/recorded/index.m3u8",
-    "Returns a playlist of a stream's recordings from `start` to `end`, in seconds since 1970.",
+    "Returns a playlist of a stream's recordings from `start` to `end`, in seconds since 1970. It \
+     has the broadcasts that ran from the signed date `txSince` on, or else the running one.",
 )
-.query(&["txSecret", "txTime", "start", "end"]);
+.query(&["txSecret", "txTime", "txSince", "txSinceSecret", "start", "end"]);
 const FILE: Endpoint<Anonymous> = viewer_route(
     "/live/{stream}/recorded/{start}",
     "Returns a recorded file that such a playlist names. Takes Range.",
@@ -71,6 +76,15 @@ pub enum ReadPurpose {
     TimeShift,
     /// A back end makes an asset of them.
     Clip,
+}
+
+/// The files that a viewer's URL opens.
+struct OpenFiles {
+    stream: String,
+    /// The earliest end of such a file, in Unix seconds.
+    cutoff_s: u64,
+    /// The time of the request, which counts as the end of a growing file.
+    now_s: u64,
 }
 
 pub(super) struct WithheldFiles(FindWithheld);
@@ -100,6 +114,47 @@ impl Recordings {
             .describe(INDEX)
             .describe(FILE)
             .map_router(|router| router.merge(routes))
+    }
+
+    /// Admits a viewer, and returns what it may play.
+    async fn admit(&self, request: &AccessRequest<'_>) -> Result<OpenFiles, Error> {
+        let registry = &self.shared.registry;
+        let stream = registry.admit_request(request).await?.into_owned();
+        self.refuse_if_blocked(&stream).await?;
+
+        let now_s = unix_s();
+        let since_s = registry.date_of(request, now_s)?;
+        let cutoff_s = self.cutoff_s(&stream, since_s, now_s).await;
+        let cutoff_s = cutoff_s.map_err(|error| super::http::failed(&error))?;
+        Ok(OpenFiles { cutoff_s: cutoff_s.ok_or(StreamError::NotFound)?, stream, now_s })
+    }
+
+    /// The earliest end of a file that a URL with the date `since_s` opens. `None`: it opens none.
+    async fn cutoff_s(&self, stream: &str, since_s: u64, now_s: u64) -> io::Result<Option<u64>> {
+        let Some(catalog) = self.shared.catalog().filter(|_| since_s > 0) else {
+            return Ok(Some(since_s));
+        };
+
+        Ok(match Cutoff::of(since_s, catalog.latest_broadcast(stream, now_s).await?) {
+            Cutoff::At(began_s) => Some(began_s),
+            Cutoff::Nothing => None,
+            Cutoff::ByFiles => {
+                let since_ms = since_s.saturating_mul(1_000);
+                let parts = self.parts_begun(stream, since_ms, since_ms).await?;
+                let period = |location: &Location| Period::of_file(stream, location.name(), now_s);
+                let files: Vec<_> = parts.values().filter_map(period).collect();
+                Some(cutoff_by_files(since_s, &files))
+            }
+        })
+    }
+
+    /// Keeps the files that a viewer may play.
+    async fn keep_open(&self, open: &OpenFiles, parts: &mut Parts) -> io::Result<()> {
+        parts.retain(|_, location| {
+            let period = Period::of_file(&open.stream, location.name(), open.now_s);
+            period.is_some_and(|period| period.ended_s >= open.cutoff_s)
+        });
+        self.drop_withheld(&open.stream, parts, ReadPurpose::TimeShift).await
     }
 
     async fn refuse_if_blocked(&self, stream: &str) -> Result<(), Error> {
@@ -141,9 +196,8 @@ async fn index(
         let span = TimeRange::parse(request.query);
         // With the query that its files get, so that one answer of the back end covers them all.
         let request = AccessRequest { query: &span.carried, ..request };
-        let stream = recordings.shared.registry.admit_request(&request).await?;
-        recordings.refuse_if_blocked(&stream).await?;
-        let found = recordings.playlist_of(&stream, &span).await;
+        let open = recordings.admit(&request).await?;
+        let found = recordings.playlist_of(&open, &span).await;
         let text = found.map_err(|error| super::http::failed(&error))?;
         let text = text.ok_or(StreamError::NotFound)?;
         let kind = (header::CONTENT_TYPE, "application/vnd.apple.mpegurl");
@@ -162,10 +216,9 @@ async fn file(
         let (parts, _) = request.into_parts();
         let asked = StreamRequest::of(&parts);
         let request = asked.access_request(Protocol::Hls, &stream);
-        let stream = recordings.shared.registry.admit_request(&request).await?;
-        recordings.refuse_if_blocked(&stream).await?;
+        let open = recordings.admit(&request).await?;
         let found = retry_if_moved(|| async {
-            let location = recordings.named(&stream, &start).await?;
+            let location = recordings.named(&open, &start).await?;
             download::download(&recordings.shared, &location, &parts.headers).await
         });
         let mut response = found.await.map_err(|error| super::http::failed(&error))?;
@@ -213,12 +266,12 @@ pub(super) type Parts = BTreeMap<String, Location>;
 impl Recordings {
     /// The file of a stream that began then; it gets another name when it is finished, but not
     /// another address.
-    async fn named(&self, stream: &str, start: &str) -> io::Result<Location> {
+    async fn named(&self, open: &OpenFiles, start: &str) -> io::Result<Location> {
         let start = start.strip_suffix(".mp4").filter(|start| is_time(start));
         let start = start.ok_or(io::ErrorKind::NotFound)?;
 
-        let mut parts = Parts::from([(start.to_owned(), self.locate(stream, start).await?)]);
-        self.drop_withheld(stream, &mut parts, ReadPurpose::TimeShift).await?;
+        let mut parts = Parts::from([(start.to_owned(), self.locate(&open.stream, start).await?)]);
+        self.keep_open(open, &mut parts).await?;
         Ok(parts.remove(start).ok_or(io::ErrorKind::NotFound)?)
     }
 
@@ -241,6 +294,13 @@ impl Recordings {
         from_ms: u64,
         until_ms: u64,
     ) -> io::Result<Parts> {
+        let mut parts = self.parts_begun(stream, from_ms, until_ms).await?;
+        drop_ended(&mut parts, &Utc::from_unix_ms(from_ms).compact());
+        Ok(parts)
+    }
+
+    /// The files that began from a day before `from_ms` to `until_ms`, oldest first.
+    async fn parts_begun(&self, stream: &str, from_ms: u64, until_ms: u64) -> io::Result<Parts> {
         let named = |ms: u64| Utc::from_unix_ms(ms).compact();
         let first = named(from_ms.saturating_sub(FILE_MS_MAX));
         let prefix = format!("{stream}_");
@@ -257,16 +317,15 @@ impl Recordings {
 
         let wanted = first..=named(until_ms);
         parts.retain(|start, _| wanted.contains(start));
-        drop_ended(&mut parts, &named(from_ms));
         Ok(parts)
     }
 
     /// The playlist of what was recorded then. A file that cannot be read is left out.
-    async fn playlist_of(&self, stream: &str, span: &TimeRange) -> io::Result<Option<String>> {
-        let mut found = self.look_into_parts(stream, span).await?;
+    async fn playlist_of(&self, open: &OpenFiles, span: &TimeRange) -> io::Result<Option<String>> {
+        let mut found = self.look_into_parts(open, span).await?;
         let has_moved = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
         if found.iter().any(|part| part.segments.as_ref().is_err_and(has_moved)) {
-            found = self.look_into_parts(stream, span).await?;
+            found = self.look_into_parts(open, span).await?;
         }
 
         let files = found.iter().filter_map(|PartSegments { uri, segments, grows }| {
@@ -280,11 +339,12 @@ impl Recordings {
 
     async fn look_into_parts(
         &self,
-        stream: &str,
+        open: &OpenFiles,
         span: &TimeRange,
     ) -> io::Result<Vec<PartSegments>> {
-        let mut parts = self.parts_between(stream, span.from_ms, span.until_ms).await?;
-        self.drop_withheld(stream, &mut parts, ReadPurpose::TimeShift).await?;
+        let from_ms = span.from_ms.max(open.cutoff_s.saturating_mul(1_000));
+        let mut parts = self.parts_between(&open.stream, from_ms, span.until_ms).await?;
+        self.keep_open(open, &mut parts).await?;
 
         let parts = parts.into_iter().take(PLAYLIST_FILES_MAX);
         let looks = parts.map(|(start, location)| self.look_into(start, location));

@@ -220,6 +220,28 @@ impl StreamRegistry {
         signed_query(&self.access().play, stream, until_s, maker)
     }
 
+    /// Adds to a query of [`Self::sign`] the Unix time in seconds from which on it opens recorded
+    /// broadcasts.
+    #[must_use]
+    pub fn dated(&self, stream: &StreamName, query: &str, since_s: u64) -> String {
+        self.access().play.dated(stream.as_str(), query, since_s)
+    }
+
+    /// The Unix time in seconds from which on an admitted viewer gets recorded broadcasts: the date
+    /// of its URL, or else `now_s`. A stream that anybody may play has no limit.
+    pub(crate) fn date_of(
+        &self,
+        visit: &AccessRequest<'_>,
+        now_s: u64,
+    ) -> Result<u64, StreamError> {
+        let name = self.stream_in_app(visit.app, visit.stream).ok_or_else(unknown_app)?;
+        let access = self.access();
+        if access.play.is_open_for(&name) && !self.reviews_viewers() {
+            return Ok(0);
+        }
+        Ok(access.play.date_of(&name, visit.query)?.unwrap_or(now_s))
+    }
+
     /// As [`Self::sign`], for publishing it.
     #[must_use]
     pub fn sign_push(

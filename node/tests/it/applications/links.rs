@@ -160,7 +160,7 @@ fn a_link_from_before_the_upgrade_lasts_while_its_key_does() {
             hex::encode(aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, keys.as_bytes()));
         let until_s = released.answer["expiresAt"].as_str().unwrap().parse().unwrap();
         let signature = url_signing::sign(&key, "show", until_s);
-        assert!(released.answer["watchUrl"].as_str().unwrap().ends_with(&signature));
+        assert!(released.answer["watchUrl"].as_str().unwrap().contains(&signature));
 
         node.write_config(json!({ "cluster": { "level_after_h": 0 } }));
         node.restart().await;

@@ -26,7 +26,10 @@ fn an_admin_signs_the_links_of_a_stream_that_is_not_live_and_the_audit_log_says_
         let signature = url_signing::sign(PUSH_KEY, "show", until_s);
         assert_eq!(links["streamKey"], format!("show?{signature}"));
         let (_, play) = links["watchUrl"].as_str().unwrap().split_once("/watch/show?").unwrap();
-        assert_eq!(play, url_signing::sign(PLAY_KEY, "show", until_s));
+        let (signature, date) = play.split_once("&txSince=").unwrap();
+        assert_eq!(signature, url_signing::sign(PLAY_KEY, "show", until_s));
+        let since_s = u64::from_str_radix(date.split_once('&').unwrap().0, 16).unwrap();
+        assert_eq!(since_s, until_s - 7 * 86_400);
 
         let entries = json!(read_audit_log(&node, "actor=ada&text=links").await).to_string();
         assert!(entries.contains("show") && !entries.contains("txSecret"), "{entries}");

@@ -80,7 +80,7 @@ async fn owner_token(login: &Client, room: &str) -> String {
 /// When the signature of an egress's URLs expires.
 fn urls_expire_at_s(egress: &Value) -> u64 {
     let (_, until_s) = string(&egress["playback"]["hls"]).split_once("txTime=").unwrap();
-    u64::from_str_radix(until_s, 16).unwrap()
+    u64::from_str_radix(until_s.split('&').next().unwrap(), 16).unwrap()
 }
 
 #[test]

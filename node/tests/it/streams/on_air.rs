@@ -50,7 +50,7 @@ fn ask_for_pass(node: &Node, egress: &Value) -> Request {
 /// Whether the signature in the URLs of an egress is still valid.
 fn has_valid_urls(egress: &Value) -> bool {
     let (_, until_s) = string(&egress["playback"]["flv"]).split_once("txTime=").unwrap();
-    u64::from_str_radix(until_s, 16).unwrap() > now_ms() / 1_000
+    u64::from_str_radix(until_s.split('&').next().unwrap(), 16).unwrap() > now_ms() / 1_000
 }
 
 #[test]

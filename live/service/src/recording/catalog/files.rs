@@ -4,14 +4,18 @@ use std::{fs::File, io, ops::Range, sync::Arc};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use futures_util::{FutureExt as _, future::BoxFuture};
+use live_core::record::Period;
 use live_origin::record::{
     Catalog, Guard, Label, OpenFile, Outline, Pieces, QueuedFile, RemoteFile, StoredFile,
 };
-use proto::{level::Rule, recorded_file::RecordedFile, store::View};
+use proto::{level::Rule, recorded_file::RecordedFile, store::View, time::LogTime};
 use rooms_webhooks::WebhookKind;
 use state_storage::objects;
-use state_streams::recordings::{
-    self, CatalogEntry, FileKind, NewFile, Outcome, PartHeader, RecordingCommand, Upload,
+use state_streams::{
+    recordings::{
+        self, CatalogEntry, FileKind, NewFile, Outcome, PartHeader, RecordingCommand, Upload,
+    },
+    stream_sessions,
 };
 use storage_io::disk;
 use storage_store::Redundancy;
@@ -63,6 +67,16 @@ impl Catalog for ClusterCatalog {
     fn is_blocked<'a>(&'a self, stream: &'a str) -> Answer<'a, bool> {
         let stream = stream.into();
         self.rows(move |rows| withholds_recordings(rows, stream)).boxed()
+    }
+
+    fn latest_broadcast<'a>(&'a self, stream: &'a str, now_s: u64) -> Answer<'a, Option<Period>> {
+        let stream = stream.to_owned();
+        Box::pin(self.latest_rows(move |rows| {
+            let session = stream_sessions::session(rows, &stream)?;
+            let ended_at = session.end_reason().and_then(|_| session.stopped_at());
+            let ended_s = ended_at.map_or(now_s, LogTime::as_secs);
+            Some(Period { began_s: session.started_at.as_secs(), ended_s })
+        }))
     }
 
     fn remove<'a>(&'a self, stored: &'a StoredFile) -> Answer<'a, ()> {

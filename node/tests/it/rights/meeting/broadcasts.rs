@@ -219,7 +219,7 @@ fn signature(stream: &str) -> String {
 fn has_valid_urls(egress: &Value) -> bool {
     let url = string(&egress["playback"]["flv"]);
     let (_, until_s) = url.split_once("txTime=").unwrap();
-    u64::from_str_radix(until_s, 16).unwrap() > now_ms() / 1_000
+    u64::from_str_radix(until_s.split('&').next().unwrap(), 16).unwrap() > now_ms() / 1_000
 }
 
 fn ask_for_pass(viewer: &Client, stream: &str) -> Request {
