@@ -58,6 +58,9 @@ type FrameHosts = Box<dyn Fn() -> Vec<String> + Send>;
 /// Whether new assets are held, as configured at the moment.
 type HoldsNewAssets = Box<dyn Fn() -> bool + Send + Sync>;
 
+/// Whether a stream has a ban that covers its recordings.
+pub(crate) type IsStreamBanned = fn(&dyn View, &str) -> bool;
+
 /// Checks the parameters of an asset's encryption, which playback knows.
 type EncryptionCheck = fn(&Encryption) -> Result<(), FieldError>;
 
@@ -89,6 +92,7 @@ pub struct Library {
     pub(crate) stopping: CancellationToken,
     pub(crate) reporter: Arc<Reporter>,
     holds_new_assets: Arc<OnceLock<HoldsNewAssets>>,
+    pub(crate) is_stream_banned: Arc<OnceLock<IsStreamBanned>>,
     encryption_check: Arc<OnceLock<EncryptionCheck>>,
     pub(crate) index: Arc<tokio::sync::Mutex<Index>>,
     unnoted: Arc<tokio::sync::Mutex<UnnotedAssets>>,
@@ -120,6 +124,7 @@ impl Library {
             stopping,
             reporter,
             holds_new_assets: Arc::default(),
+            is_stream_banned: Arc::default(),
             encryption_check: Arc::default(),
             index: Arc::default(),
             unnoted: Arc::default(),

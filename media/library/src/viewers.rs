@@ -1,9 +1,12 @@
-//! Viewers whom playback URLs name, so that a back end can revoke all URLs of one of them.
+//! What ends viewers' playback URLs from outside the asset: the revocation of the viewer whom they
+//! name, and the ban of the stream that was recorded.
 
 use media_api::Scope;
+use media_model::asset::Asset;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Rule,
+    store::View,
     time::LogTime,
 };
 use state_library::library::{self as rows, LibraryCommand};
@@ -14,6 +17,26 @@ use crate::Library;
 const REFUSAL: &str = "revocations";
 
 impl Library {
+    /// Sets what says whether a stream's ban covers its recordings. Only the first call counts.
+    pub fn follow_stream_bans(&self, is_banned: fn(&dyn View, &str) -> bool) {
+        self.is_stream_banned.get_or_init(|| is_banned);
+    }
+
+    /// Refuses a viewer a recording or a clip of a banned stream.
+    ///
+    /// # Errors
+    /// `AssetWithheld`, or the log cannot be read.
+    pub async fn check_stream_ban(&self, asset: &Asset) -> Result<(), NodeError> {
+        let Some(&is_banned) = self.is_stream_banned.get() else { return Ok(()) };
+        let Some(stream) = asset.stream.clone() else { return Ok(()) };
+
+        if self.context.log.read(move |view| is_banned(view, &stream)).await? {
+            let cause = "the asset's stream has a ban that covers its recordings";
+            return Err(NodeError::new(ErrorCode::AssetWithheld, cause));
+        }
+        Ok(())
+    }
+
     /// Ends the URLs that have been signed for the viewer with this digest.
     ///
     /// # Errors

@@ -280,6 +280,14 @@ scenario("time shift leaves out a recording while its asset is protected, and pl
     assert.deepEqual(await statuses(), [200, 200], release[1]);
   }
 
+  const playlist = library.url((await library.play(path.split("/").at(-1))).hls);
+  const ban = `/v1/streams/${stream}/ban`;
+  await client.ask("PUT", ban, {});
+  assert.deepEqual([await statuses(), (await fetch(playlist)).status], [[403, 403], 403], "a ban");
+  await client.ask("DELETE", ban);
+  assert.deepEqual([await statuses(), (await fetch(playlist)).status], [[200, 200], 200], "a lifted ban");
+  later(await publish(shared.node, stream));
+
   const parameters = { renditions: [{ height: 90, speed: "fastest" }], picture: { watermarks: [{ text: "Course" }] } };
   await library.task({ input: { asset: path.split("/").at(-1) }, steps: [{ kind: "adaptive", parameters }] });
   await start(stream);

@@ -163,6 +163,7 @@ scenario("viewers and publishers are disconnected and banned through any node", 
   assert.equal(ban.status, 200);
   await assertTold(publisher, /the stream is banned/);
   await leaves(bob);
+  assert.equal(await errorAt(second, `/live/${room}.m3u8?user=bob`), "StreamNotFound", "its last segments");
   for (const node of shared.cluster.all) assert.deepEqual((await api(node, "GET", `${path}/ban`)).body, ban.body);
   await Promise.all(shared.cluster.all.map((node) => assertTold(later(encoder(node, room)), /is banned/)));
 

@@ -210,7 +210,10 @@ pub(super) async fn admit<'a>(
     if let Some(label) = grant.viewer {
         asked.label.get_or_init(|| label);
     }
-    Ok(grant.stream.map_or(Cow::Borrowed(stream), |stream| Cow::Owned(stream.to_string())))
+
+    let stream = grant.stream.map_or(Cow::Borrowed(stream), |own| Cow::Owned(own.to_string()));
+    // The last segments of a stream outlast its end, but not its ban.
+    if hls.shared.registry.is_banned(&stream) { Err(StreamError::NotFound) } else { Ok(stream) }
 }
 
 /// The stream's segmenter, and the query of an admitted request.

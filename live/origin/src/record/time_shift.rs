@@ -159,7 +159,7 @@ impl Recordings {
 
     async fn refuse_if_blocked(&self, stream: &str) -> Result<(), Error> {
         // Only a banned stream costs a read of the log's rows.
-        let is_banned = self.shared.registry.check_ban(&stream.into()).is_err();
+        let is_banned = self.shared.registry.is_banned(stream);
         let Some(catalog) = self.shared.catalog().filter(|_| is_banned) else { return Ok(()) };
 
         let is_blocked = catalog.is_blocked(stream).await;

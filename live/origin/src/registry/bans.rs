@@ -139,9 +139,11 @@ impl StreamRegistry {
     /// # Errors
     /// [`StreamError::Banned`].
     pub fn check_ban(&self, name: &StreamName) -> Result<(), StreamError> {
-        let index = self.shared.admission.bans.index.read();
-        let is_banned = index.streams.contains(public_name(name.as_str()));
-        if is_banned { Err(StreamError::Banned) } else { Ok(()) }
+        if self.is_banned(name.as_str()) { Err(StreamError::Banned) } else { Ok(()) }
+    }
+
+    pub(crate) fn is_banned(&self, name: &str) -> bool {
+        self.shared.admission.bans.index.read().streams.contains(public_name(name))
     }
 
     pub(super) fn check_viewer_ban(

@@ -24,8 +24,8 @@ pub(crate) use self::{follower::start, rest::endpoints};
 use crate::withholding::REVIEW_REASON;
 pub use crate::withholding::review_block;
 
-/// How long a ban lasts that names no end, as at Tencent.
-const BAN_USUAL: Duration = Duration::from_secs(7 * 86_400);
+/// The end of a ban that lasts until it is lifted, and the latest of any: the year 9999.
+const UNTIL_LIFTED: LogTime = LogTime(253_402_300_799_999);
 /// How long a caller waits for the log.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
@@ -69,7 +69,8 @@ impl StreamControl {
         self.submit(&StreamBanCommand::Disconnect(Target::stream(stream.clone()))).await.map(drop)
     }
 
-    /// Bans until a time of the wall clock, or for seven days.
+    /// Bans until a time of the wall clock, or until the ban is lifted. A new ban of a stream
+    /// leaves its recordings open.
     ///
     /// # Errors
     /// The time has passed, a text is too long, there are too many bans, or the log is unavailable.
@@ -83,7 +84,8 @@ impl StreamControl {
         self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
     }
 
-    /// As [`Self::ban`], but what is `None` stays as it is in a ban that holds already.
+    /// As [`Self::ban`], but what is `None` stays as it is in a ban that holds already. A new ban
+    /// of a stream covers its recordings, unless the terms say otherwise.
     async fn ban_or_amend(&self, target: Target, terms: BanTerms) -> Result<Ban, NodeError> {
         let present = self.find(target.clone()).await?;
         let present = present.filter(|ban| ban.until > self.log.log_time());
@@ -92,11 +94,13 @@ impl StreamControl {
             (None, Some(present)) => present.until,
             (until, _) => self.end_of_ban(until)?,
         };
+        let is_new_stream_ban = present.is_none() && target.viewer.is_none();
         let reason = terms.reason.or_else(|| Some(present?.reason)).unwrap_or_default();
 
         // Without the rule no ban covers recordings, so there is nothing to switch off.
         let can_cover = self.log.level().has(Rule::BansCoverRecordings);
-        let command = match terms.covers_recordings.filter(|covers| *covers || can_cover) {
+        let covers_recordings = terms.covers_recordings.or(is_new_stream_ban.then_some(can_cover));
+        let command = match covers_recordings.filter(|covers| *covers || can_cover) {
             Some(covers_recordings) => StreamBanCommand::BanStream {
                 stream: target.stream,
                 until,
@@ -108,9 +112,11 @@ impl StreamControl {
         self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
     }
 
-    /// The log time of a time of the wall clock, or of the usual end.
+    /// The log time of a time of the wall clock, or [`UNTIL_LIFTED`].
     fn end_of_ban(&self, until: Option<LogTime>) -> Result<LogTime, NodeError> {
-        let until = until.unwrap_or_else(|| self.log.now() + BAN_USUAL);
+        let Some(until) = until.filter(|until| *until < UNTIL_LIFTED) else {
+            return Ok(UNTIL_LIFTED);
+        };
         if until <= self.log.now() {
             let message = "until: the time has passed; it counts milliseconds since 1970";
             return Err(NodeError::new(ErrorCode::MalformedRequest, message));
@@ -118,7 +124,7 @@ impl StreamControl {
         Ok(self.log.log_time_at(until))
     }
 
-    /// Bans a stream for seven days, for what a review has found.
+    /// Bans a stream for what a review has found, until the ban is lifted.
     ///
     /// # Errors
     /// As [`Self::ban`].

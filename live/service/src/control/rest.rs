@@ -22,7 +22,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 use state_streams::stream_bans::{self, Ban, StreamBanCommand, Target, Viewer};
 
-use super::{BanTerms, StreamControl};
+use super::{BanTerms, StreamControl, UNTIL_LIFTED};
 use crate::{
     inspection::{Inspector, parse_viewer_id},
     request::{check_stream_name, optional_fields, subscriber, unknown},
@@ -41,8 +41,6 @@ const LIST_QUERY: &[&str] = &["stream", "cursor", "limit"];
 /// Bans in a page, unless `limit` says otherwise, and the most that it may say.
 const PAGE_USUAL: usize = 100;
 const PAGE_MAX: usize = 1_000;
-/// The latest end of a ban: the year 9999, in milliseconds since 1970.
-const UNTIL_MAX: u64 = 253_402_300_799_999;
 
 const DISCONNECT_PUBLISHER: Endpoint<ApiCaller> = Endpoint::delete(
     PUBLISHER,
@@ -55,7 +53,8 @@ const DISCONNECT_PUBLISHER: Endpoint<ApiCaller> = Endpoint::delete(
 const BAN_STREAM: Endpoint<ApiCaller> = Endpoint::put(
     STREAM_BAN,
     ApiCaller::RECORD_ALL,
-    "Ends a stream, and refuses its publishers. A later PUT changes only the fields that it has.",
+    "Ends a stream, refuses its publishers, and closes its recordings to viewers. A later PUT \
+     changes only the fields that it has.",
 )
 .names_in_path();
 const SHOW_STREAM_BAN: Endpoint<ApiCaller> =
@@ -138,11 +137,12 @@ struct StrictQuery(Vec<(String, String)>);
 #[derive(Default, JsonSchema)]
 #[schemars(rename_all = "camelCase", transform = optional_fields)]
 struct StreamBanSpec {
-    /// The end, in milliseconds since 1970. The default is in seven days.
+    /// The end, in milliseconds since 1970. Without it, the ban lasts until it is lifted.
     until: Option<u64>,
     /// A note of at most 2048 bytes, which clients do not see.
     reason: Option<String>,
-    /// For a stream's ban: whether its viewers lose its recorded past too.
+    /// For a stream's ban: whether its viewers lose its recordings too, by time shift and in the
+    /// library. The default is true.
     covers_recordings: Option<bool>,
 }
 
@@ -164,7 +164,8 @@ struct StreamBan {
     reason: String,
     /// The beginning, in milliseconds since 1970.
     created_at: u64,
-    /// The end, in milliseconds since 1970.
+    /// The end, in milliseconds since 1970. It is in the year 9999 if the ban lasts until it is
+    /// lifted.
     until: u64,
     /// For a stream's ban: whether its viewers lose its recorded past too.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -359,7 +360,7 @@ impl StreamBanSpec {
                 ("until", value) => {
                     let ms = value.as_u64().or_else(|| value.as_str()?.parse().ok());
                     let wrong = || Error::field("until", "must be milliseconds since 1970");
-                    spec.until = Some(ms.filter(|ms| *ms <= UNTIL_MAX).ok_or_else(wrong)?);
+                    spec.until = Some(ms.filter(|ms| *ms <= UNTIL_LIFTED.0).ok_or_else(wrong)?);
                 }
                 ("reason", Value::String(text)) => spec.reason = Some(text),
                 ("reason", _) => return Err(Error::field("reason", "must be a text")),

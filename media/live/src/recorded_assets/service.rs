@@ -10,6 +10,7 @@ use media_library::{Embedded, Library};
 use media_sandbox::Sandbox;
 use media_tasks::Tasks;
 use platform_log::jobs::Runner;
+use state_streams::stream_bans::{self, Target};
 use tokio::sync::Mutex;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -69,6 +70,9 @@ impl RecordedAssets {
             };
             found.map_err(io::Error::other).boxed()
         }));
+        library.follow_stream_bans(|rows, stream| {
+            stream_bans::covers_recordings(rows, &Target::stream(stream.into()))
+        });
         let reading = library.clone().follow_recordings();
         running.spawn(spawn::boxed(stopping.clone().run_until_cancelled_owned(reading)));
         let pieces = Arc::new(Pieces {

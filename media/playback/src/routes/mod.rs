@@ -94,6 +94,9 @@ impl FromRequestParts<Playback> for Viewer {
             }
         }
         pass.check_asset(&record.asset)?;
+        if !pass.is_preview {
+            playback.library.check_stream_ban(&record.asset).await?;
+        }
 
         let is_by_licence = visit.query.split('&').any(|pair| pair == BY_LICENCE);
         let meter = if pass.is_preview {

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::{ChatSeat, PLAY_KEY, SIGNED_UNTIL_S, string};
 use crate::harness::{
-    Answer, ChatSocket, Client, MINUTE, Node, SECOND, StandIn, World, claims_of, host_token, pass,
-    simulate,
+    Answer, ChatSocket, Client, DAY, MINUTE, Node, SECOND, StandIn, World, claims_of, host_token,
+    pass, simulate, skip,
 };
 
 /// A node whose back end admits every viewer on these terms.
@@ -115,7 +115,7 @@ fn a_pass_and_an_ingress_last_no_longer_than_the_right_to_play() {
 }
 
 #[test]
-fn a_ban_covers_the_recorded_past_at_every_node_only_if_it_is_asked_to() {
+fn a_ban_covers_the_recorded_past_at_every_node_unless_it_is_asked_not_to() {
     simulate(async |world| {
         let [first, second, _] =
             world.cluster(json!({ "live": { "play": { "open": true } } })).await;
@@ -126,10 +126,28 @@ fn a_ban_covers_the_recorded_past_at_every_node_only_if_it_is_asked_to() {
             second.anonymous().get("/live/show/recorded/index.m3u8").await.status
         };
 
-        assert_eq!(status_after(json!({})).await, 404);
-        assert_eq!(status_after(json!({ "coversRecordings": true })).await, 403);
+        assert_eq!(status_after(json!({})).await, 403);
         assert_eq!(status_after(json!({ "reason": "claim 17" })).await, 403);
         assert_eq!(status_after(json!({ "coversRecordings": false })).await, 404);
+        assert_eq!(status_after(json!({ "reason": "claim 18" })).await, 404);
+        assert_eq!(status_after(json!({ "coversRecordings": true })).await, 403);
+    });
+}
+
+#[test]
+fn a_ban_without_an_end_lasts_until_it_is_lifted() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let bans = ["/v1/streams/show/ban", "/v1/streams/show/viewers/ban?viewer=eve"];
+        for path in bans {
+            back_end(&node).put(path, json!({})).ok().await;
+        }
+
+        skip(400 * DAY).await;
+        pass(10 * SECOND).await;
+        for path in bans {
+            assert_eq!(back_end(&node).get(path).ok().await["until"], 253_402_300_799_999_u64);
+        }
     });
 }
 

@@ -8,7 +8,7 @@ import { t as advice } from "../../words/console-advice";
 import { t } from "../../words/console-tabs";
 import { Action, Field, options } from "../kit/controls";
 import { FormDialog } from "../kit/form-dialog";
-import { timeColumn } from "../kit/format";
+import { shownColumn, time, timeColumn } from "../kit/format";
 import { usePager } from "../kit/pages";
 import { Detail, proseColumn, shortColumn } from "../kit/parts";
 import { HOUR_MS } from "../kit/range";
@@ -22,6 +22,9 @@ const STREAM_KINDS = new Map([
   ["", false],
   ["past", true],
 ]);
+
+/** The end of a ban that lasts until it is lifted: the year 9999. */
+const UNTIL_LIFTED = 253_402_300_799_999;
 
 type Ban = Schemas["StreamBan"];
 
@@ -47,7 +50,11 @@ export function Bans({
     ),
     shortColumn(t("banned"), bannedText),
     timeColumn(t("since"), ({ createdAt }) => createdAt),
-    timeColumn(t("until"), ({ until }) => until),
+    shownColumn(
+      t("until"),
+      ({ until }) => until,
+      (until) => (until === UNTIL_LIFTED ? t("untilLifted") : time(until)),
+    ),
     proseColumn(t("reason"), ({ reason }) => reason),
     {
       cell: (ban) => (
@@ -83,6 +90,7 @@ export function Bans({
 
 function BanForm({ api, stream, banned }: StreamProps & { banned: () => Promise<void> }): JSX.Element {
   const lengths: [string, string][] = [
+    ["", t("untilLifted")],
     ["1", t("anHour")],
     ...[1, 7, 90].map((count): [string, string] => [String(24 * count), t("dayCount", { count })]),
   ];
@@ -91,7 +99,7 @@ function BanForm({ api, stream, banned }: StreamProps & { banned: () => Promise<
     const coversRecordings = STREAM_KINDS.get(value("kind"));
     const whom = coversRecordings === undefined ? { stream, [value("kind")]: value("viewer") } : { stream };
     await api.ask("PUT", banPath(whom), {
-      until: Date.now() + Number(value("hours")) * HOUR_MS,
+      until: value("hours") === "" ? UNTIL_LIFTED : Date.now() + Number(value("hours")) * HOUR_MS,
       reason: value("reason"),
       coversRecordings,
     });
@@ -116,7 +124,7 @@ function BannedFields(): JSX.Element {
     <>
       <Field label={t("whom")}>
         <select name="kind" onChange={(event) => setOfPublishers(STREAM_KINDS.has(event.currentTarget.value))}>
-          {options([...viewerKinds(), ["", t("streamsPublishers")], ["past", t("streamWithPast")]])}
+          {options([...viewerKinds(), ["past", t("streamWithPast")], ["", t("streamsPublishers")]])}
         </select>
       </Field>
       <Field label={t("labelOrAddress")}>

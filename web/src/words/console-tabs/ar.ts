@@ -392,6 +392,7 @@ export const words: Translation<typeof en> = {
   until: "حتى",
   forHowLong: "لمدة",
   lift: "رفع الحظر",
+  untilLifted: "حتى رفع الحظر",
   forwarding: "إعادة التوجيه",
   forward: "إعادة توجيه",
   notForwarded: "لا يُعاد توجيه البث.",

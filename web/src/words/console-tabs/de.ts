@@ -390,6 +390,7 @@ export const words: Translation<typeof en> = {
   until: "Bis",
   forHowLong: "Dauer",
   lift: "Aufheben",
+  untilLifted: "bis zur Aufhebung",
   forwarding: "Weiterleitung",
   forward: "Weiterleiten",
   notForwarded: "Der Stream wird nicht weitergeleitet.",

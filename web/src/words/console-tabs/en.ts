@@ -386,6 +386,7 @@ export const en = {
   until: "Until",
   forHowLong: "For",
   lift: "Lift",
+  untilLifted: "until it is lifted",
   forwarding: "Forwarding",
   forward: "Forward",
   notForwarded: "The stream is not forwarded.",

@@ -389,6 +389,7 @@ export const words: Translation<typeof en> = {
   until: "Hasta",
   forHowLong: "Durante",
   lift: "Levantar",
+  untilLifted: "hasta que se levante",
   forwarding: "Reenvío",
   forward: "Reenviar",
   notForwarded: "La emisión no se reenvía.",

@@ -385,6 +385,7 @@ export const words: Translation<typeof en> = {
   until: "截止时间",
   forHowLong: "时长",
   lift: "解除",
+  untilLifted: "直到解除",
   forwarding: "转推",
   forward: "转推",
   notForwarded: "该直播流未转推。",

@@ -3,7 +3,7 @@
 mod mixes;
 mod tasks;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use live_core::name_rules::ApplicationRule;
 use live_routes::LiveApi;
@@ -33,6 +33,9 @@ use super::{
     playback::PlaybackQuery,
 };
 use crate::Failure;
+
+/// How long `ForbidLiveStream` bans without a `ResumeTime`, as at Tencent.
+const FORBIDDEN_FOR: Duration = Duration::from_hours(7 * 24);
 
 /// The services behind the actions of the live streaming API. Cheap to clone.
 #[derive(Clone)]
@@ -165,7 +168,8 @@ impl Css {
         if until.is_some_and(|until| until <= self.context.log.now()) {
             return Err(Failure::invalid("the time has passed").within("ResumeTime"));
         }
-        self.control.ban(Target::stream(stream), until, reason).await?;
+        let until = until.unwrap_or_else(|| self.context.log.now() + FORBIDDEN_FOR);
+        self.control.ban(Target::stream(stream), Some(until), reason).await?;
         Ok(json!({}))
     }
 
