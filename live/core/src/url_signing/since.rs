@@ -18,6 +18,12 @@ impl AccessRules {
         self.signing_keys(stream).find(|key| equal(&digest(&[&key.0, stream, time]), secret))
     }
 
+    /// Whether the URLs that a key has signed for a stream are still genuine.
+    #[must_use]
+    pub fn accepts_key(&self, stream: &str, key: &SigningKey) -> bool {
+        self.signing_keys(stream).any(|own| own == *key)
+    }
+
     /// Adds a Unix time in seconds to a signed query. One without a signature stays as it is.
     #[must_use]
     pub fn dated(&self, stream: &str, query: &str, since_s: u64) -> String {

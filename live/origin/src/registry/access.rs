@@ -158,8 +158,8 @@ impl StreamRegistry {
         self.check_ban(name).inspect_err(count)
     }
 
-    /// Changes the access rules. Connected viewers stay, and so do publishers unless their
-    /// signature [has ended](AccessRules::has_ended).
+    /// Changes the access rules. Viewers whose signatures they refuse are disconnected. Publishers
+    /// stay, unless their signature [has ended](AccessRules::has_ended).
     pub fn set_access(&self, access: StreamAccess) {
         self.shared.admission.is_cacheable.store(access.play.is_cacheable(), Ordering::Relaxed);
         let watched = self.shared.push_signatures.lock();
@@ -168,7 +168,14 @@ impl StreamRegistry {
                 .has_ended
                 .fetch_or(access.push.has_ended(&signature.origin), Ordering::Relaxed);
         }
-        *self.shared.access.write() = Arc::new(access);
+        let access = Arc::new(access);
+        let before = std::mem::replace(&mut *self.shared.access.write(), Arc::clone(&access));
+        drop(watched);
+
+        // An edge gets the same rules again with each new link.
+        if before.play != access.play {
+            self.evict_viewers_of_ended_links();
+        }
     }
 
     pub(super) fn access(&self) -> Arc<StreamAccess> {
@@ -279,7 +286,7 @@ impl StreamRegistry {
     }
 
     /// As [`Self::check`], for a request that has the stream's name here.
-    fn check_rules(&self, visit: &AccessRequest<'_>) -> Result<(), StreamError> {
+    pub(super) fn check_rules(&self, visit: &AccessRequest<'_>) -> Result<(), StreamError> {
         if self.is_cut_off() {
             return Err(StreamError::NoUpstream);
         }

@@ -1,7 +1,7 @@
 //! The external viewers that have a connection, so that they can be found and disconnected.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     hash::{BuildHasher as _, RandomState},
     sync::{
         Arc,
@@ -9,7 +9,7 @@ use std::{
     },
 };
 
-use live_core::url_signing::{AccessRequest, Network, Protocol};
+use live_core::url_signing::{AccessRequest, AccessRules, Network, Protocol, SigningKey};
 use proto::{id::StreamName, time::Instant};
 use tokio::{sync::Notify, time::timeout};
 
@@ -33,12 +33,21 @@ struct Occupant {
     address: Option<Network>,
     label: Option<Arc<str>>,
     protocol: Protocol,
+    link: ViewerLink,
     since_ms: u64,
     began_at: Instant,
     /// From its admission, which follows its seating, to its departure.
     is_watching: AtomicBool,
     is_evicted: AtomicBool,
     evicted: Notify,
+}
+
+/// What a viewer's URL depends on.
+enum ViewerLink {
+    /// The key that has signed it for the stream of this name, or none if that needed no signature.
+    Rules(StreamName, Option<SigningKey>),
+    /// The short link of an owned stream, whose end disconnects all of the stream's viewers.
+    ShortLink,
 }
 
 /// One viewer's entry, which is removed on drop.
@@ -68,6 +77,15 @@ impl Seats {
     pub(super) fn end_all(&self, now: Instant) -> Vec<Departure> {
         let seated = self.occupants.iter();
         seated.filter_map(|(key, it)| it.depart(key, now, LeaveReason::NodeStopped)).collect()
+    }
+}
+
+impl ViewerLink {
+    /// Whether the rules would admit its signature again, apart from its expiry.
+    fn holds(&self, rules: &AccessRules) -> bool {
+        let Self::Rules(stream, key) = self else { return true };
+        rules.is_open_for(stream.as_str())
+            || key.as_ref().is_some_and(|key| rules.accepts_key(stream.as_str(), key))
     }
 }
 
@@ -167,6 +185,30 @@ impl StreamRegistry {
         self.evict_hls_viewers(stream, viewer);
     }
 
+    /// Ends the connections of the viewers whose links the present rules refuse.
+    pub(super) fn evict_viewers_of_ended_links(&self) {
+        let access = self.access();
+        let seats = self.shared.admission.seats.lock();
+        let ended = seats.occupants.iter().filter(|(_, it)| !it.link.holds(&access.play));
+        let mut streams = BTreeSet::new();
+        for ((stream, _), occupant) in ended {
+            occupant.evict();
+            streams.insert(stream.clone());
+        }
+        drop(seats);
+
+        streams.iter().for_each(|stream| self.wake_viewers(stream));
+    }
+
+    /// What the URL of a request depends on. `request` has the stream's name here.
+    fn viewer_link(&self, request: &AccessRequest<'_>) -> ViewerLink {
+        if self.in_place_of_link_signature(request).is_some() {
+            return ViewerLink::ShortLink;
+        }
+        let key = self.access().play.signing_key(request.stream, request.query);
+        ViewerLink::Rules(request.stream.into(), key)
+    }
+
     /// Ends one connection, if it is here.
     pub(super) fn evict_seat(&self, stream: &StreamName, id: u64) -> Option<ListedViewer> {
         let key = (stream.clone(), id);
@@ -193,6 +235,7 @@ impl StreamRegistry {
             address: request.address.map(Network::of_subscriber),
             label: grant.viewer.clone(),
             protocol: request.protocol,
+            link: self.viewer_link(request),
             since_ms: unix_ms(),
             began_at: self.shared.clock.now(),
             is_watching: AtomicBool::new(false),

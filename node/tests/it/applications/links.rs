@@ -33,6 +33,12 @@ impl Links {
         plays(node, &self.stream, query).await
     }
 
+    async fn watch(&self) -> RtmpConnection {
+        let (_, signed) = self.answer["watchUrl"].as_str().unwrap().split_once("/watch/").unwrap();
+        let server = self.answer["server"].as_str().unwrap();
+        RtmpConnection::play(&format!("{server}/{signed}").into()).await.unwrap()
+    }
+
     async fn push(&self) -> Result<RtmpConnection, String> {
         let [server, key] =
             ["server", "streamKey"].map(|field| self.answer[field].as_str().unwrap());
@@ -146,6 +152,31 @@ fn an_encoder_is_ended_with_its_maker_and_not_by_a_change_of_the_files() {
         config["keys"]["key-of-blog"] = secret_of("key-of-another").into();
         node.reload(config).await;
         assert!(stays(&mut encoder).await);
+    });
+}
+
+#[test]
+fn a_connected_viewer_is_ended_with_the_maker_of_its_link_and_with_no_other() {
+    simulate(async |world| {
+        skip_to_today().await;
+        let node = world.node(two_applications()).await;
+        add_operator(&node, "ada", "admin").await;
+        let stored = Key::create(&node, json!({ "application": "shop" })).await;
+        let mut encoder =
+            Links::fetch(&SHOP.backend(&node), "shop--show").await.push().await.unwrap();
+        assert!(stays(&mut encoder).await);
+
+        let mut viewers = Vec::new();
+        for maker in [sign_in(&node, "ada").await, stored.backend(&node), owner(&node)] {
+            viewers.push(Links::fetch(&maker, "shop--show").await.watch().await);
+        }
+        for (ending, expected) in
+            [("/v1/operators/ada", [false, true, true]), (&stored.path(), [false, false, true])]
+        {
+            node.operator().delete(ending).ok().await;
+            assert!(stays(&mut encoder).await);
+            assert_eq!(Vec::from_iter(viewers.iter_mut().map(RtmpConnection::is_open)), expected);
+        }
     });
 }
 

@@ -164,8 +164,10 @@ impl StreamRegistry {
         let grant = Box::pin(self.shared.admission.review(request)).await?;
         let stream = grant.stream.clone().unwrap_or_else(|| request.stream.into());
 
-        // Seated before the check, so that a ban either refuses the viewer or finds it.
+        // Seated before these checks, so that a ban or the end of its link either refuses the
+        // viewer or finds it.
         let seat = self.seat(&stream, request, &grant);
+        self.check_rules(request)?;
         self.check_viewer_ban(stream.as_str(), address, grant.viewer.as_deref())?;
         Ok(self.watch_as(&stream)?.with_seat(seat, request.protocol))
     }

@@ -17,7 +17,7 @@ use live_core::{
     media::Unit,
     name_rules::{ApplicationRule, OutputChoice},
     rtp::opus_config,
-    url_signing::{AccessDenied, AccessRequest, AccessRules, Action, Protocol, StreamAccess},
+    url_signing::{AccessDenied, AccessRequest, AccessRules, Action, Protocol, StreamAccess, sign},
 };
 
 use crate::registry::{
@@ -119,6 +119,35 @@ async fn a_viewers_lifetime_ends_with_the_signature_that_it_needs() {
     assert!(grant.lifetime.unwrap() <= Duration::from_hours(1));
     let grant = open_registry().admit_viewer(&play("show", &query)).await.unwrap();
     assert_eq!(grant.lifetime, None);
+}
+
+#[tokio::test]
+async fn a_viewer_is_disconnected_once_the_rules_refuse_its_signature() {
+    let access = |keys: &[&str], open| {
+        let keys = keys.iter().map(ToString::to_string).collect();
+        StreamAccess {
+            play: AccessRules { keys, open, ..AccessRules::default() },
+            ..StreamAccess::default()
+        }
+    };
+    let registry =
+        StreamRegistry::new(Config { access: access(&["a", "b"], true), ..Config::default() });
+    let _publisher = registry.publish_as(&"show".into()).unwrap();
+    let signed = |key| sign(key, "show", 4_000_000_000);
+    let mut viewers = Vec::new();
+    for (name, query) in [("a", signed("a")), ("b", signed("b")), ("unsigned", String::new())] {
+        viewers.push((name, registry.watch(&play("show", &query)).await.unwrap()));
+    }
+
+    for (keys, open, expected) in [
+        (["c", "b", "a"].as_slice(), true, ["a", "b", "unsigned"].as_slice()),
+        (["b", "a"].as_slice(), false, ["a", "b"].as_slice()),
+        (["b"].as_slice(), false, ["b"].as_slice()),
+    ] {
+        registry.set_access(access(keys, open));
+        viewers.retain(|(_, viewer)| viewer.evicted().now_or_never().is_none());
+        assert_eq!(Vec::from_iter(viewers.iter().map(|(name, _)| *name)), expected);
+    }
 }
 
 #[tokio::test]
