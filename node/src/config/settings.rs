@@ -369,11 +369,12 @@ pub(crate) struct Live {
     pub(crate) reserve_bytes: u64,
     /// The template for the names of recordings. Empty means `{streamId}_{startTime}_{endTime}`.
     pub(crate) recording_names: String,
-    /// The days after which finished recordings are deleted from the disks of all nodes, so give
-    /// all nodes the same value. 0 keeps them forever.
+    /// The days after which finished recordings are deleted from the disks of all nodes, the
+    /// library and the bucket of `live.store`, so give all nodes the same value. 0 keeps them
+    /// forever.
     pub(crate) recordings_days: u32,
-    /// The days after which screenshots are deleted from the disks of all nodes, so give all nodes
-    /// the same value. 0 keeps them forever.
+    /// The days after which screenshots are deleted from the disks of all nodes and the bucket of
+    /// `live.store`, so give all nodes the same value. 0 keeps them forever.
     pub(crate) screenshots_days: u32,
     /// The S3 bucket that finished recordings are uploaded to.
     pub(crate) store: S3,

@@ -260,6 +260,7 @@ rules! {
 
     // recordings
     7 Library DeletionEndsTimeShift "Time shift leaves out a recording whose asset was deleted or has expired.";
+    7 Storage BucketRetention "The retention of recordings and screenshots also deletes them from the bucket.";
 
     // backups
 

@@ -15,7 +15,7 @@ use crate::clock::unix_ms;
 /// Interval between retention sweeps.
 const SWEEP_INTERVAL: Duration = Duration::from_hours(1);
 
-/// How long finished files stay on the disks; zero: for good.
+/// How long finished files are kept; zero: for good.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FileRetention {
     pub recordings: Duration,

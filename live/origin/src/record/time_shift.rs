@@ -126,7 +126,14 @@ impl Recordings {
         let since_s = registry.date_of(request, now_s)?;
         let cutoff_s = self.cutoff_s(&stream, since_s, now_s).await;
         let cutoff_s = cutoff_s.map_err(|error| super::http::failed(&error))?;
-        Ok(OpenFiles { cutoff_s: cutoff_s.ok_or(StreamError::NotFound)?, stream, now_s })
+        let mut cutoff_s = cutoff_s.ok_or(StreamError::NotFound)?;
+
+        // A file can outlast its retention while it waits for its upload, or in the bucket.
+        let kept_for = self.shared.config.retention.recordings;
+        if !kept_for.is_zero() {
+            cutoff_s = cutoff_s.max(now_s.saturating_sub(kept_for.as_secs()));
+        }
+        Ok(OpenFiles { stream, cutoff_s, now_s })
     }
 
     /// The earliest end of a file that a URL with the date `since_s` opens. `None`: it opens none.

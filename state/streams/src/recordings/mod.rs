@@ -5,9 +5,11 @@
 //! catalog lists it once, in the longer version. Apart from that no file ever replaces another.
 //!
 //! Codemap: `model` rows, commands and events; `rows` tables and queries; `parts` files that are
-//! being recorded; `uploads` the way to S3; `egress_files` the results of egresses.
+//! being recorded; `uploads` the way to S3; `in_bucket` what expires there; `egress_files` the
+//! results of egresses.
 
 mod egress_files;
+mod in_bucket;
 mod model;
 mod parts;
 mod rows;
@@ -29,6 +31,7 @@ use state_machine::{
 };
 
 pub use self::{
+    in_bucket::{BucketFile, expired_in_bucket},
     model::{
         CatalogEntry, FileKind, FileVersion, NewFile, Outcome, Part, PartHeader, PartState,
         RecordingCommand, RecordingEvent, SavedVersion, Upload,
@@ -65,8 +68,13 @@ impl Domain for Recordings {
     type Reject = NodeError;
     type Event = RecordingEvent;
 
-    fn level(_: &RecordingCommand) -> Level {
-        Rule::StoredRecordings.level()
+    fn level(command: &RecordingCommand) -> Level {
+        match command {
+            RecordingCommand::UploadedToExpire { .. } | RecordingCommand::LeftBucket(_) => {
+                Rule::BucketRetention.level()
+            }
+            _ => Rule::StoredRecordings.level(),
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: RecordingCommand) -> Result<Outcome, NodeError> {
@@ -92,12 +100,20 @@ impl Domain for Recordings {
             }
             RecordingCommand::Rename { file, to } => uploads::rename(tx, &file, &to),
             RecordingCommand::Uploaded { file, .. }
+            | RecordingCommand::UploadedToExpire { file, .. }
                 if tx.state().applications.is_deleted(&file.name) =>
             {
                 Outcome::Deleted
             }
             RecordingCommand::Uploaded { file, location, keep } => {
                 uploads::finish(tx, &file, location, keep)
+            }
+            RecordingCommand::UploadedToExpire { file, location, keep } => {
+                uploads::finish_to_expire(tx, &file, location, keep)
+            }
+            RecordingCommand::LeftBucket(file) => {
+                in_bucket::forget(tx, &file);
+                Outcome::Done
             }
             RecordingCommand::Exported { egress, result } => {
                 let pieces = result.as_ref().map(|made| made.pieces.clone()).unwrap_or_default();
@@ -128,6 +144,7 @@ impl Domain for Recordings {
             |part| &part.header.name,
             |tx, _, part| rows::remove_part(tx, part.header.id),
         );
+        in_bucket::sweep(tx, sweep);
     }
 }
 

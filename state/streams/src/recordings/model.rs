@@ -10,6 +10,8 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
+use super::BucketFile;
+
 /// Recordings and screenshots have their own limits and retention.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FileKind {
@@ -208,6 +210,10 @@ pub enum RecordingCommand {
         /// What was made, or why nothing was.
         result: Result<Box<Exported>, ExportFault>,
     },
+    /// As [`Self::Uploaded`], for a file that retention is to delete from the bucket.
+    UploadedToExpire { file: FileVersion, location: String, keep: bool },
+    /// Retention has found a file gone from the bucket, or has deleted it there.
+    LeftBucket(BucketFile),
 }
 
 /// What a command did.

@@ -210,7 +210,7 @@ fn count(tx: &mut Transaction<'_>, key: &[u8], change: i64) {
     COUNTS.put_or_remove(tx, key, &count);
 }
 
-const fn kind_byte(kind: FileKind) -> u8 {
+pub(super) const fn kind_byte(kind: FileKind) -> u8 {
     match kind {
         FileKind::Recording => b'r',
         FileKind::Screenshot => b's',

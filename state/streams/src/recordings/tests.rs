@@ -24,7 +24,8 @@ use state_storage::objects::{self, Objects};
 
 use super::{
     CatalogEntry, FileKind, NewFile, OPEN_PARTS_MAX, Outcome, PartHeader, RecordingCommand,
-    Recordings, Upload, expired, get, list, open_parts, part, pending_uploads, screenshots_of,
+    Recordings, Upload, expired, expired_in_bucket, get, list, open_parts, part, pending_uploads,
+    screenshots_of,
 };
 
 const WRITER: NodeId = NodeId(1);
@@ -199,6 +200,40 @@ fn a_deleted_part_comes_back_only_with_what_nobody_has_seen() {
         add(&mut replica, 1, "show.mp4", seconds, WRITER);
         assert_eq!(catalog(&mut replica), expected);
     }
+}
+
+#[test]
+fn only_a_file_that_was_uploaded_to_expire_expires_in_the_bucket_and_not_its_successor() {
+    let mut replica = Replica::new(DOMAINS);
+    let upload = |replica: &mut Replica, id, name: &str, expires| {
+        replica.at = LogTime(id * 1_000);
+        add(replica, id, name, 1, WRITER);
+        let file = get(&replica.rows, name).unwrap().version();
+        let location = String::new();
+        let command = if expires {
+            RecordingCommand::UploadedToExpire { file, location, keep: false }
+        } else {
+            RecordingCommand::Uploaded { file, location, keep: false }
+        };
+        assert_eq!(run(replica, &command), Outcome::Done);
+    };
+    let due = |replica: &Replica, before_ms| {
+        expired_in_bucket(&replica.rows, FileKind::Recording, LogTime(before_ms), 9)
+    };
+    upload(&mut replica, 1, "kept.mp4", false);
+    upload(&mut replica, 2, "show_1.jpg", true);
+    upload(&mut replica, 3, "show.mp4", true);
+
+    assert_eq!(due(&replica, 3_000), []);
+    let [first] = due(&replica, 3_001).try_into().unwrap();
+    assert_eq!((first.name.as_str(), first.bytes), ("show.mp4", 1_000));
+
+    upload(&mut replica, 4, "show.mp4", true);
+    assert_eq!(due(&replica, 4_000), []);
+    run(&mut replica, &RecordingCommand::LeftBucket(first));
+    let [second] = due(&replica, 4_001).try_into().unwrap();
+    run(&mut replica, &RecordingCommand::LeftBucket(second));
+    assert_eq!(due(&replica, u64::MAX), []);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use state_machine::Transaction;
 
 use super::{
     CatalogEntry, FileVersion, Outcome, RecordingEvent, Recordings, Upload, delete, egress_files,
-    free_name, parts, rows,
+    free_name, in_bucket, parts, rows,
 };
 
 pub(super) fn claim(
@@ -81,6 +81,21 @@ pub(super) fn finish(
         delete(tx, &entry);
     }
     Outcome::Done
+}
+
+/// As [`finish`], and notes the file for retention.
+pub(super) fn finish_to_expire(
+    tx: &mut Transaction<'_>,
+    file: &FileVersion,
+    location: String,
+    keep: bool,
+) -> Outcome {
+    let entry = current(tx, file);
+    let outcome = finish(tx, file, location, keep);
+    if let Some(entry) = entry.filter(|_| outcome == Outcome::Done) {
+        in_bucket::note(tx, &entry);
+    }
+    outcome
 }
 
 fn current(rows: &dyn View, file: &FileVersion) -> Option<CatalogEntry> {

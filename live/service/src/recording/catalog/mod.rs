@@ -87,7 +87,7 @@ impl ClusterCatalog {
             tokio::join!(
                 recovery::run(&catalog, &recordings),
                 uploads::run(&catalog, &recordings),
-                retention::run(&catalog, recordings.config().retention),
+                retention::run(&catalog, &recordings),
             );
         }));
     }

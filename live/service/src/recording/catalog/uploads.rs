@@ -5,9 +5,9 @@
 use std::{io, time::Duration};
 
 use live_core::utc::Utc;
-use live_origin::record::Recordings;
+use live_origin::record::{FileRetention, Recordings};
 use platform_log::Update;
-use proto::recorded_file::RecordedFile;
+use proto::{level::Rule, recorded_file::RecordedFile};
 use rooms_webhooks::WebhookKind;
 use state_machine::blobs;
 use state_storage::objects;
@@ -17,7 +17,7 @@ use state_streams::recordings::{
 use storage_io::{Bucket, Creation};
 use tokio::{sync::Notify, time::timeout};
 
-use super::ClusterCatalog;
+use super::{ClusterCatalog, retention};
 
 /// The pause after a round, unless a file is added.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
@@ -30,13 +30,14 @@ struct Uploader<'a> {
     catalog: &'a ClusterCatalog,
     bucket: &'a Bucket,
     keep: bool,
+    retention: FileRetention,
 }
 
 /// Ends at once without a bucket.
 pub(super) async fn run(catalog: &ClusterCatalog, recordings: &Recordings) {
     let Some(bucket) = recordings.bucket() else { return };
     let keep = recordings.config().store.as_ref().is_some_and(|store| store.keep);
-    let uploader = Uploader { catalog, bucket, keep };
+    let uploader = Uploader { catalog, bucket, keep, retention: recordings.config().retention };
     let due = Notify::new();
 
     let mut updates = catalog.log.subscribe::<recordings::Recordings>();
@@ -143,10 +144,13 @@ impl Uploader<'_> {
     async fn on_uploaded(&self, entry: CatalogEntry) -> io::Result<()> {
         let name = &entry.file.name;
         let location = self.bucket.location(name);
-        let uploaded = RecordingCommand::Uploaded {
-            file: entry.version(),
-            location: location.clone(),
-            keep: self.keep,
+        let expires = retention::period(self.retention, FileKind::of(name)).is_some()
+            && self.catalog.log.level().has(Rule::BucketRetention);
+        let file = entry.version();
+        let uploaded = if expires {
+            RecordingCommand::UploadedToExpire { file, location: location.clone(), keep: self.keep }
+        } else {
+            RecordingCommand::Uploaded { file, location: location.clone(), keep: self.keep }
         };
         match self.catalog.submit(&uploaded).await? {
             // The deletion was acknowledged while the upload was under way.
