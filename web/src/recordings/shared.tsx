@@ -16,13 +16,15 @@ import { lengthText, PartPlayers, savePart, timeText } from "./parts";
 import css from "./recordings.css" with { type: "text" };
 
 type Opened = Schemas["OpenedRecordingLink"];
-/** What a link gives: its recording, or the reason why not. */
-type Answer = { recording: Opened } | { problem: Problem } | "needsAccount";
+/** What a link gives: its recording, or the reason why not, which may be only that the server is away. */
+type Answer = { recording: Opened } | { problem: Problem; isTemporary?: true } | "needsAccount";
 /** What the page of the player posts to this one. */
 type PlayerEvent = { event?: string; reason?: string; currentTime?: number };
 
 const OPEN_PATH = "/v1/recording-links/open";
 const ANSWER_MS = 15_000;
+/** How often an open page asks whether its link still holds. */
+const CHECK_MS = 10_000;
 /** The code of `NotPermitted`, with which a link for accounts only is refused. */
 const NOT_PERMITTED = "2005";
 
@@ -40,19 +42,31 @@ function SharedRecording({ code, first }: { code: string; first: Answer }): JSX.
 
   // The URLs end when the owner changes the link, and for accounts after a long pause. The link may still hold.
   useEffect(() => {
+    if (answer === "needsAccount" || "problem" in answer) return;
     let hasPlayed = false;
+
+    // A player that has loaded the whole recording makes no request that could be refused.
+    const closeIfEnded = async (): Promise<void> => {
+      const latest = await open(code);
+      if (latest === "needsAccount" || ("problem" in latest && !latest.isTemporary)) setAnswer(latest);
+    };
     const follow = ({ source, data }: MessageEvent<PlayerEvent | null>): void => {
       const frames = [...document.querySelectorAll("iframe")];
       const index = frames.findIndex((frame) => frame.contentWindow === source);
       if (index < 0) return;
 
       if (data?.event === "ready") hasPlayed = true;
+      if (data?.event === "play") void closeIfEnded();
       if (data?.event === "timeupdate") positions.set(index, data.currentTime ?? 0);
       // A player that is refused from the start would otherwise be loaded again for ever.
       if (data?.event === "error" && data.reason === "forbidden" && hasPlayed) void open(code).then(setAnswer);
     };
     addEventListener("message", follow);
-    return () => removeEventListener("message", follow);
+    const timer = setInterval(closeIfEnded, CHECK_MS);
+    return () => {
+      removeEventListener("message", follow);
+      clearInterval(timer);
+    };
   }, [answer]);
 
   if (answer === "needsAccount") {
@@ -120,5 +134,5 @@ function refusalOf(error: unknown): Answer {
   const status = error instanceof Refusal ? error.status : 0;
   if (status === 400 || status === 404) return { problem: { title: t("unknownLink"), advice: t("unknownLinkAdvice") } };
   if (status === 403 || status === 409) return { problem: { title: t("notReady"), advice: "" } };
-  return { problem: problemOf(error) };
+  return { problem: problemOf(error), isTemporary: true };
 }
