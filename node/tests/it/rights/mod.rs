@@ -11,6 +11,7 @@ mod group;
 mod keys;
 mod meeting;
 mod rate_limits;
+mod recordings;
 mod refused_requests;
 mod revocation;
 mod rtmp_sessions;
