@@ -1,1 +1,0 @@
-import{a,b,c}from"./part-22JJVHXE.js";import"./part-NOPIZUOC.js";import"./part-5R3MSNJM.js";import"./part-CZ65TYKO.js";import"./part-BPRQ4TX2.js";import"./part-PBE4OPS7.js";export{c as Poster,a as posterPath,b as posterUrl};

@@ -1,0 +1,1 @@
+import{a,b,c}from"./part-G34VAJOX.js";import"./part-NOPIZUOC.js";import"./part-5R3MSNJM.js";import"./part-CZ65TYKO.js";import"./part-4Q44DRKR.js";import"./part-PBE4OPS7.js";export{c as Poster,a as posterPath,b as posterUrl};
