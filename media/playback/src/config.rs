@@ -19,7 +19,7 @@ pub struct Config {
     /// with the first.
     pub keys: Vec<String>,
     /// As `live.play.sign_with_keys`.
-    pub sign_with_keys: Option<bool>,
+    pub sign_with_keys: bool,
     /// Whether URLs work without a signature. In development mode they always do.
     pub open: bool,
     /// The hosts whose pages may play assets or frame the player; `*.example.org` stands for all
@@ -74,7 +74,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             keys: Vec::new(),
-            sign_with_keys: None,
+            sign_with_keys: false,
             open: false,
             referers: Vec::new(),
             addresses: Vec::new(),

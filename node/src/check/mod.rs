@@ -60,7 +60,7 @@ impl Args {
 }
 
 pub(crate) fn report_valid(config: &Config) -> anyhow::Result<()> {
-    for warning in [config.warnings(), config.lenient_defaults()].concat() {
+    for warning in config.warnings() {
         writeln!(std::io::stderr(), "warning: {warning}")?;
     }
     say("the configuration is valid")

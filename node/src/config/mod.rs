@@ -278,24 +278,6 @@ impl Config {
         warnings
     }
 
-    /// The defaults that let access outlast its withdrawal, as sentences for `stoa check`. They are
-    /// right for some setups, so any value silences them, and the health does not show them.
-    #[must_use]
-    pub(crate) fn lenient_defaults(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        for (section, keys, sign_with_keys) in [
-            ("live.play", &self.live.play.keys, self.live.play.sign_with_keys),
-            ("library.play", &self.library.play.keys, self.library.play.sign_with_keys),
-        ] {
-            if !keys.is_empty() && sign_with_keys.is_none() {
-                warnings.push(format!(
-                    "{section}.sign_with_keys is unset, so viewers' URLs outlast the API key or operator that asked for them. Set it to false, or to true if a cache checks their signatures."
-                ));
-            }
-        }
-        warnings
-    }
-
     /// Whether `bind` has taken the media ports to loopback on a node for other machines.
     fn hides_media(&self) -> bool {
         // Nodes with moved ports behind a proxy are usually a trial on one machine.

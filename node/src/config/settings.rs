@@ -445,9 +445,9 @@ pub(crate) struct AccessConfig {
     /// The keys with which back ends sign URLs. Stoa's own URLs end with the first. A second one
     /// keeps old URLs valid while you change keys.
     pub(crate) keys: Vec<String>,
-    /// Whether the first key also signs Stoa's own URLs, so that a cache can check them. They then
-    /// outlast revocations. If unset, only viewers' keys do.
-    pub(crate) sign_with_keys: Option<bool>,
+    /// Whether the first key alone signs Stoa's own URLs, so that a CDN or a proxy can check them.
+    /// They then outlast the revocation of the API key or operator that asked for them.
+    pub(crate) sign_with_keys: bool,
     /// Whether URLs work without a signature. In development mode they always do.
     pub(crate) open: bool,
     /// The hosts whose pages are allowed; `*.example.org` stands for all hosts below that one.

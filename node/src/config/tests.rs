@@ -473,23 +473,6 @@ fn settings_that_hardly_do_what_was_meant_cause_a_warning() {
 }
 
 #[test]
-fn a_default_that_lets_access_outlast_its_withdrawal_is_named_until_the_key_is_set() {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    let warnings = |text: &str| {
-        std::fs::write(&file, text).unwrap();
-        Config::read(Some(file.path()), Flags::default()).unwrap().lenient_defaults()
-    };
-    assert!(warnings("live.push.keys = ['a']").is_empty());
-    for (cause, key, value) in [
-        ("live.play.keys = ['a']", "live.play.sign_with_keys", "true"),
-        ("library.play.keys = ['a']", "library.play.sign_with_keys", "false"),
-    ] {
-        assert!(warnings(cause).concat().contains(key), "{key}");
-        assert!(warnings(&format!("{cause}\n{key} = {value}")).is_empty(), "{key}");
-    }
-}
-
-#[test]
 fn a_livekit_file_that_nests_too_deep_is_refused() {
     let link = |level: usize| format!("a{}: &a{0} [*a{level}]\n", level + 1);
     let aliases = format!("a0: &a0 []\n{}", String::from_iter((0..40).map(link)));

@@ -11,7 +11,7 @@ use serde_json::Value;
 const YES: [&str; 4] = ["true", "1", "yes", "on"];
 const NO: [&str; 4] = ["false", "0", "no", "off"];
 /// The switches that are unset by default, so that no default shows their type.
-const UNSET_SWITCHES: [&str; 2] = ["findable_by_default", "sign_with_keys"];
+const UNSET_SWITCHES: [&str; 1] = ["findable_by_default"];
 
 /// What a key holds, by its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -166,7 +166,7 @@ impl Settings<'_> {
         let (library, keyring) = (self.library, self.keyring);
         let configured = ConfiguredKeys {
             keys: &library.play.keys,
-            are_checked_outside: library.play.sign_with_keys.unwrap_or(true),
+            are_checked_outside: library.play.sign_with_keys,
         };
         let link_keys = |purpose, beside| keyring.asset_link_keys(purpose, &library.secret, beside);
         let links = AssetLinkKeys {

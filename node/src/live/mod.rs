@@ -73,9 +73,8 @@ pub(crate) fn access(config: &Config) -> StreamAccess {
 
 fn rules(config: &Config, access: &AccessConfig, purpose: LinkPurpose) -> AccessRules {
     let is_configured = !access.keys.is_empty();
-    // No cache stands between an encoder and its node.
-    let are_checked_outside = access.sign_with_keys.unwrap_or(purpose == LinkPurpose::Play);
-    let configured = ConfiguredKeys { keys: &access.keys, are_checked_outside };
+    let configured =
+        ConfiguredKeys { keys: &access.keys, are_checked_outside: access.sign_with_keys };
     AccessRules {
         keys: if is_configured {
             access.keys.clone()

@@ -24,7 +24,6 @@ name = "exports"
 path = "${EXPORTS}"
 [library.play]
 keys = ["${SIGNING_KEY}"]
-sign_with_keys = false
 segment_s = 1
 ${play}`;
 mkdirSync(EXPORTS);

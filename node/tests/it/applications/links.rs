@@ -218,11 +218,7 @@ fn beside_configured_keys_a_link_ends_with_its_maker_or_with_those_keys() {
     simulate(async |world| {
         skip_to_today().await;
         let [push, play, next] = ["key-of-push", "key-of-play", "key-of-next"].map(secret_of);
-        let with_keys = |push: Value, play: Value| {
-            let [push, play] =
-                [push, play].map(|keys| json!({ "keys": keys, "sign_with_keys": false }));
-            json!({ "live": { "push": push, "play": play } })
-        };
+        let with_keys = |push: Value, play: Value| json!({ "live": { "push": { "keys": push }, "play": { "keys": play } } });
         let node = world.node(with_keys(json!([push]), json!([play]))).await;
         add_operator(&node, "ada", "admin").await;
         let key = Key::of_new_application(&node, json!({ "name": "shop" })).await;
@@ -255,12 +251,13 @@ fn beside_configured_keys_a_link_ends_with_its_maker_or_with_those_keys() {
 }
 
 #[test]
-fn by_default_configured_keys_sign_for_viewers_and_a_stream_key_still_ends_alone() {
+fn for_a_cdn_configured_keys_sign_for_viewers_and_a_stream_key_still_ends_alone() {
     simulate(async |world| {
         skip_to_today().await;
         let mut config = two_applications();
         let [push, play] = ["key-of-push", "key-of-play"].map(secret_of);
         config["live"] = json!({ "push": { "keys": [push] }, "play": { "keys": [play] } });
+        config["live"]["play"]["sign_with_keys"] = true.into();
         let node = world.node(config).await;
         let links = Links::fetch(&SHOP.backend(&node), "shop--show").await;
         let until_s = links.answer["expiresAt"].as_str().unwrap().parse().unwrap();
