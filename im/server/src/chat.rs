@@ -26,6 +26,7 @@ use platform_http::{
 };
 use platform_password::Hasher;
 use proto::{
+    error::{ErrorCode, NodeError},
     id::NodeId,
     im::{
         Answer, ChatAction, ChatCommand, ChatReply, LiveChatId, LiveChatLease, Query,
@@ -548,6 +549,12 @@ impl Chat {
             Some(AccountState::Active) if access.good => {
                 self.shared.log.count_active(std::slice::from_ref(&user.user));
                 Ok(access.epoch)
+            }
+            // The back end must learn that a fresh token of the same form will not help.
+            Some(AccountState::Active) if user.epoch.is_none() && user.issued_at_s.is_none() => {
+                let message = "this account's earlier tokens were revoked, so a token needs the \
+                               claim iat";
+                Err(NodeError::new(ErrorCode::SessionEnded, message).into())
             }
             Some(AccountState::Active) => Err(Reject::SessionEnded.into()),
         }

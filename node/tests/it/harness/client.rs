@@ -68,7 +68,14 @@ impl Client {
         match &self.credential {
             Credential::None => None,
             Credential::Token(token) => Some(token.clone()),
-            Credential::Claims(claims) => Some(sign(claims.clone())),
+            Credential::Claims(claims) => {
+                // A user's token without a date would be refused after any revocation.
+                let mut claims = claims.clone();
+                if claims["im"] == true && claims["iat"].is_null() && claims["nbf"].is_null() {
+                    claims["iat"] = (super::now_ms() / 1_000).into();
+                }
+                Some(sign(claims))
+            }
         }
     }
 

@@ -406,12 +406,18 @@ fn revoking_all_tokens_ends_those_that_the_back_end_signed_and_their_sockets() {
             node.anonymous().with_claims(json!({ "sub": "rita", "im": true, date: earlier_s }))
         });
         let phone = ChatSocket::connect(&ritas[0], "phone").await;
+        let undated = crate::harness::sign(json!({ "sub": "rita", "im": true }));
+        let undated = node.anonymous().with_token(&undated);
+        undated.get("/v1/conversations").ok().await;
 
         node.backend().delete("/v1/sessions?as=rita").ok().await;
         assert_eq!(phone.closed().await, 4401);
         for rita in &ritas {
             assert_eq!(rita.get("/v1/conversations").await.json["name"], "SessionEnded");
         }
+        let refusal = undated.get("/v1/conversations").await;
+        assert_eq!((refusal.status, &refusal.json["name"]), (401, &json!("SessionEnded")));
+        assert!(refusal.text().contains("needs the claim iat"), "{refusal:?}");
 
         let fresh = json!({ "sub": "rita", "im": true, "iat": now_ms() / 1_000, "nbf": earlier_s });
         node.anonymous().with_claims(fresh).get("/v1/conversations").ok().await;

@@ -34,10 +34,11 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
         QueryKind::Access { user, session, epoch, issued_at_s } => {
             reader.backend_only()?;
             let account: Option<Account> = reader.read(&key::account(user));
-            let is_revoked = issued_at_s.is_some_and(|issued_at_s| {
-                let revoked_at = reader.read(&key::tokens_revoked(user));
-                revoked_at.is_some_and(|revoked_at| issued_at_s < revoked_at.as_secs())
-            });
+            // A token with neither an epoch nor a date counts as older than every revocation.
+            let is_revoked = epoch.is_none()
+                && reader.read(&key::tokens_revoked(user)).is_some_and(|revoked_at| {
+                    issued_at_s.is_none_or(|issued_at_s| issued_at_s < revoked_at.as_secs())
+                });
             let good = account.as_ref().is_some_and(|account| {
                 let holds = actor::check_access(account, *session, *epoch).is_ok();
                 account.state == AccountState::Active && holds && !is_revoked

@@ -16,7 +16,7 @@ use super::make::{START, World, by, group, key, new_group, of_group, text, user,
 #[test]
 fn revoking_all_tokens_ends_those_issued_before_once_the_level_allows() {
     let now_s = START.as_secs();
-    for (level, expected) in [(Level::LIBRARY, [true; 3]), (Level::STORE, [false, true, true])] {
+    for (level, expected) in [(Level::LIBRARY, [true; 3]), (Level::STORE, [false, true, false])] {
         let mut world = World::of(["ada"]);
         world.level = level;
         world.account("ada", AccountAction::RevokeAll).unwrap();
