@@ -90,6 +90,7 @@ pub struct Keyring {
     seeds: Option<Seeds>,
     /// The applications that no URL opens, or that no viewer does.
     refusals: Vec<(ApplicationName, LinkRefusal)>,
+    /// The API keys that are revoked or withdrawn.
     revoked: Vec<String>,
     /// Those of the stored applications.
     webhook_urls: Vec<(ApplicationName, Vec<WebhookUrl>)>,
@@ -150,12 +151,12 @@ impl Keyring {
         };
 
         let vault = master.zip(state.api_keys.vault());
-        let revoked = state.api_keys.all().filter(|key| key.secrets.is_none());
+        let revoked = state.api_keys.all().filter(|key| key.secrets.is_none()).map(|key| &key.name);
         Self {
             seeds: vault.map(|(master, vault)| Seeds::open(master, vault, &history, keys, state)),
             history,
             refusals: state.applications.all_with_deleted().filter_map(refusal).collect(),
-            revoked: revoked.map(|key| key.name.clone()).collect(),
+            revoked: revoked.chain(state.withdrawn_keys.names()).cloned().collect(),
             webhook_urls: state.applications.all().filter_map(urls).collect(),
             opening_secrets: keys.opening_secrets(),
         }

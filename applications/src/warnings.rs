@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::id::NodeId;
-use state_machine::State;
+use state_machine::{State, withdrawals};
 
 use crate::{
     files::{self, KeyFiles},
@@ -99,6 +99,17 @@ pub(crate) fn of_keys(files: &KeyFiles, state: &State, master: Option<&MasterKey
         }));
     }
     warnings
+}
+
+/// Of the keys that have just left the files, while putting them back still undoes that.
+pub(crate) fn of_withdrawn_keys(state: &State) -> Vec<String> {
+    let minutes = withdrawals::GRACE.as_secs() / 60;
+    let warning = |(key, _): (&str, _)| {
+        format!(
+            "The API key {key} has left the files, so its logins and links are refused. All that it has made is deleted {minutes} minutes after its removal. Put it back to keep that, or end it now with `stoa key revoke {key}`."
+        )
+    };
+    state.withdrawn_keys.in_grace().map(warning).collect()
 }
 
 /// Of the first key on which the files of the `members` disagree.

@@ -14,6 +14,7 @@ use proto::{error::NodeError, id::StreamName, store::View};
 use state_calls::owned_rooms::{
     self, OwnedRoomEvent, OwnedRooms, OwnedStream, RecordingLink, SecretLink,
 };
+use state_machine::api_keys::ApiKeys;
 use state_streams::stream_bans::{self, Target};
 use tokio::time::sleep;
 
@@ -51,12 +52,17 @@ impl Meetings {
     /// Keeps this node's registry equal to the rows, until it is aborted.
     pub(crate) async fn follow_streams(&self) {
         let mut updates = self.log().subscribe::<OwnedRooms>();
+        // A withdrawn API key suspends the stream keys and links that it has made.
+        let mut keys = self.log().subscribe::<ApiKeys>();
         let mut changed = None;
         loop {
             while self.load_streams(changed.clone()).await.is_err() {
                 sleep(RETRY_AFTER).await;
             }
-            changed = changed_streams(updates.next().await);
+            changed = tokio::select! {
+                update = updates.next() => changed_streams(update),
+                _ = keys.next() => None,
+            };
         }
     }
 

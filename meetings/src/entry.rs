@@ -133,7 +133,7 @@ pub(crate) async fn exchange(
     let (room, makers) = room.await?.ok_or_else(no_room)?;
     let state = meetings.log().state();
     let ownership = state.owned_rooms.get(room.room.as_str()).filter(|own| !own.is_suspended);
-    let ownership = ownership.ok_or_else(no_room)?;
+    let ownership = ownership.filter(|_| !makers.has_ended(&state)).ok_or_else(no_room)?;
     let application = state.applications.owner(room.room.as_str());
     if application.is_some_and(|own| own.has_ended(|key| meetings.context.keys.contains(key))) {
         return Err(no_room().into());

@@ -171,7 +171,7 @@ scenario("a limit that refuses new tasks refuses a restart too", shared, async (
   assert.equal((await shop.send("POST", `/v1/tasks/${id}/restart`)).body.code, 1073);
 });
 
-extended("a recording outlasts the rotation of its key, and is billed once with its asset", {}, async ({ later }) => {
+extended("a recording that ends with the removal of its key is kept, and is billed once with its asset", {}, async ({ later }) => {
   const secret = "the secret of the key that the shop gives up";
   const usual = "library.recordings.enabled = true\n";
   const config = `${usual}keys.old = "${secret}"\napplications.shop.keys = ["old", "shop-1"]`;
@@ -188,7 +188,6 @@ extended("a recording outlasts the rotation of its key, and is billed once with 
   await decode("ffmpeg", playback.flv, 2);
   await writeFile(join(node.data, "stoa.toml"), usual + SHOP.section);
   await operator.ask("POST", "/v1/config/reload");
-  await shop.ask("DELETE", egress);
 
   const asset = await until("the asset", async () =>
     (await shop.ask("GET", "/v1/assets")).assets.find(({ state }) => state === "ready"),

@@ -50,26 +50,33 @@ async function start(t, settings = "", env = {}) {
   });
 }
 
-test("a call outlives its API key, with a token for nothing but its room", async (t) => {
-  for (const next of [NEW, { ...NEW, key: OLD.key }]) {
-    const node = await start(t);
-    const ada = await node.enter("hall", "ada", { ...OLD, ttl: "100h" }, { roomAdmin: true, canPublish: false });
-    const { sid } = (await ada.told("join")).value.participant;
-    const first = (await ada.told("refreshToken")).value;
-    assert.deepEqual(await node.rotate(next), { applied: ["keys"], restartRequired: [], warnings: [] });
+test("a call outlives the secret of its API key, with a token for nothing but its room", async (t) => {
+  const next = { ...NEW, key: OLD.key };
+  const node = await start(t);
+  const ada = await node.enter("hall", "ada", { ...OLD, ttl: "100h" }, { roomAdmin: true, canPublish: false });
+  const { sid } = (await ada.told("join")).value.participant;
+  const first = (await ada.told("refreshToken")).value;
+  assert.deepEqual(await node.rotate(next), { applied: ["keys"], restartRequired: [], warnings: [] });
 
-    const latest = () => ada.messages.findLast((message) => message.case === "refreshToken").value;
-    const { video, exp } = await until("a token of the new key", () => new TokenVerifier(next.key, next.secret).verify(latest()));
-    assert.deepEqual([video.room, video.roomAdmin, video.canPublish], ["hall", undefined, false]);
-    assert.ok(exp < Date.now() / 1000 + 3600);
-    await ada.answers();
-    await node.own(await Signal.open(node, latest(), { query: `protocol=17&reconnect=1&sid=${sid}` })).told("reconnect");
-    assert.equal((await Signal.open(node, first)).status, 401);
-    for (const [key, status] of [[OLD, 401], [next, 200]]) {
-      assert.equal((await rest(node, "GET", "/nodes", { token: operator(key) })).status, status);
-      assert.equal((await rest(node, "GET", "/recordings", { token: await token({ roomRecord: true }, key) })).status, status);
-    }
+  const latest = () => ada.messages.findLast((message) => message.case === "refreshToken").value;
+  const { video, exp } = await until("a token of the new key", () => new TokenVerifier(next.key, next.secret).verify(latest()));
+  assert.deepEqual([video.room, video.roomAdmin, video.canPublish], ["hall", undefined, false]);
+  assert.ok(exp < Date.now() / 1000 + 3600);
+  await ada.answers();
+  await node.own(await Signal.open(node, latest(), { query: `protocol=17&reconnect=1&sid=${sid}` })).told("reconnect");
+  assert.equal((await Signal.open(node, first)).status, 401);
+  for (const [key, status] of [[OLD, 401], [next, 200]]) {
+    assert.equal((await rest(node, "GET", "/nodes", { token: operator(key) })).status, status);
+    assert.equal((await rest(node, "GET", "/recordings", { token: await token({ roomRecord: true }, key) })).status, status);
   }
+});
+
+test("a call ends when its API key leaves the files", async (t) => {
+  const node = await start(t);
+  const ada = await node.enter("hall", "ada");
+  await ada.told("join");
+  assert.match((await node.rotate(NEW)).warnings.join(), /old has left the files/);
+  await ada.told("leave");
 });
 
 test("a stream URL lasts while its API key does, and chat tokens and TURN credentials until a new seed", async (t) => {

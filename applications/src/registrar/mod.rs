@@ -25,6 +25,7 @@ use proto::{
 use state_machine::{
     State, api_key_table::ApiKeyTable, application_table::ApplicationTable,
     applications::APPLICATIONS_MAX, dates::month_of, operator_table::OperatorTable,
+    withdrawals::WithdrawnKeys,
 };
 
 use crate::{
@@ -77,6 +78,7 @@ struct Basis {
     api_keys: ApiKeyTable,
     applications: ApplicationTable,
     operators: OperatorTable,
+    withdrawn_keys: WithdrawnKeys,
     /// Monthly limits begin again with it.
     month: u32,
 }
@@ -252,6 +254,7 @@ impl Shared {
             api_keys: state.api_keys.clone(),
             applications: state.applications.clone(),
             operators: state.operators.clone(),
+            withdrawn_keys: state.withdrawn_keys.clone(),
             month,
         });
 
@@ -281,6 +284,7 @@ impl Shared {
         let warnings = [
             warnings::of_applications(&files, &current.conflicts, &state, &current.keyring),
             warnings::of_keys(&files, &state, master.as_ref()),
+            warnings::of_withdrawn_keys(&state),
         ];
         let warnings = warnings.concat();
         if warnings != *self.warnings.get() {
@@ -309,6 +313,7 @@ impl Basis {
             && self.api_keys == state.api_keys
             && self.applications == state.applications
             && self.operators == state.operators
+            && self.withdrawn_keys == state.withdrawn_keys
     }
 }
 

@@ -215,6 +215,13 @@ async fn change(
 
     // Another node may have changed the webhook addresses, whose queues must be kept.
     customers.api.log.try_catch_up().await;
+    let state = customers.api.log.state();
+    let is_withdrawn = state.applications.get(name.as_str()).is_some_and(|own| own.is_withdrawn);
+    if is_withdrawn && update.suspended == Some(false) {
+        let message = format!("put [applications.{name}] and its keys back into the files first");
+        return Err(NodeError::new(ErrorCode::PreconditionFailed, message).into());
+    }
+
     let settings = customers.checked_settings(&name, update.settings)?;
     if settings != ApplicationChange::default() {
         customers
@@ -418,8 +425,9 @@ fn status(
     state: &state_machine::State,
     streams: &[Session],
     month: Period,
-    Application { name, terms, administration, .. }: &Application,
+    application: &Application,
 ) -> ApplicationStatus {
+    let Application { name, terms, administration, .. } = application;
     let amounts = usage_table::amounts(rows, Some(name), month);
     let used = |limit: Limit| match limit {
         Limit::Participants => state.participants_of(name),
@@ -439,7 +447,7 @@ fn status(
         name: name.to_string(),
         keys: terms.keys.iter().filter(|key| !state.api_keys.is_revoked(key)).cloned().collect(),
         removed: terms.is_removed,
-        state: administration.state.name(),
+        state: application.state().name(),
         source: if administration.is_stored { "cluster" } else { "file" },
         sign_up: terms.allows_sign_up,
         sub_app_id: terms.sub_app_id,

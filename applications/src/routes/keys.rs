@@ -387,9 +387,7 @@ impl Customers {
     fn describe(&self, name: &str) -> ApiKey {
         let (files, state) = (self.registrar.files(), self.api.log.state());
         let Some(stored) = state.api_keys.get(name) else {
-            let mut reports = state.api_keys.nodes().values();
-            let is_valid =
-                files.keys.contains(name) || reports.any(|node| node.keys.contains_key(name));
+            let is_valid = files.keys.contains(name) || state.api_keys.is_in_files(name);
             return ApiKey {
                 name: name.to_owned(),
                 application: files.owner_of(&state, name).map(|owner| owner.to_string()),

@@ -189,9 +189,10 @@ impl Phone {
     ) -> Result<Option<RoomName>, Error> {
         // It may have been made or ended at another node.
         self.log.linearizable().await?;
-        let Some(pin) = self.log.read(move |rows| meeting_pins::find(rows, &digest)).await? else {
-            return Ok(None);
-        };
+        let found = self.log.read(move |rows| {
+            meeting_pins::find(rows, &digest).filter(|_| !meeting_pins::is_suspended(rows, &digest))
+        });
+        let Some(pin) = found.await? else { return Ok(None) };
         Ok(self.open_if_valid(&pin).await?.map(|_| pin.meeting))
     }
 

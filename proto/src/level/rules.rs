@@ -245,6 +245,7 @@ rules! {
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
 
     // withdrawals
+    7 Access RemovalWithdraws "An API key that has left the files of all nodes ends as if revoked, and an application that has left them is suspended.";
 
     // doors
 

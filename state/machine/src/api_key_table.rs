@@ -126,6 +126,17 @@ impl ApiKeyTable {
         self.get(name).is_some_and(|key| key.secrets.is_none())
     }
 
+    /// Whether any node has reported a key of this name in its files.
+    #[must_use]
+    pub fn is_in_files(&self, name: &str) -> bool {
+        self.fingerprints(name).next().is_some()
+    }
+
+    /// The fingerprint of a file's key at each node that has it.
+    pub(crate) fn fingerprints(&self, name: &str) -> impl Iterator<Item = Fingerprint> {
+        self.0.nodes.values().filter_map(move |node| node.keys.get(name).copied())
+    }
+
     /// The vault, which the first node makes that finds the level high enough.
     #[must_use]
     pub fn vault(&self) -> Option<&Vault> {

@@ -19,6 +19,7 @@ use crate::{
     api_key_table::{self, Fingerprint, KeySecrets, LAST_USES, NodeKeys, Seed, StoredKey, Vault},
     application_table, applications,
     endings::{self, Maker},
+    withdrawals,
 };
 
 /// Most stored keys of one application, or of the cluster itself, that are not revoked.
@@ -64,6 +65,8 @@ pub enum ApiKeyCommand {
     Revoke { name: String, application: Option<ApplicationName> },
     /// These keys were used at these times.
     NoteUses(Vec<(String, LogTime)>),
+    /// Does what is due for the keys and applications that have left the files.
+    SettleWithdrawals,
 }
 
 /// A key that is to be stored.
@@ -88,11 +91,15 @@ impl Domain for ApiKeys {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &ApiKeyCommand) -> Level {
+    fn level(command: &ApiKeyCommand) -> Level {
+        if matches!(command, ApiKeyCommand::SettleWithdrawals) {
+            return Rule::RemovalWithdraws.level();
+        }
         Rule::StoredKeys.level()
     }
 
     fn apply(tx: &mut Transaction<'_>, command: ApiKeyCommand) -> Result<(), NodeError> {
+        let before = tx.state().api_keys.clone();
         match command {
             ApiKeyCommand::CreateVault(..) if tx.state().api_keys.vault().is_some() => {}
             ApiKeyCommand::CreateVault(vault, node, keys)
@@ -123,7 +130,9 @@ impl Domain for ApiKeys {
                 uses.into_iter().for_each(|(name, at)| note_use(tx, name, Some(at)));
                 return Ok(());
             }
+            ApiKeyCommand::SettleWithdrawals => withdrawals::settle(tx),
         }
+        withdrawals::follow_keys(tx, &before);
         tx.emit::<Self>(vec![()]);
         Ok(())
     }
@@ -134,7 +143,10 @@ impl Domain for ApiKeys {
             previous.any(|(_, until)| *until <= tick.now)
         };
         let over = tick.state.api_keys.all().filter(is_over);
-        over.map(|key| ApiKeyCommand::EndOverlap(key.name.clone())).collect()
+        let is_due = withdrawals::is_due(tick.state, tick.now);
+        over.map(|key| ApiKeyCommand::EndOverlap(key.name.clone()))
+            .chain(is_due.then_some(ApiKeyCommand::SettleWithdrawals))
+            .collect()
     }
 }
 

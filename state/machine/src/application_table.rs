@@ -20,6 +20,7 @@ use crate::{
     Table, Transaction,
     api_key_table::Seed,
     dates::{day_of, month_of},
+    withdrawals,
 };
 
 /// The tag of the domain.
@@ -76,6 +77,9 @@ pub struct Application {
     /// It has a row of its own, because the encoding of this one is released.
     #[serde(skip)]
     pub administration: Administration,
+    /// Whether its section and all its keys have left the files. [`withdrawals`] has the row.
+    #[serde(skip)]
+    pub is_withdrawn: bool,
 }
 
 impl Application {
@@ -86,13 +90,20 @@ impl Application {
             exhausted: BTreeMap::new(),
             announced: BTreeMap::new(),
             administration: Administration::default(),
+            is_withdrawn: false,
         }
+    }
+
+    /// Its state, in which a withdrawal counts as a suspension.
+    #[must_use]
+    pub const fn state(&self) -> ApplicationState {
+        if self.is_withdrawn { ApplicationState::Suspended } else { self.administration.state }
     }
 
     /// Whether it is neither suspended nor deleted.
     #[must_use]
     pub fn is_active(&self) -> bool {
-        self.administration.state == ApplicationState::Active
+        self.state() == ApplicationState::Active
     }
 
     /// Whether its customer is gone: it was removed, and the asking node has none of its keys. A
@@ -135,6 +146,7 @@ impl ApplicationTable {
             let name = application.name.clone();
             let administration = ADMINISTRATION.get(rows, name.as_str().as_bytes());
             application.administration = administration.unwrap_or_default();
+            application.is_withdrawn = withdrawals::has_application(rows, &name);
             (name, Arc::new(application))
         };
         Self(Arc::new(APPLICATIONS.list(rows, &[], usize::MAX).into_iter().map(complete).collect()))

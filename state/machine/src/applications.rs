@@ -7,7 +7,8 @@
 //! Active <--> Suspended --> Deleting --> Deleted
 //! ```
 //!
-//! One that has left the configuration may be deleted without being suspended first.
+//! One that has left the configuration may be deleted without being suspended first. Once its keys
+//! have left too, it is [withdrawn](crate::withdrawals), and counts as suspended.
 
 use alloc::{format, vec, vec::Vec};
 use core::time::Duration;
@@ -28,7 +29,7 @@ use crate::{
     api_keys, application_limits,
     application_table::{self, Application, ApplicationTerms},
     jobs::{self, JobKind, JobPolicy, Jobs},
-    usage_table,
+    usage_table, withdrawals,
 };
 
 /// Most applications, the removed ones included.
@@ -136,6 +137,7 @@ impl Domain for Applications {
             ApplicationCommand::Delete(name) => delete(tx, &name)?,
             ApplicationCommand::FinishDeletion(name) => finish_deletion(tx, &name)?,
         }
+        withdrawals::follow_applications(tx);
         tx.emit::<Self>(vec![()]);
         Ok(())
     }

@@ -49,7 +49,7 @@ const UNFINISHED: Table<Maker> = Table::of::<Endings>(2);
 /// Somebody who can end. The encoding is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Maker {
-    /// The API key of this name, until it is revoked.
+    /// The API key of this name, until it is revoked or [withdrawn](crate::withdrawals).
     Key(String),
     /// An operator, until it is removed, disabled or demoted.
     Operator {
@@ -154,10 +154,11 @@ impl Maker {
         }
     }
 
-    /// A key that has only left the nodes' files has not ended.
     fn has_ended(&self, state: &State) -> bool {
         match self {
-            Self::Key(name) => state.api_keys.is_revoked(name),
+            Self::Key(name) => {
+                state.api_keys.is_revoked(name) || state.withdrawn_keys.contains(name)
+            }
             Self::Operator { name, since_s } => {
                 state.operators.has_lost_rights_since(name, *since_s)
             }
@@ -234,6 +235,14 @@ impl Provenance {
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// The names of the API keys among its makers.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(|maker| match maker {
+            Maker::Key(name) => Some(name.as_str()),
+            Maker::Operator { .. } | Maker::Participant { .. } => None,
+        })
     }
 
     /// Whether one of its makers has ended.
@@ -348,17 +357,24 @@ pub(crate) fn end_participant(tx: &mut Transaction<'_>, meeting: &RoomName, iden
 /// Follows a wrapped command. Its maker may have ended after the request's token was checked.
 pub(crate) fn end_latecomers(tx: &mut Transaction<'_>) {
     for maker in mem::take(&mut tx.provenance).0 {
-        if maker.has_ended(tx.state()) {
+        let withdrawn = &tx.state().withdrawn_keys;
+        let is_in_grace = matches!(&maker, Maker::Key(name) if withdrawn.is_in_grace(name));
+        if maker.has_ended(tx.state()) && !is_in_grace {
             end_page(tx, &maker);
         }
     }
 }
 
+/// Has the domain of a thing remove it.
+pub(crate) fn end_thing(tx: &mut Transaction<'_>, thing: &Thing) {
+    forget(tx, thing);
+    tx.domains.iter().for_each(|domain| (domain.follow_ending)(tx, thing));
+}
+
 fn end_page(tx: &mut Transaction<'_>, maker: &Maker) {
     let name = maker.key();
     for thing in MADE.list(tx, &name, ENDED_MAX) {
-        forget(tx, &thing);
-        tx.domains.iter().for_each(|domain| (domain.follow_ending)(tx, &thing));
+        end_thing(tx, &thing);
     }
 
     if !MADE.list(tx, &name, 1).is_empty() {

@@ -13,8 +13,8 @@
 //!   `transaction`; `table` typed rows; `snapshot` the state kept in memory; `growth` what a full
 //!   disk refuses; `field_length` and `dates` helpers; `testing` a replica for tests.
 //! - The domains: `rooms`, `chat`, `egress`, `ingress`, `jobs`, `outbox`, `blobs`, `usage`,
-//!   `path_claims`, `endings`, `api_keys`, and `applications` with their `application_limits`,
-//!   `reservations` and `application_sweep`.
+//!   `path_claims`, `endings` with the `withdrawals`, `api_keys`, and `applications` with their
+//!   `application_limits`, `reservations` and `application_sweep`.
 //! - Views of the state: `meeting` a main room with its breakout rooms and people; `hosting` its
 //!   rules and hosts; `standings` whether a token still holds; `shown_room` a room as others see
 //!   it.
@@ -74,6 +74,7 @@ mod transaction;
 pub mod usage;
 pub mod usage_table;
 pub mod web_push;
+pub mod withdrawals;
 
 pub use state_rooms::RestoreError;
 

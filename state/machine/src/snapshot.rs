@@ -27,6 +27,7 @@ use crate::{
     owned_room_table::OwnedRoomTable,
     standing_table::StandingTable,
     table,
+    withdrawals::WithdrawnKeys,
 };
 
 /// Row of [`Position`].
@@ -79,6 +80,8 @@ pub struct State {
     pub applications: ApplicationTable,
     /// The API keys that the cluster stores or has revoked.
     pub api_keys: ApiKeyTable,
+    /// The API keys that have left the files of all nodes.
+    pub withdrawn_keys: WithdrawnKeys,
     /// The last backup that was reported as stored.
     pub last_backup: Option<StoredBackup>,
     pub(crate) egress_room_sids: EgressRoomSids,
@@ -141,6 +144,7 @@ impl State {
             owned_rooms: OwnedRoomTable::read(view),
             applications: ApplicationTable::read(view),
             api_keys: ApiKeyTable::read(view),
+            withdrawn_keys: WithdrawnKeys::read(view),
             last_backup,
             egress_room_sids: EgressRoomSids::read(view),
             ingress_sessions: IngressSessions::read(view),

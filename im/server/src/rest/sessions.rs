@@ -248,6 +248,8 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<ProtoJson<pb::TokenPa
     // attempts.
     let name = format!("refresh {session}");
     chat.attempts.minute(Instant::now(), name, chat.limits.get().rest.logins_per_minute * 6)?;
+    // Before the rotation, so that the token still works if a withdrawn API key returns.
+    makers_of_login(chat, &user, session).await?;
     // What follows a token is always the same: two tabs that renew at once, and a request that
     // comes again, get one pair.
     let random = chat.tokens.get().after(&asked.refresh_token);
@@ -266,10 +268,23 @@ async fn rotate(chat: &Chat, asked: pb::Refresh) -> Result<ProtoJson<pb::TokenPa
         return Err(Reject::SessionEnded.into());
     }
 
-    let login = Thing::Login(user.clone(), session);
-    let provenance = chat.shared.log.read(move |rows| endings::provenance_of(rows, &login)).await?;
+    let provenance = makers_of_login(chat, &user, session).await?;
     let access = Access { user, device, login: session, epoch, provenance };
     pair(chat, access, token, expires_at).map(ProtoJson)
+}
+
+/// The API keys and the operator that have made a login. It is refused if one of them has ended.
+async fn makers_of_login(
+    chat: &Chat,
+    user: &UserId,
+    session: SessionId,
+) -> Result<Provenance, Error> {
+    let login = Thing::Login(user.clone(), session);
+    let makers = chat.shared.log.read(move |rows| endings::provenance_of(rows, &login)).await?;
+    if makers.has_ended(&chat.shared.log.state()) {
+        return Err(Reject::SessionEnded.into());
+    }
+    Ok(makers)
 }
 
 /// When a login ends although it is in use. That of an identity provider's account does, since only

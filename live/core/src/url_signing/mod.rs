@@ -268,8 +268,9 @@ impl AccessRules {
         Some(SignatureOrigin { stream: stream.to_owned(), maker, suffix })
     }
 
-    /// Whether a signature was ended on purpose: its API key is revoked, its operator has lost
-    /// rights, or its application has a new seed. A change of the configuration ends no connection.
+    /// Whether a signature was ended on purpose: its API key is revoked or has left all files, its
+    /// operator has lost rights, or its application has a new seed. A new secret ends no
+    /// connection.
     #[must_use]
     pub fn has_ended(&self, origin: &SignatureOrigin) -> bool {
         let links = &self.links;

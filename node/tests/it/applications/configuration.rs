@@ -211,9 +211,39 @@ fn a_reload_that_leaves_the_operator_only_a_confined_key_is_refused() {
 }
 
 #[test]
-fn a_login_gets_no_room_token_once_its_application_is_removed() {
+fn a_removed_application_is_suspended_until_it_returns() {
     simulate(async |world| {
         let node = world.node(two_applications()).await;
+        SHOP.enroll(&node, ["ada"]).await;
+        // The cluster's key signs her tokens, so only the application can end them.
+        let ada = node.user("shop--ada");
+        let socket = ChatSocket::connect(&ada, "phone").await;
+        let call = SignalSocket::join(&node, &join_token("shop--hall", "ada")).await;
+
+        node.reload(json!({})).await;
+        assert_eq!(socket.closed().await, 4423);
+        call.closed().await;
+        node.restart().await;
+        assert_eq!(ada.get("/v1/conversations").refused().await, (403, 1074));
+        let list = node.operator().get("/v1/applications").ok().await;
+        assert_eq!(column(&list["applications"], "state"), json!(["suspended", "suspended"]));
+        let resume = node.operator().patch("/v1/applications/shop", json!({ "suspended": false }));
+        assert_says(&resume.await.json["detail"], "back into the files");
+
+        node.operator().patch("/v1/applications/blog", json!({ "suspended": true })).ok().await;
+        node.reload(two_applications()).await;
+        ada.get("/v1/conversations").ok().await;
+        let list = node.operator().get("/v1/applications").ok().await;
+        assert_eq!(column(&list["applications"], "state"), json!(["suspended", "active"]));
+    });
+}
+
+#[test]
+fn at_level_6_a_login_gets_no_room_token_once_its_application_is_removed() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        config["level_max"] = 6.into();
+        let node = world.node(config).await;
         SHOP.enroll(&node, ["ada"]).await;
         let login = json!({ "user": "shop--ada", "device": "phone" });
         let login = SHOP.backend(&node).post("/v1/sessions", login).ok().await;
@@ -222,7 +252,7 @@ fn a_login_gets_no_room_token_once_its_application_is_removed() {
         let path = format!("/v1/owned-rooms/{}/token", room["room"].as_str().unwrap());
         ada.post(&path, Value::Null).ok().await;
 
-        node.reload(json!({ "meetings": { "owners": "all" } })).await;
+        node.reload(json!({ "level_max": 6, "meetings": { "owners": "all" } })).await;
         assert_eq!(ada.post(&path, Value::Null).refused().await, (403, 3007));
         let opened = node.anonymous().post("/v1/short-links/open", json!({ "code": room["code"] }));
         assert_eq!(opened.await.status, 404);

@@ -140,7 +140,7 @@ fn an_encoder_beyond_the_limit_of_streams_is_refused() {
         config["keys"][BLOG.key()] = Value::Null;
         node.reload(config).await;
         let refusal = RtmpConnection::push(&url("blog--more")).await.err().expect("a refusal");
-        assert!(refusal.contains("was removed"), "{refusal}");
+        assert!(refusal.contains("is suspended"), "{refusal}");
     });
 }
 

@@ -251,6 +251,25 @@ fn beside_configured_keys_a_link_ends_with_its_maker_or_with_those_keys() {
 }
 
 #[test]
+fn an_encoder_is_dropped_when_the_key_that_asked_for_its_link_leaves_the_files() {
+    simulate(async |world| {
+        skip_to_today().await;
+        let mut config = two_applications();
+        config["keys"]["key-of-heir"] = secret_of("key-of-heir").into();
+        config["applications"]["shop"]["keys"] = json!([SHOP.key(), "key-of-heir"]);
+        let node = world.node(config.clone()).await;
+        let links = Links::fetch(&SHOP.backend(&node), "shop--show").await;
+        let mut encoder = links.push().await.unwrap();
+        assert!(stays(&mut encoder).await);
+
+        config["keys"][SHOP.key()] = Value::Null;
+        config["applications"]["shop"]["keys"] = json!(["key-of-heir"]);
+        node.reload(config).await;
+        assert!(!stays(&mut encoder).await);
+    });
+}
+
+#[test]
 fn for_a_cdn_configured_keys_sign_for_viewers_and_a_stream_key_still_ends_alone() {
     simulate(async |world| {
         skip_to_today().await;
@@ -262,7 +281,7 @@ fn for_a_cdn_configured_keys_sign_for_viewers_and_a_stream_key_still_ends_alone(
         let links = Links::fetch(&SHOP.backend(&node), "shop--show").await;
         let until_s = links.answer["expiresAt"].as_str().unwrap().parse().unwrap();
         let signature = url_signing::sign(&play, "shop--show", until_s);
-        assert!(links.answer["watchUrl"].as_str().unwrap().ends_with(&signature));
+        assert!(links.answer["watchUrl"].as_str().unwrap().contains(&signature));
         let published = Links::fetch(&SHOP.backend(&node), "shop--other").await;
         drop(published.push().await.unwrap());
 

@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
+use state_machine::withdrawals::GRACE;
 
 use super::{exchanges::sign_in, sequences::string, telephone::Carrier, validate};
 use crate::{
-    chat::support::column,
+    chat::support::{column, refresh},
     files::upload,
     harness::{
         API_KEY, API_SECRET, Answer, ChatSocket, Client, MINUTE, Node, RtmpSession, SECOND,
         SignalSocket, StandIn, World, claims_of, join_claims, join_token, new_cmid, now_ms, pass,
-        sign, simulate, text, until,
+        sign, simulate, skip, text, until,
     },
 };
 
@@ -80,10 +81,10 @@ impl Site {
         self.node.operator().delete(&format!("/v1/keys/{key}")).ok().await;
     }
 
-    async fn remove_leaked_key_from_file(&self) {
+    async fn remove_leaked_key_from_file(&self) -> Value {
         let mut config = self.config.clone();
         config["keys"] = json!({});
-        self.node.reload(config).await;
+        self.node.reload(config).await
     }
 
     /// The stand-in as a platform, which nothing connects to while no stream is published.
@@ -317,18 +318,79 @@ fn an_operators_things_end_when_it_is_disabled_or_demoted_and_not_with_a_new_pas
 }
 
 #[test]
-fn a_key_that_leaves_the_file_ends_nothing_stored_until_it_is_revoked() {
+fn a_key_that_leaves_the_file_ends_all_that_it_has_made() {
     simulate(async |world| {
         let site = Site::start(world).await;
         let mut things = Things::make(&site, &site.back_end(LEAKED_KEY), "leaked").await;
+        let mut of_key = Things::make(&site, &site.back_end(API_KEY), "sound").await;
 
         site.remove_leaked_key_from_file().await;
-        // A signed URL ends with the secret that its own key was derived from.
-        let lasting = KINDS.into_iter().filter(|kind| *kind != "signed upload").collect();
-        assert_eq!(things.working(&site).await, lasting);
+        pass(SECOND).await;
+        // These are still listed, so that putting the key back undoes a mistake.
+        let kept = [
+            "login's scheduled message",
+            "scheduled message",
+            "push target",
+            "PIN",
+            "ingress",
+            "pull",
+            "stream's targets",
+        ];
+        assert_eq!(things.working(&site).await, kept.into());
+        of_key.assert_all_work(&site).await;
 
-        site.revoke(LEAKED_KEY).await;
+        skip(GRACE).await;
+        pass(5 * SECOND).await;
         things.assert_all_ended(&site).await;
+    });
+}
+
+#[test]
+fn a_key_that_is_put_back_in_time_keeps_its_logins_unless_it_has_another_secret() {
+    simulate(async |world| {
+        let site = Site::start(world).await;
+        let login = log_in(&site.back_end(LEAKED_KEY), "bob", "phone").await;
+        let status =
+            async || site.bearer(&login["accessToken"]).get("/v1/conversations").await.status;
+
+        let reload = site.remove_leaked_key_from_file().await;
+        assert!(reload["warnings"].to_string().contains("a-leaked has left"), "{reload}");
+        site.node.restart().await;
+        assert_eq!(status().await, 401);
+        assert_eq!(refresh(&site.node, &login).await.status, 401);
+
+        site.node.reload(site.config.clone()).await;
+        skip(GRACE).await;
+        pass(5 * SECOND).await;
+        assert_eq!(status().await, 200);
+        let login = refresh(&site.node, &login).ok().await;
+
+        site.remove_leaked_key_from_file().await;
+        let mut config = site.config.clone();
+        config["keys"][LEAKED_KEY] = API_SECRET.repeat(2).into();
+        site.node.reload(config).await;
+        assert_eq!(refresh(&site.node, &login).await.status, 401);
+    });
+}
+
+#[test]
+fn a_key_is_withdrawn_only_when_the_last_node_has_dropped_it() {
+    simulate(async |world| {
+        let nodes = world.cluster(json!({ "keys": { LEAKED_KEY: API_SECRET } })).await;
+        let [one, two, three] = &nodes;
+        one.enroll(["bob"]).await;
+        // The nodes that have just joined report their keys.
+        pass(5 * SECOND).await;
+        let bob = json!({ "iss": LEAKED_KEY, "sub": "bob", "im": true });
+        let socket = ChatSocket::connect(&one.anonymous().with_claims(bob), "phone").await;
+
+        one.reload(json!({})).await;
+        two.reload(json!({})).await;
+        pass(5 * SECOND).await;
+        assert_eq!(socket.close_code(), None);
+
+        three.reload(json!({})).await;
+        assert_eq!(socket.closed().await, 4401);
     });
 }
 
@@ -370,14 +432,15 @@ fn the_connections_of_a_revoked_keys_tokens_are_closed_and_their_people_may_come
 }
 
 #[test]
-fn the_token_that_a_successor_has_signed_ends_when_the_removed_key_is_revoked() {
+fn the_token_that_a_successor_has_signed_ends_when_the_limited_key_is_revoked() {
     simulate(async |world| {
         let site = Site::start(world).await;
         let mut claims = join_claims("hall", "eve");
         claims["iss"] = LEAKED_KEY.into();
         let first = SignalSocket::join(&site.node, &sign(claims)).await;
 
-        site.remove_leaked_key_from_file().await;
+        let limit = json!({ "grants": ["roomList"] });
+        site.node.operator().patch(&format!("/v1/keys/{LEAKED_KEY}"), limit).ok().await;
         let is_of_successor = |token: &Value| claims_of(&string(token))["iss"] == API_KEY;
         let token = string(&first.told("refreshToken", is_of_successor).await);
         first.leave("CLIENT_INITIATED").await;

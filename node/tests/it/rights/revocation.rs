@@ -406,7 +406,7 @@ fn revoking_all_tokens_ends_those_that_the_back_end_signed_and_their_sockets() {
             node.anonymous().with_claims(json!({ "sub": "rita", "im": true, date: earlier_s }))
         });
         let phone = ChatSocket::connect(&ritas[0], "phone").await;
-        let undated = crate::harness::sign(json!({ "sub": "rita", "im": true }));
+        let undated = sign(json!({ "sub": "rita", "im": true }));
         let undated = node.anonymous().with_token(&undated);
         undated.get("/v1/conversations").ok().await;
 

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Table, Transaction,
     endings::{self, Thing},
-    key,
+    key, withdrawals,
 };
 
 use super::{
@@ -78,7 +78,9 @@ impl RecordingLink {
     /// Whether it opens its recording at a time of the wall clock.
     #[must_use]
     pub fn holds(&self, rows: &dyn View, policy: OwnerPolicy, now: LogTime) -> bool {
-        self.limits.expires_at.is_none_or(|end| now < end) && may_own(rows, policy, &self.owner)
+        self.limits.expires_at.is_none_or(|end| now < end)
+            && may_own(rows, policy, &self.owner)
+            && !withdrawals::is_suspended(rows, &Thing::RecordingLink(self.recording.clone()))
     }
 }
 

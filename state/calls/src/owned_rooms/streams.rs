@@ -21,7 +21,7 @@ use state_machine::{
     Table, Transaction,
     application_sweep::Sweep,
     endings::{self, Thing},
-    key, owned_room_table,
+    key, owned_room_table, withdrawals,
 };
 
 use super::{
@@ -145,10 +145,18 @@ pub fn stream(rows: &dyn View, name: &str) -> Option<OwnedStream> {
     STREAMS.get(rows, name.as_bytes())
 }
 
-/// The same, unless its owner is disabled or may own none.
+/// The same, unless its owner is disabled or may own none. It lacks a key or a link that came from
+/// a withdrawn API key.
 #[must_use]
 pub fn open_stream(rows: &dyn View, policy: OwnerPolicy, name: &str) -> Option<OwnedStream> {
-    stream(rows, name).filter(|stream| may_own(rows, policy, &stream.owner))
+    let mut own = stream(rows, name).filter(|stream| may_own(rows, policy, &stream.owner))?;
+    if withdrawals::is_suspended(rows, &Thing::StreamKey(own.stream.clone())) {
+        own.key = None;
+    }
+    if withdrawals::is_suspended(rows, &Thing::StreamLink(own.stream.clone())) {
+        own.link = None;
+    }
+    Some(own)
 }
 
 /// At most `limit` owned streams whose names come after `after`.

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain, Growth, Table, Transaction,
     endings::{self, Thing},
+    withdrawals,
 };
 
 /// Most tokens. Spent ones stay until their room is needed, so that a refusal can say why.
@@ -244,6 +245,9 @@ pub fn check(rows: &dyn View, now: LogTime, claim: &Claim) -> Result<Option<Node
     let Some(digest) = claim.token else { return Ok(earlier) };
     match TOKENS.get(rows, &digest.id).filter(|token| token.digest == digest) {
         None => Err(Reject::Unknown),
+        Some(_) if withdrawals::is_suspended(rows, &Thing::JoinToken(digest.id)) => {
+            Err(Reject::Unknown)
+        }
         Some(token) if token.uses_left == Some(0) && earlier.is_none() => Err(Reject::Used),
         Some(token) if token.is_expired(now) => Err(Reject::Expired),
         Some(_) => Ok(earlier),

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain, Growth, Table, Transaction, application_sweep,
     endings::{self, Thing},
-    key,
+    key, withdrawals,
 };
 
 use crate::trunks::PinDigest;
@@ -142,6 +142,12 @@ impl Growth for MeetingPinCommand {
 #[must_use]
 pub fn find(rows: &dyn View, digest: &PinDigest) -> Option<MeetingPin> {
     PINS.get(rows, digest).map(|stored| stored.pin)
+}
+
+/// Whether the PIN with this digest came from an API key that is withdrawn.
+#[must_use]
+pub fn is_suspended(rows: &dyn View, digest: &PinDigest) -> bool {
+    withdrawals::is_suspended(rows, &Thing::MeetingPin(*digest))
 }
 
 /// The PIN that a host has made last.

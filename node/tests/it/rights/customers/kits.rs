@@ -146,6 +146,7 @@ impl<'a> Kit<'a> {
 
     fn add_of_cluster(&mut self, kind: Kind, ties: &[Tie], trial: Trial) {
         let maker = match self.maker {
+            Maker::Key(key) if kind == Kind::IngressKey => Some(Tie::KeptKey(key)),
             Maker::Key(key) => Some(Tie::Key(key)),
             Maker::Operator(operator) => Some(self.model.operator(operator)),
             Maker::Password => None,
@@ -356,7 +357,9 @@ impl<'a> Kit<'a> {
         let signed = self.caller.post(&path, json!({ "seconds": 86_400 })).ok().await;
         // A signature that holds gets as far as the empty file.
         let upload = Trial::put(&string(&signed["url"])).accepted_if(|it| it.status == 400);
-        self.add(Kind::SignedUpload, &self.makers_link_key(), upload);
+        // Each upload checks that its key may still write to the library.
+        let ties = [self.makers_link_key(), vec![Tie::Signer(self.makers_key())]].concat();
+        self.add(Kind::SignedUpload, &ties, upload);
     }
 
     /// The stream is banned, so that trying its key starts no media.
