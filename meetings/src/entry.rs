@@ -8,7 +8,7 @@ use media_model::unit::Timestamp;
 use platform_auth::{
     Token,
     invite_link::{self, Role, VALID_S_DEFAULT},
-    lineage::Lineage,
+    lineage::{AccountSource, Lineage},
 };
 use platform_http::{
     Error,
@@ -177,10 +177,16 @@ async fn knock(
         .owner(user.as_str())
         .map_or_else(|| meetings.chat.allows_sign_up(), |owner| owner.terms.allows_sign_up);
     let named = user.clone();
-    let name = meetings.log().read(move |rows| verified_name(rows, &named, has_sign_up)).await?;
+    let read = meetings.log().read(move |rows| {
+        (verified_name(rows, &named, has_sign_up), ChatRows(rows).account(&named))
+    });
+    let (name, account) = read.await?;
+    let login = request.caller.token().and_then(|token| token.login);
+    let account = account.map(|own| AccountSource { user: user.clone(), login, epoch: own.epoch });
 
     let address = request.address();
-    let knock = AccountKnock { link: &link, user: user.as_str(), name: &name, cancel, address };
+    let knock =
+        AccountKnock { link: &link, user: user.as_str(), account, name: &name, cancel, address };
     knock_as_account(&meetings.rooms, room, knock).await.map(ProtoJson)
 }
 

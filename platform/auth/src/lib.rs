@@ -106,6 +106,9 @@ pub enum AuthError {
     /// It is an invite link that has ended, or has come through one.
     #[error("the invite link has expired or was revoked, or whoever made it was removed")]
     LinkEnded,
+    /// It was given to an account that has since been disabled or logged out.
+    #[error("the account of this token was disabled, or its login has ended")]
+    AccountEnded,
     /// It is for a breakout room that its participant no longer belongs to.
     #[error("the breakout room has ended, or the participant was moved out of it")]
     LeftBreakout,
@@ -147,6 +150,7 @@ impl AuthError {
             | Self::NotYetValid
             | Self::Revoked
             | Self::LinkEnded
+            | Self::AccountEnded
             | Self::LeftBreakout
             | Self::JobOver
             | Self::OffAir => ErrorCode::TokenExpired,

@@ -4,6 +4,7 @@ use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use proto::{
     id::{EgressId, Identity},
+    im::{Account, AccountState, SessionId, UserId},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,33 @@ pub struct Lineage {
     /// of rooms, so another one may sign.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<KeySource>,
+    /// The account under whose verified name the bearer has knocked. It is not passed on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub account: Option<AccountSource>,
+}
+
+/// An account as the source of a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccountSource {
+    /// The account's id.
+    pub user: UserId,
+    /// The login that asked for the token. `None`: a back end's token did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<SessionId>,
+    /// The account's epoch at that time.
+    pub epoch: u32,
+}
+
+impl AccountSource {
+    /// Whether the source still holds in the present row of its account. A login outlasts its own
+    /// change of the password, which begins a new epoch.
+    #[must_use]
+    pub fn holds_in(&self, account: &Account) -> bool {
+        let is_current = self
+            .login
+            .map_or(account.epoch == self.epoch, |login| account.sessions.contains(&login));
+        account.state == AccountState::Active && is_current
+    }
 }
 
 /// An API key with its secret, as the source of a token.

@@ -246,6 +246,7 @@ rules! {
 
     // withdrawals
     7 Access RemovalWithdraws "An API key that has left the files of all nodes ends as if revoked, and an application that has left them is suspended.";
+    7 Calls VerifiedSessionsEnd "A call under a verified name ends with its account's tokens, also after a move into another meeting.";
 
     // doors
 

@@ -7,8 +7,9 @@ use proto::{
     error::NodeError,
     id::RoomName,
     im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatAction, LiveChatId,
-        Query, QueryKind, Reject, UserId, command::AccountAction, limit::EXPIRE_ROWS_MAX,
+        Account, Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatAction,
+        LiveChatId, Query, QueryKind, Reject, UserId, command::AccountAction,
+        limit::EXPIRE_ROWS_MAX,
     },
     level::{Level, Rule},
     room::{self, event::EventKind},
@@ -16,7 +17,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Serialize, de::DeserializeOwned};
-use state_chat::KeyedRequest;
+use state_chat::{ChatRows, KeyedRequest};
 
 use crate::{
     Domain, Tick, Transaction,
@@ -174,6 +175,12 @@ impl Domain for Chat {
             });
         }
     }
+}
+
+/// The account of a user, against which the tokens that came from it are checked.
+#[must_use]
+pub fn account(rows: &dyn View, user: &UserId) -> Option<Account> {
+    ChatRows(rows).account(user)
 }
 
 /// Queues the [end](EndLiveChat) of a room's live chat, and returns whether it has one.

@@ -209,6 +209,57 @@ fn a_disabled_account_loses_its_seat_and_its_token_until_a_host_admits_it_again(
 }
 
 #[test]
+fn the_token_of_a_room_that_has_closed_ends_with_its_account_or_its_login() {
+    for (method, path, body) in [
+        ("PATCH", "/v1/accounts/ada/state", json!({ "disabled": true })),
+        ("DELETE", "/v1/sessions?as=ada", Value::Null),
+        ("DELETE", "/v1/accounts/ada", Value::Null),
+    ] {
+        simulate(async move |world| {
+            let node = world.node(json!({})).await;
+            let [bob] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+            let ada = knock(&log_in(&node, "phone").await, &bob.link).ok().await;
+            let validate = format!("/rtc/validate?access_token={}", string(&ada["token"]));
+            assert_eq!(node.anonymous().get(&validate).await.status, 200);
+
+            node.backend().request(method, path, body.clone()).ok().await;
+            assert_eq!(SignalSocket::refused(&node, string(&ada["token"])).await.status, 401);
+        });
+    }
+}
+
+#[test]
+fn an_account_loses_its_seat_in_the_meeting_that_it_was_moved_into() {
+    for (method, path, body, may_return) in [
+        ("PATCH", "/v1/accounts/ada/state", json!({ "disabled": true }), false),
+        ("DELETE", "/v1/sessions?as=ada", Value::Null, true),
+    ] {
+        simulate(async move |world| {
+            let node = world.node(json!({})).await;
+            let _teacher = SignalSocket::join(&node, &host_token("yard", "teacher")).await;
+            let [bob] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+            let ada = knock(&log_in(&node, "phone").await, &bob.link).ok().await;
+            let socket = SignalSocket::join(&node, string(&ada["token"])).await;
+
+            let video = json!({ "roomAdmin": true, "room": HALL, "destinationRoom": "yard" });
+            let to =
+                json!({ "room": HALL, "identity": ada["identity"], "destinationRoom": "yard" });
+            let back_end = node.anonymous().with_claims(json!({ "video": video }));
+            back_end.twirp("RoomService/MoveParticipant", to).ok().await;
+            let moved = socket.told("roomMoved", |_| true).await;
+
+            node.backend().request(method, path, body.clone()).ok().await;
+            assert_eq!(present(&node, "yard", "identity").await, ["teacher"]);
+            assert_eq!(SignalSocket::refused(&node, string(&moved["token"])).await.status, 401);
+            if may_return {
+                let again = knock(&log_in(&node, "laptop").await, &bob.link).ok().await;
+                SignalSocket::join(&node, string(&again["token"])).await;
+            }
+        });
+    }
+}
+
+#[test]
 fn an_erasure_takes_the_verified_sessions_of_its_account_and_no_others() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

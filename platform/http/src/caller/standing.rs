@@ -91,6 +91,7 @@ impl Authenticator {
         self.check_standing(&state, caller)?;
 
         let mut lineage = caller.token.lineage().unwrap_or_default();
+        lineage.account = None;
         // This node may be behind the one that has made the caller's token.
         lineage.seen = lineage.seen.max(state.standings.last_ending());
         lineage.link_exp = Role::of(caller).map(|_| caller.expires_at_s);
@@ -133,6 +134,20 @@ impl Authenticator {
         (has_ended || is_revoked).then(|| token.readmitted(moved_at_s, removed))
     }
 
+    /// Refuses the token of a verified name if its account or its login has ended.
+    fn check_account(&self, lineage: Option<&Lineage>) -> Result<(), Error> {
+        let Some(source) = lineage.and_then(|lineage| lineage.account.as_ref()) else {
+            return Ok(());
+        };
+
+        let mut account = None;
+        self.log.view(&mut |rows| account = state_machine::chat::account(rows, &source.user))?;
+        if account.is_some_and(|account| source.holds_in(&account)) {
+            return Ok(());
+        }
+        Err(AuthError::AccountEnded.into())
+    }
+
     pub(super) fn check_standing(&self, state: &State, claims: &Claims) -> Result<(), Error> {
         let (Some(room), Some(identity)) = (&claims.grant.room, &claims.identity) else {
             return Ok(());
@@ -159,6 +174,7 @@ impl Authenticator {
         let is_over = |id: &EgressId| !state.egresses.egress(id).is_some_and(Egress::is_on_air);
 
         let lineage = claims.token.lineage();
+        self.check_account(lineage.as_ref())?;
         // Being in the call spares nobody the end of a key or an operator.
         let is_derived =
             lineage.is_some() || claim(VOUCHER_CLAIM).or_else(|| claim(URL_MAKERS_CLAIM)).is_some();

@@ -10,7 +10,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use platform_auth::{
     AuthError, KeyGrant, Token,
     invite_link::{self, Role, VALID_S_DEFAULT, VALID_S_MAX},
-    lineage::Lineage,
+    lineage::{AccountSource, Lineage},
 };
 use platform_http::{
     Caller, Error,
@@ -94,6 +94,8 @@ pub struct AccountKnock<'a> {
     pub link: &'a str,
     /// The account's id.
     pub user: &'a str,
+    /// What the token ends with. `None`: a back end knocks for a name without an account.
+    pub account: Option<AccountSource>,
     /// The account's display name.
     pub name: &'a str,
     /// They leave the waiting room.
@@ -107,6 +109,8 @@ struct Knock {
     identity: Identity,
     /// Without one, the name in the token counts.
     name: Option<String>,
+    /// The account behind a verified name.
+    account: Option<AccountSource>,
     cancel: bool,
     drop_role: bool,
     address: IpAddr,
@@ -223,7 +227,8 @@ async fn knock(
     let may_rename = caller.grant.permission.can_update_metadata && !identity.is_verified();
     let name = Some(name).filter(|name| (role.is_some() || may_rename) && !name.trim().is_empty());
 
-    let knock = Knock { identity, name, cancel, drop_role, address: request.address() };
+    let knock =
+        Knock { identity, name, account: None, cancel, drop_role, address: request.address() };
     answer_knock(&api, caller, room, knock).await.map(ProtoJson)
 }
 
@@ -239,7 +244,7 @@ pub async fn knock_as_account(
 ) -> Result<pb::DoorAnswer, Error> {
     // An older node would let them change the name.
     api.log.require_rule(Rule::VerifiedNames)?;
-    let AccountKnock { link, user, name, cancel, address } = knock;
+    let AccountKnock { link, user, account, name, cancel, address } = knock;
     let link = api.authenticator.for_knock().verify(link)?;
     let no_link = || Error::field("link", "the token of an invite link is expected");
     let role = Role::of(&link).ok_or_else(no_link)?;
@@ -249,10 +254,10 @@ pub async fn knock_as_account(
     link.reach().require(room.as_str())?;
     check_link_lasts(api, &link)?;
 
-    let identity = verified_identity(role.name(), &room, user);
+    let identity = verified_identity(role.name(), &room, user, api.log.level());
     let name = name.get(..name.floor_char_boundary(NAME_BYTES_MAX)).map(str::to_owned);
     // A co-host's role is the account's, so no other user of the device could inherit it.
-    let knock = Knock { identity, name, cancel, drop_role: false, address };
+    let knock = Knock { identity, name, account, cancel, drop_role: false, address };
     answer_knock(api, &link, room, knock).await
 }
 
@@ -262,7 +267,7 @@ async fn answer_knock(
     room: RoomName,
     knock: Knock,
 ) -> Result<pb::DoorAnswer, Error> {
-    let Knock { identity, name, cancel, drop_role, address } = knock;
+    let Knock { identity, name, account, cancel, drop_role, address } = knock;
     let is_named = name.is_some();
     let name = name.unwrap_or_else(|| caller.grant.name.clone());
 
@@ -310,7 +315,7 @@ async fn answer_knock(
         let mut token = role.bearer_token(caller, &room, &identity, revoked, now_s);
         let name = decision.fixed_name.unwrap_or(name);
         token.name = (!name.is_empty()).then_some(name);
-        let token = token.with_lineage(&lineage.unwrap_or_default());
+        let token = token.with_lineage(&Lineage { account, ..lineage.unwrap_or_default() });
         answer.token = sign(api, caller, token)?;
     }
     let assigned =

@@ -7,6 +7,7 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use proto::{
     id::{Identity, RoomName},
     im::{AccountState, ChatEvent, UserId},
+    level::{Level, Rule},
     room::{
         LeaveReason,
         command::{ParticipantAction, RoomAction},
@@ -16,34 +17,55 @@ use state_machine::{Domain as _, State, Transaction};
 
 use super::{AdmissionAction, AdmissionCommand, Admissions, breakouts::act};
 
+/// The characters of a pseudonym that only the room and the account decide.
+const SALT_LENGTH: usize = 8;
+
 /// The [verified](Identity::is_verified) identity that a link of the role `guest` or `host` gives
 /// to somebody who is signed in as `user`. It is the same on each of their devices.
+///
+/// From [`Rule::VerifiedSessionsEnd`] on, its second part is a digest of its first part and the
+/// account. So it is recognised without its room, in any meeting that its bearer is moved into.
 #[must_use]
-pub fn verified_identity(role: &str, room: &RoomName, user: &str) -> Identity {
-    format!("{role}-.{:.19}", pseudonym(room, user)).into()
+pub fn verified_identity(role: &str, room: &RoomName, user: &str, level: Level) -> Identity {
+    let mut shown = pseudonym(room.main_room(), user);
+    if level.has(Rule::VerifiedSessionsEnd) {
+        shown.truncate(SALT_LENGTH);
+        shown = format!("{shown}{}", pseudonym(&shown, user));
+    }
+    format!("{role}-.{shown:.19}").into()
 }
 
-/// Whether a link into the meeting of `room` gives this identity to this account.
+/// Whether a link has given this identity, which is in the meeting of `room`, to this account.
 pub(crate) fn is_verified_as(identity: &Identity, room: &RoomName, user: &UserId) -> bool {
     let parts = identity.as_str().split_once('.').filter(|_| identity.is_verified());
-    parts.is_some_and(|(_, shown)| pseudonym(room, user.as_str()).starts_with(shown))
+    let Some((_, shown)) = parts else { return false };
+
+    let is_salted = |(salt, rest): (&str, &str)| pseudonym(salt, user.as_str()).starts_with(rest);
+    shown.split_at_checked(SALT_LENGTH).is_some_and(is_salted)
+        || pseudonym(room.main_room(), user.as_str()).starts_with(shown)
 }
 
-fn pseudonym(room: &RoomName, user: &str) -> String {
-    let named = [room.main_room().as_bytes(), user.as_bytes()].join(&0xff);
+fn pseudonym(salt: &str, user: &str) -> String {
+    let named = [salt.as_bytes(), user.as_bytes()].join(&0xff);
     URL_SAFE_NO_PAD.encode(digest(&SHA256, &named))
 }
 
 /// Removes a disabled or deleted account from its meetings, as their hosts would. The hosts so see
-/// who is missing, and can let them in again once the account is enabled.
+/// who is missing, and can let them in again once the account is enabled. An account whose tokens
+/// are only revoked is disconnected, and may knock again.
 pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
     for event in events {
-        if let ChatEvent::AccountChanged { user, state, .. } = event
-            && *state != AccountState::Active
-        {
+        let ChatEvent::AccountChanged { user, state, .. } = event else { continue };
+        if *state != AccountState::Active {
             for (meeting, identity) in visits_of(tx.state(), user) {
                 remove(tx, &meeting, &identity);
             }
+        } else if tx.level.has(Rule::VerifiedSessionsEnd) {
+            tx.ends_login = true;
+            for (meeting, identity) in visits_of(tx.state(), user) {
+                disconnect(tx, &meeting, &identity);
+            }
+            tx.ends_login = false;
         }
     }
 }
@@ -68,7 +90,10 @@ fn remove(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
         AdmissionAction::Decide { identity: identity.clone(), admitted: Some(false), muted: None };
     // If the meeting can remember no more people, the departure still ends their tokens.
     let _is_remembered = Admissions::apply(tx, AdmissionCommand { room: meeting.clone(), action });
+    disconnect(tx, meeting, identity);
+}
 
+fn disconnect(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
     let appearances = tx.state().meeting(meeting).appearances(identity);
     let rooms: Vec<RoomName> = appearances.map(|(room, _)| room.clone()).collect();
     for room in rooms {
