@@ -88,6 +88,7 @@
 //! `traces` all that a user has left; `own_unread` own messages after the cursor;
 //! `sender_index` a group's messages by sender;
 //! `remains` what is left of a deleted application; `listing` the accounts of rosters;
+//! `restore` what accounts have lost since an older backup;
 //! `key`, `scan`, `tx` rows; `invariant` consistency checks.
 #![no_std]
 extern crate alloc;
@@ -125,6 +126,7 @@ mod reaction;
 mod relation;
 mod remains;
 mod request_key;
+pub mod restore;
 mod scan;
 mod scheduled;
 mod sender_index;

@@ -150,6 +150,11 @@ impl ApiKeyTable {
     }
 }
 
+/// Whether a row is that of a stored key or of the vault.
+pub(crate) fn is_key_or_vault(row: &[u8]) -> bool {
+    row.starts_with(&KEYS.prefix()) || row.starts_with(&VAULT.prefix())
+}
+
 /// The name of every key that the cluster has known, with the time of its last use.
 #[must_use]
 pub fn last_uses(rows: &dyn View) -> Vec<(String, Option<LogTime>)> {

@@ -10,13 +10,16 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{ApplicationName, NodeId},
     level::{Level, Rule},
+    store::View,
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Domain, Growth, Tick, Transaction,
-    api_key_table::{self, Fingerprint, KeySecrets, LAST_USES, NodeKeys, Seed, StoredKey, Vault},
+    api_key_table::{
+        self, ApiKeyTable, Fingerprint, KeySecrets, LAST_USES, NodeKeys, Seed, StoredKey, Vault,
+    },
     application_table, applications,
     endings::{self, Maker},
     withdrawals,
@@ -135,6 +138,26 @@ impl Domain for ApiKeys {
         withdrawals::follow_keys(tx, &before);
         tx.emit::<Self>(vec![()]);
         Ok(())
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        api_key_table::is_key_or_vault(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let (own, later) = (tx.state().api_keys.clone(), ApiKeyTable::read(later));
+        // What is sealed under another master key cannot be opened in these rows.
+        let vaults = own.vault().zip(later.vault()).filter(|(own, new)| own.master == new.master);
+
+        let mut changes = Vec::new();
+        for key in later.all().filter(|key| !own.is_revoked(&key.name)) {
+            changes.extend(repeat_for_key(tx, key, vaults.is_some()));
+        }
+        if let Some((_, vault)) = vaults.filter(|(own, new)| new.is_rotated && own != new) {
+            api_key_table::put_vault(tx, vault.clone());
+            changes.push("the cluster keeps its later seed".into());
+        }
+        changes
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ApiKeyCommand> {
@@ -294,6 +317,40 @@ fn revoke(tx: &mut Transaction<'_>, name: String, application: Option<Applicatio
     api_key_table::put_key(tx, revoked);
     endings::end(tx, &maker);
     tx.wake_leader();
+}
+
+/// Revokes, rotates or limits a key as a later backup has it, and says so.
+fn repeat_for_key(
+    tx: &mut Transaction<'_>,
+    later: &StoredKey,
+    has_same_master: bool,
+) -> Option<String> {
+    let name = &later.name;
+    let own = tx.state().api_keys.get(name).cloned();
+    if later.secrets.is_none() {
+        revoke(tx, name.clone(), later.application.clone());
+        if has_same_master {
+            // A key of the files was stored first, so that its secret still opens sealed values.
+            api_key_table::put_key(tx, later.clone());
+        }
+        return Some(format!("the API key {name} stays revoked"));
+    }
+
+    // A key that was made after the backup would be a new right.
+    let is_known = own.is_some() || LAST_USES.get(tx, name.as_bytes()).is_some();
+    if !has_same_master || !is_known {
+        return None;
+    }
+    let grants = match (own.as_ref().and_then(|own| own.grants.clone()), &later.grants) {
+        (Some(own), Some(later)) => Some(own.into_iter().filter(|it| later.contains(it)).collect()),
+        (own, later) => own.or_else(|| later.clone()),
+    };
+    let key = StoredKey { grants, ..later.clone() };
+    if own.as_ref() == Some(&key) {
+        return None;
+    }
+    api_key_table::put_key(tx, key);
+    Some(format!("the API key {name} keeps its later secret and limits"))
 }
 
 /// Revokes the stored keys of an application.

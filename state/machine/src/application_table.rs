@@ -240,6 +240,11 @@ impl ApplicationTable {
     }
 }
 
+/// Whether a row is one of the two that an application has.
+pub(crate) fn is_application_row(row: &[u8]) -> bool {
+    row.starts_with(&APPLICATIONS.prefix()) || row.starts_with(&ADMINISTRATION.prefix())
+}
+
 /// Whether an application of this name was ever forgotten.
 #[must_use]
 pub fn was_forgotten(rows: &dyn View, name: &ApplicationName) -> bool {

@@ -10,7 +10,7 @@
 //! One that has left the configuration may be deleted without being suspended first. Once its keys
 //! have left too, it is [withdrawn](crate::withdrawals), and counts as suspended.
 
-use alloc::{format, vec, vec::Vec};
+use alloc::{format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
@@ -20,6 +20,7 @@ use proto::{
     id::{ApplicationName, RoomName},
     level::{Level, Rule},
     room::{RoomEvent, event::EventKind},
+    store::View,
 };
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +28,7 @@ use crate::{
     Domain, Growth, State, Transaction,
     api_key_table::Seed,
     api_keys, application_limits,
-    application_table::{self, Application, ApplicationTerms},
+    application_table::{self, Application, ApplicationTable, ApplicationTerms},
     jobs::{self, JobKind, JobPolicy, Jobs},
     usage_table, withdrawals,
 };
@@ -147,6 +148,30 @@ impl Domain for Applications {
         if let Some(join) = events.iter().find(is_join) {
             announce_count(tx, &join.room, Limit::Participants, State::participants_of);
         }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        application_table::is_application_row(key)
+    }
+
+    /// An application that was deleted comes back suspended.
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let mut changes = Vec::new();
+        for later in ApplicationTable::read(later).all_with_deleted() {
+            let name = &later.name;
+            let Ok(mut application) = living(tx, name) else { continue };
+            let own = &mut application.administration;
+            if own.state == ApplicationState::Active && !later.is_active() {
+                own.state = ApplicationState::Suspended;
+                changes.push(format!("the application {name} is suspended"));
+            }
+            if later.administration.seed.is_some() && own.seed != later.administration.seed {
+                own.seed = later.administration.seed;
+                changes.push(format!("the application {name} keeps its later seed"));
+            }
+            application_table::put(tx, application);
+        }
+        changes
     }
 
     fn follow_egress(tx: &mut Transaction<'_>, egress: &Egress) {

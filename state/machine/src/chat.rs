@@ -1,6 +1,6 @@
 //! The chat domain. Its rules are in the crate `state-chat`.
 
-use alloc::{collections::BTreeSet, vec, vec::Vec};
+use alloc::{collections::BTreeSet, format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
@@ -22,6 +22,7 @@ use state_chat::{ChatRows, KeyedRequest};
 use crate::{
     Domain, Tick, Transaction,
     application_sweep::{ROWS_EACH, Sweep, first_text},
+    application_table::ApplicationTable,
     endings::{self, Thing},
     jobs::{self, JobKind, JobPolicy, Jobs},
 };
@@ -146,6 +147,41 @@ impl Domain for Chat {
         }
         let _cannot_fail = Self::apply(tx, housekeeping());
         Some(until.0.to_be_bytes().to_vec())
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        state_chat::restore::is_account_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        // The accounts of a deleted application rest with it, so that one resume brings all back.
+        let applications = ApplicationTable::read(later);
+        let mut accounts = state_chat::restore::accounts(later);
+        accounts.retain(|(user, _)| !applications.is_deleted(user.as_str()));
+
+        let mut disabled = 0_usize;
+        let mut logged_out = 0_usize;
+        for (user, account) in accounts {
+            let actions = state_chat::restore::withdrawals(tx, later, &user, &account);
+            match actions.first() {
+                None => continue,
+                Some(AccountAction::SetState { .. }) => disabled += 1,
+                Some(_) => logged_out += 1,
+            }
+            for action in actions {
+                let action = ChatAction::Account { user: user.clone(), action };
+                let actor = Actor::Backend { user: None };
+                let _cannot_fail = Self::apply(tx, ChatCommand { actor, action });
+            }
+            state_chat::restore::raise_epoch(tx.rows, &user, account.epoch, tx.batch);
+        }
+
+        let counts = [
+            (disabled, "accounts that were disabled or deleted later are disabled"),
+            (logged_out, "accounts keep their later logouts and passwords"),
+        ];
+        let changes = counts.into_iter().filter(|(count, _)| *count > 0);
+        changes.map(|(count, what)| format!("{what}: {count}")).collect()
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ChatCommand> {

@@ -1,6 +1,6 @@
 //! The `Domain` trait, and the encoding of commands in the log: the domain's tag, then postcard.
 
-use alloc::{collections::BTreeSet, vec::Vec};
+use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     error::NodeError,
@@ -93,6 +93,18 @@ pub trait Domain: 'static {
     /// Removes what the domain holds of an application that is being deleted, by a step for each
     /// table in which its names can outlast its rooms and accounts.
     fn sweep(_tx: &mut Transaction<'_>, _sweep: &mut Sweep<'_>) {}
+
+    /// Whether [`Self::repeat_withdrawals`] reads the row with this key.
+    fn shows_withdrawals(_key: &[u8]) -> bool {
+        false
+    }
+
+    /// Takes from the rows of an older backup the rights that the rows of a `later` one no longer
+    /// give. It deletes no data, since an older backup is often restored to undo a deletion.
+    /// Returns a sentence for the operator about each change.
+    fn repeat_withdrawals(_tx: &mut Transaction<'_>, _later: &dyn View) -> Vec<String> {
+        Vec::new()
+    }
 
     /// The commands that the leader is to submit now: expiries and assignments. They may be applied
     /// late or twice.

@@ -14,6 +14,7 @@
 
 use alloc::{
     collections::BTreeMap,
+    format,
     string::{String, ToString as _},
     vec,
     vec::Vec,
@@ -30,7 +31,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, table::encode};
+use crate::{
+    Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, standing_table, table::encode,
+};
 
 /// Most makers of one thing. A further one takes the place of the earliest.
 const MAKERS_MAX: usize = 16;
@@ -130,6 +133,16 @@ impl Domain for Endings {
             tx.wake_leader();
         }
         Ok(())
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        standing_table::is_standing_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let count = standing_table::repeat_endings(tx, later);
+        let sentence = || format!("revoked links and removed participants stay so: {count}");
+        Vec::from_iter((count > 0).then(sentence))
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ContinueEndings> {

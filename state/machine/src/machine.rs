@@ -1,6 +1,6 @@
 //! Dispatch of log entries to their domains.
 
-use alloc::{boxed::Box, collections::BTreeSet, sync::Arc, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeSet, string::String, sync::Arc, vec::Vec};
 use core::any::Any;
 
 use proto::{
@@ -158,6 +158,8 @@ pub struct Registration {
     /// [`Domain::erase`].
     pub erase: Eraser,
     pub(crate) sweep: fn(&mut Transaction<'_>, &mut Sweep<'_>),
+    pub(crate) shows_withdrawals: fn(&[u8]) -> bool,
+    pub(crate) repeat_withdrawals: fn(&mut Transaction<'_>, &dyn View) -> Vec<String>,
     due: fn(&Tick<'_>) -> Vec<Vec<u8>>,
 }
 
@@ -184,6 +186,8 @@ impl Registration {
             follow_ending: D::follow_ending,
             erase: D::erase,
             sweep: D::sweep,
+            shows_withdrawals: D::shows_withdrawals,
+            repeat_withdrawals: D::repeat_withdrawals,
             due: |tick| {
                 let due = D::due(tick).into_iter().filter(|due| D::level(due) <= tick.level);
                 due.filter_map(|due| domain::encode::<D>(&due).ok()).collect()

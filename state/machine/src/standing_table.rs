@@ -419,6 +419,35 @@ fn save(tx: &mut Transaction<'_>, standing: Standing) {
     }
 }
 
+/// Whether a row is a standing.
+pub(crate) fn is_standing_row(row: &[u8]) -> bool {
+    row.starts_with(&STANDINGS.prefix())
+}
+
+/// Records the endings that a later backup has and these rows lack, and returns their number.
+pub(crate) fn repeat_endings(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut count = 0;
+    for standing in STANDINGS.list(later, &[], usize::MAX) {
+        let Standing { meeting, identity, ended_at, revoked, .. } = standing;
+        let own = tx.state().standings.get(&meeting, &identity);
+        if ended_at <= own.and_then(|own| own.ended_at) {
+            continue;
+        }
+
+        change(tx, &meeting, &identity, StandingTier::Removal, |own| {
+            own.ended_at = ended_at;
+            own.revoked = own.revoked.union(revoked);
+        });
+        count += 1;
+    }
+
+    // New tokens must have seen these endings, or they would be ended at once.
+    if count > 0 && tx.level.has(Rule::Standings) {
+        next_ending(tx);
+    }
+    count
+}
+
 /// Removes the standings of an application's meetings.
 pub fn sweep(tx: &mut Transaction<'_>, sweep: &mut Sweep<'_>) {
     sweep.remove_owned(

@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Codemap: the commands are `create`, `list`, `check`, `prune` and `restore`, with its
-//! `restore_mark` and the `erasures` that it repeats. `places` is what the cluster knows of its
+//! `restore_mark` and what it repeats of a `later` one. `places` is what the cluster knows of its
 //! locations, `retention` which backups stay, and `leftovers` what a bucket hides.
 //! `rows`, `fetch` and `uploaded` ask the node. `catalog` the backups of a location; `manifest`
 //! what each says of itself; `position` which may follow which; `contents` one backup, opened.
@@ -23,8 +23,8 @@ mod check;
 mod contents;
 mod create;
 mod encoding;
-mod erasures;
 mod fetch;
+mod later;
 mod leftovers;
 mod list;
 mod local_file;

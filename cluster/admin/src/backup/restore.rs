@@ -14,7 +14,6 @@ use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
 use state_chat_effects::callbacks;
-use state_chat_services::erasures::erase_again;
 use state_cluster::backups;
 use state_machine::{Registry, State, blobs::Place};
 use state_storage::objects::Collection;
@@ -24,7 +23,7 @@ use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 use super::{
     contents::{Contents, Source, introduce, read_rows_only},
     encoding::Identities,
-    erasures,
+    later::LaterBackup,
     local_file::LocalFile,
     location::move_into_place,
     reader::{Flaw, Reader, SharedFile, Verified},
@@ -40,7 +39,7 @@ const LOCKED_OUT: &str = "none of the configured API keys opens this backup's ma
 
 /// The node that a backup becomes.
 pub struct Restoration {
-    /// Its domains, which erase again those who were erased after the backup.
+    /// Its domains, which repeat the erasures and revocations that came after the backup.
     pub domains: Registry,
     /// Its data folder.
     pub data: PathBuf,
@@ -84,7 +83,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
         let advice = format!("stop the node, move {} away, and restore again", into.data.display());
         bail!("restoring: {}; {advice}", StartError::NotEmpty(into.log));
     }
-    let erased = erasures::in_later_backups(&source, &into.identities).await?;
+    let later = LaterBackup::find(&source, &into.identities, into.domains).await?;
     let (contents, reader) = open(source, &into).await?;
     let rows = &contents.rows;
     let node = cluster_raft::restored_id(rows.file.path(), into.node).context("restoring")?;
@@ -107,8 +106,10 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
             // First, because an erasure causes events.
             let mut batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
             backups::amend_for_restore(rows, is_trial, &mut batch);
-            erase_again(domains, rows, restoring.backed_up_at, &erased, batch)
-                .map_err(io::Error::other)
+            match &later {
+                Some(later) => later.repeat(domains, rows, &restoring, batch),
+                None => Ok(batch),
+            }
         })
     });
     rows_restored.await?.context("restoring")?;

@@ -15,6 +15,8 @@
 //!
 //! [`Provenance::has_ended`]: crate::endings::Provenance::has_ended
 
+pub mod restore;
+
 use alloc::{collections::BTreeMap, string::String, sync::Arc, vec, vec::Vec};
 use core::time::Duration;
 

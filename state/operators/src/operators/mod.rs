@@ -219,6 +219,14 @@ impl Domain for Operators {
         save(tx, &operator);
         Ok(operator)
     }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(&OPERATORS.prefix()) || key.starts_with(&operator_table::LOSSES.prefix())
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        all(tx).iter().filter_map(|operator| rights::repeat_losses(tx, operator, later)).collect()
+    }
 }
 
 impl Growth for OperatorCommand {

@@ -9,5 +9,6 @@ mod machine;
 mod outbox;
 mod personal_data;
 mod registry;
+mod restores;
 mod table_numbers;
 mod usage;

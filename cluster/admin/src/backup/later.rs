@@ -1,0 +1,85 @@
+//! What was erased or withdrawn after a backup, as far as the later backups of its location know.
+
+use std::io;
+
+use cluster_raft::Restoring;
+use proto::store::{Batch, Memory, View};
+use state_chat_services::erasures::{self, erase_again};
+use state_machine::{Registry, withdrawals::restore};
+
+use super::{
+    catalog::{Catalog, OwnFile},
+    contents::{Source, Stored},
+    encoding::Identities,
+    warn,
+};
+use crate::output::{quantity, say};
+
+/// The rows of a later backup that show its erasures and its rights.
+pub(super) struct LaterBackup {
+    /// Its file of rows, as it is shown to the operator.
+    shown: String,
+    rows: Memory,
+}
+
+impl LaterBackup {
+    /// The newest backup that can be read, if that is later than `source`.
+    pub(super) async fn find(
+        source: &Source,
+        identities: &Identities,
+        domains: Registry,
+    ) -> anyhow::Result<Option<Self>> {
+        let Source::Stored(chosen) = source else { return Ok(None) };
+        let location = &chosen.reader.location;
+        let backups = Catalog::read(location).await?.backups;
+
+        for backup in backups.iter().rev().take_while(|backup| backup.name != chosen.backup.name) {
+            let later = Stored::new(location, backup, identities);
+            match read_rows(&later, domains).await {
+                Ok(rows) => return Ok(Some(Self { shown: later.show(OwnFile::Rows), rows })),
+                // That is often why an older one is restored.
+                Err(error) => warn(&format!(
+                    "the erasures and revocations of a later backup cannot be read, so you must repeat them: {error:#}"
+                )),
+            }
+        }
+        Ok(None)
+    }
+
+    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and prints that.
+    pub(super) fn repeat(
+        &self,
+        domains: Registry,
+        rows: &dyn View,
+        restoring: &Restoring,
+        batch: Batch,
+    ) -> io::Result<Batch> {
+        let erasures = erasures::page(&self.rows, "", None, usize::MAX);
+        let people = Vec::from_iter(erasures.into_iter().map(|erasure| erasure.user));
+        let mut batch = erase_again(domains, rows, restoring.backed_up_at, &people, batch)
+            .map_err(io::Error::other)?;
+        let shown = &self.shown;
+        if !people.is_empty() {
+            let count = quantity(people.len(), "erasure");
+            say(&format!("{shown} has {count}, which this restore keeps"))
+                .map_err(io::Error::other)?;
+        }
+
+        let at = restoring.now.max(restoring.backed_up_at);
+        let changes = restore::repeat(domains, rows, &self.rows, at, restoring.level, &mut batch)
+            .map_err(|_| io::Error::other("the rows of rooms cannot be read"))?;
+        if !changes.is_empty() {
+            let list = changes.join("\n  ");
+            say(&format!("{shown} has revocations, which this restore keeps:\n  {list}"))
+                .map_err(io::Error::other)?;
+        }
+        Ok(batch)
+    }
+}
+
+async fn read_rows(backup: &Stored, domains: Registry) -> anyhow::Result<Memory> {
+    let contents = backup.open().await?;
+    let prefix = erasures::row_prefix();
+    let is_wanted = |key: &[u8]| key.starts_with(&prefix) || restore::needs_row(domains, key);
+    Ok(cluster_raft::read_rows(contents.rows.file.path(), is_wanted)?)
+}

@@ -1,0 +1,40 @@
+//! Repeating in an older backup what was withdrawn after it, before any node starts from it.
+//!
+//! Each domain compares its own rows, in [`Domain::repeat_withdrawals`]. So no list of revocations
+//! is kept beside them, and the backups of earlier releases are covered too.
+//!
+//! [`Domain::repeat_withdrawals`]: crate::Domain::repeat_withdrawals
+
+use alloc::{string::String, sync::Arc, vec::Vec};
+
+use proto::{
+    level::Level,
+    store::{Batch, Overlay, View},
+    time::LogTime,
+};
+
+use crate::{Registry, RestoreError, State, Transaction};
+
+/// Whether [`repeat`] needs the row of a later backup that has this key.
+#[must_use]
+pub fn needs_row(domains: Registry, key: &[u8]) -> bool {
+    domains.iter().any(|domain| (domain.shows_withdrawals)(key))
+}
+
+/// Adds to `batch` the changes that take from `rows` all rights that `later` lacks. `level` is that
+/// of `rows`, and `at` lies after both backups. Returns a sentence about each change.
+///
+/// # Errors
+/// The rows are damaged.
+pub fn repeat(
+    domains: Registry,
+    rows: &dyn View,
+    later: &dyn View,
+    at: LogTime,
+    level: Level,
+    batch: &mut Batch,
+) -> Result<Vec<String>, RestoreError> {
+    let mut state = Arc::new(State::read(&Overlay { base: rows, batch })?);
+    let mut tx = Transaction::new(domains, rows, at, level, &mut state, batch);
+    Ok(domains.iter().flat_map(|domain| (domain.repeat_withdrawals)(&mut tx, later)).collect())
+}
