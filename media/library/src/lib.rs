@@ -34,7 +34,7 @@ pub use self::{
     search::{AssetKind, AssetList, Search, Term, is_for_admins},
     service::{EmbedPage, Embedded, Library},
     versions::{
-        Marks, Offer, check_version, streamed_version, superseded as superseded_files,
-        unpublished as unpublished_files,
+        Marks, Offer, check_version, mirrored_asset_id, streamed_version,
+        superseded as superseded_files, unpublished as unpublished_files,
     },
 };

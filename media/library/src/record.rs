@@ -204,9 +204,7 @@ impl AssetRecord {
     /// How viewers get a file, once the asset is published.
     #[must_use]
     pub fn offer(&self, stored: &StoredFile) -> Offer {
-        if self.is_superseded(stored)
-            || versions::has_lasting_metadata(&stored.file, self.asset.source)
-        {
+        if self.is_superseded(stored) || versions::has_lasting_metadata(&stored.file, &self.asset) {
             return Offer::Hidden;
         }
         Offer::of(stored.file.role, self.encryption.is_some())

@@ -14,8 +14,9 @@
 
 use std::{collections::BTreeSet, fmt};
 
+use media_api::id;
 use media_model::{
-    asset::{AssetFile, AssetSource, FileRole},
+    asset::{Asset, AssetFile, AssetSource, FileRole},
     info::MediaInfo,
     timeline::DURATION_ERROR_S_MAX,
 };
@@ -227,14 +228,28 @@ pub(crate) fn streams_transcode(file: &AssetFile) -> bool {
 
 /// Whether a file is an uploaded video in a format from which playback cannot remove a GPS
 /// position, such as AVI or MPEG-TS. Viewers have its conversion.
-pub(crate) fn has_lasting_metadata(file: &AssetFile, source: AssetSource) -> bool {
+pub(crate) fn has_lasting_metadata(file: &AssetFile, asset: &Asset) -> bool {
     let Some(info) = file.info.as_ref().filter(|_| file.role == FileRole::Original) else {
         return false;
     };
     let is_harmless = matches!(info.container.as_str(), "mov" | "matroska" | "gif" | "apng");
     // The mirror of an old server answers players of FLV, which play nothing else.
-    let may_be_mirrored = info.container == "flv" && source == AssetSource::Fetch;
-    !info.video.is_empty() && !info.is_image() && !is_harmless && !may_be_mirrored
+    let is_public = info.container == "flv" && is_mirrored(asset);
+    !info.video.is_empty() && !info.is_image() && !is_harmless && !is_public
+}
+
+/// The id of the asset that the mirror makes of a path at the old server.
+#[must_use]
+pub fn mirrored_asset_id(path: &str) -> String {
+    id::derived("AS", &[b"mirror", path.as_bytes()])
+}
+
+/// Whether an asset has the video that the old server gave to everybody. The mirror describes each
+/// of its assets by that video's path, from which the id is derived.
+fn is_mirrored(asset: &Asset) -> bool {
+    asset.source == AssetSource::Fetch
+        && asset.replacements() == 0
+        && asset.id == mirrored_asset_id(&asset.description)
 }
 
 const fn is_video(role: FileRole) -> bool {
@@ -271,8 +286,8 @@ mod tests {
     };
 
     use super::{
-        AssetFile, AssetSource, FileRole, MediaInfo, check_version, has_lasting_metadata,
-        lost_with, streams_transcode, superseded, unpublished,
+        Asset, AssetFile, AssetSource, FileRole, MediaInfo, check_version, has_lasting_metadata,
+        lost_with, mirrored_asset_id, streams_transcode, superseded, unpublished,
     };
 
     #[test]
@@ -323,20 +338,24 @@ mod tests {
     }
 
     #[test]
-    fn an_original_that_keeps_its_place_is_offered_only_as_fetched_flv() {
-        let is_hidden = |container: &str, source| {
+    fn an_original_that_keeps_its_place_is_offered_only_as_the_mirrors_flv() {
+        let is_hidden = |container: &str, asset: &Asset| {
             let info = MediaInfo {
                 container: container.into(),
                 duration: Seconds(1.0),
                 video: vec![VideoStream::default()],
                 ..MediaInfo::default()
             };
-            has_lasting_metadata(&AssetFile { info: Some(info), ..AssetFile::default() }, source)
+            has_lasting_metadata(&AssetFile { info: Some(info), ..AssetFile::default() }, asset)
         };
-        let hidden = |source| ["mov", "avi", "mpegts", "flv"].map(|it| is_hidden(it, source));
+        let hidden = |id: String| {
+            let description = "talks/old.flv".into();
+            let asset = Asset { id, description, source: AssetSource::Fetch, ..Asset::default() };
+            ["mov", "avi", "mpegts", "flv"].map(|it| is_hidden(it, &asset))
+        };
 
-        assert_eq!(hidden(AssetSource::Upload), [false, true, true, true]);
-        assert_eq!(hidden(AssetSource::Fetch), [false, true, true, false]);
+        assert_eq!(hidden("AS_fetched".into()), [false, true, true, true]);
+        assert_eq!(hidden(mirrored_asset_id("talks/old.flv")), [false, true, true, false]);
     }
 
     #[test]

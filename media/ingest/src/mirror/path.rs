@@ -1,6 +1,6 @@
 //! The path of a request, in the one form that all its spellings share. Pure.
 
-use media_api::id;
+use media_library::mirrored_asset_id;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// The longest path; object stores have the same limit.
@@ -57,7 +57,7 @@ impl MirrorPath {
 
     /// The id of its asset, whatever the old server is called.
     pub(crate) fn asset(&self) -> String {
-        id::derived("AS", &[b"mirror", self.0.as_bytes()])
+        mirrored_asset_id(&self.0)
     }
 }
 

@@ -116,6 +116,7 @@ impl Mirror {
             return Ok(());
         }
         let asset = NewAsset {
+            // By this the library knows that the original is public.
             description: path.as_str().into(),
             category: Some(category.clone()).filter(|id| !id.is_empty()),
             orchestration: Some(*orchestration).filter(|number| *number != 0),
