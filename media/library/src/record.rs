@@ -105,7 +105,7 @@ impl AssetRecord {
     #[must_use]
     pub fn offered_audio(&self) -> Vec<&StoredFile> {
         let mut files = self.descriptions();
-        files.retain(|file| !self.superseded.contains(&file.id));
+        files.retain(|file| !self.hides(file));
         track::offered_audio(&files).into_iter().filter_map(|file| self.file(&file.id)).collect()
     }
 
@@ -213,7 +213,11 @@ impl AssetRecord {
     /// Whether a file is outside the published version, because it may show what that hides.
     #[must_use]
     pub fn is_superseded(&self, stored: &StoredFile) -> bool {
-        self.superseded.contains(&stored.file.id)
+        self.hides(&stored.file)
+    }
+
+    fn hides(&self, file: &AssetFile) -> bool {
+        self.superseded.contains(&file.id) || versions::dubs_replaced_video(file)
     }
 
     /// An asset whose encryption cannot be opened is an error, so that it never plays in the clear.
@@ -276,4 +280,39 @@ pub(crate) fn asset(row: &rows::Asset) -> Result<Asset, NodeError> {
 
 pub(crate) fn unreadable(error: serde_json::Error) -> NodeError {
     NodeError::new(ErrorCode::Internal, format_args!("a row of the library is unreadable: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{
+        Asset, AssetFile, AssetRecord, BTreeSet, FileRole, Offer, Scope, StoredFile, rows,
+    };
+
+    #[test]
+    fn viewers_get_no_dub_with_the_sound_of_a_replaced_video() {
+        let dub = |language: &str, sources: &[&str]| {
+            let file = AssetFile {
+                id: language.into(),
+                role: FileRole::Audio,
+                language: language.into(),
+                sources: sources.iter().map(|id| (*id).to_owned()).collect(),
+                ..AssetFile::default()
+            };
+            StoredFile { asset: "AS".into(), file, blob: String::new() }
+        };
+        let record = AssetRecord {
+            asset: Asset::default(),
+            scope: Scope { library: String::new(), key: String::new() },
+            files: vec![dub("de", &["subtitles", "old video"]), dub("fr", &["subtitles"])],
+            encryption: None,
+            content_secret: None,
+            publish_when: rows::PublishWhen::default(),
+            superseded: BTreeSet::new(),
+            watermarks: None,
+        };
+
+        let offers = Vec::from_iter(record.files.iter().map(|dub| record.offer(dub)));
+        assert_eq!(offers, [Offer::Hidden, Offer::Whole]);
+        assert_eq!(Vec::from_iter(record.offered_audio().iter().map(|it| &it.file.id)), ["fr"]);
+    }
 }

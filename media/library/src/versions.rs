@@ -6,7 +6,7 @@
 //! - A *played* transcode, such as one with hidden faces. Viewers get only the video and images
 //!   that descend from it, and later steps read it.
 //! - Streamed renditions with *marks*: watermarks, or erased parts. Viewers get no video or image
-//!   with fewer marks, but keep earlier sprites unless something was erased.
+//!   with fewer marks.
 //! - Encryption. Video and audio are then only streamed.
 //!
 //! [`Marks`] last. Only a request about what the asset plays takes one away, so whatever else
@@ -157,9 +157,7 @@ pub fn unpublished(files: &[&AssetFile]) -> BTreeSet<String> {
     let needs_marks = |file: &AssetFile| {
         let is_audio = file.role == FileRole::Transcode
             && file.info.as_ref().is_some_and(|info| info.video.is_empty());
-        // Nobody could read a watermark on a thumbnail, and players would lose their previews.
-        let is_thumbnail = matches!(file.role, FileRole::Sprite | FileRole::SpriteIndex);
-        !is_audio && shows_video(file) && (marked.erased || !is_thumbnail)
+        !is_audio && shows_video(file)
     };
     hidden.extend(others_than(files, has_marks, needs_marks));
     hidden
@@ -224,6 +222,12 @@ pub(crate) fn streams_transcode(file: &AssetFile) -> bool {
     matches!(file.role, FileRole::Rendition | FileRole::Sprite | FileRole::SpriteIndex)
         && file.made_from.is_some()
         && !file.has_own_timeline()
+}
+
+/// Whether a file is a dub that was made for a video which has been replaced since. It has that
+/// video's background sound, and names the video as a source after its subtitles.
+pub(crate) fn dubs_replaced_video(file: &AssetFile) -> bool {
+    file.role == FileRole::Audio && file.sources.len() > 1
 }
 
 /// Whether a file is an uploaded video in a format from which playback cannot remove a GPS
@@ -328,7 +332,7 @@ mod tests {
         assert!(hidden(&files).is_empty());
 
         files[4].watermarked = true;
-        assert_eq!(hidden(&files), ["cover", "original", "plain"]);
+        assert_eq!(hidden(&files), ["cover", "original", "plain", "sheet"]);
 
         files[4].erased = true;
         assert_eq!(hidden(&files), ["cover", "download", "original", "plain", "sheet"]);

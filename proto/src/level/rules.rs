@@ -265,6 +265,7 @@ rules! {
     7 Storage BucketRetention "The retention of recordings and screenshots also deletes them from the bucket.";
 
     // backups
+    7 Library MarksStopReplacement "Marks that a video gets while its replacement waits for a review or a request stop that replacement.";
 
     // cluster
 }

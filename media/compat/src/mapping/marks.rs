@@ -15,8 +15,9 @@ use serde_json::{Value, json};
 
 use super::analysis::Analysis;
 
-/// Adds the usual renditions with the largest transcode's marks, if all videos that a task makes of
-/// the whole asset have marks. `templates` are those of transcodes, and `files` the asset's.
+/// Adds the usual renditions, if any video that a task makes of the whole asset has marks. They get
+/// the watermarks of the largest video that has some, and every video's mosaics. `templates` are
+/// those of transcodes, and `files` the asset's.
 pub(crate) fn stream_marks(task: &mut NewTask, templates: &[Template], files: &[&AssetFile]) {
     let kept = Vec::from_iter(task.steps.iter().filter(|step| is_for_library(task, step)));
     if kept.iter().any(|step| step.kind == StepKind::Adaptive) {
@@ -31,28 +32,38 @@ pub(crate) fn stream_marks(task: &mut NewTask, templates: &[Template], files: &[
         let Some(transcode) = transcode_of(step, templates).filter(is_whole) else { continue };
         let PictureFilters { watermarks, erase, .. } = &transcode.picture;
         // What an analysis has erased is to be looked at first.
-        if (watermarks.is_empty() && erase.is_empty()) || Analysis::of(&json!(step)).is_some() {
-            return;
+        if !(watermarks.is_empty() && erase.is_empty()) && Analysis::of(&json!(step)).is_none() {
+            transcodes.push(transcode);
         }
-        transcodes.push(transcode);
     }
 
     // One that gives no size has the original's.
     let size = |it: &Transcode| it.video.height.or(it.video.width).unwrap_or(u32::MAX);
-    let Some(largest) = transcodes.into_iter().max_by_key(size) else { return };
+    transcodes.sort_by_key(size);
+    let Some(largest) = transcodes.last() else { return };
+
+    let mut picture = PictureFilters::default();
+    for Transcode { picture: own, .. } in &transcodes {
+        if !own.watermarks.is_empty() {
+            picture.watermarks.clone_from(&own.watermarks);
+        }
+        for area in &own.erase {
+            if !picture.erase.contains(area) {
+                picture.erase.push(area.clone());
+            }
+        }
+    }
 
     // Renditions that would show what the present ones hide fail, and nobody has asked for these.
     // A played transcode passes its erasures on.
     let erased = || files.iter().filter(|file| file.erased);
     let would_reveal = erased().any(|file| file.role == FileRole::Rendition)
         && !erased().any(|file| file.pinned)
-        && largest.picture.erase.is_empty();
+        && picture.erase.is_empty();
     if would_reveal {
         return;
     }
 
-    let PictureFilters { watermarks, erase, .. } = largest.picture;
-    let picture = PictureFilters { watermarks, erase, ..PictureFilters::default() };
     let adaptive = Adaptive { remove_audio: largest.remove_audio, picture, ..Adaptive::default() };
     task.steps.push(NewStep { output: Some(MediaOutput::Library), ..adaptive_step(&adaptive) });
 }

@@ -52,7 +52,7 @@ fn template((number, container, height): (u32, &str, u32)) -> Template {
 }
 
 #[test]
-fn transcodes_that_are_all_watermarked_take_the_place_of_the_original() {
+fn transcodes_with_marks_take_the_place_of_the_original() {
     let templates = [(1, "mp4", 720), (2, "mp4", 360), (3, "mp3", 360)].map(template);
     let streamed = |subtasks: Value, files: &[&AssetFile]| {
         let Ok(Action::Process(mut task)) = read("ProcessMedia", &transcoding(&subtasks)) else {
@@ -71,7 +71,8 @@ fn transcodes_that_are_all_watermarked_take_the_place_of_the_original() {
 
     let twice = json!({"Definition": 1, "WatermarkSet": [{"Definition": 7}, {"Definition": 8}]});
     assert_eq!(streamed(json!([twice, marked(2)]), &[]), Some((2, 0)));
-    assert_eq!(streamed(json!([marked(2), {"Definition": 1}]), &[]), None);
+    assert_eq!(streamed(json!([marked(2), {"Definition": 1}]), &[]), Some((1, 0)));
+    assert_eq!(streamed(json!([{"Definition": 1}]), &[]), None);
     assert_eq!(streamed(json!([marked(2), {"Definition": 3}]), &[]), Some((1, 0)));
     assert_eq!(streamed(json!([excerpt]), &[]), None);
 
@@ -79,6 +80,7 @@ fn transcodes_that_are_all_watermarked_take_the_place_of_the_original() {
     let mosaic = json!({"Definition": 1, "MosaicSet": [{"Width": "20%"}]});
     assert_eq!(streamed(json!([marked(1)]), &[&erased]), None);
     assert_eq!(streamed(json!([mosaic]), &[&erased]), Some((0, 1)));
+    assert_eq!(streamed(json!([mosaic, marked(2), mosaic]), &[]), Some((1, 1)));
 }
 
 #[test]

@@ -317,8 +317,8 @@ mod tests {
         let frame = file("frame", FileRole::Snapshot);
         let new_cover = file("new cover", FileRole::Cover);
 
-        assert_eq!(warnings(&[&original, &cover, &plain, &sheet], &[&marked, &new_cover]), None);
-        for (image, rendition) in [(&cover, &marked), (&frame, &marked), (&sheet, &erased)] {
+        assert_eq!(warnings(&[&original, &cover, &plain], &[&marked, &new_cover]), None);
+        for (image, rendition) in [(&cover, &marked), (&frame, &erased), (&sheet, &marked)] {
             assert!(
                 warnings(&[&original, image], &[rendition]).unwrap().contains("earlier images")
             );

@@ -121,7 +121,7 @@ impl TaskSpec {
 
 /// Whether `tasks` give a new video a version with each kind of marks that viewers get in the `old`
 /// files. A watermark is no substitute for hidden faces, nor is one erased box for another that
-/// the old files' `history` names.
+/// the old files' `history` names. Nothing is a substitute for boxes that are no longer known.
 pub(crate) fn protect_like(tasks: &[TaskSpec], old: &[&AssetFile], history: &History) -> bool {
     let mut pictures = Vec::new();
     for task in tasks {
@@ -138,8 +138,17 @@ pub(crate) fn protect_like(tasks: &[TaskSpec], old: &[&AssetFile], history: &His
         let source = |file: &&AssetFile| {
             old.iter().copied().find(|it| file.made_from.as_ref() == Some(&it.id))
         };
-        let descent = std::iter::successors(Some(played), source).take(old.len());
-        let mut steps = descent.filter_map(|file| recipe(file, history, tasks));
+        let descent = Vec::from_iter(std::iter::successors(Some(played), source).take(old.len()));
+        let has_unknown_boxes = |file: &&AssetFile| {
+            let is_forgotten = file.task.as_ref().is_some_and(|task| !history.contains_key(task));
+            let has_lost_source = file.made_from.is_some() && source(file).is_none();
+            file.erased && (is_forgotten || has_lost_source)
+        };
+        if descent.iter().any(has_unknown_boxes) {
+            return false;
+        }
+
+        let mut steps = descent.iter().filter_map(|file| recipe(file, history, tasks));
         steps.all(|(_, step)| {
             step.picture().is_none_or(|picture| picture.erase.iter().all(|it| boxes.contains(&it)))
         })
@@ -287,6 +296,9 @@ mod tests {
 
         assert!(!protect_like(&[faces()], &[&boxed, &played], &history));
         assert!(protect_like(&[faces(), corner()], &[&boxed, &played], &history));
+
+        assert!(!protect_like(&[faces()], &[&boxed, &played], &History::new()), "after a month");
+        assert!(!protect_like(&[faces()], &[&played], &history), "the source is deleted");
     }
 
     #[test]

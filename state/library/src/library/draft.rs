@@ -61,7 +61,12 @@ impl Drafts {
 
         let linked = self.0.iter().filter(|(_, draft)| draft.is_linked());
         let linked: Vec<_> = linked.map(|(id, draft)| (id.clone(), draft.stored.clone())).collect();
+        let overtaken =
+            Vec::from_iter(self.0.values().filter_map(|it| it.overtaken_replacement(tx)));
         self.0.into_values().for_each(|draft| draft.write(tx));
+        for id in overtaken {
+            replacements::follow_marks(tx, &id);
+        }
         for (id, stored) in linked {
             match stored.filter(|_| rows::asset(tx, &id).is_none()) {
                 Some(deleted) => replacements::follow_deletion(tx, &deleted),
@@ -138,6 +143,19 @@ impl Draft {
     fn is_linked(&self) -> bool {
         let mut publications = self.stored.iter().chain(&self.asset).map(|it| &it.publication);
         publications.any(|it| it.replaces.is_some() || it.replacement.is_some())
+    }
+
+    /// The id of its replacement, if the changes give its own video marks which that may lack.
+    fn overtaken_replacement(&self, tx: &Transaction<'_>) -> Option<String> {
+        let replacement = self.asset.as_ref()?.publication.replacement.as_ref()?;
+        let is_new_mark = |file: &File| {
+            replacements::hides_original(file)
+                && !rows::file(tx, &file.spec.id)
+                    .is_some_and(|it| replacements::hides_original(&it))
+        };
+        let is_overtaken = tx.level.has(Rule::MarksStopReplacement)
+            && self.files.values().flatten().any(is_new_mark);
+        is_overtaken.then(|| replacement.clone())
     }
 
     /// Ends the reservation of an asset that has stopped waiting for its original.

@@ -96,6 +96,26 @@ fn a_request_publishes_and_withdraws_and_a_repeated_creation_does_neither() {
 }
 
 #[test]
+fn marks_that_the_old_video_gets_during_the_review_of_its_replacement_stop_that() {
+    for (role, more, is_stopped) in [
+        ("rendition", r#","erased":true"#, true),
+        ("transcode", r#","pinned":true"#, true),
+        ("rendition", "", false),
+    ] {
+        let replica = &mut with_lecture();
+        change(replica, "next", &replacement_of("lecture")).unwrap();
+        let blocked = [add("new", "original", ""), decide(Verdict::Block), ready()];
+        change(replica, "next", &blocked).unwrap();
+
+        change(replica, "lecture", &[add("frame", role, more)]).unwrap();
+        change(replica, "next", &[decide(Verdict::Pass)]).unwrap();
+        let expected: &[&str] = if is_stopped { &["old", "frame"] } else { &["new"] };
+        assert_eq!(file_ids(replica, "lecture"), expected, "{role}{more}");
+        assert_eq!(stored(replica, "next").publication.fault.is_some(), is_stopped);
+    }
+}
+
+#[test]
 fn a_replacement_moves_its_video_in_when_it_is_due_and_persons_work_stays() {
     let replica = &mut with_lecture();
     let old = [

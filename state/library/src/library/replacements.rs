@@ -91,6 +91,35 @@ pub(super) fn follow_deletion(tx: &mut Transaction<'_>, deleted: &Asset) {
     }
 }
 
+/// Whether viewers get a file in place of the original: a marked rendition, or a played transcode.
+pub(super) fn hides_original(file: &File) -> bool {
+    let json: Value = serde_json::from_str(&file.spec.json).unwrap_or_default();
+    let text = |key| json.get(key).and_then(Value::as_str);
+    let is_set = |key| json.get(key) == Some(&Value::Bool(true));
+    match text("role") {
+        _ if text("timeline") == Some("own") => false,
+        Some("rendition") => is_set("watermarked") || is_set("erased"),
+        Some("transcode") => is_set("pinned"),
+        _ => false,
+    }
+}
+
+/// Stops the replacement `id`, whose target has just got marks. One that is not ready, or awaits a
+/// task, is compared with its target later.
+pub(super) fn follow_marks(tx: &mut Transaction<'_>, id: &str) {
+    let Some(replacement) = rows::asset(tx, id) else { return };
+    let Publication { is_withheld, awaited, fault, .. } = &replacement.publication;
+    if replacement.stage != Stage::Ready || !is_withheld || !awaited.is_empty() || fault.is_some() {
+        return;
+    }
+
+    let message = "the old video has been watermarked or otherwise processed since; process this \
+                   one too, and publish it";
+    let mut stopped = replacement.clone();
+    stopped.publication.stop(json!({ "kind": "InvalidParameter", "message": message }).to_string());
+    rewrite(tx, &replacement, stopped);
+}
+
 /// Makes the asset `id` the replacement of `before`, in place of any other.
 fn link(tx: &mut Transaction<'_>, before: Asset, id: &str) -> Asset {
     let older = before.publication.replacement.as_deref();
