@@ -53,10 +53,10 @@ pub(crate) fn reference(id: &str) -> Option<String> {
     Some(id.trim().to_owned()).filter(|id| !id.is_empty())
 }
 
-/// Commas separate tags, here as in searches. Of tags that compare equal the first stays.
+/// Each text is one tag, whatever it holds. Of tags that compare equal the first stays.
 pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, FieldError> {
     let mut tags: Vec<String> = Vec::new();
-    for tag in given.iter().flat_map(|tags| tags.split(',')).map(one_line) {
+    for tag in given.iter().map(|tag| one_line(tag)) {
         let tag = within("tags", tag, TAG_CHARS_MAX)?;
         if !tag.is_empty() && !tags.iter().any(|known| comparable(known) == comparable(&tag)) {
             tags.push(tag);

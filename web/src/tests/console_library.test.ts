@@ -7,6 +7,7 @@ import { fits, type Job, type Material, requestOf } from "../console/media/jobs"
 import { isSameLanguage, languageName, typedLanguage } from "../console/media/language_tags";
 import type { Asset, AssetFile, Track } from "../console/media/model";
 import { waitOf } from "../console/media/publication";
+import { splitTags } from "../console/media/tags";
 
 const WEBVTT = `WEBVTT
 
@@ -119,4 +120,9 @@ test("an admin is asked to publish only when the asset's tasks have ended", () =
 
   assert.equal(waitWith(["TK_watermark"]), "waitsForTasks");
   assert.equal(waitWith([]), "waitsForRequest");
+});
+
+test("commas separate the tags in a form, but not those within a tag that the asset has", () => {
+  assert.deepEqual(splitTags("sea, Doe, Jane,air, ", ["Doe, Jane"]), ["sea", "Doe, Jane", "air"]);
+  assert.deepEqual(splitTags("Doe, Jane", []), ["Doe", "Jane"]);
 });

@@ -18,8 +18,9 @@ pub(super) fn asset_of(metadata: &Metadata) -> Result<NewAsset, FieldError> {
             continue;
         }
         let text = str::from_utf8(value).map_err(|_| FieldError::new(key, "is not UTF-8"))?;
-        // A list of JSON, or one text, which the library divides at commas.
-        let tags = || serde_json::from_str(text).map_or_else(|_| vec![text].into(), Value::Array);
+        // A list of JSON, or tags that are separated by commas.
+        let separated = |_| Value::from(Vec::from_iter(text.split(',')));
+        let tags = || serde_json::from_str(text).map_or_else(separated, Value::Array);
         fields.insert(key.to_owned(), if is_same_name(key, "tags") { tags() } else { text.into() });
     }
     read(&Value::Object(fields))
@@ -44,7 +45,8 @@ mod tests {
         let read = |header| asset_of(&Metadata::parse(header).unwrap());
         let asset = read("filetype eA==,Tags WyJhIiwiYiJd,orchestration Nw==,category").unwrap();
         assert_eq!((asset.tags.len(), asset.orchestration, asset.category), (2, Some(7), None));
-        assert_eq!(read("tags YSxi").unwrap().tags, ["a,b"]);
+        assert_eq!(read("tags YSxi").unwrap().tags, ["a", "b"]);
+        assert_eq!(read("tags WyJhLGIiXQ==").unwrap().tags, ["a,b"]);
         assert!(read("titel eA==").unwrap_err().to_string().contains("titel"));
     }
 }

@@ -140,7 +140,7 @@ impl Search {
     fn set(&mut self, name: &str, value: &str) -> Result<(), FieldError> {
         match name {
             "query" => self.require_all(value.split_whitespace(), Term::Anywhere),
-            "tag" => self.require_all(value.split(',').map(str::trim), Term::Tag),
+            "tag" => self.require_tags(value),
             "category" => self.clauses.push(vec![Term::Category(value.into())]),
             "state" => self.stage = Some(stage(parse(value)?)),
             "review" => {
@@ -175,6 +175,15 @@ impl Search {
 
     fn require_all<'a>(&mut self, texts: impl Iterator<Item = &'a str>, term: fn(String) -> Term) {
         self.clauses.extend(texts.filter(|it| !it.is_empty()).map(|it| vec![term(it.into())]));
+    }
+
+    /// Commas separate the tags, but an asset also matches if the whole text is one of its tags.
+    fn require_tags(&mut self, text: &str) {
+        let whole = text.contains(',').then(|| text.trim());
+        for tag in text.split(',').map(str::trim).filter(|tag| !tag.is_empty()) {
+            let alternatives = [tag].into_iter().chain(whole);
+            self.clauses.push(alternatives.map(|tag| Term::Tag(tag.into())).collect());
+        }
     }
 
     fn check_clauses(&self) -> Result<(), FieldError> {

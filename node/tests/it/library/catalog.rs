@@ -31,11 +31,16 @@ fn an_asset_is_edited_under_if_match() {
         let read = library.get(&path).await;
         let etag = read.header("etag").unwrap();
 
-        let edit = json!({ "Name": " final ", "tags": ["a, B", "b"], "expires_at": null });
+        let edit =
+            json!({ "Name": " final ", "tags": ["Doe, Jane", "B", "b"], "expires_at": null });
         let edited = library.patch(&path, edit).header("if-match", etag).ok().await;
         let fields = ["name", "tags", "category"].map(|name| &edited[name]);
-        assert_eq!(json!(fields), json!(["final", ["a", "B"], category]));
+        assert_eq!(json!(fields), json!(["final", ["Doe, Jane", "B"], category]));
         assert_eq!(edited.get("expiresAt"), None);
+        for (tag, count) in [("doe,%20jane", 1), ("doe", 0), ("b,doe", 0)] {
+            let found = library.get(&format!("/v1/assets?tag={tag}")).ok().await;
+            assert_eq!(found["assets"].as_array().unwrap().len(), count, "{tag}");
+        }
 
         for method in ["PATCH", "DELETE"] {
             let stale = library.request(method, &path, json!({})).header("if-match", etag);

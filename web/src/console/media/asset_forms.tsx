@@ -8,6 +8,7 @@ import { Field, Form } from "../kit/controls";
 import type { ShowProblem } from "../kit/tab";
 import { categoryOptions, useCategories } from "./categories";
 import type { Asset } from "./model";
+import { splitTags } from "./tags";
 
 export interface AssetProps {
   api: Api;
@@ -37,7 +38,7 @@ export function DetailsForm({ api, showProblem, asset, changed }: AssetProps): J
     await api.ask(
       "PATCH",
       `/v1/assets/${asset.id}`,
-      Object.fromEntries(edited.map((name) => [name, inRequest(name, value(name))])),
+      Object.fromEntries(edited.map((name) => [name, inRequest(name, value(name), asset.tags)])),
     );
     for (const name of edited) saved[name] = value(name);
     await changed();
@@ -79,8 +80,8 @@ export function DetailsForm({ api, showProblem, asset, changed }: AssetProps): J
 }
 
 /** A field of the form as the API takes it. */
-function inRequest(name: string, value: string): string | string[] {
-  if (name === "tags") return [value];
+function inRequest(name: string, value: string, tags: readonly string[]): string | string[] {
+  if (name === "tags") return splitTags(value, tags);
   return name === "expiresAt" && value !== "" ? new Date(value).toISOString() : value;
 }
 
