@@ -37,7 +37,7 @@ pub(crate) struct Status {
 impl Api {
     /// The node at a URL such as `http://127.0.0.1:7880`.
     pub(crate) fn new(url: &str, key: &Key) -> Result<Self> {
-        let client = reqwest::Client::builder().timeout(PATIENCE).build()?;
+        let client = reqwest::Client::builder().no_proxy().timeout(PATIENCE).build()?;
         let url = url.trim_end_matches('/').to_owned();
         Ok(Self { client, url, key: key.clone() })
     }

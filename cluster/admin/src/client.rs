@@ -5,6 +5,7 @@ use std::{error::Error, sync::OnceLock, time::Duration};
 use anyhow::{Context as _, anyhow, bail};
 use platform_auth::{Keys, Token};
 use platform_http::Clock;
+use platform_outbound::Proxied;
 use reqwest::{Method, Response, StatusCode, redirect::Policy};
 
 use crate::model::Status;
@@ -122,8 +123,9 @@ fn connections() -> reqwest::Result<&'static reqwest::Client> {
         return Ok(shared);
     }
 
-    let builder = platform_outbound::client_builder().redirect(Policy::default());
-    let new = builder.connect_timeout(CONNECT_WITHIN).build()?;
+    // A proxy could use the admin token of a request that it can read.
+    let builder = Proxied::Encrypted.apply(platform_outbound::client_builder());
+    let new = builder.redirect(Policy::default()).connect_timeout(CONNECT_WITHIN).build()?;
     Ok(SHARED.get_or_init(|| new))
 }
 

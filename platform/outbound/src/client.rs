@@ -9,6 +9,7 @@ use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url, redirect::Poli
 
 use crate::{
     address::{GuardedResolver, PrivateAddress, has_private_host},
+    proxy::Proxied,
     trial::CheckLayer,
 };
 
@@ -20,10 +21,11 @@ const IDLE_MAX: Duration = Duration::from_secs(4);
 /// The start of every HTTP client. It has no timeout, and follows no redirect, since signatures and
 /// credentials are for one address. In a [`crate::trial`] it connects to nobody.
 ///
-/// Built as it is, it reaches any address and uses the environment's proxies. That suits servers
-/// that the operator has named; for other URLs, build a [`GuardedClient`] of it.
+/// Built as it is, it reaches any address and uses the environment's proxies for other machines.
+/// That suits servers that the operator has named; for other URLs, build a [`GuardedClient`] of it.
 pub fn client_builder() -> ClientBuilder {
-    Client::builder()
+    Proxied::All
+        .apply(Client::builder())
         .user_agent(USER_AGENT)
         .redirect(Policy::none())
         .pool_idle_timeout(IDLE_MAX)

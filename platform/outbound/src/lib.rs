@@ -3,13 +3,15 @@
 //! Codemap: `client` HTTP clients; `address` the guard of addresses that callers choose; [`sign`]
 //! the signature of webhooks and callbacks; [`delivery`] the loop that empties an outbox;
 //! `schedule` which of its queues is next; `response` bodies; `cause` why there was none; [`trial`]
-//! the state in which nothing leaves; `http_url` the type of settings that name a server.
+//! the state in which nothing leaves; `http_url` the type of settings that name a server;
+//! `proxy` which requests go through the environment's proxies.
 
 mod address;
 mod cause;
 mod client;
 pub mod delivery;
 mod http_url;
+mod proxy;
 mod response;
 mod schedule;
 mod signature;
@@ -20,6 +22,7 @@ pub use self::{
     cause::{explain, root_cause},
     client::{GuardedClient, LazyClient, Reach, client_builder},
     http_url::{HttpUrl, NoHttpUrl},
+    proxy::Proxied,
     response::{read_body, retry_after},
     signature::{sign, sign_otherwise},
 };
