@@ -255,6 +255,10 @@ impl Log for RaftLog {
     fn members(&self) -> BTreeSet<NodeId> {
         self.0.members()
     }
+
+    fn voter_count(&self) -> usize {
+        self.0.voter_count()
+    }
 }
 
 fn log_event(event: Event<Outcome>) -> LogEvent {

@@ -117,6 +117,14 @@ impl ClusterHandle {
         matched.as_ref().map(|matched| matched.index)
     }
 
+    /// How many members vote, as far as this node knows.
+    #[must_use]
+    pub fn voter_count(&self) -> usize {
+        let metrics = self.shared.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.membership_config.voter_ids().count()
+    }
+
     /// The voters and learners, as far as this node knows.
     #[must_use]
     pub fn members(&self) -> BTreeSet<NodeId> {

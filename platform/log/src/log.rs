@@ -96,4 +96,9 @@ pub trait Log: Send + Sync + 'static {
 
     /// The voters and learners of the cluster. A removed node may still be reachable.
     fn members(&self) -> BTreeSet<NodeId>;
+
+    /// How many of the members vote.
+    fn voter_count(&self) -> usize {
+        self.members().len()
+    }
 }

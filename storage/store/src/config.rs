@@ -8,6 +8,8 @@ use storage_io::Bucket;
 
 /// The row of a file in chat lists no more nodes.
 const COPIES_MAX: usize = state_chat_effects::files::NODES_MAX;
+/// Two nodes cannot write while one is down, but a second copy still saves the files.
+const COPIES_USUAL_MIN: usize = 2;
 /// Longer times were meant as milliseconds.
 const LOST_AFTER_S_MAX: u64 = 7 * 86_400;
 const SCRUB_DAYS_MAX: u32 = 366;
@@ -18,8 +20,10 @@ const SCRUB_BYTES_PER_S_MIN: u64 = 100_000;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
-    /// How many nodes keep an object if the cluster has so many, from 1 to 4.
-    pub copies: usize,
+    /// How many nodes keep an object if the cluster has so many, from 1 to 4. Unset means that
+    /// objects survive as many failures as the voters do: 2 copies with up to four voters, 3 with
+    /// five or six, and 4 with more.
+    pub copies: Option<usize>,
     /// The seconds after which an unreachable node's copies are replaced, from 1 to 604800.
     pub node_lost_after_s: u64,
     /// The days between two checks of a node's files against their checksums, at most 366. With 0
@@ -35,7 +39,7 @@ impl Config {
     /// # Errors
     /// Names the key and the cause.
     pub fn check(&self) -> Result<(), String> {
-        if !(1..=COPIES_MAX).contains(&self.copies) {
+        if self.copies.is_some_and(|copies| !(1..=COPIES_MAX).contains(&copies)) {
             return Err(format!("storage.copies must be 1 to {COPIES_MAX}"));
         }
         if !(1..=LOST_AFTER_S_MAX).contains(&self.node_lost_after_s) {
@@ -62,8 +66,13 @@ impl Config {
 
 impl Default for Config {
     fn default() -> Self {
-        Self { copies: 2, node_lost_after_s: 600, scrub_days: 14, scrub_bytes_per_s: 32 << 20 }
+        Self { copies: None, node_lost_after_s: 600, scrub_days: 14, scrub_bytes_per_s: 32 << 20 }
     }
+}
+
+/// The default number of copies: one more than the failures that so many voters survive.
+pub(crate) fn copies_for(voters: usize) -> usize {
+    voters.div_ceil(2).clamp(COPIES_USUAL_MIN, COPIES_MAX)
 }
 
 /// What the store is started with.
@@ -106,8 +115,8 @@ pub struct VolumeSettings {
     pub is_folder_configured: bool,
     /// Disk space that it leaves free, so that the log goes on.
     pub reserve_bytes: u64,
-    /// On how many nodes an object is.
-    pub copies: usize,
+    /// On how many nodes an object is. `None` follows the number of voters.
+    pub copies: Option<usize>,
     /// The absence after which a node's copies are replaced.
     pub lost_after: Duration,
     /// Where new objects go instead of the disks.
@@ -170,7 +179,12 @@ impl VolumeKeys {
 
 #[cfg(test)]
 mod tests {
-    use super::Config;
+    use super::{Config, copies_for};
+
+    #[test]
+    fn objects_survive_the_failures_that_the_voters_survive() {
+        assert_eq!([1, 2, 3, 4, 5, 6, 7, 9].map(copies_for), [2, 2, 2, 2, 3, 3, 4, 4]);
+    }
 
     #[test]
     fn a_mistake_is_refused_by_its_key() {
@@ -178,7 +192,7 @@ mod tests {
         assert_eq!(usual.check(), Ok(()));
 
         for (config, key) in [
-            (Config { copies: 0, ..usual }, "storage.copies "),
+            (Config { copies: Some(0), ..usual }, "storage.copies "),
             (Config { node_lost_after_s: 3_600_000, ..usual }, "storage.node_lost_after_s "),
             (Config { scrub_days: 1_209_600, ..usual }, "storage.scrub_days "),
             (Config { scrub_bytes_per_s: 50, ..usual }, "storage.scrub_bytes_per_s "),

@@ -234,7 +234,7 @@ impl Store {
         let scrubbing = self.0.scrub_progress.is_scrubbing();
         NodeReport {
             room_bytes: rooms.filter_map(|(collection, room)| Some((collection, room?))).collect(),
-            copies: volumes.iter().map(|volume| (volume.collection, volume.copies)).collect(),
+            copies: volumes.iter().map(|volume| (volume.collection, volume.copies())).collect(),
             awaits: self.0.awaited.get(),
             checking: volumes.iter().any(|volume| volume.agenda.is_checking()),
             missing: volumes.iter().map(|volume| volume.agenda.missing()).sum(),

@@ -22,7 +22,7 @@ use tokio::time::timeout;
 
 use crate::{
     Failure, FolderError, LocalNode, Operation, Reservation, VolumeSettings,
-    config::VolumeKeys,
+    config::{VolumeKeys, copies_for},
     failures::{Failures, refusal},
     folder::Folder,
     local_copy::KnownParts,
@@ -56,7 +56,7 @@ pub struct Volume {
     pub(crate) is_folder_configured: bool,
     /// Whether the folder was another cluster's when its stamp was last read.
     pub(crate) is_folder_foreign: Mutex<bool>,
-    pub(crate) copies: usize,
+    configured_copies: Option<usize>,
     bucket: Option<Bucket>,
     failures: Failures,
 }
@@ -87,7 +87,7 @@ impl Volume {
             transfers: Transfers::default(),
             is_folder_configured: settings.is_folder_configured,
             is_folder_foreign: Mutex::new(false),
-            copies: settings.copies,
+            configured_copies: settings.copies,
             bucket: settings.bucket.map(|bucket| bucket.used_by(node.own_cluster())),
             failures: Failures::default(),
         })
@@ -216,6 +216,11 @@ impl Volume {
         self.node.log.read(move |rows| objects::record(rows, &id)).await
     }
 
+    /// On how many nodes an object belongs, if the cluster has so many.
+    pub(crate) fn copies(&self) -> usize {
+        self.configured_copies.unwrap_or_else(|| copies_for(self.node.log.voter_count()))
+    }
+
     pub(crate) fn view(&self) -> ClusterView {
         let LocalNode { id: own, log, presence, departures, regions, .. } = &*self.node;
         let members = log.members();
@@ -225,7 +230,15 @@ impl Volume {
         let absent = unreachable.filter(|node| presence.is_lost(*node, self.lost_after)).collect();
         let leaving = departures.leaving().intersection(&members).copied().collect();
         let regions = regions.known();
-        ClusterView { own: *own, copies: self.copies, members, reachable, absent, leaving, regions }
+        ClusterView {
+            own: *own,
+            copies: self.copies(),
+            members,
+            reachable,
+            absent,
+            leaving,
+            regions,
+        }
     }
 
     pub(crate) fn require_bucket(&self) -> io::Result<&Bucket> {

@@ -68,7 +68,7 @@ impl Config {
             VolumeSettings::new(storage, self.folder.clone(), usual_folder, self.reserve_bytes);
 
         Ok(VolumeSettings {
-            copies: self.copies.unwrap_or(usual.copies),
+            copies: self.copies.or(usual.copies),
             lost_after: self.node_lost_after_s.map_or(usual.lost_after, Duration::from_secs),
             bucket: self.bucket()?,
             ..usual

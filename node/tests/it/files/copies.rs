@@ -237,3 +237,18 @@ fn a_restarted_node_is_ready_when_it_has_what_it_missed_and_what_it_lost() {
         }
     });
 }
+
+#[test]
+fn files_survive_two_failures_once_five_nodes_vote() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(config(0)).await;
+        let earlier = upload(&first.backend(), "earlier", b"earlier").await;
+        let fourth = world.add(&first, 4, config(0)).await;
+        let fifth = world.add(&first, 5, config(0)).await;
+        let all = [&first, &second, &third, &fourth, &fifth];
+
+        let later = upload(&first.backend(), "later", b"later").await;
+        assert_eq!(copies_on(&all, &later), 3);
+        until("a third copy", async || (copies_on(&all, &earlier) == 3).then_some(())).await;
+    });
+}
