@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Why the node is not ready yet, or later, that a disk of its files hangs.
+/// Why the node is not ready yet, or later, that a disk of its files hangs or is full.
 pub(crate) type ReasonToWait = Reloadable<Option<NodeError>>;
 
 pub(crate) fn first_reason() -> ReasonToWait {

@@ -16,7 +16,7 @@
 //! copies belong, by the nodes' `regions`; `upkeep` repairs, scrubs and deletes, where the `stamps`
 //! and the `machine` allow it; `census` counts, `status` shows the counts; `departure` hands a
 //! node's copies over; `readiness` what a node waits for after its start; `own_volumes` a folder
-//! that is not mounted or hangs; `peers` requests between nodes, and `transfers` their progress.
+//! that is missing, hangs or is full; `peers` requests between nodes, `transfers` their progress.
 
 mod blobs;
 mod census;

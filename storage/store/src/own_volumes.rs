@@ -1,17 +1,18 @@
-//! What befalls a configured folder on a volume of its own, while the log's disk is well: the
-//! volume is not mounted, or it hangs.
+//! What befalls the folders of files while the log's disk is well: a volume is not mounted, hangs,
+//! or is full.
 
-use std::{io, time::Duration};
+use std::{collections::BTreeSet, io, time::Duration};
 
 use platform_log::LogClient;
 use state_storage::objects::Collection;
-use tokio::time::sleep;
+use tokio::time::sleep_until;
 
 use crate::{
-    FolderError, Settings, Store, census::Census, config::VolumeKeys, folder, peers::StoreRequest,
+    FolderError, NodeReport, Settings, Store, Volume, census::Census, config::VolumeKeys, folder,
+    peers::StoreRequest,
 };
 
-/// How often a configured folder's disk is tried.
+/// How often the disks are tried.
 const PROBE_EVERY: Duration = Duration::from_secs(5);
 
 /// Refuses a configured folder that no node has used, although the rows list copies on this node.
@@ -44,32 +45,61 @@ pub async fn refuse_unmounted(settings: &Settings, log: &LogClient) -> Result<()
 }
 
 impl Store {
-    /// Keeps telling `explain` why clients should go to another node, if they should. It returns at
-    /// once if no folder is configured.
+    /// Keeps telling `explain` why clients should go to another node, if they should.
     pub async fn follow_disks(&self, explain: impl Fn(Option<String>) + Send + Sync) {
-        let volumes: Vec<_> =
-            self.volumes().into_iter().filter(|volume| volume.is_folder_configured).collect();
+        let log = &self.0.node.log;
+        let configured = || self.volumes().into_iter().filter(|volume| volume.is_folder_configured);
 
-        while !volumes.is_empty() {
-            sleep(PROBE_EVERY).await;
-            let hung = volumes.iter().find(|volume| volume.folder.hangs());
-            let mut reason = hung.map(|it| format!("the disk of {} hangs", it.root().display()));
-            // All nodes may have their folders on one file server, and calls go on without it.
-            if reason.is_some() && !self.has_sound_peer().await {
-                reason = None;
-            }
+        loop {
+            sleep_until(log.next_tick(PROBE_EVERY)).await;
+            let hung = configured().find(|volume| volume.folder.hangs());
+            let reason = match hung {
+                _ if log.members().len() < 2 => None,
+                Some(hung) => self.reason_of_hang(hung).await,
+                None => self.reason_of_full_disk().await,
+            };
             explain(reason);
 
-            for volume in &volumes {
-                volume.folder.probe();
-            }
+            configured().for_each(|volume| volume.folder.probe());
         }
     }
 
-    async fn has_sound_peer(&self) -> bool {
+    async fn reason_of_hang(&self, hung: &Volume) -> Option<String> {
+        // All nodes may have their folders on one file server, and calls go on without it.
+        let reports = self.reports_of_peers().await;
+        let has_sound_peer = reports.iter().any(|report| report.stands_aside.is_empty());
+        has_sound_peer.then(|| format!("the disk of {} hangs", hung.root().display()))
+    }
+
+    async fn reason_of_full_disk(&self) -> Option<String> {
+        let mut full = BTreeSet::new();
+        for volume in self.volumes() {
+            if volume.space.room().await == Some(0) {
+                full.insert(volume.collection);
+            }
+        }
+        let folder = self.volume(*full.first()?).root().display().to_string();
+
+        let peers = self.reports_of_peers().await;
+        can_peers_take_over(&full, &peers, self.0.node.log.members().len())
+            .then(|| format!("the disk of {folder} is at its reserve, and other nodes have room"))
+    }
+
+    async fn reports_of_peers(&self) -> Vec<NodeReport> {
         let node = &self.0.node;
         let in_reach = node.log.members().intersection(&node.log.reachable()).copied().collect();
-        let reports = node.ask_others(&in_reach, &StoreRequest::Report).await;
-        reports.values().any(|report| report.stands_aside.is_empty())
+        node.ask_others(&in_reach, &StoreRequest::Report).await.into_values().collect()
     }
+}
+
+/// Whether at least half of the `members` take all that a node with these `full` collections takes,
+/// and more. So full disks never take most of a cluster out of service.
+fn can_peers_take_over(full: &BTreeSet<Collection>, peers: &[NodeReport], members: usize) -> bool {
+    let takes_more = |report: &&NodeReport| {
+        let rooms = report.room_bytes.iter();
+        let full_there: BTreeSet<Collection> =
+            rooms.filter(|(_, room)| **room == 0).map(|(collection, _)| *collection).collect();
+        report.stands_aside.is_empty() && full_there.is_subset(full) && full_there != *full
+    };
+    2 * peers.iter().filter(takes_more).count() >= members
 }

@@ -252,3 +252,25 @@ fn files_survive_two_failures_once_five_nodes_vote() {
         until("a third copy", async || (copies_on(&all, &earlier) == 3).then_some(())).await;
     });
 }
+
+#[test]
+fn a_full_node_is_unready_only_while_most_nodes_have_room() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(config(0)).await;
+        let mut full = config(0);
+        full["files"]["limits"]["reserve_bytes"] = json!(1_u64 << 60);
+        let readiness = async || {
+            pass(15 * SECOND).await;
+            let mut statuses = Vec::new();
+            for node in [&first, &second, &third] {
+                statuses.push(node.anonymous().get("/readyz").await.status);
+            }
+            statuses
+        };
+
+        third.reload(full.clone()).await;
+        assert_eq!(readiness().await, [200, 200, 503]);
+        second.reload(full).await;
+        assert_eq!(readiness().await, [200, 200, 200]);
+    });
+}
