@@ -74,6 +74,7 @@ pub(crate) struct Reloader {
     pub(crate) shared: SharedSettings,
     pub(crate) api: GatewayState,
     pub(crate) chat: Chat,
+    pub(crate) join: cluster_join::JoinService,
     pub(crate) services: ChatServices,
     pub(crate) live: Arc<LiveService>,
     pub(crate) library: crate::library::MediaService,
@@ -181,7 +182,9 @@ impl Reloader {
         let tls = if started.tls.is_enabled() { next.tls.clone() } else { tls::settings(started)? };
         let brand = next.brand.load()?;
         let embed = next.embed.load()?;
-        platform_logging::set_filter(&next.log.filter()?.directives)?;
+        let filter = next.log.filter()?;
+        self.join.reload(&next.cluster)?;
+        platform_logging::set_filter(&filter.directives)?;
         self.tls.reload(tls);
         self.live.reload(live);
         self.shared.applications.configure(next.key_files(), Some(self.keyring_follower(next)));
@@ -227,7 +230,7 @@ pub(crate) fn checked(config: Config) -> anyhow::Result<Config> {
     if !config.live.store.bucket.is_empty() {
         storage_io::Bucket::open(&config.live.store).context("live.store")?;
     }
-    Ok(config)
+    Ok(config.with_file_digests()?)
 }
 
 fn record(by: &str, result: &Result<ConfigReload, NodeError>) {

@@ -103,6 +103,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
         shared,
         api: gateway.state().clone(),
         chat: chat.clone(),
+        join,
         services: services.clone(),
         live: Arc::clone(&live),
         library: library.clone(),

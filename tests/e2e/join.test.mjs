@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import { copyFile, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { chatToken, ok } from "../harness/chat.mjs";
 import { stoa } from "../harness/cluster.mjs";
 import { JoiningCluster, loseDisk, meshAddress, rooms, unready } from "../harness/join.mjs";
 import { scenario } from "../harness/scenario.mjs";
@@ -130,4 +131,25 @@ scenario("nodes with one configuration form one cluster, and its founder returns
   console.log(`three voters again after ${Math.round(performance.now() - began)} ms`);
   await others[0].end();
   await until("a write that needs the new voter", () => rooms(founder).createRoom({ name: "after" }));
+});
+
+scenario("after a reload, the replaced secret admits no node, and the new one does", {}, async ({ later }) => {
+  const cluster = later(await JoiningCluster.plan(2));
+  const [member, joiner] = cluster.all;
+  const leaked = randomBytes(16).toString("hex");
+  for (const [node, peers] of [[member, [member]], [joiner, cluster.all]]) {
+    await writeFile(join(node.data, "secret"), leaked);
+    Object.assign(node.env, { STOA_CLUSTER__PEERS: peers.map(meshAddress).join(), STOA_CLUSTER__SECRET_FILE: join(node.data, "secret") });
+  }
+  await member.spawn();
+
+  const next = randomBytes(16).toString("hex");
+  await writeFile(join(member.data, "secret"), next);
+  const { applied, restartRequired } = await ok(member, "POST", "/config/reload", { token: chatToken({ sub: "olga", nodeAdmin: true }) });
+  assert.deepEqual([applied, restartRequired], [["cluster.secret_file"], []]);
+  await joiner.spawn(false);
+  await unready(joiner, /cluster.secret differs/);
+
+  await writeFile(join(joiner.data, "secret"), next);
+  await cluster.voters([1, 2]);
 });

@@ -7,6 +7,7 @@ use mesh::{
     join::{Arrival, Exchange},
     pki::Authority,
 };
+use platform_auth::Reloadable;
 use platform_log::{LogClient, SubmitError};
 use proto::{error::NodeError, id::NodeId};
 use state_cluster::joins::{self, Claim, JoinCommand, Joins, Reject, TokenDigest};
@@ -36,7 +37,7 @@ pub(crate) struct Registrar {
 /// Answers requests until the listener closes. The listener's limit bounds the tasks.
 pub(crate) async fn serve(
     mut arrivals: mpsc::Receiver<Arrival>,
-    secret: Option<SharedSecret>,
+    secret: Reloadable<Option<SharedSecret>>,
     responder: Responder,
 ) {
     let responder = Arc::new(responder);
@@ -57,7 +58,8 @@ pub(crate) async fn serve(
                     sending.spawn(spawn::boxed(send(exchange, Response { proof: None, answer })));
                 }
                 Some(Arrival::Request(exchange)) => {
-                    let (responder, secret) = (Arc::clone(&responder), secret.clone());
+                    let responder = Arc::clone(&responder);
+                    let secret = Option::clone(&secret.get());
                     deciding.spawn(async move {
                         (responder.decide(&exchange, secret).await, exchange)
                     });

@@ -8,6 +8,7 @@ use mesh::{
     join::{ChannelBinding, Client, Listener},
     pki::{Authority, Identity},
 };
+use platform_auth::Reloadable;
 use tokio::{net::TcpListener, sync::watch, task::JoinSet, time::sleep};
 
 use crate::{
@@ -53,13 +54,14 @@ async fn search(
         }
         sleep(ROUND_EVERY).await;
     };
-    let (peers, secret) = (local.settings.peers()?, local.settings.secret()?);
+    let peers = local.settings.peers()?;
+    let secret = Reloadable::new(local.settings.secret()?);
     let own = &member.address;
     check_peers(own, &peers, &method)?;
     let has_data = cluster_raft::has_data(&local.dir)?;
     let state = if has_data { Answer::HasData } else { empty(own, &peers) };
     let (listener, arrivals) = Listener::bind(local.mesh)?;
-    let search = Search { local, method, peers, member, has_data };
+    let mut search = Search { local, method, secret: secret.clone(), peers, member, has_data };
     tokio::select! {
         found = search.rounds(reason) => found?,
         () = admission::serve(arrivals, secret, Responder::Waiting(state)) => bail!("the mesh listener failed"),
@@ -93,6 +95,8 @@ fn report(shown: &watch::Sender<String>, reason: String) {
 struct Search<'a> {
     local: &'a Local,
     method: Method,
+    /// The shared secret with which this node answers its peers.
+    secret: Reloadable<Option<SharedSecret>>,
     peers: Vec<String>,
     member: Member,
     /// It has run as a single node or was restored: it can found the cluster, and join none.
@@ -100,7 +104,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    async fn rounds(&self, shown: &watch::Sender<String>) -> anyhow::Result<()> {
+    async fn rounds(&mut self, shown: &watch::Sender<String>) -> anyhow::Result<()> {
         while let Some(answers) = self.round().await? {
             let Some(reason) = obstacle(&self.member.address, self.has_data, &self.peers, &answers)
             else {
@@ -111,8 +115,17 @@ impl Search<'_> {
             report(shown, reason);
             let is_refused = answers.values().any(|answer| matches!(answer, Answer::Refused(_)));
             sleep(if is_refused { REFUSED_PAUSE } else { ROUND_EVERY }).await;
+            self.read_secret_again();
         }
         Ok(())
+    }
+
+    /// Follows a correction of the secret's file. One that is being written has no valid secret.
+    fn read_secret_again(&mut self) {
+        if let Ok(Some(secret)) = self.local.settings.secret() {
+            self.method = Method::Secret(secret.clone());
+            self.secret.set(Some(secret));
+        }
     }
 
     /// Probes all peers at once, and applies to one member at a time. `None` when it was admitted.

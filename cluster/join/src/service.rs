@@ -9,18 +9,19 @@ use std::{
 use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Role, ScrubReport, StartError};
 use mesh::{join::Acceptor, pki::Authority};
+use platform_auth::Reloadable;
 use platform_log::LogClient;
 use state_cluster::joins;
 use tokio::{sync::OnceCell, time::sleep};
 
 use crate::{
     admission::{self, Registrar, Responder},
-    credential::sha256,
+    credential::{SharedSecret, sha256},
     dead_voters::DeadVoterWatch,
     identity,
     identity_check::{self, IdentityFiles, LOST_IDENTITY_REMEDY},
     promotion,
-    settings::Local,
+    settings::{Local, Settings},
     voters::Voters,
 };
 
@@ -35,6 +36,8 @@ pub struct JoinService {
     pub(crate) log: LogClient,
     cluster: ClusterHandle,
     local: Arc<Local>,
+    /// The shared secret that admits nodes now.
+    secret: Reloadable<Option<SharedSecret>>,
     /// Whether this process began without data.
     is_new: bool,
     /// SHA-256 of the CA's certificate, once the node takes join requests.
@@ -62,10 +65,11 @@ impl JoinService {
         spawn::task(promotion::run(Arc::new(voters), local.settings.replace_after(), watch));
 
         cluster.set_seeds(local.settings.peers()?);
-        let is_clustered = local.settings.secret()?.is_some();
+        let is_clustered = local.settings.has_secret();
         let service = Self {
             log,
             cluster,
+            secret: Reloadable::new(local.settings.secret()?),
             local: Arc::new(local),
             is_new,
             fingerprint: Arc::default(),
@@ -78,6 +82,18 @@ impl JoinService {
         service.watch_for_other_clusters();
         spawn::task(service.clone().advertise());
         Ok(service)
+    }
+
+    /// Admits nodes by the shared secret of `settings` from now on, and by no earlier one. A node
+    /// that has started without a secret takes none.
+    ///
+    /// # Errors
+    /// The secret cannot be read, or is too short.
+    pub fn reload(&self, settings: &Settings) -> anyhow::Result<()> {
+        if self.local.settings.has_secret() {
+            self.secret.set(settings.secret()?);
+        }
+        Ok(())
     }
 
     /// Listens for a cluster that takes this node's address for a member's. A caller proves
@@ -217,7 +233,7 @@ impl JoinService {
         let authority = Authority::load(&folder).with_context(|| {
             format!("tokens need the CA's key: copy ca.key into {}, or use `stoa cluster init` and `add`", folder.display())
         })?;
-        let (identity, secret) = (identity::load(&folder)?, self.local.settings.secret()?);
+        let identity = identity::load(&folder)?;
         let quic = self.cluster.quic().context("the node has no mesh port")?;
         if quic.address().is_none() {
             quic.bind(self.local.mesh, &identity)?;
@@ -226,7 +242,7 @@ impl JoinService {
         quic.accept_joins(acceptor);
         let registrar =
             Registrar { cluster: self.cluster.clone(), log: self.log.clone(), authority };
-        spawn::task(admission::serve(arrivals, secret, Responder::Member(registrar)));
+        spawn::task(admission::serve(arrivals, self.secret.clone(), Responder::Member(registrar)));
         Ok(sha256(identity.authority()))
     }
 

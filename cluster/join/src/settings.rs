@@ -185,7 +185,13 @@ impl Settings {
     /// Whether the settings are those of a node that joins a running cluster, and founds none.
     #[must_use]
     pub fn only_joins(&self) -> bool {
-        self.names_others() && self.secret.0.is_empty() && !is_set(&self.secret_file)
+        self.names_others() && !self.has_secret()
+    }
+
+    /// Whether the node forms its cluster with a shared secret.
+    #[must_use]
+    pub fn has_secret(&self) -> bool {
+        !self.secret.0.is_empty() || is_set(&self.secret_file)
     }
 
     /// Whether a member would found a new cluster after losing its data, under a new CA. Its old

@@ -16,6 +16,8 @@ const RELOADABLE: &[&str] = &[
     "chat.oidc.groups_claim",
     "chat.oidc.users",
     "chat.secret",
+    "cluster.secret",
+    "cluster.secret_file",
     "egress.private_networks",
     "embed",
     "files.limits",
@@ -58,10 +60,12 @@ const RELOADABLE: &[&str] = &[
 const TLS_LISTENERS: [&str; 3] = ["tls.bind", "tls.port", "tls.redirect_port"];
 
 impl Config {
-    /// The keys whose values differ in `next`, sorted.
+    /// The keys whose values or named files differ in `next`, sorted.
     pub(crate) fn changes(&self, next: &Self) -> serde_json::Result<Vec<String>> {
         let mut keys = differing("", &to_value(self)?, &to_value(next)?);
+        keys.extend(self.source.digests.changes(&next.source.digests));
         keys.sort();
+        keys.dedup();
         Ok(keys)
     }
 
@@ -97,6 +101,10 @@ impl Config {
             return false;
         }
         if key.starts_with("sip.") && self.sip.is_enabled() != next.sip.is_enabled() {
+            return false;
+        }
+        // A first secret makes a cluster of the node, which happens at its start.
+        if key.starts_with("cluster.") && !self.cluster.has_secret() && next.cluster.has_secret() {
             return false;
         }
         is_among(key, RELOADABLE)

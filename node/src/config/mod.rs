@@ -21,6 +21,7 @@ mod layers;
 mod listeners;
 pub(crate) mod livekit;
 mod log_targets;
+mod named_files;
 mod nesting;
 mod reader;
 #[cfg(test)]
@@ -51,7 +52,7 @@ pub(crate) use self::{
     listeners::{Listener, Transport},
     settings::{AccessConfig, Config, Live, Log, PublicAddresses},
 };
-use self::{environment::Variable, layers::Layers};
+use self::{environment::Variable, layers::Layers, named_files::FileDigests};
 
 /// The HTTP port that every other port is counted from.
 pub(crate) const PORT_BASE: u16 = 7880;
@@ -94,6 +95,8 @@ pub(crate) struct Source {
     ignored: Vec<String>,
     /// The names of the API keys in `STOA_KEYS`.
     environment_keys: Vec<String>,
+    /// What the files held that its keys name.
+    digests: FileDigests,
 }
 
 impl Source {
@@ -234,6 +237,7 @@ impl Config {
             warnings,
             ignored,
             environment_keys,
+            digests: FileDigests::default(),
         };
         config.override_by(flags);
         config.keyring = applications::Keyring::of_files(&config.keys_of_cluster());
