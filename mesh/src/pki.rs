@@ -5,9 +5,12 @@ use std::{fs, io, os::unix::fs::OpenOptionsExt, path::Path};
 use proto::id::NodeId;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData as _,
 };
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, pem::PemObject};
+use rustls::{
+    pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, pem::PemObject},
+    server::ParsedCertificate,
+};
 
 /// Why certificates cannot be made or read.
 #[derive(Debug, thiserror::Error)]
@@ -23,7 +26,7 @@ pub enum PkiError {
     Pem(#[source] rustls::pki_types::pem::Error),
 }
 
-/// The authority of a cluster. Whoever has its key can act as any node.
+/// The authority of a cluster. Whoever has its key can act as any node whose key is not pinned.
 pub struct Authority {
     /// The certificate, PEM.
     pub certificate: String,
@@ -36,6 +39,30 @@ pub struct Identity {
     pub(crate) authority: CertificateDer<'static>,
     pub(crate) certificate: CertificateDer<'static>,
     pub(crate) key: PrivateKeyDer<'static>,
+}
+
+/// The key pair of a node that has no certificate yet.
+pub struct NodeKey(KeyPair);
+
+impl NodeKey {
+    /// Makes a new one.
+    ///
+    /// # Errors
+    /// [`PkiError::Certificate`].
+    pub fn generate() -> Result<Self, PkiError> {
+        Ok(Self(KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?))
+    }
+
+    /// Its public key, as a DER `SubjectPublicKeyInfo`.
+    #[must_use]
+    pub fn public_key(&self) -> Vec<u8> {
+        self.0.subject_public_key_info()
+    }
+}
+
+/// The public key in a certificate, as a DER `SubjectPublicKeyInfo`.
+pub(crate) fn public_key_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
+    Some(ParsedCertificate::try_from(certificate).ok()?.subject_public_key_info().to_vec())
 }
 
 impl Clone for Identity {
@@ -98,14 +125,25 @@ impl Authority {
     /// # Errors
     /// [`PkiError::Certificate`].
     pub fn issue(&self, node: NodeId) -> Result<(String, String), PkiError> {
+        self.certify(node, &NodeKey::generate()?)
+    }
+
+    /// Makes a node's certificate for a key, and returns both as PEM.
+    ///
+    /// # Errors
+    /// [`PkiError::Certificate`].
+    pub fn certify(
+        &self,
+        node: NodeId,
+        NodeKey(key): &NodeKey,
+    ) -> Result<(String, String), PkiError> {
         let issuer = Issuer::from_ca_cert_pem(&self.certificate, KeyPair::from_pem(&self.key)?)?;
-        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(vec![node_name(node)])?;
         params.distinguished_name.push(DnType::CommonName, node_name(node));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        let certificate = params.signed_by(&key, &issuer)?;
+        let certificate = params.signed_by(key, &issuer)?;
         Ok((certificate.pem(), key.serialize_pem()))
     }
 

@@ -133,6 +133,27 @@ scenario("nodes with one configuration form one cluster, and its founder returns
   await until("a write that needs the new voter", () => rooms(founder).createRoom({ name: "after" }));
 });
 
+scenario("the CA's key of a removed node makes no certificate that passes for a member's", {}, async ({ later }) => {
+  const cluster = later(await JoiningCluster.plan(4));
+  const [first, second, removed, impostor] = cluster.all;
+  await first.spawn();
+  for (const node of [second, removed]) await invite(node, first, await token(first)).spawn();
+  await cluster.voters([1, 2, 3], [first, second, removed]);
+  await stoa("cluster", "remove", "--url", first.http, "--node", "3");
+  await Promise.all([second.end(), removed.end()]);
+
+  const stolen = join(removed.data, "data/cluster/identity");
+  await stoa("cluster", "init", "--out", stolen, "--nodes", "2");
+  Object.assign(impostor.env, { STOA_CLUSTER__NODE: "2", STOA_CLUSTER__CERTIFICATES: join(stolen, "node-2"), STOA_CLUSTER__JOIN: "true" });
+  impostor.env.STOA_CLUSTER__PORT = `${second.base + 10}`;
+  await impostor.spawn(false);
+  await until("the refusal", () => /its key is not the one/.test(first.log.join()));
+  await impostor.end();
+
+  await second.spawn();
+  await cluster.voters([1, 2], [first, second]);
+});
+
 scenario("after a reload, the replaced secret admits no node, and the new one does", {}, async ({ later }) => {
   const cluster = later(await JoiningCluster.plan(2));
   const [member, joiner] = cluster.all;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use cluster_raft::{ClusterHandle, Member, Role};
 use mesh::{
     join::{Arrival, Exchange},
-    pki::Authority,
+    pki::{Authority, NodeKey, PkiError},
 };
 use platform_auth::Reloadable;
 use platform_log::{LogClient, SubmitError};
-use proto::{error::NodeError, id::NodeId};
+use proto::{error::NodeError, id::NodeId, level::Rule};
 use state_cluster::joins::{self, Claim, JoinCommand, Joins, Reject, TokenDigest};
 use tokio::{sync::mpsc, task::JoinSet, time::interval};
 
@@ -77,7 +77,9 @@ pub(crate) async fn serve(
 
 fn record(&Exchange { from, .. }: &Exchange, answer: &Answer, refusals: &mut Refusals) {
     match answer {
-        Answer::Admitted { node, .. } | Answer::AdmittedAsLearner { node, .. } => {
+        Answer::Admitted { node, .. }
+        | Answer::AdmittedAsLearner { node, .. }
+        | Answer::AdmittedWithKey { node, .. } => {
             count("accepted");
             tracing::info!(node = node.0, %from, "join request accepted");
         }
@@ -163,28 +165,44 @@ impl Registrar {
                 claim.address
             )));
         }
-        let command = match role {
-            Role::Voter => JoinCommand::Admit { claim, above },
-            Role::Learner => JoinCommand::AdmitLearner { claim, above },
+
+        let key =
+            needed.has(Rule::PinnedKeys).then(NodeKey::generate).transpose().map_err(unissued)?;
+        let command = match (&key, role) {
+            (Some(key), _) => {
+                let never_votes = role == Role::Learner;
+                JoinCommand::AdmitWithKey { claim, above, never_votes, key: key.public_key() }
+            }
+            (None, Role::Voter) => JoinCommand::Admit { claim, above },
+            (None, Role::Learner) => JoinCommand::AdmitLearner { claim, above },
         };
         match self.log.submit::<Joins>(&command).await {
-            Ok(Some(node)) => self.credentials(node, role),
+            Ok(Some(node)) => self.credentials(node, role, key.as_ref()).map_err(unissued),
             Ok(None) => Err(rejected(Reject::NoIdLeft)),
             Err(SubmitError::Rejected(reject)) => Err(rejected(reject)),
             Err(SubmitError::Refused(error)) => Err(deferred(error)),
         }
     }
 
-    fn credentials(&self, node: NodeId, role: Role) -> Result<Answer, Answer> {
+    fn credentials(
+        &self,
+        node: NodeId,
+        role: Role,
+        pinned: Option<&NodeKey>,
+    ) -> Result<Answer, PkiError> {
         let authority = self.authority.certificate.clone();
-        if role == Role::Voter {
-            let key = self.authority.key.clone();
-            return Ok(Answer::Admitted { node, certificate: authority, key });
-        }
-
-        let issued = self.authority.issue(node);
-        let (certificate, key) = issued.map_err(|error| Answer::Deferred(error.to_string()))?;
-        Ok(Answer::AdmittedAsLearner { node, authority, certificate, key })
+        let authority_key = (role == Role::Voter).then(|| self.authority.key.clone());
+        Ok(match (pinned, authority_key) {
+            (Some(pinned), authority_key) => {
+                let (certificate, key) = self.authority.certify(node, pinned)?;
+                Answer::AdmittedWithKey { node, authority, authority_key, certificate, key }
+            }
+            (None, Some(key)) => Answer::Admitted { node, certificate: authority, key },
+            (None, None) => {
+                let (certificate, key) = self.authority.issue(node)?;
+                Answer::AdmittedAsLearner { node, authority, certificate, key }
+            }
+        })
     }
 
     fn running_at(&self, address: &str) -> Option<NodeId> {
@@ -198,6 +216,10 @@ impl Registrar {
 
 fn deferred(error: NodeError) -> Answer {
     Answer::Deferred(error.message)
+}
+
+fn unissued(error: PkiError) -> Answer {
+    Answer::Deferred(format!("{:#}", anyhow::Error::from(error)))
 }
 
 fn rejected(reject: Reject) -> Answer {

@@ -151,6 +151,14 @@ impl Search<'_> {
                     })?;
                     node
                 }
+                Answer::AdmittedWithKey { node, authority, authority_key, certificate, key } => {
+                    identity::install_with(&self.local.dir, node, |folder| {
+                        Identity::save_pem(folder, &authority, &certificate, &key)?;
+                        let Some(key) = authority_key else { return Ok(()) };
+                        Authority { certificate: authority, key }.save(folder)
+                    })?;
+                    node
+                }
                 Answer::Refused(reason) if matches!(self.method, Method::Token(..)) => {
                     bail!("cannot join at {peer}: {reason}")
                 }
@@ -234,9 +242,12 @@ fn obstacle(
             Some(Answer::HasData) if has_data => {
                 "it has data and so has this node: move one's away"
             }
-            Some(Answer::HasData | Answer::Admitted { .. } | Answer::AdmittedAsLearner { .. }) => {
-                "it has data and waits for its peers"
-            }
+            Some(
+                Answer::HasData
+                | Answer::Admitted { .. }
+                | Answer::AdmittedAsLearner { .. }
+                | Answer::AdmittedWithKey { .. },
+            ) => "it has data and waits for its peers",
             Some(Answer::Deferred(reason) | Answer::Refused(reason)) => reason,
             None => "no answer",
         };

@@ -8,7 +8,8 @@
 //! Codemap: `settings` and `address` configuration; `credential` tokens and the shared secret;
 //! [`protocol`] messages; `identity` files, and `identity_check` their damage; `startup`,
 //! `discovery` and `health` the new node; `service`, `admission` and `rate_limit` the member;
-//! `promotion`, `voters` and `dead_voters` the leader; `routes` and `cli` token management.
+//! `promotion`, `voters` and `dead_voters` the leader; `routes` and `cli` token management;
+//! `pinning` the members' keys.
 
 mod address;
 mod admission;
@@ -19,6 +20,7 @@ mod discovery;
 mod health;
 mod identity;
 mod identity_check;
+mod pinning;
 mod promotion;
 pub mod protocol;
 mod rate_limit;

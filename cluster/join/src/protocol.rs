@@ -93,6 +93,18 @@ pub enum Answer {
         /// The node's key, PEM.
         key: String,
     },
+    /// The applicant has an id, and a certificate whose key is pinned (`Rule::PinnedKeys`).
+    AdmittedWithKey {
+        node: NodeId,
+        /// The CA's certificate, PEM.
+        authority: String,
+        /// The CA's key, PEM, unless the node never votes.
+        authority_key: Option<String>,
+        /// The node's certificate, PEM.
+        certificate: String,
+        /// The node's key, PEM.
+        key: String,
+    },
 }
 
 /// Encodes a message.

@@ -20,7 +20,7 @@ use crate::{
     dead_voters::DeadVoterWatch,
     identity,
     identity_check::{self, IdentityFiles, LOST_IDENTITY_REMEDY},
-    promotion,
+    pinning, promotion,
     settings::{Local, Settings},
     voters::Voters,
 };
@@ -79,6 +79,13 @@ impl JoinService {
         if is_clustered || Authority::load(&service.folder()).is_ok() {
             service.open().await?;
         }
+        let has_offline_authority = service.local.settings.certificates().is_some()
+            && Authority::load(&service.folder()).is_err();
+        spawn::task(pinning::run(
+            service.cluster.clone(),
+            service.log.clone(),
+            has_offline_authority,
+        ));
         service.watch_for_other_clusters();
         spawn::task(service.clone().advertise());
         Ok(service)
@@ -237,6 +244,10 @@ impl JoinService {
         let quic = self.cluster.quic().context("the node has no mesh port")?;
         if quic.address().is_none() {
             quic.bind(self.local.mesh, &identity)?;
+        }
+        if self.cluster.members().len() == 1 {
+            // After a restore the rows have an earlier key, by which a new node would refuse this.
+            pinning::pin_own_key(&self.cluster, &self.log).await?;
         }
         let (acceptor, arrivals) = Acceptor::new(Some(&identity))?;
         quic.accept_joins(acceptor);

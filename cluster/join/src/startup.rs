@@ -30,6 +30,7 @@ pub async fn prepare(local: &Local) -> anyhow::Result<Config> {
         let mut config = Config {
             level: local.level.clone(),
             timing: settings.timing(),
+            pinned_keys: state_cluster::joins::pinned_keys,
             ..Config::alone(node, dir.clone())
         };
         settings.size_caches(&mut config);

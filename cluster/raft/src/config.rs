@@ -2,8 +2,8 @@
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-use mesh::{Connect, MemoryNetwork, pki::Identity};
-use proto::id::NodeId;
+use mesh::{Connect, MemoryNetwork, PinnedKeys, pki::Identity};
+use proto::{id::NodeId, store::View};
 
 use crate::{Timing, clock::TimeSource, level::LevelOptions, log, member::Member, store};
 
@@ -47,6 +47,8 @@ pub struct Config {
     pub start: Start,
     /// How nodes reach each other.
     pub link: LinkConfig,
+    /// Reads the members' keys in the rows, so that the links check them from the start.
+    pub pinned_keys: fn(&dyn View) -> PinnedKeys,
     /// Where log time comes from.
     pub time: TimeSource,
     /// How quickly a dead leader is replaced, at best. Long links slow it.
@@ -75,6 +77,7 @@ impl Config {
             member: Member::default(),
             start: Start::Bootstrap,
             link: LinkConfig::Alone,
+            pinned_keys: |_| PinnedKeys::new(),
             time: TimeSource::Machine,
             timing: Timing::default(),
             propose_timeout: Duration::from_secs(5),

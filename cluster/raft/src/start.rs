@@ -87,6 +87,15 @@ fn connect(config: &Config, level: Level) -> Result<Connected, StartError> {
     Ok((quic.clone(), Some(quic), incoming))
 }
 
+/// Gives the links the keys that the rows have now. Rows that cannot be read stop the node anyway.
+fn pin_keys(config: &Config, folder: &OpenFolder, quic: Option<&QuicTransport>) {
+    if let Some(quic) = quic
+        && let Ok(keys) = folder.store.read(config.pinned_keys)
+    {
+        quic.pin_keys(keys);
+    }
+}
+
 async fn open_off_the_reactor(config: Config) -> Result<OpenFolder, StartError> {
     spawn::blocking(move || folder::open(&config)).await.map_err(io::Error::other)?
 }
@@ -136,6 +145,7 @@ pub async fn start<M: StateMachine>(
             return Err(error);
         }
     };
+    pin_keys(&config, &folder, quic.as_deref());
     let mesh = Mesh::new(config.node, Arc::clone(&transport));
     let (events, received) = mpsc::channel(EVENTS_MAX);
     let (parts, clock) = applier_parts(&config, &folder, transport, events);
@@ -152,6 +162,7 @@ pub async fn start<M: StateMachine>(
             return Err(explained(error));
         }
     };
+    pin_keys(&config, &folder, quic.as_deref());
 
     let (proposals, queue) = mpsc::channel(WEIGHT_MAX);
     let (tasks, links) = (&mut running.tasks, mesh.rpc());

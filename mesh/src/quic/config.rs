@@ -171,11 +171,14 @@ fn transport_config() -> TransportConfig {
     config
 }
 
+pub(super) fn peer_certificate(connection: &Connection) -> Option<CertificateDer<'static>> {
+    let chain = connection.peer_identity()?.downcast::<Vec<CertificateDer<'static>>>().ok()?;
+    chain.into_iter().next()
+}
+
 pub(super) fn is_certified(connection: &Connection, node: NodeId) -> bool {
-    let identity = connection.peer_identity();
-    let chain = identity.and_then(|identity| identity.downcast::<Vec<CertificateDer<'_>>>().ok());
-    let Some(certificate) = chain.as_ref().and_then(|chain| chain.first()) else { return false };
-    let Ok(certificate) = ParsedCertificate::try_from(certificate) else { return false };
+    let Some(certificate) = peer_certificate(connection) else { return false };
+    let Ok(certificate) = ParsedCertificate::try_from(&certificate) else { return false };
     let Ok(name) = ServerName::try_from(pki::node_name(node)) else { return false };
     verify_server_name(&certificate, &name).is_ok()
 }

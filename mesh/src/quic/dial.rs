@@ -14,6 +14,7 @@ use super::{
     failures::reason,
     hello,
     introduction::RUNS_TWICE,
+    pins::OTHER_KEY,
 };
 use crate::{conflict::LinkConflict, pki, transport::ConnectionClass};
 
@@ -64,7 +65,9 @@ impl Links {
                 if turn > 0 {
                     sleep(NEXT_ADDRESS_AFTER * turn).await;
                 }
-                self.handshake(address, name, |bound| &bound.client).await
+                let connection = self.handshake(address, name, |bound| &bound.client).await?;
+                let is_genuine = self.has_pinned_key(&connection, node);
+                is_genuine.then_some(connection).ok_or_else(|| OTHER_KEY.to_owned())
             })
         });
         let (connection, _) = select_ok(handshakes).await?;
@@ -121,7 +124,10 @@ impl Links {
         // An empty hello tells the other side that no link was meant, so that it logs no refusal.
         let _hung_up = timeout(HELLO_TIMEOUT, greet(&connection, &[])).await;
 
-        let node = members.into_iter().find(|node| is_certified(&connection, *node))?;
+        let is_there = |node: &NodeId| {
+            is_certified(&connection, *node) && self.has_pinned_key(&connection, *node)
+        };
+        let node = members.into_iter().find(is_there)?;
         self.last_seen.lock().insert(node, address);
         Some(node)
     }

@@ -1,8 +1,8 @@
 //! QUIC transport (RFC 9000) with mutual TLS: one connection per pair of nodes, and a second for
 //! snapshots and media.
 //!
-//! Both sides authenticate their node id by certificate, and the node table decides membership.
-//! An address proves nothing, so a node is also dialled where it was last seen.
+//! Both sides authenticate their node id by certificate and pinned key, and the node table decides
+//! membership. An address proves nothing, so a node is also dialled where it was last seen.
 //! Congestion control is BBR: at 2 % packet loss the default delivers a tenth of what is sent.
 
 mod callers;
@@ -11,6 +11,7 @@ mod dial;
 mod failures;
 mod introduction;
 pub mod join;
+mod pins;
 mod socket;
 
 use std::{
@@ -30,12 +31,16 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-pub use self::config::{QuicError, check_identity};
 use self::{
     config::{BULK_STREAMS_MAX, Configs, configs, is_certified, negotiated_level},
     dial::canonical,
     failures::{DialFailures, OTHER_AUTHORITY, Refusals, reason},
     introduction::{Conflicts, Introduction, LinkedProcess},
+    pins::{OTHER_KEY, is_pinned},
+};
+pub use self::{
+    config::{QuicError, check_identity},
+    pins::PinnedKeys,
 };
 use crate::{
     clock,
@@ -76,6 +81,7 @@ struct Links {
     levels: watch::Sender<RangeInclusive<Level>>,
     incoming: mpsc::Sender<(NodeId, Stream)>,
     nodes: Mutex<BTreeMap<NodeId, String>>,
+    pinned_keys: watch::Sender<PinnedKeys>,
     /// Wakes [`maintain_mesh`] when a link has ended, or the table has changed.
     link_wanted: watch::Sender<()>,
     /// Where each node last proved its certificate.
@@ -138,6 +144,7 @@ impl QuicTransport {
             levels: watch::Sender::new(levels),
             incoming: sender,
             nodes: Mutex::default(),
+            pinned_keys: watch::Sender::default(),
             link_wanted: watch::Sender::default(),
             last_seen: Mutex::default(),
             connections: Mutex::default(),
@@ -294,6 +301,9 @@ impl Links {
         if !is_certified(&connection, node) {
             return Err(refuse("its certificate is another node's"));
         }
+        if !self.has_pinned_key(&connection, node) {
+            return Err(refuse(OTHER_KEY));
+        }
 
         // Before the table is asked: that of another cluster lacks the node anyway.
         let introduction = self.introduce(node, &connection).await.map_err(|why| (why, true))?;
@@ -328,8 +338,12 @@ impl Links {
             connection.set_max_concurrent_bi_streams(BULK_STREAMS_MAX.into());
         }
         let (level, mut levels) = (negotiated_level(&connection), self.levels.subscribe());
+        let mut pinned_keys = self.pinned_keys.subscribe();
         tokio::select! {
             biased;
+            _ = pinned_keys.wait_for(|keys| !is_pinned(keys, &connection, node)) => {
+                connection.close(VarInt::from_u32(1), OTHER_KEY.as_bytes());
+            }
             _ = levels.wait_for(|levels| level < Some(*levels.start())) => {
                 connection.close(VarInt::from_u32(3), b"the cluster's feature level has risen");
             }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use mesh::{
-    LinkConflict, QuicTransport, Transport,
+    LinkConflict, PinnedKeys, QuicTransport, Transport,
     pki::{Authority, Identity},
 };
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
@@ -97,4 +97,39 @@ async fn a_restored_cluster_that_has_grown_again_notices_a_node_of_the_old_one()
 
     let called = LinkConflict::OldCluster { address };
     until("the old node is named", || first.conflicts() == [called]).await;
+}
+
+fn keys_of(nodes: [&QuicTransport; 2]) -> PinnedKeys {
+    (1..).map(NodeId).zip(nodes.map(|node| vec![node.public_key().unwrap()])).collect()
+}
+
+#[tokio::test]
+async fn a_new_certificate_in_a_members_name_neither_keeps_nor_gets_a_link() {
+    let authority = Authority::generate().unwrap();
+    let [first, member, impostor] = [1, 2, 2].map(|id| listen(&authority, id));
+    let nodes = table(first.address().unwrap(), impostor.address().unwrap());
+    first.set_nodes(nodes.clone());
+    impostor.set_nodes(nodes.clone());
+    until("a link without pins", || first.remote_address(NodeId(2)).is_some()).await;
+
+    first.pin_keys(keys_of([&first, &member]));
+    let is_refused = |by: &QuicTransport, node| {
+        by.last_error(NodeId(node)).is_some_and(|reason| reason.contains("its key is not"))
+    };
+    until("the impostor's calls are refused", || is_refused(&impostor, 1)).await;
+    until("its answers are refused", || is_refused(&first, 2)).await;
+    assert_eq!(first.remote_address(NodeId(2)), None);
+    assert_eq!(first.probe(&nodes[&NodeId(2)]).await, []);
+
+    member.set_nodes(nodes);
+    until("the member links", || first.remote_address(NodeId(2)) == member.address()).await;
+}
+
+#[tokio::test]
+async fn keys_from_before_a_nodes_own_admission_do_not_keep_it_from_its_leader() {
+    let authority = Authority::generate().unwrap();
+    let [leader, joiner, former_leader] = [1, 2, 1].map(|id| listen(&authority, id));
+    joiner.pin_keys([(NodeId(1), vec![former_leader.public_key().unwrap()])].into());
+    leader.set_nodes(table(leader.address().unwrap(), joiner.address().unwrap()));
+    until("a link", || joiner.remote_address(NodeId(1)).is_some()).await;
 }

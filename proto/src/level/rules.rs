@@ -268,4 +268,5 @@ rules! {
     7 Library MarksStopReplacement "Marks that a video gets while its replacement waits for a review or a request stop that replacement.";
 
     // cluster
+    7 Cluster PinnedKeys "The cluster stores each member's public key, and its links refuse any other key for that member.";
 }

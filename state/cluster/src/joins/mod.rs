@@ -1,10 +1,10 @@
-//! Join tokens, the ids given to nodes that are on their way into the cluster, and which
-//! learners may get a vote.
+//! Join tokens, the ids given to nodes that are on their way into the cluster, which learners
+//! may get a vote, and the members' public keys.
 
 #[cfg(test)]
 mod tests;
 
-use alloc::{string::String, vec::Vec};
+use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
@@ -24,6 +24,8 @@ use state_machine::{
 pub const TOKENS_MAX: usize = 256;
 /// Most unfinished joins.
 pub const ADMISSIONS_MAX: usize = 64;
+/// Most public keys of a node. It has several only while its admission is retried.
+const KEYS_MAX: usize = 4;
 
 /// By id.
 const TOKENS: Table<Token> = Table::of::<Joins>(0);
@@ -35,6 +37,11 @@ const LAST_ID: Table<NodeId> = Table::of::<Joins>(2);
 const STANDBYS: Table<NodeId> = Table::of::<Joins>(3);
 /// By id: the nodes that have joined without the CA's key, and never vote.
 const NON_VOTERS: Table<NodeId> = Table::of::<Joins>(4);
+/// By id: the public keys with which a node may link, the newest last.
+const KEYS: Table<(NodeId, Vec<PublicKey>)> = Table::of::<Joins>(5);
+
+/// A node's public key, as a DER `SubjectPublicKeyInfo` (RFC 5280, 4.1).
+pub type PublicKey = Vec<u8>;
 
 /// What identifies a token without revealing it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,6 +120,16 @@ pub enum JoinCommand {
     StandBy(NodeId),
     /// Forgets a standby.
     StandDown(NodeId),
+    /// [`Self::Admit`] or [`Self::AdmitLearner`], which also pins the node's key.
+    AdmitWithKey {
+        claim: Claim,
+        /// The highest id that a member ever had.
+        above: NodeId,
+        never_votes: bool,
+        key: PublicKey,
+    },
+    /// Makes this the only key of a node. Each node submits it for itself.
+    PinKey { node: NodeId, key: PublicKey },
 }
 
 /// Why a command changed nothing.
@@ -160,6 +177,7 @@ impl Domain for Joins {
     /// The id of an admitted node.
     type Output = Option<NodeId>;
     type Reject = Reject;
+    /// The pinned keys have changed.
     type Event = ();
 
     fn level(command: &JoinCommand) -> Level {
@@ -171,6 +189,9 @@ impl Domain for Joins {
             JoinCommand::AdmitLearner { .. }
             | JoinCommand::StandBy(_)
             | JoinCommand::StandDown(_) => Rule::Standbys.level(),
+            JoinCommand::AdmitWithKey { .. } | JoinCommand::PinKey { .. } => {
+                Rule::PinnedKeys.level()
+            }
         }
     }
 
@@ -187,6 +208,15 @@ impl Domain for Joins {
                 NON_VOTERS.put(tx, &node.0.to_be_bytes(), &node);
                 return Ok(Some(node));
             }
+            JoinCommand::AdmitWithKey { claim, above, never_votes, key } => {
+                let node = admit(tx, claim, above)?;
+                if never_votes {
+                    NON_VOTERS.put(tx, &node.0.to_be_bytes(), &node);
+                }
+                add_key(tx, node, key);
+                return Ok(Some(node));
+            }
+            JoinCommand::PinKey { node, key } => set_keys(tx, node, vec![key]),
             JoinCommand::StandBy(node) => STANDBYS.put(tx, &node.0.to_be_bytes(), &node),
             JoinCommand::StandDown(node) => STANDBYS.remove(tx, &node.0.to_be_bytes()),
             JoinCommand::Finish(node) => {
@@ -235,6 +265,12 @@ pub fn never_votes(rows: &dyn View, node: NodeId) -> bool {
     NON_VOTERS.get(rows, &node.0.to_be_bytes()).is_some()
 }
 
+/// The public keys with which each node may link. A node that has pinned none is missing.
+#[must_use]
+pub fn pinned_keys(rows: &dyn View) -> BTreeMap<NodeId, Vec<PublicKey>> {
+    KEYS.list(rows, &[], u16::MAX.into()).into_iter().collect()
+}
+
 /// Checks a claim's token, and returns the id that the same claim got before.
 ///
 /// # Errors
@@ -267,6 +303,21 @@ fn create(tx: &mut Transaction<'_>, token: &Token) -> Result<(), Reject> {
     TOKENS.put(tx, &token.digest.id, token);
     endings::note(tx, &Thing::JoinToken(token.digest.id));
     Ok(())
+}
+
+/// Keeps the keys of earlier tries, because any of their answers may be the one that has arrived.
+fn add_key(tx: &mut Transaction<'_>, node: NodeId, key: PublicKey) {
+    let mut keys = KEYS.get(tx, &node.0.to_be_bytes()).map_or_else(Vec::new, |(_, keys)| keys);
+    if keys.len() >= KEYS_MAX {
+        keys.remove(0);
+    }
+    keys.push(key);
+    set_keys(tx, node, keys);
+}
+
+fn set_keys(tx: &mut Transaction<'_>, node: NodeId, keys: Vec<PublicKey>) {
+    KEYS.put(tx, &node.0.to_be_bytes(), &(node, keys));
+    tx.emit::<Joins>(vec![()]);
 }
 
 fn remove(tx: &mut Transaction<'_>, id: [u8; 4]) {

@@ -73,3 +73,24 @@ fn tokens_and_admissions_are_limited_and_spent_tokens_make_room() {
     assert!((0..ADMISSIONS_MAX).all(|at| admit(replica, None, 1, &at.to_string()).is_ok()));
     assert_eq!(admit(replica, None, 1, "more"), Err(Reject::TooManyAdmissions));
 }
+
+#[test]
+fn a_retried_admission_keeps_its_latest_keys_until_the_node_pins_one() {
+    let replica = &mut Replica::new(DOMAINS);
+    let claim = Claim { token: None, attempt: [1; 32], address: "a".into(), http: String::new() };
+    let node = NodeId(4);
+    for key in 1..=5 {
+        let admit = JoinCommand::AdmitWithKey {
+            claim: claim.clone(),
+            above: NodeId(3),
+            never_votes: true,
+            key: [key].into(),
+        };
+        assert_eq!(replica.apply::<Joins>(&admit), Ok(Some(node)));
+    }
+    assert!(super::never_votes(&replica.rows, node));
+    assert_eq!(super::pinned_keys(&replica.rows)[&node], [[2], [3], [4], [5]]);
+
+    replica.apply::<Joins>(&JoinCommand::PinKey { node, key: [3].into() }).unwrap();
+    assert_eq!(super::pinned_keys(&replica.rows)[&node], [[3]]);
+}
