@@ -27,7 +27,7 @@ pub use self::{
     handle::Mesh,
     memory::{MemoryNetwork, MemoryTransport},
     node_stream::NodeStream,
-    quic::{PinnedKeys, QuicError, QuicTransport, check_identity, join},
+    quic::{PinnedKeys, QuicError, QuicTransport, check_identity, join, listen_for_members},
     registry::Channel,
     rpc::RpcClient,
     transport::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport},

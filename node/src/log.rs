@@ -10,7 +10,7 @@ use std::{
 
 use bytes::Bytes;
 use cluster_join::{JoinService, Local};
-use cluster_raft::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
+use cluster_raft::{ClusterHandle, Event, Member, ProposeError, Start, StateMachine, Unreadable};
 use conditions::Condition;
 use futures_util::future::BoxFuture;
 use im_search::{Feed, Index};
@@ -45,7 +45,7 @@ pub(crate) struct StartedLog {
 ///
 /// # Errors
 /// The data directory is in use, damaged, of another node or of a later program; a port is
-/// taken; or the cluster refuses the token.
+/// taken; the cluster refuses the token; or a node without data finds signs of its cluster.
 pub(crate) async fn start(
     config: &Config,
     addresses: &[IpAddr],
@@ -56,10 +56,22 @@ pub(crate) async fn start(
     let feed = (!config.chat.search_index_disabled).then(|| index.feed());
     let is_new = !cluster_raft::has_data(&local.dir)?;
     let accepts_lost_log = config.accepts_lost_log;
+    let storage = config.store_settings()?;
     let mut config =
         cluster_raft::Config { accepts_lost_log, ..cluster_join::prepare(&local).await? };
-    if let Some(simulation) = simulation {
+    if let Some(simulation) = &simulation {
         simulation.adapt(&mut config);
+    }
+
+    match config.start {
+        Start::Bootstrap if is_new => {
+            refuse_founding_on_stored_files(&storage).await?;
+            if simulation.is_none() {
+                cluster_join::refuse_founding_if_called(&local).await?;
+            }
+        }
+        Start::Join if is_new => cluster_join::forget_calls(&local)?,
+        Start::Bootstrap | Start::Join => {}
     }
 
     let replica = Replica::new(state_registry::DOMAINS);
@@ -79,10 +91,18 @@ pub(crate) async fn start(
     Ok(StartedLog { cluster, log, join, dispatcher })
 }
 
+/// A node that has lost its log must not serve an empty cluster in the place of its own.
+async fn refuse_founding_on_stored_files(storage: &storage_store::Settings) -> anyhow::Result<()> {
+    let Some(stamp) = storage_store::find_stamp(storage).await else { return Ok(()) };
+    anyhow::bail!(
+        "this node has no data, but {stamp} shows that a cluster keeps its files there, so it founds no other. Mount its data folder, let it join, or restore a backup. If it is meant to be a new cluster, give it an empty folder for its files"
+    )
+}
+
 /// Raises [`PEERS_MISSING`] whenever the cluster has another member.
 async fn report_missing_peers(cluster: ClusterHandle) {
     let node = cluster.node();
-    let text = "Without cluster.peers, it would found a second cluster if it lost its data";
+    let text = "Without cluster.peers, it could not rejoin if it lost its data";
     loop {
         let has_others = cluster.members().iter().any(|member| *member != node);
         PEERS_MISSING.set("", has_others.then_some(text));
@@ -275,7 +295,7 @@ fn refusal(error: ProposeError) -> NodeError {
     let code = match error {
         ProposeError::TooLarge { .. } => return NodeError::new(ErrorCode::RequestTooLarge, error),
         ProposeError::Stopping => ErrorCode::NodeDraining,
-        ProposeError::NoLeader | ProposeError::EmptyFounder => ErrorCode::NoLeader,
+        ProposeError::NoLeader | ProposeError::Fenced => ErrorCode::NoLeader,
         ProposeError::Unknown => ErrorCode::OutcomeUnknown,
         ProposeError::Overloaded => ErrorCode::NodeOverloaded,
     };

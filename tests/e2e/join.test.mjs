@@ -53,22 +53,27 @@ scenario("a running single node grows to three by tokens, though a joiner dies h
   await cluster.voters([1, 2, 3]);
   for (const node of cluster.all) assert.ok(!node.log.join().includes(used.trim().split(".")[3]));
 
-  // The first node has no peers, so without its data it founds a cluster.
+  // The first node has no peers, so only the others' calls keep it from founding a cluster.
   const withoutPeers = async () => (await cluster.status(third)).match(/Nodes? [^:]+(?=: Without cluster\.peers)/g);
   assert.deepEqual(await until("a warning of that", withoutPeers), ["Node 1"]);
   await loseDisk(first);
-  await first.spawn(false);
+  await refused(first, /has called it as a member, so it founds no cluster/);
+  await until("a write to the real cluster", () => rooms(second).createRoom({ name: "kept" }));
+
+  await Promise.all([second, third].map((node) => node.end()));
+  await refused(first, /has called it as a member/);
+  await rm(join(first.data, "data/cluster/called-as-member"));
+  await first.spawn();
+
+  // Members that come back after the founding take it out of service.
+  await second.spawn(false);
   await unready(first, /started without data while another cluster called it/);
   await assert.rejects(rooms(first).createRoom({ name: "lost" }), /takes no writes|stands aside/);
   assert.match(first.log.join(), /ERROR.*empty_founder/);
-  await until("a write to the real cluster", () => rooms(second).createRoom({ name: "kept" }));
-
-  await Promise.all(cluster.all.map((node) => node.end()));
+  await second.end();
+  await first.end();
   await first.spawn(false);
   await unready(first, /started without data/);
-  await first.end();
-  await rm(join(first.data, "data/cluster/called-as-member"));
-  await first.spawn();
 
   third.env.STOA_CLUSTER__NODE = "7";
   await refused(third, /data of node 3: remove cluster.node/);
@@ -131,6 +136,20 @@ scenario("nodes with one configuration form one cluster, and its founder returns
   console.log(`three voters again after ${Math.round(performance.now() - began)} ms`);
   await others[0].end();
   await until("a write that needs the new voter", () => rooms(founder).createRoom({ name: "after" }));
+});
+
+scenario("a first node with a shorter list of peers founds nothing while a later member calls it", {}, async ({ later }) => {
+  const cluster = later(await JoiningCluster.plan(2));
+  const [first, added] = cluster.all;
+  const secret = randomBytes(16).toString("hex");
+  Object.assign(first.env, { STOA_CLUSTER__PEERS: meshAddress(first), STOA_CLUSTER__SECRET: secret });
+  Object.assign(added.env, { STOA_CLUSTER__PEERS: cluster.all.map(meshAddress).join(), STOA_CLUSTER__SECRET: secret });
+  await first.spawn();
+  await added.spawn();
+  await cluster.voters([1, 2]);
+
+  await loseDisk(first);
+  await refused(first, new RegExp(`the node at ${meshAddress(added)} has called it as a member`));
 });
 
 scenario("the CA's key of a removed node makes no certificate that passes for a member's", {}, async ({ later }) => {

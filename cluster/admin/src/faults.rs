@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use proto::time::LogTime;
 
 /// Every kind of [`Fault`], so that each has a metric before it happens.
-pub const FAULT_KINDS: [&str; 16] = [
+pub const FAULT_KINDS: [&str; 17] = [
     "clone",
     "damaged",
     "disk_full",
@@ -21,6 +21,7 @@ pub const FAULT_KINDS: [&str; 16] = [
     "old_cluster",
     "other_cluster",
     "recovering",
+    "replaced",
     "rows_differ",
     "two_histories",
     "unknown_caller",

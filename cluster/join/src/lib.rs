@@ -9,7 +9,7 @@
 //! [`protocol`] messages; `identity` files, and `identity_check` their damage; `startup`,
 //! `discovery` and `health` the new node; `service`, `admission` and `rate_limit` the member;
 //! `promotion`, `voters` and `dead_voters` the leader; `routes` and `cli` token management;
-//! `pinning` the members' keys.
+//! `pinning` the members' keys; `founding` and `succession` keep a second cluster from serving.
 
 mod address;
 mod admission;
@@ -17,6 +17,7 @@ mod cli;
 mod credential;
 mod dead_voters;
 mod discovery;
+mod founding;
 mod health;
 mod identity;
 mod identity_check;
@@ -28,12 +29,14 @@ mod routes;
 mod service;
 mod settings;
 mod startup;
+mod succession;
 mod voters;
 
 pub use self::{
     address::parse_address,
     cli::{TokenCommand, parse_ttl},
     credential::Token,
+    founding::{forget_calls, refuse_founding_if_called},
     service::JoinService,
     settings::{JoinFlags, Local, Settings},
     startup::{check, prepare},

@@ -22,6 +22,7 @@ use crate::{
     identity_check::{self, IdentityFiles, LOST_IDENTITY_REMEDY},
     pinning, promotion,
     settings::{Local, Settings},
+    succession,
     voters::Voters,
 };
 
@@ -103,13 +104,12 @@ impl JoinService {
         Ok(())
     }
 
-    /// Listens for a cluster that takes this node's address for a member's. A caller proves
-    /// nothing, so it takes only a node out of service that has just begun without data.
+    /// Listens for a cluster that takes this node's address for a member's, or has replaced this
+    /// one. A caller proves no membership, so it stops only a node that began without data.
     fn watch_for_other_clusters(&self) {
         let Some(quic) = self.cluster.quic() else { return };
-        if self.cluster.identity().is_some_and(|identity| !identity.origins.is_empty()) {
-            quic.expect_old_cluster();
-        }
+        spawn::task(succession::answer_predecessors(self.cluster.clone(), self.log.clone()));
+        spawn::task(succession::look_for_successor(self.cluster.clone()));
         if quic.address().is_some() {
             return;
         }

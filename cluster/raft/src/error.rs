@@ -31,9 +31,10 @@ pub enum ProposeError {
     /// This node is stopping. It is in no log: send it to another node.
     #[error("the node is stopping")]
     Stopping,
-    /// This node is a [`crate::DataFault::EmptyFounder`]. It is in no log: send it to another node.
-    #[error("this node has started without its cluster's data, and takes no writes")]
-    EmptyFounder,
+    /// This node is a [`crate::DataFault::EmptyFounder`] or [`crate::DataFault::Replaced`]. It is
+    /// in no log: send it to another node.
+    #[error("this node does not have its cluster's data, and takes no writes")]
+    Fenced,
 }
 
 impl ProposeError {

@@ -92,7 +92,7 @@ use tokio::sync::mpsc;
 
 pub use self::{
     clock::TimeSource,
-    condition::fault::DataFault,
+    condition::{EMPTY_FOUNDER_FILE, fault::DataFault},
     config::{Config, LinkConfig, Start},
     election_timer::Timing,
     error::{ProposeError, StartError},

@@ -63,7 +63,7 @@ pub(super) fn certificates<E: std::error::Error + Send + Sync + 'static>(error: 
 }
 
 /// The ALPN protocols of some levels, the preferred one first.
-fn protocols(levels: &RangeInclusive<Level>) -> Vec<Vec<u8>> {
+pub(super) fn protocols(levels: &RangeInclusive<Level>) -> Vec<Vec<u8>> {
     let levels = (levels.start().0..=levels.end().0).rev();
     levels.map(|level| format!("stoa/{}", u32::from(level) + 1).into_bytes()).collect()
 }

@@ -59,6 +59,7 @@ impl Links {
     ) -> Result<Connection, String> {
         let name = pki::node_name(node);
         let addresses = self.addresses_of(node, listed).await?;
+        self.dialled_at.lock().insert(node, addresses.clone());
         let handshakes = addresses.into_iter().zip(0..).map(|(address, turn)| {
             let name = &name;
             Box::pin(async move {

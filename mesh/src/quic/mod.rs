@@ -16,7 +16,7 @@ mod socket;
 
 use std::{
     collections::{BTreeMap, HashMap},
-    net::{IpAddr, SocketAddr, UdpSocket},
+    net::{IpAddr, SocketAddr},
     ops::RangeInclusive,
     sync::{Arc, OnceLock, Weak, atomic::AtomicBool},
     time::Duration,
@@ -27,20 +27,21 @@ use parking_lot::Mutex;
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, ReadExactError, VarInt};
 use tokio::{
-    sync::{mpsc, watch},
+    sync::{mpsc, oneshot, watch},
     time::{sleep, timeout},
 };
 
+pub use self::{
+    callers::listen_for_members,
+    config::{QuicError, check_identity},
+    pins::PinnedKeys,
+};
 use self::{
     config::{BULK_STREAMS_MAX, Configs, configs, is_certified, negotiated_level},
     dial::canonical,
     failures::{DialFailures, OTHER_AUTHORITY, Refusals, reason},
     introduction::{Conflicts, Introduction, LinkedProcess},
     pins::{OTHER_KEY, is_pinned},
-};
-pub use self::{
-    config::{QuicError, check_identity},
-    pins::PinnedKeys,
 };
 use crate::{
     clock,
@@ -77,6 +78,8 @@ struct Links {
     /// Whether the port has ever been opened.
     was_bound: watch::Sender<bool>,
     joins: OnceLock<join::Acceptor>,
+    /// Answers the members of the cluster that this one was restored from.
+    predecessors: OnceLock<join::Acceptor>,
     /// From the cluster's feature level to this program's highest.
     levels: watch::Sender<RangeInclusive<Level>>,
     incoming: mpsc::Sender<(NodeId, Stream)>,
@@ -86,6 +89,8 @@ struct Links {
     link_wanted: watch::Sender<()>,
     /// Where each node last proved its certificate.
     last_seen: Mutex<HashMap<NodeId, SocketAddr>>,
+    /// Where each node was last dialled.
+    dialled_at: Mutex<HashMap<NodeId, Vec<SocketAddr>>>,
     connections: Mutex<BTreeMap<(NodeId, ConnectionClass), Connection>>,
     /// One node is dialled once at a time; one that does not answer holds up no other.
     dialling: Mutex<BTreeMap<(NodeId, ConnectionClass), DialPermit>>,
@@ -99,7 +104,9 @@ struct Links {
     processes: Mutex<HashMap<NodeId, LinkedProcess>>,
     conflicts: Mutex<Conflicts>,
     /// Has the port for a while if the transport is not bound; see [`callers`].
-    unbound_socket: Mutex<Option<UdpSocket>>,
+    unbound_endpoint: Mutex<Option<Endpoint>>,
+    /// See [`QuicTransport::watch_for_callers`].
+    early_caller: Mutex<Option<oneshot::Sender<SocketAddr>>>,
     /// See [`QuicTransport::expect_old_cluster`].
     expects_old_cluster: AtomicBool,
 }
@@ -141,12 +148,14 @@ impl QuicTransport {
             bound: Mutex::default(),
             was_bound: watch::Sender::new(false),
             joins: OnceLock::new(),
+            predecessors: OnceLock::new(),
             levels: watch::Sender::new(levels),
             incoming: sender,
             nodes: Mutex::default(),
             pinned_keys: watch::Sender::default(),
             link_wanted: watch::Sender::default(),
             last_seen: Mutex::default(),
+            dialled_at: Mutex::default(),
             connections: Mutex::default(),
             dialling: Mutex::default(),
             up: watch::Sender::default(),
@@ -156,7 +165,8 @@ impl QuicTransport {
             introduction: Mutex::new(Introduction { incarnation: rand::random(), cluster: None }),
             processes: Mutex::default(),
             conflicts: Mutex::default(),
-            unbound_socket: Mutex::default(),
+            unbound_endpoint: Mutex::default(),
+            early_caller: Mutex::default(),
             expects_old_cluster: AtomicBool::new(false),
         });
         (Self { links }, incoming)
@@ -170,12 +180,22 @@ impl QuicTransport {
         // Borrowed to the end, so that no raise of the level is missed.
         let levels = self.links.levels.borrow();
         let Configs { server, client, prober } = configs(identity, &levels)?;
-        let bind = |source| QuicError::Bind { address, source };
-        *self.links.unbound_socket.lock() = None;
-        let endpoint = socket::endpoint(server, address).map_err(bind)?;
-        spawn::task(Arc::clone(&self.links).accept(endpoint.clone()));
-        let identity = identity.clone();
-        *self.links.bound.lock() = Some(Bound { endpoint, client, prober, identity });
+
+        // Held throughout, so that each call meets either the watch or the links.
+        let mut bound = self.links.bound.lock();
+        let watching = self.links.unbound_endpoint.lock().take();
+        let endpoint = if let Some(endpoint) = watching {
+            endpoint
+        } else {
+            let bind = |source| QuicError::Bind { address, source };
+            let endpoint = socket::endpoint(server.clone(), address).map_err(bind)?;
+            spawn::task(Arc::clone(&self.links).accept(endpoint.clone()));
+            endpoint
+        };
+        endpoint.set_server_config(Some(server));
+        *bound = Some(Bound { endpoint, client, prober, identity: identity.clone() });
+        drop(bound);
+
         self.links.was_bound.send_replace(true);
         spawn::task(maintain_mesh(Arc::downgrade(&self.links), self.links.link_wanted.subscribe()));
         Ok(())
@@ -226,6 +246,7 @@ async fn maintain_mesh(links: Weak<Links>, mut link_wanted: watch::Receiver<()>)
             continue;
         }
 
+        spawn::task(callers::knock(links.dialled_addresses(&missing)));
         for node in missing {
             let links = Arc::clone(&links);
             spawn::task(async move {
@@ -248,31 +269,45 @@ fn hello(me: NodeId, lane: ConnectionClass) -> [u8; 3] {
 impl Links {
     async fn accept(self: Arc<Self>, endpoint: Endpoint) {
         while let Some(dialled) = endpoint.accept().await {
-            if let Some(joins) = self.joins.get().filter(|_| join::is_join(&dialled)) {
+            let is_bound = self.bound.lock().is_some();
+            if join::is_for_successor(&dialled) {
+                match self.predecessors.get() {
+                    Some(predecessors) => predecessors.accept(dialled),
+                    None => dialled.refuse(),
+                }
+            } else if !is_bound {
+                spawn::task(Arc::clone(&self).take_call(dialled));
+            } else if let Some(joins) = self.joins.get().filter(|_| join::is_join(&dialled)) {
                 joins.accept(dialled);
-                continue;
+            } else if !dialled.remote_address_validated() && self.notes_unknown_callers() {
+                // A forged source address must cause no finding.
+                let _retried_before = dialled.retry();
+            } else {
+                spawn::task(Arc::clone(&self).take_link(dialled));
             }
-            let links = Arc::clone(&self);
-            spawn::task(async move {
-                let remote = canonical(dialled.remote_address());
-                let (reason, may_pass) = match timeout(HELLO_TIMEOUT, links.greet(dialled)).await {
-                    Ok(Ok(Some((node, lane, connection)))) => {
-                        return links.serve(node, lane, connection).await;
-                    }
-                    Ok(Ok(None)) => return,
-                    Ok(Err(refused)) => refused,
-                    Err(_) => ("node connection timed out".to_owned(), true),
-                };
-                let now = clock::instant();
-                let tries = links.refusals.lock().count(now, remote.ip(), &reason, may_pass);
-                if let Some(tries) = tries {
-                    // Finding: unreachable, if it is a member.
-                    tracing::warn!(%remote, reason, tries, "a node link was refused");
-                }
-                if reason.starts_with(OTHER_AUTHORITY) {
-                    links.note_unknown_caller(remote);
-                }
-            });
+        }
+    }
+
+    async fn take_link(self: Arc<Self>, dialled: quinn::Incoming) {
+        let remote = canonical(dialled.remote_address());
+        let is_validated = dialled.remote_address_validated();
+        let greeted = timeout(HELLO_TIMEOUT, self.greet(dialled)).await;
+        let (reason, may_pass) = match greeted {
+            Ok(Ok(Some((node, lane, connection)))) => {
+                return self.serve(node, lane, connection).await;
+            }
+            Ok(Ok(None)) => return,
+            Ok(Err(refused)) => refused,
+            Err(_) => ("node connection timed out".to_owned(), true),
+        };
+
+        let tries = self.refusals.lock().count(clock::instant(), remote.ip(), &reason, may_pass);
+        if let Some(tries) = tries {
+            // Finding: unreachable, if it is a member.
+            tracing::warn!(%remote, reason, tries, "a node link was refused");
+        }
+        if is_validated && reason.starts_with(OTHER_AUTHORITY) {
+            self.note_unknown_caller(remote);
         }
     }
 
@@ -485,6 +520,7 @@ impl Transport for QuicTransport {
         });
         self.links.processes.lock().retain(|node, _| self.links.admits(&nodes, *node));
         self.links.last_seen.lock().retain(|node, _| self.links.admits(&nodes, *node));
+        self.links.dialled_at.lock().retain(|node, _| nodes.contains_key(node));
         *self.links.nodes.lock() = nodes;
         self.links.link_wanted.send_replace(());
     }
@@ -535,7 +571,7 @@ impl Transport for QuicTransport {
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let bound = self.links.bound.lock().take();
-            *self.links.unbound_socket.lock() = None;
+            self.links.stop_watching();
             self.links.connections.lock().clear();
             self.links.processes.lock().clear();
             if let Some(Bound { endpoint, .. }) = bound {

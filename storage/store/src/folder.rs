@@ -166,7 +166,7 @@ impl Folder {
         }
     }
 
-    fn at(root: PathBuf) -> Self {
+    pub(crate) fn at(root: PathBuf) -> Self {
         Self { root, reads: DiskWatch::default(), writes: DiskWatch::default(), lock: None }
     }
 

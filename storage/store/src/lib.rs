@@ -64,7 +64,7 @@ pub use self::{
     own_volumes::refuse_unmounted,
     peers::FilesRequest,
     space::Reservation,
-    stamps::TakenOver,
+    stamps::{TakenOver, find_stamp},
     status::{CollectionStatus, LostObject, NodeReport, NodeStatus, Status},
     volume::Volume,
     write::{Placement, Redundancy},

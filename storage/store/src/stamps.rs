@@ -20,14 +20,14 @@ use proto::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::dates::rfc3339;
-use state_storage::objects::{self, ObjectId, PartName, Record};
+use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
 use storage_io::{Bucket, LEASE_READ_EVERY, LeaseState, NodeRole, Ownership};
 use tokio::{
     fs,
     time::{Instant, sleep, timeout},
 };
 
-use crate::{LocalNode, Store, Volume, peers::StoreRequest, stems_in};
+use crate::{LocalNode, Settings, Store, Volume, folder::Folder, peers::StoreRequest, stems_in};
 
 /// The pause after a stamp could not be written.
 const RETRIES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_hours(1));
@@ -152,6 +152,27 @@ impl StampedBucket {
         *self.warning.lock() = warning;
         Ok(())
     }
+}
+
+/// The location of a stamp that some cluster has left where this node is to keep its objects. For a
+/// node without data, it shows that the database of those objects is missing.
+///
+/// The bucket of finished recordings does not count, because its files are of use without rows.
+pub async fn find_stamp(settings: &Settings) -> Option<String> {
+    for collection in Collection::ALL {
+        let volume = settings.volume(collection);
+        let stamp = Folder::at(volume.folder.clone()).stamp();
+        if stamp.is_file() {
+            return Some(stamp.display().to_string());
+        }
+        if let Some(bucket) = &volume.bucket
+            && let Ok(Ok(Ownership::Foreign(foreign))) =
+                timeout(STAMP_WITHIN, bucket.ownership()).await
+        {
+            return Some(foreign.stamp);
+        }
+    }
+    None
 }
 
 /// Stamps folders and buckets as soon as the cluster has an id, and then tidies the buckets.

@@ -223,6 +223,9 @@ scenario("a node refuses the folder of another, and one on the wrong log sets un
   await node.end();
 
   await rename(data, right);
+  assert.match((await node.failsToStart()).printed, /shows that a cluster keeps its files there/);
+  // Without the stamp, as earlier releases left the folder, only the unknown files tell.
+  await rm(join(folder, "cluster"));
   await node.spawn();
   await upload(node, token, "on a fresh log");
   assert.match(await stoa("cluster", "storage", "--url", node.http), /deletes nothing in the folder of .*take-over/);
@@ -243,5 +246,6 @@ scenario("a node refuses the folder of another, and one on the wrong log sets un
   await node.end();
   node.env = { ...env, STOA_CLUSTER__NODE: "2" };
   await rm(data, { recursive: true });
+  await rm(join(folder, "cluster"));
   assert.match((await node.failsToStart()).printed, /files\.folder belongs to node 1/);
 });

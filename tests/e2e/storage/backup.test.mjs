@@ -9,7 +9,7 @@ import { EgressClient, EncodedFileOutput, S3Upload } from "livekit-server-sdk";
 
 import { backendToken, ok } from "../../harness/chat.mjs";
 import { download } from "../../harness/files.mjs";
-import { loseDisk, meshAddress, rooms } from "../../harness/join.mjs";
+import { loseDisk, meshAddress, rooms, unready } from "../../harness/join.mjs";
 import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
 import { stoa } from "../../harness/cluster.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
@@ -117,7 +117,7 @@ scenario("a removed node gives only a marked backup, and rows or lists that are 
   assert.match(await succeeds(...restoring(folder, restored)), unconfirmed);
 });
 
-extended("a restored survivor reports the old cluster's nodes when they come back, and goes on serving", {}, async ({ room, later }) => {
+scenario("an old node that comes back after a restore takes no writes, and the restored survivor reports it", {}, async ({ room, later }) => {
   const cluster = later(await machines(2));
   const [survivor, lost] = cluster.all;
   const folder = join(cluster.dir, "backup");
@@ -132,6 +132,11 @@ extended("a restored survivor reports the old cluster's nodes when they come bac
   await until("the finding", async () => reported.test((await attempt(["cluster", "status", "--url", survivor.http])).printed));
   assert.ok((await fetch(`${survivor.http}/readyz`)).ok);
   await rooms(survivor).createRoom({ name: room });
+
+  await until("the fence", () => /ERROR.*has replaced this node's/.test(lost.log.join()));
+  await Promise.all([survivor.end(), lost.end()]);
+  await lost.spawn(false);
+  await unready(lost, /has replaced this node's, so this node takes no writes/);
 });
 
 scenario("an encrypted backup goes to S3, is pruned and checked without its key, and restored with it", {}, async ({ later }) => {

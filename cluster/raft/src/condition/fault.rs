@@ -67,6 +67,11 @@ pub enum DataFault {
         /// The file by which it remembers that.
         marker: PathBuf,
     },
+    /// A cluster that was restored from this one's backup answers at a member's address.
+    Replaced {
+        /// The file by which this node remembers that.
+        marker: PathBuf,
+    },
     /// A clone or a node of another cluster is on the links.
     Link(LinkConflict),
 }
@@ -96,6 +101,7 @@ impl DataFault {
             Self::DiskHangs { .. } => "disk_hangs",
             Self::DiskFull { .. } => "disk_full",
             Self::EmptyFounder { .. } => "empty_founder",
+            Self::Replaced { .. } => "replaced",
             Self::Link(LinkConflict::OldCluster { .. }) => "old_cluster",
             Self::Link(LinkConflict::Duplicate { .. }) => "duplicate",
             Self::Link(LinkConflict::RefusedAsDuplicate { .. }) => "clone",
@@ -116,6 +122,7 @@ impl DataFault {
                 | Self::DiskHangs { .. }
                 | Self::DiskFull { .. }
                 | Self::EmptyFounder { .. }
+                | Self::Replaced { .. }
                 | Self::Link(LinkConflict::OldCluster { .. } | LinkConflict::OtherCluster { .. })
         )
     }
@@ -171,6 +178,11 @@ impl fmt::Display for DataFault {
             Self::EmptyFounder { marker } => write!(
                 f,
                 "This node started without data while another cluster called it as a member, so it takes no writes. Stop it, and mount its data folder, or erase the new one and let it join. If it is meant to be a new cluster, delete {} and restart it.",
+                marker.display()
+            ),
+            Self::Replaced { marker } => write!(
+                f,
+                "A cluster that was restored from a backup has replaced this node's, so this node takes no writes. Stop it, or erase its data and let it join. If the restored cluster is the wrong one, stop that, delete {} and restart this node.",
                 marker.display()
             ),
             Self::Link(conflict) => conflict.fmt(f),

@@ -15,9 +15,9 @@ use std::{
     collections::VecDeque,
     io,
     net::SocketAddr,
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -56,7 +56,9 @@ const OTHER_HISTORY_SHOWN_FOR: Duration = Duration::from_secs(15);
 const PROBE_EVERY: Duration = Duration::from_secs(5);
 /// While this file exists, the node is a [`DataFault::EmptyFounder`]. A restart must not end that:
 /// the node has data by then, and its old peers may have given up calling.
-const EMPTY_FOUNDER_FILE: &str = "called-as-member";
+pub const EMPTY_FOUNDER_FILE: &str = "called-as-member";
+/// While this file exists, the node is [`DataFault::Replaced`], also if its successor is down.
+const REPLACED_FILE: &str = "replaced-by-restore";
 
 /// The findings of all checks of one node.
 pub(crate) struct NodeCondition {
@@ -73,8 +75,8 @@ pub(crate) struct NodeCondition {
     pub(crate) upkeep_wanted: Notify,
     /// Outside the lock, because every new message asks.
     is_out_of_space: AtomicBool,
-    /// Likewise.
-    is_empty_founder: AtomicBool,
+    /// Why the node takes no writes until an operator deletes a file. Every proposal asks.
+    fence: OnceLock<DataFault>,
     pub(crate) state: Mutex<Findings>,
 }
 
@@ -128,7 +130,7 @@ impl NodeCondition {
             probed_at: None,
         };
         Self {
-            is_empty_founder: AtomicBool::new(dir.join(EMPTY_FOUNDER_FILE).exists()),
+            fence: read_fence(&dir).map_or_else(OnceLock::new, OnceLock::from),
             dir,
             log,
             transport,
@@ -172,17 +174,31 @@ impl NodeCondition {
 
     /// Has a node that has just founded its cluster stand aside for good. It blocks.
     pub(crate) fn on_called_as_member(&self, caller: SocketAddr) {
-        self.is_empty_founder.store(true, Ordering::Relaxed);
         let marker = self.dir.join(EMPTY_FOUNDER_FILE);
-        let error = write_durably(&marker, format!("{caller}\n").as_bytes()).err();
-        let fault = DataFault::EmptyFounder { marker };
-        // Finding: dataFault.
-        tracing::error!(kind = fault.kind(), %caller, error = error.map(|error| error.to_string()), "{fault}");
+        let fault = DataFault::EmptyFounder { marker: marker.clone() };
+        self.set_fence(fault, &marker, &caller.to_string());
     }
 
-    pub(crate) fn empty_founder(&self) -> Option<DataFault> {
-        (self.is_empty_founder.load(Ordering::Relaxed))
-            .then(|| DataFault::EmptyFounder { marker: self.dir.join(EMPTY_FOUNDER_FILE) })
+    /// Has a node stand aside for good, because a restored cluster is at `address`. It blocks.
+    pub(crate) fn on_replaced(&self, address: &str) {
+        let marker = self.dir.join(REPLACED_FILE);
+        self.set_fence(DataFault::Replaced { marker: marker.clone() }, &marker, address);
+    }
+
+    fn set_fence(&self, fault: DataFault, marker: &Path, peer: &str) {
+        let fault = self.fence.get_or_init(|| fault);
+        let error = write_durably(marker, format!("{peer}\n").as_bytes()).err();
+        // Finding: dataFault.
+        tracing::error!(
+            kind = fault.kind(),
+            peer,
+            error = error.map(|error| error.to_string()),
+            "{fault}"
+        );
+    }
+
+    pub(crate) fn fence(&self) -> Option<DataFault> {
+        self.fence.get().cloned()
     }
 
     pub(crate) fn on_other_history(&self, node: NodeId) {
@@ -298,7 +314,7 @@ impl NodeCondition {
         let state = self.state.lock();
         let is_outvoted =
             |fault: &DataFault| matches!(fault, DataFault::RowsDiffer { is_outvoted: true, .. });
-        hung.or_else(|| self.empty_founder())
+        hung.or_else(|| self.fence())
             .or_else(|| state.lost_by_cluster.clone())
             .or_else(|| state.recovering())
             .or_else(|| state.rows_differ.clone().filter(is_outvoted))
@@ -326,7 +342,7 @@ impl NodeCondition {
         });
         let present = [
             hung,
-            self.empty_founder(),
+            self.fence(),
             state.lost_by_cluster.clone().or_else(|| state.two_histories(now)),
             state.rows_differ.clone(),
             full,
@@ -340,6 +356,13 @@ impl NodeCondition {
             .chain(past.map(|(_, fault)| fault.clone()))
             .collect()
     }
+}
+
+/// The fence that an earlier process has left in the folder.
+fn read_fence(dir: &Path) -> Option<DataFault> {
+    let find = |name: &str| Some(dir.join(name)).filter(|marker| marker.exists());
+    let founder = find(EMPTY_FOUNDER_FILE).map(|marker| DataFault::EmptyFounder { marker });
+    founder.or_else(|| find(REPLACED_FILE).map(|marker| DataFault::Replaced { marker }))
 }
 
 impl Findings {

@@ -36,6 +36,12 @@ impl ClusterHandle {
         self.shared.upkeep.condition.on_called_as_member(caller);
     }
 
+    /// Makes this node [`DataFault::Replaced`], also after a restart, because a restored cluster
+    /// has proved itself at a member's `address`. It blocks.
+    pub fn on_replaced(&self, address: &str) {
+        self.shared.upkeep.condition.on_replaced(address);
+    }
+
     /// Whether the voters that have room are no majority. Only commands that free space, or that
     /// keep the cluster running, should be proposed then.
     #[must_use]

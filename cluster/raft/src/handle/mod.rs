@@ -116,8 +116,8 @@ impl ClusterHandle {
         if self.shared.stopping.load(std::sync::atomic::Ordering::Acquire) {
             return Err(ProposeError::Stopping);
         }
-        if self.shared.upkeep.condition.empty_founder().is_some() {
-            return Err(ProposeError::EmptyFounder);
+        if self.shared.upkeep.condition.fence().is_some() {
+            return Err(ProposeError::Fenced);
         }
         let weight = weight(&command);
         let at = clock::instant();

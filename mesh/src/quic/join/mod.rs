@@ -3,6 +3,7 @@
 //! They share the mesh's port and nothing else. The client marks its first connection id, and the
 //! mark selects the TLS configuration before the handshake. So links always require a certificate,
 //! and a join connection has no way to a mesh service. Authentication is left to the caller.
+//! Under a second mark, a member asks a node of another cluster whether that has replaced its own.
 
 #[cfg(test)]
 mod tests;
@@ -15,13 +16,14 @@ use std::{
     time::Duration,
 };
 
+use proto::level::Level;
 use quinn::{Connection, ConnectionError, Endpoint, Incoming, SendStream, ServerConfig, VarInt};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, mpsc},
     time::{sleep, timeout},
 };
 
-use super::{QuicError, failures::reason};
+use super::{QuicError, config::protocols, failures::reason};
 use crate::{pki::Identity, transport::TOO_OLD};
 
 /// The longest request or response.
@@ -46,12 +48,39 @@ impl ChannelBinding {
 }
 
 pub(super) fn is_join(incoming: &Incoming) -> bool {
-    is_marked(&incoming.orig_dst_cid())
+    incoming.orig_dst_cid().starts_with(tls::MARK)
 }
 
-/// Whether these bytes begin with the first connection id of a join.
+pub(super) fn is_for_successor(incoming: &Incoming) -> bool {
+    incoming.orig_dst_cid().starts_with(tls::SUCCESSOR_MARK)
+}
+
+/// Whether these bytes begin with the first connection id of a connection that is no link.
 pub(super) fn is_marked(connection_id: &[u8]) -> bool {
-    connection_id.starts_with(tls::MARK)
+    [tls::MARK, tls::SUCCESSOR_MARK].iter().any(|mark| connection_id.starts_with(*mark))
+}
+
+/// The settings of a port that answers links with a self-signed certificate, to learn who calls.
+pub(super) fn stranger_config() -> Result<ServerConfig, QuicError> {
+    tls::server(None, protocols(&(Level::BASE..=Level::MAX)))
+}
+
+/// Returns when a port is free. quinn closes its socket after the last connection has drained, and
+/// does not say when.
+pub(super) async fn until_free(address: SocketAddr) {
+    let free = async {
+        while UdpSocket::bind(address).is_err() {
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    let _taken = timeout(RESPONSE_WITHIN, free).await;
+}
+
+/// The local address of a socket that sends to `remote`.
+pub(super) fn any_for(remote: SocketAddr) -> SocketAddr {
+    let any: IpAddr =
+        if remote.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    SocketAddr::new(any, 0)
 }
 
 /// What an [`Acceptor`] reports.
@@ -116,7 +145,8 @@ impl Acceptor {
     pub fn new(identity: Option<&Identity>) -> Result<(Self, mpsc::Receiver<Arrival>), QuicError> {
         let (arrivals, receiver) = mpsc::channel(CONNECTIONS_MAX);
         let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
-        Ok((Self { config: Arc::new(tls::server(identity)?), permits, arrivals }, receiver))
+        let config = Arc::new(tls::server(identity, vec![tls::PROTOCOL.to_vec()])?);
+        Ok((Self { config, permits, arrivals }, receiver))
     }
 
     pub(super) fn accept(&self, incoming: Incoming) {
@@ -163,17 +193,11 @@ impl Listener {
         Ok((Self { endpoint, address }, arrivals))
     }
 
-    /// Returns when the port is free. quinn closes its socket after the last connection has
-    /// drained, and does not say when.
+    /// Returns when the port is free.
     pub async fn close(self) {
         let address = self.address;
         drop(self);
-        let free = async {
-            while UdpSocket::bind(address).is_err() {
-                sleep(Duration::from_millis(10)).await;
-            }
-        };
-        let _taken = timeout(RESPONSE_WITHIN, free).await;
+        until_free(address).await;
     }
 }
 
@@ -196,8 +220,20 @@ impl Client {
     /// # Errors
     /// The name does not resolve, or no node that takes joins answers.
     pub async fn connect(address: &str) -> io::Result<Self> {
+        Self::connect_with_mark(address, tls::MARK).await
+    }
+
+    /// Connects to a node of a restored cluster at `host:port`.
+    ///
+    /// # Errors
+    /// The name does not resolve, or no such node answers.
+    pub async fn connect_to_successor(address: &str) -> io::Result<Self> {
+        Self::connect_with_mark(address, tls::SUCCESSOR_MARK).await
+    }
+
+    async fn connect_with_mark(address: &str, mark: &[u8; 8]) -> io::Result<Self> {
         let resolved = tokio::net::lookup_host(address).await.into_iter().flatten();
-        let dials: Vec<_> = resolved.map(|address| Box::pin(Self::dial(address))).collect();
+        let dials: Vec<_> = resolved.map(|address| Box::pin(Self::dial(address, mark))).collect();
         if dials.is_empty() {
             return Err(io::Error::other("the name does not resolve"));
         }
@@ -206,14 +242,9 @@ impl Client {
         Ok(first.map_err(|_| io::Error::other(silent))??.0)
     }
 
-    async fn dial(address: SocketAddr) -> io::Result<Self> {
-        let any: IpAddr = if address.is_ipv4() {
-            Ipv4Addr::UNSPECIFIED.into()
-        } else {
-            Ipv6Addr::UNSPECIFIED.into()
-        };
-        let endpoint = Endpoint::client(SocketAddr::new(any, 0))?;
-        let config = tls::client(tls::MARK, tls::PROTOCOL).map_err(io::Error::other)?;
+    async fn dial(address: SocketAddr, mark: &[u8; 8]) -> io::Result<Self> {
+        let endpoint = Endpoint::client(any_for(address))?;
+        let config = tls::client(mark, tls::PROTOCOL).map_err(io::Error::other)?;
         let dialled =
             endpoint.connect_with(config, address, tls::NAME).map_err(io::Error::other)?;
         let connection = dialled.await.map_err(|error| explained(&error))?;

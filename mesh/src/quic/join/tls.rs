@@ -25,10 +25,15 @@ use crate::{
 
 /// Begins the first connection id. Twelve random bytes follow; RFC 9000, 7.2 asks for eight.
 pub(super) const MARK: &[u8; 8] = b"stoajoin";
+/// The same for a member that asks whether a restored cluster has replaced its own.
+pub(super) const SUCCESSOR_MARK: &[u8; 8] = b"stoaheir";
 pub(super) const PROTOCOL: &[u8] = b"stoa-join/1";
 pub(super) const NAME: &str = "join.stoa";
 
-pub(super) fn server(identity: Option<&Identity>) -> Result<ServerConfig, QuicError> {
+pub(super) fn server(
+    identity: Option<&Identity>,
+    protocols: Vec<Vec<u8>>,
+) -> Result<ServerConfig, QuicError> {
     let (chain, key) = match identity.cloned() {
         Some(Identity { authority, certificate, key }) => (vec![certificate, authority], key),
         None => {
@@ -44,7 +49,7 @@ pub(super) fn server(identity: Option<&Identity>) -> Result<ServerConfig, QuicEr
         .with_no_client_auth()
         .with_single_cert(chain, key)
         .map_err(certificates)?;
-    tls.alpn_protocols = vec![PROTOCOL.to_vec()];
+    tls.alpn_protocols = protocols;
     tls.send_tls13_tickets = 0;
     let tls = QuicServerConfig::try_from(tls).map_err(certificates)?;
     let mut config = ServerConfig::with_crypto(Arc::new(tls));

@@ -274,3 +274,19 @@ fn a_full_node_is_unready_only_while_most_nodes_have_room() {
         assert_eq!(readiness().await, [200, 200, 200]);
     });
 }
+
+#[test]
+fn a_node_without_a_log_founds_no_cluster_on_the_files_of_one() {
+    simulate(async |world| {
+        let mut config = config(0);
+        config["files"]["folder"] = json!(world.folder().join("files"));
+        let node = world.node(config.clone()).await;
+        upload(&node.backend(), "file", b"bytes").await;
+        let stamp = world.folder().join("files/cluster");
+        until("the stamp", async || stamp.exists().then_some(())).await;
+        node.stop().await;
+
+        let error = world.failed_start(config).await;
+        assert!(error.contains("files/cluster shows that a cluster keeps its files"), "{error}");
+    });
+}
