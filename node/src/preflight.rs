@@ -7,6 +7,7 @@
 use std::{
     io::ErrorKind,
     net::{IpAddr, SocketAddr, TcpListener, UdpSocket},
+    os::unix::fs::MetadataExt as _,
     path::Path,
 };
 
@@ -28,6 +29,20 @@ pub(crate) fn check(config: &Config, media: &[IpAddr]) -> anyhow::Result<()> {
     }
     cluster_admin::backup::refuse_unfinished_restore(&config.data)?;
     cluster_join::check(&crate::log::local(config, media))
+}
+
+/// Refuses to serve as root from another user's data folder. That user's service could not open
+/// the files that root makes there. It is not for `stoa check`, which writes nothing.
+pub(crate) fn refuse_root_on_foreign_data(data: &Path) -> anyhow::Result<()> {
+    // A container that has always run as root owns the log, but perhaps not the volume around it.
+    let found = crate::log::directory(data).metadata().or_else(|_| data.metadata());
+    let owner = found.map_or(0, |found| found.uid());
+    ensure!(
+        owner == 0 || !rustix::process::geteuid().is_root(),
+        "data {} belongs to user {owner}, who could not open the files that root makes there: run the node as that user, or give the folder to root",
+        data.display()
+    );
+    Ok(())
 }
 
 /// A node that was invited to a running cluster is none: it needs that cluster's secrets, of which

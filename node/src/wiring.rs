@@ -264,6 +264,7 @@ fn edge_routes(live: &LiveService, process: &Arc<Process>) -> axum::Router {
 /// media.
 fn prepare_host(config: &Config) -> anyhow::Result<Vec<IpAddr>> {
     let addresses = crate::addresses::for_media(config);
+    crate::preflight::refuse_root_on_foreign_data(&config.data)?;
     crate::preflight::check(config, &addresses)?;
     crate::preflight::try_ports(config)?;
 

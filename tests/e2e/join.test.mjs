@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
-import { copyFile, mkdir, rm, stat, writeFile } from "node:fs/promises";
+import { chown, copyFile, mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { chatToken, ok } from "../harness/chat.mjs";
@@ -192,4 +192,13 @@ scenario("after a reload, the replaced secret admits no node, and the new one do
 
   await writeFile(join(joiner.data, "secret"), next);
   await cluster.voters([1, 2]);
+});
+
+scenario("root writes nothing into the data folder of another user", {}, async ({ later }) => {
+  const [node] = later(await JoiningCluster.plan(1)).all;
+  const folder = join(node.data, "data");
+  await mkdir(folder);
+  await chown(folder, 65532, 65532);
+  await refused(node, /belongs to user 65532/);
+  assert.deepEqual(await readdir(folder), []);
 });
