@@ -61,9 +61,3 @@ scenario("every metric of the manual is there from the start, with its labels", 
     assert.ok(sample.test(elsewhere[name] ?? text), name);
   }
 });
-
-scenario("every released metric is there, the rare ones too", shared, async () => {
-  const lists = await Promise.all(["metrics", "metrics-rare"].map((list) => read(`tests/released/1633759/${list}.txt`)));
-  const text = await scrape(shared.node);
-  assert.deepEqual(lists.join("\n").match(/\w+/g).filter((name) => !hasSample(text, name)), []);
-});

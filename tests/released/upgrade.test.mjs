@@ -16,12 +16,13 @@ import { until } from "../harness/wait.mjs";
 
 /** The feature level of each release, why a raise waits for it, and how it refuses data and backups of a later level. */
 const RELEASES = {
+  "47990e7f4": { level: 6, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 6/, refusesBackup: /needs feature level/ },
   "bbd23cd3": { level: 5, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 5/, refusesBackup: /needs feature level/ },
   "482b4d42": { level: 4, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 4/, refusesBackup: /needs feature level/ },
   "5882bd6": { level: 3, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 3/, refusesBackup: /needs feature level/ },
   "1633759": { level: 0, obstacle: /node 3 has not told/, refusesData: /\.log is damaged at byte \d+ before a place that was durable/, refusesBackup: /not a file of rows/ },
 };
-const COMMIT = process.env.RELEASE ?? "bbd23cd3";
+const COMMIT = process.env.RELEASE ?? "47990e7f4";
 const release = RELEASES[COMMIT];
 /** Built by `cargo xtask released COMMIT`. */
 const RELEASED = process.env.RELEASED ?? join(ROOT, "target/released", COMMIT, "stoa");

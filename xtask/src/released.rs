@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The releases that this program must be able to share a cluster with, the latest first.
-pub(crate) const PREVIOUS: [&str; 4] = ["bbd23cd3", "482b4d42", "5882bd6", "1633759"];
+pub(crate) const PREVIOUS: [&str; 5] = ["47990e7f4", "bbd23cd3", "482b4d42", "5882bd6", "1633759"];
 
 /// Builds the debug program of a commit unless it is there, and returns its path.
 pub(crate) fn program(commit: &str) -> Result<PathBuf> {
