@@ -41,6 +41,8 @@ export async function start({ folder, token, log }) {
   await page.goto(pageUrl);
 
   return {
+    page,
+
     // As text, because Puppeteer passes large objects slowly.
     request: async (command) =>
       JSON.parse(await page.evaluate(async (one) => JSON.stringify(await window.commands.run(one)), command)),
