@@ -90,7 +90,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(parts::check(PARTS, &graph, &files));
     broken.extend(tiers::check(FIRST_SCENARIOS, &files));
     broken.extend(budget::files(&files));
-    broken.extend(words::over_budget(words::PARTS, &files));
+    broken.extend(words::long_topics(&files));
     broken.extend(rebuilds::over_budget(&graph, rebuilds::FOLDER, rebuilds::BUDGETS));
     broken.extend(cycles::across_folders(&files));
     broken.extend(spawns::direct(&files));
@@ -104,6 +104,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(names::missing_terms(&files, names::TERMS));
     broken.extend(names::unmatched_metrics(&files, &Metric::all().map(|one| one.name).collect()));
     broken.extend(stale_page(&files, reference::METRICS_PAGE, &reference::metrics()));
+    say(&format!("the manual has {} words", words::total(&files)));
     for advice in budget::long_files(&files) {
         say(&format!("advice: {advice}"));
     }

@@ -318,22 +318,12 @@ fn a_test_file_or_a_crate_of_no_part_is_reported_and_so_is_an_entry_without_a_fi
 }
 
 #[test]
-fn a_part_of_the_manual_or_a_topic_with_too_many_words_is_reported() {
-    let parts = [("docs/chat/", Some(2_000)), ("docs/keys.md", None), ("docs/", Some(10))];
-    let broken = |pages: &[(&str, usize)]| {
-        let pages = pages.iter().map(|(path, count)| file(path, &"word\n".repeat(*count)));
-        words::over_budget(&parts, &pages.collect::<Vec<_>>())
-    };
+fn a_topic_with_too_many_words_is_reported() {
+    let pages = [("docs/chat/a.md", 1_200), ("docs/chat/b.md", 1_201), ("docs/keys.md", 5_000)];
+    let pages = pages.map(|(path, count)| file(path, &"word\n".repeat(count)));
 
-    let full = [("docs/chat/a.md", 1_200), ("docs/chat/b.md", 800), ("docs/keys.md", 5_000)];
-    assert!(broken(&full).is_empty());
-    assert_eq!(
-        broken(&[("docs/chat/a.md", 1_201), ("docs/chat/b.md", 800), ("docs/c.md", 10)]),
-        [
-            "docs/chat/a.md has 1201 words, of at most 1200",
-            "docs/chat/ has 2001 words, of at most 2000: shorten it"
-        ]
-    );
+    assert_eq!(words::long_topics(&pages), ["docs/chat/b.md has 1201 words, of at most 1200"]);
+    assert_eq!(words::total(&pages), 7_401);
 }
 
 #[test]
