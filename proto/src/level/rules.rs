@@ -254,6 +254,7 @@ rules! {
     7 Calls EgressEndsWithMeeting "Every egress ends when its room closes. An empty room stays open a minute longer for a broadcast, or after a node's failure.";
 
     // chat
+    7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";
 
     // guards
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";

@@ -105,6 +105,7 @@ pub(crate) mod table {
     pub(crate) const WAITING_MEMBER: u8 = b'~';
     pub(crate) const ERASED: u8 = b'!';
     pub(crate) const IMPORTED_UP_TO: u8 = b'^';
+    pub(crate) const HISTORY_START: u8 = b'[';
     pub(crate) const MEMBERS_EDIT: u8 = b'=';
     pub(crate) const SLOW_MODE: u8 = b'(';
     pub(crate) const LAST_SENT: u8 = b')';
@@ -297,6 +298,11 @@ pub(crate) fn channel(group: &GroupId) -> Row<Channel> {
 /// An imported group that nobody has left, and up to where all its messages are imported ones.
 pub(crate) fn imported_up_to(group: &GroupId) -> Row<Sequence> {
     Key::of(table::IMPORTED_UP_TO).text(group.as_str()).row()
+}
+
+/// The time before which a member sees no imported message. Only dated members have this row.
+pub(crate) fn history_start(group: &GroupId, user: &UserId) -> Row<LogTime> {
+    Key::of(table::HISTORY_START).text(group.as_str()).user(user).row()
 }
 
 /// The index of channels by community.

@@ -69,6 +69,8 @@ pub(crate) fn import(
     read_by_both(tx, conversation, &head, before);
     if let Some(id) = conversation.group() {
         group::on_history_imported(tx, id, before, head.head);
+        let oldest = rows.iter().map(|row| tx.past(row.key_and_time().1)).min().unwrap_or(tx.at);
+        group::history_start::on_history_imported(tx, id, &head, oldest);
     }
     // What came with its old time may be due before anything that was filed.
     expiry::reschedule_trim(tx, conversation, &mut head);

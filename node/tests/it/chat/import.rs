@@ -266,3 +266,60 @@ fn an_import_does_not_bring_back_a_person_who_was_erased() {
         assert_eq!(column(&page["messages"], "content"), json!([null, null]));
     });
 }
+
+#[test]
+fn a_members_history_begins_at_joined_at_whether_members_or_messages_are_imported_first() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [_, founder, early, late, undated] =
+            node.enroll(["ada", "founder", "early", "late", "undated"]).await;
+        let team = json!({ "id": "team", "owner": "ada", "members": ["founder"] });
+        import(&node, "/v1/groups", json!({ "groups": [team] })).await;
+        let members = json!([{ "user": "early", "joinedAt": LONG_AGO + 2 }, { "user": "undated" }]);
+        import(&node, "/v1/groups/team/members", json!({ "members": members })).await;
+
+        let path = "/v1/conversations/g:team/messages";
+        for batch in [&[0][..], &[1, 2], &[3]] {
+            let old = |after: &u64| old_message("ada", LONG_AGO + after, &after.to_string());
+            let messages: Vec<Value> = batch.iter().map(old).collect();
+            import(&node, path, json!({ "messages": messages })).await;
+        }
+        let members = json!([{ "user": "late", "joinedAt": LONG_AGO + 3 }]);
+        import(&node, "/v1/groups/team/members", json!({ "members": members })).await;
+
+        let all = json!(["0", "1", "2", "3"]);
+        for (member, seen) in
+            [(founder, &all), (undated, &all), (early, &json!(["2", "3"])), (late, &json!(["3"]))]
+        {
+            assert_eq!(texts(&member.get(path).ok().await["messages"]), *seen);
+        }
+    });
+}
+
+#[test]
+fn joined_at_holds_in_the_channels_of_a_community_unless_its_history_is_open() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [_, cleo] = node.enroll(["ada", "cleo"]).await;
+        for (town, is_open, seen) in
+            [("closed", false, json!(["after"])), ("open", true, json!(["before", "after"]))]
+        {
+            let community = json!({
+                "id": town, "owner": "ada", "kind": "GROUP_KIND_COMMUNITY",
+                "rules": { "openHistory": is_open },
+            });
+            import(&node, "/v1/groups", json!({ "groups": [community] })).await;
+            let members = json!([{ "user": "cleo", "joinedAt": LONG_AGO + 1 }]);
+            import(&node, &format!("/v1/groups/{town}/members"), json!({ "members": members }))
+                .await;
+            let channel = json!({ "id": format!("{town}-news"), "community": town });
+            import(&node, "/v1/groups", json!({ "groups": [channel] })).await;
+
+            let path = format!("/v1/conversations/g:{town}-news/messages");
+            let messages =
+                [old_message("ada", LONG_AGO, "before"), old_message("ada", LONG_AGO + 1, "after")];
+            import(&node, &path, json!({ "messages": messages })).await;
+            assert_eq!(texts(&cleo.get(&path).ok().await["messages"]), seen, "{town}");
+        }
+    });
+}

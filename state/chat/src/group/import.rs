@@ -16,7 +16,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{GroupContext, channel, create, join};
+use super::{GroupContext, channel, create, history_start, join};
 use crate::{
     actor::VerifiedActor,
     check,
@@ -176,7 +176,15 @@ pub(crate) fn members(
 ) -> Result<ChatReply, Reject> {
     open.actor.backend_only()?;
     check::within(Part::List, members.len(), IMPORT_MAX)?;
-    Ok(ChatReply::Imported(admit(tx, open, members)))
+
+    let outcomes = admit(tx, open, members);
+    for (new, outcome) in members.iter().zip(&outcomes) {
+        if *outcome == ImportResult::Created && new.joined_at > LogTime(0) {
+            let since = tx.past(new.joined_at);
+            history_start::set(tx, open, &new.user, since);
+        }
+    }
+    Ok(ChatReply::Imported(outcomes))
 }
 
 fn admit(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, members: &[NewMember]) -> Vec<ImportResult> {

@@ -315,6 +315,7 @@ pub(super) fn write_member(
         counts.groups += 1;
     });
     open.head.members += 1;
+    super::history_start::follow_community(tx, open, user);
     member_index::update(tx, open.id, user);
     tx.changed(user, Entity::Conversation(open.conversation.clone()));
 }

@@ -20,7 +20,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{GroupContext, Rank, channel, import, info};
+use super::{GroupContext, Rank, channel, history_start, import, info};
 use crate::{
     check, conversation, key, member_index, message, mute::is_banned, relation, thread_cursor,
     tx::Tx,
@@ -95,6 +95,7 @@ pub(crate) fn remove_rows(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
     let conversation = proto::im::ConversationId::Group(group.clone());
     tx.remove(key::member(&conversation, user));
     member_index::update(tx, group, user);
+    history_start::remove(tx, group, user);
     let row = key::own(user, &conversation);
     if let Some(own) = tx.read(&row) {
         conversation::count_pinned(tx, user, own.settings.pinned, false);

@@ -4,6 +4,7 @@ mod attribute;
 pub(crate) mod channel;
 mod create;
 pub(crate) mod extra_rules;
+pub(crate) mod history_start;
 mod import;
 mod info;
 mod join;
