@@ -255,6 +255,7 @@ rules! {
 
     // chat
     7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";
+    7 Chat PrivateChannelsNotInherited "A community stays without an owner rather than open its private channels to an ordinary member.";
 
     // guards
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";

@@ -194,16 +194,19 @@ fn end_membership(tx: &mut Tx<'_>, user: &UserId, id: &GroupId) {
 /// Takes a member out of a group that goes on with another owner, if it must have one.
 fn retire(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, mut member: Member) {
     let needs_heir = member.role == Role::Owner && !open.policy.owner_may_leave;
-    if let Some(heir) = needs_heir.then(|| next_owner(tx, open, user)).flatten() {
+    let heir = needs_heir.then(|| next_owner(tx, open, user)).flatten();
+    let stays_ownerless = heir.as_ref().is_some_and(|heir| !channel::may_inherit(tx, open, heir));
+    if let Some(heir) = heir.filter(|_| !stays_ownerless) {
         set_owner(tx, open, &heir);
         member.role = Role::Member;
     }
     remove_membership(tx, open, user, &member);
     emit_left(tx, open, vec![user.clone()], None);
-    if open.policy.owner_may_leave || open.group.owner.is_some() || open.head.members == 0 {
-        return;
+
+    let needs_owner = !open.policy.owner_may_leave && !stays_ownerless;
+    if needs_owner && open.group.owner.is_none() && open.head.members > 0 {
+        info::end(tx, open);
     }
-    info::end(tx, open);
 }
 
 /// How many rows [`next_owner`] reads when a user leaves a group, or its community. They count

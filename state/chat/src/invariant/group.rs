@@ -136,7 +136,9 @@ fn check_group(
     let owner = owners.next().map(|((_, user), _)| user);
     let one = owners.next().is_none() && owner == group.owner.as_ref();
     let policy = policy::of_group(view, id, group);
-    hold(Rule::Owner, one && (owner.is_some() || policy.owner_may_leave), at)?;
+    // A community and its channels outlast an owner who has no heir for the private ones.
+    let may_lack_owner = policy.owner_may_leave || group.kind == GroupKind::Community;
+    hold(Rule::Owner, one && (owner.is_some() || may_lack_owner), at)?;
     let head = head.unwrap_or_default();
     hold(Rule::Head, head.members > 0 && head.members <= policy.rules.members_max, at)?;
     check_waiting(view, id, &head, members)

@@ -263,6 +263,41 @@ fn channels_get_the_heir_of_their_community_and_end_with_it() {
 }
 
 #[test]
+fn an_ordinary_member_does_not_inherit_private_channels_and_a_back_end_names_the_next_owner() {
+    let mut world = World::of(["ada", "bob", "eve"]);
+    world.on_group("ada", "town", new_group(GroupKind::Community, users(["eve"]))).unwrap();
+    world.later(1);
+    world.on_group("bob", "town", GroupAction::Join { message: String::new() }).unwrap();
+    // The account leaves its groups in the order of their ids.
+    for (id, invited) in [("back", users(["bob"])), ("notes", users([])), ("vault", users([]))] {
+        world.on_group("ada", id, new_channel("town", Some(invited))).unwrap();
+    }
+    world.on_group("ada", "news", new_channel("town", None)).unwrap();
+    world.say("ada", &of_group("back"), "a secret").unwrap();
+
+    world.account("ada", AccountAction::Delete).unwrap();
+    world.keep_house();
+    let all = |world: &World| ["town", "news", "back"].map(|id| members(world, id));
+    assert_eq!(all(&world), ["bob eve", "bob eve", "bob"]);
+    assert_eq!(ChatRows(&world.rows).channels(&group("town")), [group("back"), group("news")]);
+    assert_eq!(world.history(Some("bob"), &of_group("back")).len(), 1);
+
+    in_town(&mut world, GroupAction::Transfer { to: user("bob") });
+    assert_eq!(all(&world), ["bob* eve", "bob* eve", "bob*"]);
+}
+
+#[test]
+fn a_member_who_is_in_all_private_channels_inherits_the_community() {
+    let mut world = World::of(["ada", "bob"]);
+    world.on_group("ada", "town", new_group(GroupKind::Community, users(["bob"]))).unwrap();
+    world.on_group("ada", "back", new_channel("town", Some(users(["bob"])))).unwrap();
+
+    world.account("ada", AccountAction::Delete).unwrap();
+    world.keep_house();
+    assert_eq!([members(&world, "town"), members(&world, "back")], ["bob*", "bob*"]);
+}
+
+#[test]
 fn a_removal_takes_fewer_users_the_more_channels_it_reaches() {
     let mut world = town();
     for number in 2..20 {

@@ -159,6 +159,26 @@ pub(crate) fn check_new_owner(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Re
     Ok(())
 }
 
+/// Whether a member may take over a group whose owner's account was deleted.
+///
+/// An owner is in all private channels, and anybody may have joined the community. So its heir is
+/// an administrator, or is in these channels already. A channel has no heir of its own.
+pub(crate) fn may_inherit(tx: &Tx<'_>, open: &GroupContext<'_>, heir: &UserId) -> bool {
+    if !tx.level.has(Rule::PrivateChannelsNotInherited) {
+        return true;
+    }
+    if tx.has(&key::channel(open.id)) {
+        return false;
+    }
+
+    let is_admin = open.member_of(tx, heir).is_ok_and(|member| member.role == Role::Admin);
+    let is_closed_to_heir = |id: GroupId| {
+        tx.read(&key::channel(&id)).is_some_and(|channel| channel.is_private)
+            && !tx.has(&key::member(&ConversationId::Group(id), heir))
+    };
+    is_admin || !channels_of(tx, open.id).into_iter().any(is_closed_to_heir)
+}
+
 /// About how many rows of channels change when a deleted account leaves a group, or its community.
 pub(crate) fn rows_of_leaving(tx: &Tx<'_>, group: &GroupId) -> usize {
     let community = community_of(tx, group);
@@ -229,7 +249,13 @@ fn follow_and_admit(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId], arrival: Ar
         open.changed(tx, GroupPart::Info, None);
     }
     follow_members(tx, &mut open, &community, users, channel.is_private, arrival);
+
+    // In a community without an owner, a private channel can lose its last member.
+    let has_ended = open.group.dismissed_at.is_some();
     open.save(tx);
+    if has_ended && tx.level.has(Rule::PrivateChannelsNotInherited) {
+        unlink(tx, id, &channel);
+    }
 }
 
 fn unlink(tx: &mut Tx<'_>, id: &GroupId, channel: &Channel) {

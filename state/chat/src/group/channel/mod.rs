@@ -22,7 +22,7 @@ use proto::{
 
 pub(crate) use self::following::{
     check_new_owner, check_removal, fill, follow, follow_events, follow_name, join_all,
-    rows_of_leaving,
+    may_inherit, rows_of_leaving,
 };
 use super::{GroupContext, create::create_with_owner, info, join};
 use crate::{
