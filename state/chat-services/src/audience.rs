@@ -4,10 +4,13 @@ use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
+    id::RoomName,
     im::{
         AccountState, Answer, LiveChatId, Query, QueryKind, Reject, Restriction, UserId,
         limit::NAME_BYTES_MAX, live_chat::LIVE_CHAT_ID_BYTES_MAX,
     },
+    level::{Level, Rule},
+    room::{RoomEvent, event::EventKind},
     store::View,
     time::LogTime,
 };
@@ -180,4 +183,21 @@ pub(crate) fn check_range(field: &str, number: u64, min: u64, max: u64) -> Resul
     }
     let message = format!("{field}: this is {number}, and may be {min} to {max}");
     Err(NodeError::new(ErrorCode::MalformedRequest, message))
+}
+
+/// The live chats of the calls that these events end. Afterwards anybody can join a chat of that
+/// name, so nothing of the call may stay in it.
+pub(crate) fn chats_of_ended_calls(
+    level: Level,
+    events: &[RoomEvent],
+) -> impl Iterator<Item = LiveChatId> {
+    let has_rule = level.has(Rule::GiftsEndWithCall);
+    let is_end =
+        move |event: &&RoomEvent| has_rule && matches!(event.kind, EventKind::RoomClosed(..));
+    let rooms = events.iter().filter(is_end).map(|event| event.room.as_str());
+
+    // A stream's hosts can visit the room of its name, and its chat outlasts that visit.
+    rooms
+        .filter(|room| !room.starts_with(RoomName::STREAM_PREFIX))
+        .filter_map(|room| LiveChatId::try_from(room).ok())
 }

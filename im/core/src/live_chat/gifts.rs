@@ -112,7 +112,7 @@ pub fn overview(
     member: &Person,
 ) -> pb::LiveGifts {
     let restrictions = Restrictions::read(rows, room, now);
-    let own = Ranking::of(rows, room).and_then(|ranking| ranking.tally(rows, member));
+    let own = Ranking::for_members(rows, room).and_then(|ranking| ranking.tally(rows, member));
     pb::LiveGifts {
         gifts: Vec::new(),
         ranking: Some(shown_ranking(rows, &restrictions, room)),
@@ -185,7 +185,7 @@ fn shown_ranking(
     restrictions: &Restrictions<'_>,
     room: &LiveChatId,
 ) -> pb::GiftRanking {
-    let Some(ranking) = Ranking::of(rows, room) else { return pb::GiftRanking::default() };
+    let Some(ranking) = Ranking::for_members(rows, room) else { return pb::GiftRanking::default() };
     let shown = |tally: Tally| match restrictions.exposure(&tally.sender) {
         Exposure::Full => Some(tally),
         Exposure::WithoutWords => Some(Tally { name: String::new(), ..tally }),

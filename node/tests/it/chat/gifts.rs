@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use super::support::{column, number, online, refusal, rows, table};
 use crate::harness::{
-    Answer, ChatSocket, MINUTE, SECOND, StandIn, host_token, join_token, pass, simulate, until,
+    Answer, ChatSocket, MINUTE, SECOND, SignalSocket, StandIn, host_token, join_token, pass,
+    simulate, until,
 };
 
 const GIFTS: &str = "/v1/rooms/show/live/gifts";
@@ -168,5 +169,34 @@ fn claims_on_three_nodes_share_an_envelope_out_once_and_the_back_end_learns_shar
         let fields = ["number", "who", "amount"];
         assert_eq!(rows(&table(&events, &fields))[..3], *rows(&table(&asked["shares"], &fields)));
         assert_eq!(column(&events, "rest"), json!([null, null, null, "0", null, "5"]));
+    });
+}
+
+#[test]
+fn a_calls_envelopes_and_ranking_do_not_pass_to_whoever_joins_the_chat_afterwards() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [_ada, stranger] = online(&node, ["ada", "stranger"]).await;
+        let backend = node.backend();
+        let _in_call = SignalSocket::join(&node, &join_token("show", "ada")).await;
+        backend.post(ENVELOPES, json!({ "id": "red", "amount": 888, "shares": 3 })).ok().await;
+        backend.post(GIFTS, json!({ "gifts": [roses("run", "ada", 1)] })).ok().await;
+
+        let room = json!({ "room": "show" });
+        node.room_admin("show").twirp("RoomService/DeleteRoom", room).ok().await;
+        pass(SECOND).await;
+        join(&[&stranger]).await;
+        assert_eq!(stranger.refused(claim("red")).await["name"], "EnvelopeExpired");
+        let envelope = backend.get(&format!("{ENVELOPES}/red")).ok().await["envelope"].take();
+        assert_eq!([&envelope["state"], &envelope["rest"]], ["RED_ENVELOPE_STATE_EXPIRED", "888"]);
+
+        backend.post(GIFTS, json!({ "gifts": [roses("run", "ada", 2)] })).ok().await;
+        assert_eq!(json!(news(&stranger).await), json!([]));
+        assert_eq!(overview(&stranger).await, json!({ "ranking": {} }));
+        assert_eq!(backend.get(GIFTS).ok().await["value"], "10");
+
+        backend.post(GIFTS, json!({ "gifts": [roses("next", "stranger", 1)] })).ok().await;
+        let ranks = overview(&stranger).await["ranking"]["ranks"].take();
+        assert_eq!(table(&ranks, &["sender", "value"]), json!([["stranger", "5"]]));
     });
 }

@@ -14,6 +14,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     im::{LiveChatId, UserId},
     level::{Level, Rule},
+    room::RoomEvent,
     store::View,
     time::LogTime,
 };
@@ -26,7 +27,7 @@ use state_machine::{
 };
 
 pub use self::model::{Envelope, EnvelopeCommand, EnvelopeId, Output, Share, Terms};
-use crate::audience::{Person, Restrictions, Words, check_id, check_range};
+use crate::audience::{Person, Restrictions, Words, chats_of_ended_calls, check_id, check_range};
 
 /// Most open envelopes of a live chat.
 pub const OPEN_MAX: usize = 20;
@@ -84,6 +85,15 @@ impl Domain for Envelopes {
             }
         };
         Ok(Output::Envelope(Box::new(envelope)))
+    }
+
+    /// An envelope is for the people of one call. The back end refunds its rest.
+    fn follow(tx: &mut Transaction<'_>, events: &[RoomEvent]) {
+        for room in chats_of_ended_calls(tx.level, events) {
+            for envelope in open_in(tx, &room) {
+                end(tx, envelope);
+            }
+        }
     }
 
     fn due(tick: &Tick<'_>) -> Vec<EnvelopeCommand> {

@@ -24,6 +24,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     im::{LiveChatId, UserId, limit::KEYS_KEPT},
     level::{Level, Rule},
+    room::RoomEvent,
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -34,7 +35,7 @@ use state_machine::{
 };
 
 pub use self::ranking::{Ranking, Sum, Tally};
-use crate::audience::{Person, Words, check_id, check_range};
+use crate::audience::{Person, Words, chats_of_ended_calls, check_id, check_range};
 
 /// Most gifts of one command.
 pub const GIFTS_MAX: u64 = 100;
@@ -136,6 +137,12 @@ impl Domain for Gifts {
         Ok(Sum::default())
     }
 
+    fn follow(tx: &mut Transaction<'_>, events: &[RoomEvent]) {
+        for room in chats_of_ended_calls(tx.level, events) {
+            ranking::close(tx, &room);
+        }
+    }
+
     fn due(tick: &Tick<'_>) -> Vec<GiftCommand> {
         let is_due = EXPIRIES.list(tick.rows, &[], 1).iter().any(|expiry| expiry.at <= tick.now);
         if is_due { vec![GiftCommand::Expire] } else { Vec::new() }
@@ -203,6 +210,12 @@ impl Expiry {
 fn add(tx: &mut Transaction<'_>, room: LiveChatId, gifts: Vec<Gift>) -> Result<Sum, NodeError> {
     check(tx, &room, &gifts)?;
 
+    // A late count of a known gift belongs to the call that has ended, and a new gift does not.
+    let is_new = |gift: &Gift| COUNTED.get(tx, &key(&[room.as_str(), &gift.id])).is_none();
+    if ranking::is_closed(tx, &room) && gifts.iter().any(is_new) {
+        reset(tx, room.clone());
+    }
+
     let mut ranking = Ranking::of(tx, &room);
     let mut risen = Vec::new();
     for mut gift in gifts {
@@ -228,7 +241,9 @@ fn add(tx: &mut Transaction<'_>, room: LiveChatId, gifts: Vec<Gift>) -> Result<S
     let Some(ranking) = ranking else { return Ok(Sum::default()) };
     if !risen.is_empty() {
         ranking.save(tx, &room);
-        tx.emit::<Gifts>(vec![GiftEvent { room, gifts: risen }]);
+        if !ranking::is_closed(tx, &room) {
+            tx.emit::<Gifts>(vec![GiftEvent { room, gifts: risen }]);
+        }
     }
     Ok(ranking.sum)
 }

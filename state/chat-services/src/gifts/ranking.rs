@@ -21,6 +21,8 @@ const TALLIES: Table<Tally> = Table::of::<Gifts>(3);
 const VALUES: Table<u64> = Table::of::<Gifts>(4);
 /// One row: the last [`Ranking::number`].
 const LAST_NUMBER: Table<u64> = Table::of::<Gifts>(5);
+/// By live chat: the rankings of calls that have ended, which only back ends read.
+const CLOSED: Table<()> = Table::of::<Gifts>(6);
 
 /// Gifts, added up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +58,12 @@ impl Ranking {
     #[must_use]
     pub fn of(rows: &dyn View, room: &LiveChatId) -> Option<Self> {
         RANKINGS.get(rows, room.as_str().as_bytes())
+    }
+
+    /// The one that the members of a live chat see: none of a call that has ended.
+    #[must_use]
+    pub fn for_members(rows: &dyn View, room: &LiveChatId) -> Option<Self> {
+        Self::of(rows, room).filter(|_| !is_closed(rows, room))
     }
 
     /// At most `limit` senders behind the [`Tally::position`] `after`, which is empty at first.
@@ -120,6 +128,21 @@ impl Sum {
 /// Ends the ranking of a live chat. Its tallies are left to [`remove_tallies`].
 pub(super) fn remove(tx: &mut Transaction<'_>, room: &LiveChatId) {
     RANKINGS.remove(tx, room.as_str().as_bytes());
+    if is_closed(tx, room) {
+        CLOSED.remove(tx, room.as_str().as_bytes());
+    }
+}
+
+/// Hides the ranking of a call that has ended from the later members of its live chat.
+pub(super) fn close(tx: &mut Transaction<'_>, room: &LiveChatId) {
+    if Ranking::of(tx, room).is_some() {
+        CLOSED.put(tx, room.as_str().as_bytes(), &());
+    }
+}
+
+/// Whether the ranking of a live chat is that of a call that has ended.
+pub(super) fn is_closed(rows: &dyn View, room: &LiveChatId) -> bool {
+    CLOSED.get(rows, room.as_str().as_bytes()).is_some()
 }
 
 /// Removes up to `limit` tallies of a ranking, and returns how many.
