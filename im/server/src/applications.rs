@@ -7,14 +7,13 @@ use platform_http::{Error, Reach};
 use platform_log::Demand;
 use proto::{
     application::claimant,
-    error::{ErrorCode, NodeError},
+    error::ErrorCode,
     im::{
         Actor, ChatAction, ChatCommand, ChatReply, GroupId, UserId,
         command::{AccountAction, GroupAction},
     },
     store::Batch,
 };
-use state_chat_effects::files::{self, FileId};
 use tokio::time::Instant;
 
 use crate::chat::Chat;
@@ -35,12 +34,12 @@ impl Chat {
     }
 
     /// The gate that every command passes on its way to the log. It refuses a message beyond its
-    /// application's limit, and a file of another application. Of an application that is shut out,
-    /// it lets through only what back ends do to manage or delete its data.
+    /// application's limit, and a file that its sender may not pass on. Of an application that is
+    /// shut out, it lets through only what back ends do to manage or delete its data.
     pub(crate) fn admit(&self, command: &ChatCommand) -> Result<(), Error> {
         use AccountAction::{Create, Login, Refresh};
 
-        self.check_files(&files::named_by_action(&command.action))?;
+        self.check_files_of(command)?;
 
         let log = &self.shared.log;
         match (command.action.unguarded(), &command.actor) {
@@ -69,32 +68,6 @@ impl Chat {
                 if is_deleted { Err(ErrorCode::ApplicationSuspended.into()) } else { Ok(()) }
             }
         }
-    }
-
-    /// Refuses to give a user or a group the file of another application's user. Readers get links
-    /// to all that a message or a profile names. A file without an owner may go to anybody.
-    pub(crate) fn check_files(&self, named: &[(&str, FileId)]) -> Result<(), Error> {
-        if named.is_empty() {
-            return Ok(());
-        }
-        let applications = &self.shared.log.state().applications;
-        if applications.all_with_deleted().next().is_none() {
-            return Ok(());
-        }
-
-        let mut has_foreign = false;
-        // A session's send does not wait for another thread. This reads one row for each file.
-        self.shared.log.view(&mut |rows| {
-            has_foreign = named.iter().any(|(receiver, id)| {
-                let owner = files::get(rows, *id).and_then(|file| file.owner);
-                owner.is_some_and(|owner| !applications.have_same_owner(owner.as_str(), receiver))
-            });
-        })?;
-        if has_foreign {
-            let message = "a file belongs to another application; upload it again in this one";
-            return Err(NodeError::new(ErrorCode::NameNotOwned, message).into());
-        }
-        Ok(())
     }
 
     /// Keeps even the cluster's own keys from mixing applications in a group or by an import.

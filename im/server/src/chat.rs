@@ -50,6 +50,7 @@ use tokio::{
 };
 
 use crate::{
+    file_access::link_generation,
     mint::Mint,
     review::{Reviewer, order::ReviewOrder},
 };
@@ -116,7 +117,9 @@ impl Chat {
         let (secrets, clock) =
             (Secrets { current: config.secret.clone(), earlier: Vec::new() }, shared.clock.clone());
         let prefix = Arc::clone(&shared.path_prefix);
+        let log = shared.log.clone();
         let links = Links::new(secrets, move || clock.now())
+            .with_generations(move |file| link_generation(&log, file))
             .under(move || platform_http::path_prefix::current_or(&prefix));
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self(Arc::new(Inner {

@@ -18,10 +18,7 @@ use proto::{
     level::Rule,
 };
 use state_chat::ChatRows;
-use state_chat_effects::{
-    callbacks::{self, Callbacks},
-    files,
-};
+use state_chat_effects::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
 use crate::{
@@ -69,8 +66,7 @@ impl Chat {
         }
         self.review(ReviewSubject::SignUp(&mut sign_up), "").await?;
 
-        let named = files::named_by_profile(&sign_up.profile).into_iter();
-        self.check_files(&named.map(|file| (sign_up.user.as_str(), file)).collect::<Vec<_>>())?;
+        self.check_files_of_sign_up(&sign_up)?;
         Ok(sign_up.profile)
     }
 
@@ -277,7 +273,7 @@ impl Chat {
         context: String,
     ) -> Result<ChatReply, Error> {
         // This way passes no `admit` after the back end has rewritten the command.
-        self.check_files(&files::named_by_action(&command.action))?;
+        self.check_files_of(&command)?;
 
         let command =
             callbacks::CallbackCommand::WithContext { command: Box::new(command), context };

@@ -16,6 +16,7 @@ mod calls;
 mod chat;
 mod context;
 mod device_prober;
+mod file_access;
 mod gifts;
 mod hold;
 mod live_moderation;

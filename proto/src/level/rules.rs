@@ -257,6 +257,7 @@ rules! {
     7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";
     7 Chat PrivateChannelsNotInherited "A community stays without an owner rather than open its private channels to an ordinary member.";
     7 Chat GiftsEndWithCall "The red envelopes of a call expire when its room closes, and its gift ranking is hidden from later members.";
+    7 Chat FilesFollowMessages "A file that was sent opens only to the readers of its messages, and its links end when one of these is removed.";
 
     // guards
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";

@@ -3,7 +3,8 @@
 //!
 //! Messages and avatars store addresses. A link names the makers behind its reader, with whom it
 //! ends. It is the same for all readers with those makers and for a whole day, so a frame is
-//! encoded once for them all, and browsers cache the file.
+//! encoded once for them all, and browsers cache the file. The signature also covers the
+//! generation of the file's links, which rises when a message with the file is removed.
 
 #[cfg(test)]
 mod tests;
@@ -15,7 +16,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::{Provenance, provenance_from_text, provenance_to_text};
 use proto::{error::ErrorCode, time::LogTime};
-use state_chat_effects::files::{Address, NAME_BYTES_MAX, Variant};
+use state_chat_effects::files::{Address, FileId, NAME_BYTES_MAX, Variant};
 
 use super::wire::{
     contents::visit_contents,
@@ -35,6 +36,7 @@ pub struct Links {
     secrets: Reloadable<Secrets>,
     now: Arc<dyn Fn() -> LogTime + Send + Sync>,
     path_prefix: Arc<dyn Fn() -> Arc<str> + Send + Sync>,
+    generation_of: Arc<dyn Fn(FileId) -> u32 + Send + Sync>,
     is_for_reports: bool,
     /// The provenance of its links, as text.
     by: Option<String>,
@@ -48,6 +50,7 @@ impl Links {
             secrets: Reloadable::new(secrets),
             now: Arc::new(now),
             path_prefix,
+            generation_of: Arc::new(|_| 0),
             is_for_reports: false,
             by: None,
         }
@@ -57,6 +60,15 @@ impl Links {
     #[must_use]
     pub fn under(self, path_prefix: impl Fn() -> Arc<str> + Send + Sync + 'static) -> Self {
         Self { path_prefix: Arc::new(path_prefix), ..self }
+    }
+
+    /// Has a link end when the generation of its file's links changes.
+    #[must_use]
+    pub fn with_generations(
+        self,
+        generation_of: impl Fn(FileId) -> u32 + Send + Sync + 'static,
+    ) -> Self {
+        Self { generation_of: Arc::new(generation_of), ..self }
     }
 
     /// Makes the links of reports, which also open a file that is withheld from everybody else.
@@ -122,7 +134,8 @@ impl Links {
             segment(name)
         };
         let signed = [&file, variant, &name, &until].map(str::as_bytes);
-        let signed = and_provenance(signed, self.by.as_deref());
+        let generation = self.generation_text(address.file, self.is_for_reports);
+        let signed = and_optional(signed, self.by.as_deref(), generation.as_deref());
         let sig = URL_SAFE_NO_PAD.encode(self.secrets.get().current.mac(PURPOSE, &signed));
         let variant = match address.variant {
             Variant::Original => String::new(),
@@ -137,18 +150,26 @@ impl Links {
     /// What a link names, and the seconds for which it still lasts.
     ///
     /// # Errors
-    /// It is malformed, changed or expired.
+    /// It is malformed, changed or expired, or of an earlier generation.
     pub fn verify(&self, link: &str) -> Result<(Address, u64), ErrorCode> {
+        let is_of_report = self.is_of_report(link);
         let verified = Link::parse(link).and_then(|link| {
             let name: Vec<u8> = percent_decode_str(link.name).collect();
             let variant = link.address.variant.name();
             let signed = [link.file.as_bytes(), variant.as_bytes(), &name, link.until.as_bytes()];
-            let signed = and_provenance(signed, link.by);
+            let generation = self.generation_text(link.address.file, is_of_report);
+            let signed = and_optional(signed, link.by, generation.as_deref());
             let sig = URL_SAFE_NO_PAD.decode(link.sig).ok()?;
             let left_s = link.until.parse::<u64>().ok()?.checked_sub((self.now)().as_secs())?;
             self.secrets.get().verify(PURPOSE, &signed, &sig).then_some((link.address, left_s))
         });
         verified.ok_or(ErrorCode::LinkInvalid)
+    }
+
+    /// What a signature covers of a file's generation. A report's link outlasts the message.
+    fn generation_text(&self, file: FileId, is_of_report: bool) -> Option<String> {
+        let generation = if is_of_report { 0 } else { (self.generation_of)(file) };
+        (generation > 0).then(|| format!("generation {generation}"))
     }
 
     /// Replaces the addresses in a response or a push by links.
@@ -256,7 +277,7 @@ impl fmt::Debug for Links {
 }
 
 /// The uploaded file that an address or a link names, with or without the server in front. The
-/// signature does not matter: the id entitles to forward.
+/// signature does not matter: a sender's access to the file is checked by its id.
 #[must_use]
 pub fn address_in(url: &str) -> Option<Address> {
     Address::parse(url).or_else(|| Some(Link::parse(url.get(url.find(PREFIX)?..)?)?.address))
@@ -286,9 +307,13 @@ impl<'a> Link<'a> {
     }
 }
 
-/// The signed parts of a link. One without makers is signed as it always was.
-fn and_provenance<'a>(parts: [&'a [u8]; 4], by: Option<&'a str>) -> Vec<&'a [u8]> {
-    parts.into_iter().chain(by.map(str::as_bytes)).collect()
+/// The signed parts of a link: those that every link has, and then its makers and its generation.
+fn and_optional<'a>(
+    parts: [&'a [u8]; 4],
+    by: Option<&'a str>,
+    generation: Option<&'a str>,
+) -> Vec<&'a [u8]> {
+    parts.into_iter().chain(by.into_iter().chain(generation).map(str::as_bytes)).collect()
 }
 
 /// A name as one segment of a path, which neither browsers nor proxies normalise.

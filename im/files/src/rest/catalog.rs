@@ -41,7 +41,7 @@ const USAGE: Endpoint<ChatCaller> = Endpoint::get(
 const LOOKUP: Endpoint<ChatCaller> = Endpoint::post(
     "/v1/files/lookup",
     ChatCaller::TOKEN,
-    "Describes up to 100 files, with fresh links. Those that do not exist are left out.",
+    "Describes up to 100 files, with fresh links. Those that the caller may not read are left out.",
 )
 .names_in_handler();
 const STATUS: Endpoint<ChatCaller> = Endpoint::get(
@@ -52,7 +52,7 @@ const STATUS: Endpoint<ChatCaller> = Endpoint::get(
 const GET: Endpoint<ChatCaller> = Endpoint::get(
     ONE,
     ChatCaller::TOKEN,
-    "Describes a file, with fresh links and a content to send. For any account that knows its id.",
+    "Describes a file, with fresh links and a content to send. For those who may read it.",
 )
 .names_in_handler()
 .errors(&[ErrorCode::FileNotFound]);
@@ -94,8 +94,11 @@ async fn lookup(
 
     // Ids come from messages, where anybody can write one that is malformed. It names no file.
     let ids: Vec<FileId> = ids.iter().filter_map(|id| id.parse().ok()).collect();
-    let found: Vec<File> =
-        read(&api, |rows| ids.into_iter().filter_map(|id| available(rows, id)).collect()).await?;
+    let reader = request.caller.user.clone();
+    let found = read(&api, move |rows| {
+        ids.into_iter().filter_map(|id| available(rows, reader.as_ref(), id)).collect::<Vec<_>>()
+    });
+    let found = found.await?;
 
     let mut files = Vec::with_capacity(found.len());
     for file in found.iter().filter(|file| is_in_reach(&request.caller, file)) {
@@ -227,13 +230,15 @@ async fn read<T: Send + 'static>(
 
 async fn existing(api: &Api, caller: &ChatCaller, id: &str) -> Result<File, Error> {
     let id = file_id(id)?;
-    let file = read(api, move |rows| available(rows, id)).await?;
+    let reader = caller.user.clone();
+    let file = read(api, move |rows| available(rows, reader.as_ref(), id)).await?;
     file.filter(|file| is_in_reach(caller, file)).ok_or_else(|| ErrorCode::FileNotFound.into())
 }
 
-/// A file, unless it is only kept for a report.
-fn available(rows: &dyn View, id: FileId) -> Option<File> {
-    files::get(rows, id).filter(|_| !files::is_withheld(rows, id))
+/// A file, unless it is only kept for a report, or `reader` may not read it. `None` is a back end.
+fn available(rows: &dyn View, reader: Option<&UserId>, id: FileId) -> Option<File> {
+    let file = files::get(rows, id).filter(|_| !files::is_withheld(rows, id))?;
+    reader.is_none_or(|user| files::may_read(rows, user, &file)).then_some(file)
 }
 
 /// Whose files a request is about; `None`: everybody's.

@@ -13,7 +13,7 @@ use storage_formats::{Kind, MediaType};
 use super::Api;
 use crate::Limits;
 
-/// What anybody who knows a file's id may see.
+/// What every reader of a file sees.
 pub(super) fn public(api: &Api, caller: &ChatCaller, file: &File) -> pb::FileInfo {
     let info = pb::FileInfo {
         id: file.id.to_string(),

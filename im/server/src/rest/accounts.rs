@@ -151,6 +151,7 @@ async fn create(
     if !review.is_skipped {
         chat.review(ReviewSubject::SignUp(&mut sign_up), &review.context).await?;
     }
+    chat.check_files_of_sign_up(&sign_up)?;
     let action =
         AccountAction::Create { key, credential, profile: Box::new(sign_up.profile), rules };
     let action = ChatAction::Account { user: user.clone(), action };

@@ -6,6 +6,7 @@ mod exports;
 mod holders;
 mod links;
 mod lists;
+mod readers;
 mod reported;
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};

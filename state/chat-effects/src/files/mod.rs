@@ -7,7 +7,7 @@
 //! Codemap: `address` how messages name files; `model` rows and commands; `rows` tables and
 //! queries; `references` the messages that hold files; `profiles` the avatars that do; `scan`
 //! finds ids in an application's data, and `named` in a command; `evidence` the files of reports;
-//! `archives` those of exports.
+//! `archives` those of exports; `readers` who gets links.
 
 mod address;
 pub mod archives;
@@ -15,6 +15,7 @@ pub mod evidence;
 mod model;
 mod named;
 mod profiles;
+mod readers;
 mod references;
 mod rows;
 mod scan;
@@ -55,6 +56,7 @@ pub use self::{
         Upload, Usage,
     },
     named::{named_by_action, named_by_profile},
+    readers::{link_generation, may_read},
     rows::{FILES, Position, by_id, get, is_used, list, tombstone, trash, usage},
 };
 use crate::callbacks::{self, Kind};
@@ -106,6 +108,7 @@ impl Domain for Files {
             }
             FileCommand::Expire => {
                 references::release_queued(tx, EXPIRE_MAX);
+                readers::backfill(tx);
                 expire(tx);
                 return Ok(None);
             }
@@ -131,7 +134,9 @@ impl Domain for Files {
     }
 
     fn due(tick: &Tick<'_>) -> Vec<FileCommand> {
-        let is_due = EXPIRIES.has_due(tick.rows, tick.now) || references::is_due(tick.rows);
+        let is_due = EXPIRIES.has_due(tick.rows, tick.now)
+            || references::is_due(tick.rows)
+            || readers::is_due(tick.rows, tick.level);
         if is_due { vec![FileCommand::Expire] } else { vec![] }
     }
 }
@@ -177,6 +182,7 @@ fn create(tx: &mut Transaction<'_>, new: NewFile) -> Result<File, NodeError> {
         uses_bucket,
         stage: Stage::Uploading(upload),
     };
+    readers::before_create(tx);
     rows::insert(tx, &file);
     Ok(file)
 }
@@ -313,6 +319,7 @@ fn delete(tx: &mut Transaction<'_>, file: &File, tombstone: Tombstone) {
 /// As [`delete`], without telling back ends.
 fn destroy(tx: &mut Transaction<'_>, file: &File, tombstone: Tombstone) {
     rows::remove(tx, file);
+    readers::forget(tx, file.id);
     let id = &file.id.to_string();
     losses::forget(tx, id);
     if let Some(owner) = file.owner.as_ref().filter(|_| file.upload().is_some()) {

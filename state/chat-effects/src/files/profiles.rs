@@ -12,7 +12,7 @@ use state_machine::{Table, Transaction, chat::ChatChange, key};
 use super::{
     FileId, Files,
     named::{named_by_group, named_by_profile},
-    rows,
+    readers, rows,
 };
 
 /// By "user" or "group" and its id. A profile without files has no row.
@@ -80,10 +80,19 @@ fn hold_only(tx: &mut Transaction<'_>, key: &[u8], named: BTreeSet<FileId>) {
 
     for file in files.iter().filter(|file| !before.contains(&file.id)) {
         rows::add_reference(tx, file);
+        readers::set_in_profile(tx, file.id, key, true);
     }
     for id in before.difference(&held) {
         rows::remove_reference(tx, *id);
+        readers::set_in_profile(tx, *id, key, false);
     }
 
     PROFILE_HOLDS.put_or_remove(tx, key, &held);
+}
+
+/// Enters a page of profiles in the index of `readers`, and returns where the next page begins.
+pub(super) fn index_page(tx: &mut Transaction<'_>, from: &[u8]) -> Option<Vec<u8>> {
+    PROFILE_HOLDS.visit_page(tx, from, |tx, profile, files| {
+        files.into_iter().for_each(|id| readers::set_in_profile(tx, id, profile, true));
+    })
 }

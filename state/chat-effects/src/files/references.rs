@@ -20,7 +20,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_machine::{Table, Transaction, chat::ChatChange, key};
 
-use super::{Address, File, FileId, Files, Thumbnail, evidence, rows, scan};
+use super::{Address, File, FileId, Files, Thumbnail, evidence, readers, rows, scan};
 
 /// Files that one message holds in all its forms: more than the ids that fit into any one form.
 const FILES_PER_MESSAGE_MAX: usize = 2_000;
@@ -118,6 +118,9 @@ pub(super) fn release_queued(tx: &mut Transaction<'_>, limit: usize) {
         match queued.next(tx) {
             Some(hold) => {
                 release(tx, &hold);
+                if matches!(queued, Release::Before(..)) {
+                    readers::end_links(tx, &hold.files);
+                }
                 released_files += hold.files.len();
             }
             None => RELEASES.remove(tx, &queued.key()),
@@ -139,6 +142,7 @@ fn on_message(tx: &mut Transaction<'_>, conversation: &ConversationId, message: 
         Body::Gone { how, by, .. } => {
             let Some(hold) = HOLDS.get(tx, &hold_key(conversation, message.seq)) else { return };
             release(tx, &hold);
+            readers::end_links(tx, &hold.files);
 
             let is_moderated = *how != RemovalReason::Expired && by.as_ref() != Some(sender);
             if is_moderated && tx.level.has(Rule::ModeratedFilesGo) {
@@ -148,8 +152,8 @@ fn on_message(tx: &mut Transaction<'_>, conversation: &ConversationId, message: 
     }
 }
 
-/// Deletes the sender's files that a moderator removed. Else they could be fetched and sent again
-/// for a day. Those of others stay, since anybody can name any file, and moderate a new group.
+/// Deletes the sender's files that a moderator removed. Else their owner could send them again for
+/// a day. Those of others stay, since a reader can forward a file to a new group, and moderate it.
 fn delete_unheld(tx: &mut Transaction<'_>, hold: &Hold) {
     let is_due = |file: &File| file.references == 0 && file.owner.as_ref() == Some(&hold.sender);
     for id in &hold.files {
@@ -224,6 +228,7 @@ fn hold(
         if hold.files.len() < FILES_PER_MESSAGE_MAX && held.insert(file.id) {
             hold.files.push(file.id);
             rows::add_reference(tx, &file);
+            readers::add_message(tx, file.id, conversation, seq);
         }
     }
 
@@ -237,7 +242,19 @@ fn release(tx: &mut Transaction<'_>, hold: &Hold) {
     let key = hold_key(&hold.conversation, hold.seq);
     HOLDS.remove(tx, &key);
     SENT.remove(tx, &sent_key(&hold.sender, &key));
-    hold.files.iter().for_each(|id| rows::remove_reference(tx, *id));
+    for id in &hold.files {
+        rows::remove_reference(tx, *id);
+        readers::remove_message(tx, *id, &hold.conversation, hold.seq);
+    }
+}
+
+/// Enters a page of messages in the index of `readers`, and returns where the next page begins.
+pub(super) fn index_page(tx: &mut Transaction<'_>, from: &[u8]) -> Option<Vec<u8>> {
+    HOLDS.visit_page(tx, from, |tx, _, hold| {
+        for id in &hold.files {
+            readers::add_message(tx, *id, &hold.conversation, hold.seq);
+        }
+    })
 }
 
 fn queue(tx: &mut Transaction<'_>, release: &Release) {

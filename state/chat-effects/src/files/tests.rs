@@ -51,12 +51,13 @@ fn custom(data: &str) -> Content {
 /// Ada and Bob, whose files have at most 60 bytes, and 100 together.
 struct World {
     replica: Replica,
+    level: Level,
     keys: u8,
 }
 
 impl World {
     fn new() -> Self {
-        let mut world = Self { replica: Replica::new(TEST_DOMAINS), keys: 0 };
+        let mut world = Self { replica: Replica::new(TEST_DOMAINS), level: Level::MAX, keys: 0 };
         for name in ["ada", "bob"] {
             let action = AccountAction::Create {
                 key: ClientKey::default(),
@@ -78,11 +79,12 @@ impl World {
 
     fn chat(&mut self, name: Option<&str>, action: ChatAction) -> ChatReply {
         let actor = Actor::Backend { user: name.map(user) };
-        self.replica.apply::<Chat>(&im::ChatCommand { actor, action }).unwrap()
+        self.replica.apply_at::<Chat>(self.level, &im::ChatCommand { actor, action }).unwrap()
     }
 
     fn files(&mut self, command: &FileCommand) -> Result<File, ErrorCode> {
-        self.replica.apply::<Files>(command).map(Option::unwrap).map_err(|error| error.code)
+        let applied = self.replica.apply_at::<Files>(self.level, command);
+        applied.map(Option::unwrap).map_err(|error| error.code)
     }
 
     fn create(&mut self, id: FileId, length: Option<u64>) -> Result<File, ErrorCode> {
@@ -153,7 +155,8 @@ impl World {
         get(&self.replica.rows, id).map(|file| file.references)
     }
 
-    /// Checks that `ONE` is free, outlasts that by an hour, and at last leaves only the sum.
+    /// Checks that `ONE` is free, outlasts that by an hour, and at last leaves only the sum and
+    /// the state of the backfill.
     fn check_ends(&mut self) {
         self.wait(Duration::ZERO);
         self.wait(HOUR - Duration::from_millis(1));
@@ -164,7 +167,7 @@ impl World {
         let files = trash(&self.replica.rows, 9);
         assert!(files.contains(&ONE));
         self.replica.apply::<Files>(&FileCommand::Purged { files }).unwrap();
-        assert_eq!((self.rows().len(), usage(&self.replica.rows, None)), (1, Usage::default()));
+        assert_eq!((self.rows().len(), usage(&self.replica.rows, None)), (2, Usage::default()));
     }
 
     fn rows(&self) -> Vec<&[u8]> {
@@ -492,4 +495,41 @@ fn listings_have_the_newest_first() {
         assert_eq!((first.id, rest.iter().map(|file| file.id).collect()), (TWO, vec![ONE]));
     }
     assert_eq!(list(rows, Some(&user("bob")), None, 9), []);
+}
+
+impl World {
+    fn may_read(&self, name: &str) -> bool {
+        may_read(&self.replica.rows, &user(name), &get(&self.replica.rows, ONE).unwrap())
+    }
+}
+
+#[test]
+fn files_that_were_sent_at_an_earlier_level_keep_their_readers_and_close_to_others() {
+    let mut world = World::new();
+    world.level = Level(6);
+    world.upload(ONE);
+    world.upload(TWO);
+    world.send("ada", private(), content(ONE), None);
+    world.send("ada", private(), content(TWO), None);
+    world.set_avatar("ada", &Address::original(TWO).to_string());
+    assert!(world.may_read("eve"));
+
+    world.level = Level::MAX;
+    world.wait(Duration::ZERO);
+    assert_eq!(["ada", "bob", "eve"].map(|name| world.may_read(name)), [true, true, false]);
+    let rows = &world.replica.rows;
+    assert!(may_read(rows, &user("eve"), &get(rows, TWO).unwrap()), "it is an avatar");
+}
+
+#[test]
+fn a_file_of_very_many_messages_opens_to_their_readers_until_the_last_is_gone() {
+    let mut world = World::with_file();
+    for _ in 0..120 {
+        world.send("ada", private(), content(ONE), Some(HOUR));
+    }
+    assert_eq!(["bob", "eve"].map(|name| world.may_read(name)), [true, false]);
+
+    world.wait(HOUR);
+    assert_eq!(["ada", "bob"].map(|name| world.may_read(name)), [true, false]);
+    assert_eq!(link_generation(&world.replica.rows, ONE), 120);
 }

@@ -1,0 +1,101 @@
+//! Who can download a file that was sent, and when that ends.
+
+use serde_json::{Value, json};
+
+use super::{File, describe, download, start, upload};
+use crate::{
+    chat::support::refusal,
+    harness::{Client, Request, SECOND, pass, simulate},
+};
+
+fn send(sender: &Client, conversation: &str, file: &File) -> Request {
+    let message = json!({ "content": { "file": { "file": { "id": file.id } } } });
+    sender.post(&format!("/v1/conversations/{conversation}/messages"), message)
+}
+
+/// The link in the only file message that a user sees in a conversation.
+async fn link_in(reader: &Client, conversation: &str) -> Value {
+    let page = reader.get(&format!("/v1/conversations/{conversation}/messages")).ok().await;
+    let mut messages = page["messages"].as_array().unwrap().iter();
+    messages.find_map(|message| message.pointer("/content/file/file/url")).unwrap().clone()
+}
+
+/// Tries every request that turns a file's id into a link.
+async fn assert_closed_to(user: &Client, name: &str, file: &File) {
+    assert_eq!(refusal(user.get(&format!("/v1/files/{}", file.id))).await, "FileNotFound");
+    assert_eq!(user.post("/v1/files/lookup", json!({ "ids": [file.id] })).ok().await, json!({}));
+    assert_eq!(refusal(send(user, &format!("c:ada:{name}"), file)).await, "FileNotFound");
+
+    let avatar = format!("stoa:{}", file.id);
+    let profile = user.patch("/v1/profile", json!({ "avatar": avatar }));
+    assert_eq!(refusal(profile).await, "FileNotFound");
+    let group = user.post("/v1/groups", json!({ "id": "own", "avatar": avatar }));
+    assert_eq!(refusal(group).await, "FileNotFound");
+}
+
+#[test]
+fn a_recall_ends_the_recipients_access_while_other_messages_keep_the_file() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let [ada, bob, cleo] = node.enroll(["ada", "bob", "cleo"]).await;
+        let file = upload(&ada, "pay.txt", b"payslip").await;
+        send(&ada, "c:ada:bob", &file).ok().await;
+        send(&ada, "c:ada:cleo", &file).ok().await;
+        let of_bob =
+            [link_in(&bob, "c:ada:bob").await, describe(&bob, &file.id).await["url"].take()];
+        assert_eq!(download(&node, &of_bob[0]).await.text(), "payslip");
+
+        let recall = json!({ "how": "GONE_HOW_RECALLED" });
+        ada.post("/v1/conversations/c:ada:bob/messages/1/withdraw", recall).ok().await;
+        for link in &of_bob {
+            assert_eq!(download(&node, link).await.json["name"], "LinkInvalid");
+        }
+        assert_closed_to(&bob, "bob", &file).await;
+
+        assert_eq!(download(&node, &link_in(&cleo, "c:ada:cleo").await).await.text(), "payslip");
+        for reader in [&ada, &cleo] {
+            let link = describe(reader, &file.id).await["url"].take();
+            assert_eq!(download(&node, &link).await.text(), "payslip");
+        }
+    });
+}
+
+#[test]
+fn a_groups_file_opens_only_to_the_members_who_see_its_message() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let [ada, bob, cleo, late] = node.enroll(["ada", "bob", "cleo", "late"]).await;
+        ada.post("/v1/groups", json!({ "id": "team", "members": ["bob", "cleo"] })).ok().await;
+        let file = upload(&ada, "plan.txt", b"plan").await;
+        send(&ada, "g:team", &file).ok().await;
+        describe(&cleo, &file.id).await;
+
+        ada.post("/v1/groups/team/members", json!({ "users": ["late"] })).ok().await;
+        ada.post("/v1/groups/team/members/remove", json!({ "users": ["cleo"] })).ok().await;
+        assert_closed_to(&late, "late", &file).await;
+        assert_closed_to(&cleo, "cleo", &file).await;
+
+        send(&bob, "c:bob:late", &file).ok().await;
+        let link = describe(&late, &file.id).await["url"].take();
+        assert_eq!(download(&node, &link).await.text(), "plan");
+
+        node.backend().delete("/v1/groups/team").ok().await;
+        pass(5 * SECOND).await;
+        assert_eq!(download(&node, &link).await.status, 403);
+    });
+}
+
+#[test]
+fn nobody_signs_up_with_a_sent_file_as_their_avatar() {
+    simulate(async |world| {
+        let files = json!({ "limits": { "reserve_bytes": 1_000_000 } });
+        let node = world.node(json!({ "chat": { "sign_up": true }, "files": files })).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        let file = upload(&ada, "pay.txt", b"payslip").await;
+        send(&ada, "c:ada:bob", &file).ok().await;
+
+        let profile = json!({ "avatar": format!("stoa:{}", file.id) });
+        let account = json!({ "user": "eve", "password": "a long password", "profile": profile });
+        assert_eq!(refusal(node.anonymous().post("/v1/accounts", account)).await, "FileNotFound");
+    });
+}
