@@ -3,15 +3,25 @@
 
 use std::collections::BTreeSet;
 
-use im_core::hub::Hub;
+use im_core::hub::{BlockCache, Hub};
 use platform_http::Error;
+use platform_log::LogClient;
 use proto::im::{Answer, ChatEvent, ConversationId, Entity, Query, QueryKind, UserId};
 use state_chat::ChatRows;
 
 use super::chat::Chat;
 
+/// The blocks in this node's rows, for the hub. It reads a user's blocks once, on its own thread.
+pub(crate) fn block_cache(log: LogClient) -> BlockCache {
+    BlockCache::new(move |owner| {
+        let mut blocked = None;
+        log.view(&mut |rows| blocked = Some(ChatRows(rows).blocked_by(owner))).ok()?;
+        blocked
+    })
+}
+
 impl Chat {
-    /// Those of `peers` who have blocked `user`.
+    /// Those of `peers` who have blocked `user`, or whom `user` has blocked.
     pub(crate) async fn blockers(
         &self,
         user: &UserId,
@@ -52,13 +62,14 @@ impl Chat {
         Ok(())
     }
 
-    /// Brings a subscription to presence up to date if `event` begins or ends a block of its user.
+    /// Brings two users' subscriptions to each other's presence up to date if `event` begins or
+    /// ends a block between them.
     pub(super) fn follow_block(&self, hub: &Hub, event: &ChatEvent) {
-        let ChatEvent::Changed { user: watched, entity: Entity::Block(watcher), .. } = event else {
-            return;
-        };
-        if hub.is_watching(watcher, watched) {
-            spawn::task(self.clone().check_subscription(watcher.clone(), watched.clone()));
+        let ChatEvent::Changed { user, entity: Entity::Block(peer), .. } = event else { return };
+        for (watcher, watched) in [(user, peer), (peer, user)] {
+            if hub.is_watching(watcher, watched) {
+                spawn::task(self.clone().check_subscription(watcher.clone(), watched.clone()));
+            }
         }
     }
 

@@ -50,6 +50,7 @@ use tokio::{
 };
 
 use crate::{
+    blocks::block_cache,
     file_access::link_generation,
     mint::Mint,
     review::{Reviewer, order::ReviewOrder},
@@ -121,6 +122,9 @@ impl Chat {
         let links = Links::new(secrets, move || clock.now())
             .with_generations(move |file| link_generation(&log, file))
             .under(move || platform_http::path_prefix::current_or(&prefix));
+        let hub = Hub::new(config.offline_after)
+            .with_links(links.clone())
+            .with_blocks(block_cache(shared.log.clone()));
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self(Arc::new(Inner {
             shared,
@@ -134,7 +138,7 @@ impl Chat {
             failures: RequestLimits::default(),
             replays: IdempotencyCache::default(),
             requests,
-            hub: Mutex::new(Hub::new(config.offline_after).with_links(links.clone())),
+            hub: Mutex::new(hub),
             links,
             live: Mutex::new(live),
             order: ReviewOrder::default(),

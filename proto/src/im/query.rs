@@ -74,7 +74,7 @@ pub enum QueryKind {
         /// The other.
         peer: UserId,
     },
-    /// Which of some accounts have blocked a user. Back end only.
+    /// Which of some accounts a block, in either direction, hides from a user. Back end only.
     Blockers {
         user: UserId,
         /// The accounts.

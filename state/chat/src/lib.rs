@@ -74,7 +74,8 @@
 //! writes the four of an entry in the sender's change log, and in private one of `own_unread`.
 //!
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
-//! `group` and its modules; `message` sending; `import` and `message_import` history;
+//! `blocking` what a block hides; `group` and its modules;
+//! `message` sending; `import` and `message_import` history;
 //! `community` its channels; `member_index` members by name;
 //! `content` content validation;
 //! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings; `mute` what
@@ -97,6 +98,7 @@ extern crate std;
 
 mod account;
 mod actor;
+mod blocking;
 mod check;
 mod community;
 mod content;
@@ -149,6 +151,7 @@ pub use state_folding::{VERSION as FOLDING_VERSION, folded, without_marks};
 
 use crate::{actor::VerifiedActor, message::SendTiming, tx::Tx};
 pub use crate::{
+    blocking::Signal,
     import::{is_erased, mark_erased},
     invariant::{Rule, Violation, check_invariants},
     listing::{NameDigest, listed_name, mark_listed},

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use proto::im::{
     account::AccountState,
+    conversation::Entity,
     event::{ChatEvent, GroupPart, SessionEnd},
     id::{ConversationId, GroupId, Sequence, UserId},
     message::{Body as MessageBody, Message},
@@ -35,14 +36,17 @@ impl Hub {
                 self.on_messages_changed(conversation, messages);
             }
             ChatEvent::Receipt { conversation, user, read, delivered } => {
-                self.on_receipt(conversation, receipt(conversation, user, *read, *delivered));
+                self.on_receipt(conversation, user, receipt(conversation, user, *read, *delivered));
             }
             ChatEvent::ThreadRead { conversation, user, root, thread_read, read, delivered } => {
                 let cursors = receipt(conversation, user, *read, *delivered);
                 let receipt = pb::Receipt { thread: root.0, thread_read: thread_read.0, ..cursors };
-                self.on_receipt(conversation, receipt);
+                self.on_receipt(conversation, user, receipt);
             }
             ChatEvent::Changed { user, user_seq, entity } => {
+                if matches!(entity, Entity::Block(_)) {
+                    self.blocks.forget(user);
+                }
                 let (entity, id, _) = output::entity(entity);
                 let changed = pb::Changed { user_seq: user_seq.0, entity: entity.into(), id };
                 let mut frame = Encoded::new(Body::Changed(changed));
@@ -108,9 +112,9 @@ impl Hub {
         }
     }
 
-    fn on_receipt(&self, conversation: &ConversationId, receipt: pb::Receipt) {
+    fn on_receipt(&self, conversation: &ConversationId, reader: &UserId, receipt: pb::Receipt) {
         let mut frame = Encoded::new(Body::Receipt(receipt));
-        for member in self.small_group_members(conversation) {
+        for member in self.activity_recipients(reader, conversation) {
             self.notify(member, &mut frame, QueueItem::Receipt);
         }
     }
@@ -199,7 +203,7 @@ impl Hub {
         }
     }
 
-    /// As with presence, those whom the user has blocked are not told.
+    /// As with presence, those whom a block parts from the user are not told.
     fn on_profile_changed(&self, name: &UserId, version: u64) {
         let Some(watchers) = self.watchers.get(name) else { return };
         let changed = pb::ProfileChanged { user: name.to_string(), version };

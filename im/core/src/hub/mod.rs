@@ -22,12 +22,14 @@ use proto::{
 };
 use tokio::time::Instant;
 
+mod blocks;
 mod deliver;
 pub mod presence;
 mod remote_presence;
 #[cfg(test)]
 mod tests;
 
+pub use blocks::BlockCache;
 use presence::{PresenceSetting, VisiblePresence};
 use remote_presence::RemoteState;
 
@@ -54,6 +56,7 @@ pub const SUBSCRIPTIONS_MAX: usize = 500;
 pub struct Hub {
     offline_after: Duration,
     links: Option<Links>,
+    blocks: BlockCache,
     /// Hashed, since every node looks up both users of every private message.
     users: HashMap<UserId, HubUser>,
     /// Members of groups who are connected here.
@@ -84,7 +87,7 @@ struct HubUser {
     /// Membership changes seen while the groups are loading.
     loading: Option<BTreeMap<GroupId, bool>>,
     watches: BTreeSet<UserId>,
-    /// The watched users who have blocked this one, and appear offline to it.
+    /// The watched users who appear offline to this one, because either has blocked the other.
     blockers: BTreeSet<UserId>,
     setting: PresenceSetting,
     /// The presence last published.
@@ -104,6 +107,12 @@ impl Hub {
     #[must_use]
     pub fn with_links(self, links: Links) -> Self {
         Self { links: Some(links), ..self }
+    }
+
+    /// Has it keep receipts and typing indicators from those whom a block parts from their user.
+    #[must_use]
+    pub fn with_blocks(self, blocks: BlockCache) -> Self {
+        Self { blocks, ..self }
     }
 
     /// A session comes in. True: the user's groups are not known, and [`Self::load`] must follow.
@@ -198,6 +207,7 @@ impl Hub {
 
     /// Closes every session: the node is going, or lost track of the log.
     pub fn close_all(&mut self, close: Close) {
+        self.blocks.clear();
         for resume_buffer in self.users.values().flat_map(|user| &user.sessions) {
             resume_buffer.close(close);
         }
@@ -238,7 +248,7 @@ impl Hub {
 
     fn notify_typing(&self, name: &UserId, conversation: &ConversationId, push: pb::TypingPush) {
         let mut frame = Encoded::new(Body::Typing(push));
-        for other in self.small_group_members(conversation).filter(|other| *other != name) {
+        for other in self.activity_recipients(name, conversation).filter(|other| *other != name) {
             self.notify(other, &mut frame, QueueItem::Typing);
         }
     }
@@ -307,7 +317,18 @@ impl Hub {
         self.relays.push(PeerMessage { to, frame });
     }
 
-    /// Local members who receive typing indicators and receipts: none in large groups.
+    /// The local members who receive a user's typing indicators and receipts.
+    fn activity_recipients<'a>(
+        &'a self,
+        name: &'a UserId,
+        conversation: &'a ConversationId,
+    ) -> impl Iterator<Item = &'a UserId> {
+        self.small_group_members(conversation).filter(move |member| {
+            self.users.contains_key(*member) && self.blocks.activity_passes(name, member)
+        })
+    }
+
+    /// The users of a private conversation, or the local members of a group that is not large.
     fn small_group_members<'a>(
         &'a self,
         conversation: &'a ConversationId,

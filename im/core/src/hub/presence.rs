@@ -151,7 +151,7 @@ impl Hub {
         self.users.get(name).is_some_and(|user| user.watches.contains(watched))
     }
 
-    /// A watched user has blocked its watcher, or taken that back: it seems to go or to come.
+    /// A block between a watcher and a watched user begins or ends: that one seems to go or come.
     pub fn set_blocked(&mut self, watcher: &UserId, watched: &UserId, is_blocked: bool) {
         let user = self.users.get_mut(watcher);
         let Some(user) = user.filter(|user| user.watches.contains(watched)) else { return };

@@ -53,6 +53,8 @@ fn answers(outside: &Environment, user: &str) -> Result<Value, Violation> {
             first_visible.extend(state.map(|state| (member, state.first_visible)));
         }
 
+        let had_block =
+            first_visible.keys().any(|member| outside.server.log.had_block(user, member));
         let threads = truth::threads(outside, user, id)?;
         chats.push(json!({
             "conversation": conversation,
@@ -60,6 +62,7 @@ fn answers(outside: &Environment, user: &str) -> Result<Value, Violation> {
             "threads": threads,
             "receipts": receipts,
             "firstVisible": first_visible,
+            "hadBlock": had_block,
         }));
     }
 

@@ -155,8 +155,10 @@ fn comparable(outside: &Environment, user: &str, conversation: Conversation) -> 
         let own = messages.map(|(_, message)| message).filter(|message| message.sender == user);
         own.map(|message| message.seq).filter(|seq| *seq <= cursor).max().unwrap_or(0)
     };
-    let peer_read = newest_own(conversation.peer_read);
-    let peer_delivered = newest_own(conversation.peer_delivered);
+    let log = &outside.server.log;
+    let had_block = conversation.peer.as_ref().is_some_and(|peer| log.had_block(user, peer));
+    let [peer_read, peer_delivered] = [conversation.peer_read, conversation.peer_delivered]
+        .map(|cursor| if had_block { 0 } else { newest_own(cursor) });
 
     let title = if conversation.peer.is_some() { String::new() } else { conversation.title };
     Conversation {
@@ -168,9 +170,13 @@ fn comparable(outside: &Environment, user: &str, conversation: Conversation) -> 
     }
 }
 
-/// Up to where the peer of a private conversation no longer sees its messages.
+/// Up to where the peer of a private conversation no longer sees its messages. After a block, its
+/// read marks are as unknown as if it had cleared them all.
 fn cleared_by_peer(outside: &Environment, user: &str, id: &str) -> Result<u64, Violation> {
     let Some(peer) = ids::peer_of(user, id) else { return Ok(0) };
+    if outside.server.log.had_block(user, peer) {
+        return Ok(u64::MAX);
+    }
     let state = truth::conversation(outside, peer, id)?;
     Ok(state.map_or(0, |state| state.first_visible.saturating_sub(1)))
 }

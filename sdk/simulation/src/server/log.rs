@@ -6,8 +6,8 @@ use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
 use platform_http::Error;
 use proto::{
     im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ClientKey, Credential, Query, QueryKind,
-        UserId,
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ClientKey, Credential, Entity, Query,
+        QueryKind, UserId,
         account::{ContactRules, Settings},
         command::AccountAction,
     },
@@ -83,6 +83,18 @@ impl Log {
                 Some((conversation.to_string(), output::message(message)))
             }
             _ => None,
+        })
+    }
+
+    /// Whether either of two users has ever blocked the other. A client keeps the read marks that
+    /// it knew before a block, and hears of none that moved while it lasted.
+    pub(crate) fn had_block(&self, one: &str, other: &str) -> bool {
+        self.entries.iter().flat_map(|entry| &entry.events).any(|event| {
+            let ChatEvent::Changed { user, entity: Entity::Block(peer), .. } = event else {
+                return false;
+            };
+            let pair = [user.as_str(), peer.as_str()];
+            pair == [one, other] || pair == [other, one]
         })
     }
 

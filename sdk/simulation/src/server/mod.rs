@@ -55,7 +55,7 @@ pub(crate) struct Server {
 impl Server {
     pub(crate) fn new(agenda: &Agenda) -> Result<Self, Violation> {
         let log = Log::with_accounts(agenda.now())?;
-        let mut nodes: Vec<Node> = (0..NODES).map(|_| Node::default()).collect();
+        let mut nodes: Vec<Node> = (0..NODES).map(|_| Node::new()).collect();
         for node in &mut nodes {
             node.apply(&log, log.entries.len());
             node.push(&log, log.entries.len());
@@ -367,7 +367,7 @@ impl Server {
             if is_browser(device) {
                 self.nodes[node].apply(&self.log, self.log.entries.len());
             }
-            let response = log::query(&self.nodes[node].rows, agenda.now(), &user, parsed);
+            let response = log::query(&self.nodes[node].rows.read(), agenda.now(), &user, parsed);
             let response = response.unwrap_or_else(|error| log::refusal(&error));
             let stage = match request {
                 Request::Pull(_)

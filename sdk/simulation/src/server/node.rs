@@ -4,10 +4,11 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use im_core::{
     config::Limits,
-    hub::Hub,
+    hub::{BlockCache, Hub},
     resume_buffer::{Owner, ResumeBuffer},
     wire::Codec,
 };
+use parking_lot::RwLock;
 use proto::{
     im::{Answer, Query, QueryKind},
     level::Level,
@@ -15,6 +16,7 @@ use proto::{
     time::LogTime,
 };
 use sdk_core::{Now, pb};
+use state_chat::ChatRows;
 use tokio::time::Instant;
 
 use super::log::Log;
@@ -24,9 +26,9 @@ use crate::{
 };
 
 /// A node.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Node {
-    pub(super) rows: Memory,
+    pub(super) rows: Arc<RwLock<Memory>>,
     pub(super) hub: Hub,
     pub(super) lags_ms: BTreeMap<Stage, u64>,
     queues: BTreeMap<Stage, Fifo>,
@@ -37,6 +39,21 @@ pub(super) struct Node {
 }
 
 impl Node {
+    pub(super) fn new() -> Self {
+        let rows = Arc::new(RwLock::new(Memory::default()));
+        let shared = Arc::clone(&rows);
+        let blocks =
+            BlockCache::new(move |owner| Some(ChatRows(&*shared.read()).blocked_by(owner)));
+        Self {
+            rows,
+            hub: Hub::default().with_blocks(blocks),
+            lags_ms: BTreeMap::new(),
+            queues: BTreeMap::new(),
+            applied: 0,
+            pushed: 0,
+        }
+    }
+
     /// How long a stage takes for what enters it now. Only reads overtake each other.
     pub(super) fn delay(&mut self, agenda: &Agenda, stage: Stage) -> u64 {
         let lag_ms = self.lags_ms.get(&stage).copied().unwrap_or(0);
@@ -48,7 +65,7 @@ impl Node {
 
     pub(super) fn apply(&mut self, log: &Log, entries: usize) {
         for entry in log.entries.iter().take(entries).skip(self.applied) {
-            self.rows.write(entry.batch.clone());
+            self.rows.write().write(entry.batch.clone());
             self.applied += 1;
         }
     }
@@ -86,7 +103,8 @@ impl Node {
         self.hub.attach(now, Arc::clone(&session));
 
         let query = Query { viewer: None, kind: QueryKind::Memberships(user.clone()) };
-        if let Ok(Answer::Memberships(groups)) = state_chat::query(&self.rows, LogTime(0), &query) {
+        let answer = state_chat::query(&*self.rows.read(), LogTime(0), &query);
+        if let Ok(Answer::Memberships(groups)) = answer {
             self.hub.load(&user, groups);
         }
         session

@@ -172,6 +172,7 @@ pub(super) fn view(
     let threads = VisibleThreads::new(reader, user, conversation, first_visible);
 
     let peer = conversation.pair().and_then(|pair| pair.other(user));
+    let peer = peer.filter(|peer| reader.shows_activity(peer, user));
     let peer: Option<Member> = peer.and_then(|peer| reader.read(&key::member(conversation, peer)));
     let peer = peer.map(|peer| CursorView {
         read: peer.read,

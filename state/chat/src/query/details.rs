@@ -1,11 +1,12 @@
-//! What a response adds to a stored message: its thread, and the viewer's own reactions.
+//! What a response adds to a stored message: its thread, and the viewer's own reactions. The
+//! reactions and replies of users whom the viewer has blocked are taken off.
 
 use proto::{
     im::{ConversationId, Message, UserId},
     store::View,
 };
 
-use crate::{key, tx};
+use crate::{blocking::ContributionFilter, key, tx};
 
 /// Fills in the fields of a message that its row does not hold.
 pub(crate) fn add(
@@ -22,6 +23,10 @@ pub(crate) fn add(
     let seq = message.seq;
     message.thread =
         tx::read(view, &key::thread(conversation, seq)).and_then(|thread| thread.summary);
+    if let Some(filter) = ContributionFilter::new(view, viewer, conversation) {
+        filter.remove_reactions(message);
+        message.thread = message.thread.take().and_then(|whole| filter.summary(seq, whole));
+    }
     if let Some(viewer) = viewer {
         let given = message.reactions.keys().filter(|reaction| {
             view.get(key::reaction(conversation, seq, reaction, viewer).bytes()).is_some()

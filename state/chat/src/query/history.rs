@@ -15,6 +15,7 @@ use proto::{
 
 use super::{Reader, conversation::sequences, details};
 use crate::{
+    blocking::ContributionFilter,
     conversation::first_visible,
     key::{self, Key, Rest, table},
     scan::Scan,
@@ -227,7 +228,14 @@ impl<'a> VisibleRange<'a> {
         page: &PageOf<UserId>,
     ) -> Page<UserId, proto::time::LogTime> {
         let of_message = Key::of(table::REACTION).conversation(self.conversation).number(seq.0);
-        self.reader.users(&of_message.text(reaction).bytes(), page)
+        let prefix = of_message.text(reaction).bytes();
+        let Reader { view, viewer, .. } = *self.reader;
+        let filter = ContributionFilter::new(view, viewer, self.conversation);
+
+        let after = key::after(&prefix, page.after.as_ref().map(UserId::as_str));
+        let is_shown = |user: &UserId| filter.as_ref().is_none_or(|filter| filter.shows(user));
+        let scan = Scan::new(view, prefix).resume_at(Some(after));
+        scan.page(page.limit.clamp(1, PAGE_MAX), |rest| rest.user().filter(is_shown))
     }
 
     /// Computed from cursors, for a reply from those of its thread: no row is written per message
@@ -249,7 +257,9 @@ impl<'a> VisibleRange<'a> {
             let in_thread =
                 |root| thread_cursor::read_up_to(self.reader.view, &user, self.conversation, root);
             let read = message.options.thread.map_or(member.read, in_thread);
-            let list = if read >= seq {
+            let list = if !self.shows_cursors_of(&user) {
+                &mut receipts.unread
+            } else if read >= seq {
                 &mut receipts.read
             } else if member.delivered >= seq {
                 &mut receipts.delivered
@@ -265,10 +275,20 @@ impl<'a> VisibleRange<'a> {
         let prefix = key::of_conversation(table::MEMBER, self.conversation);
         let found: Page<UserId, Member> = self.reader.users(&prefix, page);
         let cursor = |(user, member): (UserId, Member)| {
-            let Member { read, delivered, .. } = member;
-            (user, CursorView { read, delivered, visible_from: self.first_received(&member) })
+            let mut cursor =
+                CursorView { visible_from: self.first_received(&member), ..CursorView::default() };
+            if self.shows_cursors_of(&user) {
+                cursor.read = member.read;
+                cursor.delivered = member.delivered;
+            }
+            (user, cursor)
         };
         Page { rows: found.rows.into_iter().map(cursor).collect(), more: found.more }
+    }
+
+    /// A member whose cursors a block hides seems to have received nothing.
+    fn shows_cursors_of(&self, user: &UserId) -> bool {
+        self.reader.viewer.is_none_or(|viewer| self.reader.shows_activity(user, viewer))
     }
 
     /// Whether a member counts in the receipts of a message. In a group with an open history, a

@@ -24,7 +24,7 @@ use proto::{
 use serde::de::DeserializeOwned;
 
 use crate::{
-    expiry,
+    ChatRows, Signal, expiry,
     key::{self, Rest},
     scan::Scan,
     scheduled, tx,
@@ -135,6 +135,11 @@ impl Reader<'_> {
 
     fn has_blocked(&self, user: &UserId, peer: &UserId) -> bool {
         self.view.get(key::block(user, peer).bytes()).is_some()
+    }
+
+    /// Whether `viewer` may know when `user` is online, and how far they have read.
+    fn shows_activity(&self, user: &UserId, viewer: &UserId) -> bool {
+        ChatRows(self.view).passes(Signal::Activity, user, viewer)
     }
 
     /// Refuses users.

@@ -21,7 +21,7 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
         }
         QueryKind::Blockers { user, peers } => {
             reader.backend_only()?;
-            let blockers = peers.iter().filter(|peer| reader.has_blocked(peer, user));
+            let blockers = peers.iter().filter(|peer| !reader.shows_activity(peer, user));
             Ok(Answer::Blockers(blockers.cloned().collect()))
         }
         QueryKind::MayMessage { user, peer } => {

@@ -108,6 +108,12 @@ fn moved(reader: &Reader<'_>, from: &SyncFrom) -> BTreeMap<(LogTime, Conversatio
         let most = CONVERSATIONS_MAX as usize;
         peers_at
             .extend(tx::rows::<LogTime, _>(reader.view, &prefix, most, |rest| rest.conversation()));
+        // That a conversation has moved would tell when its peer has read it.
+        peers_at.retain(|conversation: &ConversationId, at: &mut LogTime| {
+            let peer = conversation.pair().and_then(|pair| pair.other(user));
+            !is_news(dated(*at), conversation)
+                || peer.is_none_or(|peer| reader.shows_activity(peer, user))
+        });
         for (conversation, at) in profile_changes(reader, user, &own) {
             let at = dated(at);
             if is_news(at, &conversation) {

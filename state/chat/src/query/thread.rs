@@ -8,7 +8,7 @@ use proto::{
         Answer, Body, ConversationId, QueryKind, Reject, Sequence, UserId,
         limit::{PAGE_MAX, THREAD_CURSORS_MAX},
         query::{Page, PageOf},
-        thread::{ThreadListCursor, ThreadView},
+        thread::{ThreadListCursor, ThreadSummary, ThreadView},
     },
     store::Direction,
 };
@@ -19,6 +19,7 @@ use super::{
     details,
 };
 use crate::{
+    blocking::ContributionFilter,
     conversation::first_visible,
     key::{self, Rest, table},
     own_unread::OwnUnread,
@@ -82,7 +83,7 @@ fn followed(
         let id = &place.conversation;
         let threads =
             conversations.entry(id).or_insert_with(|| VisibleThreads::read(reader, user, id).ok());
-        let view = threads.as_ref().and_then(|threads| threads.view(*root).ok());
+        let view = threads.as_ref().and_then(|threads| threads.listed(*root));
         rows.extend(view.map(|view| (place.clone(), view)));
         if rows.len() == limit {
             break;
@@ -165,6 +166,7 @@ impl<'a> VisibleThreads<'a> {
             details::add(reader.view, Some(user), conversation, message);
         }
         let peer = conversation.pair().and_then(|pair| pair.other(user));
+        let peer = peer.filter(|peer| reader.shows_activity(peer, user));
         let read_by = |peer| thread_cursor::read_up_to(reader.view, peer, conversation, root);
         Ok(ThreadView {
             peer_read: peer.map_or(Sequence(0), read_by),
@@ -172,10 +174,22 @@ impl<'a> VisibleThreads<'a> {
             root,
             message,
             unread: self.unread(root, &thread, read),
-            summary: thread.summary,
+            summary: thread.summary.and_then(|whole| self.shown_summary(root, whole)),
             read,
             following,
         })
+    }
+
+    /// The thread as a list shows it; `None` if the user sees none of its replies.
+    fn listed(&self, root: Sequence) -> Option<ThreadView> {
+        self.view(root).ok().filter(|thread| thread.summary.is_some())
+    }
+
+    fn shown_summary(&self, root: Sequence, whole: ThreadSummary) -> Option<ThreadSummary> {
+        match ContributionFilter::new(self.reader.view, Some(self.user), self.conversation) {
+            Some(filter) => filter.summary(root, whole),
+            None => Some(whole),
+        }
     }
 
     /// Unread replies in all threads that the user follows.
@@ -211,16 +225,25 @@ impl<'a> VisibleThreads<'a> {
         page: &PageOf<ThreadListCursor>,
         limit: usize,
     ) -> Vec<(ThreadListCursor, ThreadView)> {
-        let before = page.after.as_ref().map_or(Sequence(u64::MAX), |after| after.last_seq);
+        let mut before = page.after.as_ref().map_or(Sequence(u64::MAX), |after| after.last_seq);
         let prefix = key::of_conversation(table::THREAD_ORDER, self.conversation);
-        let scan = Scan::new(self.reader.view, prefix).at_least(self.first.0).below(before.0);
-        let roots: Vec<Sequence> = scan.direction(Direction::Down).values(limit);
-
-        let with_place = |root| {
+        let with_place = |(_, root): (Sequence, Sequence)| {
             let thread = self.reader.read(&key::thread(self.conversation, root))?;
-            Some((place_of(self.conversation.clone(), &thread)?, self.view(root).ok()?))
+            Some((place_of(self.conversation.clone(), &thread)?, self.listed(root)?))
         };
-        roots.into_iter().filter_map(with_place).collect()
+
+        // Threads with only the replies of blocked users are left out, so one scan may not do.
+        let mut rows = Vec::new();
+        while rows.len() < limit && before > self.first {
+            let scan = Scan::new(self.reader.view, prefix.as_slice()).direction(Direction::Down);
+            let scan = scan.at_least(self.first.0).below(before.0);
+            let found: Vec<(Sequence, Sequence)> =
+                scan.rows(limit - rows.len(), |rest| rest.sequence());
+            let Some((last_seq, _)) = found.last() else { break };
+            before = *last_seq;
+            rows.extend(found.into_iter().filter_map(with_place));
+        }
+        rows
     }
 
     /// How many replies after `read` count, without those that are gone or out of sight.

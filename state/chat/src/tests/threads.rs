@@ -137,6 +137,43 @@ fn what_a_blocked_user_writes_in_a_group_is_not_unread_while_the_block_lasts() {
 }
 
 #[test]
+fn a_blocked_users_reactions_and_replies_are_not_counted_for_the_blocker_alone() {
+    let (mut world, club, root) = club();
+    let shared = world.say("cyd", &club, "another root").unwrap();
+    for (id, reaction) in [("bob", "a"), ("bob", "b"), ("cyd", "b")] {
+        let react = MessageAction::React { reaction: reaction.into(), on: true };
+        world.on_message(id, &club, root.0, react).unwrap();
+    }
+    for (id, to) in [("cyd", shared), ("bob", shared), ("bob", root)] {
+        reply(&mut world, id, &club, to);
+    }
+    let shown = |world: &World, id| {
+        let message = world.history(Some(id), &club).into_iter().find(|it| it.seq == root).unwrap();
+        let replies = |thread: ThreadView| (thread.root, thread.summary.unwrap().replies);
+        let listed: Vec<_> = threads(world, id, Some(&club)).into_iter().map(replies).collect();
+        let counts: Vec<u32> = message.reactions.into_values().collect();
+        (counts, message.thread.map(|thread| thread.replies), listed)
+    };
+    let whole = (Vec::from([1, 2]), Some(1), Vec::from([(root, 1), (shared, 2)]));
+    let revision = world.view("ada", &club).head.revision;
+
+    world.relate("ada", "bob", RelationAction::Block).unwrap();
+    assert_eq!(shown(&world, "ada"), (Vec::from([1]), None, Vec::from([(shared, 1)])));
+    assert_eq!(thread(&world, "ada", &club, shared).summary.unwrap().last_sender, user("cyd"));
+    assert_eq!(threads(&world, "ada", None), []);
+    let ask =
+        QueryKind::Reactions(club.clone(), root, "b".into(), PageOf { after: None, limit: 1 });
+    let Ok(Answer::Reactions(page)) = world.ask(Some("ada"), ask) else { panic!("no reactions") };
+    assert_eq!((&page.rows[0].0, page.more), (&user("cyd"), false));
+    assert_eq!([shown(&world, "bob"), shown(&world, "cyd")], [whole.clone(), whole.clone()]);
+    assert_eq!(world.view("ada", &club).head.revision, revision + 2, "devices fetch both roots");
+
+    world.relate("ada", "bob", RelationAction::Unblock).unwrap();
+    assert_eq!(shown(&world, "ada"), whole);
+    assert_eq!(world.view("ada", &club).head.revision, revision + 4);
+}
+
+#[test]
 fn replying_and_reading_a_thread_leave_the_conversation_unread() {
     let (mut world, club, root) = club();
     world.say("ada", &club, "news").unwrap();

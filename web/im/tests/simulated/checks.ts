@@ -18,6 +18,8 @@ interface Chat {
   receipts: [seq: number, Receipts][];
   /** By member. */
   firstVisible: Record<string, number>;
+  /** There has been a block between the user and a member, so the client may show that member's earlier read marks. */
+  hadBlock: boolean;
 }
 
 /** All that the server shows to a user. */
@@ -68,7 +70,7 @@ export async function checkSettled(
     const view = screen.get(id);
 
     if (listed === true || view?.isEntered === true) {
-      checkConversation(conversation, chat.conversation);
+      checkConversation(conversation, chat);
       checkPreview(conversation, chat, blocked);
     }
     // A peer's new name is not pushed, so it is right only after a sync.
@@ -80,7 +82,7 @@ export async function checkSettled(
       );
     if (view?.isEntered === true) checkTimeline(conversation, view, chat, blocked);
     if (view !== undefined) checkWindows(view, chat, blocked);
-    if (view?.isEntered === true) checkReceipts(client.user, conversation, view, chat);
+    if (view?.isEntered === true && !chat.hadBlock) checkReceipts(client.user, conversation, view, chat);
     if (view?.hasThreadList === true) checkThreads(client, chat, blocked);
   }
   await checkErased(client, store, truth);
@@ -106,9 +108,9 @@ function checkLists(client: Client, { list, unread, blocks, scheduled }: Truth):
   compare("the scheduled messages", client.scheduled.messages, scheduled.scheduledMessages?.messages ?? []);
 }
 
-function checkConversation(conversation: Conversation, wire: WireConversation): void {
+function checkConversation(conversation: Conversation, { conversation: wire, hadBlock }: Chat): void {
   const { id, peer, head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at } = conversation;
-  const cursor = conversation.cursors.get(peer ?? "");
+  const cursor = hadBlock ? undefined : conversation.cursors.get(peer ?? "");
   const shown = {
     head,
     read,
@@ -139,8 +141,8 @@ function checkConversation(conversation: Conversation, wire: WireConversation): 
     at: number(wire.activeAt),
     community: wire.community ?? "",
     communityTitle: wire.communityTitle ?? "",
-    peerRead: number(wire.peerRead),
-    peerDelivered: number(wire.peerDelivered),
+    peerRead: hadBlock ? 0 : number(wire.peerRead),
+    peerDelivered: hadBlock ? 0 : number(wire.peerDelivered),
   });
 }
 
