@@ -248,7 +248,7 @@ fn authorize_private(
 }
 
 /// Refuses a `peer` that does not exist, or takes no messages from `user`. A back end with its own
-/// rights (`actor.backend`) passes blocks and contact rules.
+/// rights (`actor.backend`) passes blocks and contact rules, and reaches a disabled account.
 fn check_peer(
     tx: &Tx<'_>,
     actor: &VerifiedActor,
@@ -257,7 +257,15 @@ fn check_peer(
 ) -> Result<(), Reject> {
     let account = tx.account(peer).filter(|account| account.state != AccountState::Deleted);
     let account = account.ok_or_else(|| Reject::AccountNotFound { user: peer.clone() })?;
-    if actor.backend { Ok(()) } else { check_contact(tx, user, peer, &account) }
+    if actor.backend {
+        return Ok(());
+    }
+
+    // Not `AccountDisabled`, which a client would take for the end of its own account.
+    if account.state == AccountState::Disabled && tx.level.has(Rule::DisabledTakesNoMessages) {
+        return Err(Reject::ContactRefused { user: peer.clone() });
+    }
+    check_contact(tx, user, peer, &account)
 }
 
 /// Refuses `user` if `peer` has blocked them, or if the rules of the peer's `account` exclude them.

@@ -126,3 +126,15 @@ fn a_mute_covers_reactions_and_a_back_end_in_the_users_name_only_from_level_5() 
         assert_eq!(world.act(as_bob, ChatAction::Send(send.into())).err(), refusal);
     }
 }
+
+#[test]
+fn a_private_message_to_a_disabled_account_is_refused_only_after_the_raise() {
+    let refused = Reject::ContactRefused { user: user("bob") };
+    for (level, refusal) in [(Level(6), None), (Level::MAX, Some(refused))] {
+        let mut world = World::of(["ada", "bob"]);
+        world.level = level;
+        let state = proto::im::AccountState::Disabled;
+        world.account("bob", AccountAction::SetState { state }).unwrap();
+        assert_eq!(world.say("ada", &super::make::between("ada", "bob"), "hello").err(), refusal);
+    }
+}
