@@ -22,12 +22,18 @@ impl Custom {
     /// The message of stored data.
     #[must_use]
     pub fn from_stored(kind: String, stored: &[u8], summary: String) -> Self {
-        let text = stored.strip_prefix(TEXT_MARK).filter(|rest| str::from_utf8(rest).is_ok());
+        let text = marked_text(stored);
         let data = text.unwrap_or(stored).to_vec().into();
         Self { kind, data, summary, is_text: text.is_some() }
     }
 
-    /// The data as a message stores it.
+    /// Whether the data is binary, and would be read back as a marked text.
+    #[must_use]
+    pub fn imitates_text(&self) -> bool {
+        self.text().is_none() && marked_text(&self.data).is_some()
+    }
+
+    /// The data as a message stores it. Refuse data that [imitates text](Self::imitates_text).
     #[must_use]
     pub fn stored_data(&self) -> Vec<u8> {
         let mark = if self.text().is_some() { TEXT_MARK } else { &[] };
@@ -37,6 +43,11 @@ impl Custom {
     fn text(&self) -> Option<&str> {
         self.is_text.then(|| str::from_utf8(&self.data).ok()).flatten()
     }
+}
+
+/// The text in stored data, if it is one.
+fn marked_text(stored: &[u8]) -> Option<&[u8]> {
+    stored.strip_prefix(TEXT_MARK).filter(|rest| str::from_utf8(rest).is_ok())
 }
 
 #[derive(Default, Serialize, Deserialize)]

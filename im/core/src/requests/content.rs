@@ -60,6 +60,10 @@ pub fn read(content: Option<pb::Content>) -> Result<Content, Error> {
             longitude_e6: place.longitude_e6,
             title: place.title,
         },
+        Kind::Custom(custom) if custom.imitates_text() => {
+            let cause = r"binary data must not be the bytes \xfftext\xff followed by UTF-8";
+            return Err(Error::field("custom.data", cause));
+        }
         Kind::Custom(custom) => Content::Custom {
             data: custom.stored_data(),
             kind: custom.kind,

@@ -282,3 +282,24 @@ fn the_first_friend_group_can_be_renamed() {
         assert_eq!(listed["groups"], json!([{ "number": 1, "name": "Office" }]));
     });
 }
+
+#[test]
+fn binary_data_comes_back_unchanged_unless_it_imitates_a_stored_text_and_is_refused() {
+    use base64::{Engine as _, engine::general_purpose::STANDARD};
+
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        let path = "/v1/conversations/c:ada:bob/messages";
+        let custom =
+            |data: &[u8]| json!({ "custom": { "kind": "k", "data": STANDARD.encode(data) } });
+
+        let refusal = ada.post(path, json!({ "content": custom(b"\xfftext\xffhello") })).await;
+        assert_eq!(refusal.status, 400);
+        assert!(refusal.text().contains("custom.data"), "{}", refusal.text());
+
+        let similar = custom(b"\xfftext\xff\xfe");
+        ada.post(path, json!({ "content": similar })).ok().await;
+        assert_eq!(ada.get(path).ok().await["messages"][0]["content"], similar);
+    });
+}
