@@ -1,4 +1,5 @@
 # A Prometheus for one cluster. Scrape every node and edge directly, never through a load balancer.
+# List this machine's address in their `metrics_addresses`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

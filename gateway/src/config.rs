@@ -3,6 +3,7 @@
 use std::{fmt::Debug, sync::Arc, time::Duration};
 
 pub use im_core::wire::pb::ConfigReload;
+use live_core::url_signing::Network;
 pub use live_routes::LiveConfig;
 use platform_auth::{Keys, Reloadable};
 use platform_http::{handoff::Handoff, rate_limit::Limits};
@@ -42,9 +43,13 @@ pub struct Config {
     pub resume_after_max: Duration,
     /// Clients whose `User-Agent` contains one of these use two peer connections.
     pub dual_pc_agents: Vec<String>,
-    /// The client's address is taken from the last entry of `X-Forwarded-For`. Only behind a proxy
-    /// that sets it.
+    /// The client's address is taken from the last entry of `X-Forwarded-For`, if the request comes
+    /// from this machine or from one of [`Self::trusted_proxies`].
     pub behind_proxy: bool,
+    /// The proxies on other machines.
+    pub trusted_proxies: Vec<Network>,
+    /// The other machines that read `/metrics` without a token.
+    pub metrics_addresses: Vec<Network>,
     /// The path under which clients reach the node, without a final slash; empty: the root.
     pub path_prefix: Arc<str>,
     /// The name, logo and colour of the pages.
@@ -84,6 +89,8 @@ impl Default for Config {
             resume_after_max: Duration::from_secs(15),
             dual_pc_agents: Vec::new(),
             behind_proxy: false,
+            trusted_proxies: Vec::new(),
+            metrics_addresses: Vec::new(),
             path_prefix: Arc::default(),
             brand: Reloadable::default(),
             embed: Reloadable::default(),

@@ -5,7 +5,7 @@ use std::{fmt, sync::Arc};
 
 use axum::{
     Router,
-    extract::Request,
+    extract::{Request, State},
     middleware::{self, Next},
     response::Response,
     routing::get,
@@ -21,7 +21,9 @@ use rooms_signal::streams::Playback;
 use tokio::net::TcpListener;
 
 use crate::{
-    Config, GatewayState, listen, server,
+    Config, GatewayState, listen,
+    peers::{self, TrustedProxies},
+    server,
     whip::{self, host::StreamHost},
 };
 
@@ -61,14 +63,14 @@ impl EdgeGateway {
                 get(move || std::future::ready(probed.check_open().map(|()| "ready"))),
             )
             .merge(whip::edge_router(edge.clone()))
-            .merge(extra.layer(middleware::from_fn(guard_metrics)))
+            .merge(extra.layer(middleware::from_fn_with_state(Arc::clone(&edge), guard_metrics)))
             .fallback(async || not_found("this is an edge, which only plays streams: ask a node"));
 
         let services = listen::Services {
             router: server::with_layers(routes, edge.clone(), &[]),
             files: Some(files),
             clock: edge.clock.clone(),
-            behind_proxy: edge.config.behind_proxy,
+            proxies: TrustedProxies::of(&edge.config),
             handoff: edge.config.handoff.clone(),
         };
         let never: BoxFuture<'static, ()> = Box::pin(std::future::pending());
@@ -77,9 +79,16 @@ impl EdgeGateway {
 }
 
 /// An edge can verify no token, so the ways that need one on a node are closed.
-async fn guard_metrics(request: Request, next: Next) -> Result<Response, Error> {
-    if request.uri().path() == "/metrics" && !server::is_direct(&request) {
-        return Err(not_found("an edge serves /metrics only directly, on its plain HTTP port"));
+async fn guard_metrics(
+    State(edge): State<Arc<EdgeGateway>>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Error> {
+    let listed = &edge.config.metrics_addresses;
+    if request.uri().path() == "/metrics" && !peers::may_read_metrics(&request, listed) {
+        return Err(not_found(
+            "an edge serves /metrics only on its plain HTTP port, to its own machine and to metrics_addresses",
+        ));
     }
     Ok(next.run(request).await)
 }

@@ -31,13 +31,13 @@
 //! [`platform_http::rate_limit::Limits`] or beside its type, and a counter that rises when it is
 //! hit; tokens, join requests and the contents of messages are never logged.
 //!
-//! Codemap: `listen` the accept loop; `downloads` who may read slowly; `forward` requests for other
-//! nodes; `unread_body` bodies of refused requests; `long_headers` oversized request headers;
-//! `http2` HTTP/2 connections; `sendfile` the fast path for files; `server` routes and middleware;
-//! `api` shared handler state; [`livekit`] LiveKit signalling and the server API; `request_id`
-//! failed requests in the log; `request_span` traces; `rest`, `whip` and `web` the other
-//! interfaces; `edge` the server of an edge; `catch_up` which routes wait for the log;
-//! `app_paths` streams under other applications than `live`.
+//! Codemap: `listen` the accept loop; `peers` who is trusted by address; `downloads` who may read
+//! slowly; `forward` requests for other nodes; `unread_body` bodies of refused requests;
+//! `long_headers` oversized request headers; `http2` HTTP/2 connections; `sendfile` the fast path
+//! for files; `server` routes and middleware; `api` shared handler state; [`livekit`] LiveKit
+//! signalling and the server API; `request_id` failed requests in the log; `request_span` traces;
+//! `rest`, `whip` and `web` the other interfaces; `edge` the server of an edge; `catch_up` which
+//! routes wait for the log; `app_paths` streams under other applications than `live`.
 
 mod api;
 mod app_paths;
@@ -50,6 +50,7 @@ mod http2;
 mod listen;
 pub mod livekit;
 mod long_headers;
+mod peers;
 mod proxy_faults;
 mod request_id;
 mod request_span;

@@ -21,6 +21,7 @@ use platform_http::{
     client_address::ClientAddress,
     files::Files,
     handoff::{self, Handoff, Origin, Stream, Transport},
+    path_prefix,
     rate_limit::Limits,
 };
 use socket2::SockRef;
@@ -35,6 +36,7 @@ use tower::ServiceExt as _;
 use crate::{
     downloads, http2,
     long_headers::{ExtractedTokens, LongHeaderStream},
+    peers::TrustedProxies,
     sendfile::PrefixedStream,
     unread_body::BodyWatch,
 };
@@ -58,8 +60,8 @@ pub(crate) struct Services {
     pub(crate) files: Option<Files>,
     /// For the fast path's `Date` header.
     pub(crate) clock: Clock,
-    /// Whether connections come from a proxy that sets `X-Forwarded-For`.
-    pub(crate) behind_proxy: bool,
+    /// The peers that may name the client and the path prefix.
+    pub(crate) proxies: TrustedProxies,
     pub(crate) handoff: Handoff,
 }
 
@@ -100,7 +102,8 @@ pub(crate) async fn serve(
         open.spawn(spawn::boxed(async move {
             let served = match socket {
                 Accepted::Tcp(socket) => {
-                    let peer = ClientAddress { address, is_proxy: services.behind_proxy };
+                    let is_proxy = services.proxies.contains(address.ip());
+                    let peer = ClientAddress { address, is_proxy };
                     serve_connection(socket, peer, services, limits, closing).await
                 }
                 Accepted::Elsewhere(stream, origin, send_timeout) => {
@@ -224,6 +227,8 @@ fn route(
 
     if let Some(origin) = origin {
         request.extensions_mut().insert(origin);
+    } else if !peer.is_proxy {
+        request.headers_mut().remove(path_prefix::HEADER);
     }
     handoff::mark_scheme(request.headers_mut(), origin);
     let client = peer.client(request.headers());
@@ -295,7 +300,7 @@ mod tests {
             router,
             files: None,
             clock,
-            behind_proxy: false,
+            proxies: TrustedProxies::None,
             handoff: Handoff::default(),
         };
         tokio::spawn(serve(listener, services, limits, std::future::pending()));

@@ -11,7 +11,11 @@ use axum::{
 use conditions::Condition;
 use parking_lot::Mutex;
 use platform_auth::Keys;
-use platform_http::{Clock, client_address::address, handoff::Origin};
+use platform_http::{
+    Clock,
+    client_address::{ClientAddress, address},
+    handoff::Origin,
+};
 use platform_outbound::is_private;
 use tokio::time::Instant;
 
@@ -27,6 +31,7 @@ const PROXY_WRONG: Condition = Condition::new(
 const DROPS_UPGRADE: &str =
     "A proxy drops the headers Upgrade and Connection of WebSockets, so calls and chat fail";
 const IS_UNKNOWN: &str = "Requests come through a proxy, but behind_proxy is not set, so all users share one address and its rate limits";
+const IS_UNLISTED: &str = "Requests come through a proxy that trusted_proxies does not list, so all users share one address and its rate limits";
 const HIDES_CLIENT: &str = "behind_proxy is set, but the proxy sends no X-Forwarded-For, so all users share one address and its rate limits";
 const REPLACES_HOST: &str =
     "A proxy replaces the header Host, so the URLs that the node gives out lead to localhost";
@@ -86,7 +91,7 @@ pub(crate) fn describe(parts: &Parts, behind_proxy: bool) -> HeaderMap {
     values.into_iter().filter_map(header).collect()
 }
 
-/// `client` is the peer, unless the node is `behind_proxy`.
+/// `client` is the peer, unless that is a trusted proxy.
 fn fault(headers: &HeaderMap, client: IpAddr, behind_proxy: bool) -> Option<&'static str> {
     let has = |name: &str| headers.contains_key(name);
     let is_socket = headers.contains_key(header::SEC_WEBSOCKET_KEY);
@@ -101,6 +106,8 @@ fn fault(headers: &HeaderMap, client: IpAddr, behind_proxy: bool) -> Option<&'st
         has("upgrade") && value(header::CONNECTION).to_ascii_lowercase().contains("upgrade");
     let host = value(header::HOST).parse::<Authority>();
     let is_local = host.is_ok_and(|host| ["localhost", "127.0.0.1"].contains(&host.host()));
+    let as_proxy = ClientAddress { address: (client, 0).into(), is_proxy: true };
+    let is_header_ignored = as_proxy.client(headers).0.ip() != client;
 
     match (behind_proxy, has("x-forwarded-for")) {
         // A public peer may be a guest or the guest's own proxy, which nobody must be told to
@@ -109,6 +116,7 @@ fn fault(headers: &HeaderMap, client: IpAddr, behind_proxy: bool) -> Option<&'st
         _ if is_socket && !is_upgrade => Some(DROPS_UPGRADE),
         (false, true) => Some(IS_UNKNOWN),
         (true, false) if has("x-real-ip") || has("x-forwarded-proto") => Some(HIDES_CLIENT),
+        (true, true) if is_header_ignored => is_private(client).then_some(IS_UNLISTED),
         (true, true) if is_local && !is_private(client) => Some(REPLACES_HOST),
         _ => None,
     }
@@ -135,6 +143,9 @@ mod tests {
             ("sec-fetch-site=none x-forwarded-for=a", near, false, Some(IS_UNKNOWN)),
             ("sec-fetch-site=none x-forwarded-for=a", far, false, None),
             ("x-forwarded-for=a", near, false, None),
+            ("sec-fetch-site=none x-forwarded-for=192.0.2.7", near, true, Some(IS_UNLISTED)),
+            ("sec-fetch-site=none x-forwarded-for=192.0.2.7", far, true, None),
+            ("sec-fetch-site=none x-forwarded-for=10.0.0.2", near, true, None),
             ("sec-fetch-site=none x-real-ip=a", near, true, Some(HIDES_CLIENT)),
             ("sec-fetch-site=none", near, true, None),
             (

@@ -6,7 +6,7 @@ use axum::{
     Router,
     extract::{DefaultBodyLimit, Request, State},
     http::{
-        HeaderName, HeaderValue, Method, StatusCode,
+        HeaderValue, Method, StatusCode,
         header::{self, ACCESS_CONTROL_ALLOW_ORIGIN as ALLOW_ORIGIN},
     },
     middleware::{self, Next},
@@ -20,7 +20,6 @@ use platform_http::{
     Clock, Error,
     endpoint::{Anonymous, Content, Endpoint, Endpoints},
     files::Files,
-    handoff::Origin,
     path_prefix::{self, with_path},
     rate_limit::Limits,
     rest::UploadPath,
@@ -33,7 +32,9 @@ use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
 use crate::{
-    Config, GatewayState, app_paths, catch_up, listen, livekit, proxy_faults,
+    Config, GatewayState, app_paths, catch_up, listen, livekit,
+    peers::{self, TrustedProxies},
+    proxy_faults,
     request_id::assign_request_id,
     rest, route_aliases, web,
     whip::{self, host::StreamHost},
@@ -41,14 +42,12 @@ use crate::{
 
 /// Browsers may remember for a day what cross-origin requests are allowed.
 const CORS_AGE_MAX: Duration = Duration::from_secs(86_400);
-/// The headers that proxies add, besides `X-Forwarded-*`.
-const PROXY_HEADERS: [&str; 3] = ["forwarded", "via", "x-real-ip"];
 
 /// The node serves it, behind [`guard_metrics`].
 const METRICS: Endpoint<Anonymous> = Endpoint::get(
     "/metrics",
     Anonymous::proof_in_handler(
-        "nodeAdmin, unless the request comes straight to the plain HTTP port",
+        "nodeAdmin, unless the request comes straight to the plain HTTP port, from the node's machine or from metrics_addresses",
     ),
     "Returns the node's metrics in the text format of Prometheus.",
 )
@@ -197,7 +196,7 @@ impl Gateway {
             router: self.router_with(extra),
             files: self.files.clone(),
             clock: self.shared.clock.clone(),
-            behind_proxy: self.shared.config.behind_proxy,
+            proxies: TrustedProxies::of(&self.shared.config),
             handoff: self.shared.config.handoff.clone(),
         };
         serve_boxed(listener, services, self.shared.clone(), Box::pin(shutdown)).await;
@@ -306,26 +305,17 @@ async fn complete(
     response
 }
 
-/// `/metrics` needs an operator's token, unless the request came straight to the plain port. The
-/// HTTPS and TURN ports are public, and so is a proxy.
+/// `/metrics` needs an operator's token, unless [`peers::may_read_metrics`] lets the request in.
 async fn guard_metrics(
     State(shared): State<GatewayState>,
     request: Request,
     next: Next,
 ) -> Result<Response, Error> {
-    if request.uri().path() == "/metrics" && !is_direct(&request) {
+    let listed = &shared.config.metrics_addresses;
+    if request.uri().path() == "/metrics" && !peers::may_read_metrics(&request, listed) {
         shared.authenticator.credentials(request.headers(), None).verify()?.require_node_admin()?;
     }
     Ok(next.run(request).await)
-}
-
-/// `behind_proxy` does not decide this, because Prometheus scrapes such a node on the same port.
-/// The headers need no trust: one that is forged only makes its request need a token.
-pub(crate) fn is_direct(request: &Request) -> bool {
-    let is_from_proxy = |name: &HeaderName| {
-        name.as_str().starts_with("x-forwarded-") || PROXY_HEADERS.contains(&name.as_str())
-    };
-    request.extensions().get::<Origin>().is_none() && !request.headers().keys().any(is_from_proxy)
 }
 
 fn is_for_media(path: &str) -> bool {

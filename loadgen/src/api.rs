@@ -79,7 +79,12 @@ impl Api {
 
     /// The node's metrics that have no labels.
     pub(crate) async fn metrics(&self) -> Result<BTreeMap<String, f64>> {
-        let answer = self.client.get(format!("{}/metrics", self.url)).send().await?;
+        let mut request = self.client.get(format!("{}/metrics", self.url));
+        // An edge has no API key, and a node on another machine wants a token.
+        if !self.key.name.is_empty() {
+            request = request.bearer_auth(self.key.backend()?);
+        }
+        let answer = request.send().await?;
         let text = answer.error_for_status()?.text().await?;
         let figure = |line: &str| {
             let (name, value) = line.split_once(' ')?;

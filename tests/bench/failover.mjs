@@ -90,7 +90,8 @@ async function hung(later) {
   const network = later(await Network.create(3));
   // Firefox sends only from the address of the machine's default route.
   for (const id of network.ids) await network.inside(id, "ip", "route", "add", "default", "via", network.host(254));
-  const setup = await start(later, { place: (id) => ({ host: network.host(id), under: network.under(id) }) });
+  const env = { STOA_DRAIN_S: "60", STOA_BEHIND_PROXY: "true", STOA_TRUSTED_PROXIES: network.host(254) };
+  const setup = await start(later, { place: (id) => ({ env, host: network.host(id), under: network.under(id) }) });
   const { witness, gaps, ready } = await call(setup, later, ["chromium"]);
   const cable = (id, verb) => Promise.all(["INPUT", "OUTPUT"].map((chain) => network.inside(id, "iptables", "-w", verb, chain, "-j", "DROP")));
   const faults = [

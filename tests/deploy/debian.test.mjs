@@ -78,7 +78,7 @@ for (const [fate, signal] of [["killed", "KILL"], ["frozen", "STOP"]]) {
 }
 
 test("a package upgrade keeps process, keys and configuration, and a reload applies the configuration", async () => {
-  await server.sh(`printf '[keys]\nsecond = "${"5f".repeat(32)}"\n' >> /etc/stoa/stoa.toml`);
+  await server.sh(`printf '[keys]\nsecond = "${"5f0c9a7e3b1d48c6".repeat(4)}"\n' >> /etc/stoa/stoa.toml`);
   const state = async () => [await property("MainPID"), await server.sh("sha256sum /etc/stoa/*")];
   const earlier = await state();
   // dpkg takes the same steps as for a later version.
@@ -86,7 +86,9 @@ test("a package upgrade keeps process, keys and configuration, and a reload appl
   assert.match(printed, /still runs the previous program/);
   assert.doesNotMatch(printed, /link/);
   await server.sh("systemctl reload stoa");
-  await until("the reload", async () => /^stoa_config_reloads_total\{outcome="ok"\} 1/m.test(await (await fetch(`${node.http}/metrics`)).text()));
+  assert.equal((await fetch(`${node.http}/metrics`)).status, 401);
+  const headers = { authorization: `Bearer ${(await server.sh("stoa token --identity test --grants nodes")).trim()}` };
+  await until("the reload", async () => /^stoa_config_reloads_total\{outcome="ok"\} 1/m.test(await (await fetch(`${node.http}/metrics`, { headers })).text()));
   assert.deepEqual(await state(), earlier);
 });
 

@@ -226,6 +226,14 @@ test("a release without nodes is a second tier, with TLS and an autoscaler", asy
   });
 });
 
+test("the cluster's networks may read the metrics and name clients, unless a Service publishes plain HTTP", async () => {
+  const trust = async (values) => (await helm("template", CHART, `--set=${values}`)).match(/STOA_(METRICS_ADDRESSES|TRUSTED_PROXIES)/g);
+  assert.deepEqual(await trust("config=behind_proxy = true"), ["STOA_METRICS_ADDRESSES", "STOA_TRUSTED_PROXIES"]);
+  assert.deepEqual(await trust("service.type=LoadBalancer,tls.secretName=tls"), ["STOA_METRICS_ADDRESSES"]);
+  assert.equal(await trust("service.type=LoadBalancer,config=behind_proxy = true"), null);
+  assert.deepEqual(await trust("edges.enabled=true,edges.service.type=LoadBalancer"), ["STOA_METRICS_ADDRESSES"]);
+});
+
 test("with a domain name a node orders its certificate through the Service's HTTPS port, but not behind a proxy", async (t) => {
   const values = [`--set=domain=${DOMAIN},service.type=LoadBalancer`];
   const proxied = await helm("template", CHART, ...values, "--set=config=behind_proxy = true");

@@ -179,7 +179,7 @@ extended("nodes that bind :: advertise both families, and link in either", {}, a
   for (const command of ["address add fd63::1/64 dev nowhere nodad", "-6 route add default dev nowhere"]) execFileSync("ip", command.split(" "));
   const cluster = later(await JoiningCluster.plan(2));
   const [first, second] = cluster.all;
-  for (const node of cluster.all) Object.assign(node.env, { STOA_BIND: "::" });
+  for (const node of cluster.all) Object.assign(node.env, { STOA_BIND: "::", STOA_METRICS_ADDRESSES: "10.63.0.1,fd63::1" });
   first.host = "10.63.0.1";
   second.host = "[fd63::1]";
   second.env.STOA_CLUSTER__ADDRESS = meshAddress(second);

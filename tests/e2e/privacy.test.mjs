@@ -2,6 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { chmod, mkdir, readdir, stat } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
 import { join, relative } from "node:path";
 
 import { stoa } from "../harness/cluster.mjs";
@@ -95,4 +96,21 @@ scenario("/metrics needs an operator's token through a proxy, and none from a Pr
       assert.deepEqual(found, [401, 401, 403, 200], JSON.stringify(proxy));
     }
   }
+});
+
+scenario("another machine reads /metrics and names the client only if the configuration lists it", shared, async ({ later }) => {
+  // A request to this machine's own address comes from that address, as one from another machine does.
+  const host = Object.values(networkInterfaces())
+    .flat()
+    .find((one) => one.family === "IPv4" && !one.internal).address;
+  const ask = async (config) => {
+    const node = await StoaNode.start({ host, config: `behind_proxy = true\n${config}`, env: { STOA_METRICS_ADDRESSES: undefined } });
+    later({ log: node.log, close: () => node.stop() });
+    const redirect = await fetch(`${node.http}/docs`, { headers: { "x-forwarded-prefix": "/proxy" }, redirect: "manual" });
+    const isPrefixed = redirect.headers.get("location").startsWith("/proxy/");
+    return [(await fetch(`${node.http}/metrics`)).status, isPrefixed];
+  };
+
+  assert.deepEqual(await ask(""), [401, false]);
+  assert.deepEqual(await ask(`metrics_addresses = ["${host}"]\ntrusted_proxies = ["${host}"]`), [200, true]);
 });

@@ -22,7 +22,7 @@ const PUBLIC = {
   "nothing: probes and descriptions": /^GET \/(healthz|readyz|v1\/openapi\.json|v1\/sms\/codes)$/,
   "nothing: they show what an endpoint accepts, and that a session exists": /^GET \/wh[ie]p\/\{room\}(\/\{session\})?$/,
   "nothing: they name only URLs that are declared public": /^GET \/(v1\/nearest|settings\/regions)$/,
-  "a port that is not public": /^GET \/metrics$/,
+  "a request from the node's own machine": /^GET \/metrics$/,
   "an operator's password, or the identity provider": /^GET \/v1\/console\/sign-in$|^POST \/v1\/console\/(session|oidc\/(start|finish))$/,
   "a setup link": /^POST \/v1\/console\/setup(\/check)?$/,
   "the identity provider of accounts": /^GET \/v1\/sessions\/oidc$|^POST \/v1\/sessions\/oidc\/(start|finish)$/,

@@ -53,6 +53,8 @@ export class StoaNode {
     node.data = data ?? await mkdtemp(join(tmpdir(), "stoa-e2e-"));
     node.base = await freeBase();
     Object.assign(node, { env, defaultEnv: { ...WITH_KEY, STOA_BIND: host }, host, under, program, startsWithinMs });
+    // The test reaches a node in a network namespace from another address, and reads its metrics from there.
+    if (/^10\./.test(host)) node.defaultEnv.STOA_METRICS_ADDRESSES = "10.0.0.0/8";
     node.args = ["serve", ...(dev ? ["--dev"] : []), "--port-base", `${node.base}`, "--data", join(node.data, "data")];
     if (config) {
       await writeFile(join(node.data, "stoa.toml"), config);

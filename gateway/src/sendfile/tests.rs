@@ -76,7 +76,7 @@ async fn services_with(limits: Limits) -> (SocketAddr, Arc<AtomicUsize>) {
         router: usual,
         files: Some(files),
         clock,
-        behind_proxy: true,
+        proxies: crate::peers::TrustedProxies::LoopbackAnd([].into()),
         handoff: Default::default(),
     };
     tokio::spawn(listen::serve(listener, services, limits, std::future::pending()));

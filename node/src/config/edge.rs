@@ -31,6 +31,7 @@ const READ_BY_EDGES: &[&str] = &[
     "live.viewers_max",
     "live.whep_transcoders",
     "log",
+    "metrics_addresses",
     "path_prefix",
     "port_base",
     "rtc",
@@ -40,6 +41,7 @@ const READ_BY_EDGES: &[&str] = &[
     "tls.hsts_s",
     "tls.key",
     "tls.port",
+    "trusted_proxies",
     "turn",
 ];
 

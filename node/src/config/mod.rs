@@ -392,7 +392,7 @@ impl Config {
         }
         self.check_name_rules()?;
         self.cluster.check()?;
-        self.path_prefix()?;
+        self.check_proxy_settings()?;
         for mime in &self.rtc.codecs {
             if proto::media::Codec::from_mime(mime).is_none() {
                 bail!(
@@ -401,6 +401,13 @@ impl Config {
             }
         }
         Ok(())
+    }
+
+    fn check_proxy_settings(&self) -> anyhow::Result<()> {
+        if !self.trusted_proxies.is_empty() && !self.behind_proxy {
+            bail!("trusted_proxies needs behind_proxy = true");
+        }
+        self.path_prefix().map(drop)
     }
 
     fn check_signing_keys(&self) -> anyhow::Result<()> {

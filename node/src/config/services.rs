@@ -75,6 +75,8 @@ impl Config {
         });
         gateway::Config {
             behind_proxy: self.behind_proxy,
+            trusted_proxies: self.trusted_proxies.clone(),
+            metrics_addresses: self.metrics_addresses.clone(),
             path_prefix: self.path_prefix().unwrap_or_default().into(),
             ice_servers: ice_servers.collect(),
             limits: self.gateway_limits(),

@@ -41,8 +41,15 @@ pub(crate) struct Config {
     /// without it, development mode always takes `127.0.0.1`.
     pub(crate) bind: IpAddr,
     /// Whether the node trusts the last entry of `X-Forwarded-For`, and `X-Forwarded-Prefix`, on
-    /// its HTTP port. Only the proxy may then be able to reach that port.
+    /// its HTTP port. It does so only for requests from its own machine and from
+    /// `trusted_proxies`.
     pub(crate) behind_proxy: bool,
+    /// The addresses and networks of the proxies and load balancers on other machines, such as
+    /// `10.0.0.5` or `10.0.0.0/24`. It needs `behind_proxy`.
+    pub(crate) trusted_proxies: Vec<Network>,
+    /// The addresses and networks that may read [`/metrics`](../operating/monitoring.md) on the
+    /// HTTP port without a token, as the node's own machine may.
+    pub(crate) metrics_addresses: Vec<Network>,
     /// The path under which clients reach the node, such as `/stoa`. It must not begin like one of
     /// the node's own paths. Empty means the root.
     pub(crate) path_prefix: String,
@@ -491,6 +498,8 @@ impl Default for Config {
             port_base: PORT_BASE,
             bind: IpAddr::V4(Ipv4Addr::UNSPECIFIED),
             behind_proxy: false,
+            trusted_proxies: Vec::new(),
+            metrics_addresses: Vec::new(),
             path_prefix: String::new(),
             keys: BTreeMap::new(),
             keys_file: PathBuf::new(),

@@ -14,7 +14,8 @@ use axum::{
 
 use crate::handoff::Origin;
 
-const HEADER: HeaderName = HeaderName::from_static("x-forwarded-prefix");
+/// The header in which a proxy names the prefix that it has removed.
+pub const HEADER: HeaderName = HeaderName::from_static("x-forwarded-prefix");
 const PREFIX_BYTES_MAX: usize = 256;
 /// The first segments of the node's own paths. Under one of them, a request whose prefix the proxy
 /// has removed would lose it a second time.
@@ -45,7 +46,8 @@ const RESERVED: [&str; 19] = [
 pub struct Settings {
     /// The setting `path_prefix`, without a final slash.
     pub configured: Arc<str>,
-    /// Whether `X-Forwarded-Prefix` is trusted on the plain HTTP port.
+    /// Whether `X-Forwarded-Prefix` is trusted on the plain HTTP port. The listener removes it
+    /// from the requests of peers that are not trusted proxies.
     pub behind_proxy: bool,
 }
 

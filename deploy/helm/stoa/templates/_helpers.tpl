@@ -13,6 +13,21 @@
 {{- if or .Values.tls.secretName (and .Values.domain (not $proxied)) }}true{{ end -}}
 {{- end -}}
 
+{{/* The variables that trust the cluster's networks: those networks, the text of the configuration, the Service's type,
+and whether there is TLS. */}}
+{{- define "stoa.trust" -}}
+{{- $networks := join "," (index . 0) -}}
+{{- $config := toString (index . 1) -}}
+{{- if and $networks (or (eq (index . 2) "ClusterIP") (index . 3)) -}}
+{{- if not (regexMatch "(?m)^[ \t]*metrics_addresses[ \t]*=" $config) }}
+- {name: STOA_METRICS_ADDRESSES, value: {{ quote $networks }}}
+{{- end }}
+{{- if and (regexMatch "(?m)^[ \t]*behind_proxy[ \t]*=[ \t]*true" $config) (not (regexMatch "(?m)^[ \t]*trusted_proxies[ \t]*=" $config)) }}
+- {name: STOA_TRUSTED_PROXIES, value: {{ quote $networks }}}
+{{- end }}
+{{- end -}}
+{{- end -}}
+
 {{- define "stoa.selectorLabels" -}}
 app.kubernetes.io/name: stoa
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
